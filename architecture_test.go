@@ -72,11 +72,11 @@ func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
 		"tempo/tx76": {},
 		"fastpay":    {"tempo/tx76"},
 		"tempo":      {"tempo"},
-		"p2p":        {"p2p", "fastpay", "tempo/tx76", "internal/shell"},
+		"p2p":        {"p2p", "fastpay", "tempo/tx76", "internal/private"},
 		"p2p/peer":   {"p2p", "fastpay", "tempo"}, // what every role is made of
 		"validator":  {"validator", "fastpay", "p2p", "tempo"},
 		"client":     {"client", "internal", "fastpay", "p2p", "tempo"},
-		"aggregator": {"aggregator", "fastpay", "p2p", "tempo"},
+		"aggregator": {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
 		"internal":   {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},
 		"testnet":    {"testnet", "internal", "aggregator", "client", "fastpay", "p2p", "tempo", "validator"},
 		"cmd":        {""},

@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/p2p/notekeeper"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -54,7 +55,8 @@ func ConfigOn(p *peer.Peer) Config {
 	}
 }
 
-// Chain is what an aggregator asks of its own node.
+// Chain is what an aggregator asks of its own node. Its page sees ordinary transfers if that
+// implements httpapi.Transfers too, as [tempo.Chain] does.
 type Chain interface {
 	planner.Chain
 	replica.LaneReader
@@ -124,6 +126,7 @@ func New(cfg Config) (*Aggregator, error) {
 	node := cfg.Node
 	node.Role, node.Rules, node.Registerer = p2p.RoleAggregator, cfg.Rules, cfg.Registerer
 	node.Sink, node.Responder, node.Held = a.replica, &archive.Responder{Replica: a.replica, Archive: a.archive}, a.replica
+	node.NoteKeeper = notekeeper.New(cfg.Rules.ChainID(), a.replica, cfg.Store, cfg.Registerer)
 	if a.node, err = p2p.New(node); err != nil {
 		return nil, fmt.Errorf("aggregator: %w", err)
 	}

@@ -31,10 +31,11 @@ func (a *Aggregator) HTTP(cfg HTTPConfig) (*httpapi.Server, error) {
 		return nil, fmt.Errorf("aggregator: %w", err)
 	}
 	describer := document.NewDescriber(cfg.File, a.cfg.Rules, a.node, a.replica)
+	transfers, _ := a.cfg.Chain.(httpapi.Transfers)
 	return httpapi.New(httpapi.Config{
 		File: cfg.File, Rules: a.cfg.Rules, Archive: NewBulletin(a.archive, describer), Chain: a.replica, Node: a.node, Relay: a.relay,
 		Page: page, Describer: describer, Health: a.Health, Demo: cfg.Demo, Version: cfg.Version, Boot: a.cfg.Boot, Hosts: cfg.Hosts, Origins: cfg.Origins,
-		Limits: httpapi.DefaultLimits(), Now: a.cfg.Now, Registerer: a.cfg.Registerer, Gatherer: cfg.Gatherer,
+		Transfers: transfers, Limits: httpapi.DefaultLimits(), Now: a.cfg.Now, Registerer: a.cfg.Registerer, Gatherer: cfg.Gatherer,
 	})
 }
 

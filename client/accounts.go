@@ -70,10 +70,13 @@ func (a *accounts) has(tx *fastpay.Tx) bool {
 }
 
 // Accounts are the accounts that pay and are paid, the first one first.
-func (c *Client) Accounts() []common.Address {
-	c.accounts.mu.RLock()
-	defer c.accounts.mu.RUnlock()
-	return slices.Clone(c.accounts.list)
+func (c *Client) Accounts() []common.Address { return slices.Clone(c.accounts.all()) }
+
+// all returns the list, which only grows and which the caller must not change.
+func (a *accounts) all() []common.Address {
+	a.mu.RLock()
+	defer a.mu.RUnlock()
+	return a.list
 }
 
 // AddAccounts lets further accounts pay and be paid from now on, as [Config.Accounts] does from the start;
@@ -95,6 +98,7 @@ func (c *Client) AddAccounts(keys ...*ecdsa.PrivateKey) error {
 	c.orders.Watch(added...)
 	c.accounts.add(writers, added) // none pays before it is known that its past is not
 	c.node.Follow(added...)
+	c.notes.Offer(added...)
 	return nil
 }
 

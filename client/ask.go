@@ -52,5 +52,5 @@ func (c *Client) OrderFrom(account common.Address, r *request.Request) (Order, e
 	if err := payer.Check(r); err != nil {
 		return Order{}, err
 	}
-	return Order{From: account, To: r.Payee, Asset: r.Asset, Amount: r.Amount, Note: r.Note, Parents: Parents{Auto: true}}, nil
+	return Order{From: account, To: r.Payee, Asset: r.Asset, Amount: r.Amount, Note: r.Note, HashOnly: true, Parents: Parents{Auto: true}}, nil
 }

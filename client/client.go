@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client/notes"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -34,14 +35,19 @@ type Client struct {
 	metrics  *metrics
 	sender   sender
 	rivals   *rivals
+	notes    *notes.Post
 
 	running *running // nil: the caller runs it
 
-	planner *planner.Planner // own payments are its promises
-	once    turns
+	planner   *planner.Planner // own payments are its promises
+	once      turns
+	allowance *Allowance
 
-	requests *Requests
-	orders   *orders.Book
+	requests  *Requests
+	orders    *orders.Book
+	transfers *transferReader // nil without Config.Transfers
+	refunds   *refundStore
+	refunding turns // by the invoice's note
 }
 
 // New returns a client with what its store holds. Nothing runs yet.
@@ -67,11 +73,22 @@ func New(cfg Config) (*Client, error) {
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	c.replica.Watch(accounts...)
+	if c.notes, err = c.openNotes(); err != nil {
+		return nil, fmt.Errorf("client: %w", err)
+	}
+	c.notes.Offer(accounts...)
 	if c.requests, err = loadRequests(cfg.Store, c.metrics.requestsDropped); err != nil {
+		return nil, fmt.Errorf("client: %w", err)
+	}
+	if c.allowance, err = loadAllowance(c); err != nil {
+		return nil, fmt.Errorf("client: %w", err)
+	}
+	if c.refunds, err = loadRefunds(c); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	c.orders, err = orders.Open(orders.Config{
 		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: askedOf{c.requests},
+		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Notes: c.notes,
 		Told: cfg.Deliverer != nil, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
 	})
 	if err != nil {
@@ -83,6 +100,14 @@ func New(cfg Config) (*Client, error) {
 	}
 	if err := c.requests.countBy(c.orders); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
+	}
+	if err := c.orders.TieEarlier(c.requests.history()); err != nil {
+		return nil, fmt.Errorf("client: %w", err)
+	}
+	if cfg.Transfers != nil {
+		if c.transfers, err = newTransferReader(c); err != nil {
+			return nil, fmt.Errorf("client: %w", err)
+		}
 	}
 	c.planner = planner.New(planner.Config{Rules: cfg.Rules, Replica: c.replica, Chain: cfg.Chain, Now: cfg.Now})
 	paid := c.replica.TakePromises()
@@ -99,6 +124,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	c.node.Follow(accounts...)
 	c.node.OnPeer(func(e p2p.PeerEvent) {
+		c.notes.PeerEvent(e)
 		c.replica.PeerEvent(e)
 		c.sender.PeerEvent(e)
 	})
@@ -136,8 +162,15 @@ func (c *Client) run(ctx context.Context) error {
 	g.Go(func() error { return c.followChain(ctx) })
 	g.Go(func() error { return c.rivals.learn(ctx) }) // what comes later is no history
 	g.Go(func() error { return c.sender.Run(ctx, c.node) })
+	g.Go(func() error { return c.notes.Run(ctx, c.node) })
 	g.Go(func() error { return c.runRefresh(ctx) })
 	g.Go(func() error { return c.orders.Run(ctx) })
+	if c.transfers != nil {
+		g.Go(func() error { return c.transfers.run(ctx) })
+	}
+	if c.inVault() {
+		g.Go(func() error { return c.keepClosures(ctx) })
+	}
 	if c.cfg.Deliverer != nil {
 		g.Go(func() error { return c.orders.Deliver(ctx, c.cfg.Deliverer) })
 	}
@@ -147,12 +180,18 @@ func (c *Client) run(ctx context.Context) error {
 	return nil
 }
 
+// inVault reports whether the network's money is in a vault.
+func (c *Client) inVault() bool { return c.cfg.Rules.Committees()[0].LaneKind() == fastpay.VaultLane }
+
 // followChain feeds what the node shows to the Board and the wallet.
 func (c *Client) followChain(ctx context.Context) error {
 	return c.cfg.Follower.Run(ctx, func(u tempo.Update) error {
 		peer.Advance(c.replica, u)
 		c.planner.Follow(fastpay.Block(u.Finalized), u.Progress(), u.FinalizedSeen)
-		return nil
+		if c.transfers != nil {
+			c.transfers.news.add(&u)
+		}
+		return c.refunds.noteEnds()
 	})
 }
 

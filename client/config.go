@@ -17,6 +17,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
 	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -35,11 +37,18 @@ type Config struct {
 
 	Chain    Chain
 	Follower Follower
+	// Transfers finds the ordinary Tempo transfers to the accounts. nil: they become no orders.
+	Transfers Transfers
 
-	// Policy says when a payment to one of the accounts is accepted. Empty: when it is INCLUDED.
+	// Policy says when a payment to one of the accounts is accepted. Empty: when it is INCLUDED, or in a
+	// vault as soon as this client could settle it alone.
 	Policy acceptance.Policy
 	// Deliverer is told of accepted payments, and to which account each is. nil: nobody is.
 	Deliverer orders.Deliverer
+	// PaidInFull adds messages of [orders.KindPaidInFull], which the Deliverer has to know.
+	PaidInFull bool
+	// DailyLimit bounds [Client.Allowance], in units by token. It pays nothing of other tokens.
+	DailyLimit map[common.Address]uint256.Int
 
 	// Now is the clock. Its differences matter, and its value is compared with the expiry
 	// of payment requests, and of payments that are accepted before a block has them.
@@ -54,7 +63,7 @@ type Config struct {
 // ConfigOn is the config of a client that is made of a peer. The account's key is to be added.
 func ConfigOn(p *peer.Peer) Config {
 	return Config{
-		Rules: p.Rules, Node: p.Node, Store: p.Store, Chain: p.Chain, Follower: p.Follower,
+		Rules: p.Rules, Node: p.Node, Store: p.Store, Chain: p.Chain, Follower: p.Follower, Transfers: p.Chain,
 		Now: p.Now, Jitter: p.Jitter("client"), Boot: p.Boot, Registerer: p.Registerer, Tracer: p.Tracer, Health: p.Health,
 	}
 }
@@ -63,6 +72,13 @@ func ConfigOn(p *peer.Peer) Config {
 type Chain interface {
 	planner.Chain
 	replica.LaneReader
+}
+
+// Transfers is what a client asks its node about ordinary transfers. A [*tempo.Chain] answers it.
+type Transfers interface {
+	Received(ctx context.Context, f tempo.ReceivedFilter) ([]tempo.Received, error)
+	KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
+	HeaderByNumber(ctx context.Context, number uint64) (tempo.Header, error)
 }
 
 // Follower reports the chain step by step until ctx ends or handle fails.

@@ -29,6 +29,9 @@ func (c *Client) watch() {
 	c.cfg.Health.Register("account", c.judgeAccount)
 	c.cfg.Health.Register("payments", c.judgePayments)
 	c.cfg.Health.Register("receiver", c.judgeReceiver)
+	if c.transfers != nil {
+		c.cfg.Health.Register("transfers", c.transfers.judge)
+	}
 }
 
 // judgeAccount judges whether anything keeps the wallet from paying from one of its accounts.
@@ -97,7 +100,7 @@ func (c *Client) judgeReceiver(health.Severity) health.Finding {
 		return health.Good("no program is to be told of payments")
 	}
 	if gone := c.orders.Gone(); gone != nil {
-		return health.Bad(health.Degraded, "if [delivery] in config.toml names the wrong receiver, change it and start again; if it takes messages again, allegro orders redeliver TXID, with any order, tells it all that wait",
+		return health.Bad(health.Degraded, "if [delivery] in config.toml names the wrong receiver, change it and start again; if it takes messages again, allegro orders redeliver --missed tells it all that wait",
 			"messages about accepted payments are not sent any more: %v", gone)
 	}
 	if n, problem := c.orders.Untaken(deadReceiver); n > 0 {

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -13,8 +14,11 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// prefixOnce is the key space of what was paid once in the client's store.
-const prefixOnce = 'q' // SHA-256 of a caller's key → tx id
+// Key spaces of what is paid once in the client's store: SHA-256 of a caller's key → tx id.
+const (
+	prefixOnce     = 'q'
+	prefixIntended = 'Q' // until the payment's own sync
+)
 
 // PayOnce is [Client.Pay] for who may ask twice, after a crash or because somebody clicked
 // again. key is the caller's own name for what is paid. A later call with the same key signs
@@ -22,6 +26,13 @@ const prefixOnce = 'q' // SHA-256 of a caller's key → tx id
 // whatever the order says by then. Only if that payment came to nothing for good, so that no
 // money has moved and none can, another one is made.
 func (c *Client) PayOnce(ctx context.Context, key string, o Order) (id fastpay.ID, before bool, err error) {
+	return c.payOnce(ctx, key, o, c.pay)
+}
+
+// payFunc makes a payment for a key.
+type payFunc func(ctx context.Context, o Order, key *common.Hash) (fastpay.ID, error)
+
+func (c *Client) payOnce(ctx context.Context, key string, o Order, pay payFunc) (id fastpay.ID, before bool, err error) {
 	hash := common.Hash(sha256.Sum256([]byte(key)))
 	if err := c.once.take(ctx, hash); err != nil {
 		return id, false, err
@@ -30,7 +41,7 @@ func (c *Client) PayOnce(ctx context.Context, key string, o Order) (id fastpay.I
 	if id, before, err = c.paidOnce(hash); before || err != nil {
 		return id, before, err
 	}
-	id, err = c.pay(ctx, o, &hash)
+	id, err = pay(ctx, o, &hash)
 	return id, false, err
 }
 
@@ -77,19 +88,45 @@ func (c *Client) Repeats(o Order) (first fastpay.ID, repeats bool) {
 // KeyOf is the key of [Client.PayOnce] for a payment request: whoever is asked twice pays once.
 func KeyOf(r *request.Request) string { return "request " + r.String() }
 
+// intend notes the key of a payment before the payment is recorded. Any sync from then on may make
+// the payment durable, and after a crash it would be sent with nothing to say what it was for.
+func (c *Client) intend(key *common.Hash, id fastpay.ID) error {
+	if key == nil {
+		return nil
+	}
+	return c.cfg.Store.Put(map[string][]byte{string(intendedKey(*key)): id[:]}, false)
+}
+
 // paidOnce returns the payment that was made for a key, unless that came to nothing.
 func (c *Client) paidOnce(key common.Hash) (id fastpay.ID, paid bool, err error) {
-	value, err := c.cfg.Store.Get(onceKey(key))
+	id, intended, err := c.storedID(intendedKey(key))
+	if err != nil {
+		return id, false, err
+	}
+	if intended {
+		if made, held := c.replica.Record(id); held {
+			return id, !made.CameToNothing(), nil
+		}
+	}
+	if id, paid, err = c.storedID(onceKey(key)); !paid {
+		return id, false, err
+	}
+	made, _ := c.replica.Record(id)
+	return id, !made.CameToNothing(), nil
+}
+
+func (c *Client) storedID(key []byte) (id fastpay.ID, found bool, err error) {
+	value, err := c.cfg.Store.Get(key)
 	if value == nil || err != nil {
 		return id, false, err
 	}
 	if len(value) != len(id) {
 		return id, false, fmt.Errorf("store is damaged: the payment of a key has %d bytes", len(value))
 	}
-	id = fastpay.ID(value)
-	made, _ := c.replica.Record(id)
-	return id, !made.CameToNothing(), nil
+	return fastpay.ID(value), true, nil
 }
+
+func intendedKey(key common.Hash) []byte { return append([]byte{prefixIntended}, key[:]...) }
 
 func onceKey(key common.Hash) []byte { return append([]byte{prefixOnce}, key[:]...) }
 
@@ -100,7 +137,7 @@ func recordOnce(w *replica.Write, entries []entry) error {
 			continue
 		}
 		id := e.tx.ID()
-		if err := w.Set(onceKey(*e.key), id[:]); err != nil {
+		if err := errors.Join(w.Set(onceKey(*e.key), id[:]), w.Delete(intendedKey(*e.key))); err != nil {
 			return fmt.Errorf("recording a payment that is made once: %w", err)
 		}
 	}

@@ -13,13 +13,29 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// startOn starts a client on a disk, and shows it a block.
+func startOn(t *testing.T, w *world, disk vfs.FS) *Client {
+	store := w.store(disk)
+	t.Cleanup(func() { require.NoError(t, store.Close()) })
+	c := w.client(store)
+	w.see(c, 1, 1_000)
+	return c
+}
+
+// paidBefore orders with a key that must have been used, and returns its payment.
+func paidBefore(t *testing.T, c *Client, key string, o Order) fastpay.ID {
+	t.Helper()
+	id, before, err := c.PayOnce(t.Context(), key, o)
+	require.NoError(t, err)
+	require.True(t, before)
+	return id
+}
+
 // Whoever asks twice pays once: at the same time, one after the other, and after the power failed.
 func TestWhoAsksTwicePaysOnce(t *testing.T) {
 	w := newWorld(t, 1)
 	mem := vfs.NewCrashableMem()
-	store := w.store(mem)
-	c := w.client(store)
-	w.see(c, 1, 1_000)
+	c := startOn(t, w, mem)
 	var g sync.WaitGroup
 	var mu sync.Mutex
 	made := make(map[fastpay.ID]int)
@@ -47,23 +63,13 @@ func TestWhoAsksTwicePaysOnce(t *testing.T) {
 	require.NotEqual(t, first, other)
 
 	disk := mem.CrashClone(vfs.CrashCloneCfg{})
-	require.NoError(t, store.Close())
-	store = w.store(disk)
-	defer func() { require.NoError(t, store.Close()) }()
-	c = w.client(store)
-	w.see(c, 1, 1_000)
-	again, before, err := c.PayOnce(t.Context(), "invoice 7", w.order(5))
-	require.NoError(t, err)
-	require.True(t, before)
-	require.Equal(t, first, again)
+	c = startOn(t, w, disk)
+	require.Equal(t, first, paidBefore(t, c, "invoice 7", w.order(5)))
 
 	more, err := c.PayAgain(t.Context(), "invoice 7", w.order(5))
 	require.NoError(t, err)
 	require.NotEqual(t, first, more)
-	again, before, err = c.PayOnce(t.Context(), "invoice 7", w.order(5))
-	require.NoError(t, err)
-	require.True(t, before)
-	require.Equal(t, more, again)
+	require.Equal(t, more, paidBefore(t, c, "invoice 7", w.order(5)))
 }
 
 // Whoever orders the same again while that waits for its quorum is told of it, also after a restart.
@@ -118,4 +124,21 @@ func TestAnOrderIsRepeated(t *testing.T) {
 	require.NoError(t, err, "who does not ask pays")
 	require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddCertificate(w.vote(0, first, 1))) }))
 	require.Zero(t, repeats(c, order), "the first is certified, the second has just been made")
+}
+
+// The sync of something else takes a payment to the disk, and the power fails before its own.
+func TestKeyIsOnDiskWheneverItsPaymentIs(t *testing.T) {
+	w := newWorld(t, 1)
+	mem := vfs.NewCrashableMem()
+	c := startOn(t, w, mem)
+	var disk *vfs.MemFS
+	c.journal.commit = func([]entry) error {
+		err := c.commit(nil)
+		disk = mem.CrashClone(vfs.CrashCloneCfg{})
+		return err
+	}
+	first, _, err := c.PayOnce(t.Context(), "invoice 7", w.order(5))
+	require.NoError(t, err)
+	c = startOn(t, w, disk)
+	require.Equal(t, first, paidBefore(t, c, "invoice 7", w.order(5)))
 }

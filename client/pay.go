@@ -16,13 +16,14 @@ import (
 // Order is a payment to be made:
 //
 //	type Order struct {
-//		From    common.Address // the account that pays, one of the client's; zeros: the first one
-//		To      common.Address // the account that is paid
-//		Asset   common.Address // the token
-//		Amount  uint256.Int    // in token units
-//		Parents Parents        // incoming payments to pay with: Parents{Auto: true} cites what is needed
-//		Note    string         // its SHA-256 is in the payment; empty for none
-//		Payout  bool           // out of the vault that the money is in, to the payee's own account
+//		From     common.Address // the account that pays, one of the client's; zeros: the first one
+//		To       common.Address // the account that is paid
+//		Asset    common.Address // the token
+//		Amount   uint256.Int    // in token units
+//		Parents  Parents        // incoming payments to pay with: Parents{Auto: true} cites what is needed
+//		Note     string         // its SHA-256 is in the payment, and the payee is sent the text; empty for none
+//		Payout   bool           // out of the vault that the money is in, to the payee's own account
+//		HashOnly bool           // the text of Note is not sent, as for a request, whose payee has it
 //	}
 type Order = planner.Order
 
@@ -61,7 +62,7 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 		return fastpay.ID{}, fmt.Errorf("paying: %w: %s", ErrUnknownAccount, o.From)
 	}
 	start := c.cfg.Now()
-	tx, err := c.sign(ctx, w, o)
+	tx, err := c.sign(ctx, w, o, key)
 	// What the payment is to be made of may stand on payments that are not known here, or may
 	// have been lost itself.
 	for _, fetch := range []func(context.Context, replica.Network, common.Address) error{c.replica.CompleteCredits, c.replica.FetchAccount} {
@@ -71,12 +72,18 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 		if ferr := fetch(ctx, c.node, o.From); ferr != nil {
 			logger.Debugw("asking for payments to the account", "error", ferr)
 		}
-		tx, err = c.sign(ctx, w, o)
+		tx, err = c.sign(ctx, w, o, key)
 	}
 	if err != nil {
 		return fastpay.ID{}, fmt.Errorf("paying: %w", err)
 	}
-	if err := c.journal.append(tx, key); err != nil {
+	if o.Note != "" && !o.HashOnly {
+		err = c.notes.Send(tx, o.Note) // the payment's sync takes the text to the disk
+	}
+	if err == nil {
+		err = c.journal.append(tx, key)
+	}
+	if err != nil {
 		return fastpay.ID{}, fmt.Errorf("paying: payment %s was not sent, but whether the disk has it is not known: if it has, this wallet sends it at its next start; look for it then before you pay again: %w", tx.ID(), err)
 	}
 	c.metrics.paid.Inc()
@@ -91,7 +98,7 @@ type writer struct {
 }
 
 // sign plans, signs and records a payment.
-func (c *Client) sign(ctx context.Context, w *writer, o Order) (*fastpay.Tx, error) {
+func (c *Client) sign(ctx context.Context, w *writer, o Order, key *common.Hash) (*fastpay.Tx, error) {
 	select {
 	case w.turn <- struct{}{}:
 	case <-ctx.Done():
@@ -117,7 +124,7 @@ func (c *Client) sign(ctx context.Context, w *writer, o Order) (*fastpay.Tx, err
 		if err != nil {
 			return nil, err
 		}
-		again, err := c.record(ctx, tx, at)
+		again, err := c.record(ctx, tx, at, key)
 		if !again {
 			return tx, err
 		}
@@ -146,7 +153,7 @@ func (c *Client) plan(ctx context.Context, w *writer, o Order) (tx *fastpay.Tx, 
 
 // record decides on a signed payment as the validators do, and notes it. It is planned again
 // if it is refused only because a block came since.
-func (c *Client) record(ctx context.Context, tx *fastpay.Tx, planned fastpay.Block) (again bool, err error) {
+func (c *Client) record(ctx context.Context, tx *fastpay.Tx, planned fastpay.Block, key *common.Hash) (again bool, err error) {
 	turn, err := c.planner.Take(ctx)
 	if err != nil {
 		return false, err
@@ -156,7 +163,10 @@ func (c *Client) record(ctx context.Context, tx *fastpay.Tx, planned fastpay.Blo
 	if err != nil {
 		return turn.Block() != planned && ctx.Err() == nil, err
 	}
-	if err := turn.Record(promise); err != nil {
+	if err = c.intend(key, tx.ID()); err == nil {
+		err = turn.Record(promise)
+	}
+	if err != nil {
 		return false, fmt.Errorf("the payment was not sent: %w", err)
 	}
 	return false, nil

@@ -121,14 +121,14 @@ func TestExpiredRequestsMakeRoom(t *testing.T) {
 	require.Equal(t, []string{"later", "new", "sooner", "later"}, notes, "the list has it for good, and the one that gave its note away")
 }
 
-// notes are what a test lets notes be paid.
-type notes map[common.Hash]uint64
+// fakeNotes are what a test lets notes be paid.
+type fakeNotes map[common.Hash]uint64
 
-func (n notes) Paid(note common.Hash, _ common.Address) (uint256.Int, error) {
+func (n fakeNotes) Paid(note common.Hash, _ common.Address) (uint256.Int, error) {
 	return *uint256.NewInt(n[note]), nil
 }
 
-func (n notes) Still(f func() error) error { return f() }
+func (n fakeNotes) Still(f func() error) error { return f() }
 
 // TestARequestKnowsWhatWasPaidOfIt: and not what its note was paid before it was made, for an earlier
 // request that has expired or was removed.
@@ -136,7 +136,7 @@ func TestARequestKnowsWhatWasPaidOfIt(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
-	l, note, paid := w.client(store).Requests(), fastpay.NoteHash("INV-1"), notes{}
+	l, note, paid := w.client(store).Requests(), fastpay.NoteHash("INV-1"), fakeNotes{}
 	l.notes = paid
 	requirePaid := func(want uint64) {
 		t.Helper()
@@ -211,7 +211,7 @@ func TestOrderOf(t *testing.T) {
 	r.Payee = common.Address{7}
 	order, err := c.OrderOf(&r)
 	require.NoError(t, err)
-	require.Equal(t, Order{To: r.Payee, Asset: asset, Amount: r.Amount, Note: "INV-1", Parents: Parents{Auto: true}}, order)
+	require.Equal(t, Order{To: r.Payee, Asset: asset, Amount: r.Amount, Note: "INV-1", HashOnly: true, Parents: Parents{Auto: true}}, order)
 	r.Expires = uint64(c.cfg.Now().Unix())
 	_, err = c.OrderOf(&r)
 	require.ErrorIs(t, err, request.ErrExpired)

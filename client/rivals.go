@@ -199,6 +199,14 @@ func (c *Client) Rival(account common.Address) (id fastpay.ID, found bool) {
 	return id, found
 }
 
+// Acknowledge tells the wallet that its owner has signed a payment elsewhere, so that this one payment causes no [ErrRival]
+// in this run. Call it before the payment is sent. The caller answers for it if the wallet signs for the same slot.
+func (c *Client) Acknowledge(id fastpay.ID) {
+	c.rivals.mu.Lock()
+	defer c.rivals.mu.Unlock()
+	c.rivals.past[id] = true
+}
+
 // Resume pays from an account again, after [ErrRival]. The caller answers for it that the other
 // program pays no more.
 func (c *Client) Resume(account common.Address) error {

@@ -39,21 +39,18 @@ func BatchDigest(committeeID common.Hash, key ed25519.PublicKey, count int, root
 
 // BatchRoot sorts ids in place and returns the root of a batch over them, where money is in ordinary accounts; see
 // [Committee.BatchRoot]. It fails if there are none, too many, or doubles.
-func BatchRoot(ids []ID) (common.Hash, error) {
+func BatchRoot(ids []ID) (common.Hash, error) { return usualHashes.batchRoot(ids) }
+
+// BatchRoot sorts ids in place and returns the root of a batch of the committee's over them. It fails if there are none,
+// too many, or doubles.
+func (c *Committee) BatchRoot(ids []ID) (common.Hash, error) { return c.hashes().batchRoot(ids) }
+
+func (h *hashes) batchRoot(ids []ID) (common.Hash, error) {
 	sort.Slice(ids, func(i, j int) bool { return ids[i].Cmp(ids[j]) < 0 })
 	if err := checkBatchIDs(ids); err != nil {
 		return common.Hash{}, err
 	}
-	return usualHashes.tree(ids).root(), nil
-}
-
-// BatchRoot sorts ids in place and returns the root of a batch of the committee's over them. It fails if there are none,
-// too many, or doubles.
-func (c *Committee) BatchRoot(ids []ID) (common.Hash, error) {
-	if _, err := BatchRoot(ids); err != nil || !c.inVault() {
-		return BatchRoot(ids)
-	}
-	return vaultHashes.tree(ids).root(), nil
+	return h.tree(ids).root(), nil
 }
 
 // NewBatch builds a CertBatch from sorted ids and the member's signature over

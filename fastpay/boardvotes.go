@@ -189,9 +189,6 @@ func (b *Board) certify(rec *record) {
 	for rec != nil && !rec.certified {
 		b.protect(rec, func() { rec.certified = true })
 		b.hold(rec)
-		if rec.committee.inVault() {
-			return // the contract wants a quorum's votes for each payment
-		}
 		rec = rec.lane.predecessor(rec)
 	}
 }
@@ -199,7 +196,7 @@ func (b *Board) certify(rec *record) {
 // inheritCertified marks a payment that arrives after its certified descendant.
 func (b *Board) inheritCertified(rec *record) {
 	for _, next := range rec.lane.at(rec.tx.env.Seq + 1) {
-		if next.certified && !rec.committee.inVault() && rec.lane.predecessor(next) == rec {
+		if next.certified && rec.lane.predecessor(next) == rec {
 			b.certify(rec)
 			return
 		}

@@ -88,6 +88,7 @@ func (b *Board) revert(number uint64) {
 		recent = recent[:len(recent)-1]
 		l.lane.open(l.seq).use = nil
 		l.lane.nonce = min(l.lane.nonce, l.seq)
+		l.lane.holding = nil
 		l.lane.countHoles()
 		b.bumpSlot(l.lane, l.seq)
 		l.lane.tidy(l.seq)
@@ -151,6 +152,7 @@ func (b *Board) land(lane *laneRecords, seq uint64, u *use) {
 		lane.holes--
 	}
 	slot.use = u
+	lane.spend()
 	b.bumpSlot(lane, seq)
 	for _, rec := range slot.records {
 		b.indebt(rec)
@@ -322,8 +324,8 @@ type LaneQuestion struct {
 // Questions returns up to max lanes that have payments but were never read at
 // the node, or whose payments' expiry has passed since: first those with payments
 // that are promised or certified, then those that were read the longest ago. Answer
-// with [Board.NoteNonce] and with [Board.NoteOutcome] for the missing slots. It costs as
-// much as there are such lanes.
+// with [Board.NoteNonce] and with [Board.NoteOutcome] for the missing slots, in a vault also with
+// [Board.NoteHolding]. It costs as much as there are such lanes.
 func (b *Board) Questions(max int) []LaneQuestion {
 	type question struct {
 		lane *laneRecords
@@ -385,7 +387,7 @@ func (b *Board) asks(lane *laneRecords) *record {
 		}
 		for _, rec := range slot.records {
 			overdue := b.chain.finalized.Time >= rec.tx.env.ValidBefore && lane.readAt.Time < rec.tx.env.ValidBefore
-			if !(lane.unread() && b.chain.finalized != (Block{}) || overdue || slot.seq < lane.nonce) {
+			if !((lane.unread() || lane.holdingWanted) && b.chain.finalized != (Block{}) || overdue || slot.seq < lane.nonce) {
 				continue
 			}
 			if rec.protected() {

@@ -11,7 +11,8 @@ import (
 // predecessors by prev and its pending parents, each before what stands on it,
 // and the payment last (section 4.7). What a block has executed is left out, and
 // so are parents that can no longer execute: they fund nothing. It reports false
-// if a part is unknown, or not certified: then nothing of it may be submitted.
+// if a part is unknown, or not certified: then nothing of it may be submitted. In a vault
+// each part needs a QC of its own, so that the caller can settle without the members.
 func (b *Board) PendingClosure(id ID) (order []*Tx, complete bool) {
 	return b.PendingClosureWithin(id, math.MaxInt)
 }
@@ -19,17 +20,16 @@ func (b *Board) PendingClosure(id ID) (order []*Tx, complete bool) {
 // PendingClosureWithin does that for who has no time for more than max payments, and
 // reports false if there are.
 func (b *Board) PendingClosureWithin(id ID, max int) (order []*Tx, complete bool) {
-	return b.PendingClosureBut(id, max, nil)
+	c := closure{board: b, max: max, alone: true}
+	return c.of(id)
 }
 
 // PendingClosureBut does that and leaves out the payments for which known is true, with all
-// that they stand on: who hands payments over one after the other knows them.
+// that they stand on: who hands payments over one after the other knows them. It is for
+// members, who sign a list for what has no QC of its own.
 func (b *Board) PendingClosureBut(id ID, max int, known func(ID) bool) (order []*Tx, complete bool) {
-	c := closure{board: b, max: max, known: known, done: make(map[ID]bool)}
-	if !c.visit(id) {
-		return nil, false
-	}
-	return c.order, true
+	c := closure{board: b, max: max, known: known}
+	return c.of(id)
 }
 
 // closure collects payments in the order in which the chain can execute them.
@@ -39,6 +39,16 @@ type closure struct {
 	known func(ID) bool
 	done  map[ID]bool
 	order []*Tx
+	alone bool   // see [record.settlesAlone]
+	cover *cover // nil: balances are not looked at
+}
+
+func (c *closure) of(id ID) (order []*Tx, complete bool) {
+	c.done = make(map[ID]bool)
+	if !c.visit(id) {
+		return nil, false
+	}
+	return c.order, true
 }
 
 // visit adds a payment behind what it stands on, and reports false if something is unknown,
@@ -57,7 +67,7 @@ func (c *closure) visit(id ID) bool {
 		if rec.use() != nil || c.known != nil && c.known(id) {
 			break
 		}
-		if !rec.certified || len(c.done)+len(run) >= c.max {
+		if !rec.certified || c.alone && !rec.settlesAlone() || len(c.done)+len(run) >= c.max {
 			return false
 		}
 		run = append(run, rec)
@@ -73,7 +83,7 @@ func (c *closure) visit(id ID) bool {
 			continue // what it stands on stands on it no more: payments name others by hash
 		}
 		c.done[rec.tx.id] = true
-		if i == len(run)-1 && !c.debts(rec) {
+		if i == len(run)-1 && c.cover == nil && !c.debts(rec) {
 			return false
 		}
 		for _, parent := range rec.tx.env.Parents {
@@ -81,7 +91,7 @@ func (c *closure) visit(id ID) bool {
 				return false
 			}
 		}
-		if len(c.done) > c.max {
+		if c.cover != nil && !c.pays(rec) || len(c.done) > c.max {
 			return false
 		}
 		c.order = append(c.order, rec.tx)
@@ -153,18 +163,28 @@ type Lack struct {
 	// Lanes are those of which payments are missing, by id, with the first slot to ask for.
 	Lanes map[common.Hash]uint64
 	IDs   []ID // payments that others cite
-	// Unread is set if the node has to say first which slots of a lane are used.
+	// Unread is set if the node has to say first which slots of a lane are used, or what its account holds.
 	Unread bool
 }
+
+// None reports whether there is nothing to ask for.
+func (l Lack) None() bool { return !l.Unread && len(l.Lanes)+len(l.IDs) == 0 }
 
 // maxLack bounds the payments that a search for missing ones goes through.
 const maxLack = 256
 
 // Lack returns what is not known of what a payment stands on: the parts that make
-// [Board.PendingClosure] report false.
+// [Board.PendingClosure] or [Board.CoveredClosure] report false.
 func (b *Board) Lack(id ID) Lack {
 	lack := Lack{Lanes: make(map[common.Hash]uint64)}
 	todo, seen := []ID{id}, make(map[ID]bool)
+	if c := b.payeeClosure(id, maxLack); c.cover != nil {
+		_, complete := c.of(id)
+		lack.Unread = complete && c.cover.unread
+		if !complete {
+			todo = append(todo, c.cover.lacking...)
+		}
+	}
 	for len(todo) > 0 && len(seen) < maxLack {
 		id := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
@@ -173,7 +193,7 @@ func (b *Board) Lack(id ID) Lack {
 		}
 		seen[id] = true
 		rec, held := b.records[id]
-		if !held || !rec.certified && rec.use() == nil {
+		if !held || !rec.settlesAlone() && rec.use() == nil {
 			lack.IDs = append(lack.IDs, id)
 		}
 		if !held || rec.use() != nil {

@@ -37,6 +37,7 @@ type Member struct {
 type Committee struct {
 	id     common.Hash
 	body   committeeBody
+	domain common.Hash // of EIP-712, in a vault
 	total  uint64
 	quorum uint64
 	index  map[[ed25519.PublicKeySize]byte]int

@@ -63,6 +63,9 @@ func (e *Election) Chosen() *Proposal {
 // hash stands for, nil if it is not known. If the members stand by an unknown one nothing is taken in: lacking is
 // its hash, and no decision may rely on this block before it is known.
 func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.Hash) *Proposal) (chosen *Proposal, lacking common.Hash) {
+	if p := e.Chosen(); p != nil && time >= p.committee.Start() {
+		return nil, common.Hash{} // the office is over, and members may have signed for that successor
+	}
 	next := slices.Clone(e.state.Approvals)
 	for _, a := range approvals {
 		next = append(slices.DeleteFunc(next, func(old Approval) bool { return old.Sponsor == a.Sponsor }), a)

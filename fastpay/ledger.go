@@ -157,6 +157,9 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if err := e.anticipate(tx); err != nil {
 		return nil, err
 	}
+	if refusal, _ := e.policy(tx); refusal != nil && l.committee.inVault() {
+		return nil, forbidden(refusal) // a vault that is short voids the credits too, which would hide the reason
+	}
 	if err := e.checkFunds(tx, lane, below, account, now); err != nil {
 		return nil, err
 	}
@@ -449,6 +452,10 @@ func forbidden(refusal error) error {
 		return nil
 	case errors.Is(refusal, tx76.ErrReceivePolicy):
 		return refuse(ReceivePolicy, "%v", refusal)
+	case errors.Is(refusal, tx76.ErrUnbacked):
+		return refuse(TemporaryUnavailable, "%v", refusal)
+	case errors.Is(refusal, tx76.ErrVaultPayee):
+		return refuse(NotPaymentTx, "%v", refusal)
 	}
 	return passing{refuse(NotPaymentTx, "the token refuses the transfer: %v", refusal)}
 }

@@ -101,9 +101,6 @@ func (c *Committee) checkProposal(p *Proposal) error {
 	if p.predecessor != c.ID() {
 		return refuse(WrongCommittee, "the proposal is for the successor of committee %s, not of %s", short(p.predecessor), short(c.ID()))
 	}
-	if c.inVault() {
-		return invalid("proposal: a vault has to be told who follows, and members cannot do that yet")
-	}
 	if err := c.checkSuccessor(p.committee, p.seats); err != nil {
 		return invalid("proposal: %v", err)
 	}
@@ -146,6 +143,8 @@ func (c *Committee) checkSuccessor(next *Committee, seats []Seat) error {
 	switch {
 	case next.ChainID() != c.ChainID() || next.LaneKind() != c.LaneKind():
 		return fmt.Errorf("it is for another chain or other lanes than the committee before")
+	case next.Vault() != c.Vault():
+		return fmt.Errorf("its money is in vault %s, that of the committee before in %s", next.Vault(), c.Vault())
 	case next.Epoch() != c.Epoch()+1:
 		return fmt.Errorf("its epoch is %d, after %d comes %d", next.Epoch(), c.Epoch(), c.Epoch()+1)
 	case next.Start() <= c.Start():

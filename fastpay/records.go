@@ -152,6 +152,9 @@ type laneRecords struct {
 	dying  bool   // a payment has expired unexecuted, as far as readAt tells
 	owed   []debt
 	view   laneView
+
+	holding       *holding // in a vault, once the node has told it
+	holdingWanted bool     // a payee waits for a newer one
 }
 
 // debt is a payment that an executed one of a lane cites: what stands on that one may need

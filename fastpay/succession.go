@@ -2,6 +2,7 @@ package fastpay
 
 import (
 	"crypto/ed25519"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -15,10 +16,12 @@ const MaxSuccession = MaxProposal + 80<<10
 // more to know the other, and no chain. Immutable; safe for concurrent use.
 type Succession struct {
 	proposal *Proposal
+	words    []Word
 	raw      []byte
 }
 
-// Word is a member's signature for a successor.
+// Word is a member's signature for a successor. In a vault it is two, one behind the other: that of [SuccessionDigest],
+// which alone covers the seats, and the voter's of [VaultSuccessorDigest], which the contract reads.
 type Word struct {
 	Signer    uint64
 	Signature []byte
@@ -35,7 +38,8 @@ func SuccessionDigest(predecessor, proposal common.Hash) common.Hash {
 	return H(tagSuccession, predecessor[:], proposal[:])
 }
 
-// VerifyWord returns an error if a word is no member's for a successor.
+// VerifyWord returns an error if a word is no member's for a successor, where money is in ordinary accounts; see
+// [Committee.VerifyWordFor].
 func (c *Committee) VerifyWord(proposal common.Hash, w Word) error {
 	signer, err := c.signer(w.Signer)
 	if err != nil {
@@ -43,6 +47,26 @@ func (c *Committee) VerifyWord(proposal common.Hash, w Word) error {
 	}
 	if !c.verify(signer, SuccessionDigest(c.ID(), proposal), w.Signature) {
 		return invalid("succession: signature of member %d does not verify", signer)
+	}
+	return nil
+}
+
+// VerifyWordFor returns an error if a word is no member's for a proposed successor. In a vault it counts only if the
+// contract takes it too.
+func (c *Committee) VerifyWordFor(p *Proposal, w Word) error {
+	size := ed25519.SignatureSize
+	if c.inVault() {
+		size *= 2
+	}
+	if len(w.Signature) != size {
+		return invalid("succession: a signature has %d bytes, want %d", len(w.Signature), size)
+	}
+	forPeers, forVault := w.Signature[:ed25519.SignatureSize], w.Signature[ed25519.SignatureSize:]
+	if err := c.VerifyWord(p.hash, Word{w.Signer, forPeers}); err != nil {
+		return err
+	}
+	if c.inVault() && !verifyVaultVote(c.Member(int(w.Signer)).NodeKey, VaultSuccessorDigest(c.ID(), p.committee.ID()), (*[64]byte)(forVault)) {
+		return invalid("succession: signature of member %d for the vault does not verify", w.Signer)
 	}
 	return nil
 }
@@ -57,7 +81,7 @@ func (c *Committee) NewSuccession(p *Proposal, words []Word) *Succession {
 	if weight < c.Quorum() {
 		return nil
 	}
-	return &Succession{p, encode(&successionBody{p.content, words})}
+	return &Succession{p, slices.Clone(words), encode(&successionBody{p.content, words})}
 }
 
 // ParseSuccession decodes and verifies which committee has followed this one.
@@ -81,10 +105,7 @@ func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 		if i > 0 && w.Signer <= body.Words[i-1].Signer {
 			return nil, invalid("succession: signatures do not ascend strictly by signer at %d", i)
 		}
-		if len(w.Signature) != ed25519.SignatureSize {
-			return nil, invalid("succession: a signature has %d bytes", len(w.Signature))
-		}
-		if err := c.VerifyWord(p.hash, w); err != nil {
+		if err := c.VerifyWordFor(p, w); err != nil {
 			return nil, err
 		}
 		weight += c.Weight(int(w.Signer))
@@ -92,11 +113,23 @@ func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 	if weight < c.Quorum() {
 		return nil, invalid("succession weighs %d of %d, the quorum is %d", weight, c.Total(), c.Quorum())
 	}
-	return &Succession{p, raw}, nil
+	return &Succession{p, body.Words, raw}, nil
 }
 
 // Proposal is what was chosen, with the new committee.
 func (s *Succession) Proposal() *Proposal { return s.proposal }
+
+// VaultWords returns the part of each word that the contract of a vault reads, ascending by signer; none without a vault.
+// Do not modify the signatures.
+func (s *Succession) VaultWords() (parts []Word) {
+	if !s.proposal.committee.inVault() {
+		return nil
+	}
+	for _, w := range s.words {
+		parts = append(parts, Word{w.Signer, w.Signature[ed25519.SignatureSize:]})
+	}
+	return parts
+}
 
 // Encode returns the succession as it is passed on and stored. Do not modify.
 func (s *Succession) Encode() []byte { return s.raw }

@@ -355,3 +355,16 @@ func TestASlotWaitsForThePaymentOfAnotherCommittee(t *testing.T) {
 	noError(t, err)
 	equal(t, "seq", got.Seq, 0)
 }
+
+// Members sign for a successor from its start on. If approvals counted after that, they could sign for two.
+func TestAChoiceIsFinalOnceItsOfficeHasBegun(t *testing.T) {
+	const start = 50_000
+	e, all := newElectorate(t), []int{0, 1, 2, 3}
+	first, second := e.propose(start, all), e.propose(10*start, all)
+	for time, want := range map[uint64]*Proposal{start - 1: second, start: first} {
+		election := e.election(ElectionState{})
+		election.Read(2_000, e.approve(first, all...), e.proposal)
+		election.Read(time, e.approve(second, all...), e.proposal)
+		equal(t, "chosen", election.Chosen().Hash(), want.Hash())
+	}
+}

@@ -12,8 +12,8 @@ import (
 )
 
 // What the money's place changes (section 11). A vault is a contract that holds it and executes certified payments
-// alone, so what payers sign and members vote for has the form that the contract reads. Everything else in this
-// package is the same for both kinds.
+// alone, so what payers sign and members vote for has the form that the contract reads. That is in the files
+// named vault*.go. Everything else in this package is the same for both kinds.
 
 // Hashes of the contract's types and of what its members sign.
 var (
@@ -24,6 +24,7 @@ var (
 		"Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,bool payout,uint64 validBefore,Context context)" +
 			vaultContextType))
 	vaultContext = crypto.Keccak256Hash([]byte(vaultContextType))
+	noParents    = crypto.Keccak256Hash()
 
 	vaultCommittee = crypto.Keccak256Hash([]byte("allegro/v1/vault/committee"))
 	vaultVotes     = crypto.Keccak256Hash([]byte("allegro/v1/vault/votes"))
@@ -61,7 +62,7 @@ func NewVaultCommittee(chainID, epoch, start, end uint64, vault common.Address, 
 		seen[m.NodeKey] = true
 	}
 	c.body.Terms = &terms{vault: vault}
-	c.id = c.vaultID()
+	c.id, c.domain = c.vaultID(), domainOf(chainID, vault)
 	return c, nil
 }
 
@@ -114,9 +115,16 @@ func (c *Committee) vaultID() common.Hash {
 	return crypto.Keccak256Hash(list)
 }
 
+func domainOf(chainID uint64, vault common.Address) common.Hash {
+	return crypto.Keccak256Hash(words(vaultDomain, vaultName, vaultVersion, wordOf(chainID), addressWord(vault)))
+}
+
 // vaultTxID is what the payer of an envelope signs, by EIP-712, and the payment's id.
 func (c *Committee) vaultTxID(e *Envelope) ID {
-	domain := crypto.Keccak256Hash(words(vaultDomain, vaultName, vaultVersion, wordOf(e.ChainID), addressWord(c.Vault())))
+	domain := c.domain
+	if e.ChainID != c.body.ChainID {
+		domain = domainOf(e.ChainID, c.Vault())
+	}
 	payout := uint64(0)
 	if e.Payout {
 		payout = 1
@@ -128,7 +136,11 @@ func (c *Committee) vaultTxID(e *Envelope) ID {
 
 // VaultContext is the hash of what the contract does not look at of a payment.
 func (e *Envelope) VaultContext() common.Hash {
-	return crypto.Keccak256Hash(words(vaultContext, e.Prev, wordOf(e.Restart), crypto.Keccak256Hash(joined(e.Parents)), e.Note))
+	parents := noParents
+	if len(e.Parents) > 0 {
+		parents = crypto.Keccak256Hash(joined(e.Parents))
+	}
+	return crypto.Keccak256Hash(words(vaultContext, e.Prev, wordOf(e.Restart), parents, e.Note))
 }
 
 // vaultHashes is the tree that the contract builds. Its nodes need no tags: an id is computed from the payment, and
@@ -137,10 +149,6 @@ var vaultHashes = hashes{
 	leaf: func(id ID) common.Hash { return id },
 	node: func(left, right common.Hash) common.Hash { return crypto.Keccak256Hash(left[:], right[:]) },
 }
-
-// ListRoot is the root over the payments of a list that a vault is to settle, in its order. Members sign it as that of a
-// batch ([Committee.SignRoot]), and all of them the same one.
-func (c *Committee) ListRoot(ids []ID) common.Hash { return c.hashes().tree(ids).root() }
 
 // vaultDigest is what members sign for a batch. It is the same for all of them, so that the contract computes it once.
 func vaultDigest(committee common.Hash, count int, root common.Hash) common.Hash {

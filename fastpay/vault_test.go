@@ -148,12 +148,17 @@ func TestVaultWantsAQuorumForEachPayment(t *testing.T) {
 	second := n.pay(t, 0, 1, 5, free, on(first))
 	noError(t, b.AddTx(first))
 	noError(t, b.AddTx(second))
+	equal(t, "a member signs for what nobody voted for", b.MayCosign(n.c, 3, first.ID()), false)
 	for _, ballot := range n.ballots(t, second.ID())[:3] {
 		noError(t, b.AddBatch(ballot))
 	}
 	if _, complete := b.PendingClosure(second.ID()); complete {
 		t.Error("a payment is handed over that stands on one without a quorum")
 	}
+	equal(t, "what a payee asks for", len(b.Lack(second.ID()).IDs), 1)
+	listed, _ := b.PendingClosureBut(second.ID(), MaxList, nil)
+	equal(t, "what members put on a list", len(listed), 2)
+	equal(t, "a member signs for what is below a QC", b.MayCosign(n.c, 3, first.ID()), true)
 	for _, ballot := range n.ballots(t, first.ID())[:3] {
 		noError(t, b.AddBatch(ballot))
 	}
@@ -221,10 +226,12 @@ type vaultVectors struct {
 	Body      common.Hash          `json:"body"`  // of the committee
 	Seed      hexutil.Bytes        `json:"seed"`  // of the first member's vote key
 	Voter     hexutil.Bytes        `json:"voter"` // that follows from it
+	List      common.Hash          `json:"list"`  // what members sign for the payments as a list
 	Payments  []vaultPaymentVector `json:"payments"`
 	Batch     vaultBatchVector     `json:"batch"`
 	Successor common.Hash          `json:"successor"` // what members sign for the committee as if it followed itself
 	QC        hexutil.Bytes        `json:"qc"`        // of the first payment
+	Change    vaultChangeVector    `json:"change"`
 }
 
 type vaultPaymentVector struct {
@@ -251,6 +258,7 @@ func makeVaultVectors(t testing.TB) vaultVectors {
 	v.Voter = voter[:]
 	first := n.pay(t, 0, 1, 50, free)
 	second := n.pay(t, 0, 1, 7, free, on(first), citingIDs(3), noted(7), func(e *Envelope) { e.Payout = true })
+	v.List = n.c.ListDigest([]ID{first.ID(), second.ID()})
 	for _, tx := range []*Tx{first, second} {
 		e := tx.Envelope()
 		v.Payments = append(v.Payments, vaultPaymentVector{e.Encode(), e.Payout, e.VaultContext(), tx.ID(), tx.Encode()})
@@ -264,6 +272,7 @@ func makeVaultVectors(t testing.TB) vaultVectors {
 		certificates = append(certificates, certificateOf(b, first.ID()))
 	}
 	v.QC = NewQC(n.c, first, certificates).Encode()
+	v.Change = vectorOfVaultChange(t, n)
 	return v
 }
 

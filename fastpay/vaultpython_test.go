@@ -28,11 +28,11 @@ func TestVaultVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 
 	text, err := os.ReadFile(vaultVectorsFile)
 	noError(t, err)
-	for _, field := range []string{"vault", "body", "context", "tx_id", "rlp", "fastpay_tx", "root", "digest", "bytes", "successor"} {
+	for _, field := range []string{"vault", "body", "context", "tx_id", "rlp", "fastpay_tx", "root", "digest", "bytes", "successor", "proposal", "succession"} {
 		t.Run(field, func(t *testing.T) {
 			var tree map[string]any
 			noError(t, json.Unmarshal(text, &tree))
-			if !spoil(tree, field) && !spoil(tree["batch"], field) {
+			if !spoil(tree, field) && !spoil(tree["batch"], field) && !spoil(tree["change"], field) {
 				t.Fatalf("no field %q in the vectors", field)
 			}
 			spoilt, err := json.Marshal(tree)

@@ -65,6 +65,10 @@ type Config struct {
 	Responder Responder
 	// Successions answers who asks which committees have followed; nil: nobody is answered.
 	Successions SuccessionResponder
+	// Cosigner answers members who want a list signed; nil: nobody is answered.
+	Cosigner Cosigner
+	// NoteKeeper answers wallets that leave or fetch notes; nil: nobody is answered.
+	NoteKeeper NoteKeeper
 
 	// Registerer gets this node's metrics and libp2p's; nil keeps none. Nodes of
 	// one process need different registries or wrapped ones.

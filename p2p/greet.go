@@ -29,6 +29,8 @@ const (
 	probeTimeout = 2 * time.Second
 	// healAfter is what subscriptions get to arrive again after a gossip stream was lost.
 	healAfter = time.Second
+	// subscribeWithin is what those of a member get after its hello: they may have been lost before it.
+	subscribeWithin = 10 * time.Second
 	// learnedTTL is how long addresses heard in hello are dialed: until the next
 	// hello, in a network whose peers stay for hours.
 	learnedTTL = time.Hour
@@ -179,6 +181,7 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 	}
 	if key != nil {
 		n.host.ConnManager().Protect(id, protectTag)
+		n.tasks.start(func() { n.heal(ctx, id, subscribeWithin) })
 	}
 	n.dialer.poke(id)
 	n.log.Debugw("hello", "peer", id, "role", resp.Role, "version", resp.Version, "member", key != nil)
@@ -202,8 +205,8 @@ func (n *Node) probe(ctx context.Context, conn network.Conn) {
 // heal disconnects a connected peer that subscribes to nothing any more. Pubsub forgets the
 // subscriptions with the gossip stream of either side, which may end alone or with one of several
 // connections. The peer, whose own stream may live, would announce them on a new one only.
-func (n *Node) heal(ctx context.Context, id PeerID) {
-	pause(ctx, nil, healAfter)
+func (n *Node) heal(ctx context.Context, id PeerID, after time.Duration) {
+	pause(ctx, nil, after)
 	if committee, ok := n.roster.committeeOf(id); ok && ctx.Err() == nil {
 		if _, joined := n.gossip.room(committee); joined && !n.gossip.subscribes(id) {
 			n.log.Infow("disconnecting peer: pubsub has lost its subscriptions", "peer", id)

@@ -153,6 +153,12 @@ const (
 	// Successions are few and asked for all the time: nearly all requests and responses are a few bytes.
 	successionStreams, successionStreamsPerPeer = 256, 8
 	successionMemory                            = 64 << 20
+	// A member has one list signed at a time, but does not wait for those who are behind.
+	cosignStreams, cosignStreamsPerPeer = 1024, 32
+	cosignMemory                        = 32 << 20
+	// A wallet offers keys, sends and fetches, with one request at a time for each.
+	notesStreams, notesStreamsPerPeer = 1024, 16
+	notesMemory                       = 32 << 20
 
 	// streamsPerConn is what a peer has open at once on average: three that stay open, and
 	// requests. Yamux counts streamMemory for each from the start, the most that a peer may
@@ -169,6 +175,8 @@ const (
 	followService = "allegro.follow"
 
 	successionService = "allegro.succession"
+	cosignService     = "allegro.cosign"
+	notesService      = "allegro.notes"
 )
 
 // newResourceManager returns libp2p's automatically scaled limits with room for the
@@ -203,6 +211,12 @@ func newResourceManager(l *Limits, quiet bool) (network.ResourceManager, error) 
 		Protocol:     map[protocol.ID]rcmgr.ResourceLimits{helloProtocol: hello, submitProtocol: submit, syncProtocol: syncs, followProtocol: follow, successionProtocol: succession},
 		ProtocolPeer: map[protocol.ID]rcmgr.ResourceLimits{helloProtocol: helloPeer, submitProtocol: submitPeer, syncProtocol: syncPeer, followProtocol: followPeer, successionProtocol: successionPeer},
 	}
+	cosign, cosignPeer := service(forAll(cosignStreams), cosignMemory), service(cosignStreamsPerPeer, cosignMemory/4)
+	limits.Service[cosignService], limits.ServicePeer[cosignService] = cosign, cosignPeer
+	limits.Protocol[cosignProtocol], limits.ProtocolPeer[cosignProtocol] = cosign, cosignPeer
+	notes, notesPeer := service(forAll(notesStreams), notesMemory), service(notesStreamsPerPeer, notesMemory/4)
+	limits.Service[notesService], limits.ServicePeer[notesService] = notes, notesPeer
+	limits.Protocol[notesProtocol], limits.ProtocolPeer[notesProtocol] = notes, notesPeer
 	// Each peer is identified, pings, and has a gossip stream in both directions.
 	each := service(conns, int64(2*conns*streamMemory))
 	each.Streams *= 2

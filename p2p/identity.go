@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/internal/private"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
 )
@@ -89,8 +89,8 @@ func LoadIdentity(path string) (Identity, error) {
 	if !info.Mode().IsRegular() || info.Size() > maxKeyFile {
 		return Identity{}, fmt.Errorf("transport key %s: not a key file: move it away and create a new one", path)
 	}
-	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return Identity{}, fmt.Errorf("transport key %s has mode %04o, others can read it: chmod 600 %s", path, mode, shell.Word(path))
+	if err := private.Check(path, info.Mode()); err != nil {
+		return Identity{}, fmt.Errorf("transport key %w", err)
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -115,7 +115,7 @@ func (i Identity) Save(path string) error {
 	if err != nil {
 		return fmt.Errorf("encoding transport key: %w", err)
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), ".key-*") // of mode 0600
+	f, err := private.CreateTemp(filepath.Dir(path), ".key-")
 	if err != nil {
 		return fmt.Errorf("writing transport key: %w", err)
 	}

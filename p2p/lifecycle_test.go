@@ -470,3 +470,28 @@ func TestGossipStreamDies(t *testing.T) {
 		})
 	}
 }
+
+// TestGossipStreamDiesBeforeTheHello: a member whose subscriptions were lost while its hello was on
+// the way is reached all the same.
+func TestGossipStreamDiesBeforeTheHello(t *testing.T) {
+	for _, dir := range []network.Direction{network.DirInbound, network.DirOutbound} {
+		t.Run(dir.String(), func(t *testing.T) {
+			play(t, 1, func(s *scene) {
+				answer := make(chan struct{})
+				member := s.start(validator(0), 0, func(c *p2p.Config) {
+					sign := c.SignHello
+					c.SignHello = func(ctx context.Context, committee common.Hash, requester, responder []byte, nonce [32]byte) ([]byte, error) {
+						<-answer
+						return sign(ctx, committee, requester, responder, nonce)
+					}
+				})
+				client := s.start("c0", -1)
+				time.Sleep(2 * time.Second)
+				client.ResetGossip(member.ID(), dir)
+				time.Sleep(time.Second)
+				close(answer)
+				s.ready(client)
+			})
+		})
+	}
+}

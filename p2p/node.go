@@ -99,7 +99,7 @@ func New(cfg Config) (_ *Node, err error) {
 	n.gossip.tracer.heard = n.dialer.hear
 	n.gossip.silent = func(id PeerID) {
 		if n.roster.isGreeted(id) {
-			n.tasks.start(func() { n.heal(n.active, id) })
+			n.tasks.start(func() { n.heal(n.active, id, healAfter) })
 		}
 	}
 	n.gossip.tracer.drops.watch(n.active, n.log, n.tasks.start)
@@ -108,6 +108,12 @@ func New(cfg Config) (_ *Node, err error) {
 	n.server.serve(n.active, n.syncService()) // a waiting sync ends at once
 	if n.following.sink == nil {
 		n.serveFollow(n.life)
+	}
+	if cfg.Cosigner != nil {
+		n.server.serve(n.active, n.cosignService())
+	}
+	if cfg.NoteKeeper != nil {
+		n.server.serve(n.active, n.notesService())
 	}
 	if cfg.Successions != nil {
 		n.server.serve(n.life, n.successionsService())

@@ -27,6 +27,8 @@ const (
 	followProtocol protocol.ID = "/allegro/follow/2" // frames both ways, see news.go
 
 	successionProtocol protocol.ID = "/allegro/succession/2"
+	cosignProtocol     protocol.ID = "/allegro/cosign/2"
+	notesProtocol      protocol.ID = "/allegro/notes/2"
 )
 
 // olderHello is what peers of version 1 speak. They are told apart by it, and not spoken to.

@@ -37,6 +37,7 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 		{string(helloProtocol), maxHello, maxHello, seconds(l.HelloTimeout), l.HelloRate, helloStreams, helloStreamsPerPeer, helloMemory, helloMemory},
 		{string(submitProtocol), maxSubmitRequest, maxSubmitResponse, seconds(l.SubmitTimeout), l.SubmitRate, submitStreams, submitStreamsPerPeer, submitMemory, submitMemory / 4},
 		{string(syncProtocol), maxSyncRequest, maxSyncResponse, seconds(l.SyncTimeout) + " and the wait asked for", l.SyncRate, syncStreams, syncStreamsPerPeer, syncMemory, syncMemory / 4},
+		{string(notesProtocol), maxNotesFrame, maxNotesFrame, seconds(notesTimeout), notesRate, notesStreams, notesStreamsPerPeer, notesMemory, notesMemory / 4},
 	} {
 		says(fmt.Sprintf("| `%s` | %s | %s | %s | %g/s, burst %s | %s, %s | %d MiB, %d MiB |",
 			row.protocol, grouped(row.request), grouped(row.response), row.deadline, float64(row.rate.PerSecond), grouped(row.rate.Burst),

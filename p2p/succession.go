@@ -103,7 +103,10 @@ func (n *Node) successionsService() *service {
 func (n *Node) answerSuccessors(req *successionRequestBody) []byte {
 	resp := n.cfg.Successions.Successors(SuccessionRequest{req.Committee, req.Proposals, req.Held})
 	b := successionResponseBody{Chosen: resp.Chosen, Start: resp.Start, Words: resp.Words}
-	size := successionOverhead + wordBytes*len(resp.Words)
+	size := successionOverhead
+	for _, w := range resp.Words {
+		size += wordOverhead + len(w.Signature)
+	}
 	fit := func(from [][]byte) (some [][]byte) {
 		for _, raw := range from {
 			if size += len(raw) + frameHeader; size > maxSuccession {
@@ -121,6 +124,6 @@ func (n *Node) answerSuccessors(req *successionRequestBody) []byte {
 const (
 	// successionOverhead bounds the bytes of a response beside its lists' contents.
 	successionOverhead = 256
-	// wordBytes bounds a word: an index, a signature and their headers.
-	wordBytes = 80
+	// wordOverhead bounds the bytes of a word beside its signature: an index and headers.
+	wordOverhead = 16
 )

@@ -14,7 +14,7 @@ import (
 )
 
 // Chain talks to a Tempo node by JSON-RPC, the peer's own or a backup of it. It keeps no state of the chain
-// but a bounded memory of outcomes, and makes no attempt twice: what to do
+// but a bounded memory of outcomes and backings, and makes no attempt twice: what to do
 // about an error is the caller's decision, see the sentinel errors.
 //
 // All methods are safe for concurrent use. Each exchange with the node is
@@ -28,6 +28,7 @@ type Chain struct {
 
 	receive   receivePolicies
 	outcomes  *lru.Cache[tx76.Slot, remembered]
+	backings  *lru.Cache[backingKey, Backing]
 	known     *knownAccounts
 	lost      *lru.Cache[tx76.Slot, lost]
 	finalized atomic.Uint64 // highest number seen under the finalized tag
@@ -79,8 +80,12 @@ func newChain(all []*node, opts Options) *Chain {
 	if err != nil {
 		panic(err) // the size is positive
 	}
+	backings, err := lru.New[backingKey, Backing](maxBackings)
+	if err != nil {
+		panic(err) // the size is positive
+	}
 	c := &Chain{opts: opts, metrics: newMetrics(opts.Registerer, opts.Now), outcomes: outcomes, known: newKnownAccounts(), lost: lostOnes,
-		receive: receivePolicies{asking: make(chan struct{}, 1)},
+		receive: receivePolicies{asking: make(chan struct{}, 1)}, backings: backings,
 	}
 	for _, n := range all {
 		n.logRange.Store(opts.LogRange)

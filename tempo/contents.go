@@ -56,6 +56,7 @@ const (
 const (
 	usesOfNonces  = iota
 	vaultMoves    // all that moves in the vault
+	newVaults     // anywhere on the chain
 	policyChanges // in the registry
 	tokenPolicies // which token has which policy
 	sentBy        // transfers from the followed accounts, or from anybody to anybody
@@ -149,6 +150,9 @@ func (f *Follower) eventsOf(b *block) []question {
 		first,
 		// Whatever the registry logs is a change, and hardforks have added kinds of them.
 		{of: b, about: policyChanges, logFilter: logFilter{Address: []common.Address{PolicyRegistry}, Topics: [][]common.Hash{}}},
+	}
+	if f.chain.inVault() { // an address that could be paid so far may have become a vault
+		questions = append(questions, question{of: b, about: newVaults, logFilter: logFilter{Topics: [][]common.Hash{{topicAppointed}}}})
 	}
 	if len(f.cfg.Tokens) > 0 {
 		questions = append(questions, question{of: b, about: tokenPolicies, logFilter: logFilter{
@@ -245,7 +249,7 @@ func (b *block) take(about int, log *types.Log, touched *touches) error {
 		b.outcomes = append(b.outcomes, use)
 	case vaultMoves:
 		return b.takeMove(log, touched)
-	case policyChanges, tokenPolicies:
+	case policyChanges, tokenPolicies, newVaults:
 		b.policies.note(log)
 	case sentBy, receivedBy:
 		t, ok := ParseTransfer(log)

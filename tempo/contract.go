@@ -2,13 +2,14 @@ package tempo
 
 import (
 	"context"
-	"crypto/ecdsa"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 
@@ -24,22 +25,33 @@ func (c *Chain) CodeHash(ctx context.Context, contract common.Address) (common.H
 	return crypto.Keccak256Hash(code), nil
 }
 
-// View returns what a contract answers at the newest block.
+// IsContract tells whether an account has code of its own at the newest block. One that borrows code (EIP-7702) has not.
+func (c *Chain) IsContract(ctx context.Context, account common.Address) (bool, error) {
+	var code hexutil.Bytes
+	err := c.call(ctx, query{"eth_getCode", []any{account, Latest}, &code})
+	_, borrowed := types.ParseDelegation(code)
+	return len(code) > 0 && !borrowed, err
+}
+
+// View returns what a contract answers at the newest block. The error is a [RevertError] if it reverts.
 func (c *Chain) View(ctx context.Context, contract common.Address, input []byte) ([]byte, error) {
 	var answer hexutil.Bytes
 	err := c.call(ctx, query{"eth_call", []any{callMsg{To: contract, Data: input}, Latest}, &answer})
+	if revert, ok := revertOf(err); ok {
+		return nil, revert
+	}
 	return answer, err
 }
 
-const (
-	// transactLife is how long the chain may execute a transaction of [Chain.Transact], in seconds. Without a nonce, 30
-	// are possible.
-	transactLife = 25
-	// transactTip is what it offers for its place, in attodollars per gas. Most wallets give this.
-	transactTip = 1_000_000_000
-	// transactPoll is how often the node is asked whether a block has it.
-	transactPoll = 200 * time.Millisecond
-)
+// ViewAt returns what a contract answers at a block.
+func (c *Chain) ViewAt(ctx context.Context, block Header, contract common.Address, input []byte) ([]byte, error) {
+	var answer hexutil.Bytes
+	err := c.call(ctx, query{"eth_call", []any{callMsg{To: contract, Data: input}, pinnedTo(block)}, &answer})
+	return answer, err
+}
+
+// transactPoll is how often the node is asked whether a block has a transaction.
+const transactPoll = 200 * time.Millisecond
 
 var (
 	// ErrReverted means that a block has a transaction, which had no effect but its fee.
@@ -47,19 +59,6 @@ var (
 	// ErrNotIncluded means that a transaction has expired, and that no block has it: nothing has happened.
 	ErrNotIncluded = errors.New("no block took the transaction before it expired")
 )
-
-// Payer is an account that makes transactions of its own, and pays their fees.
-type Payer struct {
-	Key      *ecdsa.PrivateKey
-	FeeToken common.Address
-	MaxFee   uint256.Int // attodollars per gas, without the tip
-}
-
-// Fee is the most that a transaction of the account's can cost, in units of the fee token. The account must hold it.
-func (p *Payer) Fee(gas uint64) *uint256.Int {
-	price := new(uint256.Int).AddUint64(&p.MaxFee, transactTip)
-	return Fee(gas, price)
-}
 
 // Transact makes calls in an account's name, all or none, and returns when a block has them. They are made once at most:
 // after [ErrReverted], [ErrNotIncluded] and [ErrRefused] they have had no effect; after another error they still may.
@@ -72,15 +71,34 @@ func (c *Chain) Transact(ctx context.Context, by Payer, gas uint64, calls ...tx7
 	if err != nil {
 		return common.Hash{}, err
 	}
-	tx := &tx76.Transaction{
-		ChainID: id, Gas: gas, Calls: calls, FeeToken: &by.FeeToken,
-		NonceKey: *new(uint256.Int).SetAllOne(), ValidBefore: head.Time + transactLife,
-	}
-	tx.MaxPriorityFeePerGas.SetUint64(transactTip)
-	tx.MaxFeePerGas.Add(&by.MaxFee, &tx.MaxPriorityFeePerGas)
-	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), by.Key); err != nil {
+	// Any past time does. Without it the chain would take the same calls, made twice in a second, for one transaction.
+	by.validAfter = rand.Uint64N(head.Time + 1)
+	tx, err := by.Sign(id, head.Time, gas, calls...)
+	if err != nil {
 		return common.Hash{}, err
 	}
+	return c.execute(ctx, tx)
+}
+
+// Transferred returns how much of a token an executed transaction has moved from one account to another.
+func (c *Chain) Transferred(ctx context.Context, tx common.Hash, token, from, to common.Address) (sum uint256.Int, err error) {
+	var r receipt
+	if err := c.call(ctx, query{"eth_getTransactionReceipt", []any{tx}, &r}); err != nil {
+		return sum, err
+	}
+	if !r.found {
+		return sum, fmt.Errorf("transaction %s has no receipt: %w", tx, ErrUnavailable)
+	}
+	for _, t := range r.effects.plain {
+		if t.Token == token && t.From == from && t.To == to {
+			sum.Add(&sum, &t.Amount)
+		}
+	}
+	return sum, nil
+}
+
+// execute sends a transaction that expires, and returns when a block has it.
+func (c *Chain) execute(ctx context.Context, tx *tx76.Transaction) (common.Hash, error) {
 	hash, err := c.Send(ctx, tx.Encode())
 	if err != nil && !errors.Is(err, ErrCheckNonce) {
 		return hash, err

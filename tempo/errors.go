@@ -44,7 +44,8 @@ var (
 
 	// ErrPolicy means that the token would revert a transfer between the two
 	// accounts, whatever the amount, and the error holds a [RevertError]; or that
-	// the payee refuses it, and the error is [tx76.ErrReceivePolicy] too.
+	// the payee refuses it, and the error is [tx76.ErrReceivePolicy] too. In a vault it
+	// can also be [tx76.ErrUnbacked] or [tx76.ErrVaultPayee].
 	ErrPolicy = errors.New("the token forbids this transfer")
 
 	// ErrFinalityViolated means that the node showed another hash for a block

@@ -23,6 +23,20 @@ func Fee(gas uint64, price *uint256.Int) *uint256.Int {
 	return fee.Div(fee, priceScale)
 }
 
+// BaseFee returns the least price of gas in the newest block, in attodollars.
+func (c *Chain) BaseFee(ctx context.Context) (uint64, error) {
+	var block struct {
+		BaseFee *hexutil.Uint64 `json:"baseFeePerGas"`
+	}
+	if err := c.call(ctx, query{"eth_getBlockByNumber", []any{Latest, false}, &block}); err != nil {
+		return 0, fmt.Errorf("reading the base fee: %w", err)
+	}
+	if block.BaseFee == nil {
+		return 0, fmt.Errorf("the newest block has no base fee: %w", ErrBadAnswer)
+	}
+	return uint64(*block.BaseFee), nil
+}
+
 // HasToken reports whether the chain has a TIP-20 token. Of Tempo's own ones, pathUSD alone is on every
 // network. Errors are [ErrUnreachable], [ErrBadAnswer] and [ErrUnavailable].
 func (c *Chain) HasToken(ctx context.Context, token common.Address) (bool, error) {

@@ -132,13 +132,15 @@ type Follower struct {
 	cfg   FollowerConfig
 
 	// Owned by the goroutine of Run.
-	window    *window // nil until the first look succeeded
-	announced bool    // an update was reported
-	span      int     // blocks read at once, 1 to cfg.MaxRange
-	proven    int     // up to so many span grows fast: more were too many before
+	window    *window     // nil until the first look succeeded
+	announced bool        // an update was reported
+	backed    common.Hash // the final block at which backings were read last
+	span      int         // blocks read at once, 1 to cfg.MaxRange
+	proven    int         // up to so many span grows fast: more were too many before
 
-	mu     sync.Mutex // guards status
-	status Status
+	mu       sync.Mutex // guards what follows
+	status   Status
+	backings map[common.Address]backingRead // by token
 }
 
 // NewFollower returns a follower of chain's node. Its clock, logger and metrics
@@ -148,7 +150,7 @@ func NewFollower(chain *Chain, cfg FollowerConfig) (*Follower, error) {
 	if err != nil {
 		return nil, fmt.Errorf("chain follower: %w", err)
 	}
-	return &Follower{chain: chain, cfg: cfg, span: cfg.MaxRange, proven: cfg.MaxRange}, nil
+	return &Follower{chain: chain, cfg: cfg, span: cfg.MaxRange, proven: cfg.MaxRange, backings: make(map[common.Address]backingRead)}, nil
 }
 
 // Run follows the chain until ctx ends and calls handle with each update, one

@@ -25,6 +25,19 @@ func (c *Chain) NonceAt(ctx context.Context, number uint64, hash common.Hash, ow
 // NoncesAt is [Chain.NonceAt] for many lanes, in as few exchanges as the node allows. With
 // an error nothing is known about any.
 func (c *Chain) NoncesAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]uint64, error) {
+	holdings, err := c.HoldingsAt(ctx, number, hash, lanes)
+	if err != nil {
+		return nil, err
+	}
+	nonces := make([]uint64, len(lanes))
+	for i, h := range holdings {
+		nonces[i] = h.Nonce
+	}
+	return nonces, nil
+}
+
+// HoldingsAt is [Chain.NoncesAt] with all else that a vault tells in the same answer. Of a lane outside it has the nonce alone.
+func (c *Chain) HoldingsAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]tx76.Holding, error) {
 	words := make([]hexutil.Bytes, len(lanes))
 	queries := make([]query, len(lanes))
 	for i, lane := range lanes {
@@ -37,21 +50,21 @@ func (c *Chain) NoncesAt(ctx context.Context, number uint64, hash common.Hash, l
 	if err := c.batch(ctx, queries); err != nil {
 		return nil, fmt.Errorf("reading nonces of %d lanes at block %d: %w", len(lanes), number, err)
 	}
-	nonces := make([]uint64, len(lanes))
+	holdings := make([]tx76.Holding, len(lanes))
 	for i, lane := range lanes {
 		var err error
 		if _, inside := c.vaultToken(lane); inside {
 			var a Account
 			if err = a.decodeVault(words[i]); err == nil {
-				nonces[i] = a.Nonce
+				holdings[i] = tx76.Holding{Nonce: a.Nonce, Balance: a.Balance, Exiting: a.Exiting}
 				continue
 			}
 		}
-		if nonces[i], err = DecodeUint64(words[i]); err != nil {
+		if holdings[i].Nonce, err = DecodeUint64(words[i]); err != nil {
 			return nil, fmt.Errorf("nonce of %s: %w: %v", lane.Owner, ErrBadAnswer, err)
 		}
 	}
-	return nonces, nil
+	return holdings, nil
 }
 
 // BalanceAt returns what owner holds of token, in token units, at the block with that

@@ -74,6 +74,8 @@ func (c *logCursor) readLog() {
 			member, c.log.TxHash = hasTxHash, c.Hash()
 		case "transactionIndex":
 			member, c.log.TxIndex = hasTxIndex, uint(c.Quantity())
+		case "logIndex":
+			c.log.Index = uint(c.Quantity())
 		default:
 			c.Skip()
 		}

@@ -123,6 +123,7 @@ type logFields struct {
 	TxHash      common.Hash    `json:"transactionHash"`
 	TxIndex     hexutil.Uint   `json:"transactionIndex"`
 	BlockHash   common.Hash    `json:"blockHash"`
+	Index       hexutil.Uint   `json:"logIndex"`
 }
 
 // Whatever JSON is taken for logs says the same to package json.
@@ -149,7 +150,7 @@ func FuzzLogs(f *testing.F) {
 			}
 			got := types.Log{
 				Address: want[i].Address, Topics: want[i].Topics, Data: data, BlockNumber: uint64(want[i].BlockNumber),
-				TxHash: want[i].TxHash, TxIndex: uint(want[i].TxIndex), BlockHash: want[i].BlockHash,
+				TxHash: want[i].TxHash, TxIndex: uint(want[i].TxIndex), BlockHash: want[i].BlockHash, Index: uint(want[i].Index),
 			}
 			if len(got.Topics) == 0 {
 				got.Topics = logs[i].Topics

@@ -47,7 +47,11 @@ func (f *Follower) look(ctx context.Context, announced answeredHeader) (*Update,
 	if err != nil {
 		return nil, err
 	}
-	return f.take(fork, added, latest.Number, final.Number), nil
+	update := f.take(fork, added, latest.Number, final.Number)
+	if update != nil && f.chain.inVault() {
+		update.PoliciesOf = append(update.PoliciesOf, f.readBackings(ctx, update.Finalized)...)
+	}
+	return update, nil
 }
 
 // tips returns the latest block, which is the announced one if there is one, and the one that

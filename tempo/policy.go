@@ -44,9 +44,12 @@ func (e *RevertError) Error() string {
 // the transfer, and asks the policy registry whether the payee's receive policy takes it: a call
 // that this refuses succeeds, and the payee has nothing. It returns nil, or [ErrPolicy] with the
 // [RevertError] or [tx76.ErrReceivePolicy], or an error that says nothing about the transfer.
+//
+// In a vault it asks for the token's [Backing], whether the issuer lets the payer pay, and whether
+// the payee is a vault.
 func (c *Chain) CanTransfer(ctx context.Context, block Header, token, from, to common.Address, memo common.Hash) error {
 	if c.inVault() {
-		return c.canPayInVault(ctx, block, token, from)
+		return c.canPayInVault(ctx, block, token, from, to)
 	}
 	var result, refusal hexutil.Bytes
 	queries := []query{{"eth_call", []any{callMsg{From: &from, To: token, Data: EncodeTransferWithMemo(to, new(uint256.Int), memo)}, pinnedTo(block)}, &result}}
@@ -137,13 +140,16 @@ type policyUpdates struct {
 const maxPolicyUpdates = 1024
 
 // note takes over a log of the policy registry, or one by which a token changed its policy, was
-// stopped or goes on. What hardforks to come may have the registry log can concern anybody.
+// stopped or goes on, or that of a new vault. What hardforks to come may have the registry log can
+// concern anybody.
 func (p *policyUpdates) note(log *types.Log) {
 	kind := common.Hash{}
 	if log.Address == PolicyRegistry && len(log.Topics) > 0 {
 		kind = log.Topics[0]
 	}
 	switch {
+	case len(log.Topics) > 0 && log.Topics[0] == topicAppointed:
+		p.of = append(p.of, log.Address)
 	case kind == TopicPolicyCreated, kind == TopicPolicyAdminUpdated, kind == TopicCompoundPolicyCreated:
 	case kind == TopicReceivePolicyUpdated && len(log.Topics) == 2:
 		p.of = append(p.of, topicAddress(log, 1))

@@ -1,6 +1,7 @@
 package tempo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -15,6 +16,8 @@ import (
 const (
 	// probedBlocks is in how many blocks a transaction is looked for whose receipt the node should have.
 	probedBlocks = 4
+	// searchedBlocks is the same where a wrong guess would hide payments.
+	searchedBlocks = 256
 	// lostFor is how long nobody asks again for an outcome that the node has lost, unless another node is
 	// in use: payers try again each second.
 	lostFor = 10 * time.Minute
@@ -52,26 +55,39 @@ func (f *firstTransaction) read(c *wire.Cursor) {
 // pruned them keeps the headers, and answers as if nothing had been logged. Where no transaction is near, it
 // is taken to have them.
 func (c *Chain) KeepsReceipts(ctx context.Context, number uint64) (bool, error) {
-	blocks := make([]firstTransaction, probedBlocks)
-	queries := make([]query, probedBlocks)
-	for i := range blocks {
-		queries[i] = query{"eth_getBlockByNumber", []any{hexutil.Uint64(number + uint64(i)), false}, &blocks[i]}
-	}
-	if err := c.batch(ctx, queries); err != nil {
-		return false, err
-	}
-	for _, tx := range blocks {
-		if tx == (firstTransaction{}) {
+	return c.KeepsLogs(ctx, number, number+probedBlocks-1)
+}
+
+// KeepsLogs is [Chain.KeepsReceipts] for the blocks first..last. It looks further for a transaction.
+func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error) {
+	last = min(last, first+searchedBlocks-1)
+	for count := uint64(probedBlocks); first <= last; first, count = first+count, 2*count {
+		tx, err := c.firstTransactionIn(ctx, first, min(count, last-first+1))
+		if err != nil {
+			return false, err
+		}
+		if tx == (common.Hash{}) {
 			continue
 		}
 		var r receipt
-		err := c.call(ctx, query{"eth_getTransactionReceipt", []any{common.Hash(tx)}, &r})
+		err = c.call(ctx, query{"eth_getTransactionReceipt", []any{tx}, &r})
 		if _, answered := errors.AsType[*answerError](err); answered && errors.Is(err, ErrUnavailable) {
 			return false, nil // other nodes say so
 		}
 		return r.found, err
 	}
 	return true, nil
+}
+
+// firstTransactionIn returns the first transaction in some blocks from a number on, zero if there is none.
+func (c *Chain) firstTransactionIn(ctx context.Context, number, count uint64) (common.Hash, error) {
+	blocks := make([]firstTransaction, count)
+	queries := make([]query, count)
+	for i := range blocks {
+		queries[i] = query{"eth_getBlockByNumber", []any{hexutil.Uint64(number + uint64(i)), false}, &blocks[i]}
+	}
+	err := c.batch(ctx, queries)
+	return common.Hash(cmp.Or(blocks...)), err
 }
 
 // lost is an outcome that a node has no receipt of.

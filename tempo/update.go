@@ -64,7 +64,8 @@ type Update struct {
 	PoliciesChanged bool
 	// PoliciesOf are the accounts and tokens that got onto a list of a policy or off one, and
 	// the payees with another receive policy: about transfers from them, to them and of them
-	// [Chain.CanTransfer] need be asked again.
+	// [Chain.CanTransfer] need be asked again. In a vault also the tokens whose [Backing] has
+	// another fault than before, and new vaults.
 	PoliciesOf []common.Address
 
 	// Leaving are the accounts that asked in these blocks for an exit from the vault, or left it: they are to be read
@@ -80,8 +81,12 @@ type Update struct {
 
 // MayName reports whether a log of the blocks that became final with this update can name an account. Who wants
 // to know more asks the node.
-func (u *Update) MayName(account common.Address) bool {
-	word := addressWord(account)
+func (u *Update) MayName(account common.Address) bool { return u.mayLog(addressWord(account)) }
+
+// MayTransfer reports whether these blocks can have a transfer of a token.
+func (u *Update) MayTransfer() bool { return u.mayLog(TopicTransfer) }
+
+func (u *Update) mayLog(word common.Hash) bool {
 	return slices.ContainsFunc(u.blooms, func(b *types.Bloom) bool { return b == nil || types.BloomLookup(*b, word) })
 }
 

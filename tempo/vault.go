@@ -1,6 +1,7 @@
 package tempo
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 
@@ -41,8 +42,11 @@ var (
 	selectorVaultAccounts = selectorOf("accounts(address,address)")
 	topicMoved            = crypto.Keccak256Hash([]byte("Moved(bytes32,address,address,address,uint128,uint64)"))
 	topicExiting          = crypto.Keccak256Hash([]byte("Exiting(address,address,uint64)"))
+	topicAppointed        = crypto.Keccak256Hash([]byte("Appointed(bytes32,bytes32,uint64,uint64)"))
 
-	selectorTransferPolicyID   = selectorOf("transferPolicyId()")
+	// vaultMark is in the code of every vault. A hash of the code would tell one version alone.
+	vaultMark = crypto.Keccak256([]byte("allegro/vault"))
+
 	selectorIsAuthorizedSender = selectorOf("isAuthorizedSender(uint64,address)")
 )
 
@@ -141,22 +145,40 @@ func (b *block) takeMove(log *types.Log, touched *touches) error {
 	return nil
 }
 
-// canPayInVault tells whether the issuer lets an account pay: nobody else is asked about a payment inside the vault.
-func (c *Chain) canPayInVault(ctx context.Context, block Header, token, from common.Address) error {
-	var policy, allowed hexutil.Bytes
-	err := c.call(ctx, query{"eth_call", []any{callMsg{To: token, Data: selectorTransferPolicyID[:]}, pinnedTo(block)}, &policy})
-	if err == nil && len(policy) != 32 {
-		err = fmt.Errorf("policy of %d bytes: %w", len(policy), ErrBadAnswer)
-	}
-	if err == nil {
-		input := encodeCall(selectorIsAuthorizedSender, common.Hash(policy), addressWord(from))
-		err = c.call(ctx, query{"eth_call", []any{callMsg{To: PolicyRegistry, Data: input}, pinnedTo(block)}, &allowed})
-	}
+// canPayInVault is [Chain.CanTransfer] inside the vault, where neither the issuer nor the payee is asked about the payee.
+func (c *Chain) canPayInVault(ctx context.Context, block Header, token, from, to common.Address) error {
+	backing, err := c.Backing(ctx, block, token)
 	if err != nil {
-		return fmt.Errorf("asking whether %s can pay: %w", from, err)
+		return err
 	}
-	if len(allowed) != 32 || allowed[31] != 1 {
+	if fault := backing.Fault(); fault != "" {
+		return vaultRefusal{tx76.ErrUnbacked, fault}
+	}
+	var allowed, code hexutil.Bytes
+	input := encodeCall(selectorIsAuthorizedSender, word(backing.policy), addressWord(from))
+	err = c.batch(ctx, []query{
+		{"eth_call", []any{callMsg{To: PolicyRegistry, Data: input}, pinnedTo(block)}, &allowed},
+		{"eth_getCode", []any{to, pinnedTo(block)}, &code},
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("asking whether %s can pay %s: %w", from, to, err)
+	case bytes.Contains(code, vaultMark):
+		return vaultRefusal{tx76.ErrVaultPayee, fmt.Sprintf("what is paid to %s belongs to nobody; withdraw the money and deposit it there", to)}
+	case len(allowed) != 32 || allowed[31] != 1:
 		return fmt.Errorf("%w: %w", ErrPolicy, &RevertError{Data: SelectorPolicyForbids[:]})
 	}
 	return nil
 }
+
+// vaultRefusal is why no payment is to be certified although the contract would settle it.
+type vaultRefusal struct {
+	kind   error
+	detail string
+}
+
+// Error returns the text.
+func (r vaultRefusal) Error() string { return r.kind.Error() + ": " + r.detail }
+
+// Is tells the kind, and that the transfer cannot be made.
+func (r vaultRefusal) Is(target error) bool { return target == r.kind || target == ErrPolicy }

@@ -56,12 +56,12 @@ func (n *Network) startChain(ctx context.Context) error {
 	}
 	grants := n.grants()
 	for i := range n.cfg.Validators {
-		grants = append(grants, Grant{common.Address(n.file.Fees.FeeToken), addressOf(n.cfg.accountKey("sponsor", ValidatorName(i))), SponsorBalance})
+		grants = append(grants, Grant{Token: common.Address(n.file.Fees.FeeToken), To: addressOf(n.cfg.accountKey("sponsor", ValidatorName(i))), Units: SponsorBalance})
 	}
 	if err := nodes.Fund(ctx, n.file, grants); err != nil || !n.inVault() {
 		return err
 	}
-	return nodes.OpenVault(ctx, n.file, n.cfg.vaultMaker(), n.holders())
+	return nodes.OpenVault(ctx, n.file, n.cfg.vaultMaker(), n.vaultHolders())
 }
 
 // inVault reports whether the clients' money is in a vault.
@@ -73,7 +73,7 @@ func (c *Config) Grants() []Grant { return (&Network{cfg: *c}).grants() }
 
 func (n *Network) grants() (all []Grant) {
 	for _, h := range n.holders() {
-		all = append(all, Grant{Asset, addressOf(h.Key), h.Units})
+		all = append(all, Grant{Token: Asset, To: addressOf(h.Key), Units: h.Units})
 	}
 	return all
 }

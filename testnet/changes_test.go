@@ -95,6 +95,11 @@ var changes = map[string]change{
 	"allegro_archive_keys_dropped_total":    {forgetting, "A"},
 	"allegro_client_requests_dropped_total": {asking, "C"},
 
+	"allegro_notes_dropped_total":            {noting, "V A"},
+	"allegro_client_notes_dropped_total":     {noting, "C"},
+	"allegro_client_transfers_ignored_total": {transferring, "C"},
+
+	"allegro_settle_lists_total": {listing, "V"},
 	"allegro_settle_sponsor_dry": {runningDry, "V"},
 
 	"allegro_followers":            {following, "V A"},
@@ -139,6 +144,7 @@ func TestEveryMetricChanges(t *testing.T) {
 		{"a network under attack", w.attacked},
 		{"a chain with two nodes", w.failover},
 		{"a validator that is full", w.crowded},
+		{"a network with a vault", w.listed},
 	} {
 		if !t.Run(film.name, film.play) {
 			return // what it did not come to would be told of as unchanged

@@ -48,6 +48,8 @@ const (
 	reading      scene = "people read the pages"
 	forgetting   scene = "what became final long ago is dropped"
 	asking       scene = "a wallet makes more payment requests than it keeps"
+	noting       scene = "a note key is forged, and a payee has none"
+	transferring scene = "a wallet gets an ordinary transfer from its own account"
 	runningDry   scene = "sponsors have no money"
 	following    scene = "a wallet follows more accounts than peers tell of, and one of them tells rubbish"
 	vandalising  scene = "a peer sends rubbish"
@@ -57,6 +59,7 @@ const (
 	overloading  scene = "a peer takes nothing any more"
 	failingOver  scene = "a backup with other blocks takes the place of the own node"
 	crowding     scene = "more people come than there are places"
+	listing      scene = "a member settles a list"
 )
 
 // peaceful is a network in which peers come, go and come back.
@@ -112,6 +115,19 @@ func (w *witness) peaceful(t *testing.T) {
 		}
 		k.await(t)
 
+		k = w.begin(t, noting, v.Peers...)
+		for _, keeper := range []*testnet.Peer{dave, v.Peer("olivia")} {
+			_, err := alice.Node.AskNotes(ctx, keeper.Node.ID(), &p2p.NotesRequest{Keys: []p2p.NoteKey{{Account: common.Address{1}}}})
+			require.Error(t, err)
+		}
+		_, err := alice.Client.Pay(ctx, client.Order{To: common.Address{1}, Asset: testnet.Asset, Amount: *uint256.NewInt(1), Note: "unread"})
+		require.NoError(t, err)
+		k.await(t)
+
+		k = w.begin(t, transferring, bob)
+		v.call(t, ctx, payer, ownKey, 0, testnet.Asset, tempo.EncodeTransfer(bob.Client.Address(), uint256.NewInt(1)))
+		k.await(t)
+
 		k = w.begin(t, returning, dave, alice, carol)
 		away := make(map[string]*vfs.MemFS)
 		for _, name := range []string{"frank", "bob", "olivia"} {
@@ -127,7 +143,7 @@ func (w *witness) peaceful(t *testing.T) {
 		olivia := v.Peer("olivia")
 		w.pages(t, ctx, v, olivia)
 		k = w.begin(t, forgetting, olivia)
-		_, err := olivia.Aggregator.Relay().PlanOnce(ctx, "never signed", alice.Client.Address(), planner.Order{
+		_, err = olivia.Aggregator.Relay().PlanOnce(ctx, "never signed", alice.Client.Address(), planner.Order{
 			To: carol.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(1), Parents: planner.Parents{Auto: true},
 		})
 		require.NoError(t, err)
@@ -312,7 +328,6 @@ func poor(t *testing.T) *ecdsa.PrivateKey {
 // of them.
 const chainClient = "chain"
 
-// failover lets the own node of a chain's client go away, whose last block the backup does
 // crowded is a validator with few places.
 func (w *witness) crowded(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -333,6 +348,7 @@ func (w *witness) crowded(t *testing.T) {
 	})
 }
 
+// failover lets the own node of a chain's client go away, whose last block the backup does
 // not have.
 func (w *witness) failover(t *testing.T) {
 	var seconds atomic.Int64 // on the clock of both nodes

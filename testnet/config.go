@@ -56,8 +56,10 @@ type Config struct {
 	// Finality says which blocks of the chain count as final.
 	Finality netfile.Finality
 	// TakeBack lets the first payer of a scene try to take its money back between the QCs and the block, where that is in
-	// a vault. Its account has asked to leave the vault then, and pays nobody any more.
+	// a vault. Its account has asked to leave the vault then, and pays nobody any more: see [Network.RenewPayer].
 	TakeBack bool
+	// Faucet gives the development account money in the vault, if there is one: see [FaucetHolder].
+	Faucet bool
 	// Salt goes into the keys of all accounts: on a chain that others use, each network
 	// has accounts of its own.
 	Salt string

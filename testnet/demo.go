@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -9,13 +10,20 @@ import (
 	"github.com/allegro-p2p/allegro/aggregator/httpapi"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/replica"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// demo lets a page play the scene again, by the network's own clients.
-type demo struct{ network *Network }
+// unwatchedLimit ends a scene that is stuck and that no reader can end.
+const unwatchedLimit = 10 * time.Minute
 
-var _ httpapi.Demo = (*demo)(nil)
+// demo lets a page play the scene again, by the network's own clients.
+type demo struct {
+	network *Network
+	serving context.Context // ends when the pages are stopped
+}
+
+var _ httpapi.VaultDemo = (*demo)(nil)
 
 // Accounts are the clients', if their keys are public: on a chain of others they are
 // this network's own.
@@ -26,7 +34,7 @@ func (d *demo) Accounts() []httpapi.DemoAccount {
 	}
 	var out []httpapi.DemoAccount
 	for _, a := range cfg.Clients {
-		key := cfg.accountKey("account", a.Name)
+		key := d.network.sceneKey(a.Name)
 		out = append(out, httpapi.DemoAccount{
 			Name: a.Name, Address: addressOf(key).Hex(), PrivateKey: fmt.Sprintf("0x%x", crypto.FromECDSA(key)),
 		})
@@ -35,13 +43,16 @@ func (d *demo) Accounts() []httpapi.DemoAccount {
 }
 
 // Play plays the scene and tells its steps in the words of the original system, which
-// has names for those of the first two payments.
-func (d *demo) Play(ctx context.Context, report func(httpapi.DemoEvent)) error {
+// has names for those of the first two payments. Then it gives the money back.
+func (d *demo) Play(_ context.Context, report func(httpapi.DemoEvent)) error {
 	select {
 	case <-d.network.played:
 	default:
 		return ErrPlaying // or about to be, with the money that everybody has now
 	}
+	// A reader who leaves must not leave the first payer without money, or without an account.
+	ctx, cancel := context.WithTimeout(d.serving, unwatchedLimit)
+	defer cancel()
 	var start time.Time
 	result, err := d.network.Replay(ctx, func(e Event) {
 		switch e.Kind {
@@ -60,11 +71,16 @@ func (d *demo) Play(ctx context.Context, report func(httpapi.DemoEvent)) error {
 	if err != nil {
 		return err
 	}
+	took := d.network.cfg.Now().Sub(start)
+	// Visitors may have spent the money meanwhile. That is no fault of this scene, and the next one says so.
+	if err := d.network.Rewind(ctx); err != nil && !errors.Is(err, ErrMoneyShort) {
+		return err
+	}
 	if result.Verdict == Failed {
 		return fmt.Errorf("the scene failed: %s", result.Reason)
 	}
 	done := &httpapi.DemoDone{
-		Success: true, TotalMS: d.network.cfg.Now().Sub(start).Milliseconds(), StartBlockHeight: result.Edge,
+		Success: true, TotalMS: took.Milliseconds(), StartBlockHeight: result.Edge,
 		Verdict: httpapi.DemoVerdict{HeightAtQC: result.Hops[len(result.Hops)-1].HeightAtQC, Proved: result.Verdict == Pass},
 	}
 	for i, margin := range []**int64{&done.Verdict.QC1MarginMS, &done.Verdict.QC2MarginMS} {
@@ -76,6 +92,28 @@ func (d *demo) Play(ctx context.Context, report func(httpapi.DemoEvent)) error {
 	}
 	report(httpapi.DemoEvent{Done: done})
 	return nil
+}
+
+// TakeBack tells what the first payer tried in the latest scene.
+func (d *demo) TakeBack() (doc httpapi.DemoTakeBack) {
+	state := d.network.takeBacks.read()
+	if len(state.attempts) > 0 {
+		doc.TxID = new(state.against.Hex())
+	}
+	for _, a := range state.attempts {
+		told := httpapi.DemoAttempt{How: a.How, TempoTxHash: a.ChainTx.Hex(), Became: document.OrNull(a.Became), Ahead: a.Ahead}
+		if a.Included > 0 {
+			told.Included = new(fmt.Sprint(a.Included))
+		}
+		doc.Attempts = append(doc.Attempts, told)
+	}
+	if state.rest != nil {
+		doc.NewAccount = &httpapi.DemoNewAccount{Address: addressOf(state.key).Hex(), Amount: fmt.Sprint(*state.rest), Ready: state.exiting == common.Address{}}
+	}
+	for _, account := range state.former {
+		doc.FormerAccounts = append(doc.FormerAccounts, account.Hex())
+	}
+	return doc
 }
 
 // stepsOf are the steps that an event of the scene is.

@@ -44,6 +44,7 @@ const (
 type Grant struct {
 	Token, To common.Address
 	Units     uint64
+	Memo      common.Hash // zeros: none
 }
 
 // funding is a transaction that gives accounts what they start with.
@@ -162,7 +163,11 @@ func newFunding(f *netfile.File, key *ecdsa.PrivateKey, grants []Grant, occasion
 	feeToken := common.Address(f.Fees.FeeToken)
 	tx := &tx76.Transaction{ChainID: f.Chain.ID, MaxFeePerGas: *uint256.NewInt(fundPrice), Gas: uint64(len(grants)) * fundGas, FeeToken: &feeToken}
 	for _, g := range grants {
-		tx.Calls = append(tx.Calls, tx76.Call{To: &g.Token, Input: tempo.EncodeTransfer(g.To, uint256.NewInt(g.Units))})
+		input := tempo.EncodeTransfer(g.To, uint256.NewInt(g.Units))
+		if g.Memo != (common.Hash{}) {
+			input = tempo.EncodeTransferWithMemo(g.To, uint256.NewInt(g.Units), g.Memo)
+		}
+		tx.Calls = append(tx.Calls, tx76.Call{To: &g.Token, Input: input})
 	}
 	tx.NonceKey = onceFor("allegro/testnet/fund"+occasion, tx.Calls)
 	var err error

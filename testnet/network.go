@@ -18,7 +18,7 @@ import (
 )
 
 // Network is a running network in one process. Its methods are not safe for
-// concurrent use, [Network.Replay] aside; its peers' are.
+// concurrent use, [Network.Replay], [Network.Rewind] and [Network.RenewPayer] aside; its peers' are.
 type Network struct {
 	Chain *devchain.Chain // nil if the chain is another's: see Config.ChainURLs
 	Peers []*Peer         // validators, then clients, then aggregators
@@ -38,6 +38,11 @@ type Network struct {
 	stage  chan struct{} // held by who plays a scene
 	played chan struct{} // closed once the first one was
 
+	takeBacks takeBacks
+	lists     listGate      // validators are behind it with Config.TakeBack
+	renewing  chan struct{} // held during [Network.RenewPayer]
+	rewinding chan struct{} // held during [Network.Rewind]
+
 	stopChain context.CancelFunc
 	chainDone chan error
 }
@@ -51,6 +56,7 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	n := &Network{
 		cfg: cfg, listened: make(map[string][]string), nodes: make(map[string]string),
 		stage: make(chan struct{}, 1), played: make(chan struct{}), chainDone: make(chan error, 1),
+		renewing: make(chan struct{}, 1), rewinding: make(chan struct{}, 1),
 	}
 	if err := n.startChain(ctx); err != nil {
 		return nil, fmt.Errorf("testnet: %w", err)

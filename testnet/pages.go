@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"syscall"
 
 	"github.com/allegro-p2p/allegro/aggregator"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -30,7 +29,7 @@ func (n *Network) ServePages(ctx context.Context, port int) (urls map[string]str
 		if p.Role != p2p.RoleAggregator {
 			continue
 		}
-		server, err := p.Aggregator.HTTP(aggregator.HTTPConfig{File: p.peer.File, Version: n.cfg.Version, Demo: &demo{n}, Gatherer: p.Registry})
+		server, err := p.Aggregator.HTTP(aggregator.HTTPConfig{File: p.peer.File, Version: n.cfg.Version, Demo: &demo{n, ctx}, Gatherer: p.Registry})
 		if err != nil {
 			return nil, nil, errors.Join(err, stop())
 		}
@@ -48,7 +47,7 @@ func (n *Network) ServePages(ctx context.Context, port int) (urls map[string]str
 func listenFrom(ctx context.Context, port int) (listener net.Listener, err error) {
 	for i := range maxPorts {
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port+i))
-		if !errors.Is(err, syscall.EADDRINUSE) {
+		if !errors.Is(err, errPortTaken) {
 			return listener, err
 		}
 	}

@@ -111,6 +111,9 @@ func (n *Network) build(p *Peer) (_ peer.Role, err error) {
 		cfg := validator.ConfigOn(p.peer)
 		cfg.Signer, cfg.Settlement.Sponsor = validator.NewKeySigner(voteKey(p.Name)), n.cfg.accountKey("sponsor", p.Name)
 		cfg.Settlement.BlockTime = n.cfg.BlockTime
+		if n.cfg.TakeBack {
+			cfg.Chain = gatedChain{p.peer.Chain, &n.lists}
+		}
 		if n.cfg.EditValidator != nil {
 			n.cfg.EditValidator(p.Name, &cfg)
 		}
@@ -177,4 +180,14 @@ func (p *Peer) Account(ctx context.Context, owner common.Address) (tempo.Account
 	lane := fastpay.Lane{Asset: Asset, Sender: owner, ChainID: p.network.rules.ChainID()}
 	account, err := p.peer.Chain.Account(ctx, head, Asset, owner, lane.NonceKey(p.network.committee))
 	return account, head.Number, err
+}
+
+// Nonce is that of [Peer.Account], without the search of the logs for what used the lane last.
+func (p *Peer) Nonce(ctx context.Context, owner common.Address) (uint64, error) {
+	head, err := p.peer.Chain.Header(ctx, tempo.Latest)
+	if err != nil {
+		return 0, err
+	}
+	lane := fastpay.Lane{Asset: Asset, Sender: owner, ChainID: p.network.rules.ChainID()}
+	return p.peer.Chain.NonceAt(ctx, head.Number, head.Hash, owner, lane.NonceKey(p.network.committee))
 }

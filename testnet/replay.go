@@ -18,9 +18,12 @@ var ErrPlaying = errors.New("the scene is being played: wait until it has ended"
 // ErrMoneyShort means that the clients together no longer have what the scene needs.
 var ErrMoneyShort = errors.New("money is short")
 
-// refillBlocks is how many blocks the payments that bring the money back get to become
-// final.
+// refillBlocks is how many block times the payments that bring the money back get to be
+// certified, beside [inclusionGrace].
 const refillBlocks = 8
+
+// rewindNote is the note of those payments. The page knows them by it, and keeps them out of its picture.
+const rewindNote = "allegro demo: money back"
 
 // Replay runs the scene of [Network.Play] once more, with the money that the clients
 // have now: if the first one lacks it, others pay it back first. Others may pay
@@ -35,14 +38,34 @@ func (n *Network) Replay(ctx context.Context, report func(Event)) (*Result, erro
 		return nil, ErrPlaying
 	}
 	defer func() { <-n.stage }()
-	if err := n.refill(ctx); err != nil {
+	if err := n.Rewind(ctx); err != nil {
 		return nil, err
 	}
 	return n.play(ctx, nil, report)
 }
 
+// Rewind gives the first client what it needs for another scene: an account that can pay (see [Network.RenewPayer]) and
+// its money back. Call it after a scene, so that the next one has nothing to wait for but a block.
+func (n *Network) Rewind(ctx context.Context) error {
+	select {
+	case n.rewinding <- struct{}{}:
+		defer func() { <-n.rewinding }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if err := n.RenewPayer(ctx); err != nil {
+		return err
+	}
+	for _, p := range n.Clients() { // a wallet stops when another program pays from its account, as a demo's page does
+		if err := p.Client.Resume(n.sceneAccount(p)); err != nil {
+			return fmt.Errorf("%s: %w", p.Name, err)
+		}
+	}
+	return n.refill(ctx)
+}
+
 // refill lets clients pay the first one, if it lacks the money for the scene, until it
-// has what it had at the beginning, the richest first, and waits until the chain has it.
+// has what it had at the beginning, the richest first.
 func (n *Network) refill(ctx context.Context) error {
 	clients := n.Clients()
 	first, needs := clients[0], uint256.NewInt(HopAmount)
@@ -50,7 +73,7 @@ func (n *Network) refill(ctx context.Context) error {
 	if err != nil || !have.Lt(needs) {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, refillBlocks*n.cfg.BlockTime)
+	ctx, cancel := context.WithTimeout(ctx, refillBlocks*n.cfg.BlockTime+inclusionGrace)
 	defer cancel()
 	want := uint256.NewInt(max(n.cfg.Clients[0].Balance, HopAmount))
 	paid := make(map[*Peer]bool)
@@ -87,20 +110,20 @@ func (n *Network) refill(ctx context.Context) error {
 	return nil
 }
 
-// payBack pays the first client, and returns when that is final.
+// payBack pays the first client, and returns when that one can spend the money.
 func (n *Network) payBack(ctx context.Context, from, to *Peer, amount uint256.Int) error {
 	id, err := from.Client.Pay(ctx, client.Order{
-		To: to.Client.Address(), Asset: Asset, Amount: amount, Parents: client.Parents{Auto: true}, Note: "back",
+		To: n.sceneAccount(to), Asset: Asset, Amount: amount, Parents: client.Parents{Auto: true}, Note: rewindNote,
 	})
 	if err != nil {
 		return fmt.Errorf("%s cannot pay %s back: %w", from.Name, to.Name, err)
 	}
 	for _, p := range []*Peer{from, to} {
-		stage, err := p.Client.Wait(ctx, id, fastpay.StageFinalized)
+		stage, err := p.Client.Wait(ctx, id, fastpay.StageCertified)
 		if err != nil {
 			return fmt.Errorf("what %s pays %s back is %s: %w", from.Name, to.Name, stage, err)
 		}
-		if stage != fastpay.StageFinalized {
+		if stage.Rank() < fastpay.StageCertified.Rank() {
 			return fmt.Errorf("what %s pays %s back ended as %s", from.Name, to.Name, stage)
 		}
 	}
@@ -109,7 +132,7 @@ func (n *Network) payBack(ctx context.Context, from, to *Peer, amount uint256.In
 
 // spendable is what a client may spend now.
 func (n *Network) spendable(ctx context.Context, p *Peer) (uint256.Int, error) {
-	funds, _, err := p.Client.Funds(ctx, p.Client.Address(), Asset)
+	funds, _, err := p.Client.Funds(ctx, n.sceneAccount(p), Asset)
 	if err != nil {
 		return uint256.Int{}, fmt.Errorf("funds of %s: %w", p.Name, err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/replica"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -146,6 +147,8 @@ func (n *Network) play(ctx context.Context, accounts []Account, report func(Even
 	if err != nil {
 		return nil, err
 	}
+	openGate := n.lists.shut(ctx)
+	defer openGate()
 	res.Start, res.Edge = edge.Seen, edge.Block.Number
 	report(Event{Kind: EventEdge, At: edge.Seen, Height: edge.Block.Number})
 
@@ -159,23 +162,55 @@ func (n *Network) play(ctx context.Context, accounts []Account, report func(Even
 			return res, n.finish(ctx, res, last, accounts)
 		}
 	}
-	if err := n.verify(ctx, res, report); err != nil {
+	qcs, err := n.verify(ctx, res, report)
+	if err != nil {
 		res.Reason = err.Error()
 		return res, n.finish(ctx, res, last, accounts)
 	}
-	var attempts []attempt
+	var taking *TakeBack
 	if n.cfg.TakeBack {
-		if attempts, err = n.takeBack(ctx, res); err != nil {
+		if taking, err = n.takeBack(ctx, res, qcs); err != nil {
 			return nil, fmt.Errorf("taking the money back: %w", err)
 		}
 		report(Event{Kind: EventTakeBack, At: n.cfg.Now(), Hop: res.Hops[0], Height: height(last)})
+		if height(last) > res.Edge { // lists that have missed blocks raise their tip, and could overtake the attempts
+			err = taking.await(ctx)
+		}
 	}
-	if err := n.waitIncluded(ctx, res, last, report); err != nil {
-		res.Reason = err.Error()
-	} else if err := n.endAttempts(ctx, res, attempts); err != nil {
+	openGate()
+	if err == nil {
+		err = n.waitIncluded(ctx, res, last, report)
+	}
+	if err == nil && taking != nil {
+		err = taking.End(ctx, res)
+		n.takeBacks.change(func(s *takeBackState) { s.attempts = slices.Clone(res.Attempts) })
+	}
+	if err != nil {
 		res.Reason = err.Error()
 	}
 	return res, n.finish(ctx, res, last, accounts)
+}
+
+// takeBack lets the first payer make its attempts, and notes them for pages and for [Network.RenewPayer].
+func (n *Network) takeBack(ctx context.Context, res *Result, qcs []*fastpay.QC) (*TakeBack, error) {
+	payer := n.Peer(res.Hops[0].From)
+	t := &TakeBack{
+		File: n.file, Key: n.sceneKey(payer.Name), Node: payer.Node, Signed: payer.Client.Acknowledge,
+		Dial: func(ctx context.Context, options tempo.Options) (*tempo.Chain, error) {
+			options.Now = n.cfg.Now
+			return n.dialChain(ctx, payer.Name, options)
+		},
+	}
+	err := t.Try(ctx, res.Hops, qcs)
+	if t.exiting {
+		n.takeBacks.change(func(s *takeBackState) {
+			s.against, s.attempts, s.exiting, s.rest = res.Hops[0].ID, nil, addressOf(t.Key), nil
+			for _, a := range t.sent {
+				s.attempts = append(s.attempts, Attempt{How: a.How, ChainTx: a.ChainTx})
+			}
+		})
+	}
+	return t, err
 }
 
 // waitEdge waits until a peer sees the height move.
@@ -201,7 +236,7 @@ func (n *Network) hop(ctx context.Context, i int, report func(Event)) (*Hop, err
 	hop := &Hop{Name: fmt.Sprintf("T%d", i+1), From: payer.Name, To: payee.Name, Amount: *uint256.NewInt(HopAmount)}
 	hop.Submitted = n.cfg.Now()
 	id, err := payer.Client.Pay(ctx, client.Order{
-		To: payee.Client.Address(), Asset: Asset, Amount: hop.Amount, Parents: client.Parents{Auto: true}, Note: hop.Name,
+		From: n.sceneAccount(payer), To: payee.Client.Address(), Asset: Asset, Amount: hop.Amount, Parents: client.Parents{Auto: true}, Note: hop.Name, HashOnly: true,
 	})
 	if err != nil {
 		return hop, fmt.Errorf("%s: %w", hop.Name, err)
@@ -279,14 +314,14 @@ func (n *Network) look(hop *Hop, p *Peer) {
 }
 
 // verify lets every client but the payer check the bytes of the QCs it holds
-// with nothing but the committee. The last client must hold all of them.
-func (n *Network) verify(ctx context.Context, res *Result, report func(Event)) error {
+// with nothing but the committee. The last client must hold all of them, and those are returned.
+func (n *Network) verify(ctx context.Context, res *Result, report func(Event)) ([]*fastpay.QC, error) {
 	clients := n.Clients()
 	last := clients[len(clients)-1]
 	var checked []*fastpay.QC
 	for _, hop := range res.Hops {
 		if _, err := last.Client.Wait(ctx, hop.ID, fastpay.StageCertified); err != nil {
-			return fmt.Errorf("%s does not hold the QC of %s: %w", last.Name, hop.Name, err)
+			return nil, fmt.Errorf("%s does not hold the QC of %s: %w", last.Name, hop.Name, err)
 		}
 		for _, p := range clients {
 			if p.Name == hop.From {
@@ -298,14 +333,14 @@ func (n *Network) verify(ctx context.Context, res *Result, report func(Event)) e
 			}
 			if p == last {
 				if err != nil {
-					return fmt.Errorf("%s: QC of %s: %w", last.Name, hop.Name, err)
+					return nil, fmt.Errorf("%s: QC of %s: %w", last.Name, hop.Name, err)
 				}
 				checked = append(checked, qc)
 			}
 		}
 	}
 	report(Event{Kind: EventVerified, At: n.cfg.Now(), Height: height(last), Checked: checked})
-	return nil
+	return checked, nil
 }
 
 // waitIncluded waits for the next block and then for every payment's inclusion.

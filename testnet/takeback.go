@@ -2,14 +2,19 @@ package testnet
 
 import (
 	"context"
+	"crypto/ecdsa"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/validator/settlement"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
 
@@ -18,6 +23,9 @@ type Attempt struct {
 	How    string // for people
 	Became string // what came of it
 	Ahead  bool   // the chain executed it before the payment that it is against
+
+	ChainTx  common.Hash
+	Included uint64 // the height that executed it; 0 if none has
 }
 
 // takeBackTip puts the payer's transactions before the lists of validators: it is ten times what these offer.
@@ -26,32 +34,53 @@ const takeBackTip = 10_000_000_000
 // attempt is one on its way, as a transaction of the payer's.
 type attempt struct {
 	Attempt
-	made     funding
-	expected bool // whether the chain executes it with effect
+	made       funding
+	expected   bool          // whether the chain executes it with effect
+	handsChild bool          // it hands the scene's last payment to the vault
+	outcome    *tx76.Outcome // nil until a block has it
 }
 
-// takeBack lets the first payer try everything that a payer can do between the QCs and the block. Somebody else pays the
-// fees, for the payer has nothing outside the vault.
-func (n *Network) takeBack(ctx context.Context, res *Result) ([]attempt, error) {
-	payer, last := n.Peer(res.Hops[0].From), n.Peer(res.Hops[len(res.Hops)-1].To)
-	first, err := last.Client.QC(res.Hops[0].ID)
+// TakeBack lets the first payer of one scene try everything that a payer can do between the QCs and the block. The development
+// account pays the fees, for the payer has nothing outside the vault. Call Try, wait for the payments' blocks, and call End.
+type TakeBack struct {
+	File *netfile.File
+	Key  *ecdsa.PrivateKey // of the payer
+	Node *p2p.Node         // connected to all validators
+	Dial func(context.Context, tempo.Options) (*tempo.Chain, error)
+	// Signed is told of the payer's second payment before any peer is. It may be nil.
+	Signed func(fastpay.ID)
+
+	committee    *fastpay.Committee
+	first, child *fastpay.Tx // the scene's first and last payment
+	sent         []attempt
+	exiting      bool // the chain may have got the exit, also after an error
+}
+
+// Try hands the attempts to the chain. qcs are those of the hops, of which there is one at least.
+func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) error {
+	rules, err := t.File.Rules()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	child, err := last.Client.QC(res.Hops[len(res.Hops)-1].ID)
-	if err != nil {
-		return nil, err
+	lastHop, child := hops[len(hops)-1], qcs[len(qcs)-1]
+	t.first, t.child = qcs[0].Tx(), child.Tx()
+	var known bool
+	if t.committee, known = rules.Committee(t.first.CommitteeID()); !known {
+		return fmt.Errorf("the committee of %s is not in the network file", hops[0].Name)
 	}
-	key, friend, asset, contract := n.clientKey(payer.Name), addressOf(n.cfg.accountKey("account", "mallory")), Asset, n.committee.Vault()
-	env := first.Tx().Envelope()
+	key, friend, asset, contract := t.Key, addressOf(new(Config).accountKey("account", "mallory")), Asset, t.committee.Vault()
+	env := t.first.Envelope()
 	env.Recipient = friend
-	second, err := n.rules.SignTx(env, key)
+	second, err := rules.SignTx(env, key)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	refused, err := n.askAll(ctx, payer, second)
+	if t.Signed != nil {
+		t.Signed(second.ID())
+	}
+	refused, err := t.askAll(ctx, second)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var alone settlement.List
 	alone.Add(child, false)
@@ -62,78 +91,138 @@ func (n *Network) takeBack(ctx context.Context, res *Result) ([]attempt, error) 
 	}{
 		{attempt{Attempt: Attempt{How: "an ordinary transfer", Became: "it reverted: the money is not in that account"}}, fundGas,
 			tx76.Call{To: &asset, Input: tempo.EncodeTransfer(friend, uint256.NewInt(HopAmount))}},
-		{attempt{Attempt: Attempt{How: "an exit", Became: fmt.Sprintf("it pays out what is left in %s, long after the payment", time.Duration(n.rules.MaxLife())*time.Second)}, expected: true}, fundGas,
+		{attempt{Attempt: Attempt{How: "an exit", Became: fmt.Sprintf("it pays out what is left in %s, long after the payment", time.Duration(rules.MaxLife())*time.Second)}, expected: true}, fundGas,
 			tx76.Call{To: &contract, Input: vault.EncodeExit(asset, addressOf(key))}},
-		{attempt{Attempt: Attempt{How: fmt.Sprintf("%s without what it relies on", res.Hops[len(res.Hops)-1].Name), Became: "the vault skipped it, and took it when its turn came"}, expected: true}, alone.Gas() + fundGas,
+		{attempt{Attempt: Attempt{How: lastHop.Name + " without what it relies on"}, expected: true, handsChild: true}, alone.Gas() + fundGas,
 			tx76.Call{To: &contract, Input: alone.Input()}},
 		{attempt{Attempt: Attempt{How: "a second payment in its place", Became: refused + ", and the vault wants their votes"}, expected: true}, depositGas,
-			tx76.Call{To: &contract, Input: vault.EncodeSettle(settlement.CommitteeOf(n.committee), []vault.Payment{settlement.PaymentOf(second)}, nil, nil)}},
+			tx76.Call{To: &contract, Input: vault.EncodeSettle(settlement.CommitteeOf(t.committee), []vault.Payment{settlement.PaymentOf(second)}, nil, nil)}},
 	}
-	chain, err := n.dialChain(ctx, payer.Name, tempo.Options{Now: n.cfg.Now})
+	chain, err := t.Dial(ctx, tempo.Options{})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer chain.Close()
-	var out []attempt
+	t.exiting = true
 	for _, try := range tries {
-		if try.made, err = sponsoredByFaucet(n.file, key, takeBackTip, try.gas, try.call); err != nil {
-			return nil, err
+		if try.made, err = sponsoredByFaucet(t.File, key, takeBackTip, try.gas, try.call); err != nil {
+			return err
 		}
-		if _, err := chain.Send(ctx, try.made.raw); err != nil {
-			return nil, fmt.Errorf("%s: %w", try.How, err)
+		if try.ChainTx, err = chain.Send(ctx, try.made.raw); err != nil {
+			return fmt.Errorf("%s: %w", try.How, err)
 		}
-		out = append(out, try.attempt)
+		t.sent = append(t.sent, try.attempt)
 	}
-	return out, nil
+	return nil
 }
 
 // askAll asks every validator to vote for a payment, and says what they answer.
-func (n *Network) askAll(ctx context.Context, from *Peer, tx *fastpay.Tx) (string, error) {
+func (t *TakeBack) askAll(ctx context.Context, tx *fastpay.Tx) (string, error) {
 	code := fastpay.Code("")
-	for i := range n.cfg.Validators {
-		results, err := from.Node.Submit(ctx, n.Peer(ValidatorName(i)).Node.ID(), []fastpay.Payment{{Tx: tx}})
+	for _, m := range t.Node.Members(t.committee.ID()) {
+		results, err := t.Node.Submit(ctx, m.Peer, []fastpay.Payment{{Tx: tx}})
 		if err != nil {
-			return "", err
+			return "", fmt.Errorf("asking %s to vote for a second payment: %w", m.Name, err)
 		}
 		if results[0].Reject == nil {
-			return "", fmt.Errorf("%s voted for a second payment in one slot", ValidatorName(i))
+			return "", fmt.Errorf("%s voted for a second payment in one slot", m.Name)
 		}
 		code = results[0].Reject.Code
 	}
 	return fmt.Sprintf("all validators refused it (%s)", code), nil
 }
 
-// endAttempts says what came of attempts, once the payments are in blocks.
-func (n *Network) endAttempts(ctx context.Context, res *Result, attempts []attempt) error {
-	if len(attempts) == 0 {
-		return nil
-	}
-	payer := n.Peer(res.Hops[0].From)
-	chain, err := n.dialChain(ctx, payer.Name, tempo.Options{Now: n.cfg.Now})
+// await waits until blocks have the attempts, and notes their outcomes.
+func (t *TakeBack) await(ctx context.Context) (failed error) {
+	chain, err := t.Dial(ctx, tempo.Options{})
 	if err != nil {
 		return err
 	}
 	defer chain.Close()
-	head, err := chain.Header(ctx, tempo.Latest)
-	if err != nil {
-		return err
-	}
-	var at tx76.Outcome
-	n.Peer(res.Hops[0].To).Replica.Read(func(b *fastpay.Board) { at, _ = b.Outcome(res.Hops[0].ID) })
-	for _, a := range attempts {
-		account, err := chain.Account(ctx, head, Asset, a.made.Owner, a.made.NonceKey)
-		if err != nil {
-			return err
+	ctx, cancel := context.WithTimeout(ctx, InclusionLimit(len(t.sent), time.Duration(t.File.Chain.BlockTimeSeconds)*time.Second))
+	defer cancel()
+	for i, a := range t.sent {
+		if t.sent[i].outcome, err = awaitOutcome(ctx, chain, a.made.Lane, 0); err != nil {
+			failed = errors.Join(failed, fmt.Errorf("waiting for %s, transaction %s: %w", a.How, a.ChainTx, err))
 		}
-		if account.Last == nil {
-			a.Became = "no block has taken it yet"
-		} else {
-			a.Ahead = account.Last.BlockNumber < at.BlockNumber || account.Last.BlockNumber == at.BlockNumber && account.Last.TxIndex < at.TxIndex
-			if account.Last.Success != a.expected {
-				return fmt.Errorf("%s, transaction %s, did not end as it should", a.How, account.Last.TxHash)
-			}
+	}
+	return failed
+}
+
+// End writes into a result what came of the attempts. The scene's payments must be in blocks.
+func (t *TakeBack) End(ctx context.Context, res *Result) error {
+	failed := t.await(ctx)
+	first, err := t.settled(ctx, t.first)
+	if err != nil {
+		return errors.Join(failed, err)
+	}
+	child, err := t.settled(ctx, t.child)
+	if err != nil {
+		return errors.Join(failed, err)
+	}
+	for _, a := range t.sent {
+		switch {
+		case a.outcome == nil:
+			a.Became = "no block was seen to take it"
+		case a.outcome.Success != a.expected:
+			a.Became = "it did not end as it should"
+			failed = errors.Join(failed, fmt.Errorf("%s, transaction %s, did not end as it should", a.How, a.ChainTx))
+		case !a.handsChild: // its success or failure says it all
+		case child.TxHash == a.outcome.TxHash:
+			a.Became = "the vault settled it as it was certified: its payer had the money"
+		case isAhead(a.outcome, child):
+			a.Became = "the vault skipped it, and took it when its turn came"
+		default:
+			a.Became = "the vault skipped it: it was settled already"
+		}
+		if a.outcome != nil {
+			a.Included, a.Ahead = a.outcome.BlockNumber, isAhead(a.outcome, first)
 		}
 		res.Attempts = append(res.Attempts, a.Attempt)
 	}
-	return nil
+	return failed
+}
+
+// settled reads where the vault has settled a payment.
+func (t *TakeBack) settled(ctx context.Context, tx *fastpay.Tx) (*tx76.Outcome, error) {
+	chain, err := t.Dial(ctx, tempo.Options{Vault: t.committee.Vault()})
+	if err != nil {
+		return nil, err
+	}
+	defer chain.Close()
+	ctx, cancel := context.WithTimeout(ctx, inclusionGrace)
+	defer cancel()
+	// The payer's node may show the block later than the payee's.
+	outcome, err := awaitOutcome(ctx, chain, tx76.Lane{Owner: tx.Sender(), NonceKey: tx.Lane().NonceKey(t.committee)}, tx.Seq())
+	if err != nil {
+		return nil, fmt.Errorf("reading where payment %s was settled: %w", tx.ID(), err)
+	}
+	return outcome, nil
+}
+
+// isAhead reports whether the chain executed a transaction before another one.
+func isAhead(tx, of *tx76.Outcome) bool {
+	return tx.BlockNumber < of.BlockNumber || tx.BlockNumber == of.BlockNumber && tx.TxIndex < of.TxIndex
+}
+
+// awaitOutcome waits until a block has used a position of a lane.
+func awaitOutcome(ctx context.Context, chain *tempo.Chain, lane tx76.Lane, nonce uint64) (*tx76.Outcome, error) {
+	for {
+		head, err := chain.Header(ctx, tempo.Latest)
+		if err != nil {
+			return nil, err
+		}
+		next, err := chain.NonceAt(ctx, head.Number, head.Hash, lane.Owner, lane.NonceKey)
+		if err != nil {
+			return nil, err
+		}
+		if next > nonce {
+			return chain.OutcomeAt(ctx, head.Number, head.Hash, lane.Owner, lane.NonceKey, nonce)
+		}
+		select {
+		case <-time.After(fundPoll):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 }

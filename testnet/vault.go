@@ -35,6 +35,23 @@ type Holder struct {
 	Units uint64
 }
 
+// faucetDeposit is what the development account puts into a vault to give away.
+const faucetDeposit = 10_000 * Dollar
+
+// FaucetHolder is the development account as a holder. The page gives new wallets money from that account, which in a
+// vault can only pay what it has put in.
+func FaucetHolder() Holder {
+	return Holder{crypto.ToECDSAUnsafe(common.FromHex(faucetKey)), faucetDeposit}
+}
+
+// vaultHolders are all who start with money in this network's vault.
+func (n *Network) vaultHolders() []Holder {
+	if n.cfg.Faucet {
+		return append(n.holders(), FaucetHolder())
+	}
+	return n.holders()
+}
+
 // VaultAt is the address of the vault that an account makes with its first transaction.
 func VaultAt(maker *ecdsa.PrivateKey) netfile.Address {
 	return netfile.Address(crypto.CreateAddress(addressOf(maker), 0))
@@ -56,18 +73,26 @@ func (n *Nodes) OpenVault(ctx context.Context, f *netfile.File, maker *ecdsa.Pri
 	if err != nil {
 		return err
 	}
-	if f.Chain.FIFO { // the contract is there when the deposits come
+	if err := n.execute(ctx, f, steps); err != nil {
+		return fmt.Errorf("opening the vault: %w", err)
+	}
+	return nil
+}
+
+// execute has the chain execute transactions step after step, and returns when all are final at every node.
+func (n *Nodes) execute(ctx context.Context, f *netfile.File, steps [][]funding) error {
+	if f.Chain.FIFO { // the chain keeps their order by itself
 		steps = [][]funding{slices.Concat(steps...)}
 	}
 	for _, step := range steps {
 		if err := n.submit(ctx, f, step, func() error { return nil }); err != nil {
-			return fmt.Errorf("opening the vault: %w", err)
+			return err
 		}
 		limited, cancel := context.WithTimeout(ctx, vaultGrace+fundBlocks*time.Duration(f.Chain.BlockTimeSeconds)*time.Second)
 		err := n.awaitFunded(limited, f, step)
 		cancel()
 		if err != nil {
-			return fmt.Errorf("opening the vault: %w", err)
+			return err
 		}
 	}
 	return nil
@@ -84,12 +109,9 @@ func vaultSteps(f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][
 	if err != nil {
 		return nil, err
 	}
-	contract, asset := common.Address(f.Chain.Vault), Asset
 	var deposits []funding
 	for _, h := range holders {
-		deposit, err := sponsoredByFaucet(f, h.Key, 0, depositGas,
-			tx76.Call{To: &asset, Input: tempo.EncodeApprove(contract, uint256.NewInt(h.Units))},
-			tx76.Call{To: &contract, Input: vault.EncodeDeposit(asset, uint256.NewInt(h.Units).ToBig())})
+		deposit, err := depositOf(f, h)
 		if err != nil {
 			return nil, err
 		}
@@ -98,12 +120,20 @@ func vaultSteps(f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][
 	return [][]funding{{made}, deposits}, nil
 }
 
+// depositOf makes the transaction that puts a holder's money into the vault.
+func depositOf(f *netfile.File, h Holder) (funding, error) {
+	contract, asset := common.Address(f.Chain.Vault), Asset
+	return sponsoredByFaucet(f, h.Key, 0, depositGas,
+		tx76.Call{To: &asset, Input: tempo.EncodeApprove(contract, uint256.NewInt(h.Units))},
+		tx76.Call{To: &contract, Input: vault.EncodeDeposit(asset, uint256.NewInt(h.Units).ToBig())})
+}
+
 // sponsoredByFaucet makes a transaction of an account whose fee the development account pays.
 func sponsoredByFaucet(f *netfile.File, from *ecdsa.PrivateKey, tip, gas uint64, calls ...tx76.Call) (made funding, err error) {
 	feeToken := common.Address(f.Fees.FeeToken)
 	tx := &tx76.Transaction{
 		ChainID: f.Chain.ID, MaxFeePerGas: *uint256.NewInt(fundPrice), Gas: gas, Calls: calls,
-		NonceKey: onceFor("allegro/testnet/vault", calls), FeeToken: &feeToken, Sponsored: true,
+		NonceKey: onceFor("allegro/testnet/vault", calls), FeeToken: &feeToken, Sponsored: addressOf(from) != faucet,
 	}
 	tx.MaxPriorityFeePerGas.SetUint64(tip)
 	faucet, err := crypto.HexToECDSA(faucetKey)
@@ -113,8 +143,10 @@ func sponsoredByFaucet(f *netfile.File, from *ecdsa.PrivateKey, tip, gas uint64,
 	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), from); err != nil {
 		return made, err
 	}
-	if err := tx.SignSponsor(addressOf(from), faucet); err != nil {
-		return made, err
+	if tx.Sponsored {
+		if err := tx.SignSponsor(addressOf(from), faucet); err != nil {
+			return made, err
+		}
 	}
 	return funding{tx76.Lane{Owner: addressOf(from), NonceKey: tx.NonceKey}, tx.Encode()}, nil
 }
@@ -127,7 +159,7 @@ func (n *Network) openVault(ctx context.Context, finalityLag uint64) error {
 	node := n.Chain.Dial(tempo.Options{Now: n.cfg.Now})
 	nodes := &Nodes{ChainID: n.file.Chain.ID, nodes: []*tempo.Chain{node}, hosts: []string{"the embedded chain"}}
 	defer nodes.Close()
-	steps, err := vaultSteps(n.file, n.cfg.vaultMaker(), n.holders())
+	steps, err := vaultSteps(n.file, n.cfg.vaultMaker(), n.vaultHolders())
 	if err != nil {
 		return err
 	}

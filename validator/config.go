@@ -141,6 +141,8 @@ type Signer interface {
 type VaultSigner interface {
 	// SignVaultVotes signs a Merkle root over count tx ids; see [fastpay.Committee.SignRoot].
 	SignVaultVotes(ctx context.Context, committee *fastpay.Committee, count int, root common.Hash) ([]byte, error)
+	// SignList signs payments that are to be settled together; see [fastpay.Committee.SignList].
+	SignList(ctx context.Context, committee *fastpay.Committee, list []fastpay.ID) ([64]byte, error)
 }
 
 var _ VaultSigner = (*KeySigner)(nil)
@@ -167,6 +169,9 @@ func (c *Config) Validate() error {
 	}
 	if _, votes := c.Signer.(VaultSigner); !votes && c.laneKind() == fastpay.VaultLane {
 		return errors.New("validator: the signer cannot vote for payments in a vault")
+	}
+	if _, asks := c.Chain.(vaultChain); !asks && c.laneKind() == fastpay.VaultLane {
+		return errors.New("validator: the chain cannot be asked about a vault: it needs Accounts, View and ViewAt of tempo.Chain")
 	}
 	if len(c.seats()) == 0 && c.Successions == nil {
 		return fmt.Errorf("validator: key 0x%x is in no committee of the network file", c.Signer.Key())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -35,6 +36,13 @@ type wordSigner interface {
 	SignProposal(ctx context.Context, content []byte) ([]byte, error)
 }
 
+// vaultWordSigner is a wordSigner that also signs the part of a word which the contract of a vault reads.
+type vaultWordSigner interface {
+	// SignVaultSuccessor signs [fastpay.VaultSuccessorDigest].
+	SignVaultSuccessor(ctx context.Context, committee, successor common.Hash) ([]byte, error)
+}
+
+var _ vaultWordSigner = (*KeySigner)(nil)
 var _ memoReader = (*tempo.Chain)(nil)
 var _ wordSigner = (*KeySigner)(nil)
 
@@ -255,13 +263,27 @@ func (e *election) giveWord(ctx context.Context, final tempo.Header) error {
 	}
 	key := e.cfg.Signer.Key()
 	index, _ := e.book.Last().Index(key[:])
-	signature, err := signer.SignSuccession(ctx, e.committee, p.Hash())
+	signature, err := signWord(ctx, signer, p)
 	if err != nil {
 		logger.Errorw("this member could not sign for the new committee, the others do", "error", err)
 		return nil
 	}
 	e.said = p.Hash()
 	return e.book.Say(p.Hash(), fastpay.Word{Signer: uint64(index), Signature: signature})
+}
+
+// signWord returns the signature of a member's [fastpay.Word] for a successor.
+func signWord(ctx context.Context, signer wordSigner, p *fastpay.Proposal) ([]byte, error) {
+	forPeers, err := signer.SignSuccession(ctx, p.Predecessor(), p.Hash())
+	if err != nil || p.Committee().LaneKind() != fastpay.VaultLane {
+		return forPeers, err
+	}
+	voter, can := signer.(vaultWordSigner)
+	if !can {
+		return nil, errors.New("the signer has no method SignVaultSuccessor")
+	}
+	forVault, err := voter.SignVaultSuccessor(ctx, p.Predecessor(), p.Committee().ID())
+	return slices.Concat(forPeers, forVault), err
 }
 
 // Successions are the committees that follow while this validator runs.

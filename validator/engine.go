@@ -48,6 +48,7 @@ type engine struct {
 	header   tempo.Header      // of snap's block
 	seen     time.Time         // when this process first saw it
 	pool     *pool
+	payers   *payers               // nil unless the money is in a vault
 	parked   map[readKey][]request // waiting for a read of the pinned block
 	signing  map[fastpay.ID][]chan<- p2p.SubmitResult
 	waiting  int                // requests in parked and signing
@@ -212,6 +213,9 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 	case err != nil:
 		noteRefusal(b, id, seat.index, fastpay.RejectOf(err))
 		e.refuse(req, err)
+		return false
+	case !e.payers.allow(req.tx.Sender(), e.cfg.Now()):
+		e.refuse(req, fmt.Errorf("%w: %w", fastpay.TemporaryUnavailable, errPayerLimit))
 		return false
 	}
 	seat.ledger.Record(promise)
@@ -463,6 +467,12 @@ func (e *engine) open(g gate) {
 func (e *engine) setGate(g gate) {
 	s := e.seats.of(g.committee)
 	if s == nil || errors.Is(s.closed, errAbstain) {
+		return
+	}
+	if errors.Is(g.closed, errUnappointed) {
+		s.closed = g.closed
+		e.told.set(g.committee, g.closed)
+		e.metrics.signing.Set(0)
 		return
 	}
 	if g.closed != nil {

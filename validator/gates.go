@@ -45,8 +45,8 @@ func (g *gates) set(committee common.Hash, reason error) {
 }
 
 // MaySign returns nil if this validator signs for a committee, else why it does not: it
-// still recovers, abstains, has stopped for good, or the error wraps [ErrNoSeat]. changed
-// is closed when that may be different.
+// still recovers, waits for the vault, abstains, has stopped for good, or the error wraps
+// [ErrNoSeat]. changed is closed when that may be different.
 func (v *Validator) MaySign(committee common.Hash) (changed <-chan struct{}, reason error) {
 	v.gates.mu.Lock()
 	defer v.gates.mu.Unlock()
@@ -68,7 +68,7 @@ func (v *Validator) AwaitSigning(ctx context.Context, committee common.Hash) err
 		switch {
 		case reason == nil:
 			return nil
-		case !errors.Is(reason, errRecovering):
+		case !errors.Is(reason, errRecovering) && !errors.Is(reason, errUnappointed):
 			return fmt.Errorf("this validator does not sign: %w", reason)
 		}
 		select {

@@ -60,12 +60,7 @@ func (s *settler) gather(ids []fastpay.ID) []*handover {
 				continue
 			}
 			for _, tx := range s.fitting(b, order, id) {
-				h := &handover{u: s.open[tx.ID()], after: below}
-				if h.u == nil {
-					h.u = &unsettled{tx: tx, since: s.v.cfg.Now()}
-					s.open[tx.ID()] = h.u
-					s.lookAgain(tx.ID(), h.u.since) // follow finds it on the list
-				}
+				h := &handover{u: s.track(tx, b.Latest()), after: below}
 				for _, other := range below {
 					h.wave = max(h.wave, other.wave)
 				}
@@ -90,7 +85,7 @@ func (s *settler) fitting(b *fastpay.Board, order []*fastpay.Tx, id fastpay.ID) 
 		seat := s.v.engine.seats.of(s.open[id].tx.CommitteeID())
 		order = s.subBlock.next(fastpay.AtHome(order, seat.committee, seat.index), s.lately)
 	}
-	if s.v.cfg.Settlement.InOrder || s.inVault() {
+	if s.v.cfg.Settlement.InOrder {
 		return order
 	}
 	return b.ByNonce(order)
@@ -99,9 +94,6 @@ func (s *settler) fitting(b *fastpay.Board, order []*fastpay.Tx, id fastpay.ID) 
 // handOver sends a group wave by wave, at a block, and reports whether the node has any of
 // it. What stands on a payment that the node did not take stays here.
 func (s *settler) handOver(ctx context.Context, group []*handover, at fastpay.Block) (handed bool) {
-	if s.inVault() {
-		return s.handOverLists(ctx, group, at)
-	}
 	for wave := 0; len(group) > 0; wave++ {
 		var now, rest []*handover
 		for _, h := range group {
@@ -171,7 +163,7 @@ func (s *settler) prepare(ctx context.Context, h *handover, at fastpay.Block) (r
 
 // sponsors reports whether the fee of a payment is paid here, and counts it against its payer's hour.
 func (s *settler) sponsors(u *unsettled) bool {
-	u.sponsored = u.sponsored || s.allow(u.tx.Sender())
+	u.sponsored = u.sponsored || s.payers.allow(u.tx.Sender(), s.v.cfg.Now())
 	return u.sponsored
 }
 
@@ -234,7 +226,7 @@ func (s *settler) note(h *handover) {
 	if h.err != nil {
 		return
 	}
-	h.u.lastSent = now
+	h.u.lastSent, h.u.sentAt = now, s.height
 	if s.subBlock != nil {
 		s.subBlock.waiting[id] = true
 	}

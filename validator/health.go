@@ -50,6 +50,8 @@ func (v *Validator) judgeSigning(health.Severity) health.Finding {
 		return health.Bad(health.Degraded, "wait a moment", "this validator does not sign yet: %v", reason)
 	case errors.Is(reason, errRecovering):
 		return health.Bad(health.Down, "start the members that are not reached: it signs when those of a quorum's weight have answered", "this validator does not sign: %v", reason)
+	case errors.Is(reason, errUnappointed):
+		return v.judgeAppointment(c)
 	case errors.Is(reason, errAbstain):
 		return health.Bad(health.Down, "let it vote with another key from the next committee on: allegro key rotate", "this validator does not sign: %v", reason)
 	}
@@ -74,6 +76,10 @@ func (v *Validator) judgePrice(health.Severity) health.Finding {
 	n := v.submissions.waiting()
 	if n == 0 {
 		return health.Good("the chain's node refuses no payment for its price")
+	}
+	if v.cfg.laneKind() == fastpay.VaultLane {
+		return health.Bad(health.Degraded, "lists offer more with each turn: see that the sponsor's account can pay for that",
+			"the chain's node has refused the lists of %d certified payments for their price", n)
 	}
 	return health.Bad(health.Degraded, "it gets them again every second; if that lasts, have the operators choose a committee whose payments offer more (allegro committee propose --tip)",
 		"the chain's node has refused %d certified payments for their price", n)

@@ -12,6 +12,7 @@ type metrics struct {
 	syncTime  prometheus.Histogram
 	reads     *prometheus.CounterVec
 	submitted *prometheus.CounterVec
+	lists     *prometheus.CounterVec
 
 	sponsorBalance prometheus.Gauge
 	sponsorDry     prometheus.Gauge
@@ -48,6 +49,9 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		submitted: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_settle_submissions_total", Help: "Payments handed to the node, by its answer, or why not.",
 		}, []string{"result"}),
+		lists: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "allegro_settle_lists_total", Help: "Lists for a vault that the node took, by how they prove their payments.",
+		}, []string{"votes"}),
 		sponsorBalance: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_settle_sponsor_balance_units", Help: "Fee token units that the sponsor's account held when it was last looked at.",
 		}),
@@ -62,7 +66,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		}),
 	}
 	if reg != nil {
-		reg.MustRegister(m.issued, m.rejected, m.pool, m.dropped, m.batchSize, m.syncTime, m.reads, m.submitted,
+		reg.MustRegister(m.issued, m.rejected, m.pool, m.dropped, m.batchSize, m.syncTime, m.reads, m.submitted, m.lists,
 			m.sponsorBalance, m.sponsorDry, m.signing, m.pinned)
 	}
 	return m

@@ -118,7 +118,8 @@ func otherBlock(guard *guardRecord, found common.Hash) error {
 }
 
 // runRecovery catches up with members until those that answered make a quorum
-// with this one; then the seat may sign (section 4.4). What they hold of our
+// with this one; then the seat may sign (section 4.4), in a vault once its
+// committee is appointed. What they hold of our
 // votes is compared with our store on the way. Members are asked side by side: one
 // that never comes to an end keeps this one from nothing. A peer that votes with our
 // key already is an error, which wraps [ErrTwin].
@@ -169,6 +170,9 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+	}
+	if err := v.awaitAppointment(ctx, s.committee); err != nil {
+		return err
 	}
 	switch twin, found, err := v.node.Twin(ctx); {
 	case err != nil:

@@ -2,17 +2,11 @@ package validator
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/health"
-	lru "github.com/hashicorp/golang-lru/v2"
-	"golang.org/x/time/rate"
-
-	"github.com/ethereum/go-ethereum/common"
 )
 
 const (
@@ -22,8 +16,6 @@ const (
 	// maxSettlePause is the longest pause after payments were handed over, for others to
 	// come together; it is a tenth of a block at most.
 	maxSettlePause = 100 * time.Millisecond
-	// maxPayers bounds the memory of sponsored payers.
-	maxPayers = 16_384
 )
 
 // settler puts certified payments on the chain (section 4.7). Its goroutine owns
@@ -31,37 +23,44 @@ const (
 type settler struct {
 	v       *Validator
 	cursor  uint64
+	height  uint64 // of the newest block
 	open    map[fastpay.ID]*unsettled
 	later   map[int64][]fastpay.ID // by the second in which they are looked at again
-	payers  *lru.Cache[common.Address, *rate.Limiter]
+	payers  *payers                // nil in a vault
 	sponsor *sponsor
 	told    map[string]bool // troubles that were logged and last, by result
 
 	subBlock *subBlock // nil unless the network's lanes are sub-block lanes
+	lister   *lister   // nil unless its money is in a vault
 }
 
 // unsettled is a certified payment that is not final yet.
 type unsettled struct {
 	tx        *fastpay.Tx
 	since     time.Time // certified, as this process saw it
+	height    uint64    // of the newest block then
 	lastSent  time.Time // zero if never
+	sentAt    uint64    // the height then
+	raise     int       // of the list that it was last sent in
 	sponsored bool      // counted against its payer's hour
 	limited   bool      // its payer's hour is used up, which was logged
 }
 
-func newSettler(v *Validator) (*settler, error) {
-	payers, err := lru.New[common.Address, *rate.Limiter](maxPayers)
-	if err != nil {
-		return nil, fmt.Errorf("settler: %w", err)
-	}
-	s := &settler{
-		v: v, open: make(map[fastpay.ID]*unsettled), later: make(map[int64][]fastpay.ID), payers: payers,
+func newSettler(v *Validator) (s *settler, err error) {
+	s = &settler{
+		v: v, open: make(map[fastpay.ID]*unsettled), later: make(map[int64][]fastpay.ID),
 		sponsor: v.sponsor, told: make(map[string]bool),
 	}
-	if v.cfg.laneKind() == fastpay.SubBlockLane {
+	switch v.cfg.laneKind() {
+	case fastpay.VaultLane:
+		s.lister = &lister{settler: s, chain: v.cfg.Chain.(vaultChain)}
+		s.lister.payees, err = newPayees(s.lister.chain)
+		return s, err
+	case fastpay.SubBlockLane:
 		s.subBlock = newSubBlock()
 	}
-	return s, nil
+	s.payers, err = newPayers(v.cfg.Settlement.PerPayer)
+	return s, err
 }
 
 // run settles until ctx ends.
@@ -89,7 +88,11 @@ func (s *settler) run(ctx context.Context) error {
 
 // pause lets payments gather.
 func (s *settler) pause(ctx context.Context) error {
-	timer := time.NewTimer(min(s.v.cfg.Settlement.BlockTime/10, maxSettlePause))
+	wait := s.v.cfg.Settlement.BlockTime / 10
+	if s.lister == nil { // a list is worth waiting for: the longer it is, the less each payment costs
+		wait = min(wait, maxSettlePause)
+	}
+	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -128,7 +131,7 @@ func (s *settler) follow() []fastpay.ID {
 			switch stage := i.Stage(); stage {
 			case fastpay.StageCertified, fastpay.StageQueuedOnchain, fastpay.StageIncluded:
 				if _, known := s.open[i.ID()]; !known {
-					s.open[i.ID()] = &unsettled{tx: i.Tx(), since: now}
+					s.open[i.ID()] = &unsettled{tx: i.Tx(), since: now, height: b.Latest().Number}
 					fresh = append(fresh, i.ID())
 				}
 			case fastpay.StageUnknown, fastpay.StageAccepted:
@@ -160,6 +163,7 @@ func (s *settler) due() []fastpay.ID {
 // member's turn, and reports whether there were any.
 func (s *settler) settle(ctx context.Context, ids []fastpay.ID) (handed bool) {
 	now, latest := s.v.cfg.Now(), s.v.latest()
+	s.height = latest.Number
 	ours := ids[:0]
 	for _, id := range ids {
 		u := s.open[id]
@@ -170,41 +174,48 @@ func (s *settler) settle(ctx context.Context, ids []fastpay.ID) (handed bool) {
 			s.lookAgain(id, next) // or the node has shown nothing yet
 			continue
 		}
-		if !u.sponsored && !s.allows(u.tx.Sender(), now) {
+		if !u.sponsored && !s.payers.allows(u.tx.Sender(), now) {
 			s.note(&handover{u: u, start: now, result: "payer_limit", err: errPayerLimit})
 			s.lookAgain(id, now.Add(s.patience())) // until then no other member takes it either
 			continue
 		}
 		ours = append(ours, id)
 	}
-	for _, some := range s.groups(ours) {
-		if ctx.Err() != nil {
-			return handed
-		}
-		handed = s.handOver(ctx, s.gather(some), latest) || handed
-		for _, id := range some {
-			s.lookAgain(id, s.turn(s.open[id], s.v.cfg.Now()))
-		}
+	if s.lister != nil {
+		handed = s.lister.handOver(ctx, ours, latest)
+	} else {
+		handed = s.handOverGroups(ctx, ours, latest)
+	}
+	for _, id := range ours {
+		s.lookAgain(id, s.turn(s.open[id], s.v.cfg.Now()))
 	}
 	return handed
 }
 
-// groups are the payments that are handed over together. In a vault one that came to nothing before goes alone with what it
-// stands on, so that it holds up no other if the contract fails at it.
-func (s *settler) groups(ids []fastpay.ID) (groups [][]fastpay.ID) {
+// handOverGroups hands over payments that are transactions of their own.
+func (s *settler) handOverGroups(ctx context.Context, ids []fastpay.ID, at fastpay.Block) (handed bool) {
 	most := maxHandover
 	if s.subBlock != nil {
 		most = 1 // what goes next depends on what went
 	}
-	var fresh []fastpay.ID
-	for _, id := range ids {
-		if s.inVault() && !s.open[id].lastSent.IsZero() {
-			groups = append(groups, []fastpay.ID{id})
-		} else {
-			fresh = append(fresh, id)
+	for some := range slices.Chunk(ids, most) {
+		if ctx.Err() != nil {
+			break
 		}
+		handed = s.handOver(ctx, s.gather(some), at) || handed
 	}
-	return slices.AppendSeq(groups, slices.Chunk(fresh, most))
+	return handed
+}
+
+// track returns what is noted of a payment that another one stands on, which may be all that certifies it.
+func (s *settler) track(tx *fastpay.Tx, at fastpay.Block) *unsettled {
+	u := s.open[tx.ID()]
+	if u == nil {
+		u = &unsettled{tx: tx, since: s.v.cfg.Now(), height: at.Number}
+		s.open[tx.ID()] = u
+		s.lookAgain(tx.ID(), u.since) // follow finds it on the list
+	}
+	return u
 }
 
 // lookAgain has a payment looked at once more, in a second at the earliest.
@@ -216,8 +227,8 @@ func (s *settler) lookAgain(id fastpay.ID, at time.Time) {
 // turn is when this member hands a payment over next, or now if it is to: the turn moves on
 // every two block times without inclusion.
 func (s *settler) turn(u *unsettled, now time.Time) time.Time {
-	if again := u.lastSent.Add(s.patience()); !u.lastSent.IsZero() && again.After(now) {
-		return again
+	if s.lately(u.tx.ID()) {
+		return after(now, u.lastSent.Add(s.patience()))
 	}
 	seat := s.v.engine.seats.of(u.tx.CommitteeID())
 	if seat == nil {
@@ -226,7 +237,7 @@ func (s *settler) turn(u *unsettled, now time.Time) time.Time {
 	lane, n := u.tx.Lane(), uint64(seat.committee.Len())
 	attempt := uint64(0)
 	if s.subBlock == nil {
-		attempt = uint64(now.Sub(u.since) / s.patience())
+		attempt = s.turnsSince(u.since, u.height)
 	} else {
 		n = 1 // only one member's node can take it
 	}
@@ -235,10 +246,29 @@ func (s *settler) turn(u *unsettled, now time.Time) time.Time {
 			if next == attempt {
 				return now
 			}
-			return u.since.Add(time.Duration(next) * s.patience())
+			return after(now, u.since.Add(time.Duration(next)*s.patience()))
 		}
 	}
 	return now.Add(time.Hour)
+}
+
+// after is a time that was planned, or a moment from now if it has passed and a block is waited for.
+func after(now, planned time.Time) time.Time {
+	if planned.After(now) {
+		return planned
+	}
+	return now.Add(settleInterval)
+}
+
+// turnsSince counts the turns that have ended since a time, when the chain had a height. In a vault a turn also takes two
+// blocks: the chain executes a payment's own transaction once, but charges for every list, so a chain that is late must
+// not be sent more of them.
+func (s *settler) turnsSince(t time.Time, height uint64) uint64 {
+	turns := uint64(max(s.v.cfg.Now().Sub(t), 0) / s.patience())
+	if s.lister == nil {
+		return turns
+	}
+	return min(turns, (max(s.height, height)-height)/2)
 }
 
 // patience is how long a submission is given before it is made again.
@@ -247,7 +277,7 @@ func (s *settler) patience() time.Duration { return 2 * s.v.cfg.Settlement.Block
 // lately tells whether a payment was handed over and is given time.
 func (s *settler) lately(id fastpay.ID) bool {
 	u := s.open[id]
-	return u != nil && !u.lastSent.IsZero() && s.v.cfg.Now().Sub(u.lastSent) < s.patience()
+	return u != nil && !u.lastSent.IsZero() && s.turnsSince(u.lastSent, u.sentAt) == 0
 }
 
 // tell logs what keeps payments from the chain once while it lasts: they are tried
@@ -271,25 +301,3 @@ func (s *settler) tell(u *unsettled, result string, err error) {
 		logger.Infow("payments are handed to the node again")
 	}
 }
-
-// errPayerLimit tells that a payer has to wait for a sponsor.
-var errPayerLimit = errors.New("the payer has used up the payments that this member sponsors within an hour")
-
-// limitOf counts what is sponsored for a payer within an hour.
-func (s *settler) limitOf(payer common.Address) *rate.Limiter {
-	limit, ok := s.payers.Get(payer)
-	if !ok {
-		perPayer := s.v.cfg.Settlement.PerPayer
-		limit = rate.NewLimiter(rate.Limit(float64(perPayer)/time.Hour.Seconds()), perPayer)
-		s.payers.Add(payer, limit)
-	}
-	return limit
-}
-
-// allows reports whether another payment of a payer would be sponsored.
-func (s *settler) allows(payer common.Address, now time.Time) bool {
-	return s.limitOf(payer).TokensAt(now) >= 1
-}
-
-// allow counts a sponsored payment against its payer's hour.
-func (s *settler) allow(payer common.Address) bool { return s.limitOf(payer).AllowN(s.v.cfg.Now(), 1) }

@@ -31,6 +31,11 @@ func (s *KeySigner) SignVaultVotes(_ context.Context, c *fastpay.Committee, coun
 	return signature[:], err
 }
 
+// SignList implements [VaultSigner].
+func (s *KeySigner) SignList(_ context.Context, c *fastpay.Committee, list []fastpay.ID) ([64]byte, error) {
+	return c.SignList(s.key, list)
+}
+
 // SignHead implements [Signer].
 func (s *KeySigner) SignHead(_ context.Context, c *fastpay.Committee, signer int, v fastpay.HeadView) ([]byte, error) {
 	return s.sign(fastpay.HeadDigest(c, signer, v)), nil
@@ -44,6 +49,16 @@ func (s *KeySigner) SignHello(_ context.Context, committee common.Hash, requeste
 // SignSuccession signs for the committee that has followed one of this key's; see [fastpay.SuccessionDigest].
 func (s *KeySigner) SignSuccession(_ context.Context, committee, proposal common.Hash) ([]byte, error) {
 	return s.sign(fastpay.SuccessionDigest(committee, proposal)), nil
+}
+
+// SignVaultSuccessor signs the same for the contract of a vault; see [fastpay.VaultSuccessorDigest].
+func (s *KeySigner) SignVaultSuccessor(_ context.Context, committee, successor common.Hash) ([]byte, error) {
+	voter, err := fastpay.VaultKey(s.key)
+	if err != nil {
+		return nil, err
+	}
+	signature, err := fastpay.SignForVault(fastpay.VaultSuccessorDigest(committee, successor), voter)
+	return signature[:], err
 }
 
 // SignProposal signs what this member proposes; see [fastpay.ProposalContent].

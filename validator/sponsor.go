@@ -55,32 +55,32 @@ func newSponsor(cfg *Config, m *metrics) *sponsor {
 
 // sign adds the sponsor's signature to somebody's transaction, whose fee the account pays; see reserve.
 func (s *sponsor) sign(ctx context.Context, tx *tx76.Transaction, sender common.Address, at fastpay.Block) error {
-	if err := s.reserve(ctx, tx, at); err != nil {
+	if err := s.reserve(ctx, tempo.Fee(tx.Gas, &tx.MaxFeePerGas), at); err != nil {
 		return err
 	}
+	tx.FeeToken = new(s.cfg.FeeToken)
 	if err := tx.SignSponsor(sender, s.cfg.Sponsor); err != nil {
 		return fmt.Errorf("sponsoring: %w", err)
 	}
 	return nil
 }
 
-// signOwn signs a transaction of the sponsor's own account; see reserve.
-func (s *sponsor) signOwn(ctx context.Context, tx *tx76.Transaction, at fastpay.Block) (err error) {
-	if err := s.reserve(ctx, tx, at); err != nil {
-		return err
-	}
-	tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), s.cfg.Sponsor)
-	return err
+// payer is the sponsor's account as the sender of its own transactions, with a tip that is doubled so often.
+func (c *Config) payer(raise int) tempo.Payer {
+	return tempo.Payer{Key: c.Settlement.Sponsor, FeeToken: c.Settlement.FeeToken, MaxFee: c.Rules.MaxFee(), Raised: uint(raise)}
 }
 
-// reserve names the fee token of a transaction whose fee the account can pay at a block, and sets the fee aside. The error
-// is errDry, errNextBlock, or the node's.
-func (s *sponsor) reserve(ctx context.Context, tx *tx76.Transaction, at fastpay.Block) error {
+// affords reports whether the account is known to hold a fee at a block.
+func (s *sponsor) affords(ctx context.Context, fee *uint256.Int, at fastpay.Block) bool {
+	return s.look(ctx, at) == nil && !s.left.Lt(fee)
+}
+
+// reserve sets a fee aside, if the account can pay it at a block. The error is errDry, errNextBlock, or the node's.
+func (s *sponsor) reserve(ctx context.Context, need *uint256.Int, at fastpay.Block) error {
 	fresh := s.at != at
 	if err := s.look(ctx, at); err != nil {
 		return err
 	}
-	need := tempo.Fee(tx.Gas, &tx.MaxFeePerGas)
 	if s.left.Lt(need) {
 		if !fresh && s.needs == nil {
 			return errNextBlock
@@ -90,8 +90,6 @@ func (s *sponsor) reserve(ctx context.Context, tx *tx76.Transaction, at fastpay.
 		return fmt.Errorf("%w: account %s holds %s units of token %s at block %d, a payment needs %s",
 			errDry, s.address, s.left.Dec(), s.cfg.FeeToken, s.at.Number, need.Dec())
 	}
-	token := s.cfg.FeeToken
-	tx.FeeToken = &token
 	s.left.Sub(&s.left, need)
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/notekeeper"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -33,6 +34,9 @@ type Validator struct {
 	durable   chan ballot // from the committer to the signer
 	proven    proven      // from the replica, to publish
 	publisher *publisher
+	cosigner  cosigner // of a vault
+
+	appointments *appointments
 
 	election *election // nil: this validator follows no successions; owned by followChain
 
@@ -78,6 +82,7 @@ func New(cfg Config) (*Validator, error) {
 		gates:      newGates(),
 	}
 	v.halt.signing, v.halt.stopped = v.metrics.signing, make(chan struct{})
+	v.appointments = newAppointments()
 	v.sponsor = newSponsor(&v.cfg, v.metrics)
 	var err error
 	if v.submissions, err = newSubmissions(); err != nil {
@@ -115,6 +120,14 @@ func New(cfg Config) (*Validator, error) {
 	node.Role, node.Rules, node.Registerer = p2p.RoleValidator, cfg.Rules, cfg.Registerer
 	node.ValidatorKey, node.SignHello = key[:], cfg.Signer.SignHello
 	node.Sink, node.Responder, node.Held = v, v, v.replica
+	node.NoteKeeper = notekeeper.New(cfg.Rules.ChainID(), v.replica, cfg.Store, cfg.Registerer)
+	if cfg.laneKind() == fastpay.VaultLane {
+		v.cosigner = cosigner{v, cfg.Signer.(VaultSigner)}
+		node.Cosigner = v.cosigner
+		if v.engine.payers, err = newPayers(cfg.Settlement.PerPayer); err != nil {
+			return nil, fmt.Errorf("validator: %w", err)
+		}
+	}
 	if v.node, err = p2p.New(node); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
@@ -216,6 +229,7 @@ func (v *Validator) Run(ctx context.Context) error {
 		g.Go(func() error { return v.engine.runReader(ctx) })
 	}
 	g.Go(func() error { return v.runSeats(ctx, g) })
+	g.Go(func() error { return v.runAppointer(ctx) })
 	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("validator: %w", err)
 	}

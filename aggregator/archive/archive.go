@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"sync"
 	"time"
 
@@ -76,6 +77,7 @@ type Archive struct {
 	visible sync.RWMutex
 	cache   *lru.Cache[fastpay.ID, *entry]
 	recent  recent
+	indexed uint64        // the place up to which all payments have their terms
 	unsent  int           // planned payments that are not known to be submitted
 	changed chan struct{} // closed at the next change
 	failed  error
@@ -96,6 +98,9 @@ func Open(cfg Config) (*Archive, error) {
 	if a.state, err = loadState(cfg.Store); err != nil {
 		return nil, err
 	}
+	if a.indexed, err = loadIndexed(cfg.Store); err != nil {
+		return nil, err
+	}
 	if err := errors.Join(a.restore(), a.countUnsent()); err != nil {
 		return nil, fmt.Errorf("archive: %w", err)
 	}
@@ -113,6 +118,9 @@ func (a *Archive) Run(ctx context.Context) error {
 		more, err := a.step()
 		if err == nil && !more {
 			more, err = a.retain()
+		}
+		if err == nil && !more {
+			more, err = a.indexOlder()
 		}
 		if err == nil {
 			err = a.cfg.Store.Failed() // while there was nothing to archive
@@ -287,6 +295,12 @@ func (c *commit) index(old, e *entry) error {
 	if hash, has := chainTx(e.record.Stage, e.record.Outcome); has {
 		errs = append(errs, c.write.Set(keyOf(prefixChain, hash), id[:]))
 	}
+	if old == nil || !reflect.DeepEqual(old.record.Evidence, e.record.Evidence) {
+		if old != nil {
+			errs = append(errs, (&found{entry: old}).eachTerm(e.place, c.write.Delete))
+		}
+		errs = append(errs, (&found{entry: e}).eachTerm(e.place, func(key []byte) error { return c.write.Set(key, id[:]) }))
+	}
 	if e.record.Final {
 		errs = append(errs, c.write.Delete(keyOf(prefixOpen, id)), c.write.Set(keyFinal(e.finalAt, id), nil))
 	} else {
@@ -310,9 +324,13 @@ func (c *commit) run() error {
 	}
 	a := c.a
 	c.state.Clock = micros(c.at)
+	indexed := a.indexed
+	if indexed == a.state.Places { // new payments come with their terms
+		indexed = c.state.Places
+	}
 	value, err := c.state.encode()
 	if err == nil {
-		err = c.write.Set([]byte{prefixState}, value)
+		err = errors.Join(c.write.Set([]byte{prefixState}, value), saveIndexed(c.write, indexed))
 	}
 	if err != nil {
 		return err
@@ -332,7 +350,7 @@ func (c *commit) run() error {
 		return err
 	}
 	a.metrics.syncTime.Observe(time.Since(start).Seconds())
-	a.state = c.state
+	a.state, a.indexed = c.state, indexed
 	a.metrics.observe(&a.state)
 	for _, id := range c.order {
 		a.show(id, c.entries[id])

@@ -144,6 +144,7 @@ func TestReorganisationIsShown(t *testing.T) {
 		rec := r.record(tx)
 		require.Equal(t, fastpay.StageCertified, rec.Stage)
 		require.Zero(t, rec.Timeline.Included)
+		require.Empty(t, r.terms())
 		_, ok, err := r.Resolve(hash)
 		require.NoError(t, err)
 		require.False(t, ok)

@@ -25,6 +25,10 @@ type Filter struct {
 	Limit        int // at least 1
 	// Before continues a list behind a [Page.Next]. 0 begins with the newest.
 	Before uint64
+	// Hash is that of a payment's note, of the chain transaction that used its slot, or of that one's block; nil: all.
+	Hash *common.Hash
+	// Block is the height of that block; 0: all.
+	Block uint64
 }
 
 // Page is a part of a list of payments. The order is that in which they were archived
@@ -86,10 +90,6 @@ func (a *Archive) Records(f Filter) (Page, error) {
 
 // list returns the payments of a page as they are stored.
 func (a *Archive) list(f Filter) (list []*found, next uint64, err error) {
-	lower, upper := keyPlace(1), []byte{prefixPlace + 1}
-	if f.Address != nil {
-		lower, upper = keyAccount(*f.Address, 1), keyAccount(*f.Address, 1<<64-1)
-	}
 	a.visible.RLock()
 	defer a.visible.RUnlock()
 	scanned := 0
@@ -106,9 +106,7 @@ func (a *Archive) list(f Filter) (list []*found, next uint64, err error) {
 			f.Before = end
 		}
 	}
-	if f.Before > 0 {
-		upper = binary.BigEndian.AppendUint64(lower[:len(lower)-8:len(lower)-8], f.Before)
-	}
+	lower, upper := a.keyIn(&f, 1), a.keyIn(&f, cmp.Or(f.Before, 1<<64-1))
 	err = a.cfg.Store.Range(lower, upper, true, func(key, id []byte) (bool, error) {
 		if len(list) == f.Limit || scanned == maxScan {
 			next = last
@@ -122,10 +120,11 @@ func (a *Archive) list(f Filter) (list []*found, next uint64, err error) {
 		if seen := found.seen(); !seen.IsZero() && seen.Before(f.Since) {
 			return false, nil
 		}
-		if f.Stage == "" || found.stage() == f.Stage {
+		matches, err := f.matches(found)
+		if matches {
 			list = append(list, found)
 		}
-		return true, nil
+		return true, err
 	})
 	return list, next, err
 }

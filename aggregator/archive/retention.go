@@ -76,6 +76,7 @@ func (c *commit) drop(id fastpay.ID, why string) error {
 	for _, account := range []common.Address{s.Payer, s.Payee} {
 		errs = append(errs, c.write.Delete(keyAccount(account, s.Place)))
 	}
+	errs = append(errs, (&found{stored: s}).eachTerm(s.Place, c.write.Delete))
 	if s.Final {
 		errs = append(errs, c.write.Delete(keyFinal(moment(s.FinalAt), id)))
 	}

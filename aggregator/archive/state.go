@@ -22,6 +22,8 @@ const (
 	prefixDropped = 'd' // tx id of one that the Board has and retention dropped → nothing
 	prefixState   = 'm' // state, one key
 	prefixPlanned = 'b' // payments that were planned for a key of their payer's, see planned.go
+	prefixTerm    = 'T' // term ‖ place → tx id, see terms.go
+	prefixIndexed = 'U' // the place up to which all payments have their terms, one key
 )
 
 // state is what the archive knows of itself. It is written with every commit.

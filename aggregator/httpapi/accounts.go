@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -26,7 +27,7 @@ type AccountBalance struct {
 }
 
 func (s *Server) serveAccount(ctx context.Context, r *http.Request) (any, error) {
-	owner, err := parseAddress("address", r.PathValue("address"))
+	owner, err := httpkit.ParseAddress("address", r.PathValue("address"))
 	if err != nil {
 		return nil, err
 	}

@@ -102,25 +102,25 @@ type demoError struct {
 }
 
 // serveChainedFlow plays the scene once more and streams its steps. One is played at a
-// time; it ends when the reader goes.
+// time; its context ends when the reader goes.
 func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 	if s.cfg.Demo == nil {
-		tell(w, explained(noDemo()))
+		s.kit.Tell(w, noDemo())
 		return
 	}
-	if !s.enter() {
-		tell(w, explained(s.full()))
+	if err := s.kit.Enter(); err != nil {
+		s.kit.Tell(w, err)
 		return
 	}
-	defer s.leave()
+	defer s.kit.Leave()
 	select {
 	case s.playing <- struct{}{}:
 		defer func() { <-s.playing }()
 	default:
-		tell(w, &Error{Status: http.StatusConflict, Code: DemoRunning, Message: "the scene is being played for somebody else", Hint: "watch it in the list of payments, then try again"})
+		s.kit.Tell(w, &Error{Status: http.StatusConflict, Code: DemoRunning, Message: "the scene is being played for somebody else", Hint: "watch it in the list of payments, then try again"})
 		return
 	}
-	out := s.newStream(w)
+	out := s.kit.NewStream(w)
 	var mu sync.Mutex // guards out and failed: the scene reports from its own goroutines
 	var failed error
 	write := func(kind string, doc any) {
@@ -128,12 +128,12 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 		defer mu.Unlock()
 		data, err := json.Marshal(doc)
 		if err == nil && failed == nil {
-			out.event("", kind, data)
-			err = out.flush()
+			out.Event("", kind, data)
+			err = out.Flush()
 		}
 		failed = errors.Join(failed, err)
 	}
-	if err := out.comment("the scene begins at the edge of a block, once the money for it is there"); err != nil {
+	if err := out.Comment("the scene begins at the edge of a block, once the money for it is there"); err != nil {
 		return // the reader has gone
 	}
 	err := s.cfg.Demo.Play(r.Context(), func(e DemoEvent) {

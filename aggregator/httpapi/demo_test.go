@@ -22,6 +22,14 @@ func (s *scene) Accounts() []httpapi.DemoAccount {
 
 func (s *scene) Play(_ context.Context, report func(httpapi.DemoEvent)) error { return s.play(report) }
 
+func (s *scene) TakeBack() httpapi.DemoTakeBack {
+	hash := common.Hash{2}.Hex()
+	return httpapi.DemoTakeBack{
+		TxID: &hash, NewAccount: &httpapi.DemoNewAccount{Address: alice.Hex(), Amount: "5"},
+		Attempts: []httpapi.DemoAttempt{{How: "a transfer", TempoTxHash: hash, Became: ptr("it reverted"), Included: ptr("3")}, {How: "an exit", TempoTxHash: hash}},
+	}
+}
+
 // TestTheSceneIsPlayedAgain: its steps are streamed in the original system's words, one
 // scene at a time, and what kept it from being played is told.
 func TestTheSceneIsPlayedAgain(t *testing.T) {
@@ -59,5 +67,6 @@ func TestElsewhereThereIsNoDemo(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	requireError(t, v.get("/api/v1/demo/accounts"), http.StatusNotFound, httpapi.NoDemo)
 	requireError(t, v.do(http.MethodPost, "/api/v1/demo/chained-flow", "", nil), http.StatusNotFound, httpapi.NoDemo)
+	requireError(t, v.get("/api/v1/demo/take-back"), http.StatusNotFound, httpapi.NoDemo)
 	require.False(t, into[httpapi.Network](t, v.get("/api/v1/network")).Demo)
 }

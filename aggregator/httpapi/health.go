@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/health"
 )
@@ -18,7 +19,7 @@ type Health struct {
 // serveHealth fails only for what a restart may cure.
 func (s *Server) serveHealth(context.Context, *http.Request) (any, error) {
 	if err := s.cfg.Archive.Failed(); err != nil {
-		return status{http.StatusServiceUnavailable, Health{"failed", new(err.Error())}}, nil
+		return httpkit.Status{Code: http.StatusServiceUnavailable, Doc: Health{"failed", new(err.Error())}}, nil
 	}
 	return Health{Status: "ok"}, nil
 }
@@ -49,7 +50,7 @@ func (s *Server) serveReady(context.Context, *http.Request) (any, error) {
 	}
 	doc.Ready = len(doc.Reasons) == 0
 	if !doc.Ready {
-		return status{http.StatusServiceUnavailable, doc}, nil
+		return httpkit.Status{Code: http.StatusServiceUnavailable, Doc: doc}, nil
 	}
 	return doc, nil
 }

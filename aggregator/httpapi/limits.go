@@ -3,6 +3,8 @@ package httpapi
 import (
 	"errors"
 	"time"
+
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
 
 // Limits bound what others can make a server hold and do.
@@ -49,4 +51,12 @@ func (l *Limits) validate() error {
 		return errors.New("limits of time must be above 0: start from DefaultLimits")
 	}
 	return nil
+}
+
+// ofRequests are the limits without those of the events that are kept.
+func (l *Limits) ofRequests() httpkit.Limits {
+	return httpkit.Limits{
+		Body: l.Body, Streams: l.Streams, Requests: l.Requests, Burst: l.Burst, Writes: l.Writes, WriteBurst: l.WriteBurst,
+		Slow: l.Slow, Request: l.Request,
+	}
 }

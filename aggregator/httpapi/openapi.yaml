@@ -83,6 +83,14 @@ paths:
         - {$ref: '#/components/parameters/AddressQuery'}
         - {$ref: '#/components/parameters/SinceDate'}
         - {$ref: '#/components/parameters/UntilDate'}
+        - name: hash
+          in: query
+          description: Only payments whose note, chain transaction or block has this hash. That of a note is the SHA-256 of its text.
+          schema: {$ref: '#/components/schemas/Hash'}
+        - name: block
+          in: query
+          description: Only payments with this included_height.
+          schema: {type: integer, minimum: 1}
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
       responses:
@@ -164,6 +172,26 @@ paths:
           content:
             application/json: {schema: {$ref: '#/components/schemas/Account'}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/accounts/{address}/received:
+    get:
+      operationId: getReceived
+      tags: [chain]
+      summary: Adds up the ordinary transfers that an account has received with a memo
+      description: |
+        Payments of the network are left out, and so are transfers below the asset's least amount.
+        One call reads at most 100,000 final blocks, and the same call again reads on.
+        The answer is 404 if the aggregator's node has pruned the logs of that time.
+      parameters:
+        - {$ref: '#/components/parameters/AddressPath'}
+        - {name: asset, in: query, required: true, description: Symbol or address., schema: {type: string}}
+        - {name: memo, in: query, required: true, description: 'Up to three, separated by commas: 0x and 64 hex digits each.', schema: {type: string}}
+        - {name: since, in: query, required: true, description: 'In blocks of then or later: a date in UTC, or a date and time with its zone.', schema: {type: string}}
+      responses:
+        '200':
+          description: It is told.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/Received'}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/chain/head:
     get:
       operationId: getHead
@@ -176,6 +204,22 @@ paths:
           description: It is told.
           content:
             application/json: {schema: {$ref: '#/components/schemas/ChainHead'}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/chain/heads:
+    get:
+      operationId: listHeads
+      tags: [chain]
+      summary: Lists recent blocks with the moments at which they were seen
+      description: |
+        The lowest comes first. The aggregator remembers the last 1,024 that it has seen since it started.
+      parameters:
+        - {name: from, in: query, description: The lowest height., schema: {type: integer, minimum: 1, default: 1}}
+        - {name: limit, in: query, description: How many at most., schema: {type: integer, minimum: 1, maximum: 1024, default: 100}}
+      responses:
+        '200':
+          description: It is told.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/Heads'}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/committee:
     get:
@@ -291,6 +335,19 @@ paths:
           description: It is told.
           content:
             application/json: {schema: {$ref: '#/components/schemas/DemoAccounts'}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/demo/take-back:
+    get:
+      operationId: getDemoTakeBack
+      tags: [demo]
+      summary: Tells how the first payer tried to take its money back in the latest scene
+      description: |
+        Only a demo with a vault has attempts. NO_DEMO (404) outside a demo.
+      responses:
+        '200':
+          description: It is told.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/DemoTakeBack'}}
         default: {$ref: '#/components/responses/Error'}
   /healthz:
     get:
@@ -740,6 +797,15 @@ components:
         spendable_in_all: {$ref: '#/components/schemas/SignedDecimal', description: 'By several payments, one after the other: one can cite 8 incoming payments at most'}
         height: {$ref: '#/components/schemas/Decimal', description: 'Of the finalized block that it is read at'}
         nonce: {$ref: '#/components/schemas/Decimal', description: 'Of the account''s lane on the chain'}
+    Received:
+      type: object
+      additionalProperties: false
+      required: [schema, finalized, included, complete]
+      properties:
+        schema: {const: allegro.received/v1}
+        finalized: {$ref: '#/components/schemas/Decimal', description: Token units in final blocks}
+        included: {$ref: '#/components/schemas/Decimal', description: Token units in blocks that are not final yet}
+        complete: {type: boolean, description: False while there are more blocks to read}
     ChainHead:
       type: object
       additionalProperties: false
@@ -751,6 +817,12 @@ components:
         observed_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         next_block_eta_ms: {type: [integer, 'null'], description: 'Negative if the block is late'}
         source: {type: string, description: 'The peer whose node has shown it'}
+    Heads:
+      type: object
+      additionalProperties: false
+      required: [heads]
+      properties:
+        heads: {type: array, items: {$ref: '#/components/schemas/Head'}}
     Head:
       type: object
       additionalProperties: false
@@ -934,6 +1006,35 @@ components:
         name: {type: string}
         address: {$ref: '#/components/schemas/Address'}
         private_key: {$ref: '#/components/schemas/Hash', description: 'Public: never use it for money'}
+    DemoTakeBack:
+      type: object
+      additionalProperties: false
+      required: [tx_id, attempts, new_account, former_accounts]
+      properties:
+        tx_id: {type: [string, 'null'], description: 'The payment that the payer wanted back; null if it has not tried'}
+        attempts: {type: array, items: {$ref: '#/components/schemas/DemoAttempt'}}
+        new_account:
+          description: Replaces the account that asked for an exit; null until the scene has ended
+          oneOf: [{$ref: '#/components/schemas/DemoNewAccount'}, {type: 'null'}]
+        former_accounts: {type: array, items: {$ref: '#/components/schemas/Address'}, description: 'The last 256 that were replaced, the oldest first'}
+    DemoAttempt:
+      type: object
+      additionalProperties: false
+      required: [how, tempo_tx_hash, became, included_height, ahead]
+      properties:
+        how: {type: string}
+        tempo_tx_hash: {$ref: '#/components/schemas/Hash'}
+        became: {type: [string, 'null'], description: 'What came of it, for people; null until the chain has told'}
+        included_height: {type: [string, 'null'], pattern: '^[0-9]+$'}
+        ahead: {type: boolean, description: The chain executed it before the payment}
+    DemoNewAccount:
+      type: object
+      additionalProperties: false
+      required: [address, amount, ready]
+      properties:
+        address: {$ref: '#/components/schemas/Address'}
+        amount: {type: string, pattern: '^[0-9]+$', description: 'Token units that wait for the exit; the development account puts as many into this one'}
+        ready: {type: boolean, description: It can spend them}
     DemoStep:
       type: object
       additionalProperties: false

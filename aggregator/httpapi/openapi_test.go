@@ -61,7 +61,7 @@ func TestEveryRouteAnswersAsDocumented(t *testing.T) {
 			for _, path := range []string{
 				"/payments", "/payments?limit=1", "/payments/" + id, "/payments/" + id + "/certificates", "/payments/" + id + "/qc",
 				"/payments/" + id + "/qc?depth=1", "/tx/" + id + "/status", "/accounts/" + w.address("bob").Hex(), "/chain/head", "/committee",
-				"/network", "/health", "/p2p/self", "/p2p/peers", "/p2p/topics", "/demo/accounts", "/healthz", "/readyz", "/version", "/metrics", "/openapi.yaml",
+				"/network", "/health", "/p2p/self", "/p2p/peers", "/p2p/topics", "/demo/accounts", "/demo/take-back", "/healthz", "/readyz", "/version", "/metrics", "/openapi.yaml",
 			} {
 				require.Equal(t, http.StatusOK, w.get(base+path).StatusCode, path)
 			}
@@ -71,7 +71,23 @@ func TestEveryRouteAnswersAsDocumented(t *testing.T) {
 			w.do(http.MethodGet, base+"/payments/"+id+"/qc", "", header("Accept", "application/octet-stream"))
 			w.waitStage(ctx, second.ID(), fastpay.StageFinalized)
 		}
+		final := into[httpapi.Payments](t, w.get(base+"/payments?limit=1")).Payments[0]
+		// The chain transaction also finds the refused payment whose slot it took.
+		for query, want := range map[string]int{"hash=" + *final.ChainTxHash: 2, "limit=1&block=" + *final.IncludedHeight: 1, "hash=" + id: 0, "block=999999": 0} {
+			require.Len(t, into[httpapi.Payments](t, w.get(base+"/payments?"+query)).Payments, want, query)
+		}
+		for _, query := range []string{"hash=INV-7", "block=0", "block=-1"} {
+			requireError(t, w.get(base+"/payments?"+query), http.StatusBadRequest, httpapi.BadRequest)
+		}
 		requireError(t, w.get(base+"/events?types=none"), http.StatusBadRequest, httpapi.BadRequest)
+		require.NotEmpty(t, into[httpapi.Heads](t, w.get(base+"/chain/heads?from=1&limit=5")).Heads)
+		// A payment is a transfer with its tx id as the memo, and no ordinary one.
+		received := base + "/accounts/" + w.address("carol").Hex() + "/received?"
+		require.Equal(t, httpapi.Received{Schema: httpapi.ReceivedSchema, Finalized: "0", Included: "0", Complete: true},
+			into[httpapi.Received](t, w.get(received+"asset=pathUSD&since=1970-01-01&memo="+id)))
+		for _, query := range []string{"asset=pathUSD&since=1970-01-01&memo=INV-7", "asset=pathUSD&memo=" + id, "asset=gold&since=1970-01-01&memo=" + id} {
+			requireError(t, w.get(received+query), http.StatusBadRequest, httpapi.BadRequest)
+		}
 		w.demo.play = playEverything
 		played := w.do(http.MethodPost, base+"/demo/chained-flow", "", nil)
 		require.Equal(t, http.StatusOK, played.StatusCode)

@@ -5,18 +5,12 @@ import (
 	"fmt"
 	"mime"
 	"net/http"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
-)
-
-const (
-	// defaultPage and maxPage are the payments on a page of a list: a payment takes
-	// about 4 kB.
-	defaultPage = 50
-	maxPage     = 200
 )
 
 // Payments is a page of a list of payments, the newest first.
@@ -31,23 +25,13 @@ const PaymentsSchema = "allegro.payments/v1"
 
 func (s *Server) servePayments(_ context.Context, r *http.Request) (any, error) {
 	q := r.URL.Query()
-	var f Filter
-	var err error
-	if f.Limit, err = parseNumber(r, "limit", defaultPage, 1, maxPage); err != nil {
+	p, err := httpkit.ParsePage(r)
+	if err != nil {
 		return nil, err
 	}
-	if f.Before, err = parseCursor(q.Get("cursor")); err != nil {
-		return nil, err
-	}
-	for name, moment := range map[string]*time.Time{"since": &f.Since, "until": &f.Until} {
-		if text := q.Get(name); text != "" {
-			if *moment, err = document.ParseMoment(text); err != nil {
-				return nil, badRequest("%s: %v", name, err)
-			}
-		}
-	}
+	f := Filter{Limit: p.Limit, Before: p.Before, Since: p.Since, Until: p.Until}
 	if text := q.Get("address"); text != "" {
-		address, err := parseAddress("address", text)
+		address, err := httpkit.ParseAddress("address", text)
 		if err != nil {
 			return nil, err
 		}
@@ -55,26 +39,35 @@ func (s *Server) servePayments(_ context.Context, r *http.Request) (any, error) 
 	}
 	if text := q.Get("stage"); text != "" {
 		if f.Stage, err = fastpay.ParseStage(text); err != nil {
-			return nil, badRequest("%v", err)
+			return nil, httpkit.BadRequestf("%v", err)
+		}
+	}
+	if text := q.Get("hash"); text != "" {
+		hash, err := httpkit.ParseHash("hash", text)
+		if err != nil {
+			return nil, err
+		}
+		f.Hash = &hash
+	}
+	if text := q.Get("block"); text != "" {
+		if f.Block, err = strconv.ParseUint(text, 10, 64); err != nil || f.Block == 0 {
+			return nil, httpkit.BadRequestf("block %q: want a height of 1 or more", text)
 		}
 	}
 	page, err := s.cfg.Archive.Payments(f)
 	if err != nil {
 		return nil, err
 	}
-	doc := Payments{Schema: PaymentsSchema, Payments: page.Payments}
+	doc := Payments{Schema: PaymentsSchema, Payments: page.Payments, NextCursor: httpkit.CursorOf(page.Next)}
 	if doc.Payments == nil {
 		doc.Payments = []document.Payment{}
-	}
-	if page.Next > 0 {
-		doc.NextCursor = new(cursorOf(page.Next))
 	}
 	return doc, nil
 }
 
 // resolve finds the payment that a path names.
 func (s *Server) resolve(r *http.Request, name string) (fastpay.ID, error) {
-	hash, err := parseHash(name, r.PathValue(name))
+	hash, err := httpkit.ParseHash(name, r.PathValue(name))
 	if err != nil {
 		return fastpay.ID{}, err
 	}
@@ -164,7 +157,7 @@ type QCs struct {
 const QCsSchema = "allegro.qcs/v1"
 
 func (s *Server) serveQC(_ context.Context, r *http.Request) (any, error) {
-	depth, err := parseNumber(r, "depth", 0, 0, maxDepth)
+	depth, err := httpkit.ParseNumber(r, "depth", 0, 0, maxDepth)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +180,7 @@ func (s *Server) serveQC(_ context.Context, r *http.Request) (any, error) {
 	case depth > 0:
 		return nil, &Error{Status: http.StatusNotAcceptable, Code: NotAcceptable, Message: "bytes are those of one QC: leave out depth, or accept JSON"}
 	default:
-		return octets(qc.Encode()), nil
+		return httpkit.Octets(qc.Encode()), nil
 	}
 	if depth == 0 {
 		return qc.File(), nil

@@ -10,10 +10,9 @@ import (
 
 	"github.com/allegro-p2p/allegro/aggregator/relay"
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/holiman/uint256"
 )
 
 // PrepareRequest asks for the payment that a wallet is to sign.
@@ -57,7 +56,7 @@ func (p *Parents) UnmarshalJSON(data []byte) error {
 	}
 	p.Parents = planner.Parents{IDs: []fastpay.ID{}}
 	for _, text := range list {
-		id, err := parseHash("parents", text)
+		id, err := httpkit.ParseHash("parents", text)
 		if err != nil {
 			return err
 		}
@@ -99,14 +98,14 @@ type EnvelopeFields struct {
 
 func (s *Server) servePrepare(ctx context.Context, r *http.Request) (any, error) {
 	req := PrepareRequest{Parents: Parents{planner.Parents{Auto: true}}}
-	if err := read(r, &req); err != nil {
+	if err := httpkit.Read(r, &req); err != nil {
 		return nil, err
 	}
 	from, order, err := s.order(&req)
 	if err != nil {
 		return nil, err
 	}
-	key, err := idempotencyKey(r)
+	key, err := httpkit.IdempotencyKey(r)
 	if err != nil {
 		return nil, err
 	}
@@ -140,12 +139,12 @@ func (s *Server) plan(ctx context.Context, key string, from common.Address, o pl
 	}
 	once, ok := s.cfg.Relay.(Rememberer)
 	if !ok {
-		return relay.Planned{}, badRequest("this aggregator remembers no %s: leave it out", keyHeader)
+		return relay.Planned{}, httpkit.BadRequestf("this aggregator remembers no %s: leave it out", httpkit.KeyHeader)
 	}
 	planned, err := once.PlanOnce(ctx, key, from, o)
 	if errors.Is(err, relay.ErrOtherOrder) {
 		return planned, &Error{
-			Status: http.StatusUnprocessableEntity, Code: KeyReused, Message: fmt.Sprintf("%s %q: %v", keyHeader, key, err),
+			Status: http.StatusUnprocessableEntity, Code: KeyReused, Message: fmt.Sprintf("%s %q: %v", httpkit.KeyHeader, key, err),
 			Hint: "ask with what was asked before, or take a new key for another payment",
 		}
 	}
@@ -154,10 +153,10 @@ func (s *Server) plan(ctx context.Context, key string, from common.Address, o pl
 
 // order checks what is to be paid.
 func (s *Server) order(req *PrepareRequest) (from common.Address, o planner.Order, err error) {
-	if from, err = parseAddress("from", req.From); err != nil {
+	if from, err = httpkit.ParseAddress("from", req.From); err != nil {
 		return from, o, err
 	}
-	if o.To, err = parseAddress("to", req.To); err != nil {
+	if o.To, err = httpkit.ParseAddress("to", req.To); err != nil {
 		return from, o, err
 	}
 	asset, err := s.asset(req.Asset)
@@ -165,17 +164,11 @@ func (s *Server) order(req *PrepareRequest) (from common.Address, o planner.Orde
 		return from, o, err
 	}
 	o.Asset = common.Address(asset.Address)
-	var amount netfile.Amount
-	if err := amount.UnmarshalText([]byte(req.Amount)); err != nil {
-		if units, notTokens := netfile.ParseAmount(req.Amount, asset.Decimals); notTokens == nil {
-			return from, o, badRequest("amount %q is no number of token units: for %s %s write %s",
-				req.Amount, netfile.FormatAmount(units, asset.Decimals), asset.Symbol, units.Dec())
-		}
-		return from, o, badRequest("amount: %v", err)
+	if o.Amount, err = httpkit.ParseUnits(req.Amount, &asset); err != nil {
+		return from, o, err
 	}
-	o.Amount = uint256.Int(amount)
 	if len(req.Note) > maxNote {
-		return from, o, badRequest("note has %d bytes, at most %d are possible", len(req.Note), maxNote)
+		return from, o, httpkit.BadRequestf("note has %d bytes, at most %d are possible", len(req.Note), maxNote)
 	}
 	o.Parents, o.Note = req.Parents.Parents, req.Note
 	return from, o, nil

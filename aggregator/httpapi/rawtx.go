@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -33,7 +34,7 @@ func (s *Server) signedInVault(raw []byte, req *SubmitRequest) (*fastpay.Tx, err
 	}
 	env := tx.Envelope()
 	if req.Expiry != nil && *req.Expiry != env.ValidBefore {
-		return nil, badRequest("expiry %d is not the valid_before %d that was signed", *req.Expiry, env.ValidBefore)
+		return nil, httpkit.BadRequestf("expiry %d is not the valid_before %d that was signed", *req.Expiry, env.ValidBefore)
 	}
 	if req.Envelope != "" && !strings.EqualFold(req.Envelope, hexOf(env.Encode())) {
 		return nil, fmt.Errorf("%w: the envelope is not the one in signed_tx", fastpay.NotPaymentTx)
@@ -41,7 +42,7 @@ func (s *Server) signedInVault(raw []byte, req *SubmitRequest) (*fastpay.Tx, err
 	if req.ParentQCHash == "" {
 		return tx, nil
 	}
-	parent, err := parseHash("parent_qc_hash", req.ParentQCHash)
+	parent, err := httpkit.ParseHash("parent_qc_hash", req.ParentQCHash)
 	if err == nil && !cites(&env, parent) {
 		err = fmt.Errorf("%w: the envelope does not cite parent_qc_hash %s", fastpay.InvalidParentQC, parent)
 	}

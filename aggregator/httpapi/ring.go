@@ -18,12 +18,8 @@ const (
 	EventPeer          EventType = "peer"           // a [document.Peer] that came, went or changed
 )
 
-// eventTypes are all that a reader can ask for. [eventReset] reaches everybody.
+// eventTypes are all that a reader can ask for. A reset reaches everybody.
 var eventTypes = []EventType{EventPayment, EventHead, EventValidatorHead, EventPeer}
-
-// eventReset tells a reader that events between its last one and the next are lost: it
-// fetches anew what it shows.
-const eventReset = "reset"
 
 // event is one event as readers get it.
 type event struct {

@@ -9,7 +9,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/allegro-p2p/allegro/aggregator/internal/received"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
@@ -31,6 +33,8 @@ type Config struct {
 	Describer *document.Describer
 	// Health returns the aggregator's conditions; nil: only its archive and its chain are judged.
 	Health func() []health.Condition
+	// Transfers is asked for ordinary transfers; nil: none are told.
+	Transfers Transfers
 	// Demo plays the scene again; nil outside a demo.
 	Demo Demo
 	// Page answers what is no route of the API; nil: nothing does.
@@ -76,10 +80,10 @@ type Server struct {
 	boot    string // in ids of events
 	metrics *metrics
 	ring    *ring
-	streams chan struct{} // holds one per open stream
 	playing chan struct{} // holds one while a scene is played
-	guard   *guard
-	handler http.Handler
+	kit     *httpkit.Kit
+
+	received *received.Counter // nil without Config.Transfers
 }
 
 // New returns a server. Nothing listens yet.
@@ -90,58 +94,33 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, boot: hex.EncodeToString(cfg.Boot[:]),
 		ring:    newRing(cfg.Limits.Events, cfg.Limits.EventBytes),
-		streams: make(chan struct{}, cfg.Limits.Streams), playing: make(chan struct{}, 1),
+		playing: make(chan struct{}, 1),
 	}
 	if s.cfg.Health == nil {
 		s.cfg.Health = archiveAlone(&s.cfg)
 	}
 	var err error
-	if s.guard, err = newGuard(&cfg); err != nil {
+	s.kit, err = httpkit.New(httpkit.Config{
+		Hosts: cfg.Hosts, Origins: cfg.Origins, Limits: cfg.Limits.ofRequests(), Hints: hints, Now: cfg.Now, Registerer: cfg.Registerer,
+	})
+	if err != nil {
 		return nil, fmt.Errorf("http: %w", err)
 	}
 	s.metrics = newMetrics(cfg.Registerer)
-	s.handler = s.routes()
+	if cfg.Transfers != nil {
+		if s.received, err = received.NewCounter(cfg.Transfers, cfg.Rules); err != nil {
+			return nil, fmt.Errorf("http: %w", err)
+		}
+	}
 	return s, nil
 }
-
-const (
-	// headerTimeout bounds a client that stalls in its headers.
-	headerTimeout = 5 * time.Second
-	// idleTimeout is how long a connection is kept between two requests.
-	idleTimeout = time.Minute
-	// maxHeader bounds the headers of a request, in bytes.
-	maxHeader = 16 << 10
-	// stopTimeout is how long requests may finish when the server ends. Streams end at
-	// once.
-	stopTimeout = 2 * time.Second
-)
 
 // Serve answers on a listener until ctx ends, then lets requests finish for a moment. It
 // closes the listener.
 func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	g, ctx := errgroup.WithContext(ctx)
-	server := &http.Server{
-		Handler: s.handler, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader,
-		BaseContext: func(net.Listener) context.Context { return ctx }, // streams end with it
-	}
 	g.Go(func() error { return s.gather(ctx) })
-	g.Go(func() error {
-		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			return fmt.Errorf("http: serving on %s: %w", listener.Addr(), err)
-		}
-		return nil
-	})
-	g.Go(func() error {
-		<-ctx.Done()
-		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
-		defer cancel()
-		if err := server.Shutdown(limited); errors.Is(err, context.DeadlineExceeded) {
-			return server.Close()
-		} else if err != nil {
-			return fmt.Errorf("http: stopping: %w", err)
-		}
-		return nil
-	})
+	g.Go(func() error { return s.kit.Serve(ctx, listener, s.routes()) })
 	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return err
 	}

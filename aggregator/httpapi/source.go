@@ -52,6 +52,10 @@ type Filter struct {
 	Limit        int // at least 1
 	// Before continues a list behind a [Page.Next]. 0 begins with the newest.
 	Before uint64
+	// Hash is that of a payment's note, of the chain transaction that used its slot, or of that one's block; nil: all.
+	Hash *common.Hash
+	// Block is the height of that block; 0: all.
+	Block uint64
 }
 
 // Page is a part of a list of payments. The order is that in which the aggregator

@@ -8,15 +8,12 @@ import (
 
 	"github.com/allegro-p2p/allegro/aggregator/relay"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
 const (
-	// maxWait bounds how long a submit waits for its quorum, and defaultWait is what it
-	// waits if it does not say.
-	maxWait     = 30 * time.Second
-	defaultWait = 5 * time.Second
 	// resubmitInterval is how often validators that have not voted are asked again
 	// meanwhile: a refusal that may end usually does so with the next block or QC.
 	resubmitInterval = time.Second
@@ -61,12 +58,12 @@ type Reject struct {
 const stageUnspecified = "STAGE_UNSPECIFIED"
 
 func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) {
-	wait, err := parseWait(r)
+	wait, err := httpkit.ParseWait(r, "certified")
 	if err != nil {
 		return nil, err
 	}
 	var req SubmitRequest
-	if err := read(r, &req); err != nil {
+	if err := httpkit.Read(r, &req); err != nil {
 		return nil, err
 	}
 	tx, err := s.signed(ctx, &req)
@@ -74,10 +71,10 @@ func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) 
 		return nil, err
 	}
 	if wait > 0 {
-		if !s.enter() {
-			return nil, s.full()
+		if err := s.kit.Enter(); err != nil {
+			return nil, err
 		}
-		defer s.leave()
+		defer s.kit.Leave()
 	}
 	answers, err := s.submit(ctx, tx, wait)
 	if err != nil {
@@ -99,28 +96,12 @@ func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) 
 	return out, nil
 }
 
-// parseWait reads for how long a submit waits for its quorum, 0 for not at all.
-func parseWait(r *http.Request) (time.Duration, error) {
-	millis, err := parseNumber(r, "timeout_ms", int(defaultWait.Milliseconds()), 1, int(maxWait.Milliseconds()))
-	if err != nil {
-		return 0, err
-	}
-	switch what := r.URL.Query().Get("wait"); what {
-	case "":
-		return 0, nil
-	case "certified":
-		return time.Duration(millis) * time.Millisecond, nil
-	default:
-		return 0, badRequest("wait %q: want certified", what)
-	}
-}
-
 // signed verifies the payment of a request.
 func (s *Server) signed(ctx context.Context, req *SubmitRequest) (*fastpay.Tx, error) {
 	if len(req.ClientRequestID) > maxRequestID {
-		return nil, badRequest("client_request_id has %d bytes, at most %d are possible", len(req.ClientRequestID), maxRequestID)
+		return nil, httpkit.BadRequestf("client_request_id has %d bytes, at most %d are possible", len(req.ClientRequestID), maxRequestID)
 	}
-	bytes, err := parseHex("signed_tx", req.SignedTx)
+	bytes, err := httpkit.ParseHex("signed_tx", req.SignedTx)
 	if err != nil {
 		return nil, err
 	}
@@ -132,17 +113,17 @@ func (s *Server) signed(ctx context.Context, req *SubmitRequest) (*fastpay.Tx, e
 		return nil, err
 	}
 	if req.Expiry != nil && *req.Expiry != raw.ValidBefore {
-		return nil, badRequest("expiry %d is not the valid_before %d that was signed", *req.Expiry, raw.ValidBefore)
+		return nil, httpkit.BadRequestf("expiry %d is not the valid_before %d that was signed", *req.Expiry, raw.ValidBefore)
 	}
 	var envelope []byte
 	if req.Envelope != "" {
-		if envelope, err = parseHex("envelope", req.Envelope); err != nil {
+		if envelope, err = httpkit.ParseHex("envelope", req.Envelope); err != nil {
 			return nil, err
 		}
 	}
 	var parent *fastpay.ID
 	if req.ParentQCHash != "" {
-		id, err := parseHash("parent_qc_hash", req.ParentQCHash)
+		id, err := httpkit.ParseHash("parent_qc_hash", req.ParentQCHash)
 		if err != nil {
 			return nil, err
 		}

@@ -13,6 +13,7 @@ export interface Part {
 
 const PARTS: Part[] = [
   { name: 'shell', root: null, kilobytes: 40 },
+  { name: 'live', root: 'src/live/live.tsx', kilobytes: 16 },
   { name: 'signing', root: 'src/pay/signing.ts', kilobytes: 100 },
   { name: 'p2p', root: 'peer/index.ts', kilobytes: 190 },
 ];

@@ -1,13 +1,14 @@
 package web_test
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ var (
 )
 
 // browserTimeout bounds all tests in the browser, on a machine that does other things too:
-// alone they take two minutes.
+// alone they take a few minutes.
 const browserTimeout = 15 * time.Minute
 
 // chromium is the browser: ALLEGRO_CHROMIUM, or that of Debian's package without windows, which draws the
@@ -49,20 +50,21 @@ func TestPageInABrowser(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, scripts)
 	// Three at a time: each has a browser and a network, and time in them is real.
-	cmd := exec.CommandContext(ctx, node, append([]string{"--test", "--test-concurrency=3"}, scripts...)...)
+	cmd := exec.CommandContext(ctx, node, append([]string{"--test", "--test-reporter=spec", "--test-concurrency=3"}, scripts...)...)
 	cmd.Env = append(os.Environ(), "NODE_COMPILE_CACHE="+t.TempDir(), "ALLEGRO="+program, "ALLEGRO_TLS="+tls, "ALLEGRO_CHROMIUM="+chromium, "ALLEGRO_SHOTS="+absolute(t, *shots), "ALLEGRO_README_SHOTS="+absolute(t, *readmeShots))
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops what it has started
 	cmd.WaitDelay = 10 * time.Second
-	stdout, err := cmd.StdoutPipe()
-	require.NoError(t, err)
-	cmd.Stderr = cmd.Stdout
-	require.NoError(t, cmd.Start())
-	lines := bufio.NewScanner(stdout)
-	for lines.Scan() {
-		t.Log(lines.Text())
+	out, err = cmd.CombinedOutput()
+	results, failures, _ := strings.Cut(string(out), "✖ failing tests:")
+	if err != nil { // first, since a long log may be cut off
+		t.Errorf("tests in the browser failed: %v%s", cmp.Or(ctx.Err(), err), noise.ReplaceAllString(failures, ""))
 	}
-	require.NoError(t, cmd.Wait(), "a test in the browser failed, see above")
+	t.Log(results)
 }
+
+// noise matches what node prints of a failure beside its message and its place: empty lines, stack
+// frames outside the tests, and the fields of the error, which repeat the message.
+var noise = regexp.MustCompile(`(?m)\n *$|(\n +at .*(node:|node_modules|<anonymous>\)).*)? \{\n    (generatedMessage|log|name):(?s:.*?)\n  \}$|\n +at .*(node:|node_modules|<anonymous>\)).*`)
 
 // need returns the absolute path of what the test cannot do without. Missing, it fails
 // the test in CI and skips it on a developer's machine.

@@ -25,10 +25,12 @@ type Rule struct {
 }
 
 // Policy is a list of rules, of which the first that fits a payment decides. A payment
-// that none fits waits for INCLUDED. So does every payment under the empty policy.
+// that none fits waits for INCLUDED. So does every payment under the empty policy. Where
+// the money is in a vault, such a payment is accepted at CERTIFIED if its payee could settle
+// it alone in time.
 type Policy []Rule
 
-// Default is what holds where no rule fits.
+// Default is what holds where no rule fits and the money is in ordinary accounts.
 const Default = fastpay.StageIncluded
 
 // LeastMargin is asked of every payment that is accepted at CERTIFIED: the chain takes none
@@ -56,6 +58,11 @@ type Payment struct {
 	Unread bool
 	// Margin is the time until the first of them, or the payment itself, expires.
 	Margin time.Duration
+
+	// InVault reports that the money is in a vault, and Payout that the payment takes it out.
+	InVault, Payout bool
+	// MinSettle is the time that the network gives a payment to get into a block. It matters in a vault only.
+	MinSettle time.Duration
 }
 
 // Outstanding is what has been accepted of an asset at CERTIFIED and is in no block
@@ -144,6 +151,9 @@ func (p Policy) Decide(pay Payment, out Outstanding) Decision {
 		}
 		break
 	}
+	if d.Rule == 0 && pay.InVault && !reached(pay.Stage, fastpay.StageIncluded) {
+		d = decideInVault(pay, out)
+	}
 	if reached(pay.Stage, fastpay.StageIncluded) && !pay.Proved {
 		d.At, d.Reason, d.Limited = fastpay.StageFinalized, d.Reason+", but no QC of it is held", !pay.Unprovable
 	}
@@ -154,8 +164,8 @@ func (p Policy) Decide(pay Payment, out Outstanding) Decision {
 // reached reports whether a stage is one on the good way, and at least the wanted one.
 func reached(stage, want fastpay.Stage) bool { return stage.Rank() >= want.Rank() }
 
-// limit names the limit that a payment does not keep; empty: it keeps them all.
-func (r Rule) limit(pay Payment, out Outstanding) string {
+// doubt says why the chain may not execute a certified payment; empty: nothing speaks against it.
+func (pay Payment) doubt() string {
 	if !pay.Complete {
 		return "not every payment that it stands on is known and certified"
 	}
@@ -164,6 +174,14 @@ func (r Rule) limit(pay Payment, out Outstanding) string {
 	}
 	if pay.Unread {
 		return "the chain node has yet to say that it was not executed long ago"
+	}
+	return ""
+}
+
+// limit names the limit that a payment does not keep; empty: it keeps them all.
+func (r Rule) limit(pay Payment, out Outstanding) string {
+	if doubt := pay.doubt(); doubt != "" {
+		return doubt
 	}
 	if r.MaxDepth != nil && pay.Depth > *r.MaxDepth {
 		return fmt.Sprintf("it stands on %d payments that no block has, one upon the other, above max_depth %d", pay.Depth, *r.MaxDepth)

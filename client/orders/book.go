@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
 
@@ -29,8 +28,15 @@ type Config struct {
 	Store   Store
 	// Requests finds what a payment is for. nil: there are no requests.
 	Requests Requests
+	// Notes has the texts that payers send. nil: only hashes are known.
+	Notes Notes
 	// Told says that a [Deliverer] will take the messages. Otherwise none are kept for one.
 	Told bool
+	// PaidInFull adds messages of [KindPaidInFull].
+	PaidInFull bool
+	// Reopened says what has to be paid again of a request before it is paid in full, because part payments
+	// were refunded. made is [Asked.Made]. nil: nothing is refunded.
+	Reopened func(note common.Hash, made time.Time) (uint256.Int, error)
 	// Keep is how many orders' details are kept, 0 for all. The oldest that are over and told go
 	// first; that they were orders is never forgotten, so that none is told again.
 	Keep int
@@ -74,6 +80,7 @@ type Requests interface {
 type Book struct {
 	cfg       Config
 	metrics   *metrics
+	inVault   bool          // the network's money is in a vault
 	certified bool          // the policy may accept a payment before a block has it
 	wake      chan struct{} // holds one: there are new messages
 	grown     chan struct{} // holds one: there are more payees
@@ -84,16 +91,19 @@ type Book struct {
 	open        map[fastpay.ID]*openOrder
 	over        map[fastpay.ID]struct{} // of the Board's payments, orders that were over when the book was opened, until Run has looked
 	waiting     map[fastpay.ID]*waiting
+	awaiting    []laneTransfer            // bounded by what is paid, as untold is
 	outstanding map[common.Address]*tally // by asset
-	// untold are the messages by payer. There is no bound but what is paid: none is lost.
-	untold      map[common.Address][]untold
-	hurried     map[common.Address]bool // payers whose messages wait no longer after failures
-	tries       map[told]try            // messages that were not taken yet
-	gone        error                   // why no message is told any more
+	// untold are the messages by line. There is no bound but what is paid: none is lost.
+	untold      map[line][]untold
+	hurried     map[line]bool // lines whose messages wait no longer after failures
+	tries       map[told]try  // messages that were not taken yet
+	gone        error         // why no message is told any more
 	nextWaiting uint64
 	nextOrder   uint64
 	nextMessage uint64
+	events      eventLog
 	kept        int
+	tied        uint64 // the orders below this number are listed under their requests
 
 	// What Run has looked at.
 	cursor    uint64      // version of the Board
@@ -101,6 +111,7 @@ type Book struct {
 	stale     bool        // something has changed since payments that a limit keeps waiting were looked at
 	rechecked time.Time
 	early     map[fastpay.ID]time.Time // payments that may have come before those below them, since when
+	textless  []fastpay.ID             // payments that wait a moment for the texts of notes
 }
 
 // openOrder is an accepted order whose payment can still change.
@@ -147,12 +158,13 @@ func Open(cfg Config) (*Book, error) {
 	}
 	b := &Book{
 		cfg: cfg, metrics: newMetrics(cfg.Registerer), wake: make(chan struct{}, 1), grown: make(chan struct{}, 1), payees: map[common.Address]bool{cfg.Account: true},
-		certified: slices.ContainsFunc(cfg.Policy, func(r acceptance.Rule) bool { return r.At == fastpay.StageCertified }),
-		open:      make(map[fastpay.ID]*openOrder), over: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
-		outstanding: make(map[common.Address]*tally), untold: make(map[common.Address][]untold),
-		hurried: make(map[common.Address]bool), tries: make(map[told]try), early: make(map[fastpay.ID]time.Time),
+		open: make(map[fastpay.ID]*openOrder), over: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
+		outstanding: make(map[common.Address]*tally), untold: make(map[line][]untold),
+		hurried: make(map[line]bool), tries: make(map[told]try), early: make(map[fastpay.ID]time.Time),
 	}
-	if err := b.load(); err != nil {
+	cfg.Replica.Read(func(board *fastpay.Board) { b.inVault = board.Rules().Committees()[0].LaneKind() == fastpay.VaultLane })
+	b.certified = cfg.Policy.AcceptsCertified(b.inVault)
+	if err := errors.Join(b.load(), b.loadTied(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
 	return b, nil
@@ -195,7 +207,7 @@ func (b *Book) load() error {
 		if !known || s == nil {
 			return fmt.Errorf("store has no order %s, of which it has a message", id)
 		}
-		b.queue(s.Payer, untold{number, told{id, Kind(value)}})
+		b.queue(s.line(), untold{number, told{id, Kind(value)}})
 		b.nextMessage = number + 1
 		return nil
 	})
@@ -255,12 +267,15 @@ func (b *Book) step() (wait time.Duration, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	g := b.look()
+	if err := b.awaitTexts(&g); err != nil {
+		return 0, err
+	}
 	for _, id := range g.gone {
 		if err := b.bringBack(id); err != nil {
 			return 0, err
 		}
 	}
-	t := turn{book: b, write: make(changes), paid: make(map[paidFor]uint256.Int)}
+	t := b.newTurn()
 	for _, f := range g.facts {
 		if err := t.take(f); err != nil {
 			return 0, err
@@ -273,7 +288,7 @@ func (b *Book) step() (wait time.Duration, err error) {
 		b.cfg.Replica.AskNode()
 	}
 	if g.block {
-		err = b.forget()
+		err = errors.Join(b.decideAwaiting(), b.forget())
 	}
 	return g.wait, err
 }
@@ -286,8 +301,8 @@ func (b *Book) notify() {
 	}
 }
 
-// queue adds a message to what is told its payer's way. The caller holds mu.
-func (b *Book) queue(payer common.Address, m untold) {
-	b.untold[payer] = append(b.untold[payer], m)
+// queue adds a message to a line. The caller holds mu.
+func (b *Book) queue(l line, m untold) {
+	b.untold[l] = append(b.untold[l], m)
 	b.metrics.untold.Inc()
 }

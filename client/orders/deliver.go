@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/ethereum/go-ethereum/common"
 )
 
 // Deliverer tells messages to the payee's programs.
@@ -47,7 +46,7 @@ func (f DelivererFunc) Deliver(ctx context.Context, id fastpay.ID, m Message) er
 }
 
 const (
-	// maxTelling is the number of payers that are told of at once.
+	// maxTelling is the number of lines that are told of at once.
 	maxTelling = 16
 	// firstPause and lastPause bound how long a message waits after it was not taken: it
 	// doubles each time. Chance makes it up to half as long again, so that many messages do
@@ -56,14 +55,14 @@ const (
 	lastPause  = 5 * time.Minute
 	// longestBusy bounds how long a receiver can ask for quiet.
 	longestBusy = time.Hour
-	// suspicious is the number of failures in a row, and of payers whose messages fail,
+	// suspicious is the number of failures in a row, and of lines whose messages fail,
 	// after which one message at a time finds out whether anybody takes any.
 	suspicious = 8
 )
 
 // result is what came of one message.
 type result struct {
-	payer common.Address
+	line  line
 	m     untold
 	err   error // of the Deliverer
 	fault error // of the store
@@ -79,7 +78,7 @@ type pause struct {
 // Deliver tells the messages, those of one payer in order, until ctx ends or the store
 // fails. One call at a time.
 func (b *Book) Deliver(ctx context.Context, d Deliverer) (err error) {
-	t := &teller{book: b, to: d, results: make(chan result, maxTelling), busy: make(map[common.Address]bool), pauses: make(map[common.Address]*pause)}
+	t := &teller{book: b, to: d, results: make(chan result, maxTelling), busy: make(map[line]bool), pauses: make(map[line]*pause)}
 	ctx, cancel := context.WithCancel(ctx)
 	defer func() {
 		cancel()
@@ -135,9 +134,9 @@ type teller struct {
 	to      Deliverer
 	results chan result
 	taken   []result // messages that are not acknowledged yet
-	busy    map[common.Address]bool
-	pauses  map[common.Address]*pause // payers whose first message was not taken
-	all     pause                     // of all of them, once so many are suspicious
+	busy    map[line]bool
+	pauses  map[line]*pause // lines whose first message was not taken
+	all     pause           // of all of them, once so many are suspicious
 	// inARow counts failures since a message was taken, the first of which was then.
 	inARow int
 	then   time.Time
@@ -147,8 +146,8 @@ type teller struct {
 // start begins to tell what is due, and returns in how long more may be; 0: nothing is
 // waited for but news.
 func (t *teller) start(ctx context.Context) (next time.Duration) {
-	for _, payer := range t.book.takeHurried() {
-		delete(t.pauses, payer)
+	for _, line := range t.book.takeHurried() {
+		delete(t.pauses, line)
 		t.quiet = time.Time{}
 	}
 	now := t.book.cfg.Now()
@@ -166,42 +165,42 @@ func (t *teller) start(ctx context.Context) (next time.Duration) {
 		if len(t.busy) >= room {
 			break // a result starts the others
 		}
-		if wait > 0 && t.pauses[due.payer] != nil { // who has not failed is tried at once
+		if wait > 0 && t.pauses[due.line] != nil { // who has not failed is tried at once
 			if next == 0 || wait < next {
 				next = wait
 			}
 			break
 		}
-		t.busy[due.payer] = true
+		t.busy[due.line] = true
 		go func() { t.results <- t.book.deliver(ctx, t.to, due) }()
 	}
 	return next
 }
 
-// takeHurried returns the payers whose messages wait no longer.
-func (b *Book) takeHurried() []common.Address {
+// takeHurried returns the lines whose messages wait no longer.
+func (b *Book) takeHurried() []line {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	payers := slices.Collect(maps.Keys(b.hurried))
+	lines := slices.Collect(maps.Keys(b.hurried))
 	clear(b.hurried)
-	if len(payers) > 0 {
+	if len(lines) > 0 {
 		b.gone = nil
 	}
-	return payers
+	return lines
 }
 
-// due returns each payer's first message, unless it is told just now or has to wait: those
+// due returns each line's first message, unless it is told just now or has to wait: those
 // with the fewest failures first, so that what nobody ever takes is in nobody's way, and of
 // them the oldest. next becomes the shortest wait.
-func (b *Book) due(now time.Time, busy map[common.Address]bool, pauses map[common.Address]*pause, next *time.Duration) []result {
+func (b *Book) due(now time.Time, busy map[line]bool, pauses map[line]*pause, next *time.Duration) []result {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var out []result
-	for payer, queue := range b.untold {
-		if busy[payer] {
+	for line, queue := range b.untold {
+		if busy[line] {
 			continue
 		}
-		if p := pauses[payer]; p != nil {
+		if p := pauses[line]; p != nil {
 			if wait := p.until.Sub(now); wait > 0 {
 				if *next == 0 || wait < *next {
 					*next = wait
@@ -209,10 +208,10 @@ func (b *Book) due(now time.Time, busy map[common.Address]bool, pauses map[commo
 				continue
 			}
 		}
-		out = append(out, result{payer: payer, m: queue[0]})
+		out = append(out, result{line: line, m: queue[0]})
 	}
 	failures := func(r result) int {
-		if p := pauses[r.payer]; p != nil {
+		if p := pauses[r.line]; p != nil {
 			return p.failures
 		}
 		return 0
@@ -240,13 +239,13 @@ func (b *Book) deliver(ctx context.Context, to Deliverer, r result) result {
 
 // took notes what came of a message. The error is the store's, or that of ctx.
 func (t *teller) took(ctx context.Context, r result) error {
-	delete(t.busy, r.payer)
+	delete(t.busy, r.line)
 	b := t.book
 	switch {
 	case r.fault != nil:
 		return r.fault
 	case r.err == nil:
-		delete(t.pauses, r.payer)
+		delete(t.pauses, r.line)
 		for _, p := range t.pauses {
 			// Whoever takes them may have been away: what has failed only since is tried at
 			// once, what failed before too goes on to wait.
@@ -272,10 +271,10 @@ func (t *teller) took(ctx context.Context, r result) error {
 		b.end(r.err)
 		t.all.failures = max(t.all.failures, 1)
 	}
-	p := t.pauses[r.payer]
+	p := t.pauses[r.line]
 	if p == nil {
 		p = new(pause)
-		t.pauses[r.payer] = p
+		t.pauses[r.line] = p
 	}
 	p.failed(now, b.cfg.Jitter())
 	if t.inARow++; t.inARow == 1 {
@@ -327,7 +326,7 @@ func (b *Book) noteFailure(m untold, problem error) int {
 	return attempts
 }
 
-// acknowledge makes durable that messages were taken, of each payer one at most.
+// acknowledge makes durable that messages were taken, of each line one at most.
 func (b *Book) acknowledge(taken []result) error {
 	if len(taken) == 0 {
 		return nil
@@ -358,9 +357,9 @@ func (b *Book) acknowledge(taken []result) error {
 		return err
 	}
 	for _, r := range taken {
-		b.untold[r.payer] = b.untold[r.payer][1:]
-		if len(b.untold[r.payer]) == 0 {
-			delete(b.untold, r.payer)
+		b.untold[r.line] = b.untold[r.line][1:]
+		if len(b.untold[r.line]) == 0 {
+			delete(b.untold, r.line)
 		}
 		delete(b.tries, r.m.told)
 		b.metrics.untold.Dec()

@@ -9,6 +9,8 @@
 // it exactly once. The messages of one payer are told in their order; payers do not wait
 // for each other.
 //
-// It knows neither how messages are told, which is the business of a Deliverer, nor the
+// An ordinary Tempo transfer is an order too, accepted and final at once: see [Book.Receive].
+//
+// The book knows neither how messages are told, which is the business of a Deliverer, nor the
 // network.
 package orders

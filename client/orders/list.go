@@ -3,6 +3,7 @@ package orders
 import (
 	"cmp"
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"sort"
 	"time"
@@ -22,6 +23,15 @@ type Filter struct {
 	Limit        int // at least 1
 	// Before continues a list behind a [Page.Next]. 0 begins with the newest.
 	Before uint64
+}
+
+// ParseState reads the state of a [Filter], which may be empty. The error lists the states.
+func ParseState(text string) (State, error) {
+	switch s := State(text); s {
+	case "", Waiting, Accepted, Reversed, Final:
+		return s, nil
+	}
+	return "", fmt.Errorf("state %q: want waiting, accepted, reversed or final", text)
 }
 
 // fits reports whether an order is selected, whenever it was accepted.
@@ -61,6 +71,9 @@ func (b *Book) Page(f Filter) (page Page, err error) {
 	}
 	if f.Before > waitingPlace && (f.State == "" || f.State == Waiting) && f.Until.IsZero() {
 		for _, w := range b.listWaiting(f.Before) {
+			if err := b.addText(&w.order); err != nil {
+				return page, err
+			}
 			if f.fits(&w.order) && !add(w.order, w.place) {
 				return page, nil
 			}
@@ -157,7 +170,8 @@ func (b *Book) Show(id fastpay.ID) (Order, bool, error) {
 				o = waitingOrder(board, tx, w.decision)
 			}
 		})
-		return o, held, nil
+		err := b.addText(&o)
+		return o, held && err == nil, err
 	}
 	return b.show(id)
 }
@@ -177,5 +191,6 @@ func (b *Book) show(id fastpay.ID) (Order, bool, error) {
 		tried := b.tries[told{id, m.Kind}]
 		m.Attempts, m.Problem = tried.attempts, tried.problem
 	}
-	return o, true, nil
+	err = b.addText(&o)
+	return o, err == nil, err
 }

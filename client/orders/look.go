@@ -15,7 +15,8 @@ import (
 // fact is what the Board says of a payment to one of the accounts.
 type fact struct {
 	id      fastpay.ID
-	tx      *fastpay.Tx
+	payee   common.Address
+	tx      *fastpay.Tx // nil for a transfer
 	qc      *fastpay.QC // nil: none is held
 	payment acceptance.Payment
 	final   bool
@@ -67,6 +68,7 @@ func (b *Book) look() (g glance) {
 			ids = append(ids, board.Account(account, board.Len())...)
 		}
 		b.added = nil
+		ids = append(ids, b.textless...)
 		if b.stale {
 			g.wait = recheckInterval - now.Sub(b.rechecked)
 			if g.wait <= 0 {
@@ -191,8 +193,11 @@ func (b *Book) bringBack(id fastpay.ID) error {
 func (b *Book) factOf(board *fastpay.Board, tx *fastpay.Tx) fact {
 	env, latest := tx.Envelope(), board.Latest()
 	f := fact{
-		id: tx.ID(), tx: tx, final: board.Final(tx.ID()), height: latest.Number, time: latest.Time,
-		payment: acceptance.Payment{Asset: env.Asset, Amount: env.Amount, Stage: board.Stage(tx.ID())},
+		id: tx.ID(), payee: env.Recipient, tx: tx, final: board.Final(tx.ID()), height: latest.Number, time: latest.Time,
+		payment: acceptance.Payment{
+			Asset: env.Asset, Amount: env.Amount, Stage: board.Stage(tx.ID()),
+			InVault: b.inVault, Payout: env.Payout, MinSettle: time.Duration(board.Rules().MinSettle()) * time.Second,
+		},
 	}
 	o := b.open[f.id]
 	if o == nil && b.mayAccept(f.payment.Stage) || o != nil && f.payment.Stage.Terminal() { // what is told has it
@@ -205,7 +210,7 @@ func (b *Book) factOf(board *fastpay.Board, tx *fastpay.Tx) fact {
 	if o != nil || !b.certified {
 		return f // it is accepted, or waits for a block, whatever it stands on
 	}
-	order, complete := board.PendingClosureWithin(tx.ID(), maxClosure)
+	order, complete, unread := board.CoveredClosure(tx.ID(), maxClosure)
 	if !complete {
 		if w, ok := b.cfg.Replica.(wallet); ok {
 			w.Complete(f.id)
@@ -220,7 +225,7 @@ func (b *Book) factOf(board *fastpay.Board, tx *fastpay.Tx) fact {
 	f.payment.Unfunded = board.Unfunded(order)
 	// A payment of a lane that was never read looks certified whatever the chain has made of
 	// it: it may have failed long ago, and be gossiped once more.
-	f.payment.Unread = slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return board.Unread(tx.ID()) })
+	f.payment.Unread = unread || slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return board.Unread(tx.ID()) })
 	f.payment.Margin = time.Duration(int64(expires)-int64(latest.Time)) * time.Second
 	// A node that stands still shows an old time: the own clock goes on, and may be wrong.
 	f.payment.Margin = min(f.payment.Margin, time.Unix(int64(expires), 0).Sub(b.cfg.Now()))

@@ -15,6 +15,9 @@ const (
 	KindAccepted Kind = "accepted"
 	KindReversed Kind = "reversed"
 	KindFinal    Kind = "final"
+	// KindPaidInFull says that the order has paid the rest of its request. It is made only with
+	// [Config.PaidInFull], since receivers refuse a kind that they do not know.
+	KindPaidInFull Kind = "paid_in_full"
 )
 
 // Message is one turn of an order. Its body never changes, however often it is told.
@@ -49,6 +52,8 @@ type Document struct {
 	Note      string `json:"note"` // SHA-256 of the payer's text, or zeros
 	// Request is what the payment is for; null if its note is of no request.
 	Request *RequestDocument `json:"request"`
+	// NoteText is the payer's text, if it had come when the message was made. That of a request is in Request.
+	NoteText string `json:"note_text,omitempty"`
 	// Stage is the payment's as the message was made.
 	Stage fastpay.Stage `json:"stage"`
 	// Rule is the place of the rule of the policy that accepted it, from 1; 0: none fits.
@@ -59,6 +64,8 @@ type Document struct {
 	// QC proves the payment to who has the network file, and needs to believe nobody;
 	// null if the chain has it and this peer holds no QC.
 	QC *fastpay.QCFile `json:"qc"`
+	// Transfer is there only if the order came as a transfer on the chain. It has no QC then.
+	Transfer *Transfer `json:"transfer,omitempty"`
 }
 
 // RequestDocument is a [Match] in JSON.
@@ -80,7 +87,7 @@ func (b *Book) document(o *Order, kind Kind, qc *fastpay.QC, height uint64, now 
 	d := Document{
 		Schema: Schema, MessageID: MessageID(o.ID, kind), Kind: kind, TxID: o.ID.Hex(),
 		Payer: o.Payer.Hex(), Payee: o.Payee.Hex(), Asset: o.Asset.Hex(), Amount: o.Amount.Dec(), Note: o.Note.Hex(),
-		Stage: o.Stage, Rule: o.Decision.Rule, Reason: o.Decision.Reason,
+		Stage: o.Stage, Rule: o.Decision.Rule, Reason: o.Decision.Reason, Transfer: o.Transfer, NoteText: o.NoteText,
 		Height: fmt.Sprint(height), UnixMicros: fmt.Sprint(now.UnixMicro()),
 	}
 	if o.Match != nil {
@@ -95,6 +102,9 @@ func (b *Book) document(o *Order, kind Kind, qc *fastpay.QC, height uint64, now 
 
 // newMessage makes a message of an order.
 func (b *Book) newMessage(o *Order, kind Kind, qc *fastpay.QC, height uint64) (Message, error) {
+	if err := b.addText(o); err != nil {
+		return Message{}, err
+	}
 	now := b.cfg.Now()
 	body, err := json.Marshal(b.document(o, kind, qc, height, now))
 	if err != nil {

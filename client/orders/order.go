@@ -37,8 +37,12 @@ type Order struct {
 	Decision acceptance.Decision
 	// Match is what the order is for; nil if its note is of no request.
 	Match *Match
+	// NoteText is what the payer wrote, if that has come. It is a stranger's text: escape it where you show it.
+	NoteText string
 	// Messages are what the payee is told of it, in order.
 	Messages []Message
+	// Transfer is nil for a payment of the network.
+	Transfer *Transfer
 }
 
 // Verdict compares a payment with the request that its note names.

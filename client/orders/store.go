@@ -19,6 +19,11 @@ const (
 	prefixPlace  = 'k' // number of the order ‖ tx id → placeOver, or nothing: orders by age
 	prefixUntold = 'u' // number of the message ‖ tx id → its kind
 	prefixPaid   = 'w' // note ‖ asset → amount: what was paid for a request
+	prefixTied   = 'T' // note ‖ when its request was made ‖ number of the order → tx id
+	keyTied      = 'K' // the number below which orders are in prefixTied, one key
+
+	prefixAwaiting = "Yw" // block ‖ log index → Received: a transfer in a lane that waits for its payment
+	prefixStandIn  = "Ys" // hash of a payment's effect → Received: its transfer, which is an order in its place
 )
 
 // placeOver says that nothing can happen to an order any more, so that a start need not read it.
@@ -40,6 +45,8 @@ type storedOrder struct {
 	Match    *Match          `json:"match,omitempty"`
 	QC       []byte          `json:"qc,omitempty"`   // canonical bytes
 	Over     bool            `json:"over,omitempty"` // nothing can happen to it any more
+	Seq      *uint64         `json:"seq,omitempty"`  // of a payment
+	Transfer *Transfer       `json:"transfer,omitempty"`
 	Messages []storedMessage `json:"messages"`
 }
 
@@ -119,7 +126,7 @@ func (b *Book) Paid(note common.Hash, asset common.Address) (sum uint256.Int, er
 func (b *Book) view(id fastpay.ID, s *storedOrder) Order {
 	o := Order{
 		ID: id, Payer: s.Payer, Payee: cmp.Or(s.Payee, b.cfg.Account), Asset: s.Asset, Amount: *s.Amount, Note: s.Note, State: s.State, Stage: s.Stage,
-		Decision: acceptance.Decision{Accepted: true, At: s.At, Rule: s.Rule, Reason: s.Reason}, Match: s.Match,
+		Decision: acceptance.Decision{Accepted: true, At: s.At, Rule: s.Rule, Reason: s.Reason}, Match: s.Match, Transfer: s.Transfer,
 	}
 	for _, m := range s.Messages {
 		shown := Message{Kind: m.Kind, Body: m.Body, At: time.UnixMicro(m.At)}

@@ -20,10 +20,22 @@ type turn struct {
 	// ask says that a payment waits for what the node says of its lane. It is asked once for
 	// each, and again after every block.
 	ask bool
+	// relies says that a payment was accepted which its payee may have to settle alone.
+	relies bool
+}
+
+func (b *Book) newTurn() *turn {
+	return &turn{book: b, write: make(changes), paid: make(map[paidFor]uint256.Int)}
+}
+
+// saver is a [Replica] that keeps its evidence in the book's store.
+type saver interface {
+	// Save writes what has come so far. The store's next sync makes it durable.
+	Save() error
 }
 
 type madeMessage struct {
-	payer common.Address
+	line line
 	untold
 }
 
@@ -42,11 +54,17 @@ func (t *turn) commit() error {
 	for key, sum := range t.paid {
 		t.write.set(paidKey(key.note, key.asset), sum.Bytes())
 	}
+	if r, ok := b.cfg.Replica.(saver); ok && t.relies {
+		if err := r.Save(); err != nil {
+			return err
+		}
+	}
 	if err := b.cfg.Store.Put(t.write, true); err != nil {
 		return err
 	}
+	b.events.publish()
 	for _, m := range t.made {
-		b.queue(m.payer, m.untold)
+		b.queue(m.line, m.untold)
 	}
 	if len(t.made) > 0 {
 		b.notify()
@@ -66,7 +84,11 @@ func (t *turn) take(f fact) error {
 func (t *turn) consider(f fact) error {
 	b := t.book
 	_, known, err := b.get(f.id)
+	if err == nil && !known {
+		known, err = t.joinStandIn(f.tx)
+	}
 	if err != nil || known {
+		delete(b.waiting, f.id)
 		delete(b.early, f.id)
 		return err // it is over
 	}
@@ -92,21 +114,35 @@ func (t *turn) consider(f fact) error {
 	delete(b.waiting, f.id)
 	delete(b.early, f.id)
 	o := &openOrder{storedOrder: &storedOrder{
-		Number: b.nextOrder, Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: &env.Amount, Note: env.Note,
-		State: Accepted, Stage: f.payment.Stage, At: d.At, Rule: d.Rule, Reason: d.Reason,
+		Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: &env.Amount, Note: env.Note,
+		Seq: &env.Seq, At: d.At, Rule: d.Rule, Reason: d.Reason,
 	}}
-	b.nextOrder++
+	t.relies = t.relies || b.inVault && !f.payment.Stage.Executed()
 	if f.qc != nil { // else it is final, and nothing more comes of it
 		o.QC = f.qc.Encode()
 	}
+	return t.accept(o, f)
+}
+
+// accept puts a new order into the book.
+func (t *turn) accept(o *openOrder, f fact) error {
+	b := t.book
+	o.Number, o.State, o.Stage = b.nextOrder, Accepted, f.payment.Stage
+	b.nextOrder++
 	if err := t.tie(o, f); err != nil {
 		return err
 	}
 	t.write.set(numberKey(prefixPlace, o.Number, f.id), nil)
+	if b.tied >= o.Number { // else TieEarlier has yet to come here
+		b.noteTied(t.write, o.Number)
+	}
 	b.open[f.id] = o
 	b.kept++
 	b.metrics.orders.WithLabelValues(string(Accepted)).Inc()
 	if err := t.tell(o, f, KindAccepted); err != nil {
+		return err
+	}
+	if err := t.tellIfPaidInFull(o, f); err != nil {
 		return err
 	}
 	return t.follow(o, f)
@@ -135,7 +171,7 @@ func (t *turn) tie(o *openOrder, f fact) error {
 		return nil
 	}
 	asked, ok := b.cfg.Requests.ByNote(o.Note)
-	if !ok || asked.Payee != (common.Address{}) && asked.Payee != f.tx.Recipient() {
+	if !ok || asked.Payee != (common.Address{}) && asked.Payee != f.payee {
 		return nil
 	}
 	before, err := t.paidFor(o)
@@ -146,6 +182,7 @@ func (t *turn) tie(o *openOrder, f fact) error {
 		before = asked.since(before)
 	}
 	o.Match = match(asked, o.Asset, *o.Amount, before, f.time)
+	t.write.set(tiedKey(o.Note, asked.Made, o.Number), f.id[:])
 	return t.pay(o)
 }
 
@@ -190,13 +227,13 @@ func (t *turn) counts(o *openOrder) bool {
 // follow brings an order up to date with its payment.
 func (t *turn) follow(o *openOrder, f fact) error {
 	b, stage := t.book, f.payment.Stage
-	o.Stage, o.Payee = stage, f.tx.Recipient() // which earlier versions did not store
+	o.Stage, o.Payee = stage, f.payee // which earlier versions did not store
 	o.Over = stage == fastpay.StageFinalized || stage.Terminal() && f.final
 	var err error
 	switch {
 	case stage == fastpay.StageFinalized:
 		if o.State == Reversed && t.counts(o) {
-			err = t.pay(o)
+			err = errors.Join(t.pay(o), t.tellIfPaidInFull(o, f))
 		}
 		o.State = Final
 		err = errors.Join(err, t.tell(o, f, KindFinal))
@@ -225,16 +262,22 @@ func (t *turn) tell(o *openOrder, f fact, kind Kind) error {
 	if err != nil {
 		return err
 	}
-	if kind != KindAccepted {
+	if kind == KindReversed || kind == KindFinal {
 		b.metrics.orders.WithLabelValues(string(o.State)).Inc()
 	}
 	stored := storedMessage{Kind: kind, Body: m.Body, At: m.At.UnixMicro()}
 	if b.cfg.Told {
-		stored.Number = b.nextMessage
-		b.nextMessage++
-		t.write.set(numberKey(prefixUntold, stored.Number, f.id), []byte(kind))
-		t.made = append(t.made, madeMessage{o.Payer, untold{stored.Number, told{f.id, kind}}})
+		t.enqueue(o.line(), f.id, &stored)
 	}
 	o.Messages = append(o.Messages, stored)
+	b.events.add(t.write, f.id, kind)
 	return t.write.put(f.id, o.storedOrder)
+}
+
+// enqueue puts a message behind all that wait to be told.
+func (t *turn) enqueue(l line, id fastpay.ID, m *storedMessage) {
+	m.Number = t.book.nextMessage
+	t.book.nextMessage++
+	t.write.set(numberKey(prefixUntold, m.Number, id), []byte(m.Kind))
+	t.made = append(t.made, madeMessage{l, untold{m.Number, told{id, m.Kind}}})
 }

@@ -16,7 +16,7 @@ import (
 // and brackets, and the byte-order mark that some editors put before a text.
 const wrapping = "\ufeff\"'`<>()[]“”„‘’«»"
 
-// Parse reads a URI as people paste it: with white space, quotes or brackets around it, and
+// Parse reads a URI as people paste it: alone or in its link, with white space, quotes or brackets around it, and
 // its scheme in any letter case. Else it takes nothing that [Request.String] would not print,
 // so that two requests are the same if that prints the same, and a key that it does not know
 // is refused: paying without what the payee asks for there could be a loss. The error says
@@ -31,6 +31,7 @@ func Parse(uri string) (Request, error) {
 
 func parse(uri string) (r Request, err error) {
 	uri = strings.TrimFunc(uri, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(wrapping, c) })
+	uri = linkStart.ReplaceAllString(uri, "")
 	if len(uri) > MaxLength {
 		return r, fmt.Errorf("it has %d bytes: at most %d are possible", len(uri), MaxLength)
 	}

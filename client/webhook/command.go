@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/orders"
@@ -68,12 +67,8 @@ func (c *Command) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 	cmd.Stdin = bytes.NewReader(m.Body)
 	var out tail
 	cmd.Stdout, cmd.Stderr = &out, &out
-	// A session of its own: an interrupt of this terminal is not for it, and its children
-	// end with it.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = outputGrace
-	err := cmd.Run()
+	err := runApart(cmd)
 	// It may have ended well as it was about to be killed, or have left something behind
 	// that holds its output: its exit code is what counts.
 	if cmd.ProcessState != nil && cmd.ProcessState.Success() {

@@ -52,6 +52,9 @@ func Prove(rules *fastpay.Rules, payee common.Address, d *orders.Document) (*fas
 			return nil, fmt.Errorf("%w: %s is %q, its QC says %s", ErrUnproved, c.name, c.says, c.proved)
 		}
 	}
+	if d.NoteText != "" && fastpay.NoteHash(d.NoteText) != env.Note {
+		return nil, fmt.Errorf("%w: note_text does not have the hash %s", ErrUnproved, env.Note)
+	}
 	if env.Recipient != payee {
 		return nil, fmt.Errorf("%w: it is of a payment to %s, not to %s", ErrUnproved, env.Recipient, payee)
 	}

@@ -35,6 +35,7 @@ func TestMessageThatItsQCDoesNotProveIsRefused(t *testing.T) {
 		"amount":                   {func(d *orders.Document) { d.Amount = "5000" }, `amount is "5000", its QC says 50`},
 		"amount spelled else":      {func(d *orders.Document) { d.Amount = "050" }, "amount is"},
 		"note":                     {func(d *orders.Document) { d.Note = common.Hash{}.Hex() }, "note is"},
+		"text of another note":     {func(d *orders.Document) { d.NoteText = "made up" }, "note_text does not"},
 		"QC of another payment":    {func(d *orders.Document) { *d.QC = w.qc(shop, 49).File() }, "tx_id is"},
 		"QC of another committee":  {func(d *orders.Document) { *d.QC = newWorld(t, "elsewhere").qc(shop, 50).File() }, "WRONG_COMMITTEE"},
 		"QC of two votes":          {func(d *orders.Document) { d.QC.View.Signers = d.QC.View.Signers[:2] }, "does not say what the bytes say"},

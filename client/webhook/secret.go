@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -8,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/internal/private"
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
 
@@ -28,6 +29,13 @@ type Secret struct{ key []byte }
 // Format implements [fmt.Formatter], so that no verb prints the secret.
 func (Secret) Format(f fmt.State, _ rune) {
 	fmt.Fprint(f, secretPrefix+"…")
+}
+
+// GenerateSecret returns a new secret as [ParseSecret] reads it.
+func GenerateSecret() string {
+	key := make([]byte, 32)
+	rand.Read(key) // which never fails
+	return secretPrefix + base64.StdEncoding.EncodeToString(key)
 }
 
 // ParseSecret reads a secret: whsec_ and the base64 of 24 to 64 bytes. The error does not
@@ -62,8 +70,8 @@ func LoadSecret(path string) (_ Secret, err error) {
 	if !info.Mode().IsRegular() || info.Size() > maxSecretFile {
 		return Secret{}, fmt.Errorf("webhook secret: %s is no file with a secret", path)
 	}
-	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return Secret{}, fmt.Errorf("webhook secret %s has mode %04o, others can read it: chmod 600 %s", path, mode, shell.Word(path))
+	if err := private.Check(path, info.Mode()); err != nil {
+		return Secret{}, fmt.Errorf("webhook secret %w", err)
 	}
 	data, err := io.ReadAll(io.LimitReader(f, maxSecretFile))
 	if err != nil {

@@ -104,7 +104,7 @@ func parse(id string, body []byte) (*orders.Document, error) {
 		return nil, fmt.Errorf("%w: it names schema %q", ErrDocument, d.Schema)
 	}
 	switch d.Kind {
-	case orders.KindAccepted, orders.KindReversed, orders.KindFinal:
+	case orders.KindAccepted, orders.KindPaidInFull, orders.KindReversed, orders.KindFinal:
 	default:
 		return nil, fmt.Errorf("%w: it is of kind %q", ErrDocument, d.Kind)
 	}

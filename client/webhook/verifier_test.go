@@ -77,7 +77,7 @@ func verifierOf(t *testing.T, secrets ...Secret) *Verifier {
 
 func TestReceiverReadsWhatThePeerHasSigned(t *testing.T) {
 	w := newWorld(t, "home")
-	for _, kind := range []orders.Kind{orders.KindAccepted, orders.KindReversed, orders.KindFinal} {
+	for _, kind := range []orders.Kind{orders.KindAccepted, orders.KindPaidInFull, orders.KindReversed, orders.KindFinal} {
 		qc := w.qc(shop, 50)
 		id, m := messageOf(t, qc, kind)
 		l := letterFrom(t, secretOf("shop"), now, id, m)

@@ -23,6 +23,7 @@ func benchCommand() *cli.Command {
 			"and with a block each second that has them all. Beside it stands the floor, measured before and after:\n" +
 			"the signatures that no payment can do without, on all cores, and a skeleton of one payer and its\n" +
 			"validators with the same checks and syncs and nothing else.",
+		Before: unixOnly,
 		Flags: []cli.Flag{
 			&cli.IntFlag{Name: "validators", Value: defaults.Validators, Usage: "`N` validators", Local: true},
 			&cli.IntFlag{Name: "clients", Value: defaults.Clients, Usage: "`N` client peers", Local: true},

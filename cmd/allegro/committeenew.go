@@ -358,14 +358,10 @@ func readMember(path string, proofs map[netfile.Key]string, lane netfile.Lane) (
 	if d.SeatProof != nil {
 		proofs[*d.ValidatorKey] = *d.SeatProof
 	}
-	m := api.MemberOf(&d)
-	if lane == netfile.VaultLane {
-		if d.VaultKey == nil {
-			return m, fmt.Errorf("%s is of an older version, which has no vault key: run allegro id -o json there again", path)
-		}
-		m.NodeKey = *d.VaultKey
+	if lane == netfile.VaultLane && d.VaultKey == nil {
+		return netfile.Member{}, fmt.Errorf("%s is of an older version, which has no vault key: run allegro id -o json there again", path)
 	}
-	return m, nil
+	return api.MemberOf(&d, lane), nil
 }
 
 // committeeNewDocument says what the next committee is, and which one it follows.

@@ -88,11 +88,18 @@ func proposeCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error 
 	if err != nil {
 		return err
 	}
+	network, err := h.Network()
+	if err != nil {
+		return fail(exitUsage, "%w", err)
+	}
+	if network.Chain.Lane == netfile.VaultLane && (cmd.IsSet("tip") || cmd.IsSet("gas-limit")) {
+		return fail(exitUsage, "payments in a vault have no gas of their own, since whoever settles them names it: leave out --tip and --gas-limit")
+	}
 	next, kept, err := chosenCommittee(ctx, h)
 	if err != nil {
 		return err
 	}
-	members, proofs, err := nextMembers(cmd, next.Members, netfile.PaymentLane)
+	members, proofs, err := nextMembers(cmd, next.Members, network.Chain.Lane)
 	if err != nil {
 		return err
 	}

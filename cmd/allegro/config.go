@@ -41,7 +41,8 @@ func configCommand() *cli.Command {
 				Usage:     "change a key in config.toml",
 				ArgsUsage: "KEY VALUE",
 				Description: "A VALUE that would make the file invalid is refused, and everything else in it stays as it is. A peer that\n" +
-					"runs takes the value up when it is started again. Write -- in front of a VALUE that starts with a dash.",
+					"runs takes the value up when it is started again. Write -- in front of a VALUE that starts with a dash.\n\n" +
+					"Setting delivery.webhook also makes the secret that signs its messages and prints it, unless there is one.",
 				Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
 				Action: withOutput(setConfig),
 			},
@@ -64,6 +65,8 @@ type configDocument struct {
 	Schema   string            `json:"schema"`
 	File     string            `json:"file"`
 	Settings []settingDocument `json:"settings"`
+	// WebhookSecret is there only when config set has just made it.
+	WebhookSecret string `json:"webhook_secret,omitempty"`
 }
 
 // settingDocument is one key of a config.
@@ -164,16 +167,39 @@ func setConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 		return homeError(err)
 	}
 	noteWhenInForce(cmd, h, key)
+	doc := newConfigDocument(h, s)
+	if key == "delivery.webhook" && s.Value != "" {
+		doc.WebhookSecret = makeSecret(cmd, h)
+	}
+	if key == "api.listen" && s.Value != "" {
+		makeTokens(cmd, h)
+	}
 	if changed, err := home.Open(h.Dir(), os.LookupEnv); err == nil {
 		if err := changed.Validate(); err != nil {
 			note(cmd, "the peer cannot run with this configuration yet: %v", err)
 		}
 	}
 	if asJSON {
-		return writeJSON(cmd.Root().Writer, newConfigDocument(h, s))
+		return writeJSON(cmd.Root().Writer, doc)
 	}
 	_, err = fmt.Fprintf(cmd.Root().Writer, "%s = %s\n", s.Key, printable(s.Value))
+	if err == nil && doc.WebhookSecret != "" {
+		_, err = fmt.Fprintf(cmd.Root().Writer, "give the receiver this new secret, which is kept in %s:\n%s\n", h.SecretPath(), doc.WebhookSecret)
+	}
 	return err
+}
+
+// makeSecret gives a home the secret for its webhook, and returns it if it is new. A file that cannot be
+// written is no failure of the command: something else may put it there before the peer starts.
+func makeSecret(cmd *cli.Command, h *home.Home) string {
+	secret, err := h.MakeSecret()
+	switch {
+	case err != nil:
+		note(cmd, "the peer cannot run without a secret, and none was made: %v", err)
+	case secret == "":
+		note(cmd, "the receiver needs the secret in %s, which stays as it is", h.SecretPath())
+	}
+	return secret
 }
 
 // noteWhenInForce says why a key that was changed in the file is not in force yet.

@@ -65,6 +65,11 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	if cmd.Bool("once") && cmd.Bool("open") {
 		return fail(exitUsage, "--once serves no page that --open could open: leave out one of them")
 	}
+	if cmd.Bool("processes") {
+		if err := needsUnix("--processes"); err != nil {
+			return err
+		}
+	}
 	prose := cmd.Root().Writer
 	if asJSON {
 		prose = cmd.Root().ErrWriter // standard output is the document's
@@ -146,6 +151,9 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 		}
 	}
 	if !cmd.Bool("once") {
+		if err := network.Rewind(ctx); err != nil && ctx.Err() == nil {
+			say(cmd.Root().ErrWriter, "allegro: the next scene is not set up yet: %v\n", err) // it tries again
+		}
 		printer.running(network.Peers, urls)
 		<-ctx.Done()
 		return nil
@@ -186,8 +194,8 @@ func demoConfig(cmd *cli.Command) (cfg testnet.Config, end func() error, err err
 	if cfg.Lane, err = laneOf(cmd); err != nil {
 		return cfg, nil, err
 	}
-	// What the payer tries ends its account, so it is not for a demo that goes on.
-	cfg.TakeBack = cfg.Lane == netfile.VaultLane && cmd.Bool("once") && !cmd.Bool("processes")
+	cfg.TakeBack = cfg.Lane == netfile.VaultLane
+	cfg.Faucet = !cmd.Bool("once")
 	// Payments of one home are in one sub-block, in order. Those of several would come
 	// one block after the other.
 	cfg.OneHome = cfg.Lane == netfile.SubBlockLane
@@ -234,6 +242,9 @@ type startedNode interface {
 
 // startNode starts the node that a --chain stands for.
 func startNode(ctx context.Context, cmd *cli.Command, chain string) (startedNode, error) {
+	if err := needsUnix("--chain " + chain); err != nil {
+		return nil, err
+	}
 	if chain == chainTempo {
 		path, err := tempoProgram(cmd)
 		if err != nil {

@@ -90,7 +90,7 @@ func newDemoDocument(file *netfile.File, c *fastpay.Committee, r *testnet.Result
 		doc.Blocks = append(doc.Blocks, demoBlock{fmt.Sprint(b.Block.Number), fmt.Sprint(b.Seen.UnixMicro())})
 	}
 	for _, a := range r.Attempts {
-		doc.Attempts = append(doc.Attempts, demoAttempt(a))
+		doc.Attempts = append(doc.Attempts, demoAttempt{How: a.How, Became: a.Became, Ahead: a.Ahead})
 	}
 	return doc
 }

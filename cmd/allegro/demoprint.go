@@ -158,7 +158,11 @@ func (p *demoPrinter) verdict(r *testnet.Result) {
 		say(p.out, "\n  %s tried to take it back:\n", title(r.Hops[0].From))
 	}
 	for _, a := range r.Attempts {
-		say(p.out, "    %s: %s\n", a.How, a.Became)
+		late := ""
+		if a.Included > 0 && !a.Ahead {
+			late = " (not ahead of the payment)"
+		}
+		say(p.out, "    %s: %s%s\n", a.How, a.Became, late)
 	}
 	var ends []string
 	for _, b := range r.Balances {
@@ -181,7 +185,11 @@ func (p *demoPrinter) kept(home string, r *testnet.Result) {
 }
 
 func (p *demoPrinter) running(peers []*testnet.Peer, urls map[string]string) {
-	say(p.out, "\n  The network keeps running. Metrics of each peer:\n")
+	if p.cfg.TakeBack {
+		say(p.out, "\n  An account that has asked for an exit cannot pay: the demo gives %s a new one with the same balance.\n", title(p.cfg.Clients[0].Name))
+	}
+	say(p.out, "\n  The money goes back after each scene, so that the page can play it again.\n")
+	say(p.out, "  The network keeps running. Metrics of each peer:\n")
 	for _, peer := range peers {
 		say(p.out, "    allegro metrics %s   # %s %s\n", urls[peer.Name], peer.Role, peer.Name)
 	}

@@ -84,8 +84,13 @@ func demoOfProcesses(ctx context.Context, cmd *cli.Command, cfg testnet.Config, 
 }
 
 func (p *demoPrinter) runningProcesses(net *processes.Net) {
+	clients, paying := p.cfg.Clients, 0
+	if p.cfg.TakeBack {
+		say(p.out, "\n  %s has asked for an exit, and cannot pay any more.\n", title(clients[0].Name))
+		paying = 1
+	}
 	say(p.out, "\n  The network keeps running until Ctrl-C. In another terminal:\n")
-	payer, payee := shell.Word(p.cfg.Clients[0].Name), shell.Word(p.cfg.Clients[1].Name)
+	payer, payee := shell.Word(clients[paying].Name), shell.Word(clients[(paying+1)%len(clients)].Name)
 	for _, command := range []string{"status", "exec " + payer + " -- top", "exec " + payer + " -- balance", "exec " + payer + " -- pay --to " + payee + " --amount 1"} {
 		say(p.out, "    allegro testnet --dir %s %s\n", shell.Word(net.Dir()), command)
 	}

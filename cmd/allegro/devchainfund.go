@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
@@ -25,6 +26,7 @@ func fundCommand() *cli.Command {
 			"returns when a final block has them, which is what validators look at.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "chain", Usage: "the chain's node `URL`", DefaultText: "chain.rpc of the home", Local: true},
+			&cli.StringFlag{Name: "note", Usage: "send `TEXT` as the memo, as a customer does who pays an invoice by an ordinary transfer", Local: true},
 			homeFlag(), timeoutFlag(time.Minute), outputFlag(),
 		},
 		HideHelpCommand: true, OnUsageError: usageError,
@@ -61,7 +63,7 @@ func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		}
 		doc.Accounts = append(doc.Accounts, fundedAccount{netfile.Address(account), netfile.Amount(units)})
 		for _, token := range devchain.Tokens() {
-			grants = append(grants, testnet.Grant{Token: token, To: account, Units: units.Uint64()})
+			grants = append(grants, testnet.Grant{Token: token, To: account, Units: units.Uint64(), Memo: request.Memo(cmd.String("note"))})
 		}
 	}
 	url := cmd.String("chain")

@@ -48,6 +48,9 @@ var embeddedOnly = []string{"alloc", "fund", "chain-id", "finality-lag", "base-f
 
 // runTempo runs Tempo's own node in place of the embedded chain, until ctx ends.
 func runTempo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
+	if err := needsUnix("--tempo"); err != nil {
+		return err
+	}
 	for _, name := range embeddedOnly {
 		if cmd.IsSet(name) {
 			return fail(exitUsage, "--%s is for the embedded chain: leave it out, or --tempo", name)

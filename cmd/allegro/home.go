@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/internal/shell"
@@ -62,12 +61,6 @@ func openHome(cmd *cli.Command) (*home.Home, error) {
 		return nil, withHint(fail(exitUsage, "%w", err), strings.Join(hints, "; "))
 	}
 	return h, homeError(err)
-}
-
-// machineFaults are what a disk or a busy machine does: it may be over when a peer is started
-// again.
-var machineFaults = []error{
-	syscall.ENOSPC, syscall.EDQUOT, syscall.EIO, syscall.EROFS, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EAGAIN,
 }
 
 // homeError gives an error about a home its exit code: what the machine does is not the

@@ -57,7 +57,7 @@ func newSelf(h *home.Home) (*api.Self, error) {
 		if err != nil {
 			return nil, homeError(err)
 		}
-		self.SeatProof = new(hex.EncodeToString(netfile.SignSeat(file.Chain.ID, api.MemberOf(self), key)))
+		self.SeatProof = new(hex.EncodeToString(netfile.SignSeat(file.Chain.ID, api.MemberOf(self, file.Chain.Lane), key)))
 	}
 	return self, nil
 }

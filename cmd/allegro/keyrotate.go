@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/urfave/cli/v3"
@@ -73,6 +74,13 @@ func rotateKey(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		}
 	}
 	members[i].Key = another
+	if network.Chain.Lane == netfile.VaultLane {
+		voter, err := api.VaultKeyOf(key)
+		if err != nil {
+			return fail(exitInternal, "%w", err)
+		}
+		members[i].NodeKey = *voter
+	}
 	proof := netfile.SignSeat(network.Chain.ID, members[i], key)
 	next.Members = members
 	proofs[members[i].Key] = hex.EncodeToString(proof)

@@ -10,19 +10,30 @@ import (
 // listFlags are those of a command that lists, before its home's and its output's. limit is the number of
 // lines unless another one is given; 0: the peer knows.
 func listFlags(limit int, filters ...cli.Flag) []cli.Flag {
-	return append(filters,
-		&cli.StringFlag{Name: "since", Usage: "only those from `DATE` on, such as 2026-12-24, which is UTC, or 2026-12-24T18:30:00+01:00", Local: true},
-		&cli.StringFlag{Name: "until", Usage: "only those before `DATE`", Local: true},
+	return append(append(filters, periodFlags()...),
 		&cli.IntFlag{Name: "limit", Value: limit, Usage: "at most `N`", HideDefault: limit == 0, Local: true},
 		&cli.StringFlag{Name: "cursor", Usage: "go on behind a list that ended with this `CURSOR`", Local: true},
 		homeFlag(), outputFlag(),
 	)
 }
 
+// periodFlags select by date.
+func periodFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "since", Usage: "only those from `DATE` on, such as 2026-12-24, which is UTC, or 2026-12-24T18:30:00+01:00", Local: true},
+		&cli.StringFlag{Name: "until", Usage: "only those before `DATE`", Local: true},
+	}
+}
+
 // listQuery asks for what the flags of a command say: those of every list, and its own filters.
 func listQuery(cmd *cli.Command, filters ...string) (url.Values, error) {
+	return flagValues(cmd, append(filters, "since", "until", "limit", "cursor")...)
+}
+
+// flagValues returns those of some flags that are set, and refuses an empty one.
+func flagValues(cmd *cli.Command, names ...string) (url.Values, error) {
 	query := make(url.Values)
-	for _, name := range append(filters, "since", "until", "limit", "cursor") {
+	for _, name := range names {
 		if !cmd.IsSet(name) {
 			continue
 		}

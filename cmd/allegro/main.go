@@ -128,6 +128,11 @@ func (e *interruptedError) Error() string {
 
 func (e *interruptedError) Unwrap() error { return e.err }
 
+// unixOnly refuses a command and those below it on Windows.
+func unixOnly(ctx context.Context, cmd *cli.Command) (context.Context, error) {
+	return ctx, needsUnix(cmd.FullName())
+}
+
 // newApp builds the command tree.
 func newApp() *cli.Command {
 	return &cli.Command{
@@ -155,6 +160,7 @@ func newApp() *cli.Command {
 			payCommand(),
 			requestCommand(),
 			ordersCommand(),
+			invoicesCommand(),
 			balanceCommand(),
 			txCommand(),
 			whyCommand(),

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"strconv"
 	"text/tabwriter"
 
 	"github.com/allegro-p2p/allegro/client/orders"
@@ -14,7 +15,8 @@ func ordersCommand() *cli.Command {
 		Name:  "orders",
 		Usage: "look at payments to the account, as config.toml accepts them",
 		Description: "A payment is accepted as the rules under [[accept]] have it. Who delivery.webhook or delivery.command\n" +
-			"names is told of it then, and once more when it is final or has come to nothing.",
+			"names is told of it then, and once more when it is final or has come to nothing. An ordinary Tempo transfer\n" +
+			"is an order too, accepted when it is final.",
 		Commands: []*cli.Command{
 			{
 				Name: "list", Usage: "list orders: those that wait, then the others, the newest first",
@@ -32,13 +34,8 @@ func ordersCommand() *cli.Command {
 					return s.Get(ctx, api.RouteOrder, id, nil, doc)
 				}),
 			},
-			{
-				Name: "redeliver", Usage: "tell the messages of an order again", ArgsUsage: "TXID",
-				Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
-				Action: onOrder(func(ctx context.Context, s *session, id string, doc *api.Order) error {
-					return s.Post(ctx, api.RouteRedeliver, id, nil, doc)
-				}),
-			},
+			ordersRedeliverCommand(),
+			ordersExportCommand(),
 		},
 		OnUsageError: usageError,
 		Action:       needsCommand,
@@ -118,6 +115,9 @@ func (p payments) order(o *api.Order, receiver bool) error {
 	say(t, "order %s\n", o.TxID)
 	say(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.name(o.Payer), p.name(o.Payee), amount(o.Amount, o.Decimals, o.Symbol), o.State)
 	say(t, "  stage\t%s, %s asked for (%s)\n  for\t%s\n", o.Stage, o.At, printable(o.Reason), requestOf(o))
+	if o.Transfer != nil {
+		say(t, "  transfer\ttransaction %s in block %d\n", o.Transfer.TxHash, o.Transfer.Block)
+	}
 	for _, m := range o.Messages {
 		say(t, "  %s\t%s, %s\n", m.Kind, dateOfMicros(m.Made), deliveryOf(&m, receiver))
 	}
@@ -127,6 +127,8 @@ func (p payments) order(o *api.Order, receiver bool) error {
 // requestOf says what an order is for.
 func requestOf(o *api.Order) string {
 	switch {
+	case o.Request == nil && o.NoteText != nil:
+		return strconv.Quote(*o.NoteText) // in quotes, a payer's text cannot pass for a request that was paid
 	case o.Request == nil:
 		return "–"
 	case o.Request.Late:

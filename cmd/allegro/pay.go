@@ -34,7 +34,7 @@ func payCommand() *cli.Command {
 			&cli.StringFlag{Name: "amount", Usage: "pay `AMOUNT` tokens, such as 10 or 10.50", Local: true},
 			&cli.StringFlag{Name: "asset", Usage: "pay in `ASSET`, a symbol or address; by default the network's first", Local: true},
 			&cli.StringFlag{Name: "parents", Value: "auto", Usage: "cite incoming payments as funds: auto, none, or `TXID`s with commas between", Local: true},
-			&cli.StringFlag{Name: "note", Usage: "attach the SHA-256 of `TEXT`, for the payee to recognise", Local: true},
+			&cli.StringFlag{Name: "note", Usage: "send `TEXT` to the payee, encrypted, if its key is known; all see its SHA-256, and can guess a short one", Local: true},
 			&cli.BoolFlag{Name: "payout", Usage: "where money is in a vault: pay it out to ACCOUNT itself, outside", Local: true},
 			&cli.BoolFlag{Name: "again", Usage: "pay once more what was paid already, or is on its way", Local: true},
 			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "wait for `STAGE`: accepted, certified, included or finalized", Local: true},
@@ -162,6 +162,12 @@ func (p *paying) run(ctx context.Context, req *api.PayRequest) error {
 	if paid.Before {
 		note(p.cmd, "%s", beforeText(&doc))
 	}
+	return p.follow(ctx, doc, deadline)
+}
+
+// follow tells the stages of a payment that is signed, up to the one that is wanted.
+func (p *paying) follow(ctx context.Context, doc document.Payment, deadline time.Time) error {
+	timeout := p.cmd.Duration("timeout")
 	if !p.asJSON {
 		p.show.heading(&doc)
 	}
@@ -186,8 +192,12 @@ func (p *paying) run(ctx context.Context, req *api.PayRequest) error {
 			p.show.reached(&doc, stage)
 		}
 	}
+	result := struct {
+		document.Payment
+		api.NoteDelivery
+	}{doc, p.tellNote(ctx, &doc, deadline)}
 	if p.asJSON {
-		if err := writeJSON(p.cmd.Root().Writer, &doc); err != nil {
+		if err := writeJSON(p.cmd.Root().Writer, &result); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"os"
 
@@ -68,20 +69,28 @@ func readQCFile(cmd *cli.Command) (data []byte, name string, err error) {
 
 // readQCNamed reads a QC file, or standard input for -, and returns it with a name for messages.
 func readQCNamed(cmd *cli.Command, name string) (data []byte, called string, err error) {
+	if data, called, err = readNamed(cmd, name, maxQCFile); err != nil {
+		return nil, "", fail(exitUsage, "QC file: %w", err)
+	}
+	return data, called, nil
+}
+
+// readNamed does that for any file, and stops one byte behind a limit.
+func readNamed(cmd *cli.Command, name string, limit int64) (data []byte, called string, err error) {
 	in := cmd.Root().Reader
 	if name == "-" {
 		name = "standard input"
 	} else {
 		file, err := os.Open(name)
 		if err != nil {
-			return nil, "", fail(exitUsage, "QC file: %w", err)
+			return nil, "", err
 		}
 		defer file.Close()
 		in = file
 	}
-	data, err = io.ReadAll(io.LimitReader(in, maxQCFile+1))
+	data, err = io.ReadAll(io.LimitReader(in, limit+1))
 	if err != nil {
-		return nil, "", fail(exitUsage, "QC file: reading %s: %w", name, err)
+		return nil, "", fmt.Errorf("reading %s: %w", name, err)
 	}
 	return data, name, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"text/tabwriter"
@@ -17,7 +18,10 @@ func requestCommand() *cli.Command {
 		Name:  "request",
 		Usage: "ask to be paid, with a URI and a QR code that say how much and where",
 		Description: "The request is kept by the home's peer before it is shown, and found again by its note, whose SHA-256 the\n" +
-			"payment carries. It is paid with allegro pay URI, or under Pay on an aggregator's page.",
+			"payment carries. It is paid with allegro pay URI, or under Pay on an aggregator's page.\n\n" +
+			"If the setting client.page names such a page, the request has a link too, and the QR code holds that. Any phone\n" +
+			"opens it, pays in the browser or by a Tempo transfer, and shows when it is paid.\n\n" +
+			"Anybody who sees the payment can guess a short note from that hash: keep names and secrets out of it.",
 		UsageText: "allegro request --amount AMOUNT --note TEXT [options]\nallegro request [command [command options]]",
 		Flags: show(
 			&cli.StringFlag{Name: "amount", Usage: "ask for `AMOUNT` tokens, such as 10 or 10.50", Local: true},
@@ -100,9 +104,9 @@ func makeRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	})
 }
 
-// printRequest shows a request: what it asks for, the URI, and the QR code of it.
+// printRequest shows a request: what it asks for, the URI, the link, and a QR code of the link or else the URI.
 func printRequest(cmd *cli.Command, s *session, doc *api.PaymentRequest, asJSON bool) error {
-	code, err := qrOf(doc.URI)
+	code, err := qrOf(*cmp.Or(doc.Link, &doc.URI))
 	if err != nil {
 		return fail(exitInternal, "drawing the QR code: %w", err)
 	}
@@ -126,6 +130,9 @@ func printRequestText(cmd *cli.Command, s *session, doc *api.PaymentRequest, cod
 		return err
 	}
 	say(p.out, "%s to %s, note %s, %s\n%s\n", amount(doc.Amount, doc.Decimals, doc.Symbol), p.name(doc.Payee), doc.Note, stateOf(doc), doc.URI)
+	if doc.Link != nil {
+		say(p.out, "%s\n", *doc.Link)
+	}
 	return code.print(cmd)
 }
 

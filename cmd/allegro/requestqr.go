@@ -78,7 +78,7 @@ func (q qrCode) print(cmd *cli.Command) error {
 			return nil
 		}
 	}
-	say(cmd.Root().Writer, "%s", q.blocks(onTerminal))
+	say(cmd.Root().Writer, "%s", q.blocks(onTerminal && enableColours(fd)))
 	return nil
 }
 

@@ -49,7 +49,9 @@ func validatorCommand() *cli.Command {
 }
 
 func clientCommand() *cli.Command {
-	return roleCommand(p2p.RoleClient, "pay and be paid", "run a wallet as a peer")
+	cmd := roleCommand(p2p.RoleClient, "pay and be paid", "run a wallet as a peer")
+	cmd.Commands = append(cmd.Commands, clientAPICommand())
+	return cmd
 }
 
 func aggregatorCommand() *cli.Command {
@@ -235,6 +237,9 @@ func banner(w io.Writer, h *home.Home, self *api.Self, c *document.Committee, re
 	say(w, "  home      %s\n", self.Home)
 	if r.HTTP != nil {
 		say(w, "  page      %s\n", *r.HTTP)
+	}
+	if r.APIURL != "" {
+		say(w, "  api       %s\n", r.APIURL)
 	}
 	if r.Metrics != nil {
 		say(w, "  metrics   %s\n", *r.Metrics)

@@ -338,7 +338,7 @@ func apiError(err error) error {
 // exitOf is the exit code of an error of the API.
 func exitOf(e *api.Error) int {
 	switch e.Code {
-	case api.CodeUsage, api.CodeWrongRole, api.CodeNotFound:
+	case api.CodeUsage, api.CodeWrongRole, api.CodeNotFound, api.CodeNeedsAddress:
 		return exitUsage
 	case api.CodeDeadline:
 		return exitDeadline

@@ -29,6 +29,7 @@ func testnetCommand() *cli.Command {
 		Description: "A testnet is a folder with a home for each peer, a development chain and one network file. Its keys\n" +
 			"are random and its money is worth nothing. On another's chain (init --chain) its accounts get their\n" +
 			"money from a development account when it is first up.",
+		Before: unixOnly,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dir", Usage: "the testnet in `DIR`", Value: "net", Sources: cli.EnvVars("ALLEGRO_TESTNET")},
 		},

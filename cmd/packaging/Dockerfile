@@ -1,5 +1,5 @@
 # One image for every role, with the program and nothing else. Not run where this was
-# written, which has no Docker. From the folder of the repository:
+# written, which has no Docker. A release has such an image too, made by image.sh. From the folder of the repository:
 #
 #   docker build -f cmd/packaging/Dockerfile -t allegro .
 #   docker run -v allegro:/home/nonroot allegro init --home validator --role validator ...

@@ -1,35 +1,40 @@
 #!/usr/bin/env bash
-# Builds a release: for each system an archive with the program, its manual, completion for
-# four shells, the systemd unit and the licence, and SHA256SUMS over all. It is made of a
-# commit, in a clone of its own, not of what lies around, and the same commit gives the same
-# bytes with the same Go. The version is the one that Go reads from the tag of the commit,
+# Builds a release: for each Unix an archive with the program, its manual, completion for four
+# shells, the systemd unit and the licence; for Windows a zip with the program, completion and the licence; for each
+# Linux the image of image.sh; the two packages of npm.sh; and SHA256SUMS over all.
+# It is made of a commit, in a clone of its own, not of what lies around, and the same commit gives the same
+# bytes with the same Go, npm and certificates. The version is the one that Go reads from the tag of the commit,
 # and `allegro version` tells it with the commit. This installs an archive:
 #
 #   tar xzf allegro-VERSION-linux-amd64.tar.gz -C /usr/local --strip-components 1
 #
 #   cmd/packaging/release.sh FOLDER [COMMIT [GOOS/GOARCH ...]]
 #
-# COMMIT is HEAD without; the systems are Linux and macOS on amd64 and arm64. Nothing is
-# linked to libraries of a system (macOS programs always are to its own).
+# COMMIT is HEAD without; the systems are Linux and macOS on amd64 and arm64, and Windows on amd64. Nothing is
+# linked to libraries of a system (programs for macOS and Windows always are to its own).
 #
 # Programs for Linux have the C library that recovers who signed a payment, much faster than Go
 # does, and so need a C compiler for their processor, whose version then is in the bytes too. Those
-# for macOS make do with Go: to link C for it takes a Mac's own libraries.
+# for macOS and Windows make do with Go: to link C for them takes their own libraries.
 set -euo pipefail
+umask 022 # the modes of files are in the archives
 
 out=${1:?usage: release.sh FOLDER [COMMIT [GOOS/GOARCH ...]]}
 commit=${2-HEAD}
 targets=("${@:3}")
-[ ${#targets[@]} -gt 0 ] || targets=(linux/amd64 linux/arm64 darwin/amd64 darwin/arm64)
+[ ${#targets[@]} -gt 0 ] || targets=(linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64)
 for target in "${targets[@]}"; do
   case $target in
   linux/*|darwin/*) ;;
+  windows/*) command -v zip >/dev/null || { echo "release.sh: $target needs zip: install the Debian package zip" >&2; exit 1; } ;;
   *)
-    echo "release.sh: $target is not supported: a home's files are kept from others by their modes, and processes are stopped by signals" >&2
+    echo "release.sh: $target is not supported: name linux, darwin or windows, as in linux/amd64" >&2
     exit 2
     ;;
   esac
 done
+
+command -v npm >/dev/null || { echo "release.sh: the npm packages need npm: install the Debian package npm" >&2; exit 1; }
 
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 commit=$(git -C "$repository" rev-parse --verify "$commit^{commit}")
@@ -44,6 +49,11 @@ git -c advice.detachedHead=false checkout -q "$commit"
 # Everything in an archive is as old as the commit, in one order, and nobody's.
 time=$(git show -s --format=%ct "$commit")
 archive() { tar --create --sort=name --mtime="@$time" --owner=0 --group=0 --numeric-owner --mode='u+rw,go+r-w' "$@" | gzip --no-name --best; }
+zipped() ( # zipped FOLDER FILE, both in $work
+  cd "$work"
+  find "$1" -exec touch -d "@$time" {} +
+  find "$1" -type f | LC_ALL=C sort | env -u ZIP -u ZIPOPT TZ=UTC zip -q -X -@ "$2"
+)
 
 # What Go is told to do on this machine must not be in the bytes.
 export GOFLAGS=-mod=readonly GOAMD64=v1 GOARM64=v8.0
@@ -58,7 +68,7 @@ compiler() {
 # build GOOS GOARCH FILE: no path of this machine, no symbols that only a debugger reads.
 build() {
   local cc
-  if [ "$1" = darwin ]; then
+  if [ "$1" != linux ]; then
     CGO_ENABLED=0 GOOS=$1 GOARCH=$2 go build -trimpath -buildvcs=true -ldflags='-s -w' -o "$3" ./cmd/allegro
     return
   fi
@@ -84,6 +94,18 @@ cp cmd/packaging/systemd/allegro.conf "$same/lib/sysusers.d"
 
 for target in "${targets[@]}"; do
   name=allegro-$version-${target%/*}-${target#*/}
+  if [ "${target%/*}" = windows ]; then
+    # Older commits do not build for Windows. That is an error only if it was asked for.
+    [ -e cmd/allegro/system_windows.go ] || [ $# -gt 2 ] || continue
+    build windows "${target#*/}" "$work/$name/allegro.exe"
+    cp LICENSE "$work/$name"
+    # Beside the program, PowerShell would run this script in its place.
+    install -D -m 644 "$same/share/powershell/allegro.ps1" "$work/$name/completion/allegro.ps1"
+    zipped "$name" "$name.zip"
+    mv "$work/$name.zip" "$out"
+    echo "$out/$name.zip"
+    continue
+  fi
   mkdir -p "$work/$name/bin"
   cp -r "$same/." "$work/$name"
   if [ "$target" = "$own" ]; then
@@ -93,5 +115,13 @@ for target in "${targets[@]}"; do
   fi
   archive -C "$work" "$name" >"$out/$name.tar.gz"
   echo "$out/$name.tar.gz"
+  if [ "${target%/*}" = linux ]; then
+    "$repository/cmd/packaging/image.sh" "$work/$name/bin/allegro" "${target#*/}" "$version" "$time" >"$work/image.tar"
+    mv "$work/image.tar" "$out/$name.image.tar"
+    echo "$out/$name.image.tar"
+  fi
 done
-cd "$out" && sha256sum "allegro-$version-"*.tar.gz >SHA256SUMS
+# Older commits have no packages.
+[ ! -e cmd/packaging/npm.sh ] || cmd/packaging/npm.sh "$out" "$version"
+shopt -s nullglob
+cd "$out" && sha256sum "allegro-$version-"*.{tar.gz,image.tar,zip} allegro-p2p-*"-${version#v}.tgz" >SHA256SUMS

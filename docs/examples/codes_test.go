@@ -52,8 +52,10 @@ func TestTableOfHTTPCodesIsTheAPIs(t *testing.T) {
 	}
 	paths, err := filepath.Glob("../../aggregator/httpapi/*.go")
 	require.NoError(t, err)
+	kit, err := filepath.Glob("../../internal/httpkit/*.go")
+	require.NoError(t, err)
 	var code string
-	for _, path := range paths {
+	for _, path := range append(paths, kit...) {
 		if !strings.HasSuffix(path, "_test.go") {
 			data, err := os.ReadFile(path)
 			require.NoError(t, err)
@@ -77,7 +79,7 @@ func TestTableOfHTTPCodesIsTheAPIs(t *testing.T) {
 	require.Equal(t, want, told)
 }
 
-// The example in TypeScript waits for what the tables call retryable.
+// The wallet in TypeScript waits for what the tables call retryable.
 func TestTypeScriptKnowsWhatIsRetryable(t *testing.T) {
 	var want, has []string
 	for _, row := range append(rows(t, `(yes|no) \| \d+ \| \d`), rows(t, `(yes|no) \| \d+`)...) {
@@ -85,7 +87,7 @@ func TestTypeScriptKnowsWhatIsRetryable(t *testing.T) {
 			want = append(want, row[0])
 		}
 	}
-	text, err := os.ReadFile("../../aggregator/web/examples/wallet.ts")
+	text, err := os.ReadFile("../../aggregator/web/packages/wallet/http.ts")
 	require.NoError(t, err)
 	list := regexp.MustCompile(`RETRYABLE = \[([^\]]+)\]`).FindStringSubmatch(string(text))
 	require.NotNil(t, list)

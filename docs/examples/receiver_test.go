@@ -36,7 +36,7 @@ func (p *place) startReceiver(t *testing.T, address string) (r *receiver, url st
 	t.Helper()
 	var problems bytes.Buffer
 	cmd := p.command(&problems, p.path("receiver"), "-network", p.path("network.toml"), "-secret", p.path("webhook.secret"),
-		"-payee", p.accounts["bob"], "-orders", p.path("orders.log"), "-listen", address)
+		"-payee", p.accounts["bob"], "-orders", p.path("orders.log"), "-listen", address, "-chain", p.node)
 	r = &receiver{t, cmd, start(t, cmd)}
 	line := next(t, p, r.lines)
 	url, ok := strings.CutPrefix(line, "listening at ")
@@ -156,6 +156,31 @@ func testReceiver(t *testing.T, p *place) {
 	after, err := os.ReadFile(p.path("orders.log"))
 	require.NoError(t, err)
 	require.Equal(t, string(noted), string(after))
+	tellATransfer(t, p)
+}
+
+// tellATransfer sends the receiver an ordinary transfer, which it believes only as the chain has it.
+func tellATransfer(t *testing.T, p *place) {
+	r, url := p.startReceiver(t, "127.0.0.1:0")
+	hook, bob := webhookOf(t, url, shopSecret, time.Now), p.network.Peer("bob").Client
+	nodes, err := testnet.DialNodes(p.ctx, []string{p.node})
+	require.NoError(t, err)
+	defer nodes.Close()
+	require.NoError(t, nodes.FundAgain(p.ctx, p.network.File(), []testnet.Grant{{Token: testnet.Asset, To: bob.Address(), Units: 7}}))
+	var order orders.Order
+	for again := time.Tick(20 * time.Millisecond); order.Transfer == nil; next(t, p, again) {
+		require.NoError(t, bob.Orders().Each(time.Time{}, time.Time{}, func(o orders.Order) error {
+			if o.Transfer != nil {
+				order = o
+			}
+			return nil
+		}))
+	}
+	more := order.Messages[0]
+	more.Body = bytes.Replace(more.Body, []byte(`"amount":"7"`), []byte(`"amount":"8"`), 1)
+	require.ErrorContains(t, hook.Deliver(p.ctx, order.ID, more), "no such transfer")
+	require.NoError(t, hook.Deliver(p.ctx, order.ID, order.Messages[0]))
+	require.Equal(t, []string{"accepted " + order.ID.Hex() + " 7 none"}, r.kill())
 }
 
 // tellLies sends the receiver what it must not believe, about an order that it knows and

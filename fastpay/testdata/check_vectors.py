@@ -286,13 +286,13 @@ def check_qc(what, q, c):
     check(what + " reaches the quorum", weight >= quorum(c), True)
 
 
-def check_change(what, change, before, after):
+def check_change(what, change, before, after, vault=None):
     value, rest = unrlp(raw(change["succession"]))
     check(what + " bytes after it", rest, b"")
     check(what + " encoding", rlp(value), raw(change["succession"]))
     (predecessor, committee, seats), words = value
-    check(what + " predecessor", predecessor, committee_id(before))
-    check(what + " successor", H("committee", rlp(committee)), committee_id(after))
+    check(what + " predecessor", predecessor, vault_committee_id(before, vault) if vault else committee_id(before))
+    check(what + " successor", H("committee", rlp(committee)), committee_body(after, vault) if vault else committee_id(after))
     check(what + " seats", len(seats), len(after["members"]))
     for (*about, proof), member in zip(seats, after["members"]):
         digest = H("seat", rlp([after["chain_id"], raw(member["key"]), raw(member["node_key"]), *about]))
@@ -303,6 +303,10 @@ def check_change(what, change, before, after):
     check(what + " order of signers", sorted(set(signers)), signers)
     for signer, (_, signature) in zip(signers, words):
         key = raw(before["members"][signer]["key"])
+        if vault:
+            signature, for_vault = signature[:64], signature[64:]
+            digest = successor_digest(predecessor, vault_committee_id(after, vault))
+            check(f"{what} voter of {signer}", voter_of(digest, for_vault), raw(before["members"][signer]["node_key"]))
         check(f"{what} signature of {signer}", verifies(key, H("succession", predecessor, proposal), signature), True)
     check(what + " reaches the quorum", sum(before["members"][s]["weight"] for s in signers) >= quorum(before), True)
 
@@ -318,6 +322,53 @@ DOMAIN = b"EIP712Domain(string name,string version,uint256 chainId,address verif
 def words(*values):
     """Each value takes 32 bytes, with zeros before."""
     return b"".join((integer(x) if isinstance(x, int) else x).rjust(32, b"\0") for x in values)
+
+
+# secp256k1, by SEC 2: the field, the order and the generator. None is the point at infinity.
+K1_P = 2**256 - 2**32 - 977
+K1_N = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
+K1_G = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
+        0x483ADA7726A3C4655DA4FBFC0E1108A8FD17B448A68554199C47D08FFB10D4B8)
+
+
+def k1_add(a, b):
+    if a is None or b is None:
+        return a or b
+    if a[0] == b[0] and a != b:
+        return None
+    rise, run = (3 * a[0] ** 2, 2 * a[1]) if a == b else (b[1] - a[1], b[0] - a[0])
+    slope = rise * pow(run, -1, K1_P)
+    x = (slope**2 - a[0] - b[0]) % K1_P
+    return x, (slope * (a[0] - x) - a[1]) % K1_P
+
+
+def k1_times(n, a):
+    total = None
+    for bit in bin(n % K1_N)[2:]:
+        total = k1_add(k1_add(total, total), a if bit == "1" else None)
+    return total
+
+
+def voter_of(digest, signature):
+    """The address, as a word, that made a signature of EIP-2098 with a low s; None if it is no such signature."""
+    r, (parity, s) = int.from_bytes(signature[:32], "big"), divmod(int.from_bytes(signature[32:], "big"), 2**255)
+    y = pow(r**3 + 7, (K1_P + 1) // 4, K1_P)
+    if len(signature) != 64 or not 0 < r < K1_N or not 0 < s <= K1_N // 2 or (y * y - r**3 - 7) % K1_P:
+        return None
+    over_r = pow(r, -1, K1_N)
+    key = k1_add(k1_times(s * over_r, (r, y if y % 2 == parity else K1_P - y)),
+                 k1_times(-int.from_bytes(digest, "big") * over_r, K1_G))
+    return key and words(keccak(words(*key))[12:])
+
+
+def vault_committee_id(c, vault):
+    members = [m["weight"] * 2**160 + int.from_bytes(raw(m["node_key"]), "big") for m in c["members"]]
+    return keccak(words(keccak(b"allegro/v1/vault/committee"), c["chain_id"], vault, committee_body(c, vault),
+                        c["start"], c["end"], 224, len(members), *members))
+
+
+def successor_digest(predecessor, successor):
+    return keccak(words(keccak(b"allegro/v1/vault/successor"), predecessor, successor))
 
 
 def check_vault_payment(what, p, c, vault):
@@ -340,12 +391,12 @@ def check_vault(v):
     c, vault = v["committee"], raw(v["vault"])
     body = committee_body(c, vault)
     check("body", body, raw(v["body"]))
-    members = [m["weight"] * 2**160 + int.from_bytes(raw(m["node_key"]), "big") for m in c["members"]]
-    committee = keccak(words(
-        keccak(b"allegro/v1/vault/committee"), c["chain_id"], vault, body, c["start"], c["end"], 224, len(members), *members))
+    committee = vault_committee_id(c, vault)
     check_committee("committee", c, committee)
     for i, p in enumerate(v["payments"]):
         check_vault_payment(f"payment {i}", p, c, vault)
+    listed = keccak(b"".join(raw(p["tx_id"]) for p in v["payments"]))
+    check("list", keccak(words(keccak(b"allegro/v1/vault/list"), committee, listed)), raw(v["list"]))
     b = v["batch"]
     ids = list(map(raw, b["ids"]))
     check("batch order", sorted(set(ids)), ids)
@@ -353,7 +404,11 @@ def check_vault(v):
     check("batch root", top, raw(b["root"]))
     check("batch digest", keccak(words(keccak(b"allegro/v1/vault/votes"), committee, len(ids), top)), raw(b["digest"]))
     check("batch bytes", rlp([committee, 0, ids, raw(b["signature"])]), raw(b["bytes"]))
-    check("successor", keccak(words(keccak(b"allegro/v1/vault/successor"), committee, committee)), raw(v["successor"]))
+    check("successor", successor_digest(committee, committee), raw(v["successor"]))
+    if "change" in v:  # older files have none
+        after = v["change"]["after"]
+        check_committee("next committee", after, vault_committee_id(after, vault))
+        check_change("change", v["change"], c, after, vault)
 
 
 def check_ordinary(v):

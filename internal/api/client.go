@@ -34,7 +34,7 @@ var (
 func Dial(path string) *Client {
 	return &Client{http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", path)
+			return connect(ctx, path)
 		},
 		ExpectContinueTimeout: continueTimeout,
 	}}}
@@ -173,4 +173,19 @@ func (c *Client) Raw(ctx context.Context, route, id string, query url.Values) ([
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 	return data, nil
+}
+
+// Copy writes an answer of any length to out as it comes.
+func (c *Client) Copy(ctx context.Context, route string, query url.Values, out io.Writer) error {
+	resp, err := c.do(ctx, http.MethodGet, route, query, nil)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	// Only Write is shown of out: a wrapper around a file would be passed by through the file's ReadFrom.
+	_, err = io.Copy(struct{ io.Writer }{out}, resp.Body)
+	if errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(*net.OpError)) {
+		return fmt.Errorf("%w: what was written is incomplete: %w", ErrUnreachable, err)
+	}
+	return err
 }

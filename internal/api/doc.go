@@ -27,7 +27,8 @@ const (
 	RoutePayments   = "/v1/payments"                          // GET ?account=&limit= → Payments; POST PayRequest → Payment
 	RoutePayment    = "/v1/payments/{id}"                     // GET ?wait= → Payment
 	RouteWhy        = "/v1/payments/{id}/why"                 // GET → Why
-	RouteQC         = "/v1/payments/{id}/qc"                  // GET → fastpay.QCFile
+	RouteNote       = "/v1/payments/{id}/note"                // GET → NoteDelivery, once that is known
+	RouteQC         = "/v1/payments/{id}/qc"                  // GET ?held= → fastpay.QCFile; with held=true no other peer is asked
 	RouteWatch      = "/v1/watch"                             // GET ?id= → Payment whenever one changes, one JSON document a line
 	RouteRequests   = "/v1/requests"                          // GET → Requests; POST AskRequest → PaymentRequest
 	RouteRequest    = "/v1/requests/{id}"                     // GET, DELETE → PaymentRequest; {id} is the SHA-256 of its note
@@ -36,4 +37,13 @@ const (
 	RouteRedeliver  = "/v1/orders/{id}/redeliver"             // POST → Order
 	RouteMetrics    = "/metrics"                              // GET → Prometheus text
 	RouteProfile    = "/debug/pprof/{id}"                     // GET ?seconds= → a profile of Go's runtime; {id} is its kind
+)
+
+// Routes of a client's books.
+const (
+	RouteExport       = "/v1/orders.csv"       // GET ?since=&until=&payee=&decimal_comma= → CSV
+	RouteRedeliverAll = "/v1/orders/redeliver" // POST RedeliverRequest → Redelivered
+	RouteInvoices     = "/v1/invoices"         // GET ?state=&limit= → Invoices
+	RouteInvoice      = "/v1/invoice"          // GET ?number=&until= → Invoice
+	RouteRefunds      = "/v1/refunds"          // POST RefundRequest → Paid
 )

@@ -27,6 +27,8 @@ const (
 	CodeWrongRole   = "wrong_role"
 	CodeRival       = "rival"    // somebody else pays from the account
 	CodeRepeated    = "repeated" // the same order still waits for its quorum
+
+	CodeNeedsAddress = "needs_address" // the refund of an ordinary transfer has to say where it goes
 )
 
 // Error returns the message.

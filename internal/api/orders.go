@@ -16,6 +16,7 @@ type Order struct {
 	Decimals *uint8  `json:"decimals"`
 	Amount   string  `json:"amount"`    // token units
 	NoteHash *string `json:"note_hash"` // null without a note
+	NoteText *string `json:"note_text"` // what the payer wrote; null if that has not come
 	// Request is what the payment is for; null if its note is of no request, and while it
 	// waits.
 	Request *orders.RequestDocument `json:"request"`
@@ -28,6 +29,8 @@ type Order struct {
 	Reason string        `json:"reason"`
 	// Messages are what the payee's program is told of it, in order.
 	Messages []OrderMessage `json:"messages"`
+	// Transfer is there only if the order came as a transfer on the chain.
+	Transfer *orders.Transfer `json:"transfer,omitempty"`
 }
 
 // OrderMessage is one message of an order. Attempts are those of this run that failed.
@@ -52,3 +55,19 @@ type Orders struct {
 
 // OrdersSchema names the format of Orders.
 const OrdersSchema = "allegro.orders/v1"
+
+// RedeliverRequest asks a client to tell the messages that no receiver has taken.
+type RedeliverRequest struct {
+	Since string `json:"since"` // date from which they were made; empty: no bound
+	Until string `json:"until"` // date before which they were
+	Taken bool   `json:"taken"` // those that were taken too
+}
+
+// Redelivered says how many messages are on their way.
+type Redelivered struct {
+	Schema   string `json:"schema"`
+	Messages int    `json:"messages"`
+}
+
+// RedeliveredSchema names the format of Redelivered.
+const RedeliveredSchema = "allegro.redelivered/v1"

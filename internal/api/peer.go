@@ -27,9 +27,13 @@ type Self struct {
 	Running       *Running         `json:"running"`
 }
 
-// MemberOf is the place in a committee that a validator describes, with weight 1.
-func MemberOf(s *Self) netfile.Member {
-	return netfile.Member{Name: s.Name, Key: *s.ValidatorKey, Weight: 1, Sponsor: *s.Account, Addresses: p2p.ForPeers(s.Addresses)}
+// MemberOf is the place in a committee that a validator describes, with weight 1, in a network of such lanes.
+func MemberOf(s *Self, lane netfile.Lane) netfile.Member {
+	m := netfile.Member{Name: s.Name, Key: *s.ValidatorKey, Weight: 1, Sponsor: *s.Account, Addresses: p2p.ForPeers(s.Addresses)}
+	if lane == netfile.VaultLane && s.VaultKey != nil {
+		m.NodeKey = *s.VaultKey
+	}
+	return m
 }
 
 // VaultKeyOf is what a vault knows a validator by, made of its vote key.
@@ -62,6 +66,8 @@ type Running struct {
 	Network string             `json:"network"` // name and digest
 	Ready   document.Readiness `json:"ready"`
 	Chain   Chain              `json:"chain"`
+	// APIURL is where a client serves its HTTP API; left out if it does not.
+	APIURL string `json:"api_url,omitempty"`
 	// Signing says whether a validator may sign, Paying whether nothing keeps a client's
 	// account from paying; null for other roles. WhyNot is why not.
 	Signing *bool   `json:"signing"`
@@ -167,6 +173,7 @@ type AskRequest struct {
 type PaymentRequest struct {
 	Schema   string   `json:"schema"`
 	URI      string   `json:"uri"`
+	Link     *string  `json:"link"`    // of its page; null without client.page
 	Network  string   `json:"network"` // digest of the network file
 	Payee    string   `json:"payee"`
 	Asset    string   `json:"asset"`

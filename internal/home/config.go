@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/client/webhook"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
@@ -28,8 +29,9 @@ type Config struct {
 	Chain      Chain      `toml:"chain" comment:"The peer's own chain node. Do not use one that you do not trust: it says what is final."`
 	Validator  Validator  `toml:"validator" comment:"For role validator."`
 	Client     Client     `toml:"client" comment:"For role client."`
-	Accept     []Accept   `toml:"accept" comment:"For role client: when a payment to its account is accepted. The first rule that fits decides; a payment that none fits waits for included."`
+	Accept     []Accept   `toml:"accept" comment:"For role client: when a payment to its account is accepted. The first rule that fits decides; a payment that none fits waits for included, or in a vault until this peer could settle it alone."`
 	Delivery   Delivery   `toml:"delivery" comment:"For role client: who is told of accepted payments. At most one of webhook and command."`
+	API        API        `toml:"api" comment:"For role client: its HTTP API. allegro client api switches it on and shows its tokens."`
 	Aggregator Aggregator `toml:"aggregator" comment:"For role aggregator."`
 	Keystore   Keystore   `toml:"keystore" comment:"The accounts in keystore/."`
 	Metrics    Metrics    `toml:"metrics" comment:"Prometheus metrics over HTTP."`
@@ -71,6 +73,7 @@ type Validator struct {
 type Client struct {
 	Account     netfile.Address `toml:"account" comment:"Account in keystore/ that pays and is paid; zeros: none."`
 	AllAccounts bool            `toml:"all_accounts" comment:"Whether all other accounts in keystore/ pay and are paid too: there can be one for each customer."`
+	Page        string          `toml:"page" comment:"URL of an aggregator's page as customers reach it, like https://pay.example: payment requests get a link to it; empty: no links."`
 }
 
 // Delivery says how a client tells of its orders.
@@ -78,6 +81,7 @@ type Delivery struct {
 	Webhook    string   `toml:"webhook" comment:"URL that messages are posted to: https, or http to this machine; empty: none."`
 	SecretFile string   `toml:"secret_file" comment:"File with the secret that messages to the webhook are signed with, whsec_ and base64, relative to this directory."`
 	Command    []string `toml:"command" comment:"Program and arguments that are run for each message, which is on the standard input; empty: none."`
+	PaidInFull bool     `toml:"paid_in_full" comment:"Also tell the message paid_in_full when an order completes its invoice. The receiver has to know that kind."`
 }
 
 // Aggregator is what only an aggregator needs.
@@ -120,6 +124,7 @@ func DefaultConfig(role p2p.Role) Config {
 		P2P:      P2P{Listen: []string{}, Announce: []string{}, Peers: []string{}},
 		Chain:    Chain{RPC: "http://127.0.0.1:8545", Backups: []string{}},
 		Delivery: Delivery{SecretFile: secretFile, Command: []string{}},
+		API:      API{Hosts: []string{}, DailyLimit: "0"},
 		Aggregator: Aggregator{
 			Hosts: []string{}, CORS: []string{}, RetentionTime: Duration(30 * 24 * time.Hour), RetentionSize: 10_000_000_000,
 		},
@@ -144,7 +149,7 @@ const passwordFile = "keys/password"
 
 // Validate reports the first fault of c, with its key and the remedy.
 func (c *Config) Validate() error {
-	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.checkAccept, c.Delivery.check, c.Aggregator.check, c.Metrics.check, c.Log.check} {
+	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.Client.check, c.checkAccept, c.Delivery.check, c.API.check, c.Aggregator.check, c.Metrics.check, c.Log.check} {
 		if err := check(); err != nil {
 			return err
 		}
@@ -244,6 +249,16 @@ func checkNode(key, rawURL string) error {
 	return faulty(key, " has the scheme %q: want http, https, ws or wss", u.Scheme)
 }
 
+func (c Client) check() error {
+	if c.Page == "" {
+		return nil
+	}
+	if err := request.CheckPage(c.Page); err != nil {
+		return faulty("client.page", ": %w", err)
+	}
+	return nil
+}
+
 func (d Delivery) check() error {
 	switch {
 	case d.Webhook != "" && len(d.Command) > 0:
@@ -262,10 +277,8 @@ func (a Aggregator) check() error {
 	if err := checkListen("aggregator.listen", a.Listen); err != nil {
 		return err
 	}
-	for _, h := range a.Hosts {
-		if netfile.CheckHost(h) != nil {
-			return faulty("aggregator.hosts", ": %q is no name of a host: want one like board.example, without a port or *", h)
-		}
+	if err := checkHosts("aggregator.hosts", a.Hosts); err != nil {
+		return err
 	}
 	for _, origin := range a.CORS {
 		u, err := url.Parse(origin)
@@ -283,6 +296,15 @@ func (a Aggregator) check() error {
 }
 
 func (m Metrics) check() error { return checkListen("metrics.listen", m.Listen) }
+
+func checkHosts(key string, hosts []string) error {
+	for _, h := range hosts {
+		if netfile.CheckHost(h) != nil {
+			return faulty(key, ": %q is no name of a host: want one like board.example, without a port or *", h)
+		}
+	}
+	return nil
+}
 
 // checkListen refuses what is neither empty nor HOST:PORT.
 func checkListen(key, address string) error {

@@ -28,7 +28,7 @@ func TestDefaultConfigIsValid(t *testing.T) {
 func TestConfigFile(t *testing.T) {
 	tables := map[p2p.Role]string{
 		p2p.RoleValidator:  "node p2p chain validator keystore metrics log",
-		p2p.RoleClient:     "node p2p chain client delivery keystore metrics log",
+		p2p.RoleClient:     "node p2p chain client delivery api keystore metrics log",
 		p2p.RoleAggregator: "node p2p chain aggregator metrics log",
 	}
 	for _, role := range roles {
@@ -161,7 +161,7 @@ func TestConfigFileIsStrict(t *testing.T) {
 	for _, c := range []struct{ name, file, want string }{
 		{"unknown key", "[p2p]\nlistn = []\n", "line 2: key p2p.listn is unknown: did you mean listen?"},
 		{"key in another table", "[node]\nrpc = ''\n", "line 2: key node.rpc is unknown: did you mean chain.rpc?"},
-		{"unknown table", "[api]\nlisten = ''\n", "line 1: key api is unknown"},
+		{"unknown table", "[rest]\nlisten = ''\n", "line 1: key rest is unknown"},
 		{"key of a rule", "[[accept]]\nupto = '5'\n", "line 2: key accept.upto is unknown: did you mean up_to?"},
 		{"type in a rule", "[[accept]]\nmax_depth = 'x'\n", "line 2: key accept.max_depth wants a whole number from 0 to 255"},
 		{"time in a rule", "[[accept]]\nmin_margin = 'x'\n", "is no span of time"},

@@ -11,7 +11,7 @@
 //	              config.lock, which one changes config.toml with; in a testnet also
 //	              allegro.log
 //
-// Private files have mode 0600, and one that others can read is refused. What root makes in a
+// Private files are for their owner, and one that others can read is refused. What root makes in a
 // home belongs to the home's owner. The package knows files only: it starts nothing and speaks
 // to nobody.
 package home

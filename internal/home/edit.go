@@ -67,7 +67,7 @@ func (h *Home) Set(key, text string) (_ Setting, err error) {
 	if err != nil {
 		return Setting{}, fmt.Errorf("config: %w", err)
 	}
-	return Setting{key, textOf(v), OriginFile}, write(h.ConfigPath(), file, info.Mode().Perm(), h.dir)
+	return Setting{key, textOf(v), OriginFile}, write(h.ConfigPath(), file, keptMode(info), h.dir)
 }
 
 // readConfig reads a config file, as text and as what it says.

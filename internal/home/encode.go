@@ -17,6 +17,7 @@ var tablesOf = map[string][]p2p.Role{
 	"client":     {p2p.RoleClient},
 	"accept":     {p2p.RoleClient},
 	"delivery":   {p2p.RoleClient},
+	"api":        {p2p.RoleClient},
 	"aggregator": {p2p.RoleAggregator},
 	"keystore":   {p2p.RoleValidator, p2p.RoleClient},
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/internal/private"
 )
 
 // WriteFile writes a file so that it appears whole or not at all, and survives a
@@ -28,7 +28,7 @@ func write(path string, data []byte, mode fs.FileMode, like string) error {
 	switch {
 	case err != nil:
 	case replaced:
-		err = place(at, data, mode, like, os.Rename)
+		err = place(at, data, mode, like, replace)
 	default:
 		err = writeInto(at, data)
 	}
@@ -82,13 +82,16 @@ func WriteNew(path string, data []byte) error {
 
 // writeNew is WriteNew with a file that belongs to whom like belongs.
 func writeNew(path string, data []byte, like string) error {
-	// A link fails where a rename would overwrite.
-	return place(path, data, 0o600, like, os.Link)
+	return place(path, data, 0o600, like, putNew)
 }
 
 // place writes a file beside its place, for whom like belongs to, and then puts it there.
 func place(path string, data []byte, mode fs.FileMode, like string, put func(from, to string) error) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".new-*") // of mode 0600
+	create := os.CreateTemp
+	if mode&0o077 == 0 {
+		create = private.CreateTemp
+	}
+	f, err := create(filepath.Dir(path), ".new-")
 	if err != nil {
 		return err
 	}
@@ -106,19 +109,7 @@ func place(path string, data []byte, mode fs.FileMode, like string, put func(fro
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := put(f.Name(), path); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(path))
-}
-
-// syncDir makes the names in a folder survive a crash: syncing a file does not.
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	return put(f.Name(), path)
 }
 
 // maxPrivate bounds what is read of a private file, in bytes: a key or a password.
@@ -134,8 +125,8 @@ func ReadPrivate(path string) ([]byte, error) {
 	if !info.Mode().IsRegular() || info.Size() > maxPrivate {
 		return nil, fmt.Errorf("%s is no key file", path)
 	}
-	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return nil, fmt.Errorf("%s has mode %04o, others can read it: chmod 600 %s", path, mode, shell.Word(path))
+	if err := private.Check(path, info.Mode()); err != nil {
+		return nil, err
 	}
 	return os.ReadFile(path)
 }

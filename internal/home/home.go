@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allegro-p2p/allegro/internal/private"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/pelletier/go-toml/v2"
@@ -49,6 +50,12 @@ func DefaultDir(getenv func(string) string) (string, error) {
 		return dir, nil
 	}
 	base := getenv("XDG_DATA_HOME")
+	if runtime.GOOS == "windows" {
+		// The roaming folder is copied between machines, and two copies of a wallet contradict each other.
+		if base = getenv("LOCALAPPDATA"); base == "" {
+			return "", errors.New("there is no default home, name one with --home: LOCALAPPDATA is not set")
+		}
+	}
 	if base == "" {
 		user, err := os.UserHomeDir()
 		if err != nil {
@@ -81,8 +88,11 @@ func Create(dir string, config Config) (*Home, error) {
 	if err := MakeFolder(dir); err != nil {
 		return nil, fmt.Errorf("making home: %w", err)
 	}
+	if err := private.Adopt(dir); err != nil {
+		return nil, fmt.Errorf("making home: %w", err)
+	}
 	// Of two processes that make the same home, one makes this folder.
-	if err := os.Mkdir(filepath.Join(dir, keysName), 0o700); errors.Is(err, fs.ErrExist) {
+	if err := private.Mkdir(filepath.Join(dir, keysName)); errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("%s %w", dir, ErrTaken)
 	} else if err != nil {
 		return nil, fmt.Errorf("making home: %w", err)

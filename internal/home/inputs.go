@@ -15,6 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 )
 
 // Inputs are what a home has for its peer beside the config, read and checked. Nothing is
@@ -26,10 +27,13 @@ type Inputs struct {
 	AccountKey *ecdsa.PrivateKey
 	OtherKeys  []*ecdsa.PrivateKey // of a client's further accounts
 	Deliverer  orders.Deliverer    // a client's; nil if nobody is told
+	PaidInFull bool                // the Deliverer is told that kind of message too
 
 	File   *netfile.File
 	Rules  *fastpay.Rules
 	Policy acceptance.Policy // a client's
+	// DailyLimit bounds what a client's HTTP API pays, in units by token.
+	DailyLimit map[common.Address]uint256.Int
 }
 
 // Inputs reads what is the peer's own. The network file is read by [Inputs.ReadNetwork], and the account
@@ -57,6 +61,7 @@ func (h *Home) Inputs(now func() time.Time) (in Inputs, err error) {
 			return in, fmt.Errorf(noAccount, "client.account")
 		}
 		in.Account = new(common.Address(cfg.Client.Account))
+		in.PaidInFull = cfg.Delivery.PaidInFull
 		in.Deliverer, err = deliverer(h, now)
 	}
 	return in, err
@@ -77,7 +82,9 @@ func (in *Inputs) ReadNetwork(h *Home) (err error) {
 	case p2p.RoleValidator:
 		return in.checkSponsor(h)
 	case p2p.RoleClient:
-		in.Policy, err = h.Policy(file)
+		if in.Policy, err = h.Policy(file); err == nil {
+			in.DailyLimit, err = h.dailyLimit(file)
+		}
 	}
 	return err
 }
@@ -119,7 +126,7 @@ func deliverer(h *Home, now func() time.Time) (orders.Deliverer, error) {
 	case cfg.Webhook != "":
 		secret, err := webhook.LoadSecret(h.SecretPath())
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("delivery.secret_file: %w: make one that the receiver has too, whsec_ and the base64 of 32 random bytes, of mode 0600", err)
+			return nil, fmt.Errorf("delivery.secret_file: %w: allegro config set delivery.webhook URL makes a secret and shows it", err)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("delivery.secret_file: %w", err)

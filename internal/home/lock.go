@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/internal/private"
 	"github.com/gofrs/flock"
 )
 
@@ -149,8 +149,12 @@ func voteLocks() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("locking the vote key: %w", err)
 	}
-	if !info.IsDir() || info.Mode().Perm()&0o077 != 0 {
-		return "", fmt.Errorf("locking the vote key: others can reach %s: chmod 700 %s", dir, shell.Word(dir))
+	exposure, err := private.Exposure(dir, info.Mode())
+	if err != nil {
+		return "", fmt.Errorf("locking the vote key: %w", err)
+	}
+	if !info.IsDir() || exposure != "" {
+		return "", fmt.Errorf("locking the vote key: others can reach %s: %s", dir, private.Remedy(dir, true))
 	}
 	return dir, nil
 }
@@ -207,7 +211,7 @@ func lock(ctx context.Context, wait time.Duration, path string, as Holder) (*Loc
 	}
 	data, err := json.Marshal(as)
 	if err == nil {
-		err = errors.Join(give(path, filepath.Dir(path)), os.WriteFile(path, data, 0o600))
+		err = errors.Join(give(path, filepath.Dir(path)), os.WriteFile(holderPath(path), data, 0o600))
 	}
 	if err != nil {
 		return nil, Holder{}, errors.Join(fmt.Errorf("locking %s: %w", path, err), file.Unlock())
@@ -217,7 +221,7 @@ func lock(ctx context.Context, wait time.Duration, path string, as Holder) (*Loc
 
 // readHolder reads who has a lock; what is not said is empty.
 func readHolder(path string) (h Holder) {
-	if data, err := os.ReadFile(path); err == nil {
+	if data, err := os.ReadFile(holderPath(path)); err == nil {
 		_ = json.Unmarshal(data, &h) // it may be in the middle of being written
 	}
 	return h

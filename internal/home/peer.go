@@ -24,7 +24,7 @@ func (h *Home) Peer(in *Inputs, version string, fs vfs.FS) peer.Config {
 		node.Limits.SetConnections(cfg.Connections)
 	}
 	return peer.Config{
-		File: in.File, Node: node, Dir: h.DataDir(), FS: ownedFS{fs, h.Own},
+		File: in.File, Node: node, Dir: h.DataDir(), FS: h.DataFS(fs),
 		Dial: func(ctx context.Context, options tempo.Options) (*tempo.Chain, error) {
 			chain := &h.config.Chain
 			options.Backups, options.Heads = chain.Backups, chain.Heads
@@ -32,3 +32,6 @@ func (h *Home) Peer(in *Inputs, version string, fs vfs.FS) peer.Config {
 		},
 	}
 }
+
+// DataFS is a file system for the home's database: what is made in it belongs to the home's owner.
+func (h *Home) DataFS(fs vfs.FS) vfs.FS { return ownedFS{fs, h.Own} }

@@ -18,6 +18,8 @@ func (h *Home) PrivatePaths() []PrivatePath {
 		out = append(out, PrivatePath{filepath.Join(h.dir, name), false})
 	}
 	out = append(out, PrivatePath{h.IdentityPath(), true}, PrivatePath{h.VoteKeyPath(), true})
+	invoice, pay := h.TokenPaths()
+	out = append(out, PrivatePath{invoice, true}, PrivatePath{pay, true})
 	if path := h.PasswordPath(); path != "" {
 		out = append(out, PrivatePath{path, true})
 	}

@@ -1,7 +1,6 @@
 package home
 
 import (
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,16 +10,13 @@ import (
 	"time"
 )
 
-// Names in run/.
-const (
-	runningName = "api.json"
-	socketName  = "api.sock"
-)
+// runningName is the file of [Running] in run/.
+const runningName = "api.json"
 
 // Running is what a running process tells commands: run/api.json.
 type Running struct {
 	PID       int       `json:"pid"`
-	API       string    `json:"api"` // path of the Unix socket
+	API       string    `json:"api"` // path of the Unix socket or named pipe
 	PeerID    string    `json:"peer_id"`
 	Addresses []string  `json:"addresses"` // multiaddrs with /p2p/
 	Metrics   string    `json:"metrics"`   // URL; empty if not served
@@ -30,28 +26,6 @@ type Running struct {
 
 // ErrNotRunning means that no process runs in the home.
 var ErrNotRunning = errors.New("no peer runs in this home")
-
-// maxSocketPath is the longest path that a Unix socket can have on every system.
-const maxSocketPath = 100
-
-// SocketPath is where the API's socket is: in the home, or, if that path is too long
-// for a socket, in the system's folder for temporary files under a name that follows
-// from the home's.
-func (h *Home) SocketPath() (string, error) {
-	dir, err := filepath.Abs(h.dir)
-	if err != nil {
-		return "", fmt.Errorf("path of the API's socket: %w", err)
-	}
-	if path := filepath.Join(dir, runName, socketName); len(path) <= maxSocketPath {
-		return path, nil
-	}
-	digest := sha256.Sum256([]byte(dir))
-	path := filepath.Join(os.TempDir(), fmt.Sprintf("allegro-%x.sock", digest[:8]))
-	if len(path) > maxSocketPath {
-		return "", fmt.Errorf("no path is short enough for the API's socket: %s and %s are both long, name a shorter home or let TMPDIR name a shorter folder", dir, os.TempDir())
-	}
-	return path, nil
-}
 
 // SaveRunning tells commands of this process.
 func (h *Home) SaveRunning(r Running) error {
@@ -65,7 +39,11 @@ func (h *Home) SaveRunning(r Running) error {
 // Running reads what the running process has told. The error wraps [ErrNotRunning] if
 // there is none.
 func (h *Home) Running() (Running, error) {
-	data, err := os.ReadFile(filepath.Join(h.dir, runName, runningName))
+	var data []byte
+	err := whenFree(func() (err error) {
+		data, err = os.ReadFile(filepath.Join(h.dir, runName, runningName))
+		return err
+	})
 	if errors.Is(err, fs.ErrNotExist) {
 		return Running{}, ErrNotRunning
 	}
@@ -81,7 +59,8 @@ func (h *Home) Running() (Running, error) {
 
 // ForgetRunning takes back what SaveRunning told.
 func (h *Home) ForgetRunning() error {
-	if err := os.Remove(filepath.Join(h.dir, runName, runningName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	err := whenFree(func() error { return os.Remove(filepath.Join(h.dir, runName, runningName)) })
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing %s: %w", runningName, err)
 	}
 	return nil

@@ -14,7 +14,8 @@ func checkCommittees(committees []Committee, lane Lane, fees Fees) error {
 		return fmt.Errorf("no committee: list the validators under [[committee]]")
 	}
 	if lane == VaultLane && len(committees) > 1 {
-		return fmt.Errorf("%d committees with lane %q: one is possible, for a vault cannot be told yet who follows", len(committees), VaultLane)
+		return fmt.Errorf("%d committees with lane %q: a vault takes a later one only with the signatures of the one before: "+
+			"list the first alone, and let its running validators choose the next (allegro committee propose)", len(committees), VaultLane)
 	}
 	for i, c := range committees {
 		if err := c.check(lane, fees); err != nil {

@@ -10,8 +10,10 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/ethereum/go-ethereum/common"
 )
 
 // watched is a peer with the role that it runs. It judges what every role stands on.
@@ -33,6 +35,9 @@ func (p *Peer) watch(r Role) {
 		{"store", w.store}, {"space", w.space},
 	} {
 		p.Health.Register(c.name, c.judge)
+	}
+	if p.File.Chain.Vault != (netfile.Address{}) {
+		p.Health.Register("backing", w.backing)
 	}
 }
 
@@ -198,6 +203,27 @@ func (w *watched) quorum(health.Severity) health.Finding {
 func (w *watched) settling(health.Severity) health.Finding {
 	_, members := w.members()
 	return health.Settling(members)
+}
+
+// backing judges whether the vault could pay out what it owes. Nobody votes for payments in a token of which it could not.
+func (w *watched) backing(health.Severity) health.Finding {
+	var faults []string
+	for _, asset := range w.File.Assets {
+		backing, err := w.Follower.Backing(common.Address(asset.Address))
+		if fault := backing.Fault(); fault != "" {
+			faults = append(faults, fmt.Sprintf("the vault cannot pay out the %s that it owes: %s", asset.Symbol, fault))
+		} else if err != nil {
+			faults = append(faults, fmt.Sprintf("whether the vault has its %s is not known: %v", asset.Symbol, err))
+		}
+	}
+	if len(faults) == 0 {
+		return health.Good("nothing is known to keep the vault from paying out what it owes")
+	}
+	severity := health.Degraded
+	if len(faults) == len(w.File.Assets) {
+		severity = health.Down
+	}
+	return health.Bad(severity, "accept no payments in that token; if another chain node says the same, ask the token's issuer", "%s", strings.Join(faults, "; "))
 }
 
 // quiet is how long a member may tell no Head: it does so with each final block of its node, and

@@ -18,7 +18,7 @@ var ErrWrongVault = errors.New("the vault of the network file is not one for thi
 var errNoVault = errors.New("the node's newest block has no contract at chain.vault: it was not made yet (allegro vault deploy), or the node still has to catch up")
 
 // CheckVault compares the contract that a network file names with what the rules ask for: its code, how long exits take,
-// and that it knows the committee in office (section 11).
+// and its committees (section 11).
 func CheckVault(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules, now uint64) error {
 	committee := rules.CommitteeAt(now)
 	if committee.LaneKind() != fastpay.VaultLane {
@@ -45,12 +45,29 @@ func CheckVault(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules, n
 	if delay < rules.MaxLife() {
 		return fmt.Errorf("%w: an exit from it takes %d s, and payments live for up to %d s", ErrWrongVault, delay, rules.MaxLife())
 	}
-	if answer, err = chain.View(ctx, contract, vault.EncodeOffice(committee.ID())); err != nil {
+	return checkOffices(ctx, chain, rules.Committees())
+}
+
+// checkOffices refuses a vault that does not know the first committee, or has other successors. It may lack the last ones:
+// validators have to run to appoint those.
+func checkOffices(ctx context.Context, chain *tempo.Chain, committees []*fastpay.Committee) error {
+	head, err := chain.Header(ctx, tempo.Latest)
+	if err != nil {
 		return err
 	}
-	end, _, err := vault.DecodeOffice(answer)
-	if err == nil && end == 0 {
-		err = fmt.Errorf("%w: it does not know committee %s", ErrWrongVault, committee.ID())
+	for _, c := range committees {
+		answer, err := chain.ViewAt(ctx, head, c.Vault(), vault.EncodeOffice(c.ID()))
+		if err != nil {
+			return err
+		}
+		switch end, relieved, err := vault.DecodeOffice(answer); {
+		case err != nil:
+			return err
+		case end == 0:
+			return fmt.Errorf("%w: it does not know committee %s", ErrWrongVault, c.ID())
+		case !relieved:
+			return nil
+		}
 	}
-	return err
+	return nil
 }

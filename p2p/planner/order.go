@@ -35,6 +35,8 @@ type Order struct {
 	Note    string // its SHA-256 is in the payment; empty for none
 	// Payout has the payee get the money in its own account, outside the vault that it is in (section 11).
 	Payout bool
+	// HashOnly keeps a wallet from sending the text of Note. The payee of a request has it already.
+	HashOnly bool
 }
 
 // Matches reports whether an envelope is what an account's order asks for: the same payee, token,

@@ -81,7 +81,7 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) 
 		if len(lack.IDs) > 0 {
 			errs = append(errs, r.Refresh(ctx, network, lack.IDs[:min(len(lack.IDs), p2p.MaxSyncItems)]))
 		}
-		if err := errors.Join(errs...); err != nil || len(lack.Lanes)+len(lack.IDs) == 0 {
+		if err := errors.Join(errs...); err != nil || lack.None() {
 			return err
 		}
 	}

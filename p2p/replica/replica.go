@@ -182,6 +182,9 @@ func (r *Replica) TakePromises() []*fastpay.Promise {
 // final: whether the promises are on disk is not known.
 func (r *Replica) Commit(more *Write) error { return r.save(more, true) }
 
+// Save writes all that was taken in so far and does not wait for the disk: the store's next sync makes it durable.
+func (r *Replica) Save() error { return r.save(nil, false) }
+
 // Draft records a promise of a payment of this peer's own, of which nobody is told before a
 // [Replica.Commit] has made it durable.
 func (r *Replica) Draft(ledger *fastpay.Ledger, p *fastpay.Promise) error {

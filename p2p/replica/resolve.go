@@ -43,6 +43,25 @@ type LanesReader interface {
 	OutcomesAt(ctx context.Context, number uint64, hash common.Hash, slots []tx76.Slot) ([]*tx76.Outcome, []error)
 }
 
+// vaultReader is a [LaneReader] that knows a vault. Without one a payee cannot tell that a payment is covered, and waits for its block.
+type vaultReader interface {
+	HoldingsAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]tx76.Holding, error)
+}
+
+// readLanes returns the nonces of lanes, and in a vault their holdings.
+func (r *Replica) readLanes(ctx context.Context, chain LanesReader, at fastpay.Block, lanes []tx76.Lane) (nonces []uint64, holdings []tx76.Holding, err error) {
+	vault, ok := r.cfg.Chain.(vaultReader)
+	if !ok || r.cfg.Rules.Committees()[0].LaneKind() != fastpay.VaultLane {
+		nonces, err = chain.NoncesAt(ctx, at.Number, at.Hash, lanes)
+		return nonces, nil, err
+	}
+	holdings, err = vault.HoldingsAt(ctx, at.Number, at.Hash, lanes)
+	for _, h := range holdings {
+		nonces = append(nonces, h.Nonce)
+	}
+	return nonces, holdings, err
+}
+
 // lanesOf asks for one lane after the other if the reader knows no better.
 func lanesOf(chain LaneReader) LanesReader {
 	if many, ok := chain.(LanesReader); ok {
@@ -151,7 +170,7 @@ func (r *Replica) answer(ctx context.Context, chain LanesReader, at fastpay.Bloc
 	for i, q := range questions {
 		lanes[i] = tx76.Lane{Owner: q.Lane.Sender, NonceKey: q.NonceKey}
 	}
-	nonces, err := chain.NoncesAt(ctx, at.Number, at.Hash, lanes)
+	nonces, holdings, err := r.readLanes(ctx, chain, at, lanes)
 	if err != nil {
 		return err
 	}
@@ -161,6 +180,9 @@ func (r *Replica) answer(ctx context.Context, chain LanesReader, at fastpay.Bloc
 			for _, k := range b.NoteNonce(q.Lane, nonces[i], at) {
 				slots = append(slots, tx76.Slot{Lane: lanes[i], Nonce: k})
 			}
+		}
+		for i, h := range holdings {
+			b.NoteHolding(questions[i].Lane, h, at)
 		}
 	}); err != nil {
 		return err

@@ -362,7 +362,7 @@ func (b *Book) wordLocked(hash common.Hash, w fastpay.Word) error {
 	if _, known := b.words[hash][int(w.Signer)]; known {
 		return nil
 	}
-	if err := b.Last().VerifyWord(hash, w); err != nil {
+	if err := b.Last().VerifyWordFor(b.read, w); err != nil {
 		return err
 	}
 	if b.words[hash] == nil {

@@ -171,17 +171,11 @@ func (s *safe) votes(list []order, signers ...int) []vault.Vote {
 	}
 	var votes []vault.Vote
 	for _, i := range signers {
-		r, vs := s.sign(i, len(ids), s.committee.ListRoot(ids))
-		votes = append(votes, vault.Vote{Signer: big.NewInt(int64(i)), R: r, Vs: vs})
+		signature, err := s.committee.SignList(s.keys[i], ids)
+		require.NoError(s.t, err)
+		votes = append(votes, vault.Vote{Signer: big.NewInt(int64(i)), R: common.Hash(signature[:32]), Vs: common.Hash(signature[32:])})
 	}
 	return votes
-}
-
-func (s *safe) sign(signer, count int, root common.Hash) (r, vs common.Hash) {
-	s.t.Helper()
-	signature, err := s.committee.SignRoot(s.keys[signer], count, root)
-	require.NoError(s.t, err)
-	return common.Hash(signature[:32]), common.Hash(signature[32:])
 }
 
 // proofs returns a member's votes for payments of a list, by their places, from a batch of its own with others in it.
@@ -431,7 +425,7 @@ func TestVaultGas(t *testing.T) {
 		s.deposit(c.bob, dollars(5))
 		s.settle(s.order(c.alice, c.bob, 0, dollars(1))) // the first payment makes a slot that is no longer zero
 		seq := uint64(1)
-		for _, want := range []struct{ payments, gas uint64 }{{1, 90_312}, {10, 25_311}, {100, 18_822}} {
+		for _, want := range []struct{ payments, gas uint64 }{{1, 89_876}, {10, 24_541}, {100, 18_095}} {
 			var list []order
 			for range want.payments {
 				list = append(list, s.order(c.alice, c.bob, seq, uint256.NewInt(1)))
@@ -442,6 +436,7 @@ func TestVaultGas(t *testing.T) {
 				payments = append(payments, o.Payment)
 			}
 			r := s.run(s.draft(c.carol, call(s.address, vault.EncodeSettle(s.inContract(s.committee), payments, s.votes(list, 0, 1, 2), nil))), c.carol)
+			t.Logf("each of %d payments takes %d gas", want.payments, r.GasUsed/want.payments)
 			require.InEpsilon(t, want.gas, r.GasUsed/want.payments, 0.01, "gas of each of %d payments", want.payments)
 		}
 		require.Equal(t, seq, s.inside(c.alice).Next)

@@ -13,6 +13,7 @@ var (
 	selectorAllowance        = selectorFor("allowance(address,address)")
 	selectorTransferFrom     = selectorFor("transferFrom(address,address,uint256)")
 	selectorTransferPolicyID = selectorFor("transferPolicyId()")
+	selectorPaused           = selectorFor("paused()")
 	errInsufficientAllowance = revertFor("InsufficientAllowance()")
 	topicApproval            = crypto.Keccak256Hash([]byte("Approval(address,address,uint256)"))
 )
@@ -26,6 +27,8 @@ func (f frame) callForContracts(token common.Address, input []byte) ([]byte, err
 	switch selectorOf(input) {
 	case selectorTransferPolicyID:
 		return encodeInteger(uint256.NewInt(allowAll)), nil
+	case selectorPaused:
+		return encodeBool(false), nil // these tokens have no issuer
 	case selectorAllowance:
 		return encodeInteger(f.integer(f.cell(f.at(token, slotAllowances, keyOf(args.address(0)), keyOf(args.address(1)))))), nil
 	case tempo.SelectorApprove:

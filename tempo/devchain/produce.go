@@ -104,6 +104,10 @@ func (c *Chain) mine(at time.Time, writes []storageWrite) (common.Hash, error) {
 // transactions that can run, the ordinary ones before the sub-blocks. It also returns the hashes of the transactions
 // that are settled: included or dropped. The caller holds building.
 func (c *Chain) build(parent *block, seconds uint64, writes []storageWrite, waiting batch) (*block, map[common.Hash]bool, error) {
+	return c.buildWith(new(claims), parent, seconds, writes, waiting)
+}
+
+func (c *Chain) buildWith(claimed *claims, parent *block, seconds uint64, writes []storageWrite, waiting batch) (*block, map[common.Hash]bool, error) {
 	w := c.world
 	if c.world = nil; w == nil || w.root != parent.header.Root {
 		var err error
@@ -120,7 +124,11 @@ func (c *Chain) build(parent *block, seconds uint64, writes []storageWrite, wait
 	header.Number.Add(parent.header.Number, big.NewInt(1))
 	header.Time = seconds
 
+	w.claims = claimed
 	included, settled := c.execute(w, header, waiting)
+	if claimed != nil && !claimed.hold() {
+		return c.buildWith(nil, parent, seconds, writes, waiting)
+	}
 	if w.err != nil {
 		return nil, nil, fmt.Errorf("devchain: executing block %s: %w", header.Number, w.err)
 	}

@@ -28,6 +28,8 @@ type world struct {
 	undo  []written          // since the last transaction ended
 	other []func()           // the same of what is in no cell, as functions that undo it
 
+	claims *claims // of the block being built; nil: signatures are checked at once
+
 	precompiles []common.Address // that get their code with the next block
 
 	nonces map[common.Address]uint64 // protocol nonces that were used

@@ -21,4 +21,11 @@ var (
 	// ErrReceivePolicy marks a transfer that the payee's receive policy refuses (TIP-1028):
 	// it would succeed, and the payee would have nothing.
 	ErrReceivePolicy = errors.New("the payee's receive policy refuses it")
+
+	// ErrUnbacked marks a payment in a vault that could not pay out what it owes: it is short
+	// of the token, or the issuer lets none of it leave.
+	ErrUnbacked = errors.New("the vault cannot pay out what it owes")
+
+	// ErrVaultPayee marks a payment from one vault to another, where the money would belong to nobody.
+	ErrVaultPayee = errors.New("the payee is a vault")
 )

@@ -89,3 +89,10 @@ func (o *Outcome) Before(other *Outcome) bool {
 func (o *Outcome) Slot() Slot {
 	return Slot{Lane: Lane{Owner: o.Sender, NonceKey: o.NonceKey}, Nonce: o.Nonce}
 }
+
+// Holding is an owner's account in a vault, in one token.
+type Holding struct {
+	Nonce   uint64 // the next position
+	Balance uint256.Int
+	Exiting bool // the owner has asked for an exit
+}

@@ -49,11 +49,13 @@ contract Vault {
     }
 
     /// Money of an owner in a token. next is the seq of the next payment. exit is when the rest may leave; 0 if nobody
-    /// has asked for it.
+    /// has asked for it. kept stops an exit from emptying the slot: a new one costs 250,000 gas, so a payee who left at the
+    /// right moment could have a whole list run out of gas.
     struct Account {
         uint128 balance;
         uint64 next;
-        uint64 exit;
+        uint56 exit;
+        bool kept;
     }
 
     /// When a committee's payments end. relieved is set once it has chosen who follows.
@@ -82,6 +84,7 @@ contract Vault {
 
     error BadToken();
     error BadAmount();
+    error BadDelay();
     error BadCommittee();
     error BadVote();
     error BadProof();
@@ -89,6 +92,10 @@ contract Vault {
     error TooEarly();
     error TooLittleGas();
     error Refused();
+    error Short();
+
+    /// The code of every vault has this word, whatever its version. Members vote for no payment to such code.
+    bytes32 public constant MARK = keccak256("allegro/vault");
 
     /// What a payer signs, by EIP-712.
     bytes32 private constant DOMAIN = keccak256("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)");
@@ -102,6 +109,7 @@ contract Vault {
     /// What members sign, each for one purpose.
     bytes32 private constant COMMITTEE = keccak256("allegro/v1/vault/committee");
     bytes32 private constant VOTES = keccak256("allegro/v1/vault/votes");
+    bytes32 private constant LIST = keccak256("allegro/v1/vault/list");
     bytes32 private constant SUCCESSOR = keccak256("allegro/v1/vault/successor");
 
     /// A committee has at most so many members: its voters fit one word.
@@ -117,10 +125,12 @@ contract Vault {
 
     /// How long an exit takes: no certificate of the network lives longer.
     uint64 public delay;
-    mapping(address asset => mapping(address owner => Account)) public accounts;
+    mapping(address asset => mapping(address owner => Account)) private books;
+    mapping(address asset => uint256) private totals; // the sum of all balances
     mapping(bytes32 committee => Office) public offices;
 
     constructor(Committee memory first, uint64 delay_) {
+        if (delay_ == 0 || delay_ > type(uint32).max) revert BadDelay();
         delay = delay_;
         appointed(first, 0);
     }
@@ -129,8 +139,10 @@ contract Vault {
     function deposit(address asset, uint128 amount) external {
         if (!isToken(asset)) revert BadToken();
         if (amount == 0) revert BadAmount();
+        if (Token(asset).balanceOf(address(this)) < totals[asset]) revert Short(); // it would pay for the exits of others
         if (!Token(asset).transferFrom(msg.sender, address(this), amount)) revert Refused();
-        accounts[asset][msg.sender].balance += amount;
+        books[asset][msg.sender].balance += amount;
+        totals[asset] += amount;
         emit Moved(0, address(0), msg.sender, asset, amount, 0);
     }
 
@@ -155,16 +167,17 @@ contract Vault {
     /// Asks for an exit, or carries it out once its time has come: the account's rest goes to the owner. Whoever has code
     /// that cannot call this is helped by anybody.
     function exit(address asset, address owner) external {
+        if (!isToken(asset)) revert BadToken();
         if (msg.sender != owner && !isContract(owner)) revert NotOwner();
-        Account storage a = accounts[asset][owner];
+        Account storage a = books[asset][owner];
         if (a.exit == 0) {
-            a.exit = uint64(block.timestamp) + delay;
+            a.exit = uint56(block.timestamp + delay);
             emit Exiting(asset, owner, a.exit);
             return;
         }
         if (block.timestamp < a.exit) revert TooEarly();
         uint128 amount = a.balance;
-        (a.balance, a.exit) = (0, 0);
+        (a.balance, a.exit, a.kept) = (0, 0, true);
         if (amount > 0 && !payOut(asset, owner, amount, 0)) revert Refused();
         emit Moved(0, owner, address(0), asset, amount, 0);
     }
@@ -181,6 +194,21 @@ contract Vault {
         appointed(next, by);
     }
 
+    /// The account of an owner in a token.
+    function accounts(address asset, address owner) external view returns (uint128 balance, uint64 next, uint64 exit_) {
+        Account storage a = books[asset][owner];
+        return (a.balance, a.next, a.exit);
+    }
+
+    /// What stands behind the accounts in a token: how much the vault holds and owes, the issuer's policy, and whether the
+    /// issuer keeps all of it from leaving. Members ask at every block.
+    function backing(address asset) external view returns (uint256 held, uint256 owed, uint64 policy, bool frozen, bool paused) {
+        if (!isToken(asset)) revert BadToken();
+        policy = Token(asset).transferPolicyId();
+        frozen = !POLICIES.isAuthorizedSender(policy, address(this));
+        return (Token(asset).balanceOf(address(this)), totals[asset], policy, frozen, Token(asset).paused());
+    }
+
     /// The id of a committee: it covers the chain and this contract.
     function idOf(Committee memory c) public view returns (bytes32) {
         return keccak256(abi.encode(COMMITTEE, block.chainid, address(this), c.body, c.start, c.end, c.members));
@@ -191,8 +219,11 @@ contract Vault {
         uint256 n = c.members.length;
         if (offices[id].end != 0 || c.start >= c.end || n == 0 || n > MAX_MEMBERS) revert BadCommittee();
         for (uint256 i = 0; i < n; ++i) {
+            uint256 member = c.members[i];
             // No signature is of address 0, which stands for a failed recovery.
-            if (uint160(c.members[i]) == 0 || c.members[i] >> 160 == 0 || c.members[i] >> 192 != 0) revert BadCommittee();
+            if (uint160(member) == 0 || member >> 160 == 0 || member >> 192 != 0) revert BadCommittee();
+            // All members sign the same digest: one signature would count for every place that its address has.
+            for (uint256 j = 0; j < i; ++j) if (uint160(c.members[j]) == uint160(member)) revert BadCommittee();
         }
         offices[id].end = c.end;
         emit Appointed(id, by, c.start, c.end);
@@ -201,7 +232,7 @@ contract Vault {
     /// Executes one certified payment, or says why not.
     function move(Payment calldata p, bytes32 id, uint64 end) private returns (Result) {
         if (p.amount == 0 || p.to == address(0) || !isToken(p.asset)) return Result.Malformed;
-        Account storage a = accounts[p.asset][p.from];
+        Account storage a = books[p.asset][p.from];
         if (p.seq != a.next) return Result.Turn;
         if (block.timestamp >= p.validBefore || p.validBefore > end) return Result.Expired;
         if (a.balance < p.amount) return Result.Funds;
@@ -210,7 +241,7 @@ contract Vault {
         (a.balance, a.next) = (a.balance - p.amount, p.seq + 1);
         emit Moved(id, p.from, p.to, p.asset, p.amount, p.seq);
         if (p.payout && payOut(p.asset, p.to, p.amount, id)) emit Moved(0, p.to, address(0), p.asset, p.amount, 0);
-        else accounts[p.asset][p.to].balance += p.amount;
+        else books[p.asset][p.to].balance += p.amount;
         return Result.Settled;
     }
 
@@ -222,6 +253,7 @@ contract Vault {
             address(POLICIES).staticcall(abi.encodeCall(Policies.validateReceivePolicy, (asset, address(this), to)));
         if (known && answer.length == 64 && bytes32(answer) == 0) return false;
         (done,) = asset.call(abi.encodeCall(Token.transferWithMemo, (to, amount, memo)));
+        if (done) totals[asset] -= amount;
     }
 
     function isSigned(Payment calldata p, bytes32 id) private view returns (bool) {
@@ -244,20 +276,7 @@ contract Vault {
         }
     }
 
-    /// The root over ids: a level is hashed in pairs, and an odd last one moves up.
-    function rootOf(bytes32[] memory ids) private pure returns (bytes32) {
-        uint256 width = ids.length;
-        if (width == 0) return 0;
-        bytes32[] memory level = new bytes32[](width);
-        for (uint256 i = 0; i < width; ++i) level[i] = ids[i];
-        for (; width > 1; width = (width + 1) / 2) {
-            for (uint256 i = 0; i + 1 < width; i += 2) level[i / 2] = keccak256(abi.encode(level[i], level[i + 1]));
-            if (width % 2 == 1) level[width / 2] = level[width - 1];
-        }
-        return level[0];
-    }
-
-    /// The root of a batch that has an id at a place, by the hashes beside its way up.
+    /// The root of a batch that has an id at a place, by the hashes beside its way up. An odd last node moves up as it is.
     function rootBy(bytes32 node, uint256 index, uint256 width, bytes32[] calldata path) private pure returns (bytes32) {
         if (index >= width) revert BadProof();
         uint256 used = 0;
@@ -277,7 +296,7 @@ contract Vault {
         pure
         returns (uint256[] memory weights)
     {
-        (uint256 shared, uint256 voters) = weigh(members, votes, keccak256(abi.encode(VOTES, committee, ids.length, rootOf(ids))));
+        (uint256 shared, uint256 voters) = weigh(members, votes, keccak256(abi.encode(LIST, committee, keccak256(abi.encodePacked(ids)))));
         weights = new uint256[](ids.length);
         for (uint256 i = 0; i < ids.length; ++i) weights[i] = shared;
         for (uint256 i = 0; i < proofs.length; ++i) {
@@ -329,6 +348,8 @@ contract Vault {
 
 /// What the vault asks of a TIP-20 token.
 interface Token {
+    function balanceOf(address account) external view returns (uint256);
+    function paused() external view returns (bool);
     function transferFrom(address from, address to, uint256 amount) external returns (bool);
     function transferWithMemo(address to, uint256 amount, bytes32 memo) external;
     function transferPolicyId() external view returns (uint64);

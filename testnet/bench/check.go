@@ -174,11 +174,11 @@ func (n *Network) settle(ctx context.Context) (time.Time, error) {
 	node := n.net.Clients()[0]
 	for i := 0; ; {
 		for ; i < len(n.payers); i++ {
-			account, _, err := node.Account(ctx, n.payers[i].address)
+			nonce, err := node.Nonce(ctx, n.payers[i].address)
 			if err != nil && !errors.Is(err, tempo.ErrUnavailable) {
 				return time.Time{}, fmt.Errorf("waiting for the chain: %w", err)
 			}
-			if err != nil || account.Nonce < n.payers[i].certified.Load() {
+			if err != nil || nonce < n.payers[i].certified.Load() {
 				break
 			}
 		}

@@ -130,10 +130,11 @@ func (n *Network) config() testnet.Config {
 	sponsored := uint64(1 << 30)
 	if !n.cfg.Settle {
 		cfg.BlockTime, cfg.Manual = quietTime, true
-		sponsored = 1
 	}
-	if n.cfg.Vault {
+	if n.cfg.Vault { // whose members certify only what they sponsor
 		cfg.Lane, cfg.BlockTime = netfile.VaultLane, min(cfg.BlockTime, quietVault)
+	} else if !n.cfg.Settle {
+		sponsored = 1
 	}
 	cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = sponsored }
 	if n.cfg.Tell {

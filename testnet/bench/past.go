@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client"
@@ -92,7 +91,6 @@ func (n *Network) state(ctx context.Context) (s state, err error) {
 
 // diskOf is how much room the files below a folder take.
 func diskOf(dir string) (bytes int64, err error) {
-	const blockSize = 512 // of st_blocks
 	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -101,8 +99,8 @@ func diskOf(dir string) (bytes int64, err error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // the peer has removed it meanwhile
 		}
-		if stat, ok := info.Sys().(*syscall.Stat_t); ok && d.Type().IsRegular() {
-			bytes += stat.Blocks * blockSize
+		if err == nil && d.Type().IsRegular() {
+			bytes += roomOf(info)
 		}
 		return err
 	})

@@ -33,11 +33,7 @@ func (n *Net) await(ctx context.Context, name, what string, timeout time.Duratio
 // answered asks the process of a peer itself, without a program for each question, which would be most of
 // what a small network costs at its start. It reports false if the peer did not come so far in time.
 func (n *Net) answered(ctx context.Context, name, what string, timeout time.Duration, into *api.Self) (bool, error) {
-	dir, err := n.Home(name)
-	if err != nil {
-		return false, err
-	}
-	h, err := home.Open(dir, func(string) (string, bool) { return "", false })
+	h, err := n.openHome(name)
 	if err != nil {
 		return false, err
 	}
@@ -58,4 +54,13 @@ func (n *Net) answered(ctx context.Context, name, what string, timeout time.Dura
 			return false, ctx.Err()
 		}
 	}
+}
+
+// openHome opens the home of a peer as its files have it, whatever the environment sets.
+func (n *Net) openHome(name string) (*home.Home, error) {
+	dir, err := n.Home(name)
+	if err != nil {
+		return nil, err
+	}
+	return home.Open(dir, func(string) (string, bool) { return "", false })
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/contacts"
@@ -112,6 +113,9 @@ func (n *Net) make(ctx context.Context, chainID uint64) error {
 	if err := n.writeAlloc(peers, made); err != nil {
 		return err
 	}
+	if err := n.setPage(peers, ports); err != nil {
+		return err
+	}
 	if err := n.writeTargets(peers, ports); err != nil {
 		return err
 	}
@@ -155,6 +159,24 @@ func (n *Net) makeHome(ctx context.Context, m member, nodeURL string, ports peer
 		args = append(args, "--http", onLoopback(ports.http))
 	}
 	return n.ask(ctx, m.Name, made, args...)
+}
+
+// setPage lets the clients' payment requests link to the page of the first aggregator, if there is one.
+func (n *Net) setPage(peers []member, ports []int) error {
+	first := slices.IndexFunc(peers, func(m member) bool { return m.Role == p2p.RoleAggregator })
+	if first < 0 {
+		return nil
+	}
+	for _, c := range n.state.Spec.Clients {
+		h, err := n.openHome(c.Name)
+		if err != nil {
+			return err
+		}
+		if _, err := h.Set("client.page", "http://"+onLoopback(portsOf(ports, first).http)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // writeNetwork gives every home the network file, and names for the clients' accounts.

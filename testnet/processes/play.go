@@ -45,8 +45,9 @@ func (n *Net) File() (*netfile.File, error) { return netfile.Load(n.NetworkPath(
 // Play runs the scene of [testnet.Network.Play] with the commands that people use: it
 // waits for the start of a block, lets each client pay the next one $10 as soon as that
 // one holds the QC of the payment to itself, and waits for the chain. The files of the
-// QCs are written into dir.
-func (n *Net) Play(ctx context.Context, dir string, report func(testnet.Event)) (*testnet.Result, error) {
+// QCs are written into dir. In a vault the first client tries to take its money back, and cannot pay
+// afterwards: see [testnet.TakeBack].
+func (n *Net) Play(ctx context.Context, dir string, report func(testnet.Event)) (_ *testnet.Result, err error) {
 	clients := n.clients()
 	if len(clients) < 2 {
 		return nil, errors.New("testnet: a scene needs two clients")
@@ -60,13 +61,22 @@ func (n *Net) Play(ctx context.Context, dir string, report func(testnet.Event)) 
 		return nil, err
 	}
 	s := &scene{Net: n, clients: clients, last: clients[len(clients)-1], dir: dir, rules: rules, report: report, result: &testnet.Result{Verdict: testnet.Failed}}
+	settle := s.settle
+	if file.Chain.Lane == netfile.VaultLane {
+		end, perr := s.prepareTakeBack(ctx, file)
+		if perr != nil {
+			return nil, fmt.Errorf("preparing the attempts of %s: %w", clients[0], perr)
+		}
+		defer func() { err = errors.Join(err, end()) }()
+		settle = s.settleAgainstPayer
+	}
 	if err := s.start(ctx); err != nil {
 		return nil, err
 	}
 	// What became of the payments is the result, whatever it is.
 	if err := s.pay(ctx); err != nil {
 		s.result.Reason = err.Error()
-	} else if err := s.settle(ctx); err != nil {
+	} else if err := settle(ctx); err != nil {
 		s.result.Reason = err.Error()
 	}
 	if ctx.Err() != nil {
@@ -84,6 +94,9 @@ type scene struct {
 	rules   *fastpay.Rules
 	report  func(testnet.Event)
 	result  *testnet.Result
+	checked []*fastpay.QC // by the last client, one for each payment
+
+	takeBack *testnet.TakeBack // nil without a vault
 }
 
 // start waits for a block edge at the last client.
@@ -164,7 +177,6 @@ func (s *scene) look(ctx context.Context, hop *testnet.Hop, name string, want fa
 // verify lets every client but the payer get the QCs it holds and check them with
 // nothing but the network file. The last client must hold all of them.
 func (s *scene) verify(ctx context.Context) error {
-	var checked []*fastpay.QC
 	for _, hop := range s.result.Hops {
 		if err := s.look(ctx, hop, s.last, fastpay.StageCertified); err != nil {
 			return err
@@ -201,10 +213,10 @@ func (s *scene) verify(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("QC of %s: %w", hop.Name, err)
 			}
-			checked = append(checked, qc)
+			s.checked = append(s.checked, qc)
 		}
 	}
-	s.report(testnet.Event{Kind: testnet.EventVerified, At: time.Now(), Height: s.result.Edge, Checked: checked})
+	s.report(testnet.Event{Kind: testnet.EventVerified, At: time.Now(), Height: s.result.Edge, Checked: s.checked})
 	return nil
 }
 
@@ -225,7 +237,7 @@ func (s *scene) settle(ctx context.Context) error {
 
 // finish reads the balances at the chain's latest block and comes to the verdict.
 func (s *scene) finish(ctx context.Context) error {
-	chain, err := tempo.Dial(ctx, s.ChainURL(), tempo.Options{})
+	chain, err := tempo.Dial(ctx, s.ChainURL(), tempo.Options{Vault: s.rules.Committees()[0].Vault()})
 	if err != nil {
 		return err
 	}

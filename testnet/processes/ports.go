@@ -1,6 +1,7 @@
 package processes
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -37,18 +38,44 @@ const portBlock = 32
 var chosen atomic.Int32
 
 // freePorts returns ports in a row that are free for TCP and UDP now. Networks that are
-// made at the same time, when none of them runs yet, are not told apart by that: each
-// process, and each choice in it, begins to look at another block.
+// made at the same time, when none of them runs yet, are not told apart by that, so each claims its blocks.
 func freePorts(count int) ([]int, error) {
 	const blocks, apart = (lastPort - firstPort) / portBlock, 97 // without a common divisor
 	begin := (os.Getpid() + int(chosen.Add(1))) * apart
 	for i := range blocks {
 		first := firstPort + (begin+i)%blocks*portBlock
-		if ports := portsFrom(first, (count+portBlock-1)/portBlock*portBlock); ports != nil {
+		size := (count + portBlock - 1) / portBlock * portBlock
+		if !claim(first, size) { // before the ports are tried, which takes each for a moment
+			continue
+		}
+		if ports := portsFrom(first, size); ports != nil {
 			return ports[:count], nil
 		}
 	}
 	return nil, fmt.Errorf("no %d free ports in a row between %d and %d", count, firstPort, lastPort)
+}
+
+// claim keeps other networks on this machine away from blocks of ports for about a minute, and reports false if one was
+// faster. It closes a connection from a port that stands for the block. The system gives that port to nobody for so
+// long (TIME_WAIT), also after this process has ended, and no file is left behind.
+func claim(first, count int) bool {
+	other, err := net.Listen("tcp", onLoopback(0))
+	if err != nil {
+		return false
+	}
+	defer other.Close()
+	for port := first; port < first+count; port += portBlock {
+		from := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: lastPort + (port-firstPort)/portBlock}}
+		out, err := from.Dial("tcp", other.Addr().String())
+		if err != nil {
+			return false
+		}
+		in, err := other.Accept()
+		if errors.Join(err, out.Close()) != nil || in.Close() != nil { // the side that closes first waits
+			return false
+		}
+	}
+	return true
 }
 
 // portsFrom returns the ports from the first on if all of them may be taken.

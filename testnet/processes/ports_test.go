@@ -41,3 +41,15 @@ func TestPortInUseTakesItsBlockAway(t *testing.T) {
 		t.Errorf("ports %v, the one in use is not among those asked for", got)
 	}
 }
+
+func TestBlocksOfANetworkThatDoesNotRunYetAreClaimed(t *testing.T) {
+	ports, err := freePorts(portBlock + 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, first := range []int{ports[0], ports[portBlock]} {
+		if claim(first, portBlock) {
+			t.Errorf("the block from port %d on is given twice", first)
+		}
+	}
+}

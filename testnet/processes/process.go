@@ -135,7 +135,6 @@ func (p *process) start(ctx context.Context, program string) error {
 	cmd := exec.Command(program, p.args...)
 	cmd.Env = homeEnv(p.home)
 	cmd.Stderr = log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // an interrupt of this terminal is not for it
 	if p.out != "" {
 		out, err := os.Create(p.out)
 		if err != nil {
@@ -147,7 +146,7 @@ func (p *process) start(ctx context.Context, program string) error {
 		}
 		cmd.Stdout = out
 	}
-	if err := cmd.Start(); err != nil {
+	if err := startApart(cmd); err != nil {
 		return fmt.Errorf("starting %s: %w", p.name, err)
 	}
 	ended := make(chan error, 1)
@@ -196,7 +195,7 @@ func (p *process) stop(ctx context.Context) error {
 			}
 			if asked.IsZero() || signal == syscall.SIGKILL {
 				asked = time.Now()
-				if err := syscall.Kill(pid, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
+				if err := kill(pid, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
 					return fmt.Errorf("stopping %s (pid %d): %w", p.name, pid, err)
 				}
 			}

@@ -32,6 +32,19 @@ func (n *Net) vaultMaker() (*ecdsa.PrivateKey, error) {
 	return key, nil
 }
 
+// accountKey reads the key of a client's account from its home.
+func (n *Net) accountKey(name string) (*ecdsa.PrivateKey, error) {
+	h, err := home.Open(filepath.Join(n.dir, name), func(string) (string, bool) { return "", false })
+	if err != nil {
+		return nil, err
+	}
+	password, _, err := h.Password()
+	if err != nil {
+		return nil, err
+	}
+	return h.AccountKey(common.Address(h.Config().Client.Account), password)
+}
+
 // openVault makes the vault and puts the clients' money into it, when the network is first up.
 func (n *Net) openVault(ctx context.Context) error {
 	if n.state.VaultMaker == "" || n.state.VaultOpen {
@@ -45,17 +58,9 @@ func (n *Net) openVault(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var holders []testnet.Holder
+	holders := []testnet.Holder{testnet.FaucetHolder()}
 	for _, c := range n.state.Spec.Clients {
-		h, err := home.Open(filepath.Join(n.dir, c.Name), func(string) (string, bool) { return "", false })
-		if err != nil {
-			return err
-		}
-		password, _, err := h.Password()
-		if err != nil {
-			return err
-		}
-		key, err := h.AccountKey(common.Address(h.Config().Client.Account), password)
+		key, err := n.accountKey(c.Name)
 		if err != nil {
 			return err
 		}

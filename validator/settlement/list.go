@@ -3,7 +3,9 @@
 package settlement
 
 import (
+	"maps"
 	"math/big"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 
@@ -50,6 +52,7 @@ const (
 const (
 	gasSettle  = 120_000 // of the call, with a committee
 	gasMember  = 1_500
+	gasVote    = 7_000 // of a member that signs the list
 	gasPayment = 60_000
 	gasNew     = 255_000
 	gasOutside = 320_000   // of a payout, to somebody who has nothing outside
@@ -59,61 +62,92 @@ const (
 	gasByte    = 16  // of input
 )
 
-// List is certified payments of one committee on their way to the contract, each with the votes of its QC.
+// Bytes of the call.
+const (
+	sizeSettle  = 1_000
+	sizeMember  = 4 * 32 // with its signature of the list
+	sizePayment = 11 * 32
+	sizeProof   = 9 * 32
+)
+
+// List is certified payments of one committee on their way to the contract. Either each brings the votes of its QC
+// ([List.Add]), or members sign the list as a whole ([List.AddPayment], [List.Cosign]), which costs a fraction.
 type List struct {
 	Committee *fastpay.Committee
 	Payments  []vault.Payment
 	Proofs    []vault.Proof
 
-	gas, payout uint64
+	ids   []fastpay.ID
+	votes []vault.Vote
+	made  [][2]common.Address // token and owner of the new accounts whose gas is counted
+
+	gas, size, payout uint64
 }
+
+// Signatures are those of members under a list, by signer index; see [fastpay.Committee.SignList].
+type Signatures map[int][64]byte
 
 // Add puts a certified payment at the end. isNew says that its payee has no account inside yet. It reports false, and
 // changes nothing, if one transaction cannot take both that and what was there.
 func (l *List) Add(qc *fastpay.QC, isNew bool) bool {
-	payment := PaymentOf(qc.Tx())
-	gas := uint64(gasPayment)
-	if isNew {
-		gas += gasNew
+	if len(l.Payments) > 0 && l.Committee.ID() != qc.Committee().ID() {
+		return false
 	}
-	if payment.Payout {
-		gas += gasOutside
-	}
-	var proofs []vault.Proof
+	next := *l
+	next.Committee = qc.Committee()
 	for _, c := range qc.Certificates() {
 		p := ProofOf(len(l.Payments), c)
-		proofs = append(proofs, p)
-		gas += gasProof + uint64(len(p.Path))*gasStep
+		next.Proofs = append(next.Proofs, p)
+		next.gas += gasProof + uint64(len(p.Path))*gasStep
+		next.size += sizeProof + 32*uint64(len(p.Path))
 	}
-	next := List{Committee: qc.Committee(), Payments: append(l.Payments, payment), Proofs: append(l.Proofs, proofs...), gas: l.gas + gas, payout: l.payout}
-	if payment.Payout {
-		next.payout = gasPayout
-	}
-	if len(l.Payments) > 0 && (next.Gas() > maxSettleGas || next.size() > maxSettleInput) {
+	if !next.AddPayment(qc.Tx(), isNew) {
 		return false
 	}
 	*l = next
 	return true
 }
 
-// size is about how many bytes the call has.
-func (l *List) size() uint64 {
-	size := uint64(1_000 + 32*l.Committee.Len())
-	for i := range l.Payments {
-		size += 11*32 + 32 + (uint64(len(l.Payments[i].Signature))+31)/32*32
+// AddPayment is [List.Add] for a payment that comes without votes. The list's Committee must be set.
+func (l *List) AddPayment(tx *fastpay.Tx, isNew bool) bool {
+	payment, next := PaymentOf(tx), *l
+	next.Payments, next.ids = append(l.Payments, payment), append(l.ids, tx.ID())
+	next.gas += gasPayment
+	next.size += sizePayment + (uint64(len(payment.Signature))+31)/32*32
+	if payee := [2]common.Address{payment.Asset, payment.To}; isNew && !slices.Contains(l.made, payee) {
+		next.made, next.gas = append(l.made, payee), next.gas+gasNew
 	}
-	for i := range l.Proofs {
-		size += 9*32 + 32*uint64(len(l.Proofs[i].Path))
+	if payment.Payout {
+		next.gas, next.payout = next.gas+gasOutside, gasPayout
 	}
-	return size
+	if len(l.Payments) > 0 && (len(next.ids) > fastpay.MaxList || next.Gas() > maxSettleGas || next.bytes() > maxSettleInput) {
+		return false
+	}
+	*l = next
+	return true
 }
+
+// IDs are those of the payments, in their order: what members sign. Do not modify.
+func (l *List) IDs() []fastpay.ID { return l.ids }
+
+// Cosign adds the members' signatures, once all payments are there.
+func (l *List) Cosign(signatures Signatures) {
+	l.votes = nil
+	for _, signer := range slices.Sorted(maps.Keys(signatures)) {
+		s := signatures[signer]
+		l.votes = append(l.votes, vault.Vote{Signer: big.NewInt(int64(signer)), R: common.Hash(s[:32]), Vs: common.Hash(s[32:])})
+	}
+}
+
+// bytes is the most that the call has.
+func (l *List) bytes() uint64 { return sizeSettle + uint64(l.Committee.Len())*sizeMember + l.size }
 
 // Gas is the gas limit that the call needs.
 func (l *List) Gas() uint64 {
-	return gasSettle + uint64(l.Committee.Len())*gasMember + l.gas + l.payout + l.size()*gasByte
+	return gasSettle + uint64(l.Committee.Len())*(gasMember+gasVote) + l.gas + l.payout + l.bytes()*gasByte
 }
 
 // Input returns the calldata of settle.
 func (l *List) Input() []byte {
-	return vault.EncodeSettle(CommitteeOf(l.Committee), l.Payments, nil, l.Proofs)
+	return vault.EncodeSettle(CommitteeOf(l.Committee), l.Payments, l.votes, l.Proofs)
 }

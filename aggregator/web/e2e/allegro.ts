@@ -11,7 +11,7 @@ import type { DemoAccount } from '../src/api/documents.ts';
 const run = promisify(execFile);
 
 /** Long enough for a machine that is busy with other tests. */
-const START_MS = 90_000;
+const START_MS = 180_000;
 
 function program(): string {
   const path = process.env['ALLEGRO'];
@@ -29,7 +29,7 @@ export class Demo implements AsyncDisposable {
     this.#process = running;
   }
 
-  /** Starts a demo and returns once its own scene has ended, so that the page can play another. */
+  /** Starts a demo and returns once its own scene has ended and the money is back, so that the page can play another. */
   static async start(...flags: string[]): Promise<Demo> {
     const child = spawn(program(), ['demo', ...flags], { stdio: ['ignore', 'pipe', 'inherit'] });
     const timer = setTimeout(() => child.kill('SIGKILL'), START_MS);
@@ -39,7 +39,7 @@ export class Demo implements AsyncDisposable {
       for await (const line of createInterface({ input: child.stdout })) {
         told.push(line);
         url ??= /^\s*UI\s+(http:\S+)/.exec(line)?.[1];
-        if (!url || !/^\s*VERDICT/.test(line)) continue;
+        if (!url || !/The network keeps running/.test(line)) continue;
         child.stdout.resume();
         return new Demo(url, child);
       }
@@ -68,6 +68,7 @@ interface Process {
   role: string;
   pid: number | null;
   http: string | null;
+  address: string | null;
 }
 
 /** A running testnet in a folder of its own. Dispose of it to stop and remove it. */
@@ -91,7 +92,7 @@ export class Testnet implements AsyncDisposable {
       for (const validator of ['dave', 'edgar']) {
         for (const [key, value] of Object.entries(settings)) await net.run('exec', validator, '--', 'config', 'set', key, value);
       }
-      await net.run('up', '--timeout', '90s');
+      await net.run('up', '--timeout', `${START_MS}ms`);
     } catch (problem) {
       await net[Symbol.asyncDispose]();
       throw problem;
@@ -110,9 +111,20 @@ export class Testnet implements AsyncDisposable {
     return stdout;
   }
 
+  async #processes(): Promise<Process[]> {
+    return (JSON.parse(await this.run('status', '-o', 'json')) as { processes: Process[] }).processes;
+  }
+
+  /** The URL of its chain's node. */
+  async chain(): Promise<string> {
+    const url = (await this.#processes()).find((p) => p.role === 'chain')?.address;
+    if (!url) throw new Error('no chain runs');
+    return url;
+  }
+
   /** The aggregator's process and the URL of its page. */
   async aggregator(): Promise<{ name: string; pid: number; url: string }> {
-    const { processes } = JSON.parse(await this.run('status', '-o', 'json')) as { processes: Process[] };
+    const processes = await this.#processes();
     const found = processes.find((p) => p.role === 'aggregator');
     if (!found?.pid || !found.http) throw new Error(`no aggregator runs: ${JSON.stringify(processes)}`);
     return { name: found.name, pid: found.pid, url: found.http };

@@ -68,10 +68,26 @@ export async function visit(browser: Browser, url: string, ...absent: string[]):
   return { page, context, faults };
 }
 
-/** Goes to a screen by its address. */
+/** Waits until a screen is there with all its parts. */
+export async function loaded(page: Page): Promise<void> {
+  await page.waitForFunction(() => document.querySelector('main h1') && !document.querySelector('.loading'));
+}
+
+/** Goes to a screen by its address, and returns once it has taken the place of the one before. */
 export async function go(page: Page, hash: string): Promise<void> {
-  await page.evaluate((to) => { location.hash = to; }, hash);
-  await page.waitForFunction((to) => location.hash === to && document.querySelector('main h1') !== null, hash);
+  await page.evaluate((to) => new Promise<void>((shown) => {
+    const from = location.hash;
+    location.hash = to;
+    if (location.hash === from) shown();
+    else addEventListener('hashchange', () => setTimeout(shown), { once: true }); // the page draws and moves the focus before that
+  }), hash);
+  await loaded(page);
+}
+
+/** Resizes the window, and returns once the drawings have followed it. */
+export async function resize(page: Page, width: number, height = 900): Promise<void> {
+  await page.setViewportSize({ width, height });
+  await page.evaluate(async () => { for (let i = 0; i < 2; i++) await new Promise(requestAnimationFrame); });
 }
 
 /** What axe judges, and what of it depends on colours. */
@@ -82,10 +98,17 @@ const COLOUR_RULES = { type: 'rule', values: ['color-contrast', 'link-in-text-bl
 async function inaccessible(page: Page, rules: typeof RULES | typeof COLOUR_RULES): Promise<string[]> {
   if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(axe.source);
   return page.evaluate(async ({ type, values }) => {
-    // A colour is judged once it is what it is to be.
-    await Promise.all(document.getAnimations().map((a) => a instanceof CSSTransition && a.finished.catch(() => undefined)));
-    const { violations } = await (globalThis as unknown as { axe: typeof axe }).axe.run({ runOnly: { type, values: [...values] }, resultTypes: ['violations'], preload: false });
-    return violations.map((v) => `${v.id}: ${v.help}: ${v.nodes.slice(0, 3).map((n) => n.html).join(' | ')}`);
+    for (let looks = 1; ; looks++) {
+      // A colour is judged once it is what it is to be.
+      await Promise.all(document.getAnimations().map((a) => a instanceof CSSTransition && a.finished.catch(() => undefined)));
+      // This notice covers whatever happens to be at the bottom of the window, except at the end of the page.
+      if (document.querySelector('.standing')) scrollTo(0, document.documentElement.scrollHeight);
+      const before = document.body.innerHTML;
+      const { violations } = await (globalThis as unknown as { axe: typeof axe }).axe.run({ runOnly: { type, values: [...values] }, resultTypes: ['violations'], preload: false });
+      // axe pauses between its rules: of a page that changed meanwhile it has judged a mix that nobody saw.
+      if (violations.length > 0 && looks < 3 && document.body.innerHTML !== before) continue;
+      return violations.map((v) => `${v.id}: ${v.help}: ${v.nodes.slice(0, 3).map((n) => n.html).join(' | ')}`);
+    }
   }, rules);
 }
 
@@ -95,7 +118,7 @@ async function inaccessible(page: Page, rules: typeof RULES | typeof COLOUR_RULE
  */
 export async function inspect(page: Page, name: string): Promise<void> {
   for (const width of WIDTHS) {
-    await page.setViewportSize({ width, height: width === 390 ? 844 : 900 });
+    await resize(page, width, width === 390 ? 844 : 900);
     for (const theme of THEMES) {
       await page.emulateMedia({ colorScheme: theme });
       const label = `${name}-${width}-${theme}`;
@@ -108,7 +131,7 @@ export async function inspect(page: Page, name: string): Promise<void> {
       await page.screenshot({ path: file, fullPage: true });
     }
   }
-  await page.setViewportSize({ width: 1280, height: 900 });
+  await resize(page, 1280);
   await page.emulateMedia({ colorScheme: null });
 }
 

@@ -41,7 +41,7 @@ describe('the page as one file', () => {
 
   const stage = (text: string) => page.waitForFunction((t) => {
     const row = [...document.querySelectorAll<HTMLElement>('tr[data-id]')].find((r) => r.textContent?.includes(t));
-    return row?.dataset['stage'] === 'CERTIFIED';
+    return ['CERTIFIED', 'FINALIZED'].includes(row?.dataset['stage'] ?? '');
   }, text);
 
   test('it refuses what is no network file, and joins by one', async () => {
@@ -72,6 +72,25 @@ describe('the page as one file', () => {
     await inspect(page, 'carol-pay');
   });
 
+  test('the account outlives a reload, and its backup opens it in another browser', async () => {
+    await page.reload();
+    await page.getByRole('button', { name: 'Join as a peer' }).click();
+    await page.getByText('This tab can spend $1.00').waitFor();
+    const [backup] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Back up this account' }).click()]);
+
+    const other = await visit(browser, `${CAROL}#/pay`);
+    await using _ = other.context;
+    const choose = other.page.locator('input[type=file]');
+    await choose.setInputFiles(net.networkFile);
+    await other.page.getByRole('button', { name: 'Join as a peer' }).click();
+    await other.page.getByRole('button', { name: 'Restore a backup' }).waitFor();
+    await choose.setInputFiles(net.networkFile);
+    await other.page.getByText('That file is not a backup.').waitFor();
+    await choose.setInputFiles(await backup.path());
+    await other.page.getByText('This tab can spend $1.00').waitFor();
+    assert.deepEqual(other.faults, []);
+  });
+
   test('heights come from the validators, and the QC of the tab is a file that allegro verifies', async () => {
     await go(page, '#/');
     await page.waitForFunction(() => /\d/.test(document.querySelector('[data-testid=height]')?.textContent ?? ''));
@@ -83,7 +102,7 @@ describe('the page as one file', () => {
     assert.match(await net.run('exec', 'bob', '--', 'qc', 'verify', '--network', net.networkFile, path), /VALID/);
     assert.equal((JSON.parse(await readFile(path, 'utf8')) as { tx_id: string }).tx_id, id);
     await page.getByRole('button', { name: 'Verify in this tab' }).click();
-    await page.getByText("VALID: the payer's signature and 2 of 2 votes are good").waitFor();
+    await page.getByText("VALID: the payer's signature and 2 of 2 votes check out").waitFor();
     const doc = JSON.parse(await net.run('exec', 'bob', '--', 'tx', 'show', '--wait', 'finalized', '-o', 'json', id)) as { amount: string; from: string };
     assert.deepEqual([doc.amount, doc.from.toLowerCase()], ['1500000', own.toLowerCase()]);
     await pay('1.00', '$0.00'); // on top of what is final, which nobody has told the tab's balance after

@@ -5,7 +5,7 @@ import { createReadStream, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { extname, join, normalize } from 'node:path';
-import type { Committee, NetworkJSON, Payment, Stage } from '../src/api/documents.ts';
+import type { Committee, NetworkJSON, Payment, PaymentPage, Stage } from '../src/api/documents.ts';
 
 const DIST = join(import.meta.dirname, '..', 'dist');
 const NETWORK = join(import.meta.dirname, '..', '..', '..', 'p2p', 'netfile', 'testdata', 'network.json');
@@ -14,10 +14,23 @@ const TYPES: Record<string, string> = { '.html': 'text/html', '.js': 'text/javas
 export const ALICE = '0x099D0D53D3614b679fa6F66A3188846A999dAd7E';
 export const BOB = '0xa1f30c5e401c2e48ad6022eB617d8e43eD0AD5bc';
 
+/** The time between blocks: none is late, however long a test takes. */
+export const BLOCK_MS = 600_000;
+
 const micros = (ms: number) => String(Math.round(ms * 1000));
 
 /** The answer of a route: a document, a status with an error document, events, or a line that breaks before it. */
 type Answer = { status?: number; body: unknown } | { stream: string } | 'broken';
+
+/** The part of a list that a query asks for. */
+function pageOf(all: PaymentPage, query: URLSearchParams): PaymentPage {
+  const has = (name: string, ...values: (string | null | undefined)[]) => !query.has(name) || values.some((v) => v?.toLowerCase() === query.get(name));
+  const until = Date.parse(query.get('until') ?? '9999');
+  const rest = all.payments.slice(Number(query.get('cursor'))).filter((p) => has('address', p.from, p.to) && has('block', p.included_height)
+    && has('hash', p.note, p.chain_tx_hash, p.stage_evidence?.block_hash) && Number(p.first_seen_unix_micros) / 1000 < until);
+  const payments = rest.splice(0, Number(query.get('limit') ?? 50));
+  return { ...all, payments, next_cursor: rest[0] ? String(all.payments.indexOf(rest[0])) : null };
+}
 
 /** Dispose of it to stop it. */
 export class Fake implements AsyncDisposable {
@@ -28,15 +41,19 @@ export class Fake implements AsyncDisposable {
   path = '';
   /** Routes that were asked for, each time. */
   readonly asked: string[] = [];
+  /** Whether events are lost on streams that stay open. */
+  mute = false;
   readonly #server: Server;
   readonly #readers = new Set<ServerResponse>();
   readonly #held = new Map<string, { asked: () => void; released: Promise<void> }>();
+  #listed: Payment[] = [];
   #opened = 0;
   #events = 0;
 
   private constructor() {
     const file = JSON.parse(readFileSync(NETWORK, 'utf8')) as NetworkJSON;
     this.network = { ...file, demo: false, role: 'aggregator', peer_id: '12D3KooWfake' };
+    this.network.chain.block_time_seconds = BLOCK_MS / 1000;
     this.#server = createServer((request, response) => this.#serve(request, response));
     this.answers.set('GET /network', { body: this.network });
     this.answers.set('GET /committee', { body: this.committee() });
@@ -61,8 +78,12 @@ export class Fake implements AsyncDisposable {
 
   /** Sets the height, seen at a moment; null: no block was seen yet. */
   head(height: number | null, at: number): void {
+    const due = at + 1000 * Number(this.network.chain.block_time_seconds);
     this.answers.set('GET /chain/head', {
-      body: { block_height: height ?? 0, block_hash: '0x', unix_millis: at, observed_unix_micros: height === null ? null : micros(at), next_block_eta_ms: null, source: 'fake' },
+      body: {
+        block_height: height ?? 0, block_hash: '0x', unix_millis: at, observed_unix_micros: height === null ? null : micros(at), source: 'fake',
+        get next_block_eta_ms() { return height === null ? null : due - Date.now(); },
+      },
     });
     if (height !== null) this.tell('head', { height: String(height), hash: '0x', time: String(Math.floor(at / 1000)), seen_unix_micros: micros(at) });
   }
@@ -93,6 +114,7 @@ export class Fake implements AsyncDisposable {
 
   /** Sets what the list of payments answers. */
   payments(...list: Payment[]): void {
+    this.#listed = list;
     this.answers.set('GET /payments', { body: { schema: 'allegro.payments/v1', payments: list, next_cursor: null } });
   }
 
@@ -114,13 +136,18 @@ export class Fake implements AsyncDisposable {
     while (this.#opened <= opened) await once(this.#server, 'reader');
   }
 
-  /** Sends an event to every page. */
+  /** Sends an event to every page. A payment is listed too, for a page that connects or loads later. */
   tell(event: string, data: unknown): void {
+    if (event === 'payment') {
+      const told = data as Payment;
+      this.payments(told, ...this.#listed.filter((p) => p.tx_id !== told.tx_id));
+    }
+    if (this.mute) return;
     for (const reader of this.#readers) reader.write(`id: fake-${++this.#events}\nevent: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
   }
 
   #serve(request: IncomingMessage, response: ServerResponse): void {
-    const { pathname: asked } = new URL(request.url ?? '/', 'http://fake');
+    const { pathname: asked, searchParams } = new URL(request.url ?? '/', 'http://fake');
     request.resume();
     if (!asked.startsWith(`${this.path}/`)) {
       response.writeHead(404).end();
@@ -142,7 +169,7 @@ export class Fake implements AsyncDisposable {
       this.asked.push(route);
       const send = () => answer === 'broken' ? response.destroy() : 'stream' in answer
         ? response.writeHead(200, { 'Content-Type': 'text/event-stream' }).end(answer.stream)
-        : response.writeHead(answer.status ?? 200, { 'Content-Type': 'application/json' }).end(JSON.stringify(answer.body));
+        : response.writeHead(answer.status ?? 200, { 'Content-Type': 'application/json' }).end(JSON.stringify(route === 'GET /payments' && !answer.status ? pageOf(answer.body as PaymentPage, searchParams) : answer.body));
       const held = this.#held.get(route);
       held?.asked();
       if (held) void held.released.then(send);

@@ -65,7 +65,7 @@ describe('a tab as a peer', () => {
       await payFrom(other, '0.11');
       await asked.promise;
       await payFrom(own, '0.12');
-      await own.getByText('Waiting until no other window pays from this account').waitFor();
+      await own.getByText('Waiting for any other window to finish paying from this account').waitFor();
       released.resolve();
       await Promise.all([certifiedIn(other, '0.11'), certifiedIn(own, '0.12')]);
       await own.getByText('This tab planned it').waitFor();
@@ -81,7 +81,8 @@ describe('a tab as a peer', () => {
   test('what was final before a tab came to be a peer does not stand as certified now', async () => {
     const { payments } = (await (await fetch(`${demo.url}/api/v1/payments`)).json()) as { payments: Payment[] };
     const first = payments.at(-1);
-    assert.equal(first?.stage, 'FINALIZED');
+    await go(page, '#/');
+    await page.locator(`tr[data-id="${first?.tx_id}"][data-stage=FINALIZED]`).waitFor();
     const other = await visit(browser, 'about:blank');
     try {
       // Of a long history the aggregator tells the end, and the tab hears the rest from validators.
@@ -108,7 +109,7 @@ describe('a tab as a peer', () => {
     await page.waitForFunction((h) => Number(document.querySelector('[data-testid=height]')?.textContent?.replace(/\D/g, '')) > h, height);
     await page.locator('tr[data-id]').first().getByText('2/2').first().waitFor();
     await inspect(page, 'live-cut');
-    await page.getByRole('button', { name: 'Connect again' }).click();
+    await page.getByRole('button', { name: 'Reconnect' }).click();
     await page.waitForFunction(() => ['INCLUDED', 'FINALIZED'].includes(document.querySelector<HTMLElement>('tr[data-id]')?.dataset['stage'] ?? ''));
     await go(page, '#/network');
     await page.getByLabel('Show only what this tab checked itself').uncheck();

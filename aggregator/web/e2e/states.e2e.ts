@@ -8,7 +8,7 @@ import { checksummed } from '../src/checksum.ts';
 import { requestURI } from '../src/request/request.ts';
 import type { Stage } from '../src/api/documents.ts';
 import { go, inspect, launch, visit, type Visit } from './browser.ts';
-import { ALICE, BOB, Fake } from './fake.ts';
+import { ALICE, BLOCK_MS, BOB, Fake } from './fake.ts';
 
 describe('states of the page', () => {
   let browser: Browser;
@@ -55,7 +55,7 @@ describe('states of the page', () => {
     await page.getByRole('cell', { name: 'ACCEPTED' }).waitFor();
     fake.tell('payment', fake.payment(1, 'CERTIFIED', 500));
     await page.getByRole('cell', { name: 'CERTIFIED' }).waitFor();
-    assert.equal(await page.getByRole('link', { name: 'API for programs' }).evaluate((a) => (a as HTMLAnchorElement).href), `${fake.url}/allegro/openapi.yaml`);
+    assert.equal(await page.getByRole('link', { name: 'HTTP API' }).evaluate((a) => (a as HTMLAnchorElement).href), `${fake.url}/allegro/openapi.yaml`);
   });
 
   test('more tabs follow the aggregator than a browser opens connections to it, also once the first is closed', async () => {
@@ -90,12 +90,12 @@ describe('states of the page', () => {
 
   test('another committee takes over while the page is open', async () => {
     await open('#/network');
-    await page.getByText('epoch 1, 2 of 2 needed').waitFor();
+    await page.getByText('epoch 1 · 2 of 2 needed').waitFor();
     const next = fake.committee();
     const members = next.members.map((m) => ({ ...m, name: `new-${m.name}` }));
     fake.answers.set('GET /committee', { body: { ...next, id: `0x${'21'.repeat(32)}`, epoch: '2', members } });
     fake.head(42, Date.now());
-    await page.getByText('epoch 2, 2 of 2 needed').waitFor();
+    await page.getByText('epoch 2 · 2 of 2 needed').waitFor();
     await page.getByRole('rowheader', { name: members[0]!.name }).waitFor();
   });
 
@@ -117,13 +117,13 @@ describe('states of the page', () => {
   });
 
   test('the chain stands still: nothing is judged', async () => {
-    fake.payments(fake.payment(1, 'CERTIFIED', 16_000));
-    fake.head(41, Date.now() - 20_000);
+    fake.payments(fake.payment(1, 'CERTIFIED', 3.2 * BLOCK_MS));
+    fake.head(41, Date.now() - 4 * BLOCK_MS);
     await open();
     await page.getByText(/The chain has shown no block for/).waitFor();
-    await page.getByText('Nothing is judged until the chain moves again.').waitFor();
-    assert.equal(await page.locator('.timeline.stale').count(), 1);
-    assert.ok(!/before block|still open/.test((await page.locator('.timeline svg').textContent()) ?? ''));
+    await page.getByText('No verdict until the chain moves again.').waitFor();
+    await page.locator('.timeline.stale svg').waitFor();
+    assert.ok(!/before block|certified/.test((await page.locator('.timeline svg').textContent()) ?? ''));
     await inspect(page, 'state-stale');
     fake.head(42, Date.now());
     await page.getByText(/before block 42/).first().waitFor();
@@ -136,8 +136,9 @@ describe('states of the page', () => {
     await held.asked;
     fake.head(42, Date.now());
     fake.tell('payment', fake.payment(1, 'CERTIFIED', 500));
-    await heightIs(42);
     held.answer();
+    await heightIs(42);
+    await page.getByRole('cell', { name: 'CERTIFIED' }).waitFor();
     await page.getByText('demo', { exact: true }).waitFor(); // the load has ended: the network has its name
     assert.equal(await page.getByTestId('height').textContent(), '42');
     assert.equal(await page.locator('tr[data-id]').first().getAttribute('data-stage'), 'CERTIFIED');
@@ -150,7 +151,7 @@ describe('states of the page', () => {
     }));
     fake.head(42, seen + 1000); // the page has not seen the block before it, as after a reload
     await open();
-    await page.getByText('Block 42 came first: the QC formed after it.').waitFor();
+    await page.getByText('Block 42 came before the certificate this time.').waitFor();
     await inspect(page, 'state-block-first');
   });
 
@@ -187,14 +188,14 @@ describe('states of the page', () => {
     const shown = () => page.evaluate(() => (globalThis as unknown as { shown: string[] }).shown);
     await page.waitForFunction(() => {
       const texts = (globalThis as unknown as { shown: string[] }).shown;
-      return texts.some((text) => text.includes('as it was')) && !texts[texts.length - 1]?.includes('as it was');
+      return texts.some((text) => text.includes('Replaying')) && !texts[texts.length - 1]?.includes('Replaying');
     });
-    const past = (await shown()).filter((text) => text.includes('as it was: a replay at ¼ speed'));
-    const open42 = past.findIndex((text) => /Block height41as.*holds the QC and can spend \$10.00 now.*QC2 formed at height 41 · block still open/.test(text));
-    const closed = past.findIndex((text) => /Block height42as.*Both QCs formed \d+\sms and \d+\sms before block 42\.2 of 2 payments on the chain.*INCLUDED.*INCLUDED/.test(text));
+    const past = (await shown()).filter((text) => text.includes('Replaying at ¼ speed'));
+    const open42 = past.findIndex((text) => /Block height41Replaying.*had the money.*The next block has not come yet.*certified, and block 42 has not come yet/.test(text));
+    const closed = past.findIndex((text) => /Block height42Replaying.*The block came \d+\sms later.*The money is on the chain now.*INCLUDED.*INCLUDED/.test(text));
     assert.ok(open42 >= 0 && closed > open42, `the block is open at ${open42} and closed at ${closed} of ${past.length} pictures: ${past.join('\n')}`);
     assert.equal(await page.getByTestId('height').textContent(), '17,321');
-    assert.match((await page.getByTestId('sentence').textContent()) ?? '', /^Both QCs formed/);
+    assert.match((await page.getByTestId('sentence').textContent()) ?? '', /had the money/);
     // Clicked in the page itself: a busy machine may find the button only when the replay is over.
     await page.evaluate(() => new Promise<void>((back) => {
       const press = (name: string) => {
@@ -231,6 +232,7 @@ describe('states of the page', () => {
       return { count, seconds: (performance.now() - begun) / 1000 };
     });
     await page.locator('.timeline .bar').waitFor();
+    await page.getByRole('switch', { name: 'Live' }).check();
     const sliding = await moved();
     assert.ok(sliding.count > 10, `it moved ${sliding.count} times in 60 frames`);
     await page.emulateMedia({ reducedMotion: 'reduce' });
@@ -255,7 +257,7 @@ describe('states of the page', () => {
     fake.answers.set('POST /demo/chained-flow', { stream: 'event: error\ndata: {"message":"money is short"}\n\n' });
     await page.getByRole('button', { name: 'Play the scene again' }).click();
     await held.asked;
-    await page.getByRole('button', { name: 'The scene runs …', disabled: true }).waitFor();
+    await page.getByRole('button', { name: 'Playing …', disabled: true }).waitFor();
     held.answer();
     await page.getByText('money is short').waitFor();
   });
@@ -294,10 +296,10 @@ describe('states of the page', () => {
     await page.getByRole('cell', { name: 'ACCEPTED' }).waitFor();
     fake.payments(fake.payment(1, 'CERTIFIED', 500), fake.payment(2, 'CERTIFIED', 300));
     fake.tell('reset', {});
-    await page.getByText('away for longer than the aggregator remembers').waitFor();
+    await page.getByText('This page missed some updates.').waitFor();
     await page.waitForFunction(() => document.querySelectorAll('tr[data-stage=CERTIFIED]').length === 2);
-    await page.getByRole('button', { name: 'Good' }).click();
-    await page.getByText('away for longer').waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Dismiss' }).click();
+    await page.getByText('missed some updates').waitFor({ state: 'detached' });
   });
 
   test('a busy network: the page keeps up, and says what it leaves out', async () => {
@@ -306,8 +308,8 @@ describe('states of the page', () => {
     const busy = Array.from({ length: 600 }, (_, n) => fake.payment(n + 1, 'CERTIFIED', 6000 - 10 * n, { from: `0x${(n % 40 + 1).toString(16).padStart(40, '0')}` }));
     for (const p of busy) fake.tell('payment', p);
     await page.waitForFunction(() => document.querySelector('tr[data-id]')?.getAttribute('data-id')?.endsWith('258'));
-    assert.equal(await page.locator('tr[data-id]').count(), 100);
-    await page.getByText(/more payments are in the table/).waitFor();
+    assert.equal(await page.locator('tr[data-id]').count(), 20);
+    await page.getByText('Each tick is one payment.').waitFor();
   });
 
   /** Gives the page Alice's account. What a plan of hers for Bob says, and what prepares it. */
@@ -339,7 +341,7 @@ describe('states of the page', () => {
     const told = (stage: Stage) => fake.payment(1, stage, 500, { tx_id: tx.id, from, to, asset });
     fake.payments(told('ACCEPTED'));
     await open(`#/payment/${tx.id}`);
-    await page.getByText('That is no quorum yet.').waitFor();
+    await page.getByText('It needs more votes.').waitFor();
     const whose = page.getByText('It is Bob’s, whatever Alice does.');
     assert.equal(await whose.count(), 0);
     fake.tell('payment', told('CERTIFIED'));
@@ -348,7 +350,7 @@ describe('states of the page', () => {
     await page.getByText('It is Bob’s, whatever Alice does. It is lost only if').waitFor();
     await inspect(page, 'state-vault');
     await go(page, '#/how');
-    await page.getByText('a QC makes it Bob’s, whatever Alice does').waitFor();
+    await page.getByText('a certificate makes it Bob’s, whatever Alice does').waitFor();
     assert.equal(await page.getByText('conditional').count(), 0);
   });
 
@@ -363,7 +365,7 @@ describe('states of the page', () => {
     await open('#/pay');
     const sentence = page.getByTestId('spendable-in-all');
     await has('18630000', 42, { spendable_in_all: '18690000' });
-    assert.match((await sentence.textContent()) ?? '', /^\$18\.69, since one can use at most eight/);
+    assert.match((await sentence.textContent()) ?? '', /^\$18\.69, since one payment can use at most eight/);
     await inspect(page, 'state-many-incoming');
     await has('18690000', 43, { spendable_in_all: '18690000' });
     assert.equal(await sentence.count(), 0);
@@ -376,7 +378,7 @@ describe('states of the page', () => {
     fake.answers.set('POST /submit-raw-tx', { status: 400, body: { error: 'a wrong plan was signed', code: 'TEST' } });
     const cases: [{ body: unknown }, RegExp][] = [
       [plan({ ...honest, recipient: ALICE.toLowerCase() as `0x${string}` }), /the plan's payee is 0x099d/],
-      [plan({ ...honest, amount: 9_000_000n }), /the plan's amount is 9000000/],
+      [plan({ ...honest, amount: 9_000_000n }), /the plan's amount is \$9\.00/],
       [plan({ ...honest, note: `0x${'12'.repeat(32)}` }), /the plan's note is 0x1212/],
       [plan({ ...honest, maxFee: honest.maxFee + 1n }), /a fee of \d+, which the network file does not list/],
       [plan(honest, { tx_id: `0x${'12'.repeat(32)}` }), /the plan's tx id is/],
@@ -407,13 +409,13 @@ describe('states of the page', () => {
     await page.getByLabel('Amount').press('Enter');
     const field = page.getByLabel('Payment request', { exact: true });
     await page.getByLabel('To', { exact: true }).fill(uri); // which is not its place
-    await page.getByText('This is what you are asked for.').waitFor();
+    await page.getByText('You have been asked to pay.').waitFor();
     await page.getByRole('button', { name: 'Pay without a request' }).click();
     for (let scan = 0; scan < 2; scan++) { // the second one takes the place of the first
       await field.focus();
       await page.keyboard.insertText(uri);
       await page.keyboard.press('Enter');
-      await page.getByText('This is what you are asked for.').waitFor();
+      await page.getByText('You have been asked to pay.').waitFor();
     }
     assert.equal(await field.inputValue(), uri);
     await page.getByRole('button', { name: 'Pay $1.00' }).click();
@@ -421,15 +423,19 @@ describe('states of the page', () => {
     assert.equal(fake.asked.filter((route) => route === 'POST /payments/prepare').length, 1);
   });
 
+  async function payBob(): Promise<void> {
+    await open('#/pay');
+    await page.getByLabel('To', { exact: true }).fill(BOB);
+    await page.getByLabel('Amount').fill('1');
+    await page.getByRole('button', { name: 'Pay $1.00' }).click();
+  }
+
   test('when the answer to a payment is lost, the page asks what became of it and claims nothing before', async () => {
     const { honest, plan } = planning();
     const id = txIdOf(honest);
     fake.answers.set('POST /payments/prepare', plan(honest));
     fake.answers.set('POST /submit-raw-tx', 'broken');
-    await open('#/pay');
-    await page.getByLabel('To', { exact: true }).fill(BOB);
-    await page.getByLabel('Amount').fill('1');
-    await page.getByRole('button', { name: 'Pay $1.00' }).click();
+    await payBob();
     await page.getByText('The money may be on its way.').waitFor();
     assert.equal(await page.getByText('Nothing was paid.').count(), 0);
     assert.ok(await page.getByRole('button', { name: 'Pay $1.00' }).isDisabled());
@@ -441,6 +447,29 @@ describe('states of the page', () => {
     assert.equal(fake.asked.filter((route) => route === 'POST /payments/prepare').length, 1);
   });
 
+  test('a phone shows and announces a payment before the stream tells of it', async () => {
+    const { honest, plan } = planning();
+    fake.answers.set('POST /payments/prepare', plan(honest));
+    fake.answers.set('POST /submit-raw-tx', { body: {} });
+    fake.answers.set(`GET /payments/${txIdOf(honest)}`, { body: fake.payment(1, 'CERTIFIED', 0, { tx_id: txIdOf(honest) }) });
+    await page.setViewportSize({ width: 390, height: 660 });
+    await payBob();
+    await page.getByRole('status').getByText('The payment is through.').waitFor();
+    await page.waitForFunction(() => {
+      const heading = document.querySelector('.outcome h2')!;
+      const { x, y, height } = heading.getBoundingClientRect();
+      return heading.textContent === 'Paid' && document.elementFromPoint(x + 1, y + height / 2) === heading;
+    });
+  });
+
+  test('a payment that was taken and cannot be looked up is not called refused', async () => {
+    const { honest, plan } = planning();
+    fake.answers.set('POST /payments/prepare', plan(honest));
+    fake.answers.set('POST /submit-raw-tx', { body: {} });
+    await payBob();
+    await page.getByText('The money may be on its way.').waitFor();
+  });
+
   test('a payment that was handed over is shown as it stands, though the answer was a refusal', async () => {
     const { honest, plan } = planning();
     const id = txIdOf(honest);
@@ -448,12 +477,9 @@ describe('states of the page', () => {
     fake.answers.set('POST /submit-raw-tx', { status: 422, body: { error: 'dave refused the payment: has 0.50, needs 1.00', code: 'INSUFFICIENT_FUNDS' } });
     const waiting = [{ validator: 'dave', code: 'INSUFFICIENT_FUNDS', problem: 'has 0.50, needs 1.00' }];
     fake.answers.set(`GET /payments/${id}`, { body: fake.payment(1, null, 10, { tx_id: id, waiting }) });
-    await open('#/pay');
-    await page.getByLabel('To', { exact: true }).fill(BOB);
-    await page.getByLabel('Amount').fill('1');
-    await page.getByRole('button', { name: 'Pay $1.00' }).click();
+    await payBob();
     await page.getByText('Refused by dave.').waitFor();
-    await page.getByText(/It goes on by itself: do not pay again/).waitFor(); // with more money it is voted for
+    await page.getByText(/It is still on its way: do not pay again/).waitFor(); // with more money it is voted for
     fake.tell('payment', fake.payment(1, 'REJECTED', 10, { tx_id: id, waiting }));
     await page.getByRole('heading', { name: 'Not paid' }).waitFor();
   });
@@ -479,7 +505,7 @@ describe('states of the page', () => {
       await payBob(page);
       await held.asked;
       await payBob(other);
-      await other.getByText('Waiting until no other window pays from this account').waitFor();
+      await other.getByText('Waiting for any other window to finish paying from this account').waitFor();
       assert.equal(prepared(), 1);
       fake.answers.set('POST /payments/prepare', plan(second));
       held.answer();
@@ -527,14 +553,14 @@ describe('states of the page', () => {
     fake.answers.set(`GET /payments/${id}`, { body: told(null) });
     await open('#/pay');
     await payBob(page);
-    const notice = page.locator('.notice', { hasText: 'Two payments were signed for one place in the account of Alice.' });
+    const notice = page.locator('.notice', { hasText: 'Alice signed two payments that conflict.' });
     const time = await page.evaluate((at) => new Date(at).toLocaleString(), until * 1000);
     await notice.getByText(`The account can pay again after ${time}`).waitFor();
-    await notice.getByText('Let one of them sign, and close the others.').waitFor();
+    await notice.getByText('Keep one of them open, and close the others.').waitFor();
     fake.tell('payment', told('REJECTED'));
     await page.getByRole('heading', { name: 'Not paid' }).waitFor();
     await notice.waitFor();
-    assert.equal(await page.getByText('It goes on by itself').count(), 0);
+    assert.equal(await page.getByText('It is still on its way').count(), 0);
     await inspect(page, 'state-two-writers');
     await page.getByRole('link', { name: 'Details' }).click();
     await notice.getByText(`The account can pay again after ${time}`).waitFor();

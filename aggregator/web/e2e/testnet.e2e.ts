@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { Testnet } from './allegro.ts';
 import { go, inspect, launch, visit, type Visit } from './browser.ts';
+import { sentIsCertified } from './pay.ts';
 
 describe('a tab of a network of processes', () => {
   let net: Testnet;
@@ -42,14 +43,28 @@ describe('a tab of a network of processes', () => {
     assert.match(own, /^0x[0-9a-f]{40}$/i);
     assert.equal(await page.getByLabel('From').locator('option').count(), 1);
     bob = await accountOf('bob');
-    await net.run('exec', 'alice', '--', 'pay', '--to', own, '--amount', '5');
-    await page.waitForFunction(() => document.querySelector('[data-testid=spendable]')?.textContent === '$5.00');
+    await page.getByRole('button', { name: 'Get $10.00 of test money' }).click();
+    await sentIsCertified(page);
+    await page.waitForFunction(() => document.querySelector('[data-testid=spendable]')?.textContent === '$10.00');
+    await inspect(page, 'pay-funded');
   });
 
   test('the tab joins as a peer and has checked that money itself', async () => {
     await go(page, '#/peer');
     await page.locator('.voice.ready').waitFor();
     await page.waitForFunction(() => document.querySelector('.voice')?.textContent?.includes('verified 2/2 in this tab'));
+  });
+
+  test('an aggregator that hangs is noticed, and heights come from the validators until it is back', async () => {
+    await go(page, '#/');
+    process.kill(aggregator.pid, 'SIGSTOP');
+    try {
+      await page.getByText('The aggregator does not answer.').waitFor();
+      await heightAbove(Number((await page.getByTestId('height').textContent())?.replace(/\D/g, '')));
+    } finally {
+      process.kill(aggregator.pid, 'SIGCONT');
+    }
+    await page.getByText('The aggregator does not answer.').waitFor({ state: 'detached' });
   });
 
   test('with the aggregator’s process killed, a payment is sent and certified from the tab', async () => {
@@ -59,7 +74,7 @@ describe('a tab of a network of processes', () => {
     await page.getByLabel('To', { exact: true }).fill(bob);
     await page.getByLabel('Amount').fill('2.5');
     await page.getByRole('button', { name: 'Pay $2.50' }).click();
-    await page.waitForFunction(() => document.querySelector('[data-testid=sent-stage]')?.textContent?.includes('CERTIFIED'));
+    await page.waitForFunction(() => /\$2\.50.*(CERTIFIED|FINALIZED)/.test(document.querySelector('[data-testid=sent-stage]')?.textContent ?? ''));
     await page.waitForFunction(() => document.querySelector('.voice')?.textContent?.includes('verified 2/2 in this tab'));
     await inspect(page, 'pay-alone');
   });
@@ -69,10 +84,10 @@ describe('a tab of a network of processes', () => {
     const height = Number((await page.getByTestId('height').textContent())?.replace(/\D/g, ''));
     await heightAbove(height);
     const row = page.locator('tr[data-id]').first();
-    assert.equal(await row.getAttribute('data-stage'), 'CERTIFIED');
+    assert.match((await row.getAttribute('data-stage')) ?? '', /^(CERTIFIED|FINALIZED)$/); // validators may have called it final by now
     // A block may come between the two payments, while votes are on their way, or before the
     // tab has heard of a height: whatever it was is said.
-    await page.waitForFunction(() => /before block \d+|before the blocks that followed|Block \d+ came first|no lead is known/.test(document.querySelector('.hero')?.textContent ?? ''));
+    await page.waitForFunction(() => /Nobody waited for it|came before the certificate|does not know when the next block came/.test(document.querySelector('.hero')?.textContent ?? ''));
     await inspect(page, 'live-alone');
   });
 

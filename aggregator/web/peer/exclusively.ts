@@ -1,8 +1,13 @@
-/** exclusively runs f while no other tab of this origin does: two tabs may hold one account. */
+/** exclusively runs f while no other tab of this origin does: two tabs may hold one account. A browser that keeps no site data gives its tabs no way to take turns. */
 export async function exclusively<T>(name: string, f: () => Promise<T>): Promise<T> {
+  let storage: Storage | undefined;
+  try {
+    storage = globalThis.localStorage;
+  } catch {
+    return f(); // it refuses locks too
+  }
   const locks = globalThis.navigator?.locks;
   if (locks) return locks.request(name, f);
-  const storage = globalThis.localStorage;
   return storage ? byStorage(storage, `allegro/lock/${name}`, f) : f();
 }
 

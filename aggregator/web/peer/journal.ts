@@ -17,7 +17,7 @@ export function browserStore(): Store {
   return {
     getItem: () => null,
     setItem: () => {
-      throw new Error('this browser keeps nothing for this page: a payment on its way would not survive a reload');
+      throw new Error('This browser blocks site data, so a reload would lose track of the payment. Allow site data to pay from this tab.');
     },
   };
 }

@@ -136,7 +136,7 @@ test('nothing is signed on top of what is refused, expired, void, doubled, or to
   assert.throws(on(() => {}, { validBefore: 1_000n }), /has expired, and no validator has said yet/);
   assert.equal(on((b, tx) => b.noteStage(tx.id, 'FINALIZED'), { validBefore: 1_000n })().seq, 1n);
   for (const stage of ['FAILED', 'CONFLICTED']) assert.throws(on((b, tx) => b.noteStage(tx.id, stage)), /something else used the slot/);
-  assert.throws(on((b, tx) => b.noteStage(tx.id, 'EXPIRED')), /restarts when the last one expires at chain time 5000, it is 1000/);
+  assert.throws(on((b, tx) => b.noteStage(tx.id, 'EXPIRED')), /can pay again when its last payment expires at chain time 5000$/);
   assert.throws(on((b) => void b.addTx(w.tx('me', { amount: 2n }))), code('EQUIVOCATION'));
   assert.throws(on((b, tx) => {
     let prev: Hex = tx.id;
@@ -172,7 +172,7 @@ test('a lane restarts at its first slot that is not executed, once all that is o
   board.noteStage(executed.id, 'FINALIZED');
   board.noteStage(expired.id, 'EXPIRED');
   const next = () => plan(board, 8n, { confirmed: '9' });
-  assert.throws(next, /restarts when the last one expires at chain time 1001, it is 1000/);
+  assert.throws(next, /can pay again when its last payment expires at chain time 1001$/);
   for (const signer of [0, 1]) board.addHead(w.head(signer, 11n, 1_002n));
   assert.throws(next, /no validator has said yet that it was not executed/);
   board.noteStage(above.id, 'EXPIRED');

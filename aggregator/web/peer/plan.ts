@@ -131,9 +131,9 @@ function standOf(slots: Record[], { known, committee }: Payer, chainTime: bigint
       if (above.some((r) => r.tx.envelope.seq > seq)) throw unavailable(`the account's payment at slot ${seq} is not known here, though a later one is: ask a validator again, or pay with allegro pay`);
       return { pending, restart: null };
     }
-    if (at.length > 1) throw new Refusal('EQUIVOCATION', `the account signed ${at.length} payments for slot ${seq}: nothing can be signed on top`);
+    if (at.length > 1) throw new Refusal('EQUIVOCATION', `the account signed ${at.length} payments for slot ${seq}: it cannot pay until that is settled`);
     const r = at[0]!;
-    if (stageOf(r) === 'REJECTED' && !isFinal(r)) throw unavailable(`the validators refused payment ${r.tx.id} below: the lane restarts when that expires at chain time ${r.tx.envelope.validBefore}`);
+    if (stageOf(r) === 'REJECTED' && !isFinal(r)) throw unavailable(`the validators refused payment ${r.tx.id}: the account can pay again when it expires at chain time ${r.tx.envelope.validBefore}`);
     pending.push(r);
   }
 }
@@ -141,9 +141,9 @@ function standOf(slots: Record[], { known, committee }: Payer, chainTime: bigint
 /** restartOf returns the time of the restart that voids a lane's open payments, of which one is dead. */
 function restartOf(open: Record[], chainTime: bigint): bigint {
   const other = open.find((r) => displaced.includes(r.hint));
-  if (other) throw unavailable(`something else used the slot of payment ${other.tx.id} on the chain, which this tab cannot read: read the account anew, or pay with allegro pay`);
+  if (other) throw unavailable(`something else used the slot of payment ${other.tx.id} on the chain, which this tab cannot read: reload the page, or pay with allegro pay`);
   const last = open.reduce((latest, r) => (r.tx.envelope.validBefore > latest ? r.tx.envelope.validBefore : latest), 0n);
-  if (last > chainTime) throw unavailable(`a payment of the account expired unexecuted: its lane restarts when the last one expires at chain time ${last}, it is ${chainTime}`);
+  if (last > chainTime) throw unavailable(`a payment of the account expired unexecuted: it can pay again when its last payment expires at chain time ${last}`);
   const untold = open.find((r) => !unused.includes(r.hint));
   if (untold) throw unavailable(`payment ${untold.tx.id} has expired, and no validator has said yet that it was not executed: wait for the next block`);
   return chainTime;

@@ -27,18 +27,20 @@ export class Successions {
   private readonly drops: Drops;
   private readonly onSuccession: (c: Committee) => void;
   private readonly life: AbortSignal;
+  private readonly now: () => number;
   private readonly asked = new Map<Greeted, Promise<void>>(); // who has not answered yet
   private readonly told = new Map<Hex, Choice>(); // by the vote keys of the last committee's members
   private heard = false; // somebody has answered
   private timer: ReturnType<typeof setTimeout> | undefined;
 
   /** onSuccession is told of a committee that has followed. It works until life ends. */
-  constructor(network: Network, roster: Roster, drops: Drops, onSuccession: (c: Committee) => void, life: AbortSignal) {
+  constructor(network: Network, roster: Roster, drops: Drops, onSuccession: (c: Committee) => void, life: AbortSignal, now = () => Date.now()) {
     this.network = network;
     this.roster = roster;
     this.drops = drops;
     this.onSuccession = onSuccession;
     this.life = life;
+    this.now = now;
     this.askLater();
     life.addEventListener('abort', () => clearTimeout(this.timer));
   }
@@ -73,7 +75,7 @@ export class Successions {
   private pause(): number {
     if (!this.heard) return seamEvery;
     const start = this.relieved(this.network.committees.at(-1)!);
-    const untilSeam = start === null ? calmMax : Number(start - 1n) * 1000 - Date.now();
+    const untilSeam = start === null ? calmMax : Number(start - 1n) * 1000 - this.now();
     const calm = Math.max(Number(this.network.maxLife - this.network.defaultLife) * 250, calmMin); // a quarter, in ms
     return Math.max(seamEvery, Math.min(calm, calmMax, untilSeam));
   }

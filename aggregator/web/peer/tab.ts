@@ -31,6 +31,8 @@ export interface Options {
   known?: { [account: string]: Known };
   /** Where payments on their way outlive a reload; without: the browser's localStorage. A tab that has neither can only watch. */
   store?: Store;
+  /** The time in Unix milliseconds; without: this machine's. */
+  now?: () => number;
 }
 
 const officeEvery = 5_000; // ms between looks at which committees are in office
@@ -69,7 +71,7 @@ export class Tab implements TabPeer {
     this.journal = new Journal(network, store);
     this.catchUp = new CatchUp(network, this.board, this.roster, this.drops, () => this.forwarded(), this.life.signal);
     this.sender = new Sender(network, this.board, this.roster, this.journal, this.drops, this.life.signal);
-    this.successions = new Successions(network, this.roster, this.drops, (c) => this.succeeded(c), this.life.signal);
+    this.successions = new Successions(network, this.roster, this.drops, (c) => this.succeeded(c), this.life.signal, options.now);
     this.office = setInterval(() => this.joinCommittees(), officeEvery);
     host.services.pubsub.addEventListener('gossipsub:graft', () => this.changed());
     host.services.pubsub.addEventListener('gossipsub:prune', () => this.changed());
@@ -154,7 +156,7 @@ export class Tab implements TabPeer {
     do {
       before = this.committee();
       const answers = await Promise.all([this.catchUp.lane(lane.id, nonce > 0n ? nonce - 1n : 0n), this.catchUp.account(lane.sender), this.successions.ask(this.roster.informed())]);
-      if (answers.includes(0)) throw new Refusal('TEMPORARY_UNAVAILABLE', 'no connected peer answered: nothing is signed on what may be old');
+      if (answers.includes(0)) throw new Refusal('TEMPORARY_UNAVAILABLE', 'no connected peer answered: this tab’s data may be out of date, so nothing was signed');
       await this.handover();
     } while (before !== this.committee()); // its payments were dropped before it was known
     // Another tab with the same store may have paid meanwhile.
@@ -231,7 +233,7 @@ export class Tab implements TabPeer {
 
   /** joinCommittees joins the topics of committees that are in office or soon will be, and leaves those of others. */
   private joinCommittees(): void {
-    const now = clock();
+    const now = this.clock();
     const pubsub = this.host.services.pubsub;
     for (const c of this.network.committees) {
       const end = this.successions.relieved(c) ?? c.end;
@@ -258,7 +260,7 @@ export class Tab implements TabPeer {
 
   /** committee is the one in office: the last one that has followed by itself, whose time has come, or else by this tab's clock. */
   private committee(): Committee {
-    return this.network.successions.length > 0 ? this.network.committees.at(-1)! : this.network.committeeAt(clock());
+    return this.network.successions.length > 0 ? this.network.committees.at(-1)! : this.network.committeeAt(this.clock());
   }
 
   /** inOffice is what a payment depends on that is signed now, beside its account. */
@@ -271,7 +273,12 @@ export class Tab implements TabPeer {
   private chainTime(c: Committee): bigint {
     const said = this.board.headsOf(c).map(({ head, seenAt }) => head.time + BigInt(Math.floor((performance.now() - seenAt) / 1000)));
     said.sort((a, b) => (a < b ? -1 : 1));
-    return said[said.length >> 1] ?? clock();
+    return said[said.length >> 1] ?? this.clock();
+  }
+
+  /** clock is this tab's time in seconds. */
+  private clock(): bigint {
+    return BigInt(Math.floor((this.options.now ?? Date.now)() / 1000));
   }
 
   /** changed calls the listeners once for all changes of one turn of the event loop. */
@@ -283,11 +290,6 @@ export class Tab implements TabPeer {
       for (const f of this.listeners) f();
     });
   }
-}
-
-/** clock is this tab's time in seconds. */
-function clock(): bigint {
-  return BigInt(Math.floor(Date.now() / 1000));
 }
 
 function address(text: string): Hex {

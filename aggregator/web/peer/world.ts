@@ -1,9 +1,10 @@
 // A network's cryptographic material for tests: the same at every run.
 import { ed25519 } from '@noble/curves/ed25519.js';
-import { accountOf, type Committee, encode, type Envelope, fromHex, H, type Head, type Hex, Lane, Network, type NetworkJSON, QC, Raw, sha256, signTx, toHex, type Tx, zeros } from '../verifier/index.ts';
+import { accountOf, Committee, concat, encode, type Envelope, fromHex, H, type Head, type Hex, Lane, Network, type NetworkJSON, QC, Raw, sha256, signTx, toHex, type Tx, zeros } from '../verifier/index.ts';
 import { headDigest } from '../verifier/head.ts';
 import { hashesOf, levels } from '../verifier/merkle.ts';
 import { signSecp256k1 } from '../verifier/signature.ts';
+import { vaultSuccessorDigest } from '../verifier/vault.ts';
 import { Batch, batchDigest, Certificate } from '../verifier/vote.ts';
 
 const text = (s: string) => new TextEncoder().encode(s);
@@ -95,7 +96,9 @@ export class World {
     const members = this.heirs().map((secret, i) => ({ key: toHex(ed25519.getPublicKey(secret)), seat: [text(`next-${i}`), accountOf(key(`heir ${i}`)), [text(`/ip4/127.0.0.1/tcp/${i + 1}/p2p/${peerId}`)], new Uint8Array()] }));
     const content = encode([c.id, [c.chainId, c.epoch + 1n, start, c.end + start, BigInt(c.laneKind), members.map((m, i) => [m.key, 1n, voters[i]!]), ...(vault === null ? [] : [vault])], members.map((m) => m.seat)]);
     const digest = H('succession', fromHex(c.id), H('proposal', content));
-    return encode([new Raw(content), this.secrets.map((secret, i) => [BigInt(i), ed25519.sign(digest, secret)])]);
+    const next = new Committee(c.curves, c.chainId, c.epoch + 1n, start, c.end + start, c.laneKind, members.map((m, i) => ({ key: m.key, weight: 1n, nodeKey: voters[i]! })), c.gas, vault);
+    const forVault = (secret: Uint8Array) => (vault === null ? new Uint8Array() : signVaultVote(vaultSuccessorDigest(c, next), secret));
+    return encode([new Raw(content), this.secrets.map((secret, i) => [BigInt(i), concat(ed25519.sign(digest, secret), forVault(secret))])]);
   }
 
   /** succeed has the successor take office, and returns the world as it is then. */

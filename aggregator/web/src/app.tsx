@@ -1,21 +1,16 @@
 // The page around its screens: the bar, what stands in the way, and who speaks.
-import type { ComponentType } from 'preact';
+import type { ComponentType, TargetedSubmitEvent } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import { cut } from './api/client.ts';
-import { later } from './shell/later.tsx';
-import { Notice, Title } from './shell/parts.tsx';
+import { SearchIcon } from './shell/icons.tsx';
+import { Loading, Notice } from './shell/parts.tsx';
 import { theme, type Theme } from './shell/theme.ts';
 import { duration, short } from './format.ts';
-import { Live } from './live/live.tsx';
 import { sinceBegun } from './payments/view.ts';
 import { route } from './route.ts';
+import { screenOf, screens } from './screens.tsx';
 import { joining } from './state/peer.ts';
 import { link, loadProblem, network, observer, payments, reset, tab } from './state/store.ts';
-
-const Detail = later(async () => (await import('./payments/detail.tsx')).Detail);
-const How = later(async () => (await import('./how/screen.tsx')).How);
-const NetworkScreen = later(async () => (await import('./network/screen.tsx')).NetworkScreen);
-const Pay = later(async () => (await import('./pay/screen.tsx')).Pay);
-const Verify = later(async () => (await import('./verify/screen.tsx')).Verify);
 
 const SCREENS = [
   { hash: '#/', name: 'Live', screen: 'live' },
@@ -28,58 +23,65 @@ const SCREENS = [
 /** The page. opening stands in place of the screens that need a network, until there is one. */
 export function App({ opening: Opening }: { opening?: ComponentType }) {
   const screen = route.value.screen;
-  const closed = Opening && network.value === null && screen !== 'how';
+  const { title, content } = screenOf(route.value);
+  useLayoutEffect(() => { document.title = `${title} · Allegro`; }, [title]);
+  useLayoutEffect(() => { if (screen !== 'unknown') void screens[screen].load(); }, [screen]); // while the data is on its way
+  // A screen comes whole: drawn earlier, it would call missing what is only late, and jump when that arrives.
+  const closed = network.value === null && (screen !== 'how' || link.value === 'connecting');
   return (
     <>
-      <a class="skip" href="#main" onClick={(event) => { event.preventDefault(); document.getElementById('main')?.focus(); }}>To the content</a>
-      <header class="top">
+      <a class="skip" href="#main" onClick={(event) => { event.preventDefault(); document.getElementById('main')?.focus(); }}>Skip to content</a>
+      <header class={HAS_AGGREGATOR && screen === 'request' ? 'top bare' : 'top'}>
         <a class="brand" href="#/"><Mark /> Allegro{network.value && <span class="network-name">{network.value.name}</span>}</a>
         <nav aria-label="Screens">
           {SCREENS.map((s) => <a key={s.hash} href={s.hash} aria-current={s.screen === screen || (s.screen === 'live' && screen === 'payment') ? 'page' : undefined}>{s.name}</a>)}
         </nav>
+        <SearchField />
         <ThemeChoice />
+        <p class="tagline">Allegro moves money on Tempo in milliseconds, without waiting for a block.</p>
       </header>
       <Voice />
-      <main id="main" tabIndex={-1}><Standing />{closed ? <Opening /> : <Screen />}</main>
+      <main id="main" tabIndex={-1}>{!closed ? content : Opening ? <Opening /> : <Loading />}</main>
       <footer>
-        <p>{network.value?.demo && 'A demo: every key is public, never use them for money. '}Times are those at which {observer.value} saw things.</p>
-        {link.value !== 'none' && <p><a href="openapi.yaml">API for programs</a></p>}
+        <p>{network.value?.demo && 'This is a demo. Its keys are public, so never use them for real money. '}All times are as seen by {observer.value}.</p>
+        {link.value !== 'none' && <p><a href="openapi.yaml">HTTP API</a></p>}
       </footer>
+      {HAS_AGGREGATOR && <Standing />}
     </>
   );
 }
 
-function Screen() {
-  const r = route.value;
-  switch (r.screen) {
-    case 'live':
-      return <Live />;
-    case 'payment':
-      return <Detail id={r.id} />;
-    case 'pay':
-      return <Pay />;
-    case 'network':
-      return <NetworkScreen />;
-    case 'verify':
-      return <Verify />;
-    case 'how':
-      return <How />;
-    case 'unknown':
-      return <><Title>No such screen</Title><p>The address <code>{r.path}</code> names nothing here. <a href="#/">To the payments</a></p></>;
-  }
+function SearchField() {
+  const search = (event: TargetedSubmitEvent<HTMLFormElement>) => {
+    event.preventDefault();
+    const q = event.currentTarget.querySelector('input')?.value.trim();
+    if (q) location.hash = `#/search?${new URLSearchParams({ q }).toString()}`;
+  };
+  return (
+    <form class="search" role="search" onSubmit={search}>
+      <input type="search" aria-label="Search" placeholder="Payment, account, invoice, block" spellcheck={false} autocomplete="off" autocapitalize="off" />
+      <button type="submit" aria-label="Find"><SearchIcon /></button>
+    </form>
+  );
 }
 
-/** What stands in the way of an up-to-date page. */
-function Standing() {
-  if (link.value === 'connecting' && !loadProblem.value) return null;
+/** What stands in the way of an up-to-date page; null if nothing does. */
+function obstacle() {
+  const peer = tab.value?.state === 'ready';
   if (link.value === 'cut') {
-    return <Notice tone="open" title="Cut off from the aggregator."><p>{tab.value ? 'What you see comes from the validators, through this tab’s own peer. ' : 'Nothing new comes in. '}<button type="button" class="quiet" onClick={() => { cut.value = false; }}>Connect again</button></p></Notice>;
+    return <Notice tone="open" title="Cut off from the aggregator."><p>{peer ? 'What you see comes straight from the validators. ' : 'Nothing new is coming in. '}<button type="button" class="quiet" onClick={() => { cut.value = false; }}>Reconnect</button></p></Notice>;
   }
   if (link.value === 'lost') {
-    return <Notice tone={tab.value?.state === 'ready' ? 'open' : 'bad'} title="The aggregator does not answer."><p>{loadProblem.value ?? 'The connection broke.'} This page tries again by itself. {tab.value?.state === 'ready' && 'Meanwhile this tab goes on as a peer: heights and votes come from the validators.'}</p></Notice>;
+    return <Notice tone={peer ? 'open' : 'bad'} title="The aggregator does not answer."><p>{loadProblem.value} This page keeps trying. {peer ? 'Meanwhile it gets blocks and votes straight from the validators.' : network.value && 'What you see may be out of date.'}</p></Notice>;
   }
   if (!reset.value) return null;
-  return <Notice title="The page was away for longer than the aggregator remembers."><p>Everything was loaded anew. <button type="button" class="quiet" onClick={() => { reset.value = false; }}>Good</button></p></Notice>;
+  return <Notice title="This page missed some updates."><p>It has caught up. <button type="button" class="quiet" onClick={() => { reset.value = false; }}>Dismiss</button></p></Notice>;
+}
+
+/** It lies over the bottom of the window, so that nothing moves when it comes. */
+function Standing() {
+  const notice = obstacle();
+  return notice && <aside class="standing" aria-label="Connection" tabIndex={0}>{notice}</aside>;
 }
 
 /** Who speaks: the aggregator, or this tab as a peer of its own. */
@@ -92,7 +94,7 @@ function Voice() {
   const last = [...payments.value.values()].filter((p) => p.tab).sort((a, b) => (b.firstSeen ?? 0) - (a.firstSeen ?? 0))[0];
   const checked = last?.tab ? sinceBegun(last, last.tab.certifiedAt) : null;
   return (
-    <p class={`voice ${tab.value.state}`} data-testid="voice" role="status">
+    <p class={`voice ${tab.value.state}`} data-testid="voice" role="status" aria-live="off">
       <span aria-hidden="true">●</span> This tab is peer <a href="#/network" title={peerId}>{short(peerId)}</a>
       {names ? ` · ${transports} to ${names}` : ' · connecting'} · mesh {mesh['cert'] ?? 0}
       {last?.tab && <> · <a href={`#/payment/${last.id}`}>verified {last.tab.weight}/{last.threshold} in this tab</a>{checked && ` ${duration(checked.ms)} after ${checked.from}`}</>}

@@ -23,8 +23,8 @@ export function checksummed(address: string): string {
 
 /** What is wrong with an address that a person typed; null if nothing is. */
 export function addressFault(text: string): string | null {
-  if (!ADDRESS.test(text)) return 'Whom to pay: 0x and 40 hex digits.';
+  if (!ADDRESS.test(text)) return 'An address is 0x followed by 40 hex digits.';
   if (text === checksummed(text)) return null;
-  return text === text.toLowerCase() ? 'This address has no checksum, so a typing error would not show: copy it with its upper and lower case.'
+  return text === text.toLowerCase() ? 'This address has no checksum, so a typo would go unnoticed. Copy it with its capital letters.'
     : 'The checksum of this address is wrong: a digit was mistyped.';
 }

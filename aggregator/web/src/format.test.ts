@@ -31,11 +31,11 @@ test('an amount is read as it is written anywhere, if it says itself which sign 
   ];
   for (const [text, units] of cases) assert.equal(parseTokens(text, 6), units, text);
   for (const units of [1n, 500_000n, 1_234_000n, 1_000_000_000n, 1_234_567_890_000n]) assert.equal(parseTokens(tokens(units, 6), 6), units, 'what the page writes');
-  for (const wrong of ['1,00.50', '1.2.3', '1,000,00', '1,000.5,0', '1 000', ',', '1.,5', ',100,000']) assert.match(String(parseTokens(wrong, 6)), /^Write the amount in digits/, wrong);
+  for (const wrong of ['1,00.50', '1.2.3', '1,000,00', '1,000.5,0', '1 000', ',', '1.,5', ',100,000']) assert.match(String(parseTokens(wrong, 6)), /^Enter the amount in digits/, wrong);
 });
 
 test('an amount that differs from country to country is refused, with what it may mean', () => {
-  assert.equal(parseTokens('1,000', 6), '1,000 means 1000 in some countries and 1.000 in others: write the one that you mean.');
+  assert.equal(parseTokens('1,000', 6), '1,000 means 1000 in some countries and 1.000 in others. Enter the one you mean.');
   assert.match(String(parseTokens('12,345', 6)), /12345 .* 12\.345/);
 });
 

@@ -24,18 +24,18 @@ export function money(units: bigint, decimals: number, symbol: string): string {
 export function parseTokens(text: string, decimals: number): bigint | string {
   const typed = text.trim();
   if (/^[1-9]\d{0,2},\d{3}$/.test(typed)) {
-    return `${typed} means ${typed.replace(',', '')} in some countries and ${typed.replace(',', '.')} in others: write the one that you mean.`;
+    return `${typed} means ${typed.replace(',', '')} in some countries and ${typed.replace(',', '.')} in others. Enter the one you mean.`;
   }
   const [whole, fraction] = splitAmount(typed) ?? [];
-  if (whole === undefined || fraction === undefined) return 'Write the amount in digits, such as 10.50.';
-  if (fraction.length > decimals) return `This token has ${decimals} decimals; leave out the digits beyond.`;
+  if (whole === undefined || fraction === undefined) return 'Enter the amount in digits, such as 10.50.';
+  if (fraction.length > decimals) return `This token has ${decimals} decimals. Remove the extra digits.`;
   if (whole.length > 39) return TOO_MUCH;
   const units = BigInt(whole + fraction.padEnd(decimals, '0'));
   if (units === 0n) return 'The amount must be above zero.';
   return units >= 1n << 128n ? TOO_MUCH : units;
 }
 
-const TOO_MUCH = 'The amount is more than a payment can carry.';
+const TOO_MUCH = 'That amount is too large for one payment.';
 
 /** The digits of an amount before and behind its decimal sign, without useless zeros; null if it is none. */
 function splitAmount(text: string): [string, string] | null {
@@ -83,13 +83,21 @@ export function timeOfDay(ms: number): string {
   return `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}.${String(at.getMilliseconds()).padStart(3, '0')}`;
 }
 
+const DATE_AND_TIME = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
+
+/** Unix milliseconds in the visitor's time zone. The month is a word, which no country reads as the day. */
+export function dateAndTime(ms: number): string {
+  return DATE_AND_TIME.format(ms);
+}
+
 /** How long ago something was, for people. */
 export function ago(ms: number): string {
   if (ms < 1000) return 'just now';
   if (ms < 60_000) return `${Math.floor(ms / 1000)} s ago`;
   if (ms < 3_600_000) return `${Math.floor(ms / 60_000)} min ago`;
   if (ms < 86_400_000) return `${Math.floor(ms / 3_600_000)} h ago`;
-  return `${Math.floor(ms / 86_400_000)} d ago`;
+  const days = Math.floor(ms / 86_400_000);
+  return days === 1 ? '1 day ago' : `${days} days ago`;
 }
 
 /** "a", "a and b", "a, b and c". */
@@ -101,4 +109,10 @@ export function list(items: string[]): string {
 /** A name with a capital. */
 export function capital(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1);
+}
+
+/** A duration as people say it: 71 ms, 4.9 s. */
+export function spoken(ms: number): string {
+  if (ms < 999.5) return `${Math.max(1, Math.round(ms))}\u00a0ms`;
+  return ms < 10_000 ? `${(ms / 1000).toFixed(1)}\u00a0s` : duration(ms);
 }

@@ -1,4 +1,5 @@
 import { fromHex, type Hex, zeros } from './bytes.ts';
+import type { Curves } from './curves.ts';
 import { VoteKey } from './ed25519.ts';
 import { invalid } from './errors.ts';
 import { hexOf } from './hash.ts';
@@ -49,11 +50,14 @@ export class Committee {
   readonly quorum: bigint;
   /** First part of its gossip topics: /allegro/2/<8 hex digits>. */
   readonly topicPrefix: string;
+  /** What its members' and payers' signatures are verified with. */
+  readonly curves: Curves;
   private readonly keys: readonly VoteKey[];
 
   /** Members must ascend strictly by key. It throws an Error that names the fault. */
   constructor(
-    chainId: bigint, epoch: bigint, start: bigint, end: bigint, laneKind: LaneKind, members: readonly Member[], gas: Gas = usualGas, vault: Hex | null = null,
+    curves: Curves, chainId: bigint, epoch: bigint, start: bigint, end: bigint, laneKind: LaneKind, members: readonly Member[],
+    gas: Gas = usualGas, vault: Hex | null = null,
   ) {
     if (chainId === 0n) throw new Error('committee: chain id is 0');
     if (start >= end) throw new Error(`committee: start ${start} is not before end ${end}`);
@@ -80,7 +84,8 @@ export class Committee {
     this.vault = vault;
     this.total = members.reduce((sum, m) => sum + m.weight, 0n);
     this.quorum = (2n * this.total) / 3n + 1n;
-    this.keys = members.map((m) => new VoteKey(fromHex(m.key)));
+    this.curves = curves;
+    this.keys = members.map((m) => new VoteKey(curves, fromHex(m.key)));
     const body = bodyOf(this);
     this.id = vault === null ? body : vaultCommitteeId(this, vault, body);
     this.topicPrefix = `/allegro/2/${hexOf('topic', fromHex(this.id)).slice(2, 10)}`;

@@ -1,47 +1,20 @@
-import { ascii, fromHex, type Hex, isHex, toHex, zeros } from './bytes.ts';
-import { Committee, type LaneKind, type Member, namedGas, short, usualGas } from './committee.ts';
+import { ascii, type Hex } from './bytes.ts';
+import { type Committee, namedGas } from './committee.ts';
+import { Committees } from './committees.ts';
+import { fastCurves } from './curves.ts';
 import type { Envelope } from './envelope.ts';
 import { invalid, Refusal } from './errors.ts';
 import { type Evidence, parseEvidence } from './evidence.ts';
 import { hexOf } from './hash.ts';
 import { type Head, parseHead } from './head.ts';
-import { maxMessageSize, maxParents, maxPayments, maxU128, maxU64 } from './limits.ts';
-import { QC } from './qc.ts';
-import { parseQCFile } from './qcfile.ts';
+import { maxMessageSize, maxParents, maxPayments } from './limits.ts';
+import { address, type NetworkJSON, u128, u64 } from './netfile.ts';
+import type { QC } from './qc.ts';
 import { encode, type Item, Reader } from './rlp.ts';
-import { parseSuccession, type Seat } from './succession.ts';
 import { Tx } from './tx.ts';
 import { Batch, Certificate } from './vote.ts';
 
-/** A whole number in JSON: a number, or decimal digits where it may be above 2^31. */
-type Whole = number | string;
-
-/** NetworkJSON is the network file as JSON: the keys of network.toml. */
-export interface NetworkJSON {
-  version: Whole;
-  name: string;
-  /** vault is the contract that holds the money, with lane "vault" alone. */
-  chain: { id: Whole; block_time_seconds: Whole; finality: string; lane: string; vault?: string; fifo: boolean };
-  asset: { symbol: string; address: string; decimals: Whole; min_amount: string }[];
-  fees: { max_fee_per_gas: string[]; fee_token: string };
-  limits: { min_settle_seconds: Whole; max_life_seconds: Whole; default_life_seconds: Whole; sponsored_per_payer_per_hour: Whole };
-  committee: {
-    epoch: Whole;
-    start: Whole;
-    end: Whole;
-    /** Of its payments; left out for 1,000,000 and no tip. */
-    gas_limit?: Whole;
-    tip_per_gas?: string; // attodollars
-    member: { name: string; key: string; weight: Whole; node_key?: string; sponsor: string; addresses?: string[] }[];
-  }[];
-  /** Of the committees that followed the last one by themselves, in order, as 0x-hex. */
-  successions?: readonly string[];
-  /** Checked if it is there. */
-  digest?: string;
-}
-
-/** What chain.lane can be. */
-const laneKinds: Readonly<Record<string, LaneKind>> = { payment: 0, subblock: 1, vault: 2 };
+export type { NetworkJSON };
 
 /** Asset is a token that can be paid with; minAmount is in token units. */
 export interface Asset {
@@ -62,36 +35,26 @@ export interface Payment {
  * parse methods throw a {@link Refusal}. Nothing of it changes but that committees follow
  * each other.
  */
-export class Network {
+export class Network extends Committees {
   readonly name: string;
-  readonly chainId: bigint;
   readonly blockTime: bigint; // seconds, as are the times below
   readonly minSettle: bigint;
   /** The least that minSettle could be on this chain. */
   readonly leastSettle: bigint;
   readonly maxLife: bigint;
   readonly defaultLife: bigint;
-  /** The contract that has the money of all accounts; null if that is in ordinary ones. */
-  readonly vault: Hex | null;
   readonly assets: readonly Asset[];
   /** What a payment can name, in attodollars per gas; a wallet names the first. In a vault that is 0: who settles names the fee. */
   readonly maxFees: readonly bigint[];
-  /** By epoch, ascending. It is replaced when another one follows, and never changed. */
-  committees: readonly Committee[];
-  /** Those that {@link succeed} has taken, as a network file has them: they lead from its last committee to the newest one. */
-  successions: readonly Hex[] = [];
   /** Of all that peers must agree on. */
   readonly digest: Hex;
   /** The digests of its parts, by name: peers do not talk to each other if one that both have differs. */
   readonly parts: ReadonlyMap<string, Hex>;
-  private readonly byId = new Map<Hex, Committee>();
-  private readonly sponsors = new Set<Hex>();
-  private readonly seats = new Map<Hex, Seat>(); // of members by vote key
 
   /** It throws an Error that names the key at fault. */
   constructor(file: NetworkJSON) {
+    super(fastCurves, file);
     this.name = file.name;
-    this.chainId = u64(file.chain.id, 'chain.id');
     this.blockTime = u64(file.chain.block_time_seconds, 'chain.block_time_seconds');
     this.minSettle = u64(file.limits.min_settle_seconds, 'limits.min_settle_seconds');
     this.leastSettle = (file.chain.finality === 'finalized' ? 4n : 3n) * this.blockTime + 3n;
@@ -106,20 +69,7 @@ export class Network {
     }));
     const fees = file.fees.max_fee_per_gas.map((f) => u128(f, 'fees.max_fee_per_gas'));
     if (this.assets.length === 0 || fees.length === 0) throw new Error('the network file lists no asset or no max_fee_per_gas');
-    const { lane, vault } = file.chain;
-    const laneKind = Object.hasOwn(laneKinds, lane) ? laneKinds[lane]! : null;
-    if (laneKind === null) throw new Error(`chain.lane is ${lane}: want ${Object.keys(laneKinds).join(', ')}`);
-    if ((laneKind === 2) !== (vault !== undefined)) throw new Error('chain.vault belongs to lane vault, and only there');
-    this.vault = vault === undefined ? null : address(vault, 'chain.vault');
     this.maxFees = this.vault === null ? fees : [0n];
-    this.committees = file.committee.map((c) => this.committee(c, laneKind));
-    if (this.committees.length === 0) throw new Error('the network file lists no committee');
-    this.committees.forEach((c, i) => {
-      const before = this.committees[i - 1];
-      if (before && (c.epoch <= before.epoch || c.start < before.end)) {
-        throw new Error(`committee of epoch ${c.epoch} must come after epoch ${before.epoch} and start when that one has ended`);
-      }
-    });
     const agreed = this.agreement(file, fees);
     this.digest = hexOf('network', encode([...agreed.network, agreed.assets, ...agreed.fees, agreed.limits, agreed.committees]));
     const part = (name: string, values: readonly Item[]): [string, Hex] => [name, hexOf('part', encode([ascii(name), ...values]))];
@@ -130,35 +80,6 @@ export class Network {
     if (file.digest !== undefined && file.digest !== this.digest) {
       throw new Error(`the network file's digest is ${this.digest}, its sender says ${file.digest}`);
     }
-    for (const s of file.successions ?? []) this.succeed(fromHex(s.trim().toLowerCase()));
-  }
-
-  /** succeed verifies which committee has followed the last one, and adds it. It throws a Refusal. */
-  succeed(raw: Uint8Array): Committee {
-    const { committee, seats } = parseSuccession(this.committees.at(-1)!, raw);
-    committee.members.forEach(({ key }, i) => this.seat(key, seats[i]!));
-    this.byId.set(committee.id, committee);
-    this.committees = [...this.committees, committee];
-    this.successions = [...this.successions, toHex(raw)];
-    return committee;
-  }
-
-  private seat(key: Hex, seat: Seat): void {
-    this.seats.set(key, seat);
-    this.sponsors.add(seat.sponsor);
-  }
-
-  private committee(c: NetworkJSON['committee'][number], laneKind: LaneKind): Committee {
-    const members = c.member.map((m): Member => {
-      const key = key32(m.key, 'member.key');
-      this.seat(key, { name: m.name, sponsor: address(m.sponsor, 'member.sponsor'), addresses: m.addresses ?? [] });
-      return { key, weight: u64(m.weight, 'member.weight'), nodeKey: key32(m.node_key || zeros, 'member.node_key') };
-    });
-    members.sort((a, b) => (a.key < b.key ? -1 : 1));
-    const gas = { tip: u128(c.tip_per_gas ?? '0', 'tip_per_gas'), limit: c.gas_limit === undefined ? usualGas.limit : u64(c.gas_limit, 'gas_limit') };
-    const made = new Committee(this.chainId, u64(c.epoch, 'epoch'), u64(c.start, 'start'), u64(c.end, 'end'), laneKind, members, gas, this.vault);
-    this.byId.set(made.id, made);
-    return made;
   }
 
   /** agreement is what all peers must agree on, in an order that does not depend on the file's. */
@@ -176,26 +97,9 @@ export class Network {
     return { network, assets: assets.map((a): Item => [a.address, BigInt(a.decimals), a.minAmount]), fees, limits, committees };
   }
 
-  /** committeeOf returns the committee of an id, or throws WRONG_COMMITTEE. */
-  readonly committeeOf = (id: Hex): Committee => {
-    const c = this.byId.get(id);
-    if (!c) throw new Refusal('WRONG_COMMITTEE', `committee ${short(id)} is not in this network file: update it`);
-    return c;
-  };
-
   /** committeeAt returns the committee that votes at a chain time: the last one that has started, or the first. */
   committeeAt(time: bigint): Committee {
     return this.committees.findLast((c) => c.start <= time) ?? this.committees[0]!;
-  }
-
-  /** memberName names a member for people. */
-  memberName(c: Committee, signer: number): string {
-    return this.nameOfKey(c.members[signer]?.key ?? zeros) ?? `member ${signer}`;
-  }
-
-  /** nameOfKey names the member of a vote key; null if there is none. */
-  nameOfKey(key: Hex): string | null {
-    return this.seats.get(key)?.name ?? null;
   }
 
   /** addressesOf returns the multiaddrs that the network file or a succession has for a member. */
@@ -206,16 +110,6 @@ export class Network {
   /** parseTx decodes and verifies a FastPayTx. */
   parseTx(raw: Uint8Array): Tx {
     return Tx.parse(raw, this.committeeOf, (e) => this.checkPolicy(e));
-  }
-
-  /** parseQC decodes and verifies a QC. The lists of assets and fees are not asked. */
-  parseQC(raw: Uint8Array): QC {
-    return QC.parse(raw, this.committeeOf);
-  }
-
-  /** parseQCFile verifies a QC file: bytes, and that its view says the same. */
-  parseQCFile(text: string): QC {
-    return parseQCFile(text, (raw) => this.parseQC(raw));
   }
 
   /** parseCertificate decodes a certificate and verifies that it is a vote for the payment. */
@@ -278,31 +172,4 @@ export function splitPayments(data: Uint8Array): Uint8Array[] {
     throw invalid(`${items.length} payments in a message: between 1 and ${maxPayments} are possible`);
   }
   return items;
-}
-
-function whole(value: Whole, most: bigint, name: string): bigint {
-  const n = typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? BigInt(value)
-    : typeof value === 'string' && /^(0|[1-9][0-9]{0,38})$/.test(value) ? BigInt(value) : -1n;
-  if (n < 0n || n > most) throw new Error(`network file: ${name} is ${String(value)}: want a whole number of at most ${most}`);
-  return n;
-}
-
-function u64(value: Whole, name: string): bigint {
-  return whole(value, maxU64, name);
-}
-
-function u128(value: Whole, name: string): bigint {
-  return whole(value, maxU128, name);
-}
-
-function address(text: string, name: string): Hex {
-  const lower = String(text).toLowerCase();
-  if (!isHex(lower, 20)) throw new Error(`network file: ${name} is ${text}: want 0x and 40 hex digits`);
-  return lower;
-}
-
-function key32(text: string, name: string): Hex {
-  const lower = String(text).toLowerCase();
-  if (!isHex(lower, 32)) throw new Error(`network file: ${name} is ${text}: want 0x and 64 hex digits`);
-  return lower;
 }

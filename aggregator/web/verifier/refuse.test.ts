@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { fastCurves } from './curves.ts';
 import { VoteKey } from './ed25519.ts';
 import { Committee, concat, encode, fileOf, fromHex, type Hex, Network, type NetworkJSON, parseQCFile, QC, Reader, recoverSender, toHex, verdictOf } from './index.ts';
 import { webAuthnDigest } from './webauthn.ts';
@@ -13,7 +14,7 @@ test('Ed25519: what Go says on the inputs on which verifiers differ', () => {
   const vectors = golden<{ name: string; key: Hex; message: Hex; signature: Hex; valid: boolean }[]>('fastpay/testdata/ed25519.json');
   assert.ok(vectors.length > 30);
   for (const v of vectors) {
-    assert.equal(new VoteKey(fromHex(v.key)).verify(fromHex(v.message), fromHex(v.signature)), v.valid, v.name);
+    assert.equal(new VoteKey(fastCurves, fromHex(v.key)).verify(fromHex(v.message), fromHex(v.signature)), v.valid, v.name);
   }
 });
 
@@ -23,7 +24,7 @@ test('payers’ signatures of each kind, and every one with a flipped bit is ref
   for (const v of vectors) {
     const hash = fromHex(v.signHash);
     const signature = fromHex(v.signature);
-    assert.equal(recoverSender(hash, signature), v.sender, v.name);
+    assert.equal(recoverSender(fastCurves, hash, signature), v.sender, v.name);
     if (kinds.has(v.kind)) continue;
     kinds.add(v.kind);
     for (let bit = 0; bit < 8 * signature.length; bit++) {
@@ -31,7 +32,7 @@ test('payers’ signatures of each kind, and every one with a flipped bit is ref
       bad[bit >> 3]! ^= 1 << (bit & 7);
       let sender: Hex | null = null;
       try {
-        sender = recoverSender(hash, bad);
+        sender = recoverSender(fastCurves, hash, bad);
       } catch (error) {
         assert.equal(verdictOf(error), 'reject');
       }
@@ -44,7 +45,7 @@ test('payers’ signatures of each kind, and every one with a flipped bit is ref
 test('signatures of keychain keys and of no kind are refused', () => {
   const hash = new Uint8Array(32);
   for (const sig of [[], [3, 1, 2], [4, ...new Array<number>(85).fill(1)], [1, 2], [9], new Array<number>(2050).fill(2)]) {
-    assert.throws(() => recoverSender(hash, Uint8Array.from(sig)), { code: 'INVALID_FORMAT' });
+    assert.throws(() => recoverSender(fastCurves, hash, Uint8Array.from(sig)), { code: 'INVALID_FORMAT' });
   }
 });
 
@@ -74,7 +75,7 @@ test('QC file: the golden one however its JSON is written, and nothing that says
   const text = readFileSync(new URL('../../../fastpay/testdata/qc.json', import.meta.url), 'utf8');
   const vectors = golden<{ committees: { chain_id: number; epoch: number; start: number; end: number; members: { key: Hex; weight: number; node_key: Hex }[] }[]; qc: { committee: number } }>('fastpay/testdata/vectors.json');
   const v = vectors.committees[vectors.qc.committee]!;
-  const c = new Committee(BigInt(v.chain_id), BigInt(v.epoch), BigInt(v.start), BigInt(v.end), 0, v.members.map((m) => ({ key: m.key, weight: BigInt(m.weight), nodeKey: m.node_key })));
+  const c = new Committee(fastCurves, BigInt(v.chain_id), BigInt(v.epoch), BigInt(v.start), BigInt(v.end), 0, v.members.map((m) => ({ key: m.key, weight: BigInt(m.weight), nodeKey: m.node_key })));
   const parse = (raw: Uint8Array) => QC.parseFor(c, raw);
   const qc = parseQCFile(text, parse);
   assert.deepEqual(fileOf(qc), JSON.parse(text));

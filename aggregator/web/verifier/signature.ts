@@ -1,39 +1,42 @@
-import { p256 } from '@noble/curves/nist.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { concat, type Hex, toBigInt, toHex } from './bytes.ts';
+import type { Curves } from './curves.ts';
 import { invalid } from './errors.ts';
 import { sha256 } from './hash.ts';
 import { maxSignature } from './limits.ts';
 import { addressOf } from './transaction.ts';
 import { webAuthnDigest } from './webauthn.ts';
 
+const secp256k1Order = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+const p256Order = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
+
 /**
  * recoverSender verifies a payer's signature over a hash completely and returns the
  * account that made it: secp256k1 (65 bytes), P-256 (0x01…) or WebAuthn (0x02…). It throws
  * INVALID_FORMAT, for access keys (0x03, 0x04) too.
  */
-export function recoverSender(hash: Uint8Array, signature: Uint8Array): Hex {
+export function recoverSender(curves: Curves, hash: Uint8Array, signature: Uint8Array): Hex {
   try {
-    return toHex(recover(hash, signature));
+    return toHex(recover(curves, hash, signature));
   } catch (error) {
     throw invalid(`signature: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
-function recover(hash: Uint8Array, sig: Uint8Array): Uint8Array {
+function recover(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array {
   if (sig.length > maxSignature) throw new Error(`${sig.length} bytes, at most ${maxSignature} are possible`);
-  if (sig.length === 65) return recoverSecp256k1(hash, sig);
+  if (sig.length === 65) return recoverSecp256k1(curves, hash, sig);
   switch (sig[0]) {
     case 0x01: {
       if (sig.length !== 130) throw new Error(`p256 signature of ${sig.length} bytes, want 130`);
       const flag = sig[129]!;
       if (flag > 1) throw new Error(`pre-hash flag is ${flag}, want 0 or 1`);
-      return verifyP256(flag === 1 ? sha256(hash) : hash, sig.slice(1, 129));
+      return signerOfP256(curves, flag === 1 ? sha256(hash) : hash, sig.slice(1, 129));
     }
     case 0x02: {
       const body = sig.slice(1);
       if (body.length < 128) throw new Error('webauthn signature is too short');
-      return verifyP256(webAuthnDigest(body.slice(0, -128), hash), body.slice(-128));
+      return signerOfP256(curves, webAuthnDigest(body.slice(0, -128), hash), body.slice(-128));
     }
     case 0x03:
     case 0x04:
@@ -43,18 +46,17 @@ function recover(hash: Uint8Array, sig: Uint8Array): Uint8Array {
   }
 }
 
-function recoverSecp256k1(hash: Uint8Array, sig: Uint8Array): Uint8Array {
+function recoverSecp256k1(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array {
   const v = sig[64]!;
   if (v !== 27 && v !== 28) throw new Error(`recovery value v is ${v}, want 27 or 28`);
-  checkLowS(sig.slice(32, 64), secp256k1.Point.Fn.ORDER);
-  const parsed = secp256k1.Signature.fromBytes(sig.slice(0, 64), 'compact').addRecoveryBit(v - 27);
-  return addressOf(parsed.recoverPublicKey(hash).toBytes(false).slice(1));
+  checkLowS(sig.slice(32, 64), secp256k1Order);
+  return addressOf(curves.recoverSecp256k1(concat(Uint8Array.of(v - 27), sig.slice(0, 64)), hash).slice(1));
 }
 
-function verifyP256(digest: Uint8Array, rsxy: Uint8Array): Uint8Array {
+function signerOfP256(curves: Curves, digest: Uint8Array, rsxy: Uint8Array): Uint8Array {
   const xy = rsxy.slice(64);
-  checkLowS(rsxy.slice(32, 64), p256.Point.Fn.ORDER);
-  if (!p256.verify(rsxy.slice(0, 64), digest, concat(Uint8Array.of(4), xy), { prehash: false, lowS: true })) {
+  checkLowS(rsxy.slice(32, 64), p256Order);
+  if (!curves.verifyP256(rsxy.slice(0, 64), digest, concat(Uint8Array.of(4), xy))) {
     throw new Error('does not verify over the transaction');
   }
   return addressOf(xy);

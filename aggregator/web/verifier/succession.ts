@@ -4,6 +4,7 @@ import { invalid, Refusal } from './errors.ts';
 import { H } from './hash.ts';
 import { maxSuccession } from './limits.ts';
 import { Reader } from './rlp.ts';
+import { vaultSuccessorDigest, verifyVaultVote } from './vault.ts';
 
 /** Seat is what a network file says of a member beside its place in the committee. */
 export interface Seat {
@@ -25,7 +26,7 @@ export function parseSuccession(before: Committee, raw: Uint8Array): Succession 
   const content = r.raw();
   const words = r.all(before.members.length, (outer) => {
     const word = outer.list();
-    const parts = { signer: before.signer(word.uint()), signature: word.bytes(64) };
+    const parts = { signer: before.signer(word.uint()), signature: word.bytes(before.vault === null ? 64 : 128) };
     word.end();
     return parts;
   });
@@ -34,7 +35,11 @@ export function parseSuccession(before: Committee, raw: Uint8Array): Succession 
   const digest = H('succession', fromHex(before.id), H('proposal', content));
   words.forEach(({ signer, signature }, i) => {
     if (i > 0 && signer <= words[i - 1]!.signer) throw invalid(`succession: signatures do not ascend strictly by signer at ${i}`);
-    if (!before.verify(signer, digest, signature)) throw invalid(`succession: signature of member ${signer} does not verify`);
+    if (!before.verify(signer, digest, signature.subarray(0, 64))) throw invalid(`succession: signature of member ${signer} does not verify`);
+    // A second signature is for the contract, which would settle nothing of the successor's without it.
+    if (before.vault !== null && !verifyVaultVote(before.curves, before.members[signer]!.nodeKey, vaultSuccessorDigest(before, succession.committee), signature.subarray(64))) {
+      throw invalid(`succession: signature of member ${signer} for the vault does not verify`);
+    }
   });
   const weight = before.weightOf(words.map((w) => w.signer));
   if (weight < before.quorum) throw invalid(`succession weighs ${weight} of ${before.total}, the quorum is ${before.quorum}`);
@@ -75,7 +80,7 @@ function parseContent(before: Committee, content: Uint8Array): Succession {
   if (new Set(seats.map((s) => s.sponsor)).size !== members.length) throw invalid('proposal: want a sponsor of its own for each member');
   if (named && namedGas(named).length === 0) throw invalid('proposal: it names the gas that payments have anyway');
   try {
-    return { committee: new Committee(chainId, epoch, start, end, before.laneKind, members, named ?? usualGas, vault), seats };
+    return { committee: new Committee(before.curves, chainId, epoch, start, end, before.laneKind, members, named ?? usualGas, vault), seats };
   } catch (error) {
     throw invalid(`proposal: ${String(error)}`);
   }

@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
+import { fastCurves } from './curves.ts';
 import { fromBigInt, toBigInt } from './bytes.ts';
 import { bodyOf, usualGas } from './committee.ts';
 import { accountOf, Batch, Certificate, Committee, concat, encode, encodeEnvelope, type Envelope, fromHex, H, type Hex, idOf, Lane, type Member, QC, Raw, Reader, readEnvelope, signingHashOf, signTx, toHex, Tx, txIdOf, zeros } from './index.ts';
 import { hashesOf, levels } from './merkle.ts';
 import { signSecp256k1 } from './signature.ts';
+import { parseSuccession } from './succession.ts';
 import { addressOf } from './transaction.ts';
 import { vaultContext, verifyVaultVote } from './vault.ts';
 import { batchDigest } from './vote.ts';
@@ -20,15 +22,16 @@ interface Vectors {
   payments: { rlp: Hex; payout: boolean; context: Hex; tx_id: Hex; fastpay_tx: Hex }[];
   batch: { ids: Hex[]; root: Hex; digest: Hex; signature: Hex; bytes: Hex };
   qc: Hex;
+  change: { after: { id: Hex }; succession: Hex };
 }
 
 const vectors = JSON.parse(readFileSync(new URL('../../../fastpay/testdata/vault.json', import.meta.url), 'utf8')) as Vectors;
 
 const v = vectors.committee;
 const members = v.members.map((m): Member => ({ key: m.key, weight: BigInt(m.weight), nodeKey: m.node_key }));
-const vaultOf = (vault: Hex | null, of: readonly Member[]) => new Committee(BigInt(v.chain_id), BigInt(v.epoch), BigInt(v.start), BigInt(v.end), v.lane_kind, of, usualGas, vault);
+const vaultOf = (vault: Hex | null, of: readonly Member[]) => new Committee(fastCurves, BigInt(v.chain_id), BigInt(v.epoch), BigInt(v.start), BigInt(v.end), v.lane_kind, of, usualGas, vault);
 const c = vaultOf(vectors.vault, members);
-const ordinary = new Committee(c.chainId, c.epoch, c.start, c.end, 0, members.map((m) => ({ ...m, nodeKey: zeros })));
+const ordinary = new Committee(fastCurves, c.chainId, c.epoch, c.start, c.end, 0, members.map((m) => ({ ...m, nodeKey: zeros })));
 const committeeOf = (id: Hex) => [c, ordinary].find((known) => known.id === id)!;
 const parseTx = (raw: Uint8Array) => Tx.parse(raw, committeeOf, () => {});
 
@@ -88,14 +91,14 @@ test('a vote with a high s is refused, whoever’s address it leads to', () => {
   for (const [s, good] of [[half, true], [half + 1n, false]] as const) {
     const signature = concat(r, fromBigInt(s, 32));
     const key = secp256k1.Signature.fromBytes(signature, 'compact').addRecoveryBit(0).recoverPublicKey(digest);
-    assert.equal(verifyVaultVote(toHex(addressOf(key.toBytes(false).slice(1))), digest, signature), good);
+    assert.equal(verifyVaultVote(fastCurves, toHex(addressOf(key.toBytes(false).slice(1))), digest, signature), good);
   }
   const other = fromHex(vectors.batch.signature); // of the same member, by the other s
   const parity = other[32]! >> 7;
   other[32]! &= 0x7f;
   other.set(fromBigInt(secp256k1.Point.Fn.ORDER - toBigInt(other.slice(32)), 32), 32);
   other[32]! |= (1 - parity) << 7;
-  assert.equal(verifyVaultVote(vectors.voter, digest, other), false);
+  assert.equal(verifyVaultVote(fastCurves, vectors.voter, digest, other), false);
 });
 
 test('QC of a payment in a vault, and one with any byte changed is refused', () => {
@@ -134,5 +137,17 @@ test('committees that no vault can have', () => {
   ] as const) {
     assert.throws(() => vaultOf(vault, of), text);
   }
-  assert.throws(() => new Committee(c.chainId, c.epoch, c.start, c.end, 0, ordinary.members, usualGas, vectors.vault), /a vault belongs to/);
+  assert.throws(() => new Committee(fastCurves, c.chainId, c.epoch, c.start, c.end, 0, ordinary.members, usualGas, vectors.vault), /a vault belongs to/);
+});
+
+test('a succession in a vault needs both signatures of each member, and the same vault', () => {
+  const raw = fromHex(vectors.change.succession);
+  const { committee, seats } = parseSuccession(c, raw);
+  assert.deepEqual([committee.id, committee.vault, seats.length], [vectors.change.after.id, vectors.vault, committee.members.length]);
+  const changed = (at: number) => () => parseSuccession(c, flipped(raw, 8 * at));
+  const placeOf = (part: Hex) => Buffer.from(raw).indexOf(fromHex(part));
+  assert.throws(changed(raw.length - 1), /member 2 for the vault does not verify/);
+  assert.throws(changed(raw.length - 70), /member 2 does not verify/);
+  assert.throws(changed(placeOf(seats[0]!.sponsor)), /member 0 does not verify/);
+  assert.throws(changed(placeOf(vectors.vault)), /its money is in vault/);
 });

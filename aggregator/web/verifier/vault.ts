@@ -1,6 +1,7 @@
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { ascii, concat, fromBigInt, fromHex, type Hex, toHex } from './bytes.ts';
 import type { Committee, Member } from './committee.ts';
+import type { Curves } from './curves.ts';
 import type { Envelope } from './envelope.ts';
 import type { Hashes } from './merkle.ts';
 import { recoverSender } from './signature.ts';
@@ -92,15 +93,20 @@ export function vaultDigest(c: Committee, count: number, root: Uint8Array): Uint
   return keccak_256(words(k(ascii('allegro/v1/vault/votes')), c.id, BigInt(count), toHex(root)));
 }
 
+/** vaultSuccessorDigest is what members sign so that the contract knows who follows them. */
+export function vaultSuccessorDigest(old: Committee, next: Committee): Uint8Array {
+  return keccak_256(words(k(ascii('allegro/v1/vault/successor')), old.id, next.id));
+}
+
 /**
  * verifyVaultVote reports whether a signature in the short form of EIP-2098 is that of a
  * member's address: r, then s with the parity of y in its highest bit.
  */
-export function verifyVaultVote(voter: Hex, digest: Uint8Array, signature: Uint8Array): boolean {
+export function verifyVaultVote(curves: Curves, voter: Hex, digest: Uint8Array, signature: Uint8Array): boolean {
   const long = concat(signature, Uint8Array.of(27 + (signature[32]! >> 7)));
   long[32]! &= 0x7f;
   try {
-    return BigInt(recoverSender(digest, long)) === BigInt(voter);
+    return BigInt(recoverSender(curves, digest, long)) === BigInt(voter);
   } catch {
     return false;
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { fastCurves } from './curves.ts';
 import { Committee, encode, encodeEnvelope, type Envelope, fromHex, helloDigest, type Hex, Lane, laneOf, Network, type NetworkJSON, parseSuccession, QC, Raw, Reader, readEnvelope, signingHashOf, toHex, Tx, txIdOf } from './index.ts';
 import { headDigest } from './head.ts';
 import { fold, levels, pathOf } from './merkle.ts';
@@ -21,7 +22,7 @@ interface Vectors {
 const vectors = JSON.parse(readFileSync(new URL('../../../fastpay/testdata/vectors.json', import.meta.url), 'utf8')) as Vectors;
 
 const committees = vectors.committees.map((c) => new Committee(
-  BigInt(c.chain_id), BigInt(c.epoch), BigInt(c.start), BigInt(c.end), c.lane_kind,
+  fastCurves, BigInt(c.chain_id), BigInt(c.epoch), BigInt(c.start), BigInt(c.end), c.lane_kind,
   c.members.map((m) => ({ key: m.key, weight: BigInt(m.weight), nodeKey: m.node_key })),
   c.gas && { tip: BigInt(c.gas.tip), limit: BigInt(c.gas.limit) },
 ));

@@ -18,7 +18,7 @@ export function batchDigest(c: Committee, signer: number, count: number, root: U
 /** verifyRoot reports whether a member has signed the Merkle root of a batch. */
 function verifyRoot(c: Committee, signer: number, count: number, root: Uint8Array, signature: Uint8Array): boolean {
   const digest = batchDigest(c, signer, count, root);
-  return c.vault === null ? c.verify(signer, digest, signature) : verifyVaultVote(c.members[signer]!.nodeKey, digest, signature);
+  return c.vault === null ? c.verify(signer, digest, signature) : verifyVaultVote(c.curves, c.members[signer]!.nodeKey, digest, signature);
 }
 
 /** Certificate is a verified vote of one member for one payment. Immutable. */

@@ -16,6 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/aggregator/archive"
 	"github.com/allegro-p2p/allegro/aggregator/httpapi"
 	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/cmd/internal/clientapi"
 	"github.com/allegro-p2p/allegro/cmd/internal/otlp"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/home"
@@ -72,6 +73,8 @@ type Daemon struct {
 	aggregator *aggregator.Aggregator
 	pages      *httpapi.Server
 
+	clientAPI *clientapi.Server // nil unless a client serves it
+
 	shown shown
 
 	describer *document.Describer // of node and replica
@@ -80,6 +83,7 @@ type Daemon struct {
 	socket     string        // of the API; set before that is served
 	metricsURL string        // the same; empty if not served
 	httpURL    string        // the same
+	apiURL     string        // the same, of clientAPI
 	serving    chan struct{} // closed when the API is served and the node listens
 	drained    context.Context
 	drain      context.CancelFunc // ends the streams of the API
@@ -128,6 +132,9 @@ func New(ctx context.Context, h *home.Home, opts Options) (_ *Daemon, err error)
 		d.shown = kept{d.aggregator.Archive()}
 	}
 	d.describer = document.NewDescriber(d.File, d.Rules, d.node, d.replica)
+	if err := d.buildClientAPI(); err != nil {
+		return nil, err
+	}
 	d.peer.Health.Register("config", d.judgeConfig)
 	return d, nil
 }
@@ -183,6 +190,7 @@ func (d *Daemon) build() (err error) {
 	case p2p.RoleClient:
 		cfg := client.ConfigOn(d.peer)
 		cfg.Key, cfg.Accounts, cfg.Policy, cfg.Deliverer = d.AccountKey, d.OtherKeys, d.Policy, d.Deliverer
+		cfg.PaidInFull, cfg.DailyLimit = d.PaidInFull, d.DailyLimit
 		if d.client, err = client.New(cfg); err != nil {
 			return err
 		}

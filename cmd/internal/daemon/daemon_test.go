@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -402,7 +403,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 	// Who is told of orders, or why nobody can be.
 	told := func(d *Daemon) any {
 		in, err := d.home.Inputs(time.Now)
-		return fmt.Sprintf("%T %v", in.Deliverer, err)
+		return fmt.Sprintf("%T %t %v", in.Deliverer, in.PaidInFull, err)
 	}
 	// Whether new blocks are waited for at elsewhere, which announces none, or at the node itself.
 	elsewhere, err := net.Listen("tcp", "127.0.0.1:0")
@@ -450,6 +451,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		"chain.backups":   {w.url, fallback},
 		"chain.heads":     {"ws://" + elsewhere.Addr().String(), announced},
 		"client.account":  {another, self(func(s api.Self) any { return s.Account })},
+		"client.page":     {"https://pay.example", daemon(func(d *Daemon) any { return d.linkOf(new(client.KeptRequest)) })},
 		"client.all_accounts": {"true", func(t *testing.T, h *home.Home) any {
 			_, err := h.NewAccount("secret", home.RandomKDF)
 			require.NoError(t, err)
@@ -459,12 +461,20 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			defer func() { require.NoError(t, d.Close()) }()
 			return len(d.client.Accounts())
 		}},
-		"delivery.webhook": {"https://shop.example/orders", daemon(told)},
-		"delivery.command": {"true,--version", daemon(told)},
+		"delivery.webhook":      {"https://shop.example/orders", daemon(told)},
+		"delivery.paid_in_full": {"true", daemon(told)},
+		"delivery.command":      {"true,--version", daemon(told)},
 		"delivery.secret_file": {"other", func(_ *testing.T, h *home.Home) any {
 			h.Config().Delivery.Webhook = "https://shop.example/orders"
 			return told(&Daemon{home: h})
 		}},
+		"api.daily_limit": {"5", func(t *testing.T, h *home.Home) any {
+			var in home.Inputs
+			require.NoError(t, errors.Join(h.SaveNetwork(w.file), in.ReadNetwork(h)))
+			return in.DailyLimit
+		}},
+		"api.listen":                {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().ServesAPI() }},
+		"api.hosts":                 {"wallet.example", daemon(func(d *Daemon) any { return d.clientAPIConfig().Hosts })},
 		"aggregator.listen":         {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Aggregator.Listen }}, // see TestPortInUse
 		"aggregator.hosts":          {"board.example", daemon(func(d *Daemon) any { return d.httpConfig().Hosts })},
 		"aggregator.cors":           {"https://wallet.example", daemon(func(d *Daemon) any { return d.httpConfig().Origins })},

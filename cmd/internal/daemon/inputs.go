@@ -23,6 +23,11 @@ func Check(h *home.Home) (*netfile.File, error) {
 	if err := h.CheckLog(); err != nil {
 		return nil, err
 	}
+	if h.Config().ServesAPI() {
+		if _, err := h.Tokens(); err != nil {
+			return nil, err
+		}
+	}
 	spans, err := openSpans(context.Background(), h, "")
 	if err != nil {
 		return nil, err

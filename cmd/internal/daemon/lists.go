@@ -45,14 +45,23 @@ func partOf(r *http.Request, filters ...string) (p part, err error) {
 			return p, badRequest("cursor %q is none: take next_cursor of the page before", text)
 		}
 	}
-	for name, moment := range map[string]*time.Time{"since": &p.since, "until": &p.until} {
-		if text := q.Get(name); text != "" {
-			if *moment, err = document.ParseMoment(text); err != nil {
-				return p, badRequest("%s: %v", name, err)
-			}
+	p.since, p.until, err = periodOf(q.Get("since"), q.Get("until"))
+	return p, err
+}
+
+// periodOf reads two dates, of which an empty one is zero.
+func periodOf(from, to string) (since, until time.Time, err error) {
+	if from != "" {
+		if since, err = document.ParseMoment(from); err != nil {
+			return since, until, badRequest("since: %v", err)
 		}
 	}
-	return p, nil
+	if to != "" {
+		if until, err = document.ParseMoment(to); err != nil {
+			return since, until, badRequest("until: %v", err)
+		}
+	}
+	return since, until, nil
 }
 
 // cursorOf is where the next page begins, null if there is none.

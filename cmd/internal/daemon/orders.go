@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -29,11 +30,9 @@ func (d *Daemon) serveOrders(_ context.Context, r *http.Request) (any, error) {
 			return nil, err
 		}
 	}
-	state := orders.State(r.URL.Query().Get("state"))
-	switch state {
-	case "", orders.Waiting, orders.Accepted, orders.Reversed, orders.Final:
-	default:
-		return nil, badRequest("state %q: want waiting, accepted, reversed or final", state)
+	state, err := orders.ParseState(r.URL.Query().Get("state"))
+	if err != nil {
+		return nil, badRequest("%v", err)
 	}
 	page, err := d.client.Orders().Page(orders.Filter{State: state, Payee: payee, Since: p.since, Until: p.until, Limit: p.limit, Before: p.before})
 	doc := api.Orders{Schema: api.OrdersSchema, Orders: []api.Order{}, NextCursor: cursorOf(page.Next)}
@@ -75,6 +74,26 @@ func (d *Daemon) serveRedeliver(_ context.Context, r *http.Request) (any, error)
 	return d.showOrder(id)
 }
 
+// serveRedeliverAll tells messages of all orders again.
+func (d *Daemon) serveRedeliverAll(ctx context.Context, r *http.Request) (any, error) {
+	if d.client == nil {
+		return nil, d.wrongRole("being paid is")
+	}
+	var req api.RedeliverRequest
+	if err := json.NewDecoder(r.Body).Decode(&req); err != nil {
+		return nil, badRequest("reading the request: %v", err)
+	}
+	since, until, err := periodOf(req.Since, req.Until)
+	if err != nil {
+		return nil, err
+	}
+	n, err := d.client.Orders().RedeliverAll(ctx, orders.Redelivery{Since: since, Until: until, Taken: req.Taken})
+	if errors.Is(err, orders.ErrNobody) {
+		return nil, &api.Error{Status: http.StatusConflict, Code: api.CodeUsage, Message: err.Error()}
+	}
+	return api.Redelivered{Schema: api.RedeliveredSchema, Messages: n}, err
+}
+
 func (d *Daemon) showOrder(id fastpay.ID) (any, error) {
 	o, known, err := d.client.Orders().Show(id)
 	switch {
@@ -100,12 +119,14 @@ func (d *Daemon) orderDocument(o *orders.Order) api.Order {
 	doc := api.Order{
 		Schema: api.OrderSchema, TxID: o.ID.Hex(), Payer: o.Payer.Hex(), Payee: o.Payee.Hex(), Asset: o.Asset.Hex(), Amount: o.Amount.Dec(),
 		State: o.State, Stage: o.Stage, At: o.Decision.At, Rule: o.Decision.Rule, Reason: o.Decision.Reason, Messages: []api.OrderMessage{},
+		Transfer: o.Transfer,
 	}
 	if a, ok := d.File.AssetByAddress(o.Asset); ok {
 		doc.Symbol, doc.Decimals = &a.Symbol, &a.Decimals
 	}
 	if o.Note != (common.Hash{}) {
 		doc.NoteHash = document.OrNull(o.Note.Hex())
+		doc.NoteText = document.OrNull(o.NoteText)
 	}
 	if o.Match != nil {
 		doc.Request = o.Match.Document()

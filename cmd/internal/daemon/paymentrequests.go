@@ -141,7 +141,7 @@ func (d *Daemon) requestDocument(kept *client.KeptRequest) (api.PaymentRequest, 
 	doc := api.PaymentRequest{
 		Schema: api.PaymentRequestSchema, URI: r.String(), Network: r.Network.Hex(), Payee: r.Payee.Hex(), Asset: r.Asset.Hex(),
 		Amount: r.Amount.Dec(), Paid: paid.Dec(), InFull: !paid.Lt(&r.Amount), Note: r.Note, NoteHash: fastpay.NoteHash(r.Note).Hex(), Expired: kept.Expired(d.opts.Now()),
-		Removed: kept.Removed, Peers: document.List(r.Peers), Made: document.Micros(kept.Made),
+		Removed: kept.Removed, Peers: document.List(r.Peers), Made: document.Micros(kept.Made), Link: d.linkOf(kept),
 	}
 	if a, ok := d.File.AssetByAddress(r.Asset); ok {
 		doc.Symbol, doc.Decimals = &a.Symbol, &a.Decimals
@@ -150,6 +150,15 @@ func (d *Daemon) requestDocument(kept *client.KeptRequest) (api.PaymentRequest, 
 		doc.Expires = document.Decimal(r.Expires)
 	}
 	return doc, err
+}
+
+// linkOf is the link to a request's page, nil if the config names no page.
+func (d *Daemon) linkOf(kept *client.KeptRequest) *string {
+	page := d.home.Config().Client.Page
+	if page == "" {
+		return nil
+	}
+	return new(kept.Link(page))
 }
 
 // orderOfRequest makes an order of what a payment request asks for.

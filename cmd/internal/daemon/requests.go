@@ -311,7 +311,9 @@ func (d *Daemon) serveQC(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.find(ctx, id)
+	if r.URL.Query().Get("held") != "true" {
+		d.find(ctx, id)
+	}
 	rec, known, err := d.shown.Record(id)
 	switch {
 	case err != nil:

@@ -39,7 +39,7 @@ func (d *Daemon) self() api.Self {
 		doc.VaultKey, _ = api.VaultKeyOf(d.VoteKey) // one key of 2^128 has none
 	}
 	if d.client != nil {
-		running.Paying = new(true)
+		running.Paying, running.APIURL = new(true), d.apiURL
 		if at := slices.IndexFunc(standing, func(c health.Condition) bool { return c.Name == "account" }); at >= 0 {
 			running.Paying, running.WhyNot = new(false), &standing[at].Text
 		}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"net/http"
 	"os"
@@ -49,6 +48,10 @@ func (d *Daemon) serve(ctx context.Context) (err error) {
 	if err != nil {
 		return errors.Join(err, socket.Close(), closeIfOpen(metrics))
 	}
+	shop, err := d.listenClientAPI(ctx)
+	if err != nil {
+		return errors.Join(err, socket.Close(), closeIfOpen(metrics), closeIfOpen(page))
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	d.api = serveOn(ctx, g, socket, d.routes())
 	if metrics != nil {
@@ -56,6 +59,9 @@ func (d *Daemon) serve(ctx context.Context) (err error) {
 		mux.Handle("GET /metrics", d.metricsHandler())
 		mux.HandleFunc("GET "+api.RouteReady, d.serveReady)
 		serveOn(ctx, g, metrics, mux)
+	}
+	if shop != nil {
+		g.Go(func() error { return d.clientAPI.Serve(ctx, shop) })
 	}
 	if page != nil {
 		g.Go(func() error { return d.pages.Serve(ctx, page) })
@@ -101,26 +107,6 @@ func closeIfOpen(l net.Listener) error {
 		return nil
 	}
 	return l.Close()
-}
-
-// listenAPI opens the API's socket. A socket that a killed process left behind is in
-// the way; the home's lock says that nobody listens there.
-func (d *Daemon) listenAPI() (net.Listener, error) {
-	path, err := d.home.SocketPath()
-	if err != nil {
-		return nil, err
-	}
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("removing the socket of an earlier run: %w", err)
-	}
-	listener, err := net.Listen("unix", path)
-	if err != nil {
-		return nil, fmt.Errorf("the API cannot be served: %w", err)
-	}
-	if err := errors.Join(os.Chmod(path, 0o600), d.home.Own(path)); err != nil {
-		return nil, errors.Join(fmt.Errorf("keeping others from the API: %w", err), listener.Close())
-	}
-	return listener, nil
 }
 
 // serveOn serves until ctx ends, then lets requests finish for a moment.
@@ -188,6 +174,7 @@ func (d *Daemon) routes() http.Handler {
 	post(api.RoutePayments, d.servePay)
 	get(api.RoutePayment, d.servePayment)
 	get(api.RouteWhy, d.serveWhy)
+	get(api.RouteNote, d.serveNote)
 	get(api.RouteQC, d.serveQC)
 	get(api.RouteRequests, d.serveRequests)
 	post(api.RouteRequests, d.serveAsk)
@@ -196,6 +183,11 @@ func (d *Daemon) routes() http.Handler {
 	get(api.RouteOrders, d.serveOrders)
 	get(api.RouteOrder, d.serveOrder)
 	post(api.RouteRedeliver, d.serveRedeliver)
+	post(api.RouteRedeliverAll, d.serveRedeliverAll)
+	mux.HandleFunc("GET "+api.RouteExport, d.serveExport)
+	get(api.RouteInvoices, d.serveInvoices)
+	get(api.RouteInvoice, d.serveInvoice)
+	post(api.RouteRefunds, d.serveRefund)
 	mux.HandleFunc("GET "+api.RouteWatch, d.stream(d.serveWatch))
 	mux.HandleFunc("GET "+api.RouteTail, d.stream(d.serveTail))
 	mux.Handle("GET "+api.RouteMetrics, d.metricsHandler())

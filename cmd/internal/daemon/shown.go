@@ -32,7 +32,7 @@ var (
 type kept struct{ *archive.Archive }
 
 func (k kept) Records(f replica.Filter) (replica.Page, error) {
-	page, err := k.Archive.Records(archive.Filter(f))
+	page, err := k.Archive.Records(archive.Filter{Stage: f.Stage, Address: f.Address, Since: f.Since, Until: f.Until, Limit: f.Limit, Before: f.Before})
 	return replica.Page(page), err
 }
 

@@ -46,7 +46,7 @@ func (d *Daemon) seatProof(doc *api.Self) *string {
 	if d.validator == nil || doc.Account == nil {
 		return nil
 	}
-	return new(hex.EncodeToString(netfile.SignSeat(d.Rules.ChainID(), api.MemberOf(doc), d.VoteKey)))
+	return new(hex.EncodeToString(netfile.SignSeat(d.Rules.ChainID(), api.MemberOf(doc, d.File.Chain.Lane), d.VoteKey)))
 }
 
 func (d *Daemon) serveSuccession(context.Context, *http.Request) (any, error) {

@@ -6,10 +6,10 @@ import (
 	"io"
 	"os"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 const (
@@ -105,11 +105,11 @@ type FreeSpace struct {
 }
 
 func measureSpace(dir string) FreeSpace {
-	var st syscall.Statfs_t
-	if err := syscall.Statfs(dir, &st); err != nil {
+	usage, err := vfs.Default.GetDiskUsage(dir)
+	if err != nil {
 		return FreeSpace{Dir: dir, Err: fmt.Errorf("looking at %s: %w", dir, err)}
 	}
-	return FreeSpace{Dir: dir, Bytes: uint64(st.Bavail) * uint64(st.Bsize)}
+	return FreeSpace{Dir: dir, Bytes: usage.AvailBytes}
 }
 
 // Space judges the free space.

@@ -1,12 +1,11 @@
 package doctor
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 
 	"github.com/allegro-p2p/allegro/internal/home"
-	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/internal/private"
 )
 
 // Private is a file or folder that is for its owner alone.
@@ -45,21 +44,21 @@ func measurePermissions(h *home.Home) []Private {
 func Permissions(all []Private) []Finding {
 	var out []Finding
 	for _, p := range all {
-		want := 600
-		if p.Mode.IsDir() {
-			want = 700
+		var exposure string
+		if p.Err == nil {
+			exposure, p.Err = private.Exposure(p.Path, p.Mode)
 		}
-		remedy := fmt.Sprintf("chmod %d %s", want, shell.Word(p.Path))
+		remedy := private.Remedy(p.Path, p.Mode.IsDir())
 		switch {
 		case p.Err != nil:
 			out = append(out, bad(Red, "permissions", "give it to the user that runs the peer", "%v", p.Err))
-		case p.Mode.Perm()&0o077 == 0 && p.Owner != "":
+		case exposure == "" && p.Owner != "":
 			out = append(out, bad(Yellow, "permissions", "give it to the home's owner with chown", "%s belongs to %s, the home to another user, whose peer cannot open it", p.Path, p.Owner))
-		case p.Mode.Perm()&0o077 == 0:
+		case exposure == "":
 		case p.Secret:
-			out = append(out, bad(Red, "permissions", remedy+", and take a new key if somebody may have read it", "%s has mode %04o: others can read a secret", p.Path, p.Mode.Perm()))
+			out = append(out, bad(Red, "permissions", remedy+", and take a new key if somebody may have read it", "%s %s: others can read a secret", p.Path, exposure))
 		default:
-			out = append(out, bad(Yellow, "permissions", remedy, "%s has mode %04o: others can look into it", p.Path, p.Mode.Perm()))
+			out = append(out, bad(Yellow, "permissions", remedy, "%s %s: others can look into it", p.Path, exposure))
 		}
 	}
 	if len(out) == 0 {

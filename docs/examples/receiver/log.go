@@ -7,6 +7,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 
@@ -36,13 +37,20 @@ func openLog(path string) (_ *orderLog, err error) {
 	if l.file, err = os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
 		return nil, err
 	}
-	folder, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return nil, err
+	// What an earlier run has written and not synced is no reason to acknowledge it now.
+	return l, errors.Join(os.Truncate(path, int64(len(whole))), l.file.Sync(), syncFolder(filepath.Dir(path)))
+}
+
+// syncFolder makes sure that a new file is there after a crash.
+func syncFolder(dir string) error {
+	if runtime.GOOS == "windows" {
+		return nil // it syncs the name with the file
 	}
-	// What an earlier run has written and not synced is no reason to acknowledge it now. A new
-	// file is there after a crash once its folder is synced.
-	return l, errors.Join(l.file.Truncate(int64(len(whole))), l.file.Sync(), folder.Sync(), folder.Close())
+	folder, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(folder.Sync(), folder.Close())
 }
 
 // note makes a message durable, and reports false for one that is known. What the disk does

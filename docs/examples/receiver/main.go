@@ -1,5 +1,5 @@
 // Command receiver is an example: the shop's program that is told of orders by webhook. It
-// believes the network file alone.
+// believes the network file alone, and about ordinary transfers the node that -chain names.
 //
 //	receiver -network network.toml -secret webhook.secret -payee 0x… -orders orders.log -listen 127.0.0.1:8080
 //
@@ -7,6 +7,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/webhook"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -33,6 +35,7 @@ func run(args []string, out io.Writer) error {
 	payee := flags.String("payee", "", "`ADDRESS` of the shop")
 	ordersPath := flags.String("orders", "orders.log", "`FILE` of what was told")
 	address := flags.String("listen", "127.0.0.1:8080", "`ADDRESS` to listen at; TLS is the business of a proxy before it")
+	node := flags.String("chain", "", "`URL` of a chain node; without one, ordinary transfers are refused")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -59,12 +62,19 @@ func run(args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	var chain *tempo.Chain
+	if *node != "" {
+		if chain, err = tempo.Dial(context.Background(), *node, tempo.Options{Vault: rules.Committees()[0].Vault()}); err != nil {
+			return err
+		}
+		defer chain.Close()
+	}
 	listener, err := net.Listen("tcp", *address)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "listening at http://%s\n", listener.Addr())
-	server := &http.Server{ReadTimeout: webhook.Timeout, Handler: &shop{verifier, rules, common.HexToAddress(*payee), told, out}}
+	server := &http.Server{ReadTimeout: webhook.Timeout, Handler: &shop{verifier, rules, chain, common.HexToAddress(*payee), told, out}}
 	return server.Serve(listener)
 }
 
@@ -72,6 +82,7 @@ func run(args []string, out io.Writer) error {
 type shop struct {
 	verifier *webhook.Verifier
 	rules    *fastpay.Rules
+	chain    *tempo.Chain // nil: there is none
 	payee    common.Address
 	told     *orderLog
 	out      io.Writer
@@ -86,7 +97,7 @@ func (s *shop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	d, err := s.verifier.Verify(r.Header, body)
 	if err == nil {
-		_, err = webhook.Prove(s.rules, s.payee, d)
+		err = s.prove(r.Context(), d)
 	}
 	switch {
 	case errors.Is(err, webhook.ErrSignature), errors.Is(err, webhook.ErrTimestamp):

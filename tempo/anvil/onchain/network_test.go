@@ -302,6 +302,7 @@ func (n *network) told(id fastpay.ID) (out []*testnet.Peer) {
 func (n *network) waits(id fastpay.ID) {
 	n.t.Helper()
 	for _, p := range n.told(id) {
+		n.wait(p, "the QC", func(b *fastpay.Board) bool { return b.Proved(id) }) // the payee can have it first
 		p.Replica.Read(func(b *fastpay.Board) {
 			require.Contains(n.t, []fastpay.Stage{fastpay.StageCertified, fastpay.StageQueuedOnchain}, b.Stage(id), p.Name)
 		})

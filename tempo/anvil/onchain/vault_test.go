@@ -34,6 +34,8 @@ type safe struct {
 	eth   *ethclient.Client
 	payer *ecdsa.PrivateKey // pays the fees of what a test sends: a stranger
 	sent  uint64            // transactions of a test's own
+	tip   uint64            // that they offer, in attodollars per gas
+	fees  common.Address    // the token that they pay in
 
 	signers map[string]validator.VaultSigner // what members vote with, by name
 }
@@ -41,8 +43,14 @@ type safe struct {
 // inVault starts a network on an anvil, whose clients have their money in a vault.
 func inVault(t *testing.T, change func(*testnet.Config)) *safe {
 	t.Helper()
+	return inVaultOn(t, t4, change)
+}
+
+// inVaultOn does that on another chain.
+func inVaultOn(t *testing.T, on chain, change func(*testnet.Config)) *safe {
+	t.Helper()
 	signers := make(map[string]validator.VaultSigner)
-	n := start(t, t4, func(cfg *testnet.Config) {
+	n := start(t, on, func(cfg *testnet.Config) {
 		cfg.Lane = netfile.VaultLane
 		edit := cfg.EditValidator
 		cfg.EditValidator = func(name string, c *validator.Config) {
@@ -62,7 +70,7 @@ func inVault(t *testing.T, change func(*testnet.Config)) *safe {
 	eth, err := ethclient.DialContext(n.ctx, n.url)
 	require.NoError(t, err)
 	t.Cleanup(eth.Close)
-	return &safe{network: n, eth: eth, payer: n.stranger(), signers: signers}
+	return &safe{network: n, eth: eth, payer: n.stranger(), fees: testnet.FeeToken, signers: signers}
 }
 
 // send sends calls of somebody's, for which the payer pays. Each has a nonce key of its own, so that none waits for another.
@@ -71,13 +79,15 @@ func (s *safe) send(from *ecdsa.PrivateKey, gas uint64, calls ...tx76.Call) comm
 	s.sent++
 	tx := &tx76.Transaction{
 		ChainID: s.Committee().ChainID(), MaxFeePerGas: uint256.Int(s.File().Fees.MaxFeePerGas[0]), Gas: gas, Calls: calls,
-		NonceKey: *uint256.NewInt(1_000 + s.sent), FeeToken: &testnet.FeeToken, Sponsored: from != s.payer,
+		NonceKey: *uint256.NewInt(1_000 + s.sent), FeeToken: &s.fees, Sponsored: from != s.payer,
 	}
+	tx.MaxPriorityFeePerGas.SetUint64(s.tip)
+	tx.MaxFeePerGas.AddUint64(&tx.MaxFeePerGas, s.tip)
 	var err error
 	tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), from)
 	require.NoError(s.t, err)
 	if tx.Sponsored {
-		return s.sponsor(s.payer, crypto.PubkeyToAddress(from.PublicKey), tx)
+		require.NoError(s.t, tx.SignSponsor(crypto.PubkeyToAddress(from.PublicKey), s.payer))
 	}
 	hash, err := s.chain.Send(s.ctx, tx.Encode())
 	require.NoError(s.t, err)
@@ -128,17 +138,23 @@ func (s *safe) final() (final fastpay.Block) {
 // the contract makes of that.
 func (s *safe) collude(name string, env fastpay.Envelope) vault.Result {
 	s.t.Helper()
+	signature, err := tx76.SignSecp256k1(s.Committee().TxID(&env), s.accounts[name])
+	require.NoError(s.t, err)
+	return s.colludeFor(env, signature)
+}
+
+// colludeFor is collude for a payment with any signature.
+func (s *safe) colludeFor(env fastpay.Envelope, signature []byte) vault.Result {
+	s.t.Helper()
 	c := s.Committee()
 	id := c.TxID(&env)
-	signature, err := tx76.SignSecp256k1(id, s.accounts[name])
-	require.NoError(s.t, err)
 	payment := vault.Payment{
 		Asset: env.Asset, From: env.Sender, Seq: env.Seq, To: env.Recipient, Amount: env.Amount.ToBig(), Payout: env.Payout,
 		ValidBefore: env.ValidBefore, Context: env.VaultContext(), Signature: signature,
 	}
 	var votes []vault.Vote
 	for i := range c.Len() {
-		vote, err := s.signers[s.File().MemberName(c.ID(), i)].SignVaultVotes(s.ctx, c, 1, c.ListRoot([]fastpay.ID{id}))
+		vote, err := s.signers[s.File().MemberName(c.ID(), i)].SignList(s.ctx, c, []fastpay.ID{id})
 		require.NoError(s.t, err)
 		votes = append(votes, vault.Vote{Signer: big.NewInt(int64(i)), R: common.Hash(vote[:32]), Vs: common.Hash(vote[32:])})
 	}
@@ -177,6 +193,33 @@ func (s *safe) list(holder string, ids ...fastpay.ID) *settlement.List {
 func (s *safe) settle(by *ecdsa.PrivateKey, list *settlement.List) common.Hash {
 	s.t.Helper()
 	return s.send(by, list.Gas(), tx76.Call{To: &s.vault, Input: list.Input()})
+}
+
+// backing is that of a vault at the newest block.
+func (s *safe) backing(of common.Address) tempo.Backing {
+	s.t.Helper()
+	chain, err := tempo.Dial(s.ctx, s.url, tempo.Options{Vault: of})
+	require.NoError(s.t, err)
+	defer chain.Close()
+	head, err := chain.Header(s.ctx, tempo.Latest)
+	require.NoError(s.t, err)
+	backing, err := chain.Backing(s.ctx, head, testnet.Asset)
+	require.NoError(s.t, err)
+	return backing
+}
+
+// waitDecided waits until every peer decides by what the chain has now. A Board can hear of a final block a moment before
+// those who decide do, so it waits for one more.
+func (s *safe) waitDecided() {
+	s.t.Helper()
+	s.waitFinal()
+	var seen uint64
+	for _, p := range s.Peers {
+		p.Replica.Read(func(b *fastpay.Board) { seen = max(seen, b.Finalized().Number) })
+	}
+	for _, p := range s.Peers {
+		s.wait(p, "the next final block", func(b *fastpay.Board) bool { return b.Finalized().Number > seen })
+	}
 }
 
 // outside requires what clients have outside the vault, in dollars.

@@ -5,23 +5,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
-// Section 11 of docs/spec.md has rules for networks whose money is in a vault. These tests show what goes wrong without
-// each; others beside them show that peers keep to it.
-//
-//	a  TestVaultWantsVotesForEachPayment
-//	b  TestVaultPayout
-//	c  TestVaultExitBeforeAPayment
-//	d  TestVaultPaymentThatOutlivesAnExit
-//	e  TestVaultIsNoPayee
-//	f  TestVaultSlotIsUsedAgain
-//	g  TestVaultPayeeWhoRefuses of testnet, on a chain that has receive policies
-//	h  TestVaultRefuses of tempo/conformance: a payment that an access key has signed is worth nothing
+// Section 11 of docs/spec.md has rules for networks whose money is in a vault, and names the test of each. The tests show
+// that peers keep to a rule, and what goes wrong where members collude against it.
 
 // A payment that stands on another one does not certify it: without votes of its own the contract refuses that, and then
 // all above it.
@@ -69,6 +64,49 @@ func TestVaultIsNoPayee(t *testing.T) {
 	require.ErrorIs(t, err, fastpay.InvalidFormat)
 	require.Equal(t, vault.Settled, s.collude("alice", lost))
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 5})
+}
+
+// Nobody pays another vault either, not even at an address that was paid before the vault was made. What is paid out to it
+// is in none of its accounts.
+func TestVaultPaysNoOtherVault(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	order := s.order("bob", 1)
+	order.To = crypto.CreateAddress(crypto.PubkeyToAddress(s.payer.PublicKey), 0)
+	first, err := s.Peer("alice").Client.Pay(s.ctx, order)
+	require.NoError(t, err)
+	s.ends(first, fastpay.StageFinalized)
+	require.True(t, s.done(s.send(s.payer, 29_000_000, tx76.Call{Input: vault.EncodeCreation(settlement.CommitteeOf(s.Committee()), 1)})))
+	s.waitDecided()
+
+	_, err = s.Peer("alice").Client.Pay(s.ctx, order)
+	require.ErrorIs(t, err, fastpay.NotPaymentTx)
+	require.ErrorContains(t, err, "the payee is a vault")
+	lost := s.envelope("alice", "bob", 10)
+	lost.Seq, lost.Prev, lost.Recipient, lost.Payout = 1, first, order.To, true
+	s.refused(fastpay.NotPaymentTx, s.sign("alice", lost))
+
+	require.Equal(t, vault.Settled, s.collude("alice", lost))
+	backing := s.backing(order.To)
+	require.EqualValues(t, 10*testnet.Dollar, backing.Held.Uint64())
+	require.True(t, backing.Owed.IsZero())
+}
+
+// Members take no signature by an access key. If they did, Bob would hold a certificate that the contract refuses.
+func TestVaultTakesNoAccessKey(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	env := s.envelope("alice", "bob", 10)
+	id := s.Committee().TxID(&env)
+	inner, err := tx76.SignSecp256k1(crypto.Keccak256Hash([]byte{4}, id[:], env.Sender[:]), s.payer)
+	require.NoError(t, err)
+	signature := slices.Concat([]byte{4}, env.Sender[:], inner)
+	rules, err := s.File().Rules()
+	require.NoError(t, err)
+	_, err = rules.NewTx(env, signature)
+	require.ErrorContains(t, err, "keychain key")
+	require.Equal(t, vault.Signature, s.colludeFor(env, signature))
+	s.balances(map[string]uint64{"alice": 15, "bob": 5})
 }
 
 // A payment that no block took in time frees its slot, for one of another generation. The contract knows nothing of those:

@@ -1,16 +1,21 @@
 package onchain_test
 
 import (
+	"context"
+	"sync/atomic"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator"
 	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
@@ -22,9 +27,7 @@ func TestVaultPayeeSettlesAlone(t *testing.T) {
 	s.hold(testnet.FeeToken, s.accounts["bob"], 100*testnet.Dollar)
 	s.swallow(true)
 	t1 := s.pay("alice", "bob", 10)
-	for _, p := range s.validators() {
-		require.NoError(t, p.Stop())
-	}
+	s.stopValidators()
 
 	s.payer = s.accounts["bob"]
 	settled := s.settle(s.payer, s.list("bob", t1))
@@ -56,9 +59,7 @@ func TestVaultPayeeSettlesWhatItStandsOn(t *testing.T) {
 		order, _, err := carol.Client.Orders().Show(t2)
 		return err == nil && order.State == orders.Accepted
 	})
-	for _, p := range s.validators() {
-		require.NoError(t, p.Stop())
-	}
+	s.stopValidators()
 	list := new(settlement.List)
 	for _, id := range []fastpay.ID{t1, t2} {
 		qc, err := carol.Client.QC(id)
@@ -70,18 +71,37 @@ func TestVaultPayeeSettlesWhatItStandsOn(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
 
+// shutNode refuses transactions until it is opened.
+type shutNode struct {
+	*tempo.Chain
+	open *atomic.Bool
+}
+
+func (n shutNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
+	if n.open.Load() {
+		return n.Chain.Send(ctx, raw)
+	}
+	return common.Hash{}, tempo.ErrUnreachable
+}
+
 // TestVaultStrangerSettles lets a stranger settle both payments before the validators' own lists, which are in the same
 // block and find nothing left to do.
 func TestVaultStrangerSettles(t *testing.T) {
 	t.Parallel()
-	s := inVault(t, nil)
-	s.swallow(true)
-	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
+	var open atomic.Bool
+	s := inVault(t, func(cfg *testnet.Config) {
+		edit := cfg.EditValidator
+		cfg.EditValidator = func(name string, c *validator.Config) {
+			edit(name, c)
+			c.Chain = shutNode{c.Chain.(*tempo.Chain), &open}
+		}
+	})
 	s.halt()
+	s.waitLatest()
+	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
 	first := s.settle(s.payer, s.list("carol", t1, t2))
-	before := s.submissions()
-	s.swallow(false)
-	s.waitSubmissions(before + 2) // beside the stranger's, which waits for a block
+	open.Store(true)
+	s.waitSubmissions(2) // beside the stranger's, which waits for a block
 	s.resume()
 	for _, id := range []fastpay.ID{t1, t2} {
 		evidence := s.ends(id, fastpay.StageFinalized)
@@ -123,4 +143,27 @@ func TestVaultPayout(t *testing.T) {
 	s.refused(fastpay.InvalidParentQC, s.sign("bob", twice))
 	require.Equal(t, vault.Funds, s.collude("bob", twice))
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 5})
+}
+
+// TestVaultGasOfPayouts makes a list of payouts to people who have nothing outside yet: the gas that it names is enough.
+func TestVaultGasOfPayouts(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, func(cfg *testnet.Config) { cfg.Clients = testnet.SceneAccounts(12) })
+	s.swallow(true)
+	alice, list := s.Clients()[0], new(settlement.List)
+	for _, payee := range s.Clients()[1:] {
+		order := s.order(payee.Name, 1)
+		order.Payout = true
+		id, err := alice.Client.Pay(s.ctx, order)
+		require.NoError(t, err)
+		_, err = alice.Client.Wait(s.ctx, id, fastpay.StageCertified)
+		require.NoError(t, err)
+		qc, err := alice.Client.QC(id)
+		require.NoError(t, err)
+		require.True(t, list.Add(qc, false)) // they have accounts inside
+	}
+	require.True(t, s.done(s.settle(s.payer, list)))
+	for _, payee := range s.Clients()[1:] {
+		s.outside(map[string]uint64{payee.Name: 1})
+	}
 }

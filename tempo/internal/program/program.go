@@ -9,7 +9,6 @@ import (
 	"io"
 	"os/exec"
 	"sync"
-	"syscall"
 	"time"
 )
 
@@ -37,12 +36,8 @@ func Start(ctx context.Context, name, path string, args []string, out io.Writer)
 	p := &Process{name: name, cancel: cancel, done: make(chan struct{}), out: &output{next: out}}
 	cmd := exec.CommandContext(ctx, path, args...)
 	cmd.Stdout, cmd.Stderr = p.out, p.out
-	// A session of its own: an interrupt of this terminal is not for it, and a script that a package
-	// manager puts in front of the program is ended together with it.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.WaitDelay = stopGrace
-	if err := cmd.Start(); err != nil {
+	if err := startApart(cmd); err != nil {
 		cancel()
 		return nil, fmt.Errorf("starting %s: %w", name, err)
 	}

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { parseEvents } from './stream.ts';
 import type {
-  Account, ChainHead, Committee, Condition, DemoAccount, NetworkJSON, Payment, PaymentPage, Peer, Prepared, Submitted, Topic,
+  Account, ChainHead, Committee, Condition, DemoAccount, DemoTakeBack, Head, NetworkJSON, Payment, PaymentPage, Peer, Prepared, Received, Submitted, Topic,
 } from './documents.ts';
 
 /** Beside the page, which a proxy may serve below a path of its own. */
@@ -37,13 +37,13 @@ export class APIError extends Error {
 const UNREACHABLE = 'UNREACHABLE';
 
 async function request(path: string, init: RequestInit = {}, timeout = TIMEOUT_MS): Promise<Response> {
-  if (cut.value) throw new APIError(0, UNREACHABLE, 'This page asks no aggregator.', null);
+  if (cut.value) throw new APIError(0, UNREACHABLE, 'This page is not connected to an aggregator.', null);
   let response: Response;
   try {
     response = await fetch(BASE + path, { ...init, signal: AbortSignal.timeout(timeout) });
   } catch (cause) {
     const late = cause instanceof DOMException && cause.name === 'TimeoutError';
-    throw new APIError(0, UNREACHABLE, late ? `The aggregator gave no answer for ${timeout / 1000} s.` : 'The aggregator does not answer.', null);
+    throw new APIError(0, UNREACHABLE, late ? `The aggregator did not answer within ${timeout / 1000} s.` : 'The aggregator does not answer.', null);
   }
   if (response.ok) return response;
   throw await problemOf(response);
@@ -72,16 +72,30 @@ async function post<T>(path: string, body: unknown, timeout?: number): Promise<T
   return (await (await request(path, init, timeout)).json()) as T;
 }
 
+/** How many payments are asked for at once: about two seconds at 64 kbit/s. */
+export const PAGE = 20;
+
+/** The parameters of GET /payments. */
+export type Filter = Partial<Record<'address' | 'block' | 'hash' | 'cursor' | 'since' | 'until', string>>;
+
 export const network = () => get<NetworkJSON>('/network');
-export const chainHead = () => get<ChainHead>('/chain/head');
 export const committee = () => get<Committee>('/committee');
-export const payments = (limit: number) => get<PaymentPage>(`/payments?limit=${limit}`);
+export const payments = (filter: Filter = {}) => get<PaymentPage>(`/payments?${new URLSearchParams({ limit: String(PAGE), ...filter }).toString()}`);
 export const payment = (id: string) => get<Payment>(`/payments/${id}`);
 export const account = (address: string) => get<Account>(`/accounts/${address}`);
+export const received = (address: string, query: Record<'asset' | 'memo' | 'since', string>) => get<Received>(`/accounts/${address}/received?${new URLSearchParams(query).toString()}`);
 export const peers = async () => (await get<{ peers: Peer[] }>('/p2p/peers')).peers;
 export const topics = async () => (await get<{ topics: Topic[] }>('/p2p/topics')).topics;
 export const health = async () => (await get<{ conditions: Condition[] }>('/health')).conditions;
+export const heads = async (from: number, limit: number) => (await get<{ heads: Head[] }>(`/chain/heads?from=${from}&limit=${limit}`)).heads;
+export const takeBack = () => get<DemoTakeBack>('/demo/take-back');
 export const self = () => get<{ peer_id: string; addresses: string[] }>('/p2p/self');
+
+/** The newest block, and the Date of that answer in Unix milliseconds, NaN if it has none. */
+export async function chainHead(): Promise<ChainHead & { date: number }> {
+  const response = await request('/chain/head');
+  return { ...((await response.json()) as ChainHead), date: Date.parse(response.headers.get('Date') ?? '') };
+}
 
 /** The text of a payment's QC file, as the command line writes it. */
 export const qcFile = async (id: string) => (await request(`/payments/${id}/qc`)).text();
@@ -112,8 +126,11 @@ export const prepare = (order: Order) => post<Prepared>('/payments/prepare', { .
 export const submit = (signedTx: string, envelope: string, waitMS: number) =>
   post<Submitted>(`/submit-raw-tx?wait=certified&timeout_ms=${waitMS}`, { signed_tx: signedTx, envelope }, waitMS + TIMEOUT_MS);
 
+/** A scene in a vault waits for several final blocks, which may be 12 s apart. */
+const SCENE_MS = 300_000;
+
 /** Plays the demo's scene; its events come as they happen until one ends it. */
 export async function playScene(onEvent: (event: string, data: unknown) => void): Promise<void> {
-  const response = await request('/demo/chained-flow', { method: 'POST', headers: { Accept: 'text/event-stream' } }, 120_000);
+  const response = await request('/demo/chained-flow', { method: 'POST', headers: { Accept: 'text/event-stream' } }, SCENE_MS);
   for await (const { event, data } of parseEvents(response.body)) onEvent(event, JSON.parse(data));
 }

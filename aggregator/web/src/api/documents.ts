@@ -173,6 +173,16 @@ export interface Account {
   balances: Balance[];
 }
 
+/** What ordinary transfers with a memo have brought an account, in token units. */
+export interface Received {
+  schema: string;
+  finalized: string;
+  /** In blocks that are not final yet. */
+  included: string;
+  /** False while there are more blocks to read. */
+  complete: boolean;
+}
+
 export interface Peer {
   peer_id: string;
   name: string | null;
@@ -201,6 +211,27 @@ export interface DemoAccount {
   name: string;
   address: string;
   private_key: string;
+}
+
+export interface DemoTakeBack {
+  tx_id: string | null;
+  attempts: DemoAttempt[];
+  new_account: DemoNewAccount | null;
+  former_accounts: string[];
+}
+
+export interface DemoAttempt {
+  how: string;
+  tempo_tx_hash: string;
+  became: string | null;
+  included_height: string | null;
+  ahead: boolean;
+}
+
+export interface DemoNewAccount {
+  address: string;
+  amount: string;
+  ready: boolean;
 }
 
 export interface Prepared {

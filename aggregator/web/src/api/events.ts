@@ -36,24 +36,52 @@ export function listen(url: string, tell: (told: Told) => void): () => void {
   };
 }
 
+/** A tab's share in the events. renew replaces a connection that has died without a word. */
+export interface Subscription {
+  leave: () => void;
+  renew: () => void;
+}
+
+/** A stream of the tab's own. It is held only while the tab is visible, which leaves the connections to those that are. */
+function alone(url: string, tell: (told: Told) => void): Subscription {
+  let stop = () => {};
+  const renew = () => {
+    stop();
+    if (!document.hidden) stop = listen(url, tell);
+  };
+  document.addEventListener('visibilitychange', renew);
+  renew();
+  const leave = () => {
+    document.removeEventListener('visibilitychange', renew);
+    stop();
+  };
+  return { leave, renew };
+}
+
 /**
- * Does the same by a worker that all tabs of the page have in common, and that lives as long as any of them. In a
- * browser without such workers, or if this one does not start, the tab has a stream of its own.
+ * Listens by a worker that all tabs of the page have in common, and that lives as long as any of them. Some
+ * phones have no such workers, and a browser that keeps no site data starts none: there each tab listens alone.
  */
-export function share(url: string, tell: (told: Told) => void): () => void {
-  if (typeof SharedWorker === 'undefined') return listen(url, tell);
-  const worker = new SharedWorker(new URL('./events.worker.ts', import.meta.url), { type: 'module', name: url });
+export function share(url: string, tell: (told: Told) => void): Subscription {
+  let worker: SharedWorker;
+  try {
+    worker = new SharedWorker(new URL('./events.worker.ts', import.meta.url), { type: 'module', name: url });
+  } catch {
+    return alone(url, tell);
+  }
   const { port } = worker;
-  let stop = () => {
+  const leave = () => {
+    worker.onerror = null;
     port.postMessage('leave');
     port.close();
-    removeEventListener('pagehide', stop);
+    removeEventListener('pagehide', leave);
   };
-  addEventListener('pagehide', stop); // the worker is not told of a tab that is gone
+  const subscription = { leave, renew: () => port.postMessage('renew') };
+  addEventListener('pagehide', leave); // the worker is not told of a tab that is gone
   port.onmessage = (event: MessageEvent<Told>) => tell(event.data);
   worker.onerror = () => {
-    stop();
-    stop = listen(url, tell);
+    leave();
+    Object.assign(subscription, alone(url, tell));
   };
-  return () => stop();
+  return subscription;
 }

@@ -16,7 +16,11 @@ worker.onconnect = ({ ports: [tab] }) => {
   const leave = () => {
     if (tabs.delete(tab) && tabs.size === 0) stop();
   };
-  tab.onmessage = leave; // it says nothing else
+  tab.onmessage = ({ data }: MessageEvent<'leave' | 'renew'>) => {
+    if (data === 'leave') return leave();
+    stop();
+    stop = listen(worker.name, tell);
+  };
   tab.addEventListener('close', leave); // of a tab that crashed, where browsers tell
   tabs.add(tab);
   if (tabs.size === 1) stop = listen(worker.name, tell);

@@ -78,7 +78,7 @@ test('whatever else is dropped is told apart', () => {
     ['{"peer_id": "P"}', /neither/],
     ['{"peers": [{"peer_id": "P", "addresses": [1]}]}', /neither/],
     ['{', /begins like JSON and is none/],
-    ['x'.repeat(MAX_TEXT + 1), /longer than a network file can be/],
+    ['x'.repeat(MAX_TEXT + 1), /too long to be a network file/],
     [toml.replace('[fees]', '[fee]'), /no table \[fees\]/],
     [toml.replace("max_fee_per_gas = ['1000']", ''), /no fees.max_fee_per_gas/],
     [toml.replaceAll('[[asset]]', '[[token]]'), /no \[\[asset\]\]/],

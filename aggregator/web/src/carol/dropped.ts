@@ -2,6 +2,7 @@
 import { parse } from 'smol-toml';
 import { forBrowsers, type PeerAddresses } from '../../peer/addresses.ts';
 import { Network, type NetworkJSON } from '../../verifier/index.ts';
+import { shaped } from '../../verifier/shape.ts';
 
 export interface DroppedNetwork {
   kind: 'network';
@@ -20,11 +21,11 @@ export type Dropped =
 /** Longest text that is read: a network file of hundreds of validators is shorter. */
 export const MAX_TEXT = 1 << 20;
 
-const NEITHER = 'It is neither a network file nor addresses: take network.toml, or what allegro id -o json prints on a validator.';
+const NEITHER = 'It is neither a network file nor addresses. Use network.toml, or the output of allegro id -o json on a validator.';
 
 /** Reads a text: TOML, or JSON with the same keys. It throws an Error that says what is wrong. */
 export function readDropped(text: string): Dropped {
-  if (text.length > MAX_TEXT) throw new Error('The text is longer than a network file can be.');
+  if (text.length > MAX_TEXT) throw new Error('The text is too long to be a network file.');
   const value = text.trimStart().startsWith('{') ? json(text) : toml(text);
   if (Array.isArray(value['committee'])) {
     const file = shaped(value);
@@ -54,19 +55,6 @@ function toml(text: string): Record<string, unknown> {
   } catch (problem) {
     throw new Error(`${NEITHER} As TOML it reads: ${problem instanceof Error ? (problem.message.split('\n')[0] ?? '') : String(problem)}`);
   }
-}
-
-/** Returns a value as a network file if its tables are there; what stands in them is checked by whoever reads it. */
-function shaped(value: Record<string, unknown>): NetworkJSON {
-  for (const name of ['chain', 'fees', 'limits']) {
-    if (typeof value[name] !== 'object' || value[name] === null) throw new Error(`The network file has no table [${name}].`);
-  }
-  if (!Array.isArray((value['fees'] as Record<string, unknown>)['max_fee_per_gas'])) throw new Error('The network file lists no fees.max_fee_per_gas.');
-  if (!Array.isArray(value['asset'])) throw new Error('The network file lists no [[asset]].');
-  for (const c of value['committee'] as { member?: unknown }[]) {
-    if (!Array.isArray(c?.member)) throw new Error('A committee of the network file lists no [[committee.member]].');
-  }
-  return value as unknown as NetworkJSON;
 }
 
 function isPeer(value: unknown): value is PeerAddresses {

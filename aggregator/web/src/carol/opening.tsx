@@ -1,14 +1,17 @@
 // The first screen of a page without an aggregator: which network, and where it is.
 import { useSignal } from '@preact/signals';
-import { useRef } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import type { PeerAddresses } from '../../peer/addresses.ts';
 import { Card, Fact, Facts, Hash, Notice, Title } from '../shell/parts.tsx';
+import { keep, kept } from '../state/kept.ts';
 import { joinNetwork } from '../state/peer.ts';
 import { type DroppedNetwork, MAX_TEXT, readDropped } from './dropped.ts';
 import { addressesFor, openNetwork } from './network.ts';
 
 /** More addresses than this are no help. */
 const MAX_PEERS = 64;
+/** Where the last network file is kept, so that after a reload one click joins again. */
+const LAST_NETWORK = 'allegro.network';
 
 export function Opening() {
   const found = useSignal<DroppedNetwork | null>(null);
@@ -21,12 +24,18 @@ export function Opening() {
   const take = (text: string, from: string) => {
     try {
       const dropped = readDropped(text);
-      if (dropped.kind === 'network') found.value = dropped;
-      else peers.value = [...peers.value, ...dropped.peers].slice(-MAX_PEERS);
+      if (dropped.kind === 'network') {
+        found.value = dropped;
+        keep(LAST_NETWORK, text);
+      } else peers.value = [...peers.value, ...dropped.peers].slice(-MAX_PEERS);
     } catch (cause) {
       problem.value = `${from}: ${cause instanceof Error ? cause.message : String(cause)}`;
     }
   };
+  useEffect(() => {
+    const last = kept(LAST_NETWORK);
+    if (last !== null) take(last, 'The network file from your last visit');
+  }, []);
   const takeFiles = async (files: FileList | null | undefined) => {
     problem.value = null;
     for (const file of files ?? []) take(await file.slice(0, MAX_TEXT + 1).text(), file.name);
@@ -61,7 +70,7 @@ export function Opening() {
           onDragOver={(event) => { event.preventDefault(); over.value = true; }} onDragLeave={() => { over.value = false; }}
         >
           <strong>Drop a network file here, or choose one</strong>
-          <span><code>network.toml</code>, and what <code>allegro id -o json</code> prints on a validator if its WebSocket port is not in it</span>
+          <span>Use <code>network.toml</code>. If it has no WebSocket address for a validator, add the output of <code>allegro id -o json</code> from that validator.</span>
           <input ref={input} type="file" multiple onChange={() => void pick()} />
         </label>
         <div class="form">
@@ -76,9 +85,9 @@ export function Opening() {
             <Fact name="Digest"><Hash value={found.value.digest} label="digest of the network file" /></Fact>
             <Fact name="Chain">{String(found.value.file.chain.id)}</Fact>
             <Fact name="Validators">{found.value.validators.join(', ')}</Fact>
-            <Fact name="To be dialled">{addresses.length === 0 ? <span class="open-text">nothing yet: the file has no address that a browser can dial, so drop what <code>allegro id -o json</code> prints on a validator</span> : <ul class="addresses">{addresses.map((a) => <li key={a}><code>{a}</code></li>)}</ul>}</Fact>
+            <Fact name="Connects to">{addresses.length === 0 ? <span class="open-text">nothing yet: the file has no address that a browser can dial. Add the output of <code>allegro id -o json</code> from a validator.</span> : <ul class="addresses">{addresses.map((a) => <li key={a}><code>{a}</code></li>)}</ul>}</Fact>
           </Facts>
-          <p class="hint">Whoever gave you the file named the validators that you believe: compare the digest with somebody whom you trust. Validators must run with <code>p2p.browser = true</code>.</p>
+          <p class="hint">This file decides which validators you trust, so check its digest with someone you know. Validators must run with <code>p2p.browser = true</code>.</p>
           <p><button type="button" class="primary" onClick={join} disabled={addresses.length === 0}>Join as a peer</button></p>
         </Card>
       )}

@@ -7,11 +7,11 @@ import { Lens } from '../timeline/lens.tsx';
 
 /** The steps: the millisecond each begins at, and the one that shows it best. */
 const STEPS = [
-  { from: 0, shows: 0, title: 'Alice signs', text: 'Alice signs one Tempo transaction that pays Bob, and sends it to every validator. Signing is all that she does.', inVault: 'Alice signs a payment to Bob, and sends it to every validator. Signing is all that she does.' },
-  { from: 1, shows: 4, title: 'Validators vote', text: 'Dave and Edgar look at the chain and at what they have signed before. Each writes his vote to disk and only then says it. A slot of Alice’s account gets one vote of an honest validator, so she cannot spend twice.' },
-  { from: 6, shows: 6, title: 'The votes are a certificate', text: 'Votes of more than two thirds of the weight are a quorum certificate, a QC. Anybody can put it together, and anybody who knows the committee can check it, without a network.' },
-  { from: 9, shows: 14, title: 'Bob spends it at once', text: 'Bob pays Carol on the strength of that QC. He cites Alice’s payment as the parent of his own, and gets a QC in the same way. No block has come in between.' },
-  { from: 16, shows: 16, title: 'The chain follows', text: 'Validators put both payments into the next blocks, the parent first. From then on the chain itself says what the QCs said seconds before.' },
+  { from: 0, shows: 0, title: 'Alice signs', text: 'Alice signs one Tempo transaction that pays Bob, and sends it to every validator. That is all she has to do.', inVault: 'Alice signs a payment to Bob, and sends it to every validator. That is all she has to do.' },
+  { from: 1, shows: 4, title: 'Validators vote', text: 'Dave and Edgar check that Alice has the money. Each saves his vote to disk before he sends it. An honest validator never votes for two payments that conflict, so she cannot spend twice.' },
+  { from: 6, shows: 6, title: 'Votes make a certificate', text: 'More than two thirds of the votes, by weight, make a quorum certificate (QC in the tables). Anyone can put it together, and anyone who knows the validators can check it offline.' },
+  { from: 9, shows: 14, title: 'Bob spends it at once', text: 'Bob pays Carol with that money. His payment points to Alice’s, and gets its own certificate the same way. There has still been no block.' },
+  { from: 16, shows: 16, title: 'The chain follows', text: 'Validators put both payments into the next blocks, Alice’s first. The chain now confirms what the certificates said seconds earlier.' },
 ];
 
 /** The drawing of this page: typical moments, no measurement. */
@@ -53,9 +53,9 @@ export function How() {
         ))}
       </ol>
       <Card title="What a certificate is worth">
-        {inVault.value ? <p>The money is in a vault, so a QC makes it Bob’s, whatever Alice does. It is lost only if no block takes the payment before it expires, or if the token’s issuer freezes Alice. Final it is once a final block has executed it. This page never calls a payment final before that.</p>
-          : <p>A QC is conditional until the chain has the payment: until then another transaction of the payer outside Allegro, or a freeze of the token by its issuer, can void it. Final it is once a final block has executed it. This page never calls a payment final before that.</p>}
-        <p>No server is needed. {link.value === 'none' ? 'This page came from none: it is a peer and hears the validators itself.' : <>The aggregator that serves this page is one more peer; <a href="#/network">make this tab a peer</a> and it hears the validators itself.</>}</p>
+        {inVault.value ? <p>The money is in a vault, so a certificate makes it Bob’s, whatever Alice does. It is lost only if no block takes the payment before it expires, or if the token’s issuer freezes Alice. A payment is final once it is in a final block, and this page never says so sooner.</p>
+          : <p>A certificate is conditional until the payment is in a block. Until then the payer can still spend the money outside Allegro, and the token’s issuer can freeze it. A payment is final once it is in a final block, and this page never says so sooner.</p>}
+        <p>No server is needed. {link.value === 'none' ? 'This page is a peer, and talks to the validators directly.' : <>The aggregator that serves this page is just another peer. <a href="#/network">Make this tab a peer</a>, and it talks to the validators directly.</>}</p>
       </Card>
     </>
   );

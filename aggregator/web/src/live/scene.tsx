@@ -1,40 +1,56 @@
 // The demo's scene, played again: Alice pays Bob pays Carol.
 import { signal } from '@preact/signals';
 import { playScene } from '../api/client.ts';
-import { link, network } from '../state/store.ts';
+import { now } from '../shell/ticker.ts';
+import { blockTime, inVault, latest, link, network, takeBack } from '../state/store.ts';
 
-interface SceneState {
-  running: boolean;
-  step: string;
-  problem: string | null;
-}
-
-const scene = signal<SceneState>({ running: false, step: '', problem: null });
+const phase = signal<'idle' | 'starting' | 'playing'>('idle');
+const problem = signal<string | null>(null);
 
 async function play(): Promise<void> {
-  scene.value = { running: true, step: 'The money goes back to where it was; then the scene starts right after a block.', problem: null };
+  phase.value = 'starting';
+  problem.value = null;
   try {
     let ended = false;
     await playScene((event, data) => {
-      if (event === 'step') scene.value = { ...scene.value, step: (data as { label?: string }).label ?? '' };
       if (event === 'error') throw new Error((data as { message: string }).message);
+      phase.value = 'playing';
       ended ||= event === 'done';
     });
-    scene.value = { running: false, step: '', problem: ended ? null : 'The scene broke off before its end.' };
-  } catch (problem) {
-    scene.value = { running: false, step: '', problem: problem instanceof Error ? problem.message : String(problem) };
+    if (!ended) problem.value = 'The scene was cut short.';
+  } catch (cause) {
+    problem.value = cause instanceof Error ? cause.message : String(cause);
   }
+  phase.value = 'idle';
 }
 
-export function Scene() {
+export function Scene({ onPlay }: { onPlay: () => void }) {
   if (!network.value?.demo) return null;
-  const { running, step, problem } = scene.value;
+  const running = phase.value !== 'idle';
   return (
     <div class="scene">
-      <button type="button" onClick={() => void play()} disabled={running || link.value !== 'live'}>
-        {running ? 'The scene runs …' : 'Play the scene again'}
+      <button type="button" onClick={() => { onPlay(); void play(); }} disabled={running || link.value !== 'live'}>
+        {running ? 'Playing …' : 'Play the scene again'}
       </button>
-      <p role="status">{problem ? <span class="bad-text">{problem}</span> : step || 'Alice pays Bob, and Bob pays Carol with that money at once.'}</p>
+      <p>
+        <span role="status" class={problem.value ? 'bad-text' : undefined}>{problem.value ?? status()}</span>
+        {awaitsBlock() && <SecondsLeft />}
+      </p>
     </div>
   );
+}
+
+const renewing = () => takeBack.value?.new_account?.ready === false;
+const awaitsBlock = () => phase.value === 'starting' && !renewing();
+
+function status(): string {
+  if (awaitsBlock()) return `Starts with ${latest.value ? `block ${latest.value.height + 1}` : 'the next block'}`;
+  if (phase.value !== 'idle' && renewing()) return 'Alice is getting a new account.';
+  return `Alice pays Bob, who pays Carol at once.${inVault.value ? ' Alice tries to take it back.' : ''} Then the demo refunds Alice.`;
+}
+
+/** It stands outside the status, which a screen reader would else read out every second. */
+function SecondsLeft() {
+  const left = Math.ceil(((latest.value?.at ?? 0) + blockTime.value - now.value) / 1000);
+  return <span>{left > 0 ? `, in ${left}\u00a0s` : ', any moment now'}</span>;
 }

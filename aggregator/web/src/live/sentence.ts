@@ -1,63 +1,81 @@
-// The one sentence under the height. Pure: it says only what was seen.
-import { capital, duration, list } from '../format.ts';
+// The sentences beside the height. Pure: they say only what was seen.
+import { capital, list, spoken } from '../format.ts';
+import { plainly } from '../pay/words.ts';
 import { judge, type BlockSeen, type Verdict } from '../payments/verdict.ts';
-import { certified, failed, onChain, type PaymentView } from '../payments/view.ts';
+import { begunAt, certified, failed, onChain, type PaymentView } from '../payments/view.ts';
 import { lookOf } from '../payments/stage.ts';
 
 export interface Words {
   name: (address: string) => string;
   money: (units: bigint, asset: string) => string;
-  /** What an account may spend; null if that is not known. */
-  spendable: (address: string, asset: string) => bigint | null;
   /** Whether anybody tells what the chain has executed: validators tell a tab heights alone. */
   chainKnown: boolean;
+  inVault: boolean;
 }
 
 export interface Sentence {
   tone: 'plain' | 'open' | 'good' | 'bad';
-  /** What is certain. */
+  /** What the payee felt. */
   text: string;
-  /** What stands beside it, such as the count of payments on the chain. */
+  /** What the block did meanwhile, or why there is no money. */
   aside: string;
+  /** How far the payee can rely on it. */
+  worth?: string;
 }
+
+/** Money that rested longer than this was not passed on at once, and the wait was not the network's. */
+const AT_ONCE_MS = 1000;
 
 /** Speaks of a chain of payments, the earliest first, at the newest block; null if none was seen. */
 export function sentence(chain: readonly PaymentView[], latest: BlockSeen | null, words: Words): Sentence {
-  const last = chain[chain.length - 1];
+  const last = chain.at(-1);
   if (!last) return { tone: 'plain', text: 'No payment yet.', aside: 'Make one under Pay.' };
-  const settled = chain.filter(onChain).length;
-  const aside = !words.chainKnown && settled < chain.length ? 'Whether the chain has it is not known: validators tell a tab heights alone.' : `${settled} of ${chain.length} ${chain.length === 1 ? 'payment' : 'payments'} on the chain`;
+  const { name } = words;
   const lost = chain.find(failed);
-  if (lost) {
-    return { tone: 'bad', text: `${words.name(lost.from)} → ${words.name(lost.to)} is ${lookOf(lost.stage).word}.`, aside: lost.document?.why ?? '' };
-  }
+  if (lost) return { tone: 'bad', text: `${name(lost.from)}’s payment to ${name(lost.to)} did not go through.`, aside: capital(plainly(lost.document?.why || lookOf(lost.stage).meaning, (units) => words.money(units, lost.asset))) };
   const waiting = chain.find((p) => !certified(p));
   if (waiting) {
-    const whom = waiting.waiting.map((w) => capital(w.name));
-    return {
-      tone: 'open',
-      text: `${words.name(waiting.from)} → ${words.name(waiting.to)}: ${waiting.weight} of ${waiting.threshold} votes${whom.length > 0 ? `, waiting for ${list(whom)}` : ''}.`,
-      aside,
-    };
+    const whom = list(waiting.waiting.map((w) => capital(w.name)));
+    return { tone: 'open', text: `${name(waiting.from)} is paying ${name(waiting.to)}.`, aside: `${waiting.weight} of ${waiting.threshold} votes${whom && `, waiting for ${whom}`}.` };
   }
-  const verdicts = chain.map((p) => judge(p, latest));
-  const after = verdicts.find((v) => v.kind === 'after');
-  if (after) return { tone: 'open', text: `Block ${after.block} came first: the QC formed after it.`, aside };
-  const before = verdicts.flatMap((v) => (v.kind === 'before' ? [v] : []));
-  if (before.length === chain.length) {
-    const numbers = new Set(before.map((v) => v.block));
-    const followed = numbers.size === 1 ? `block ${before[0]?.block}` : 'the blocks that followed';
-    const margins = list(before.map((v) => duration(v.margin)));
-    const what = chain.length === 1 ? 'The QC formed' : chain.length === 2 ? 'Both QCs formed' : `All ${chain.length} QCs formed`;
-    return { tone: 'good', text: `${what} ${margins} before ${followed}.`, aside };
-  }
-  const held = words.spendable(last.to, last.asset);
-  const text = held === null ? `${words.name(last.to)} holds the QC and can spend ${words.money(last.amount, last.asset)} now.` : `${words.name(last.to)} can spend ${words.money(held, last.asset)} now.`;
-  return { tone: 'good', text, aside: aside + lead(verdicts) };
+  const way = wayTo(last, chain);
+  const first = way[0] ?? last;
+  const begun = begunAt(first);
+  const took = begun === null || last.certifiedAt === null ? null : last.certifiedAt - begun;
+  const verdict = way.map((p) => judge(p, latest)).find((v) => v.kind === 'after') ?? judge(last, latest);
+  return {
+    tone: verdict.kind === 'after' ? 'open' : 'good',
+    text: took === null ? `${name(last.from)} paid ${name(last.to)} ${words.money(last.amount, last.asset)}.` : `${name(last.to)} had the money ${spoken(took)} after ${name(first.from)} paid.`,
+    aside: ofBlock(verdict),
+    worth: worthOf(last, way, words) + (took !== null && first.signedAt === null ? ' Timed from when the payment was first seen.' : ''),
+  };
 }
 
-/** What is to be said of the next block where nobody can say that all QCs were there before it. */
-function lead(verdicts: readonly Verdict[]): string {
-  if (verdicts.some((v) => v.kind === 'unseen')) return ' · the next block came unseen, so no lead is known';
-  return verdicts.some((v) => v.kind === 'open') ? ' · block still open' : ' · no lead is known';
+/** The payments that passed the money on at once, up to the last one. */
+function wayTo(last: PaymentView, chain: readonly PaymentView[]): PaymentView[] {
+  const rest = chain.filter((p) => p !== last);
+  const parent = rest.findLast((p) => last.parents.includes(p.id) && (begunAt(last) ?? Infinity) - (p.certifiedAt ?? -Infinity) < AT_ONCE_MS);
+  return parent ? [...wayTo(parent, rest), last] : [last];
+}
+
+function ofBlock(verdict: Verdict): string {
+  switch (verdict.kind) {
+    case 'before':
+      return `The block came ${spoken(verdict.margin)} later. Nobody waited for it.`;
+    case 'after':
+      return `Block ${verdict.block} came before the certificate this time.`;
+    case 'open':
+      return 'The next block has not come yet.';
+    default:
+      return 'This page does not know when the next block came.';
+  }
+}
+
+function worthOf(last: PaymentView, way: readonly PaymentView[], { name, chainKnown, inVault }: Words): string {
+  if (inVault) {
+    const payers = [...new Set(way.map((p) => p.from))].filter((from) => from !== last.to).map(name);
+    return `The money is ${name(last.to)}’s, whatever ${list(payers)} ${payers.length > 1 ? 'do' : 'does'}.`;
+  }
+  if (onChain(last)) return 'The money is on the chain now.';
+  return `The certificate is conditional until the payment is in a block${chainKnown ? '' : ', which this tab cannot see'}.`;
 }

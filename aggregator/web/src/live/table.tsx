@@ -1,16 +1,16 @@
 // All payments as a table: the same as the timeline, in words.
 import { signal } from '@preact/signals';
-import { duration, timeOfDay } from '../format.ts';
+import type { TargetedMouseEvent } from 'preact';
+import { PAGE } from '../api/client.ts';
+import { duration } from '../format.ts';
 import { judge, verdictTexts, type Verdict } from '../payments/verdict.ts';
 import { failed, newestFirst, sinceBegun, type PaymentView } from '../payments/view.ts';
 import { lookOf, STAGES } from '../payments/stage.ts';
 import { ShieldIcon } from '../shell/icons.tsx';
 import { Card, Money, Name, StageBadge } from '../shell/parts.tsx';
 import { stale } from '../shell/ticker.ts';
+import { When } from '../shell/when.tsx';
 import { latest, recent, trustTab } from '../state/store.ts';
-
-/** Rows that are drawn; more are a link away in the list of the API. */
-const MAX_ROWS = 100;
 
 interface Column {
   key: string;
@@ -27,7 +27,7 @@ const COLUMNS: Column[] = [
   { key: 'amount', head: 'Amount', sort: (a, b) => (a.amount < b.amount ? -1 : a.amount > b.amount ? 1 : 0) },
   { key: 'stage', head: 'Stage', sort: by(rank) },
   { key: 'votes', head: 'Votes', sort: by((p) => p.weight) },
-  { key: 'qc', head: 'QC after', sort: by((p) => sinceBegun(p, p.certifiedAt)?.ms ?? Infinity) },
+  { key: 'qc', head: 'Time to QC', sort: by((p) => sinceBegun(p, p.certifiedAt)?.ms ?? Infinity) },
   { key: 'height', head: 'Height at QC', sort: by((p) => p.heightAtQC ?? 0) },
   { key: 'included', head: 'Included in', sort: by((p) => p.includedHeight ?? Infinity) },
   { key: 'lead', head: 'Before the block', sort: by((p) => p.lead ?? -Infinity) },
@@ -38,28 +38,42 @@ const order = signal<{ key: string; down: boolean }>({ key: 'seen', down: true }
 function sorted(): PaymentView[] {
   const { key, down } = order.value;
   const compare = COLUMNS.find((c) => c.key === key)?.sort ?? newestFirst;
-  const rows = [...recent.value].sort(compare);
-  return (down ? rows.reverse() : rows).slice(0, MAX_ROWS);
+  const rows = recent.value.slice(0, PAGE).sort(compare);
+  return down ? rows.reverse() : rows;
 }
 
-export function PaymentTable({ selected, onSelect }: { selected: string | null; onSelect: (id: string) => void }) {
+/** The latest payments. */
+export function PaymentTable({ selected }: { selected: string | null }) {
   const rows = sorted();
   return (
-    <Card title="Payments" aside={<span class="count">{recent.value.length === 0 ? '' : `${rows.length} shown`}</span>}>
-      {rows.length === 0 ? <p class="empty">No payment was seen yet. <a href="#/pay">Make one.</a></p> : (
-        <table role="table" class="payments">
-          <thead role="rowgroup">
-            <tr role="row">
-              {COLUMNS.map((c) => <HeadCell key={c.key} column={c} />)}
-            </tr>
-          </thead>
-          <tbody role="rowgroup">
-            {rows.map((p) => <Row key={p.id} p={p} chosen={p.id === selected} onSelect={onSelect} />)}
-          </tbody>
-        </table>
-      )}
+    <Card title="Payments" aside={rows.length > 0 && <a class="count" href="#/payments">All payments</a>}>
+      {rows.length === 0 ? <p class="empty">Nobody has paid yet. <a href="#/pay">Make the first payment.</a></p> : <Table rows={rows} selected={selected} sortable />}
     </Card>
   );
+}
+
+export function Table({ rows, selected = null, sortable = false }: { rows: PaymentView[]; selected?: string | null; sortable?: boolean }) {
+  return (
+    <table role="table" class="payments">
+      <thead role="rowgroup">
+        <tr role="row">
+          {COLUMNS.map((c) => <HeadCell key={c.key} column={sortable ? c : { ...c, sort: null }} />)}
+        </tr>
+      </thead>
+      <tbody role="rowgroup">
+        {rows.map((p) => <Row key={p.id} p={p} chosen={p.id === selected} />)}
+      </tbody>
+    </table>
+  );
+}
+
+/** A click anywhere on a row follows its link, unless it ends a selection of text. */
+function follow(event: TargetedMouseEvent<HTMLTableRowElement>): void {
+  const link = event.currentTarget.querySelector('a');
+  if (!link || (event.target as Element).closest('a') || getSelection()?.type === 'Range') return;
+  link.focus({ preventScroll: true }); // Back returns to it
+  if (event.ctrlKey || event.metaKey) open(link.href, '_blank', 'noopener');
+  else link.click();
 }
 
 function HeadCell({ column }: { column: Column }) {
@@ -75,23 +89,23 @@ function HeadCell({ column }: { column: Column }) {
   );
 }
 
-function Row({ p, chosen, onSelect }: { p: PaymentView; chosen: boolean; onSelect: (id: string) => void }) {
+function Row({ p, chosen }: { p: PaymentView; chosen: boolean }) {
   const verdict: Verdict = stale.value ? { kind: 'none' } : judge(p, latest.value);
   return (
-    <tr role="row" class={chosen ? 'chosen' : undefined} onClick={() => onSelect(p.id)} data-id={p.id} data-stage={p.stage ?? ''}>
-      <td role="cell" class="c-seen"><a href={`#/payment/${p.id}`} title={p.id}>{p.firstSeen === null ? 'earlier' : timeOfDay(p.firstSeen)}</a></td>
+    <tr role="row" class={chosen ? 'chosen' : undefined} onClick={follow} data-id={p.id} data-stage={p.stage ?? ''}>
+      <td role="cell" class="c-seen"><a href={`#/payment/${p.id}`} title={p.id}>{p.firstSeen === null ? 'earlier' : <When at={p.firstSeen} />}</a></td>
       <td role="cell" class="c-who"><Name address={p.from} /> → <Name address={p.to} /></td>
       <td role="cell" class="c-amount"><Money units={p.amount} asset={p.asset} /></td>
       <td role="cell" class="c-stage"><StageCell p={p} /></td>
       <td role="cell" data-head="Votes">{p.weight}/{p.threshold}</td>
-      <td role="cell" data-head="QC after"><QCAfter p={p} /></td>
+      <td role="cell" data-head="Time to QC"><QCAfter p={p} /></td>
       <td role="cell" data-head="Height at QC">{p.heightAtQC ?? '–'}</td>
-      <td role="cell" data-head="Included in">{p.includedHeight ?? '–'}</td>
+      <td role="cell" data-head="Included in">{p.includedHeight === null ? '–' : <a href={`#/block/${p.includedHeight}`} aria-label={`Block ${p.includedHeight}`}>{p.includedHeight}</a>}</td>
       <td role="cell" data-head="Before the block">
         {verdict.kind === 'before' && duration(verdict.margin)}
         {verdict.kind === 'after' && <span class="open-text">block {verdict.block} came first</span>}
-        {verdict.kind === 'open' && <span class="open-text">block still open</span>}
-        {verdict.kind === 'unseen' && <span title={verdictTexts(verdict, 1)[0]}>not seen</span>}
+        {verdict.kind === 'open' && <span class="open-text">no block yet</span>}
+        {verdict.kind === 'unseen' && <span title={verdictTexts(verdict)[0]}>not seen</span>}
         {verdict.kind === 'none' && '–'}
       </td>
     </tr>
@@ -111,7 +125,7 @@ export function StageCell({ p }: { p: PaymentView }) {
     return (
       <>
         <StageBadge stage={p.stage} />
-        {p.tab?.certified && <span class="shield" title="This tab checked the quorum itself"><ShieldIcon /><span class="unseen">verified in this tab</span></span>}
+        {p.tab?.certified && <span class="shield" title="This tab checked the certificate itself"><ShieldIcon /><span class="unseen">verified in this tab</span></span>}
       </>
     );
   }

@@ -3,8 +3,8 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import * as api from '../api/client.ts';
 import type { Condition, Member, Peer, Topic } from '../api/documents.ts';
-import { ago, duration } from '../format.ts';
-import { Card, Fact, Facts, Hash, Notice, Scroll, Title } from '../shell/parts.tsx';
+import { ago, capital, duration } from '../format.ts';
+import { Card, Fact, Facts, Hash, Loading, Notice, Scroll, Title } from '../shell/parts.tsx';
 import { now } from '../shell/ticker.ts';
 import { joining, joinNetwork, leaveNetwork } from '../state/peer.ts';
 import { committee, link, network, tab, trustTab, validatorHeads } from '../state/store.ts';
@@ -18,10 +18,11 @@ export function NetworkScreen() {
   const peers = useSignal<Peer[] | null>(null);
   const topics = useSignal<Topic[]>([]);
   const wrong = useSignal<Condition[]>([]);
+  const asked = useSignal(false);
   const changes = peersChanged.value;
   const live = link.value === 'live';
   useEffect(() => {
-    if (!live) return undefined;
+    if (!HAS_AGGREGATOR || !live) return undefined;
     let gone = false;
     const ask = async () => {
       try {
@@ -29,8 +30,9 @@ export function NetworkScreen() {
         if (!gone) [peers.value, topics.value, wrong.value] = [p, t, h.filter((x) => x.remedy)];
         if (c.id === committee.value?.id) committee.value = c; // the feed takes over another one
       } catch {
-        // The bar at the top says that the aggregator is silent; what it told last stays.
+        // The page says that the aggregator is silent; what it told last stays.
       }
+      if (!gone) asked.value = true;
     };
     void ask();
     const timer = setInterval(() => void ask(), REFRESH_MS);
@@ -39,14 +41,16 @@ export function NetworkScreen() {
       clearInterval(timer);
     };
   }, [live, changes]);
+  if (live && !asked.value) return <><Title>Network</Title><Loading /></>;
   return (
     <>
       <Title>Network</Title>
-      {live && wrong.value.map((c) => <Notice key={c.name} tone={c.severity === 'down' ? 'bad' : 'open'} title={`Aggregator: ${c.text}`}><p>{c.remedy}</p></Notice>)}
+      <p class="unseen" role="status">{live && wrong.value.length > 0 && 'The aggregator reports a problem.'}</p>
+      {live && wrong.value.map((c) => <Notice key={c.name} silent tone={c.severity === 'down' ? 'bad' : 'open'} title={`Aggregator: ${c.text}`}><p>{capital(c.remedy ?? '')}</p></Notice>)}
       <ThisTab />
       <Card title="Who is connected to whom"><Drawing peers={peers.value ?? []} /></Card>
       <Validators />
-      {link.value !== 'none' && <><OfAggregator peers={peers.value} topics={topics.value} /><Download /></>}
+      {HAS_AGGREGATOR && <><OfAggregator peers={peers.value} topics={topics.value} /><Download /></>}
     </>
   );
 }
@@ -55,17 +59,17 @@ export function NetworkScreen() {
 function OfAggregator({ peers, topics }: { peers: Peer[] | null; topics: Topic[] }) {
   return (
     <>
-      <Card title="Peers of the aggregator" aside={<span class="count">{peers ? `${connected(peers).length} connected` : ''}</span>}>
-        {peers === null ? <p class="empty">{link.value === 'live' ? 'Asking the aggregator …' : 'The aggregator does not answer.'}</p>
-          : connected(peers).length === 0 ? <Notice tone="open" title="No peer is connected."><p>The aggregator hears nothing: look at its addresses and at the network file.</p></Notice>
+      <Card title="The aggregator’s peers" aside={<span class="count">{peers ? `${connected(peers).length} connected` : ''}</span>}>
+        {peers === null ? <p class="empty">The list could not be loaded.</p>
+          : connected(peers).length === 0 ? <Notice tone="open" title="No peer is connected."><p>The aggregator cannot hear about payments. Check its addresses and the network file.</p></Notice>
             : <PeerTable peers={connected(peers)} />}
       </Card>
-      <Card title="Mesh of the aggregator">
-        {topics.length === 0 ? <p class="empty">No topic is joined.</p> : (
-          <table class="plain">
+      <Card title="The aggregator’s mesh">
+        {topics.length === 0 ? <p class="empty">{peers === null ? 'The list could not be loaded.' : 'It has not joined any topics.'}</p> : (
+          <Scroll label="Table of topics"><table class="plain">
             <thead><tr><th scope="col">Topic</th><th scope="col">Subscribers</th><th scope="col">In the mesh</th></tr></thead>
             <tbody>{topics.map((t) => <tr key={t.name}><th scope="row">{t.kind}</th><td>{t.peers.length}</td><td>{t.mesh.length === 0 ? 'none' : t.mesh.map((p) => p.name ?? p.peer_id.slice(-5)).join(', ')}</td></tr>)}</tbody>
-          </table>
+          </table></Scroll>
         )}
       </Card>
     </>
@@ -75,7 +79,7 @@ function OfAggregator({ peers, topics }: { peers: Peer[] | null; topics: Topic[]
 function Download() {
   return (
     <Card title="Without an aggregator">
-      <p>This page is also one file that needs no server: opened from a disk, it joins the network by its network file, checks everything itself and pays.</p>
+      <p>This page also comes as a single file that needs no server. Open it, give it the network file, and it can check and make payments on its own.</p>
       <p><a href="./carol.html" download="carol.html">Download carol.html</a></p>
     </Card>
   );
@@ -93,15 +97,15 @@ function ThisTab() {
         <>
           <Facts>
             <Fact name="Peer id"><Hash value={picture.peerId} label="peer id of this tab" /></Fact>
-            <Fact name="State">{picture.state === 'ready' ? 'ready: it reaches a quorum by itself' : picture.state === 'joining' ? 'joining: connecting to the validators' : 'closed'}</Fact>
-            <Fact name="Connected to">{picture.connections.length === 0 ? 'nobody yet' : picture.connections.map((c) => `${c.name ?? c.peerId.slice(-5)} by ${c.transport}${c.ready ? '' : ' (greeting)'}`).join(', ')}</Fact>
+            <Fact name="State">{picture.state === 'ready' ? 'ready: connected to enough validators to pay' : picture.state === 'joining' ? 'joining: connecting to the validators' : 'closed'}</Fact>
+            <Fact name="Connected to">{picture.connections.length === 0 ? 'nobody yet' : picture.connections.map((c) => `${c.name ?? c.peerId.slice(-5)} by ${c.transport}${c.ready ? '' : ' (connecting)'}`).join(', ')}</Fact>
             <Fact name="Mesh">{Object.entries(picture.mesh).map(([kind, n]) => `${kind} ${n}`).join(' · ') || 'none yet'}</Fact>
             <Fact name="Checked here">{picture.payments.filter((p) => p.certified).length} of {picture.payments.length} payments certified</Fact>
             <Fact name="Dropped">{Object.entries(picture.dropped).filter(([, n]) => n > 0).map(([why, n]) => `${why} ${n}`).join(' · ') || 'nothing'}</Fact>
           </Facts>
           {picture.problems.map((p) => <Notice key={p} tone="open" title={p} />)}
           <div class="actions">
-            {link.value !== 'none' && (
+            {HAS_AGGREGATOR && (
               <>
                 <label class="switch"><input type="checkbox" checked={trustTab.value} onChange={(e) => { trustTab.value = e.currentTarget.checked; }} /> Show only what this tab checked itself</label>
                 <label class="switch"><input type="checkbox" checked={cut} onChange={(e) => { api.cut.value = e.currentTarget.checked; }} /> Cut this page off from its aggregator</label>
@@ -109,14 +113,14 @@ function ThisTab() {
             )}
             <button type="button" class="quiet" onClick={() => void leaveNetwork()}>Leave the network</button>
           </div>
-          {link.value !== 'none' && <p class="hint">Cut off, the page hears nothing of the aggregator any more. Heights, votes and certificates then come from the validators over this tab’s own connections, and Pay still works. Stopping the aggregator’s process does the same.</p>}
+          {HAS_AGGREGATOR && <p class="hint">Without the aggregator, blocks, votes and certificates come straight from the validators, and you can still pay. The same happens if the aggregator stops or hangs.</p>}
         </>
       ) : (
         <>
-          <p>A tab can be a peer: it then hears payments and votes from the validators themselves, checks every signature, and needs no aggregator for a payment.</p>
+          <p>This tab can join the network as a peer. It then gets payments and votes straight from the validators, checks every signature, and can pay without the aggregator.</p>
           {state.state === 'failed' && <Notice tone="bad" title="This tab could not join."><p>{state.problem}</p></Notice>}
           <p><button type="button" onClick={() => void joinNetwork()} disabled={network.value === null || state.state === 'loading' || state.state === 'joining'}>{state.state === 'loading' ? 'Loading …' : state.state === 'joining' ? 'Joining …' : 'Make this tab a peer'}</button></p>
-          {cut && link.value !== 'none' && <label class="switch"><input type="checkbox" checked onChange={() => { api.cut.value = false; }} /> Cut this page off from its aggregator</label>}
+          {HAS_AGGREGATOR && cut && <label class="switch"><input type="checkbox" checked onChange={() => { api.cut.value = false; }} /> Cut this page off from its aggregator</label>}
         </>
       )}
     </Card>
@@ -131,9 +135,9 @@ function Validators() {
   const isReached = (m: Member) => (live ? m.reached === true : mine.has(m.name)); // by whoever speaks: the aggregator, else this tab
   const reached = c.members.filter(isReached).reduce((sum, m) => sum + m.weight, 0);
   return (
-    <Card title="Validators" aside={<span class="count">epoch {c.epoch}, {c.threshold} of {c.total} needed</span>}>
-      {live && reached < c.threshold && <Notice tone="bad" title="No quorum can be reached."><p>The aggregator reaches weight {reached}, {c.threshold} is needed: no payment certifies until more validators are back.</p></Notice>}
-      <Scroll label="Table of the validators"><table class="plain">
+    <Card title="Validators" aside={<span class="count">epoch {c.epoch} · {c.threshold} of {c.total} needed</span>}>
+      {live && reached < c.threshold && <Notice tone="bad" title="No quorum can be reached."><p>The aggregator reaches validators with a voting weight of {reached}, and a certificate takes {c.threshold}. Payments have to wait until more validators are back.</p></Notice>}
+      <Scroll label="Table of validators"><table class="plain">
         <thead><tr><th scope="col">Name</th><th scope="col">Weight</th><th scope="col">Reached</th><th scope="col">Height</th><th scope="col">Final</th><th scope="col">Key</th></tr></thead>
         <tbody>
           {c.members.map((m) => {

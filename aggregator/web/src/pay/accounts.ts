@@ -1,7 +1,8 @@
 // The accounts that a visitor can pay from.
-import { computed, signal } from '@preact/signals';
+import { computed, effect, signal } from '@preact/signals';
+import { keep, kept } from '../state/kept.ts';
 import { knowNew } from '../state/peer.ts';
-import { demoAccounts, link, network, tabAccount } from '../state/store.ts';
+import { demoAccounts, network, tabAccount } from '../state/store.ts';
 import type { Wallet } from './wallet.ts';
 
 /** An account with what signs for it. */
@@ -24,7 +25,16 @@ export const walletAccounts = signal<{ address: string; wallet: Wallet }[]>([]);
  */
 export const mayHoldKey = computed(() => network.value !== null && !PUBLIC_CHAINS.includes(Number(network.value.chain.id)));
 
-const tabKey = signal<string | null>(null);
+export const tabKey = signal<string | null>(null);
+
+/** True while that key is in this tab alone: the browser did not keep it, and it has no backup. The browser then asks before the tab goes. */
+export const atRisk = signal(false);
+effect(() => {
+  if (!atRisk.value) return undefined;
+  const ask = (event: Event) => event.preventDefault();
+  addEventListener('beforeunload', ask);
+  return () => removeEventListener('beforeunload', ask);
+});
 
 /** Every account that can sign here, the demo's first. */
 export const payers = computed<Payer[]>(() => [
@@ -36,21 +46,26 @@ export const payers = computed<Payer[]>(() => [
 
 /** Reads the key that an earlier visit left, if there is one. */
 export async function restoreTabAccount(): Promise<void> {
-  const stored = localStorage.getItem(KEY);
+  const stored = kept(KEY);
   if (stored === null || !/^0x[0-9a-f]{64}$/.test(stored)) return;
   await take(stored);
 }
 
-/**
- * Makes a key for this tab. It is kept in this browser where an aggregator will tell of the
- * account after a reload; without one nobody would, so there it goes with the tab.
- */
+/** Makes a key for this tab, and keeps it in this browser. If another tab has made one meanwhile, that is the account. */
 export async function makeTabAccount(): Promise<void> {
   const { toHex } = await import('../../verifier/index.ts');
+  await restoreTabAccount();
+  if (tabKey.value !== null) return;
   const key = toHex(crypto.getRandomValues(new Uint8Array(32)));
-  const address = await take(key);
-  knowNew(address);
-  if (link.value !== 'none') localStorage.setItem(KEY, key);
+  knowNew(await take(key));
+  atRisk.value = !keep(KEY, key);
+}
+
+/** Makes the key of a backup this tab's. */
+export async function adoptKey(key: string): Promise<void> {
+  await take(key);
+  keep(KEY, key);
+  atRisk.value = false;
 }
 
 async function take(key: string): Promise<string> {

@@ -1,17 +1,19 @@
-// Ask to be paid: a payment request for an account, as a URI and a QR code.
+// Ask to be paid: a payment request for an account, as a URI, a link and a QR code.
 import { useSignal } from '@preact/signals';
 import { parseTokens } from '../format.ts';
 import { Card, Fact, Facts, Hash, Money, Name, Notice } from '../shell/parts.tsx';
 import type { NetworkJSON } from '../api/documents.ts';
 import { committee, network } from '../state/store.ts';
+import { networkTime } from '../state/time.ts';
+import { requestLink } from '../request/link.ts';
 import { choosePeers } from '../request/peers.ts';
-import { qrOf } from '../request/qr.ts';
+import { QRPicture } from '../request/picture.tsx';
 import { untilText } from '../request/refusal.ts';
 import { noteFault, requestFault, requestURI, type PaymentRequest } from '../request/request.ts';
 import { checksummed } from '../checksum.ts';
 
 /** Seconds for which a request may be good; 0 for ever. */
-const LIVES = [[600, '10 minutes'], [3600, '1 hour'], [86_400, '1 day'], [0, 'without an end']] as const;
+const LIVES = [[600, '10 minutes'], [3600, '1 hour'], [86_400, '1 day'], [0, 'any length of time']] as const;
 
 /** Multiaddrs of the members in office. */
 function addressesInOffice(file: NetworkJSON): string[] {
@@ -20,12 +22,18 @@ function addressesInOffice(file: NetworkJSON): string[] {
   return [...listed, ...members].flatMap((m) => m.addresses ?? []);
 }
 
+interface Made {
+  request: PaymentRequest;
+  /** Unix seconds. */
+  at: number;
+}
+
 export function Ask({ payee }: { payee: string }) {
   const amount = useSignal('10.00');
   const asset = useSignal('');
   const note = useSignal('');
   const life = useSignal<number>(LIVES[0][0]);
-  const made = useSignal<PaymentRequest | null>(null);
+  const made = useSignal<Made | null>(null);
   const file = network.value;
   if (!file) return null;
   const token = file.asset.find((a) => a.address === asset.value) ?? file.asset[0];
@@ -34,17 +42,18 @@ export function Ask({ payee }: { payee: string }) {
   const submit = (event: Event) => {
     event.preventDefault();
     if (wrong !== null || !token || typeof units === 'string' || !file.digest) return;
+    const at = Math.floor(networkTime() / 1000);
     const request: PaymentRequest = {
       network: file.digest, payee: checksummed(payee), asset: checksummed(token.address), amount: units, note: note.value,
-      expires: life.value === 0 ? 0n : BigInt(Math.floor(Date.now() / 1000) + life.value),
+      expires: life.value === 0 ? 0n : BigInt(at + life.value),
       peers: choosePeers(addressesInOffice(file)),
     };
-    made.value = requestFault(request) === null ? request : null;
+    made.value = requestFault(request) === null ? { request, at } : null;
   };
   return (
     <Card title="Ask to be paid">
       <form onSubmit={submit} class="form">
-        <p class="hint">To <Name address={payee} />, the account that is chosen above. This page does not keep what it asks for; a shop's own peer does.</p>
+        <p class="hint">The money goes to <Name address={payee} />. This page keeps no list of your requests; a shop’s own peer does.</p>
         <label>How much
           <span class="amount"><input value={amount.value} onInput={(e) => { amount.value = e.currentTarget.value; }} inputMode="decimal" autocomplete="off" />
             {file.asset.length > 1 ? (
@@ -65,24 +74,23 @@ export function Ask({ payee }: { payee: string }) {
         <button type="submit" disabled={wrong !== null}>Show the request</button>
         {wrong !== null && <p class="hint">{wrong}</p>}
       </form>
-      {made.value && <Shown request={made.value} />}
+      {made.value && <Shown {...made.value} />}
     </Card>
   );
 }
 
 /** A request to be paid from another device. */
-function Shown({ request }: { request: PaymentRequest }) {
+function Shown({ request, at }: Made) {
   const uri = requestURI(request);
-  const { path, from, size } = qrOf(uri);
+  const link = HAS_AGGREGATOR ? requestLink(location.href, request, at) : null;
   return (
     <Notice title="Let the payer scan this, or copy it.">
-      <svg class="qr" viewBox={`${from} ${from} ${size} ${size}`} role="img" aria-label="QR code of the payment request" shape-rendering="crispEdges">
-        <rect x={from} y={from} width={size} height={size} fill="#fff" /><path d={path} fill="#000" />
-      </svg>
+      <QRPicture text={link ?? uri} />
       <Facts>
         <Fact name="Amount"><Money units={request.amount} asset={request.asset} /></Fact>
         <Fact name="To"><Name address={request.payee} /></Fact>
-        <Fact name="Good">{request.expires === 0n ? 'without an end' : `until ${untilText(request)}`}</Fact>
+        <Fact name="Expires">{request.expires === 0n ? 'never' : untilText(request)}</Fact>
+        {HAS_AGGREGATOR && link && <Fact name="Link"><a href={link}>Open its page</a> <Hash value={link} label="link" /></Fact>}
         <Fact name="URI"><span data-testid="request-uri"><Hash value={uri} label="payment request" full /></span></Fact>
       </Facts>
     </Notice>

@@ -4,6 +4,7 @@ import { PaymentLine } from '../payments/line.tsx';
 import { certified, type PaymentView } from '../payments/view.ts';
 import { Fact, Facts, Hash, Money, Name, Notice } from '../shell/parts.tsx';
 import { network, validatorHeads } from '../state/store.ts';
+import { networkTime } from '../state/time.ts';
 import { parseRequest, type PaymentRequest } from '../request/request.ts';
 import { refusal, untilText } from '../request/refusal.ts';
 
@@ -21,10 +22,10 @@ export function readAsked(text: string, account: string): Reading | null {
   try {
     request = parseRequest(text);
   } catch (cause) {
-    return { request: null, problem: `It is no payment request: ${cause instanceof Error ? cause.message : String(cause)}.` };
+    return { request: null, problem: `This is not a payment request: ${cause instanceof Error ? cause.message : String(cause)}.` };
   }
   const problem = refusal(request, {
-    network: file.digest ?? '', account, assets: file.asset.map((a) => a.address), chainTime: chainTime(), clock: BigInt(Math.floor(Date.now() / 1000)),
+    network: file.digest ?? '', account, assets: file.asset.map((a) => a.address), chainTime: chainTime(), clock: BigInt(Math.floor(networkTime() / 1000)),
   });
   return { request, problem };
 }
@@ -35,26 +36,32 @@ function chainTime(): bigint | null {
   return told[told.length >> 1] ?? null;
 }
 
-/** Where a request is put in, and what it says. */
-export function Asked({ text, reading, onText }: { text: string; reading: Reading | null; onText: (text: string) => void }) {
-  const r = reading?.request;
+/** Where a request is pasted or scanned. */
+export function RequestField({ text, onText }: { text: string; onText: (text: string) => void }) {
+  return (
+    <label>Payment request
+      <input value={text} onInput={(e) => onText(e.currentTarget.value)} onKeyDown={replaceNext} placeholder="Got one? Paste allegro:0x… here" spellcheck={false} autocomplete="off" />
+    </label>
+  );
+}
+
+/** What a request says. */
+export function Asked({ reading, onForget }: { reading: Reading; onForget: () => void }) {
+  const r = reading.request;
   return (
     <>
-      <label>Payment request
-        <input value={text} onInput={(e) => onText(e.currentTarget.value)} onKeyDown={replaceNext} placeholder="allegro:0x…" spellcheck={false} autocomplete="off" />
-      </label>
-      {reading?.problem && <Notice tone="bad" title="This request cannot be paid."><p>{reading.problem}</p></Notice>}
+      {reading.problem && <Notice tone="bad" title="This request cannot be paid."><p>{reading.problem}</p></Notice>}
       {r && !reading.problem && (
-        <Notice tone="good" title="This is what you are asked for.">
+        <Notice tone="good" title="You have been asked to pay.">
           <Facts>
             <Fact name="By"><Name address={r.payee} /></Fact>
             <Fact name="Amount"><span data-testid="asked-amount"><Money units={r.amount} asset={r.asset} /></span></Fact>
-            {r.note !== '' && <Fact name="Note"><span data-testid="asked-note">{r.note}</span></Fact>}
-            <Fact name="Good">{r.expires === 0n ? 'without an end' : `until ${untilText(r)}`}</Fact>
+            {r.note !== '' && <Fact name="Note"><span data-testid="asked-note" translate={false}>{r.note}</span></Fact>}
+            <Fact name="Expires">{r.expires === 0n ? 'never' : untilText(r)}</Fact>
           </Facts>
         </Notice>
       )}
-      {text !== '' && <button type="button" class="quiet" onClick={() => onText('')}>Pay without a request</button>}
+      <button type="button" class="quiet" onClick={onForget}>Pay without a request</button>
     </>
   );
 }
@@ -69,7 +76,7 @@ function replaceNext(event: TargetedKeyboardEvent<HTMLInputElement>): void {
  * browser did not make it: then it is known by its payee and its note alone.
  */
 export function PaidBefore({ id, payment, elsewhere, ready, onAgain }: { id: string; payment: PaymentView | null; elsewhere: boolean; ready: boolean; onAgain: () => void }) {
-  const title = elsewhere ? 'This account has a payment to the same payee with the same note already.'
+  const title = elsewhere ? 'This account has already paid this payee with this note.'
     : payment && certified(payment) ? 'You have paid this request already.' : 'A payment for this request was made already.';
   return (
     <Notice tone="open" title={title}>

@@ -1,19 +1,23 @@
 // One payment for one request, however often that is opened. The rule is that of client/once.go.
 import { newestFirst, type PaymentView } from '../payments/view.ts';
 import { requestURI, type PaymentRequest } from '../request/request.ts';
+import { keep, kept } from '../state/kept.ts';
 import type { Ordered } from './send.ts';
 
 const keyOf = (r: PaymentRequest): string => `allegro/paid/${requestURI(r)}`;
 
 /** The tx id of the payment that this browser made for a request last; null if it made none. */
 export function paidFor(r: PaymentRequest): string | null {
-  return localStorage.getItem(keyOf(r));
+  return kept(keyOf(r));
 }
 
-/** Notes the payment for a request; null takes the note back. It throws if the browser keeps nothing: then nothing may be sent. */
+/**
+ * Notes the payment for a request; null takes the note back. Where the browser keeps nothing, only the request's own note
+ * shows after a reload that it was paid. So it throws for one that has none: then nothing may be sent.
+ */
 export function notePaid(r: PaymentRequest, id: string | null): void {
-  if (id === null) localStorage.removeItem(keyOf(r));
-  else localStorage.setItem(keyOf(r), id);
+  if (keep(keyOf(r), id) || id === null || r.note !== '') return;
+  throw new Error('This browser keeps no site data, so the page could not stop you from paying this request twice. Allow site data, or enter the address and the amount yourself.');
 }
 
 /**

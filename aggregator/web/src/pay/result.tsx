@@ -1,21 +1,43 @@
 // What became of the payment that was ordered last.
-import { useEffect } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { duration, list } from '../format.ts';
 import { certified, chainOf, failed, sinceBegun, type PaymentView } from '../payments/view.ts';
 import { lookOf } from '../payments/stage.ts';
 import { contested, waitsUntil } from '../payments/contested.ts';
 import { PaymentLine } from '../payments/line.tsx';
 import { ContestedWarning } from '../payments/warning.tsx';
+import { whose } from '../payments/worth.ts';
 import { Card, Hash, Money, Name, Notice } from '../shell/parts.tsx';
-import { moneyOf, nameOf, payments } from '../state/store.ts';
+import { inVault, nameOf, payments } from '../state/store.ts';
+import { networkTime } from '../state/time.ts';
 import { Lens, waitingText } from '../timeline/lens.tsx';
 import { repeats } from './once.ts';
 import { forgetLast, sending, type Ordered, type Sending } from './send.ts';
-import { plainly } from './words.ts';
+import { inTokens } from './words.ts';
 
 export function Result() {
   const s = sending.value;
+  const top = useRef<HTMLDivElement>(null);
+  const shown = useRef(s.state);
+  // On a phone the answer is below the form. A visitor who only comes back to this screen keeps their place.
+  useEffect(() => {
+    if (shown.current === 'busy' && s.state !== 'busy') top.current?.scrollIntoView({ block: 'nearest' });
+    shown.current = s.state;
+  }, [s.state]);
   if (s.state === 'idle') return null;
+  const p = s.state === 'sent' && payments.value.get(s.id);
+  return (
+    <div ref={top}>
+      <p class="unseen" role="status">{p && lookOfSent(p).spoken}</p>
+      <Outcome s={s} />
+    </div>
+  );
+}
+
+const lookOfSent = (p: PaymentView) => (failed(p) ? { title: 'Not paid', spoken: 'The payment failed.' }
+  : certified(p) ? { title: 'Paid', spoken: 'The payment is through.' } : { title: 'Sent', spoken: 'The payment is sent.' });
+
+function Outcome({ s }: { s: Exclude<Sending, { state: 'idle' }> }) {
   if (s.state === 'busy') return <Notice title={s.doing} />;
   if (s.state === 'failed') return <Failed failure={s} />;
   const p = payments.value.get(s.id);
@@ -24,7 +46,7 @@ export function Result() {
 
 function Failed({ failure: { order, problem, code, hint, behind } }: { failure: Extract<Sending, { state: 'failed' }> }) {
   const first = behind === null ? undefined : payments.value.get(behind);
-  const twice = code === 'EQUIVOCATION' || waitsUntil(order.from, order.asset, payments.value.values(), Date.now()) !== null;
+  const twice = code === 'EQUIVOCATION' || waitsUntil(order.from, order.asset, payments.value.values(), networkTime()) !== null;
   return (
     <>
       <Notice tone="bad" title="Nothing was paid.">
@@ -33,8 +55,8 @@ function Failed({ failure: { order, problem, code, hint, behind } }: { failure: 
             <p>{behindText(order, first)}</p>
             <PaymentLine p={first} />
           </>
-        ) : !twice && <p>{plainly(problem, (units) => moneyOf(units, order.asset))}</p>}
-        {hint && <p>{hint}</p>}
+        ) : !twice && <p>{inTokens(problem, order.asset)}</p>}
+        {hint && <p>{inTokens(hint, order.asset)}</p>}
       </Notice>
       {twice && <ContestedWarning account={order.from} asset={order.asset} />}
     </>
@@ -44,11 +66,11 @@ function Failed({ failure: { order, problem, code, hint, behind } }: { failure: 
 /** What a payer does next whose order was not paid because another payment of the account had yet to get its quorum. */
 function behindText(order: Ordered, first: PaymentView): string {
   if (repeats(order, first)) {
-    return certified(first) ? 'You had ordered just this before, and it is paid. Order it again only if you mean to pay twice.'
-      : 'You have ordered just this before, and it waits for its quorum. It goes on by itself: do not pay again.';
+    return certified(first) ? 'You already made this payment, and it went through. Send it again only if you mean to pay twice.'
+      : 'You already made this payment, and it is waiting for votes. It is still on its way: do not pay again.';
   }
-  return certified(first) ? 'An earlier payment of the account had to come first, which is done: this one can be ordered again.'
-    : 'An earlier payment of the account comes first, and waits for its quorum. Order this one once that has it.';
+  return certified(first) ? 'An earlier payment had to go first. It is through now, so you can try again.'
+    : 'An earlier payment is still waiting for votes. Try again once it is through.';
 }
 
 type Sent = Extract<Sending, { state: 'sent' }>;
@@ -60,19 +82,20 @@ function Known({ p, sent }: { p: PaymentView; sent: Sent }) {
   const refusals = done ? [] : p.waiting.filter((w) => w.code !== null);
   const took = done ? sinceBegun(p, p.certifiedAt) : null;
   return (
-    <Card title={done ? 'Paid' : failed(p) ? 'Not paid' : 'Sent'}>
+    <Card title={lookOfSent(p).title}>
       <div data-testid="sent-stage"><PaymentLine p={p} /></div>
-      {took && <p class="verdict">{`${nameOf(p.to)} could spend it ${duration(took.ms)} after ${took.from}.`}</p>}
+      {took && <p class="verdict">{`${nameOf(p.to)} had the money ${duration(took.ms)} after ${took.from === 'the signature' ? `${nameOf(p.from)} paid` : 'the payment was first seen'}.`}</p>}
+      {done && inVault.value && !failed(p) && <p>{whose(p)}</p>}
       {failed(p) && <p>{lookOf(p.stage).meaning}</p>}
       {lost && <ContestedWarning account={p.from} asset={p.asset} />}
-      {!done && !failed(p) && !lost && <p class="hint">{waitingText(p)}. It goes on by itself: do not pay again.</p>}
+      {!done && !failed(p) && !lost && <p class="hint">{waitingText(p)}. It is still on its way: do not pay again.</p>}
       <Lens chain={chainOf(p.id, payments.value)} />
       {refusals.length > 0 && (
         <Notice tone="bad" title={`Refused by ${list(refusals.map((r) => r.name))}.`}>
-          <ul>{refusals.map((r) => <li key={r.name}><code>{r.code}</code> {r.problem}</li>)}</ul>
+          <ul>{refusals.map((r) => <li key={r.name}><code>{r.code}</code> {inTokens(r.problem, p.asset)}</li>)}</ul>
         </Notice>
       )}
-      {sent.explain && <p class="hint">{plainly(sent.explain, (units) => moneyOf(units, p.asset))}</p>}
+      {sent.explain && <p class="hint">{sent.explain}</p>}
     </Card>
   );
 }
@@ -82,7 +105,7 @@ function Unknown({ sent: { order, id, unheard } }: { sent: Sent }) {
   return (
     <Notice tone="open" title="The money may be on its way.">
       <p><Money units={order.amount} asset={order.asset} /> to <Name address={order.to} />, payment <Hash value={id} label="tx id" /></p>
-      <p>{unheard} This page asks what became of it: do not pay again.</p>
+      <p>{inTokens(unheard ?? '', order.asset)} This page is checking what happened to it: do not pay again.</p>
     </Notice>
   );
 }

@@ -1,21 +1,23 @@
 // Pay: from an account that can sign here, to anybody, what it may spend now.
 import { useSignal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
+import '../style/pay.css';
 import { addressFault } from '../checksum.ts';
 import type { NetworkJSON } from '../api/documents.ts';
 import { parseTokens, tokens } from '../format.ts';
-import { usePayment } from '../payments/known.ts';
+import { useNoted, usePayment } from '../payments/known.ts';
 import { Card, Fact, Facts, Hash, Money, Title } from '../shell/parts.tsx';
 import { refresh, watch } from '../state/balances.ts';
 import { leaveRequest, route } from '../route.ts';
-import { accounts, finalHeight, link, moneyOf, nameOf, network, payments, tab, tabPeer } from '../state/store.ts';
+import { accounts, finalHeight, link, moneyOf, nameOf, network, payments, tab, takeBack } from '../state/store.ts';
 import { Ask } from './ask.tsx';
-import { Asked, PaidBefore, readAsked } from './asked.tsx';
-import { makeTabAccount, mayHoldKey, payers, walletAccounts, type Payer } from './accounts.ts';
+import { Asked, PaidBefore, readAsked, RequestField } from './asked.tsx';
+import { mayHoldKey, payers, type Payer } from './accounts.ts';
+import { Faucet } from './faucet.tsx';
+import { canSpend, keyOf, MoreAccounts, PayerChoice } from './from.tsx';
 import { cameToNothing, paidElsewhere, paidFor } from './once.ts';
 import { Result } from './result.tsx';
 import { restoreLast, send, sending, type Order } from './send.ts';
-import { connect, wallets, type Wallet } from './wallet.ts';
 
 export function Pay() {
   const file = network.value;
@@ -28,7 +30,7 @@ function Paying({ file }: { file: NetworkJSON }) {
   const amount = useSignal('10.00');
   const asset = useSignal('');
   const via = useSignal<Order['via']>('aggregator');
-  const brought = route.value.screen === 'pay' ? route.value.request : '';
+  const brought = 'request' in route.value ? route.value.request : '';
   const request = useSignal(brought); // text of a payment request
   useEffect(() => { if (brought !== '') request.value = brought; }, [brought]);
   useEffect(restoreLast, []);
@@ -48,10 +50,20 @@ function Paying({ file }: { file: NetworkJSON }) {
   const before = fixed ? paidFor(fixed) : null;
   const mine = usePayment(before).payment;
   const noteHash = useNoteHash(fixed?.note ?? '');
-  const elsewhere = fixed && payer && noteHash ? paidElsewhere(fixed, noteHash, payer.address, payments.value.values(), finalHeight.value) : null;
+  const noted = useNoted(payer?.address, noteHash);
+  const elsewhere = fixed && payer && noteHash ? paidElsewhere(fixed, noteHash, payer.address, noted ?? [], finalHeight.value) : null;
   const earlier = before !== null && !(mine && cameToNothing(mine, finalHeight.value)) ? { id: before, payment: mine, elsewhere: false }
     : elsewhere && { id: elsewhere.id, payment: elsewhere, elsewhere: true };
-  const wrong = [payer ? null : 'Choose an account to pay from.', asked?.problem ?? faultOf(payee, payer), typeof units === 'string' ? units : null].find((t) => t !== null);
+  const most = payer && token ? canSpend(payer.address, token.address) : null;
+  // Only the aggregator's figure is fresh enough to refuse by: a tab asks the validators anew when it pays.
+  const short = !alone && payer && token && most !== null && typeof units === 'bigint' && units > most;
+  const wrong = [
+    payer ? null : 'You need an account to pay from.',
+    asked?.problem ? 'The request above cannot be paid.' : faultOf(payee, payer),
+    typeof units === 'string' ? units : null,
+    short ? `That is ${moneyOf(units - most, token.address)} more than ${nameOf(payer.address)} can spend.` : null,
+    alone && sender !== 'tab' ? aloneText() : null,
+  ].find((t) => t !== null);
   const pay = () => {
     if (wrong || !payer || !token || typeof units === 'string' || (asked && readAsked(request.value, payer.address)?.problem)) return;
     void send({ payer, to: payee, asset: token.address, amount: units, note: fixed?.note ?? '', via: sender, request: fixed, before }).then(() => {
@@ -66,23 +78,20 @@ function Paying({ file }: { file: NetworkJSON }) {
     request.value = '';
     leaveRequest();
   };
-  const ready = wrong === undefined && sending.value.state !== 'busy' && (!alone || sender === 'tab');
+  const busy = sending.value.state === 'busy';
+  const checking = noteHash === null || noted === null;
+  const ready = wrong === undefined && !busy && !checking;
+  const whyNot = busy ? 'A payment is on its way.' : wrong ?? (checking ? 'Checking whether this request was paid before …' : earlier && 'There is already a payment for this request: see above.');
+  const price = !busy && typeof units === 'bigint' && token ? moneyOf(units, token.address) : '';
   return (
     <>
       <Title>Pay</Title>
-      <p class="lead">A payment is certain once its quorum certificate has formed, milliseconds from now. The chain follows with its next blocks.</p>
+      <p class="lead">The money arrives in milliseconds, as soon as the validators have signed its certificate. The chain catches up a block or two later.</p>
       <div class="columns">
         <Card label="Order">
           <form onSubmit={(event) => event.preventDefault()} class="form">
-            <label>From
-              <select value={payer ? keyOf(payer) : ''} onChange={(e) => { from.value = e.currentTarget.value; }} disabled={all.length === 0}>
-                {all.length === 0 && <option value="">no account yet</option>}
-                {all.map((p) => <option key={keyOf(p)} value={keyOf(p)}>{payerText(p)}</option>)}
-              </select>
-            </label>
-            <MoreAccounts />
-            <Asked text={request.value} reading={asked} onText={(text) => { if (text === '') forget(); else request.value = text; }} />
-            {earlier && sending.value.state !== 'busy' && <PaidBefore {...earlier} ready={ready} onAgain={pay} />}
+            {asked && <Asked reading={asked} onForget={forget} />}
+            {earlier && !busy && <PaidBefore {...earlier} ready={ready} onAgain={pay} />}
             <label>To
               <input list="payees" value={payee} disabled={fixed !== null} onInput={(e) => { (/allegro:/i.test(e.currentTarget.value) ? request : to).value = e.currentTarget.value; }} placeholder="0x…" spellcheck={false} autocomplete="off" aria-describedby="to-name" />
             </label>
@@ -96,6 +105,15 @@ function Paying({ file }: { file: NetworkJSON }) {
                 ) : <span class="unit">{token?.symbol}</span>}
               </span>
             </label>
+            {payer && token && (
+              <div class="can-spend">
+                <p>{most !== null && <>{nameOf(payer.address)} can spend <Money units={most} asset={token.address} /></>}</p>
+                {most !== null && most > 0n && !fixed && <button type="button" class="quiet" onClick={() => { amount.value = tokens(most, Number(token.decimals)).replaceAll(',', ''); }}>Max</button>}
+                {mayHoldKey.value && !alone && payer.kind !== 'demo' && <Faucet to={payer.address} asset={token.address} />}
+              </div>
+            )}
+            <PayerChoice among={all} payer={payer} onChoose={(key) => { from.value = key; }} />
+            <MoreAccounts onAdded={(key) => { from.value = key; }} />
             {tabReady && payer?.kind !== 'wallet' && link.value !== 'none' && (
               <fieldset>
                 <legend>Sent by</legend>
@@ -104,46 +122,56 @@ function Paying({ file }: { file: NetworkJSON }) {
               </fieldset>
             )}
             {/* No submit button: Enter, which a scanner types behind what it reads, pays nothing. */}
-            <button type="button" class="primary" disabled={!ready || earlier !== null} onClick={pay}>
-              {sending.value.state === 'busy' ? 'Paying …' : typeof units === 'bigint' && token ? `Pay ${moneyOf(units, token.address)}` : 'Pay'}
+            <button type="button" class="primary" disabled={!ready || earlier !== null} onClick={pay} aria-describedby="why-not">
+              {/* Made anew with each amount: a translator may have swapped the old text for one that no longer changes. */}
+              <span key={`${busy} ${price}`}>{busy ? 'Paying …' : 'Pay'} <span translate={false}>{price}</span></span>
             </button>
-            {wrong && !asked?.problem && (to.value !== '' || fixed) && <p class="hint">{wrong}</p>}
-            {alone && sender !== 'tab' && <p class="hint">{aloneText()}</p>}
+            <p id="why-not" class="hint why-not">{whyNot}</p>
+            {payer && <ExitHint payer={payer.address} payee={payee} />}
+            <hr />
+            <RequestField text={request.value} onText={(text) => { if (text === '') forget(); else request.value = text; }} />
           </form>
         </Card>
-        {payer && token && (link.value === 'none' ? <OwnHoldings address={payer.address} asset={token.address} /> : <Holdings address={payer.address} asset={token.address} />)}
+        <div class="outcome">
+          <Result />
+          {payer && token && (link.value === 'none' ? <OwnHoldings address={payer.address} asset={token.address} /> : <Holdings address={payer.address} asset={token.address} />)}
+        </div>
       </div>
-      <Result />
       {payer && <Ask payee={payer.address} />}
     </>
   );
 }
 
-/** The SHA-256 of a note, as payments have it; null for none, and until the part of the page that signs is there. */
+/** The SHA-256 of a note, as payments have it; null while the part of the page that signs is on its way. It is empty without a note or without that part. */
 function useNoteHash(note: string): string | null {
   const [known, setKnown] = useState({ note: '', hash: '' });
   useEffect(() => {
-    if (note !== '') void import('./signing.ts').then((signing) => setKnown({ note, hash: signing.noteHash(note) }), () => undefined);
+    if (note !== '') void import('./signing.ts').then((signing) => setKnown({ note, hash: signing.noteHash(note) }), () => setKnown({ note, hash: '' }));
   }, [note]);
-  return note !== '' && known.note === note ? known.hash : null;
+  return note === '' ? '' : known.note === note ? known.hash : null;
+}
+
+/** What the exits in the scenes of a vault demo mean for an order. */
+function ExitHint({ payer, payee }: { payer: string; payee: string }) {
+  const told = takeBack.value;
+  if (!told) return null;
+  const exiting = told.new_account ? undefined : payments.value.get(told.tx_id ?? '')?.from;
+  const waiting = told.new_account?.ready === false ? told.new_account.address.toLowerCase() : exiting;
+  if (payer.toLowerCase() === waiting) return <p class="hint">{nameOf(payer)} asked for an exit in the scene, and is getting a new account. The money will be there in a few blocks.</p>;
+  if (![exiting, ...told.former_accounts].some((a) => a?.toLowerCase() === payee.toLowerCase())) return null;
+  return <p class="hint">{nameOf(payee)} is taking this account out of the vault, and could not spend your money there.</p>;
 }
 
 /** Why nothing can be sent. */
 function aloneText(): string {
-  if (link.value === 'none') return tab.value && tab.value.state !== 'closed' ? 'This tab is not connected to a quorum of validators yet.' : 'This tab is no peer: join under Network.';
-  return `The aggregator does not answer. ${tab.value ? 'This tab is not connected to a quorum of validators either.' : 'Had this tab been a peer, it could pay by itself.'}`;
-}
-
-const keyOf = (p: Payer) => `${p.kind === 'wallet' ? p.wallet.id : p.kind} ${p.address}`;
-
-function payerText(p: Payer): string {
-  const kind = p.kind === 'demo' ? 'demo account, its key is public' : p.kind === 'tab' ? (link.value === 'none' ? 'key in this tab, which goes with it' : 'key in this browser') : 'wallet';
-  return `${p.kind === 'wallet' ? p.name : nameOf(p.address)} (${kind})`;
+  if (link.value === 'none') return tab.value && tab.value.state !== 'closed' ? 'This tab has not reached enough validators yet.' : 'This tab is not connected. Join under Network.';
+  return `The aggregator does not answer. ${tab.value ? 'This tab cannot reach enough validators either.' : 'You can pay again when it is back.'}`;
 }
 
 function faultOf(to: string, payer: Payer | undefined): string | null {
   const address = to.trim();
-  return addressFault(address) ?? (address.toLowerCase() === payer?.address.toLowerCase() ? 'That is the account that pays.' : null);
+  if (address === '') return 'Enter the address you want to pay.';
+  return addressFault(address) ?? (address.toLowerCase() === payer?.address.toLowerCase() ? 'An account cannot pay itself.' : null);
 }
 
 /** Accounts with names, one click away. */
@@ -161,31 +189,6 @@ function Payees({ chosen, without, onChoose }: { chosen: string; without: string
   );
 }
 
-/** Other accounts: a key of this tab's own, and the browser's wallets. */
-function MoreAccounts() {
-  const problem = useSignal<string | null>(null);
-  const use = async (wallet: Wallet) => {
-    problem.value = null;
-    try {
-      const address = await connect(wallet);
-      walletAccounts.value = [...walletAccounts.value.filter((w) => w.wallet.id !== wallet.id), { address, wallet }];
-    } catch (cause) {
-      problem.value = cause instanceof Error ? cause.message : String(cause);
-    }
-  };
-  const make = () => makeTabAccount().catch((cause: Error) => { problem.value = cause.message; });
-  const hasTab = payers.value.some((p) => p.kind === 'tab');
-  const unconnected = wallets.value.filter((w) => !walletAccounts.value.some((a) => a.wallet.id === w.id));
-  return (
-    <div class="more">
-      {mayHoldKey.value && !hasTab && <button type="button" class="quiet" onClick={() => void make()}>Make an account in this tab</button>}
-      {unconnected.map((w) => <button key={w.id} type="button" class="quiet" onClick={() => void use(w)}>Use {w.name}</button>)}
-      {wallets.value.length === 0 && payers.value.length === 0 && !mayHoldKey.value && <p class="hint">{link.value === 'none' ? 'On a public chain this page watches alone: a key in a page is no place for money, and a wallet needs an aggregator that plans for it.' : 'No wallet was found in this browser. Install one that signs Tempo transactions (type 0x76).'}</p>}
-      {problem.value && <p class="bad-text" role="alert">{problem.value}</p>}
-    </div>
-  );
-}
-
 /** What an account holds: never one number, since what is certified is not on the chain yet. */
 function Holdings({ address, asset }: { address: string; asset: string }) {
   useEffect(() => watch(address), [address]);
@@ -197,13 +200,13 @@ function Holdings({ address, asset }: { address: string; asset: string }) {
           <p class="spendable"><span class="label">Spendable now</span><span data-testid="spendable"><Money units={BigInt(balance.spendable)} asset={asset} /></span></p>
           <Facts>
             {balance.spendable_in_all !== undefined && balance.spendable_in_all !== balance.spendable && (
-              <Fact name="In several payments"><span data-testid="spendable-in-all"><Money units={BigInt(balance.spendable_in_all)} asset={asset} />, since one can use at most eight that come in</span></Fact>
+              <Fact name="In several payments"><span data-testid="spendable-in-all"><Money units={BigInt(balance.spendable_in_all)} asset={asset} />, since one payment can use at most eight incoming ones</span></Fact>
             )}
             <Fact name="Confirmed on the chain"><span data-testid="confirmed"><Money units={BigInt(balance.confirmed)} asset={asset} /></span></Fact>
             <Fact name="Certified, coming in">+ <Money units={BigInt(balance.certified_in)} asset={asset} /></Fact>
             <Fact name="Certified, going out">− <Money units={BigInt(balance.certified_out)} asset={asset} /></Fact>
             <Fact name="As of final block">{balance.height}</Fact>
-            {link.value !== 'live' && <Fact name="Told"><span class="open-text">before the aggregator fell silent</span></Fact>}
+            {link.value !== 'live' && <Fact name="Last updated"><span class="open-text">before the aggregator went quiet</span></Fact>}
             <Fact name="Address"><Hash value={address} label="address" /></Fact>
           </Facts>
         </>
@@ -214,15 +217,14 @@ function Holdings({ address, asset }: { address: string; asset: string }) {
 
 /** What an account of this tab can spend, by what the tab has checked itself: it has no chain to ask. */
 function OwnHoldings({ address, asset }: { address: string; asset: string }) {
-  void tab.value; // whatever the tab learns may change it
-  const spendable = tabPeer.value?.spendable(address, asset) ?? null;
+  const units = canSpend(address, asset);
   return (
     <Card title={`${nameOf(address)} has`}>
-      {spendable === null ? <p class="empty">The validators have not told this tab enough to say.</p> : (
+      {units === null ? <p class="empty">This tab does not know the balance yet.</p> : (
         <>
-          <p class="spendable"><span class="label">Spendable now</span><span data-testid="spendable"><Money units={spendable} asset={asset} /></span></p>
+          <p class="spendable"><span class="label">Spendable now</span><span data-testid="spendable"><Money units={units} asset={asset} /></span></p>
           <Facts>
-            <Fact name="By the word of">certificates that this tab checked; nobody was asked for the chain’s balance</Fact>
+            <Fact name="Based on">the certificates this tab has checked, not the balance on the chain</Fact>
             <Fact name="Address"><Hash value={address} label="address" /></Fact>
           </Facts>
         </>

@@ -63,7 +63,7 @@ export function restoreLast(): void {
     const { id, signed, envelope, ...last } = JSON.parse(sessionStorage.getItem(LAST) ?? '') as Last;
     const order = { ...last, amount: BigInt(last.amount), request: last.request === null ? null : parseRequest(last.request) };
     const handed = signed !== null && envelope !== null;
-    const unheard = `The page was loaded again before there was an answer.${handed ? '' : ' Join under Network, so that this tab sends it again.'}`;
+    const unheard = `The page was reloaded before an answer came.${handed ? '' : ' Join under Network, so that this tab sends it again.'}`;
     sending.value = { state: 'sent', order, id, explain: '', unheard };
     if (handed) void pursue(order, id, () => api.submit(signed, envelope, WAIT_MS));
   } catch {
@@ -86,7 +86,7 @@ const WAIT_MS = 5000;
 /** Sends an order; {@link sending} tells how it goes. */
 export async function send(order: Order): Promise<void> {
   if (sending.value.state === 'busy') return;
-  sending.value = { state: 'busy', doing: 'Waiting until no other window pays from this account …' };
+  sending.value = { state: 'busy', doing: 'Waiting for any other window to finish paying from this account …' };
   try {
     sending.value = await (order.request ? payRequest(order, order.request) : pay(order));
   } catch (problem) {
@@ -104,7 +104,7 @@ function pay(order: Order): Promise<Sending> {
 /** Pays for a request, unless another tab of this browser has done so since the payer looked. */
 async function payRequest(order: Order, request: PaymentRequest): Promise<Sending> {
   return exclusively(`allegro/${requestURI(request)}`, async () => {
-    if (paidFor(request) !== order.before) throw new Error('Another tab of this browser has paid the request meanwhile.');
+    if (paidFor(request) !== order.before) throw new Error('Another tab of this browser has just paid the request.');
     try {
       return await pay(order);
     } catch (problem) {
@@ -141,8 +141,8 @@ function keep(order: Order, id: string, signed: string | null, envelope: string 
 async function sendFromTab(order: Order): Promise<Sending> {
   const { payer, to, asset, amount, note } = order;
   const peer = tabPeer.value;
-  if (!peer) throw new Error('This tab is no peer: join under Network first.');
-  if (payer.kind === 'wallet') throw new Error('A wallet signs what the aggregator planned; a tab pays from accounts whose key it has.');
+  if (!peer) throw new Error('This tab is not a peer yet: join under Network first.');
+  if (payer.kind === 'wallet') throw new Error('A browser wallet can only pay through the aggregator.');
   sending.value = { state: 'busy', doing: 'Planning, signing and sending in this tab …' };
   const { fromHex } = await import('../../verifier/index.ts');
   const id = await peer.pay({ key: fromHex(payer.key), to: to.toLowerCase(), asset: asset.toLowerCase(), amount, note, onSigned: (txId) => keep(order, txId, null, null) });
@@ -169,7 +169,7 @@ async function sendByAggregator(order: Order, again: boolean): Promise<Sending> 
   const { payer, to, asset, amount, note } = order;
   const file = network.value;
   if (!file) throw new Error('The network file has not been loaded yet.');
-  sending.value = { state: 'busy', doing: 'The aggregator plans the payment …' };
+  sending.value = { state: 'busy', doing: 'Preparing the payment …' };
   const [signing, plan] = await Promise.all([
     import('./signing.ts'), api.prepare({ from: payer.address, to, asset, amount: amount.toString(), note }),
   ]);
@@ -184,10 +184,14 @@ async function sendByAggregator(order: Order, again: boolean): Promise<Sending> 
   }
   keep(order, checked.txId, signed, plan.envelope);
   sending.value = { state: 'busy', doing: 'Waiting for the validators …' };
-  const sent = { state: 'sent', order: ordered(order), id: checked.txId, explain: plan.explain, unheard: null } as const;
+  const explain = checked.envelope.parents.length > 0 ? 'It uses money that had only just come in, without waiting for the chain.' : '';
+  const sent = { state: 'sent', order: ordered(order), id: checked.txId, explain, unheard: null } as const;
   const handOver = () => api.submit(signed, plan.envelope, WAIT_MS);
   try {
     await handOver();
+    // On a slow line the stream tells of the payment seconds later. A failure here is no refusal: the page waits for the stream.
+    const known = payments.value.has(sent.id) ? null : await api.payment(sent.id).catch(() => null);
+    if (known && !payments.value.has(sent.id)) putPayments([known]);
     return sent;
   } catch (problem) {
     if (await wasRefused(checked.txId, problem)) {

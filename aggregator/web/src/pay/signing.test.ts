@@ -45,6 +45,8 @@ test('in a vault a passkey signs the tx id', () => {
   const signature = p256.sign(sha256(concat(authenticator, sha256(client))), secret, { prehash: false, lowS: true });
   const handed = acceptSigned(checked, toHex(concat(Uint8Array.of(2), authenticator, client, signature, xy)));
   assert.equal(w.network.parseTx(fromHex(handed)).id, id);
+  const marked = concat(Uint8Array.of(2), authenticator, client, signature, xy, new Uint8Array(32).fill(0x77));
+  assert.equal(acceptSigned(checked, toHex(marked)), handed);
 });
 
 test('in a vault a plan that takes the money out, or names a fee, is not signed', () => {

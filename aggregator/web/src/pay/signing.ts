@@ -6,12 +6,13 @@ import {
   type Envelope, type Hex, type NetworkJSON, type Tx,
 } from '../../verifier/index.ts';
 import type { Prepared } from '../api/documents.ts';
+import { transferWithMemo } from './call.ts';
 import type { WalletRequest } from './wallet.ts';
 
 export { noteHash };
 
-/** Selector of transferWithMemo(address,uint256,bytes32). */
-const TRANSFER_WITH_MEMO = '0x95777d59';
+/** Tempo's libraries can put this behind a passkey's signature of a message, to tell it from others. The vault wants it without. */
+const TEMPO_MARK = /(77){32}$/;
 
 export interface Order {
   from: string;
@@ -46,7 +47,7 @@ export function check(plan: Pick<Prepared, 'tx_id' | 'envelope' | 'signing_hash'
   differs('payer', envelope.sender, order.from);
   differs('payee', envelope.recipient, order.to);
   differs('token', envelope.asset, order.asset);
-  differs('amount', envelope.amount, order.amount);
+  differs('amount', `${envelope.amount} units`, `${order.amount} units`);
   differs('note', envelope.note, noteHash(order.note));
   const committee = network.committeeOf(envelope.committeeId);
   differs('chain', envelope.chainId, network.chainId);
@@ -73,8 +74,8 @@ export function sign(checked: Checked, key: Uint8Array): Hex {
 export function acceptSigned(checked: Checked, signed: string): Hex {
   const { envelope, network } = checked;
   const signedBy = (signature: Uint8Array) => network.parseTx(encode([new Raw(encodeEnvelope(envelope)), signature]));
+  if (network.vault !== null) return withSignature(checked, signedBy(fromHex(signed.toLowerCase().replace(TEMPO_MARK, ''))));
   const raw = fromHex(signed.toLowerCase());
-  if (network.vault !== null) return withSignature(checked, signedBy(raw));
   if (raw[0] !== 0x76) throw new Error(`the wallet returned a transaction of type 0x${(raw[0] ?? 0).toString(16).padStart(2, '0')}, not of Tempo's type 0x76`);
   const outer = Reader.of(raw.slice(1), 'transaction');
   let last: Uint8Array = new Uint8Array();
@@ -96,8 +97,7 @@ export function walletRequest({ envelope, network }: Checked): WalletRequest {
   if (network.vault !== null) return { method: 'eth_signTypedData_v4', params: [envelope.sender, JSON.stringify(typedData(envelope, network.vault))] };
   const t = transferOf(envelope, network.committeeOf(envelope.committeeId));
   const quantity = (n: bigint) => `0x${n.toString(16)}`;
-  const word = (hex: string) => hex.padStart(64, '0');
-  const data = TRANSFER_WITH_MEMO + word(t.recipient.slice(2)) + word(t.amount.toString(16)) + t.memo.slice(2);
+  const data = transferWithMemo(t.recipient, t.amount, t.memo);
   const transaction = {
     type: '0x76', chainId: quantity(t.chainId), from: envelope.sender, gas: quantity(t.gasLimit), maxFeePerGas: quantity(t.maxFee), maxPriorityFeePerGas: quantity(t.tip),
     nonceKey: quantity(t.nonceKey), nonce: quantity(t.nonce), validBefore: quantity(t.validBefore), feePayer: true,

@@ -84,7 +84,8 @@ function cannotSign(wallet: Wallet, why: string): WalletError {
 const DECLINED = 4001;
 const UNSUPPORTED = [4200, -32601, -32602, -32004];
 
-async function ask(wallet: Wallet, method: string, params: unknown, what: string): Promise<unknown> {
+/** Calls a method of a wallet. what ends the sentence "The wallet did not …". */
+export async function ask(wallet: Wallet, method: string, params: unknown, what: string): Promise<unknown> {
   try {
     return await wallet.provider.request(params === undefined ? { method } : { method, params });
   } catch (cause) {

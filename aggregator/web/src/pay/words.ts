@@ -1,10 +1,16 @@
 // What an aggregator or a validator says of a payment, for people.
+import { moneyOf } from '../state/store.ts';
+
+/** Says a text about a payment of some token plainly. */
+export const inTokens = (text: string, asset: string): string => plainly(text, (units) => moneyOf(units, asset));
 
 /** Says amounts in tokens and times by the visitor's clock. money writes units of the payment's token. */
 export function plainly(text: string, money: (units: bigint) => string): string {
-  const short = /^[A-Z_]+: (\d+) units are spendable .*the payment needs (\d+)/.exec(text);
-  if (short) return `${money(BigInt(short[1]!))} can be spent now, and this payment needs ${money(BigInt(short[2]!))}.`;
+  const amount = (units: string) => money(BigInt(units));
   return text
-    .replace(/\b(\d+) units\b/g, (_, units: string) => money(BigInt(units)))
+    .replace(/(?:[A-Z_]+: )?(-?\d+) units are spendable [^,]*, the payment needs (\d+)(?: \([^)]*\))?/g,
+      (_, has: string, needs: string) => `${amount(has.startsWith('-') ? '0' : has)} can be spent now, and this payment needs ${amount(needs)}`)
+    .replace(/\b(\d+) units\b/g, (_, units: string) => amount(units))
+    .replace(/(?<=\ba payment needs |which needs )\d+/g, amount)
     .replace(/\bchain time (\d+)/g, (_, seconds: string) => new Date(Number(seconds) * 1000).toLocaleString());
 }

@@ -1,10 +1,14 @@
 // One payment: what it is, who signed it, what it rests on, and its certificate.
 import { useSignal } from '@preact/signals';
 import * as api from '../api/client.ts';
-import { capital, duration, timeOfDay, tokens } from '../format.ts';
+import { capital, dateAndTime, duration, timeOfDay, tokens } from '../format.ts';
+import { shownWith } from '../live/rewind.ts';
 import { StageCell } from '../live/table.tsx';
-import { Card, Fact, Facts, Hash, Money, Name, Notice, Scroll, Title } from '../shell/parts.tsx';
+import { Card, Fact, Facts, Hash, Loading, Money, Name, Notice, Scroll, Title } from '../shell/parts.tsx';
+import { saveAs } from '../shell/save.ts';
+import { inTokens } from '../pay/words.ts';
 import { stale } from '../shell/ticker.ts';
+import { When } from '../shell/when.tsx';
 import { assetOf, inVault, latest, link, nameOf, payments, tabPeer } from '../state/store.ts';
 import { Lens, lengthOf, waitingText } from '../timeline/lens.tsx';
 import { SlowMotion, useSlowMotion } from '../timeline/motion.tsx';
@@ -14,9 +18,12 @@ import { contested } from './contested.ts';
 import { usePayment } from './known.ts';
 import { lookOf } from './stage.ts';
 import { judge, verdictTexts } from './verdict.ts';
-import { certified, chainOf, failed, sinceBegun, type PaymentView } from './view.ts';
+import { certified, chainOf, failed, onChain, sinceBegun, type PaymentView } from './view.ts';
 import { ContestedWarning } from './warning.tsx';
 import { whose } from './worth.ts';
+
+/** A payer may sign an expiry beyond what a Date holds. */
+const LAST_DATE = 8.64e15;
 
 export function Detail({ id }: { id: string }) {
   const { payment: p, problem } = usePayment(id);
@@ -24,8 +31,8 @@ export function Detail({ id }: { id: string }) {
     return (
       <>
         <Title>Payment</Title>
-        {problem ? <Notice tone="bad" title="This payment cannot be shown."><p>{problem}</p><p><a href="#/">All payments</a></p></Notice>
-          : <p class="empty">Asking the aggregator …</p>}
+        {problem ? <Notice tone="bad" title="This payment cannot be shown."><p>{problem}</p><p><a href="#/payments">All payments</a></p></Notice>
+          : <Loading />}
       </>
     );
   }
@@ -33,36 +40,37 @@ export function Detail({ id }: { id: string }) {
 }
 
 function Known({ p }: { p: PaymentView }) {
-  const chain = chainOf(p.id, new Map(payments.value).set(p.id, p)); // the page may not hold one that is old
-  const motion = useSlowMotion(lengthOf(chain));
-  const verdict = stale.value ? undefined : verdictTexts(judge(p, latest.value), chain.indexOf(p) + 1)[0];
+  const chain = chainOf(p.id, new Map([...shownWith(p.id), p].map((shown) => [shown.id, shown]))); // the page may not hold one that is old
+  const motion = useSlowMotion(lengthOf(chain, p.id));
+  const verdict = stale.value ? undefined : verdictTexts(judge(p, latest.value))[0];
   const asset = assetOf(p.asset);
-  const cites = chain.filter((other) => other.parents.includes(p.id));
+  const cites = [...payments.value.values()].filter((other) => other.parents.includes(p.id));
   return (
     <>
       <Title><Name address={p.from} /> → <Name address={p.to} /> <Money units={p.amount} asset={p.asset} /></Title>
       <p class="lead"><StageCell p={p} /> <span>{lookOf(p.stage).meaning}{inVault.value && certified(p) && ` ${whose(p)}`}</span></p>
-      {verdict && <p class="verdict">{verdict}.</p>}
-      {p.evidence && p.document && <Notice tone={failed(p) ? 'bad' : 'plain'} title={capital(p.document.why)}>{p.evidence.chain_tx_hash && <p>Chain transaction <Hash value={p.evidence.chain_tx_hash} label="hash of the chain transaction" /></p>}</Notice>}
+      {verdict && <p class="verdict">{capital(verdict)}.</p>}
+      {p.evidence && p.document && !onChain(p) && <Notice tone={failed(p) ? 'bad' : 'plain'} title={capital(inTokens(p.document.why, p.asset))}>{p.evidence.chain_tx_hash && <p>Chain transaction <Hash value={p.evidence.chain_tx_hash} label="hash of the chain transaction" /></p>}</Notice>}
       {contested(p, payments.value.values()) && <ContestedWarning account={p.from} asset={p.asset} />}
       <Card title="Votes" aside={<span class="count">{p.weight} of {p.total}, {p.threshold} needed</span>}><Votes p={p} /></Card>
       {certified(p) && <Certified p={p} />}
-      <Card title="From payment to certificate" aside={<SlowMotion motion={motion} />}><Lens chain={chain} until={motion.until} /></Card>
-      <Card title="Payment">
+      <Card title="From payment to certificate" aside={<SlowMotion motion={motion} />}><Lens chain={chain} focus={p.id} until={motion.until} /></Card>
+      <Card title="Payment" aside={link.value === 'live' && certified(p) && <a class="count" href={`?run=${p.id}#/`}>Watch it on the timeline</a>}>
         <Facts>
           <Fact name="Tx id"><Hash value={p.id} label="tx id" /></Fact>
-          <Fact name="From"><Name address={p.from} /> <Hash value={p.from} label="payer's address" /></Fact>
-          <Fact name="To"><Name address={p.to} /> <Hash value={p.to} label="payee's address" /></Fact>
+          <Fact name="From"><a href={`#/account/${p.from}`}><Name address={p.from} /></a> <Hash value={p.from} label="payer's address" /></Fact>
+          <Fact name="To"><a href={`#/account/${p.to}`}><Name address={p.to} /></a> <Hash value={p.to} label="payee's address" /></Fact>
           <Fact name="Amount">{tokens(p.amount, asset.decimals)} {asset.symbol}</Fact>
-          <Fact name="Relies on">{p.parents.length === 0 ? 'nothing but the payer’s own balance' : p.parents.map((id) => <PaymentLink key={id} id={id} />)}</Fact>
+          {p.firstSeen !== null && <Fact name="Seen"><When at={p.firstSeen} /></Fact>}
+          <Fact name="Relies on">{p.parents.length === 0 ? 'only the payer’s own balance' : p.parents.map((id) => <PaymentLink key={id} id={id} />)}</Fact>
           {cites.length > 0 && <Fact name="Spent by">{cites.map((c) => <PaymentLink key={c.id} id={c.id} />)}</Fact>}
-          {p.document && <Fact name="Valid before">{new Date(Number(p.document.valid_before) * 1000).toLocaleString()}</Fact>}
+          {p.document && <Fact name="Valid before">{dateAndTime(Math.min(p.validBefore, LAST_DATE))}</Fact>}
           {p.document?.note && <Fact name="Note"><Hash value={p.document.note} label="SHA-256 of the note" /></Fact>}
-          {p.document?.chain_tx_hash && <Fact name="On the chain"><Hash value={p.document.chain_tx_hash} label="hash of the chain transaction" /> in block {p.includedHeight}</Fact>}
+          {p.document?.chain_tx_hash && <Fact name="On the chain"><Hash value={p.document.chain_tx_hash} label="hash of the chain transaction" /> in <a href={`#/block/${p.includedHeight}`}>block {p.includedHeight}</a></Fact>}
         </Facts>
         {p.document && <details><summary>Signed bytes (FastPayTx)</summary><Hash value={p.document.raw} label="signed bytes" full /></details>}
       </Card>
-      {p.document && p.document.timeline.length > 0 && <Card title="What happened"><History p={p} /></Card>}
+      {HAS_AGGREGATOR && p.document && p.document.timeline.length > 0 && <Card title="What happened"><History p={p} /></Card>}
     </>
   );
 }
@@ -80,13 +88,13 @@ function Votes({ p }: { p: PaymentView }) {
   };
   return (
     <>
-      <Scroll label="Table of the votes"><table class="plain">
-        <thead><tr><th scope="col">Validator</th><th scope="col">Vote</th><th scope="col">Seen after {p.signedAt === null ? 'first sight' : 'the signature'}</th><th scope="col">Checked in this tab</th></tr></thead>
+      <Scroll label="Table of votes"><table class="plain">
+        <thead><tr><th scope="col">Validator</th><th scope="col">Vote</th><th scope="col">Time since {p.signedAt === null ? 'first seen' : 'signing'}</th><th scope="col">Checked in this tab</th></tr></thead>
         <tbody>
           {p.votes.map((v) => (
             <tr key={v.name}><th scope="row">{v.name}</th><td><span class="certified-text">✓ signed</span></td><td>{since(v.at ?? v.tabAt)}</td><td>{v.tabAt === null ? '–' : `✓ ${since(v.tabAt)}`}</td></tr>
           ))}
-          {p.waiting.map((w) => <tr key={w.name}><th scope="row">{w.name}</th><td colSpan={3}><span class="open-text">◔ {w.problem}</span></td></tr>)}
+          {p.waiting.map((w) => <tr key={w.name}><th scope="row">{w.name}</th><td colSpan={3}><span class="open-text">◔ {inTokens(w.problem, p.asset)}</span></td></tr>)}
         </tbody>
       </table></Scroll>
       {!certified(p) && <p class="hint">{waitingText(p)}</p>}
@@ -98,16 +106,6 @@ function Votes({ p }: { p: PaymentView }) {
 async function qcFileOf(id: string): Promise<string> {
   const own = link.value === 'live' ? null : tabPeer.value?.qcFile(id);
   return own ?? api.qcFile(id);
-}
-
-/** Hands a text to the visitor as a file. */
-function saveAs(name: string, text: string): void {
-  const url = URL.createObjectURL(new Blob([text], { type: 'application/json' }));
-  const a = document.createElement('a');
-  a.href = url;
-  a.download = name;
-  a.click();
-  URL.revokeObjectURL(url);
 }
 
 /** The certificate as a file, and its check in this tab. */
@@ -128,10 +126,10 @@ function Certified({ p }: { p: PaymentView }) {
   const check = () => withFile(async (text) => { result.value = await verifyQC(text); });
   const download = () => withFile((text) => saveAs(`qc-${p.id.slice(2, 10)}.json`, text));
   return (
-    <Card title="Quorum certificate" aside={<button type="button" class="quiet" onClick={() => void download()} disabled={busy.value}>Download</button>}>
-      <p>It proves to anybody who knows the committee, without a network, that validators of more than two thirds of the weight stand for this payment.</p>
+    <Card title="Certificate" aside={<button type="button" class="quiet" onClick={() => void download()} disabled={busy.value}>Download</button>}>
+      <p>The certificate proves that validators with more than two thirds of the voting weight signed this payment. Anyone with the network file can check it, even offline.</p>
       <p><button type="button" onClick={() => void check()} disabled={busy.value}>{busy.value ? 'Checking …' : 'Verify in this tab'}</button></p>
-      {problem.value && <Notice tone="bad" title="The certificate could not be had."><p>{problem.value}</p></Notice>}
+      {problem.value && <Notice tone="bad" title="The certificate could not be loaded."><p>{problem.value}</p></Notice>}
       {result.value && <Certificate result={result.value} />}
     </Card>
   );
@@ -139,13 +137,13 @@ function Certified({ p }: { p: PaymentView }) {
 
 function History({ p }: { p: PaymentView }) {
   return (
-    <table class="plain">
+    <Scroll label="Table of events"><table class="plain">
       <thead><tr><th scope="col">Event</th><th scope="col">Time</th><th scope="col">Height</th></tr></thead>
       <tbody>
         {p.document?.timeline.map((e, i) => (
-          <tr key={i}><th scope="row">{e.event.replace('_', ' ')}{e.validator ? ` of ${e.validator}` : ''}</th><td>{e.unix_micros === null ? 'not known' : timeOfDay(Number(e.unix_micros) / 1000)}</td><td>{e.height ?? '–'}</td></tr>
+          <tr key={i}><th scope="row">{e.event.replace('_', ' ')}{e.validator ? ` by ${e.validator}` : ''}</th><td>{e.unix_micros === null ? 'not known' : timeOfDay(Number(e.unix_micros) / 1000)}</td><td>{e.height ?? '–'}</td></tr>
         ))}
       </tbody>
-    </table>
+    </table></Scroll>
   );
 }

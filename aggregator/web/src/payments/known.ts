@@ -1,7 +1,8 @@
 // One payment that a screen names: it may be older than those that the page holds.
-import { useEffect, useState } from 'preact/hooks';
+import { useAnswer } from '../api/answer.ts';
 import * as api from '../api/client.ts';
-import { link, payments, putPayments } from '../state/store.ts';
+import { nextPage } from '../find/filter.ts';
+import { payments, putPayments } from '../state/store.ts';
 import { ofDocument, type PaymentView } from './view.ts';
 
 export interface Known {
@@ -12,17 +13,22 @@ export interface Known {
 
 /** What is known of a payment: what the page holds, else what the aggregator answers. An id of null is that of none. */
 export function usePayment(id: string | null): Known {
-  const [answer, setAnswer] = useState<Known & { id: string } | null>(null);
   const held = id === null ? undefined : payments.value.get(id);
-  const known = held !== undefined;
-  const live = link.value === 'live';
-  useEffect(() => {
-    if (id === null || known) return;
-    api.payment(id).then((doc) => {
-      putPayments([doc]);
-      setAnswer({ id, payment: ofDocument(doc), problem: null });
-    }, (cause: Error) => setAnswer({ id, payment: null, problem: cause.message }));
-  }, [id, known, live]);
-  const asked = answer?.id === id ? answer : null;
-  return { payment: held ?? asked?.payment ?? null, problem: asked?.problem ?? null };
+  const { value, problem } = useAnswer(`${id} ${held === undefined}`, async () => {
+    if (id === null || held) return null;
+    const doc = await api.payment(id);
+    if (!payments.value.has(doc.tx_id)) putPayments([doc]);
+    return ofDocument(doc);
+  });
+  const payment = held ?? (value && (payments.value.get(value.id) ?? value)); // id may be the hash of its chain transaction
+  return { payment, problem: payment || id === null ? null : problem };
+}
+
+/** The payments that the page holds, and an account's older ones with a note; null while those are on their way. */
+export function useNoted(account: string | undefined, noteHash: string | null): PaymentView[] | null {
+  const filter = account && noteHash ? { address: account.toLowerCase(), hash: noteHash } : null;
+  const { value, problem } = useAnswer(JSON.stringify(filter), async (wanted) => filter && nextPage(filter, wanted));
+  if (filter && value === null && problem === null) return null;
+  const older = value?.payments.filter((p) => !payments.value.get(p.tx_id)?.document) ?? [];
+  return [...payments.value.values(), ...older.map(ofDocument)];
 }

@@ -11,18 +11,18 @@ export interface StageLook {
 }
 
 export const STAGES: Record<Stage, StageLook> = {
-  ACCEPTED: { word: 'ACCEPTED', shape: '◔', tone: 'pending', meaning: 'A validator has voted for it. That is no quorum yet.' },
-  CERTIFIED: { word: 'CERTIFIED', shape: '◆', tone: 'certified', meaning: 'Validators of more than two thirds of the weight have signed it. The payee may spend it.' },
-  QUEUED_ONCHAIN: { word: 'QUEUED', shape: '◆', tone: 'certified', meaning: 'Certified, and handed to the chain.' },
-  INCLUDED: { word: 'INCLUDED', shape: '■', tone: 'settled', meaning: 'A block has executed it. The block is not final yet.' },
-  FINALIZED: { word: 'FINALIZED', shape: '■■', tone: 'settled', meaning: 'A final block has executed it.' },
-  REJECTED: { word: 'REJECTED', shape: '✕', tone: 'bad', meaning: 'Validators refused it for good; no quorum is left.' },
-  EXPIRED: { word: 'EXPIRED', shape: '⊘', tone: 'idle', meaning: 'Its time has passed, and it was never executed.' },
-  FAILED: { word: 'FAILED', shape: '✕', tone: 'bad', meaning: 'The chain executed it without effect.' },
-  CONFLICTED: { word: 'CONFLICTED', shape: '✕', tone: 'bad', meaning: 'The chain has something else in its place, or its money went elsewhere.' },
+  ACCEPTED: { word: 'ACCEPTED', shape: '◔', tone: 'pending', meaning: 'A validator has voted for it. It needs more votes.' },
+  CERTIFIED: { word: 'CERTIFIED', shape: '◆', tone: 'certified', meaning: 'Enough validators have signed it. The payee can spend the money.' },
+  QUEUED_ONCHAIN: { word: 'QUEUED', shape: '◆', tone: 'certified', meaning: 'It is certified and on its way to the chain.' },
+  INCLUDED: { word: 'INCLUDED', shape: '■', tone: 'settled', meaning: 'It is in a block that is not final yet.' },
+  FINALIZED: { word: 'FINALIZED', shape: '■■', tone: 'settled', meaning: 'It is in a final block.' },
+  REJECTED: { word: 'REJECTED', shape: '✕', tone: 'bad', meaning: 'Too many validators refused it, so it cannot be certified.' },
+  EXPIRED: { word: 'EXPIRED', shape: '⊘', tone: 'idle', meaning: 'It expired before it reached a block.' },
+  FAILED: { word: 'FAILED', shape: '✕', tone: 'bad', meaning: 'It reached a block, but the transfer failed.' },
+  CONFLICTED: { word: 'CONFLICTED', shape: '✕', tone: 'bad', meaning: 'Another transaction took its place, or its money went elsewhere.' },
 };
 
-const UNSEEN: StageLook = { word: 'SENT', shape: '○', tone: 'pending', meaning: 'No vote was seen yet.' };
+const UNSEEN: StageLook = { word: 'SENT', shape: '○', tone: 'pending', meaning: 'No votes have come in yet.' };
 
 /** The look of a stage; that of a payment without a vote for null or a word that is not known. */
 export function lookOf(stage: Stage | null): StageLook {

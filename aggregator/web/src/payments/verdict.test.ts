@@ -33,6 +33,6 @@ test('without a QC, its time or its height nothing is judged', () => {
   for (const none of [p, { ...early, certifiedAt: null }, { ...early, heightAtQC: null }]) assert.deepEqual(judge(none, at(42, 6000)), { kind: 'none' });
 });
 
-test('a bar says which QC was how early before which block, or only how early', () => {
-  assert.deepEqual(verdictTexts({ kind: 'before', block: 42, margin: 4716 }, 2), ['QC2 formed 4,716\u00a0ms before block 42', '4,716\u00a0ms before']);
+test('a bar says how early the certificate came, in as many words as fit', () => {
+  assert.deepEqual(verdictTexts({ kind: 'before', block: 42, margin: 4716 }), ['certified 4.7\u00a0s before block 42', '4.7\u00a0s before block 42', '4.7\u00a0s before']);
 });

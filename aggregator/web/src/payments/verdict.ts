@@ -1,7 +1,7 @@
 // Whether a quorum certificate came before the block. It is judged by the heights in the payment's
 // own timeline, so that everybody judges alike, and only after the block was seen: nothing here
 // predicts.
-import { duration } from '../format.ts';
+import { spoken } from '../format.ts';
 import { certified, type PaymentView } from './view.ts';
 
 /** A block as the aggregator saw it: its height and the moment, in milliseconds. */
@@ -36,16 +36,16 @@ export function judge(p: PaymentView, latest: BlockSeen | null): Verdict {
 }
 
 /** A verdict in words, the longest first. */
-export function verdictTexts(v: Verdict, depth: number): string[] {
+export function verdictTexts(v: Verdict): string[] {
   switch (v.kind) {
     case 'before':
-      return [`QC${depth} formed ${duration(v.margin)} before block ${v.block}`, `${duration(v.margin)} before`];
+      return [`certified ${spoken(v.margin)} before block ${v.block}`, `${spoken(v.margin)} before block ${v.block}`, `${spoken(v.margin)} before`];
     case 'after':
       return [`block ${v.block} came first`, `block ${v.block} first`];
     case 'open':
-      return [`QC${depth} formed at height ${v.height} · block still open`, `QC${depth} · block open`];
+      return [`certified, and block ${v.height + 1} has not come yet`, 'certified'];
     case 'unseen':
-      return [`QC${depth} formed; the next block came while nobody here watched, so by how much it was first is not known`, 'next block unseen'];
+      return ['certified, but this page does not know when the next block came', 'certified'];
     case 'none':
       return [];
   }

@@ -34,7 +34,7 @@ test('what was over before the tab came has no moments, and is final if validato
 
 test('a payment begins with its signature, and with the first sight of it where that is not known', () => {
   const p = payment({ firstSeen: 1010, certifiedAt: 1018 });
-  assert.deepEqual(sinceBegun(p, p.certifiedAt), { ms: 8, from: 'first sight' });
+  assert.deepEqual(sinceBegun(p, p.certifiedAt), { ms: 8, from: 'it was seen' });
   assert.deepEqual(sinceBegun({ ...p, signedAt: 998 }, p.certifiedAt), { ms: 20, from: 'the signature' });
   assert.deepEqual(sinceBegun({ ...p, signedAt: 1300 }, p.certifiedAt), { ms: 8, from: 'the signature' }, 'clocks differ');
   assert.equal(sinceBegun(p, null), null);
@@ -48,4 +48,9 @@ test('a chain holds what it cites and what cites it, and nothing else', () => {
   ].map((p) => [p.id, p]));
   for (const id of ['a', 'b', 'c']) assert.deepEqual(chainOf(id, all).map((p) => p.id), ['a', 'b', 'c']);
   assert.deepEqual(chainOf('unknown', all), []);
+});
+
+test('a payment that was seen before the one that it cites still follows it', () => {
+  const all = new Map([payment({ id: 'a', firstSeen: 2 }), payment({ id: 'b', parents: ['a'], firstSeen: 1 })].map((p) => [p.id, p]));
+  assert.deepEqual(chainOf('b', all).map((p) => p.id), ['a', 'b']);
 });

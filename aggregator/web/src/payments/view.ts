@@ -116,14 +116,14 @@ export function failed(p: PaymentView): boolean {
 /** A span in a payment's life, in milliseconds, and what it counts from: its payer's signature or, where nobody here knows that moment, the first sight of it. */
 export interface Span {
   ms: number;
-  from: 'the signature' | 'first sight';
+  from: 'the signature' | 'it was seen';
 }
 
 /** How long after the beginning of a payment a moment was; null if either is not known. */
 export function sinceBegun(p: PaymentView, moment: number | null): Span | null {
   const begun = begunAt(p);
   if (begun === null || moment === null) return null;
-  return { ms: moment - begun, from: p.signedAt === null ? 'first sight' : 'the signature' };
+  return { ms: moment - begun, from: p.signedAt === null ? 'it was seen' : 'the signature' };
 }
 
 /** When a payment began, as far as it is known: two clocks may differ, but nobody sees a payment before it is signed. */
@@ -138,7 +138,7 @@ export function newestFirst(a: PaymentView, b: PaymentView): number {
 
 /**
  * The payments that rest on one another with the given one: all that it cites, all that
- * cite it, and so on; in the order in which they were first seen.
+ * cite it, and so on; in the order in which they were first seen, but none before what it cites: gossip keeps no order.
  */
 export function chainOf(id: string, all: ReadonlyMap<string, PaymentView>): PaymentView[] {
   const children = new Map<string, string[]>();
@@ -153,5 +153,7 @@ export function chainOf(id: string, all: ReadonlyMap<string, PaymentView>): Paym
     found.add(next);
     open.push(...p.parents, ...(children.get(next) ?? []));
   }
-  return [...found].flatMap((key) => all.get(key) ?? []).sort((a, b) => -newestFirst(a, b));
+  const seen = [...found].flatMap((key) => all.get(key) ?? []).sort((a, b) => -newestFirst(a, b));
+  const afterParents = (p: PaymentView | undefined): PaymentView[] => (p && found.delete(p.id) ? [...p.parents.flatMap((key) => afterParents(all.get(key))), p] : []);
+  return seen.flatMap(afterParents);
 }

@@ -10,19 +10,26 @@ export interface Asked {
   assets: readonly string[];
   /** Seconds; null if no validator has told. */
   chainTime: bigint | null;
-  /** Unix seconds of this machine. */
+  /** Unix seconds now; the chain’s time is that of its last block. */
   clock: bigint;
+}
+
+const same = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
+
+/** Why nobody can ever pay a request in a network; null if it is one of that network. */
+export function foreign(r: PaymentRequest, asked: Pick<Asked, 'network' | 'assets'>): string | null {
+  if (!same(r.network, asked.network)) return `It is for another network: it names the digest ${r.network}, this network’s is ${asked.network}.`;
+  return asked.assets.some((a) => same(a, r.asset)) ? null : `It asks for a token that the network does not list: ${r.asset}.`;
 }
 
 /** Why a request must not be paid; null if nothing speaks against it. */
 export function refusal(r: PaymentRequest, asked: Asked): string | null {
-  const same = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
-  if (!same(r.network, asked.network)) return `It is of another network: it names the digest ${r.network}, this network’s is ${asked.network}.`;
-  if (same(r.payee, asked.account)) return 'It asks the account that pays to pay itself: choose another account.';
-  if (!asked.assets.some((a) => same(a, r.asset))) return `It asks for a token that the network does not list: ${r.asset}.`;
+  const why = foreign(r, asked);
+  if (why !== null) return why;
+  if (same(r.payee, asked.account)) return 'An account cannot pay its own request. Choose another account.';
   if (r.expires === 0n) return null;
   if (asked.chainTime !== null && asked.chainTime >= r.expires) return expired(r, 'by the time of the chain');
-  if (asked.clock >= r.expires) return expired(r, 'by this machine’s clock');
+  if (asked.clock >= r.expires) return expired(r, 'by the network’s clock');
   return null;
 }
 

@@ -44,10 +44,12 @@ export function requestURI(r: PaymentRequest): string {
  */
 const WRAPPING = '[\\p{White_Space}\\uFEFF"\'`<>()\\[\\]“”„‘’«»]';
 const WRAPPED = new RegExp(`^${WRAPPING}+|${WRAPPING}+$`, 'gu');
+/** What stands before the URI in the link to its page. */
+const LINK = /^https?:\/\/[^#]+#\/request\/\d+\//;
 
-/** Reads a URI as people paste it: with white space, quotes or brackets around it and its scheme in any letter case. An error says what is wrong with it. */
+/** Reads a URI, or the link to its page, as people paste it: with white space, quotes or brackets around it and its scheme in any letter case. An error says what is wrong with it. */
 export function parseRequest(pasted: string): PaymentRequest {
-  const uri = pasted.replace(WRAPPED, '');
+  const uri = pasted.replace(WRAPPED, '').replace(LINK, '');
   const size = new TextEncoder().encode(uri).length;
   if (size > MAX_LENGTH) throw new Error(`it has ${size} bytes: at most ${MAX_LENGTH} are possible`);
   if (uri.slice(0, SCHEME.length).toLowerCase() !== SCHEME) throw new Error(`it does not start with ${SCHEME} and a payee`);

@@ -1,42 +1,42 @@
-// Screens that are loaded after the first one, so that the first one is there at once.
+// Parts of the page that are loaded when they are wanted, so that the first screen is there at once.
 import { signal } from '@preact/signals';
 import type { FunctionComponent } from 'preact';
-import { Notice, Title } from './parts.tsx';
+import { Loading, Notice, Title } from './parts.tsx';
 
-type Loaded<Props> = { component: FunctionComponent<Props> } | { problem: string } | null;
+/** A component that stands for one that is still to be loaded; load does that ahead of its first use. */
+export type Later<Props> = FunctionComponent<Props> & { load: () => Promise<void> };
 
 /** What loads each of them. */
 const loads: (() => Promise<void>)[] = [];
 
-/** Returns a component that stands for one that is still to be loaded. */
-export function later<Props extends object = object>(fetch: () => Promise<FunctionComponent<Props>>): FunctionComponent<Props> {
-  const loaded = signal<Loaded<Props>>(null);
+export function later<Props extends object = object>(fetch: () => Promise<FunctionComponent<Props>>): Later<Props> {
+  const loaded = signal<FunctionComponent<Props> | 'failed' | null>(null);
   const load = async () => {
-    if (loaded.value && 'component' in loaded.value) return;
-    try {
-      loaded.value = { component: await fetch() };
-    } catch {
-      loaded.value = { problem: 'This part of the page could not be loaded: the aggregator that serves it does not answer.' };
-    }
+    if (typeof loaded.peek() === 'function') return;
+    loaded.value = await fetch().catch(() => 'failed' as const);
   };
   loads.push(load);
-  return function Later(props) {
-    const now = loaded.value;
-    if (now === null) void load();
-    if (now && 'component' in now) {
-      const Component = now.component;
-      return <Component {...props} />;
+  return Object.assign((props: Props) => {
+    const Component = loaded.value;
+    if (Component === null) {
+      void load();
+      return <Loading />;
     }
-    return now === null ? <p class="empty">Loading …</p> : (
+    // Browsers remember a module that failed until the page is loaded again.
+    return Component !== 'failed' ? <Component {...props} /> : (
       <>
         <Title>Not loaded</Title>
-        <Notice tone="bad" title={now.problem}><p><button type="button" class="quiet" onClick={() => { loaded.value = null; }}>Try again</button></p></Notice>
+        <Notice tone="bad" title="This part of the page could not be loaded."><p><button type="button" class="quiet" onClick={() => location.reload()}>Reload the page</button></p></Notice>
       </>
     );
-  };
+  }, { load });
 }
 
-/** Loads everything that is still to be loaded: the aggregator may be gone when it is wanted. */
+/** Loads everything that is still to be loaded, with the parts that it brings: the aggregator may be gone when it is wanted. */
 export async function loadAll(): Promise<void> {
-  await Promise.all(loads.map((load) => load()));
+  for (let done = 0; done < loads.length;) {
+    const round = loads.slice(done);
+    done = loads.length;
+    await Promise.all(round.map((load) => load()));
+  }
 }

@@ -5,12 +5,18 @@ import type { Stage } from '../api/documents.ts';
 import { checksummed } from '../checksum.ts';
 import { short } from '../format.ts';
 import { lookOf } from '../payments/stage.ts';
+import { copyText } from './copy.ts';
 import { CopyIcon } from './icons.tsx';
 import { moneyOf, nameOf, names } from '../state/store.ts';
 
 /** The heading of a screen. It takes the focus when the screen comes up. */
 export function Title({ children }: { children: ComponentChildren }) {
   return <h1 tabIndex={-1}>{children}</h1>;
+}
+
+/** Stands where something is on its way. */
+export function Loading() {
+  return <p class="empty loading" role="status">Loading …</p>;
 }
 
 export function Card({ title, aside, children, label }: {
@@ -25,9 +31,11 @@ export function Card({ title, aside, children, label }: {
 }
 
 /** Something a person should know: what is wrong or empty, and what to do about it. */
-export function Notice({ tone = 'plain', title, children }: { tone?: 'plain' | 'open' | 'bad' | 'good'; title: string; children?: ComponentChildren }) {
+export function Notice({ tone = 'plain', title, silent = false, children }: {
+  tone?: 'plain' | 'open' | 'bad' | 'good'; title: string; /** Its text keeps changing, and a screen reader would read it out each time. */ silent?: boolean; children?: ComponentChildren;
+}) {
   return (
-    <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
+    <div class={`notice ${tone}`} role={silent ? undefined : tone === 'bad' ? 'alert' : 'status'}>
       <strong>{title}</strong>
       {children && <div>{children}</div>}
     </div>
@@ -46,11 +54,11 @@ export function StageBadge({ stage }: { stage: Stage | null }) {
 /** An account by its name, else by its address. */
 export function Name({ address }: { address: string }) {
   const known = names.value.has(address.toLowerCase());
-  return <span class={known ? 'name' : 'name mono'} title={checksummed(address)}>{nameOf(address)}</span>;
+  return <span class={known ? 'name' : 'name mono'} translate={false} title={checksummed(address)}>{nameOf(address)}</span>;
 }
 
 export function Money({ units, asset }: { units: bigint; asset: string }) {
-  return <span class="money">{moneyOf(units, asset)}</span>;
+  return <span class="money" translate={false}>{moneyOf(units, asset)}</span>;
 }
 
 /** A hash, an address or a peer id, cut in the middle, with a button that copies all of it. */
@@ -62,21 +70,14 @@ export function Hash({ value: given, label, full = false }: { value: string; lab
     const timer = setTimeout(() => setCopied(null), 1500);
     return () => clearTimeout(timer);
   }, [copied]);
-  const copy = async () => {
-    try {
-      await navigator.clipboard.writeText(value);
-      setCopied('yes');
-    } catch {
-      setCopied('no'); // an insecure origin has no clipboard, or the visitor forbade it
-    }
-  };
+  const copy = async (button: HTMLElement) => setCopied((await copyText(value, button)) ? 'yes' : 'no');
   return (
     <span class="hash">
       <code class={full ? 'full' : undefined} title={value}>{full ? value : short(value)}</code>
-      <button type="button" class="copy" onClick={() => void copy()} aria-label={`Copy ${label}`} title={`Copy ${label}`}>
+      <button type="button" class="copy" onClick={(e) => void copy(e.currentTarget)} aria-label={`Copy ${label}`} title={`Copy ${label}`}>
         {copied === 'yes' ? '✓' : copied === 'no' ? '✕' : <CopyIcon />}
       </button>
-      <span class="unseen" role="status">{copied === 'yes' ? 'copied' : copied === 'no' ? 'copying is not possible here' : ''}</span>
+      <span class="unseen" role="status">{copied === 'yes' ? 'copied' : copied === 'no' ? 'could not copy' : ''}</span>
     </span>
   );
 }

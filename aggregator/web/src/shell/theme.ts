@@ -1,5 +1,6 @@
 // Light or dark: as the system says, or as the visitor chose here.
 import { effect, signal } from '@preact/signals';
+import { keep, kept } from '../state/kept.ts';
 
 export type Theme = 'system' | 'light' | 'dark';
 
@@ -9,11 +10,10 @@ export const theme = signal<Theme>('system');
 
 /** Applies the visitor's choice, now and whenever it changes. */
 export function applyTheme(): void {
-  const stored = localStorage.getItem(KEY);
+  const stored = kept(KEY);
   if (stored === 'light' || stored === 'dark') theme.value = stored;
   effect(() => {
     document.documentElement.dataset['theme'] = theme.value;
-    if (theme.value === 'system') localStorage.removeItem(KEY);
-    else localStorage.setItem(KEY, theme.value);
+    keep(KEY, theme.value === 'system' ? null : theme.value);
   });
 }

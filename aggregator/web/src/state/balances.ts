@@ -6,6 +6,8 @@ import { accounts, blocks, link, putAccount, recent } from './store.ts';
 /** Accounts that something on the page shows, by how many show them. */
 const shown = new Map<string, number>();
 const asking = new Set<string>();
+/** Accounts that may have changed since the answer that is on its way was given. */
+const outdated = new Set<string>();
 
 /** Keeps an account's balances fresh until the returned function is called. */
 export function watch(address: string): () => void {
@@ -22,7 +24,8 @@ export function watch(address: string): () => void {
 /** Asks for an account's balances; an answer that does not come leaves the old ones. */
 export async function refresh(address: string): Promise<void> {
   const key = address.toLowerCase();
-  if (asking.has(key) || ['cut', 'none'].includes(link.peek())) return;
+  if (asking.has(key)) outdated.add(key);
+  if (asking.has(key) || ['cut', 'lost', 'none'].includes(link.peek())) return;
   asking.add(key);
   try {
     putAccount(await api.account(key));
@@ -31,6 +34,7 @@ export async function refresh(address: string): Promise<void> {
   } finally {
     asking.delete(key);
   }
+  if (outdated.delete(key)) void refresh(key);
 }
 
 /** Asks anew whenever a payment or a block may have moved money. */
@@ -39,6 +43,7 @@ export function followBalances(): void {
   effect(() => {
     void recent.value;
     void blocks.value;
+    void link.value;
     timer ??= setTimeout(() => {
       timer = undefined;
       for (const key of shown.keys()) void refresh(key);

@@ -6,6 +6,7 @@ import { certified, failed } from '../payments/view.ts';
 import { loadAll } from '../shell/later.tsx';
 import { refresh } from './balances.ts';
 import { accounts, demoAccounts, dialable, link, network, payments, putTabCommittee, putTabHeads, tab, tabAccount, tabPeer } from './store.ts';
+import { networkTime } from './time.ts';
 
 export type Joining =
   | { state: 'idle' }
@@ -30,8 +31,8 @@ export async function joinNetwork(): Promise<void> {
   try {
     const [{ browserAddresses, join }] = await Promise.all([import('../../peer/index.ts'), import('../pay/signing.ts'), loadAll()]);
     joining.value = { state: 'joining' };
-    const addresses = link.value === 'none' ? dialable.value : browserAddresses(await askForPeers());
-    const peer = await join(file, { addresses, known });
+    const addresses = HAS_AGGREGATOR ? browserAddresses(await askForPeers()) : dialable.value;
+    const peer = await join(file, { addresses, known, now: networkTime });
     tabPeer.value = peer;
     const take = () => {
       tab.value = peer.snapshot();

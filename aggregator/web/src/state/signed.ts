@@ -1,5 +1,6 @@
 // When payments were signed in this browser: no other peer knows that moment.
 import { signal } from '@preact/signals';
+import { keep, kept } from './kept.ts';
 
 const KEY = 'allegro.signed';
 /** How many moments are kept: those of payments that the page still shows. */
@@ -10,17 +11,13 @@ export const signed = signal<ReadonlyMap<string, number>>(new Map());
 
 /** Reads the moments that this browser has kept. */
 export function restoreSigned(): void {
-  const kept = (localStorage.getItem(KEY) ?? '').matchAll(/(0x[0-9a-f]{64}) (\d+(?:\.\d+)?)/g);
-  signed.value = new Map([...kept].map(([, id = '', at]) => [id, Number(at)]));
+  const lines = (kept(KEY) ?? '').matchAll(/(0x[0-9a-f]{64}) (\d+(?:\.\d+)?)/g);
+  signed.value = new Map([...lines].map(([, id = '', at]) => [id, Number(at)]));
 }
 
 /** Notes that a payment was signed at a moment. */
 export function noteSigned(id: string, at: number): void {
   restoreSigned(); // another tab may have signed meanwhile
   signed.value = new Map([...signed.value, [id, at] as const].slice(-MAX));
-  try {
-    localStorage.setItem(KEY, [...signed.value].map((pair) => pair.join(' ')).join('\n'));
-  } catch {
-    // A browser that keeps nothing forgets the moment with the tab: no reason not to pay.
-  }
+  keep(KEY, [...signed.value].map((pair) => pair.join(' ')).join('\n'));
 }

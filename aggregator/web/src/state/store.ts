@@ -2,12 +2,13 @@
 // write them.
 import { computed, signal } from '@preact/signals';
 import type { TabHead, TabPeer, TabSnapshot } from '../../peer/index.ts';
-import type { Account, Committee, DemoAccount, Head, NetworkJSON, Payment, ValidatorHead } from '../api/documents.ts';
+import type { Account, Committee, DemoAccount, DemoTakeBack, Head, NetworkJSON, Payment, ValidatorHead } from '../api/documents.ts';
 import type { BlockSeen } from '../payments/verdict.ts';
 import { checksummed } from '../checksum.ts';
 import { capital, money, short } from '../format.ts';
-import { newestFirst, ofDocument, withTab, type PaymentView } from '../payments/view.ts';
+import { certified, failed, newestFirst, ofDocument, withTab, type PaymentView } from '../payments/view.ts';
 import { Clock } from './clock.ts';
+import { localNames } from './names.ts';
 import { signed } from './signed.ts';
 
 /** How many payments the page holds; the aggregator keeps the older ones. */
@@ -34,8 +35,12 @@ export const observer = computed(() => (link.value === 'none' ? 'this tab' : 'th
 export const network = signal<NetworkJSON | null>(null);
 export const committee = signal<Committee | null>(null);
 export const demoAccounts = signal<DemoAccount[]>([]);
+/** What the first payer of a vault demo tried in the latest scene. */
+export const takeBack = signal<DemoTakeBack | null>(null);
 /** This tab's own account, if it has made one. */
 export const tabAccount = signal<string | null>(null);
+/** The account that has given this tab test money. */
+export const faucetAccount = signal<string | null>(null);
 export const blocks = signal<BlockSeen[]>([]);
 export const validatorHeads = signal<ReadonlyMap<string, ValidatorHead>>(new Map());
 export const accounts = signal<ReadonlyMap<string, Account>>(new Map());
@@ -55,7 +60,11 @@ export const payments = computed<ReadonlyMap<string, PaymentView>>(() => {
   for (const [id, doc] of documents.value) views.set(id, ofDocument(doc));
   const total = committee.value?.total ?? 0;
   for (const seen of tab.value?.payments ?? []) {
-    views.set(seen.txId, withTab(views.get(seen.txId) ?? null, seen, total, (local) => clock.at(local)));
+    const told = views.get(seen.txId) ?? null;
+    // An aggregator that fell silent in the middle of a payment does not have the last word on it.
+    const overtaken = told !== null && link.value !== 'live' && !certified(told) && !failed(told) && seen.weight > told.weight;
+    const view = withTab(overtaken ? null : told, seen, total, (local) => clock.at(local));
+    views.set(seen.txId, overtaken ? { ...view, firstSeen: told.firstSeen, document: told.document } : view);
   }
   for (const [id, signedAt] of signed.value) {
     const p = views.get(id);
@@ -90,9 +99,12 @@ export const finalHeight = computed(() => {
 /** Names of accounts and of this tab's own, by lower-case address. */
 export const names = computed<ReadonlyMap<string, string>>(() => {
   const map = new Map<string, string>();
+  if (faucetAccount.value) map.set(faucetAccount.value.toLowerCase(), 'faucet');
   if (tabAccount.value) map.set(tabAccount.value.toLowerCase(), 'this tab');
   for (const a of demoAccounts.value) map.set(a.address.toLowerCase(), a.name);
-  return map;
+  const payer = demoAccounts.value[0];
+  if (payer) for (const former of takeBack.value?.former_accounts ?? []) map.set(former.toLowerCase(), payer.name);
+  return new Map([...map, ...localNames.value]);
 });
 
 /** Takes a payment as the aggregator tells it, in place of what it told before. */
@@ -143,10 +155,10 @@ export function putAccount(account: Account): void {
   accounts.value = new Map(accounts.value).set(account.account.toLowerCase(), account);
 }
 
-/** Forgets what may have changed unseen, before it is asked for anew. */
-export function forgetChain(): void {
-  blocks.value = [];
-  documents.value = new Map();
+/** Forgets what may have changed unseen: all but the payments, and perhaps the newest block, that events have told of since. */
+export function forgetChain(told: ReadonlySet<string>, blockTold: boolean): void {
+  blocks.value = blockTold ? blocks.value.slice(-1) : [];
+  documents.value = new Map([...documents.value].filter(([id]) => told.has(id)));
 }
 
 /** Symbol and decimals of a token; whole units of one that the network file does not list. */
@@ -158,7 +170,7 @@ export function assetOf(address: string): { symbol: string; decimals: number } {
 /** What an account is called, for people: its name, or its address cut in the middle. */
 export function nameOf(address: string): string {
   const name = names.value.get(address.toLowerCase());
-  return name ? capital(name) : short(checksummed(address));
+  return localNames.value.get(address.toLowerCase()) ?? (name ? capital(name) : short(checksummed(address)));
 }
 
 /** An amount of a token, for people. */

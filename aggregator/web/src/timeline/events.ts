@@ -24,7 +24,7 @@ export function moments(payments: readonly PaymentView[], blocks: readonly Block
       if (at !== null) out.push({ at, id: p.id, text: `${what}: ${text}` });
     };
     add(p.firstSeen, 'first seen');
-    for (const v of p.votes) add(v.at ?? v.tabAt, `vote of ${v.name}`);
+    for (const v of p.votes) add(v.at ?? v.tabAt, `${v.name} voted`);
     add(p.certifiedAt, p.heightAtQC === null ? 'CERTIFIED' : `CERTIFIED at height ${p.heightAtQC}`);
     add(p.includedAt, `INCLUDED in block ${p.includedHeight ?? '?'}`);
     add(p.finalizedAt, 'FINALIZED');

@@ -9,7 +9,7 @@ const first = payment({
 });
 const second = payment({ id: 't2', from: 'bob', to: 'carol', parents: ['t1'], stage: 'CERTIFIED', firstSeen: 1024, certifiedAt: 1032 });
 const input: Input = {
-  payments: [second, first], blocks: [{ height: 41, at: 1000 }], validators: ['dave', 'edgar'], epoch: 1000, from: 0, pixelsPerMs: 0.1,
+  payments: [second, first], blocks: [{ height: 41, at: 1000 }], validators: ['dave', 'edgar'], epoch: 1000, from: 0, until: Infinity, pixelsPerMs: 0.1, amountWidth: () => 50,
 };
 
 test('every account that pays or is paid has a row, in the order of the money', () => {
@@ -33,27 +33,41 @@ test('a link leads from a QC to the payment that cites it, and from the last one
   assert.ok(links.every((l) => l.toY > l.y));
 });
 
-test('QCs are numbered by what they rest on', () => {
-  assert.deepEqual(layout(input).bars.map((b) => b.depth), [1, 2]);
-});
-
-test('payments of one payer that overlap lie in lanes of their own, and what has no room is counted', () => {
-  const many = [1, 2, 3, 4, 5].map((n) => ({ ...first, id: `t${n}`, firstSeen: 1010 + n, parents: [] }));
+test('payments of one payer that overlap lie in lanes of their own', () => {
+  const many = [1, 2, 3, 4, 5, 6].map((n) => ({ ...first, id: `t${n}`, firstSeen: 1010 + n, parents: [] }));
   const l = layout({ ...input, payments: many });
-  assert.equal(new Set(l.bars.map((b) => b.y)).size, 3);
-  assert.equal(l.hidden, 2);
+  assert.equal(new Set(l.bars.map((b) => b.y)).size, 6);
+  assert.equal(l.crowd, null);
   const later = { ...first, id: 'later', firstSeen: 7000, certifiedAt: 7010 };
   const done = { ...first, stage: 'INCLUDED' as const, includedAt: 6000 };
   const again = layout({ ...input, payments: [done, later] });
   assert.equal(new Set(again.bars.map((b) => b.y)).size, 1);
 });
 
-test('only so many accounts have rows; the newest keep theirs', () => {
-  const crowd = Array.from({ length: 9 }, (_, n) => payment({ id: `t${n}`, from: `p${n}`, to: 'shop', stage: 'ACCEPTED', firstSeen: 1000 + n }));
-  const l = layout({ ...input, payments: crowd });
-  assert.equal(l.accounts.length, 6);
-  assert.ok(l.accounts.some((row) => row.address === 'p8'));
-  assert.equal(l.hidden, 4);
+test('more than six payments at once are a tick each, and a count per block', () => {
+  const payments = [1010, 1020, 1030, 6000, 6010, 6020, 6030].map((at) => payment({ id: `t${at}`, firstSeen: at }));
+  const { bars, crowd } = layout({ ...input, payments, blocks: [...input.blocks, { height: 42, at: 6000 }, { height: 43, at: 11_000 }] });
+  assert.deepEqual([bars.length, crowd?.ticks.length], [0, 7]);
+  assert.deepEqual(crowd?.counts, [{ from: 0, to: 500, count: 3, partial: true }, { from: 500, to: 1000, count: 4, partial: false }]);
+});
+
+test('payments that follow each other stay bars, as long as their accounts have rows', () => {
+  const inTurn = (length: number) => layout({
+    ...input, payments: Array.from({ length }, (_, n) => payment({ id: `t${n}`, from: `p${n}`, stage: 'INCLUDED', firstSeen: 1000 * n, includedAt: 1000 * n + 900 })),
+  });
+  assert.equal(inTurn(11).bars.length, 11);
+  assert.equal(inTurn(12).crowd?.ticks.length, 12);
+});
+
+test('an amount that does not fit into its bar stands behind it, and the next bar keeps clear of it', () => {
+  const brief = { ...first, stage: 'INCLUDED' as const, includedAt: 1200 };
+  const [a, b] = layout({ ...input, payments: [brief, { ...first, id: 'next', firstSeen: 1300, certifiedAt: 1310 }] }).bars;
+  assert.deepEqual([a?.beside, b?.beside], [true, false]);
+  assert.notEqual(a?.y, b?.y);
+});
+
+test('what began after the window is not drawn', () => {
+  assert.deepEqual(layout({ ...input, until: 1020 }).bars.map((b) => b.payment.id), ['t1']);
 });
 
 test('what ended before the window is not drawn', () => {

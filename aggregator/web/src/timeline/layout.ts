@@ -9,9 +9,11 @@ const LANE_GAP = 6;
 const ROW_GAP = 14;
 export const TOP = 34;
 export const VALIDATOR_ROW = 24;
-/** Rows that are drawn; what does not fit is counted. */
-const MAX_ACCOUNTS = 6;
-const MAX_LANES = 3;
+/** With more payments at once than this, or more accounts, bars would be a wall: each payment is a tick then. */
+const MAX_AT_ONCE = 6;
+const MAX_ACCOUNTS = 2 * MAX_AT_ONCE;
+/** Between the middle of a diamond, or the end of a bar, and a text. */
+export const PAD = 14;
 const MAX_VALIDATORS = 7;
 /** What has not ended reaches this far beyond the last thing that happened. */
 const OPEN_MS = 600_000;
@@ -31,9 +33,9 @@ export interface Bar {
   end: number;
   /** False while it goes on. */
   ended: boolean;
+  /** It is too short for its amount, which stands behind it. */
+  beside: boolean;
   verdict: Verdict;
-  /** How many payments it rests on, and one: QC1 has no parent among those shown. */
-  depth: number;
 }
 
 /** From the QC of a payment to the payee: to the payment that cites it, if one does. */
@@ -46,6 +48,13 @@ export interface Link {
   toY: number;
 }
 
+/** Many payments: a tick for each, and how many were made after each block. */
+export interface Crowd {
+  ticks: { payment: PaymentView; x: number }[];
+  /** partial: the oldest payment that the page holds is among them, so there may be more. */
+  counts: { from: number; to: number; count: number; partial: boolean }[];
+}
+
 export interface Layout {
   epoch: number;
   pixelsPerMs: number;
@@ -56,8 +65,8 @@ export interface Layout {
   links: Link[];
   /** Edges of blocks: the moments at which heights were seen. */
   edges: { height: number; x: number }[];
-  /** Payments in the window for which there is no room. */
-  hidden: number;
+  /** In place of the rows and their bars; null while those have room. */
+  crowd: Crowd | null;
 }
 
 export interface Input {
@@ -68,41 +77,37 @@ export interface Input {
   epoch: number;
   /** Nothing that ended before is drawn. */
   from: number;
+  /** Nor anything that began after. */
+  until: number;
   pixelsPerMs: number;
+  /** The pixels that a payment's amount takes. */
+  amountWidth: (p: PaymentView) => number;
 }
 
 export function layout(input: Input): Layout {
-  const { blocks, epoch, from, pixelsPerMs } = input;
+  const { blocks, epoch, from, until, pixelsPerMs } = input;
   const x = (at: number) => (at - epoch) * pixelsPerMs;
   const inWindow = input.payments
-    .filter((p) => p.firstSeen !== null && endOf(p, blocks) >= from)
+    .filter((p) => p.firstSeen !== null && p.firstSeen <= until && endOf(p, blocks) >= from)
     .sort((a, b) => (a.firstSeen ?? 0) - (b.firstSeen ?? 0));
 
-  // The newest payments keep their rows.
-  const order: string[] = [];
-  for (const p of [...inWindow].reverse()) {
-    for (const address of [p.to, p.from]) if (!order.includes(address) && order.length < MAX_ACCOUNTS) order.push(address);
+  const edges = blocks.filter((b) => b.at >= from - 60_000 && b.at <= until).map((b) => ({ height: b.height, x: x(b.at) }));
+  const order = [...new Set(inWindow.toReversed().flatMap((p) => [p.to, p.from]))].reverse();
+  if (order.length > MAX_ACCOUNTS || tooManyAtOnce(inWindow, blocks)) {
+    return { epoch, pixelsPerMs, height: TOP + 3 * LANE, accounts: [], validators: [], bars: [], links: [], edges, crowd: crowdOf(input, x) };
   }
-  order.reverse();
 
-  const lanes = new Map<string, number[]>(order.map((address) => [address, []])); // ends, by lane
-  const placed: { p: PaymentView; lane: number }[] = [];
-  let hidden = 0;
-  for (const p of inWindow) {
-    const ends = lanes.get(p.from);
-    if (!ends || !lanes.has(p.to)) {
-      hidden++;
-      continue;
-    }
-    let lane = ends.findIndex((end) => end <= (p.firstSeen ?? 0));
-    if (lane < 0) lane = ends.length;
-    if (lane >= MAX_LANES) {
-      hidden++;
-      continue;
-    }
-    ends[lane] = endOf(p, blocks);
-    placed.push({ p, lane });
-  }
+  const lanes = new Map<string, number[]>(); // where each lane of an account is free again
+  const placed = inWindow.map((p) => {
+    const ends = lanes.get(p.from) ?? [];
+    lanes.set(p.from, ends);
+    const free = ends.findIndex((end) => end <= x(p.firstSeen ?? 0));
+    const lane = free < 0 ? ends.length : free;
+    const [end, needs] = [x(endOf(p, blocks)), input.amountWidth(p) + 2 * PAD];
+    const beside = end - x(p.certifiedAt ?? p.firstSeen ?? 0) < needs;
+    ends[lane] = beside ? end + needs : end;
+    return { p, lane, beside };
+  });
 
   let y = TOP;
   const accounts = order.map((address) => {
@@ -113,12 +118,12 @@ export function layout(input: Input): Layout {
   });
   const rowOf = new Map(accounts.map((row) => [row.address, row]));
 
-  const bars = placed.map(({ p, lane }): Bar => {
+  const bars = placed.map(({ p, lane, beside }): Bar => {
     const end = endOf(p, blocks);
     return {
       payment: p, y: (rowOf.get(p.from)?.y ?? 0) + lane * (LANE + LANE_GAP), start: x(p.firstSeen ?? 0),
       qc: certified(p) && p.certifiedAt !== null ? x(p.certifiedAt) : null,
-      end: x(end), ended: onChain(p) || failed(p), verdict: judge(p, blocks.at(-1) ?? null), depth: depthOf(p, placed.map((q) => q.p)),
+      end: x(end), ended: onChain(p) || failed(p), beside, verdict: judge(p, blocks.at(-1) ?? null),
     };
   });
   const links = bars.flatMap((bar) => linksOf(bar, bars, rowOf));
@@ -128,10 +133,29 @@ export function layout(input: Input): Layout {
     y += VALIDATOR_ROW;
     return row;
   });
-  return {
-    epoch, pixelsPerMs, height: y + 6, accounts, validators, bars, links,
-    edges: blocks.filter((b) => b.at >= from - 60_000).map((b) => ({ height: b.height, x: x(b.at) })), hidden,
-  };
+  return { epoch, pixelsPerMs, height: y + 6, accounts, validators, bars, links, edges, crowd: null };
+}
+
+/** payments are in the order in which they began. */
+function tooManyAtOnce(payments: readonly PaymentView[], blocks: readonly BlockSeen[]): boolean {
+  let ends: number[] = [];
+  return payments.some((p) => {
+    ends = [...ends.filter((end) => end > (p.firstSeen ?? 0)), endOf(p, blocks)];
+    return ends.length > MAX_AT_ONCE;
+  });
+}
+
+function crowdOf({ payments, blocks, from, until, epoch }: Input, x: (at: number) => number): Crowd {
+  const all = payments.flatMap((payment) => (payment.firstSeen === null ? [] : [{ payment, x: x(payment.firstSeen) }]));
+  const oldest = Math.min(...all.map((tick) => tick.x));
+  const edges = blocks.map((b) => x(b.at)).filter(Number.isFinite);
+  const starts = oldest < (edges[0] ?? Infinity) ? [oldest, ...edges] : edges;
+  const counts = starts.flatMap((start, i) => {
+    const to = starts[i + 1] ?? x(epoch + OPEN_MS);
+    const count = to < x(from) || start > x(until) ? 0 : all.filter((tick) => tick.x >= start && tick.x < to).length;
+    return count === 0 ? [] : [{ from: start, to, count, partial: start <= oldest }];
+  });
+  return { ticks: all.filter((tick) => tick.x >= x(from) && tick.x <= x(until)), counts };
 }
 
 /** When a payment stopped going on: far in the future while it does. */
@@ -140,13 +164,6 @@ function endOf(p: PaymentView, blocks: readonly BlockSeen[]): number {
   if (onChain(p)) return p.includedAt ?? blocks.find((b) => b.height === p.includedHeight)?.at ?? p.finalizedAt ?? start;
   if (failed(p)) return blocks.find((b) => b.at > start)?.at ?? start;
   return start + OPEN_MS;
-}
-
-function depthOf(p: PaymentView, shown: readonly PaymentView[]): number {
-  const byId = new Map(shown.map((q) => [q.id, q]));
-  const depth = (q: PaymentView, left: number): number =>
-    1 + (left === 0 ? 0 : Math.max(0, ...q.parents.map((id) => byId.get(id)).map((r) => (r ? depth(r, left - 1) : 0))));
-  return depth(p, 16);
 }
 
 function linksOf(bar: Bar, bars: readonly Bar[], rows: ReadonlyMap<string, AccountRow>): Link[] {

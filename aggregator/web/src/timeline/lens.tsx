@@ -1,11 +1,13 @@
 // The lens: the milliseconds between a payment and its quorum certificate, which are too
 // short for the timeline.
 import { capital, duration, list } from '../format.ts';
+import { inTokens } from '../pay/words.ts';
 import { begunAt, certified, failed, type PaymentView } from '../payments/view.ts';
 import { moneyOf, nameOf } from '../state/store.ts';
+import { excerpt } from './excerpt.ts';
 
 /** Ends of the scale, in milliseconds: the least that holds everything is used. */
-const SCALES = [50, 100, 200, 500, 1000, 2000, 5000, 10_000, 30_000, 60_000, 600_000];
+const SCALES = [20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 30_000, 60_000, 600_000];
 
 export interface Step {
   /** Milliseconds since the first payment began. */
@@ -23,28 +25,30 @@ export function steps(p: PaymentView, since: number): Step[] {
   if (p.signedAt !== null) add(begunAt(p), 'sent', 'signed');
   add(p.firstSeen, 'sent', 'first seen');
   for (const v of p.votes) add(v.at ?? v.tabAt, 'vote', v.name);
-  add(p.certifiedAt, 'qc', 'QC');
+  add(p.certifiedAt, 'qc', 'certificate');
   add(p.tab?.certifiedAt ?? null, 'tab', 'verified in this tab');
   return out.sort((a, b) => a.at - b.at);
 }
 
-/** The milliseconds from the beginning of a chain of payments to the last step. */
-export function lengthOf(chain: readonly PaymentView[]): number {
-  const start = chain.map(begunAt).find((at) => at !== null) ?? null;
+/** The milliseconds from the first step that the lens draws to the last. */
+export function lengthOf(chain: readonly PaymentView[], focus: string | null): number {
+  const drawn = excerpt(chain, focus);
+  const start = drawn[0] ? begunAt(drawn[0]) : null;
   if (start === null) return 0;
-  return Math.max(0, ...chain.flatMap((p) => steps(p, start).map((s) => s.at)));
+  return Math.max(0, ...drawn.flatMap((p) => steps(p, start).map((s) => s.at)));
 }
 
 /**
  * The payments of one chain, the first one's beginning at zero. until hides what came
  * later: the slow motion.
  */
-export function Lens({ chain, until = Infinity, illustrated = false }: {
-  chain: readonly PaymentView[]; until?: number; /** It shows no real payment, which has no page and no amount. */ illustrated?: boolean;
+export function Lens({ chain, focus = null, until = Infinity, illustrated = false }: {
+  chain: readonly PaymentView[]; /** The tx id of the payment that must be drawn. */ focus?: string | null; until?: number;
+  /** It shows no real payment, which has no page and no amount. */ illustrated?: boolean;
 }) {
-  const timed = chain.filter((p) => begunAt(p) !== null).slice(0, 6);
+  const timed = excerpt(chain, focus);
   const start = timed[0] ? begunAt(timed[0]) : null;
-  if (start === null) return <p class="empty">When this payment was made is not known: nobody who tells this page of it saw it come.</p>;
+  if (start === null) return <p class="empty">This page does not know when the payment was made.</p>;
   const rows = timed.map((p) => ({ p, steps: steps(p, start) }));
   const last = Math.max(...rows.flatMap((row) => row.steps.map((s) => s.at)));
   const scale = SCALES.find((s) => s >= last) ?? last;
@@ -73,6 +77,7 @@ export function Lens({ chain, until = Infinity, illustrated = false }: {
         );
       })}
       <div class="lens-scale" aria-hidden="true">{ticks.map((t) => <span key={t} style={{ left: place(t) }}>{duration(t).replace(/\.0\b/, '')}</span>)}</div>
+      {timed.length < chain.length && <p class="hint">{`Showing ${timed.length} of ${chain.length} linked payments.`}</p>}
     </div>
   );
 }
@@ -92,5 +97,5 @@ function Mark({ x, kind }: { x: string; kind: Step['kind'] }) {
 export function waitingText(p: PaymentView): string {
   const votes = `${p.weight} of ${p.threshold} votes`;
   if (p.waiting.length === 0) return votes;
-  return `${votes}, waiting for ${list(p.waiting.map((w) => capital(w.name)))}: ${p.waiting[0]?.problem ?? ''}`;
+  return `${votes}, waiting for ${list(p.waiting.map((w) => capital(w.name)))}: ${inTokens(p.waiting[0]?.problem ?? '', p.asset)}`;
 }

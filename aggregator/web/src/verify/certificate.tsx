@@ -15,7 +15,7 @@ export function Certificate({ result }: { result: Verification }) {
   }
   const { signers, weight, threshold, total } = result;
   return (
-    <Notice tone="good" title={`◆ VALID: the payer's signature and ${signers.length} of ${signers.length} votes are good.`}>
+    <Notice tone="good" title={`◆ VALID: the payer's signature and ${signers.length} of ${signers.length} votes check out.`}>
       <Facts>
         <Fact name="Payment"><Name address={result.from} /> → <Name address={result.to} /> <Money units={result.amount} asset={result.asset} /></Fact>
         <Fact name="Signed by">{list(signers.map((s) => s.name))}: weight {weight} of {total}, {threshold} needed</Fact>
@@ -25,7 +25,7 @@ export function Certificate({ result }: { result: Verification }) {
         <Fact name="Committee">epoch {result.epoch} <Hash value={result.committee} label="committee id" /></Fact>
       </Facts>
       {inVault.value ? <p>{whose(result)} It is lost only if no block takes the payment before it expires, or if the token’s issuer freezes the payer.</p>
-        : <p>It is conditional until the chain includes the payment: until then another transaction of the payer or a freeze of the token can still void it.</p>}
+        : <p>It is conditional until the chain includes the payment. Until then, another transaction by the payer or a freeze of the token can still void it.</p>}
     </Notice>
   );
 }

@@ -27,15 +27,15 @@ export function Verify() {
   };
   return (
     <>
-      <Title>Verify a quorum certificate</Title>
-      <p class="lead">A QC is worth the same wherever it came from: this tab checks the payer’s signature, every vote and their weight, and asks nobody.</p>
+      <Title>Verify a certificate</Title>
+      <p class="lead">It does not matter who gave you a certificate. This tab checks the payer’s signature and every vote, and the file never leaves your browser.</p>
       <Card label="File">
         <label
           class={over.value ? 'drop over' : 'drop'} onDrop={drop}
           onDragOver={(event) => { event.preventDefault(); over.value = true; }} onDragLeave={() => { over.value = false; }}
         >
-          <strong>Drop a QC file here, or choose one</strong>
-          <span>qc.json as <code>allegro qc get</code> writes it, or its bytes</span>
+          <strong>Drop a certificate file here, or choose one</strong>
+          <span>Download one from a payment’s page, or get it with <code>allegro qc get</code>. JSON and binary both work.</span>
           <input ref={input} type="file" onChange={() => void pick()} />
         </label>
         <div aria-live="polite">
@@ -45,8 +45,8 @@ export function Verify() {
       <Card title="What it is checked against">
         {network.value && committee.value ? (
           <>
-            <p>The committees of the network file that {link.value === 'none' ? 'you opened' : 'this page has from its aggregator'}. The one in office is of epoch {committee.value.epoch}, <Hash value={committee.value.id} label="committee id" />, and needs weight {committee.value.threshold} of {committee.value.total}. Compare it with <code>allegro committee show</code>.</p>
-            <p>{link.value === 'none' ? 'Whoever gave you this page wrote its checks.' : 'The page came from the aggregator too.'} Where that matters, <code>allegro qc verify qc.json --network network.toml</code> needs neither.</p>
+            <p>The committees in the network file that {link.value === 'none' ? 'you opened' : 'this page got from its aggregator'}. The current one is epoch {committee.value.epoch}, <Hash value={committee.value.id} label="committee id" />, and needs a voting weight of {committee.value.threshold} of {committee.value.total}. Compare it with <code>allegro committee show</code>.</p>
+            <p>{link.value === 'none' ? 'These checks are only as trustworthy as whoever gave you this page.' : 'The page came from the aggregator too.'} For an independent check, run <code>allegro qc verify qc.json --network network.toml</code>.</p>
           </>
         ) : <p class="empty">The network file has not been loaded yet.</p>}
       </Card>

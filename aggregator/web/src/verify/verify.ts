@@ -33,8 +33,8 @@ const MAX_FILE = 2 << 20;
 /** Verifies a QC: the text of a file, or its canonical bytes. */
 export async function verifyQC(qc: string | Uint8Array): Promise<Verification> {
   const file: NetworkJSON | null = network.value;
-  if (!file) return { valid: false, problem: 'The network file has not been loaded: a QC is checked against the committee that it names.' };
-  if (qc.length > MAX_FILE) return { valid: false, problem: 'The file is larger than a QC can be.' };
+  if (!file) return { valid: false, problem: 'The network file has not been loaded, so there is no committee to check the certificate against.' };
+  if (qc.length > MAX_FILE) return { valid: false, problem: 'The file is too large to be a certificate.' };
   const { Network } = await import('../../verifier/index.ts');
   try {
     const known = new Network(file);
@@ -48,6 +48,11 @@ export async function verifyQC(qc: string | Uint8Array): Promise<Verification> {
       committee: good.committee.id, epoch: String(good.committee.epoch), digest: known.digest,
     };
   } catch (problem) {
-    return { valid: false, problem: problem instanceof Error ? problem.message : String(problem) };
+    return { valid: false, problem: inPageWords(problem instanceof Error ? problem.message : String(problem)) };
   }
+}
+
+/** The protocol calls a vote a certificate, and the page's certificate a QC. */
+function inPageWords(refusal: string): string {
+  return refusal.replace(/\bcertificate/g, 'vote').replaceAll('QC file', 'the file').replace(/\bQC\b/g, 'the certificate');
 }

@@ -1,0 +1,188 @@
+// The HTTP API of an aggregator, as far as a wallet uses it.
+import { parseEvents } from '../../src/api/stream.ts';
+import type { Network } from '../../verifier/network.ts';
+import type { QC } from '../../verifier/qc.ts';
+
+/** The longest answer that is read, in bytes. */
+const MAX_ANSWER = 16 << 20;
+
+/** How long a program waits before it asks again, in milliseconds. */
+const AGAIN = 1000;
+
+/** An event stream that is silent for longer is dead: it says every 15 s that it is alive. */
+const SILENCE = 40_000;
+
+/** The plan that an aggregator answers with, as far as a wallet uses it. */
+export interface Plan {
+  tx_id: string;
+  envelope: string;
+  signing_hash: string;
+}
+
+/** What is submitted. The same bytes may be sent any number of times. */
+export interface Submission {
+  signed_tx: string;
+  envelope: string;
+}
+
+/** How far a payment came. */
+export interface Progress {
+  tx_id: string;
+  stage: string;
+  qc_formed: boolean;
+}
+
+/** What an aggregator answered instead: its code says what to do, retryable whether to wait. */
+export class Refused extends Error {
+  readonly status: number;
+  readonly code: string;
+
+  constructor(status: number, code: string, message: string) {
+    super(message);
+    this.name = 'Refused';
+    this.status = status;
+    this.code = code;
+  }
+
+  get retryable(): boolean {
+    return RETRYABLE.includes(this.code);
+  }
+}
+
+/** Codes after which the same bytes may succeed later (docs/integrators.md, Refusals). */
+export const RETRYABLE = [
+  'NONCE_SEQ_TOO_HIGH', 'INSUFFICIENT_FUNDS', 'RECEIVE_POLICY', 'MISSING_PARENT_QC', 'TEMPORARY_UNAVAILABLE', 'NO_QC', 'RATE_LIMITED', 'BUSY', 'NOT_READY', 'DEADLINE',
+];
+
+/** Submits until the QC has formed. A time-out says nothing about the payment: the same bytes go out again. */
+export async function submit(url: string, { signed_tx, envelope }: Submission, attempts = 10): Promise<Progress> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const progress = await request<Progress>(`${url}/api/v1/submit-raw-tx?wait=certified&timeout_ms=5000`, { signed_tx, envelope });
+      if (progress.qc_formed || attempt >= attempts) return progress;
+    } catch (problem) {
+      if (!passing(problem) || attempt >= attempts) throw problem;
+      await pause();
+    }
+  }
+}
+
+/**
+ * The ids of payments to an account as an aggregator tells of them, without end: of those that
+ * come after this has returned, each several times, from the first vote to the final block.
+ */
+export async function incoming(url: string, payee: string, signal?: AbortSignal): Promise<AsyncGenerator<string>> {
+  // More than may still be on their way: what is told of these is not new.
+  const before = new Set((await latest(url, payee)).map((p) => p.tx_id));
+  return follow(url, payee, (p) => p.to.toLowerCase() === payee.toLowerCase() && !before.has(p.tx_id), signal);
+}
+
+/**
+ * Follows the events of an account. A stream that breaks is taken up where it was, and the list
+ * has what happened before the first one was open, so that none is missed.
+ */
+async function* follow(url: string, account: string, wanted: (p: Told) => boolean, signal?: AbortSignal): AsyncGenerator<string> {
+  let last = ''; // id of the last event; without one a stream begins at the newest event
+  async function* listed() {
+    for (const p of await patiently(() => latest(url, account), signal)) if (wanted(p)) yield p.tx_id;
+  }
+  for (;; await pause()) {
+    const silence = new AbortController();
+    const watch = () => setTimeout(() => silence.abort(new DOMException('the stream is silent', 'TimeoutError')), SILENCE);
+    let timer = watch();
+    try {
+      const headers = { Accept: 'text/event-stream', ...(last && { 'Last-Event-ID': last }) };
+      const response = await fetch(`${url}/api/v1/events?types=payment&address=${account}`, { headers, signal: signal ? AbortSignal.any([silence.signal, signal]) : silence.signal });
+      if (!response.ok) throw await refusalOf(response);
+      if (!last) yield* listed();
+      const alive = new TransformStream<Uint8Array, Uint8Array>({ transform: (chunk, out) => { clearTimeout(timer); timer = watch(); out.enqueue(chunk); } });
+      for await (const { event, data } of parseEvents(response.body!.pipeThrough(alive), (id) => { last = id; })) {
+        // After a reset events are missing: the list has what they told.
+        if (event === 'reset') {
+          yield* listed();
+          continue;
+        }
+        const told = JSON.parse(data) as Told;
+        if (wanted(told)) yield told.tx_id;
+      }
+    } catch (problem) {
+      signal?.throwIfAborted();
+      if (!passing(problem)) throw problem;
+    } finally {
+      clearTimeout(timer);
+      silence.abort(); // who has what they want leaves, maybe before the stream was read
+    }
+  }
+}
+
+/** The latest payments from and to an account. */
+async function latest(url: string, account: string): Promise<Told[]> {
+  return (await request<{ payments: Told[] }>(`${url}/api/v1/payments?limit=200&address=${account}`)).payments;
+}
+
+/** A payment as an aggregator tells of it, as far as a payee uses it. */
+interface Told {
+  tx_id: string;
+  to: string;
+}
+
+/** Asks until there is an answer, or none that time could change. */
+export async function patiently<T>(ask: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  for (;; await pause()) {
+    try {
+      return await ask();
+    } catch (problem) {
+      signal?.throwIfAborted();
+      if (!passing(problem)) throw problem;
+    }
+  }
+}
+
+/** Whether the same request may succeed later: nobody answered it, or somebody said so. */
+function passing(problem: unknown): boolean {
+  return problem instanceof Refused ? problem.retryable : problem instanceof TypeError || problem instanceof DOMException;
+}
+
+export const pause = () => new Promise((resolve) => { setTimeout(resolve, AGAIN); });
+
+/** Fetches the QC of a payment and verifies it: votes, payer's signature, weight, and that it is of this payment. It throws if anything is wrong. */
+export async function fetchQC(url: string, made: Network, txId: string): Promise<QC> {
+  const response = await fetch(`${url}/api/v1/payments/${txId}/qc`, { signal: AbortSignal.timeout(15_000) });
+  if (!response.ok) throw await refusalOf(response);
+  const qc = made.parseQCFile(await textOf(response));
+  if (qc.tx.id !== txId) throw new Error(`the aggregator sent the QC of ${qc.tx.id}, not of ${txId}`);
+  return qc;
+}
+
+/** Gets a JSON document, or posts a body for one. */
+export async function request<T>(address: string, body?: object, headers: Record<string, string> = {}): Promise<T> {
+  const init = body === undefined ? {} : { method: 'POST', headers: { 'Content-Type': 'application/json', ...headers }, body: JSON.stringify(body) };
+  const response = await fetch(address, { ...init, signal: AbortSignal.timeout(30_000) });
+  if (!response.ok) throw await refusalOf(response);
+  return JSON.parse(await textOf(response)) as T;
+}
+
+async function textOf(response: Response): Promise<string> {
+  const reader = response.body?.getReader();
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  for (let size = 0; size <= MAX_ANSWER;) {
+    const chunk = (await reader?.read())?.value;
+    if (!chunk) return new Blob(chunks).text();
+    chunks.push(chunk);
+    size += chunk.length;
+  }
+  await reader?.cancel();
+  throw new Error(`the answer of ${response.url} is longer than ${MAX_ANSWER} bytes`);
+}
+
+async function refusalOf(response: Response): Promise<Refused> {
+  const { status, url } = response;
+  const text = await textOf(response);
+  try {
+    const { code, error } = JSON.parse(text) as { code?: unknown; error: string };
+    if (typeof code === 'string') return new Refused(status, code, error);
+  } catch {
+    // A proxy answers with a page of its own while the aggregator behind it restarts.
+  }
+  return new Refused(status, [429, 502, 503, 504].includes(status) ? 'BUSY' : 'INTERNAL', `${url} answered with status ${status}, and not as an aggregator does`);
+}

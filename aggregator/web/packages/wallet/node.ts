@@ -1,0 +1,42 @@
+// What needs Node is apart from the rest, so that no bundler for browsers meets it.
+import { randomUUID } from 'node:crypto';
+import { link, mkdir, open, readFile, rm, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import type { Journal } from './journal.ts';
+
+/** A journal in a folder, which is made if it is missing. Several processes can share it. */
+export function fileJournal(folder: string): Journal {
+  const dir = resolve(folder);
+  async function read(name: string): Promise<string> {
+    const text = await readFile(join(dir, name), 'utf8');
+    await sync(dir); // whoever linked the file may have died before it got to this
+    return text;
+  }
+  return {
+    get: (name) => read(name).catch(tolerate('ENOENT')),
+    async add(name, text) {
+      const first = await mkdir(dir, { recursive: true, mode: 0o700 });
+      for (let made = dir; first !== undefined && made.startsWith(first); made = dirname(made)) await sync(dirname(made));
+      const draft = join(dir, `${randomUUID()}.tmp`);
+      try {
+        await writeFile(draft, text, { mode: 0o600, flush: true });
+        await link(draft, join(dir, name)).catch(tolerate('EEXIST')); // unlike a rename, a link replaces nothing
+      } finally {
+        await rm(draft, { force: true });
+      }
+      return read(name);
+    },
+  };
+}
+
+async function sync(dir: string): Promise<void> {
+  if (process.platform === 'win32') return; // Node cannot sync a folder there
+  const handle = await open(dir);
+  await handle.sync().finally(() => handle.close());
+}
+
+function tolerate(code: string): (problem: NodeJS.ErrnoException) => undefined {
+  return (problem) => {
+    if (problem.code !== code) throw problem;
+  };
+}

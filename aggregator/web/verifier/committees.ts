@@ -1,0 +1,100 @@
+import { fromHex, type Hex, toHex, zeros } from './bytes.ts';
+import { Committee, type LaneKind, type Member, short, usualGas } from './committee.ts';
+import type { Curves } from './curves.ts';
+import { Refusal } from './errors.ts';
+import { address, key32, type NetworkJSON, u128, u64 } from './netfile.ts';
+import { QC } from './qc.ts';
+import { parseQCFile } from './qcfile.ts';
+import { parseSuccession, type Seat } from './succession.ts';
+
+/** What chain.lane can be. */
+const laneKinds: Readonly<Record<string, LaneKind>> = { payment: 0, subblock: 1, vault: 2 };
+
+/** Committees are those of a network file and their successors. They are all that it takes to verify a QC. */
+export class Committees {
+  readonly chainId: bigint;
+  /** The contract that has the money of all accounts; null if that is in ordinary ones. */
+  readonly vault: Hex | null;
+  /** By epoch, ascending. It is replaced when another one follows, and never changed. */
+  committees: readonly Committee[];
+  /** Those that {@link succeed} has taken, as a network file has them: they lead from its last committee to the newest one. */
+  successions: readonly Hex[] = [];
+  private readonly byId = new Map<Hex, Committee>();
+  protected readonly sponsors = new Set<Hex>();
+  protected readonly seats = new Map<Hex, Seat>(); // of members by vote key
+
+  /** It throws an Error that names the key at fault. */
+  constructor(curves: Curves, file: NetworkJSON) {
+    this.chainId = u64(file.chain.id, 'chain.id');
+    const { lane, vault } = file.chain;
+    const laneKind = Object.hasOwn(laneKinds, lane) ? laneKinds[lane]! : null;
+    if (laneKind === null) throw new Error(`chain.lane is ${lane}: want ${Object.keys(laneKinds).join(', ')}`);
+    if ((laneKind === 2) !== (vault !== undefined)) throw new Error('chain.vault belongs to lane vault, and only there');
+    this.vault = vault === undefined ? null : address(vault, 'chain.vault');
+    this.committees = file.committee.map((c) => this.committee(curves, c, laneKind));
+    if (this.committees.length === 0) throw new Error('the network file lists no committee');
+    if (this.vault !== null && this.committees.length > 1) throw new Error('the network file of a vault lists its first committee alone: later ones follow by successions');
+    this.committees.forEach((c, i) => {
+      const before = this.committees[i - 1];
+      if (before && (c.epoch <= before.epoch || c.start < before.end)) {
+        throw new Error(`committee of epoch ${c.epoch} must come after epoch ${before.epoch} and start when that one has ended`);
+      }
+    });
+    for (const s of file.successions ?? []) this.succeed(fromHex(s.trim().toLowerCase()));
+  }
+
+  /** succeed verifies which committee has followed the last one, and adds it. It throws a Refusal. */
+  succeed(raw: Uint8Array): Committee {
+    const { committee, seats } = parseSuccession(this.committees.at(-1)!, raw);
+    committee.members.forEach(({ key }, i) => this.seat(key, seats[i]!));
+    this.byId.set(committee.id, committee);
+    this.committees = [...this.committees, committee];
+    this.successions = [...this.successions, toHex(raw)];
+    return committee;
+  }
+
+  private seat(key: Hex, seat: Seat): void {
+    this.seats.set(key, seat);
+    this.sponsors.add(seat.sponsor);
+  }
+
+  private committee(curves: Curves, c: NetworkJSON['committee'][number], laneKind: LaneKind): Committee {
+    const members = c.member.map((m): Member => {
+      const key = key32(m.key, 'member.key');
+      this.seat(key, { name: m.name, sponsor: address(m.sponsor, 'member.sponsor'), addresses: m.addresses ?? [] });
+      return { key, weight: u64(m.weight, 'member.weight'), nodeKey: key32(m.node_key || zeros, 'member.node_key') };
+    });
+    members.sort((a, b) => (a.key < b.key ? -1 : 1));
+    const gas = { tip: u128(c.tip_per_gas ?? '0', 'tip_per_gas'), limit: c.gas_limit === undefined ? usualGas.limit : u64(c.gas_limit, 'gas_limit') };
+    const made = new Committee(curves, this.chainId, u64(c.epoch, 'epoch'), u64(c.start, 'start'), u64(c.end, 'end'), laneKind, members, gas, this.vault);
+    this.byId.set(made.id, made);
+    return made;
+  }
+
+  /** committeeOf returns the committee of an id, or throws WRONG_COMMITTEE. */
+  readonly committeeOf = (id: Hex): Committee => {
+    const c = this.byId.get(id);
+    if (!c) throw new Refusal('WRONG_COMMITTEE', `committee ${short(id)} is not in this network file: update it`);
+    return c;
+  };
+
+  /** memberName names a member for people. */
+  memberName(c: Committee, signer: number): string {
+    return this.nameOfKey(c.members[signer]?.key ?? zeros) ?? `member ${signer}`;
+  }
+
+  /** nameOfKey names the member of a vote key; null if there is none. */
+  nameOfKey(key: Hex): string | null {
+    return this.seats.get(key)?.name ?? null;
+  }
+
+  /** parseQC decodes and verifies a QC. The lists of assets and fees are not asked. */
+  parseQC(raw: Uint8Array): QC {
+    return QC.parse(raw, this.committeeOf);
+  }
+
+  /** parseQCFile verifies a QC file: bytes, and that its view says the same. */
+  parseQCFile(text: string): QC {
+    return parseQCFile(text, (raw) => this.parseQC(raw));
+  }
+}

@@ -1,0 +1,64 @@
+package acceptance
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/holiman/uint256"
+)
+
+const (
+	// leastVaultMargin is the least time that a payee gets to settle a payment alone, whatever the network's min_settle is.
+	leastVaultMargin = time.Minute
+	// marginPerUnit is the time that each token unit at stake adds: a minute for 20 tokens. A payer who fills the chain's
+	// blocks until a payment expires pays about $40 a minute, twice what that wins.
+	marginPerUnit = 3 * time.Microsecond
+)
+
+// AcceptsCertified reports whether the policy may accept some payment before a block has it.
+func (p Policy) AcceptsCertified(inVault bool) bool {
+	if slices.ContainsFunc(p, func(r Rule) bool { return r.At == fastpay.StageCertified }) {
+		return true
+	}
+	return inVault && !slices.ContainsFunc(p, func(r Rule) bool { return r.covers(Rule{}) })
+}
+
+// decideInVault says what is asked of a payment in a vault that no rule fits and no block has. Its payer cannot take it back,
+// so a QC is enough if the payee could settle it without anybody's help.
+func decideInVault(pay Payment, out Outstanding) Decision {
+	const reason = "no rule fits it and its money is in a vault"
+	if !reached(pay.Stage, fastpay.StageCertified) {
+		return Decision{At: fastpay.StageCertified, Reason: reason}
+	}
+	if limit := vaultLimit(pay, out); limit != "" {
+		return Decision{At: fastpay.StageIncluded, Reason: reason + ", but " + limit, Limited: true, Unread: pay.Complete && !pay.Unfunded && pay.Unread}
+	}
+	d := Decision{At: fastpay.StageCertified, Reason: reason + ": the payer cannot take it back, and the payee has the QCs and the time to settle it alone"}
+	if pay.Payout {
+		d.Reason += "; it is a payout, which can be spent once a block has it"
+	}
+	return d
+}
+
+// vaultLimit says why a payee could not count on settling a certified payment alone; empty: it can.
+func vaultLimit(pay Payment, out Outstanding) string {
+	if doubt := pay.doubt(); doubt != "" {
+		return doubt
+	}
+	if !pay.Proved {
+		return "no QC of it is held"
+	}
+	// What all payers have outstanding is at stake: one person can be many payers, and full blocks keep out all payments.
+	stake, overflow := new(uint256.Int).AddOverflow(&out.Total, &pay.Amount)
+	if overflow || stake.GtUint64(uint64(math.MaxInt64/2/marginPerUnit)) {
+		return "more is at stake than any time to its expiry makes safe"
+	}
+	if least := max(pay.MinSettle, leastVaultMargin) + time.Duration(stake.Uint64())*marginPerUnit; pay.Margin < least {
+		return fmt.Sprintf("it may expire in %s, and with %s units at stake the payee wants %s to settle it alone",
+			max(pay.Margin, 0).Truncate(time.Second), stake.Dec(), (least + time.Second - 1).Truncate(time.Second))
+	}
+	return ""
+}

@@ -1,0 +1,197 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/holiman/uint256"
+)
+
+// prefixCharge is the key space of the allowance: the key that a payment is made once for → charge.
+const prefixCharge = 'L'
+
+const (
+	// chargeLife is how long a payment counts. A day of the calendar would allow twice the limit around midnight.
+	chargeLife = 24 * time.Hour
+	// maxCharges bounds the payments that count at once: all are in memory, at about 200 bytes each.
+	maxCharges = 100_000
+)
+
+// Why an [Allowance] does not pay.
+var (
+	ErrKeyReused       = errors.New("the key was used for another payment")
+	ErrTooManyPayments = fmt.Errorf("%d payments were made in 24 hours, which is the most", maxCharges)
+)
+
+// LimitError means that a payment is more than the daily limit has left.
+type LimitError struct {
+	Asset common.Address
+	Left  uint256.Int // in token units
+}
+
+// Error implements error.
+func (e *LimitError) Error() string {
+	return fmt.Sprintf("the payment is more than the daily limit allows: %s units are left", e.Left.Dec())
+}
+
+// Allowance pays and refunds for a program that is trusted with [Config.DailyLimit] in any 24 hours, from all
+// accounts together. A payment counts from before it is signed, also over a crash, unless it comes to nothing.
+// A repeat does not count, nor does what the [Client] pays by its own methods. Safe for concurrent use.
+type Allowance struct {
+	client *Client
+
+	mu      sync.Mutex
+	charges map[common.Hash]*charge
+}
+
+// charge is a payment that counts. It is written before its payment, so that it is on disk whenever that is.
+type charge struct {
+	Asset  common.Address
+	Amount *uint256.Int
+	Micros uint64
+
+	paying bool // its payment may yet be made
+	final  bool // its money has moved for good
+}
+
+func chargeKey(once common.Hash) string { return string(append([]byte{prefixCharge}, once[:]...)) }
+
+// Allowance is the way to pay within [Config.DailyLimit].
+func (c *Client) Allowance() *Allowance { return c.allowance }
+
+func loadAllowance(c *Client) (*Allowance, error) {
+	a := &Allowance{client: c, charges: make(map[common.Hash]*charge)}
+	err := c.cfg.Store.Each([]byte{prefixCharge}, func(key, value []byte) error {
+		ch := new(charge)
+		if err := rlp.DecodeBytes(value, ch); err != nil {
+			return fmt.Errorf("store is damaged: daily limit: %w", err)
+		}
+		a.charges[common.BytesToHash(key[1:])] = ch
+		return nil
+	})
+	return a, err
+}
+
+// Pay is [Client.PayOnce] within the limit, and refuses a key that has paid another order. The error is a
+// [*LimitError], wraps [ErrKeyReused] or [ErrTooManyPayments], or is one of [Client.Pay].
+func (a *Allowance) Pay(ctx context.Context, key string, o Order) (id fastpay.ID, before bool, err error) {
+	if id, before, err = a.client.payOnce(ctx, key, o, a.pay); before {
+		err = a.compare(id, &o)
+	}
+	return id, before, err
+}
+
+// Paid returns the payment that [Allowance.Pay] would answer a repeat with, and pays nothing.
+func (a *Allowance) Paid(key string, o Order) (id fastpay.ID, paid bool, err error) {
+	if id, paid, err = a.client.paidOnce(sha256.Sum256([]byte(key))); paid {
+		err = a.compare(id, &o)
+	}
+	return id, paid, err
+}
+
+// compare refuses an order that is not the one of a payment.
+func (a *Allowance) compare(id fastpay.ID, o *Order) error {
+	made, held := a.client.replica.Record(id)
+	if held && !o.Matches(cmp.Or(o.From, a.client.address), new(made.Tx.Envelope())) {
+		return fmt.Errorf("%w: %s", ErrKeyReused, id)
+	}
+	return nil
+}
+
+// Refund is [Client.Refund] within the limit.
+func (a *Allowance) Refund(ctx context.Context, o RefundOrder) (r Refund, before bool, err error) {
+	return a.client.refundWith(ctx, o, a.pay)
+}
+
+// Left returns the limit of a token and what is left of it now, in units. The error is the store's.
+func (a *Allowance) Left(asset common.Address) (limit, left uint256.Int, err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	left, err = a.left(asset)
+	return a.client.cfg.DailyLimit[asset], left, err
+}
+
+// pay counts a payment and makes it. Its callers let one payment at a time have a key.
+func (a *Allowance) pay(ctx context.Context, o Order, once *common.Hash) (fastpay.ID, error) {
+	ch, err := a.reserve(*once, &o)
+	if err != nil {
+		return fastpay.ID{}, err
+	}
+	id, err := a.client.pay(ctx, o, once)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	ch.paying = false
+	if err != nil { // now, since the client itself may pay for the key next
+		_, failed := a.review(*once, ch, a.client.cfg.Now())
+		err = errors.Join(err, failed)
+	}
+	return id, err
+}
+
+func (a *Allowance) reserve(once common.Hash, o *Order) (*charge, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	left, err := a.left(o.Asset)
+	switch {
+	case err != nil:
+		return nil, err
+	case o.Amount.Gt(&left):
+		return nil, &LimitError{o.Asset, left}
+	case len(a.charges) >= maxCharges:
+		return nil, ErrTooManyPayments
+	}
+	ch := &charge{Asset: o.Asset, Amount: o.Amount.Clone(), Micros: uint64(a.client.cfg.Now().UnixMicro()), paying: true}
+	value, err := rlp.EncodeToBytes(ch)
+	if err == nil {
+		err = a.client.cfg.Store.Put(map[string][]byte{chargeKey(once): value}, false)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("counting the payment for the daily limit: %w", err)
+	}
+	a.charges[once] = ch
+	return ch, nil
+}
+
+// left is what can still be paid of a token. The caller holds mu.
+func (a *Allowance) left(asset common.Address) (uint256.Int, error) {
+	left, now := a.client.cfg.DailyLimit[asset], a.client.cfg.Now()
+	for once, ch := range a.charges {
+		counts, err := a.review(once, ch, now)
+		if err != nil {
+			return uint256.Int{}, err
+		}
+		if counts && ch.Asset == asset {
+			left = less(left, *ch.Amount)
+		}
+	}
+	return left, nil
+}
+
+// review reports whether a charge still counts, and forgets it if not. The caller holds mu.
+func (a *Allowance) review(once common.Hash, ch *charge, now time.Time) (counts bool, err error) {
+	young := now.Sub(time.UnixMicro(int64(ch.Micros))) < chargeLife
+	if ch.paying || young && ch.final {
+		return true, nil
+	}
+	if young {
+		id, paid, err := a.client.paidOnce(once)
+		if err != nil {
+			return true, err
+		}
+		if paid {
+			made, _ := a.client.replica.Record(id) // one that is not known may have moved money
+			ch.final = made.Stage == fastpay.StageFinalized
+			return true, nil
+		}
+	}
+	delete(a.charges, once)
+	return false, a.client.cfg.Store.Put(map[string][]byte{chargeKey(once): nil}, false)
+}

@@ -1,0 +1,156 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/holiman/uint256"
+)
+
+// InvoiceState is where an invoice stands.
+type InvoiceState string
+
+const (
+	InvoiceOpen         InvoiceState = "open"          // nothing is paid yet
+	InvoicePartPaid     InvoiceState = "part_paid"     // something is paid, and something is open
+	InvoicePaid         InvoiceState = "paid"          // the payee keeps at least what was asked
+	InvoicePartRefunded InvoiceState = "part_refunded" // it was paid, and some of what was asked has gone back
+	InvoiceRefunded     InvoiceState = "refunded"      // all that was paid has gone back
+	InvoiceExpired      InvoiceState = "expired"       // nothing is paid, and its time is over
+	InvoiceRemoved      InvoiceState = "removed"       // nothing is paid, and its request was taken back
+)
+
+// ParseInvoiceState reads a state. The error lists them.
+func ParseInvoiceState(text string) (InvoiceState, error) {
+	switch s := InvoiceState(text); s {
+	case InvoiceOpen, InvoicePartPaid, InvoicePaid, InvoicePartRefunded, InvoiceRefunded, InvoiceExpired, InvoiceRemoved:
+		return s, nil
+	}
+	return "", fmt.Errorf("state %q: want open, part_paid, paid, part_refunded, refunded, expired or removed", text)
+}
+
+// Invoice is a payment request with its orders and refunds. Its number is the request's note.
+type Invoice struct {
+	KeptRequest
+	State InvoiceState
+	// Paid, Refunded and Open are units of the request's token, without payments that came to nothing.
+	// A part payment that is refunded is open again; a refund of an invoice that was paid in full is not.
+	Paid, Refunded, Open uint256.Int
+	// Orders and Refunds have the oldest first, and include those in other tokens.
+	Orders  []orders.Order
+	Refunds []Refund
+}
+
+// ErrNoInvoice means that this client has made no payment request with such a note.
+var ErrNoInvoice = errors.New("there is no such invoice")
+
+// Invoice returns the invoice with a number, however old it is. If the number was used more than once,
+// that is the newest one made before until; zero is no bound. The error wraps [ErrNoInvoice] or is the store's.
+func (c *Client) Invoice(number string, until time.Time) (Invoice, error) {
+	kept, err := c.requests.newest(number, until)
+	if err != nil {
+		return Invoice{}, err
+	}
+	return c.invoiceOf(kept)
+}
+
+// InvoiceFilter selects invoices.
+type InvoiceFilter struct {
+	State InvoiceState // empty: all
+	// Since and Until bound when an invoice was made, the second from above; zero: no bound.
+	Since, Until time.Time
+	Limit        int // at least 1
+	// Before continues a list behind what [Client.Invoices] returned. 0 begins with the newest.
+	Before uint64
+}
+
+// Invoices returns a page of invoices, the newest first, and where the next page begins; 0: the list ends.
+func (c *Client) Invoices(f InvoiceFilter) (page []Invoice, next uint64, err error) {
+	if f.Limit < 1 {
+		return nil, 0, fmt.Errorf("a page of %d invoices: want at least 1", f.Limit)
+	}
+	part := RequestFilter{Since: f.Since, Until: f.Until, Limit: 1_000, Before: f.Before, Removed: true}
+	for {
+		requests, more, err := c.requests.Page(part)
+		if err != nil {
+			return nil, 0, err
+		}
+		for _, kept := range requests {
+			inv, err := c.invoiceOf(kept)
+			if err != nil {
+				return nil, 0, err
+			}
+			if f.State != "" && f.State != inv.State {
+				continue
+			}
+			if len(page) == f.Limit {
+				return page, uint64(page[f.Limit-1].Made.UnixMicro()), nil
+			}
+			page = append(page, inv)
+		}
+		if part.Before = more; more == 0 {
+			return page, 0, nil
+		}
+	}
+}
+
+func (c *Client) invoiceOf(kept KeptRequest) (inv Invoice, err error) {
+	inv.KeptRequest = kept
+	note := fastpay.NoteHash(kept.Note)
+	counted, err := c.requests.Paid(&kept)
+	if err != nil {
+		return inv, err
+	}
+	if inv.Refunds, err = c.refunds.of(note, kept.Made); err != nil {
+		return inv, err
+	}
+	if inv.Orders, err = c.orders.OfRequest(note, kept.Made); err != nil {
+		return inv, err
+	}
+	for _, o := range inv.Orders {
+		switch {
+		case o.Asset != kept.Asset:
+		case o.State == orders.Reversed:
+			counted = less(counted, o.Amount) // the count of a request that was put aside stands still
+		default:
+			inv.Paid.Add(&inv.Paid, &o.Amount)
+		}
+	}
+	if counted.Gt(&inv.Paid) { // by orders whose details an earlier version has let go
+		inv.Paid = counted
+	}
+	inv.Refunded = sumOf(inv.Refunds, func(r *Refund) bool { return r.Asset == kept.Asset })
+	inv.Open = less(kept.Amount, less(inv.Paid, reopenedBy(inv.Refunds)))
+	inv.State = inv.stateAt(c.cfg.Now())
+	return inv, nil
+}
+
+func (inv *Invoice) stateAt(now time.Time) InvoiceState {
+	kept := less(inv.Paid, inv.Refunded)
+	switch {
+	case inv.Paid.IsZero() && inv.Removed:
+		return InvoiceRemoved
+	case inv.Paid.IsZero() && inv.Expired(now):
+		return InvoiceExpired
+	case inv.Paid.IsZero():
+		return InvoiceOpen
+	case kept.IsZero():
+		return InvoiceRefunded
+	case !inv.Open.IsZero():
+		return InvoicePartPaid
+	case kept.Lt(&inv.Amount):
+		return InvoicePartRefunded
+	}
+	return InvoicePaid
+}
+
+// less is a - b, or zero if b is more.
+func less(a, b uint256.Int) uint256.Int {
+	if _, underflow := a.SubOverflow(&a, &b); underflow {
+		a.Clear()
+	}
+	return a
+}

@@ -1,0 +1,15 @@
+package client
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestALinkLeavesOutWhatItsNoteWasPaidBefore(t *testing.T) {
+	k := KeptRequest{Made: time.Unix(1000, 5)}
+	require.Contains(t, k.Link("https://pay.example"), "/#/request/400/")
+	k.before.SetOne()
+	require.Contains(t, k.Link("https://pay.example"), "/#/request/1001/")
+}

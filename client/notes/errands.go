@@ -1,0 +1,116 @@
+package notes
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+const (
+	// An errand is repeated after a pause that doubles from firstPause, until the pause exceeds lastPause.
+	firstPause = 20 * time.Millisecond
+	lastPause  = 24 * time.Hour
+	// never is longer than any process runs.
+	never = 100 * 365 * 24 * time.Hour
+)
+
+// bell wakes one goroutine. A ring is not lost while that is busy.
+type bell chan struct{}
+
+func newBell() bell { return make(bell, 1) }
+
+func (b bell) ring() {
+	select {
+	case b <- struct{}{}:
+	default:
+	}
+}
+
+// wait blocks until the bell rings or the time has passed. It reports false if ctx has ended.
+func (b bell) wait(ctx context.Context, most time.Duration) bool {
+	select {
+	case <-b:
+	case <-time.After(most):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// sleep blocks until the time has passed or ctx has ended.
+func sleep(ctx context.Context, d time.Duration) { bell(nil).wait(ctx, d) }
+
+// errands are the payments that one keeper is asked about until they are removed. Safe for concurrent use.
+type errands[V any] struct {
+	limit   int
+	dropped prometheus.Counter
+	added   bell
+	mu      sync.Mutex
+	byID    map[fastpay.ID]*errand[V]
+}
+
+type errand[V any] struct {
+	value V
+	due   time.Time
+	pause time.Duration
+}
+
+func newErrands[V any](limit int, dropped prometheus.Counter) *errands[V] {
+	return &errands[V]{limit: limit, dropped: dropped, added: newBell(), byID: make(map[fastpay.ID]*errand[V])}
+}
+
+// add makes an errand due at once. A keeper that is too far behind leaves it to the others.
+func (e *errands[V]) add(id fastpay.ID, value V) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.byID[id] == nil && len(e.byID) >= e.limit {
+		e.dropped.Inc()
+		return
+	}
+	e.byID[id] = &errand[V]{value, time.Now(), firstPause}
+	e.added.ring()
+}
+
+func (e *errands[V]) remove(id fastpay.ID) (present bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	_, present = e.byID[id]
+	delete(e.byID, id)
+	return present
+}
+
+// next waits for errands that are due, and returns as many as fit a request; nil once ctx has ended.
+func (e *errands[V]) next(ctx context.Context) map[fastpay.ID]V {
+	for ctx.Err() == nil {
+		due, wait := e.take(time.Now())
+		if len(due) > 0 {
+			return due
+		}
+		e.added.wait(ctx, wait)
+	}
+	return nil
+}
+
+// take returns errands that are due and sets their next time. Without any it says how long to wait.
+func (e *errands[V]) take(now time.Time) (due map[fastpay.ID]V, wait time.Duration) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	due, wait = make(map[fastpay.ID]V), never
+	for id, one := range e.byID {
+		if one.due.After(now) {
+			wait = min(wait, one.due.Sub(now))
+			continue
+		}
+		if one.pause > lastPause {
+			delete(e.byID, id)
+		}
+		due[id], one.due, one.pause = one.value, now.Add(one.pause), 2*one.pause
+		if len(due) == p2p.MaxNoteItems {
+			break
+		}
+	}
+	return due, wait
+}

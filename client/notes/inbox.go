@@ -1,0 +1,140 @@
+package notes
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+)
+
+const (
+	maxExpected = 16_384
+	// expectedLife is the age at which a start gives up a text: many payers send none.
+	expectedLife = 7 * 24 * time.Hour
+	// textPatience is how far a text usually is behind its payment at most: a round trip or two.
+	textPatience = 300 * time.Millisecond
+)
+
+// inbox has the payments to the wallet whose texts have not come.
+type inbox struct {
+	mu       sync.Mutex
+	expected *simplelru.LRU[fastpay.ID, *expected]
+}
+
+// expected is such a payment. It never changes, and the exported fields are stored.
+type expected struct {
+	Payee common.Address
+	Hash  common.Hash
+	Since uint64 // Unix seconds
+
+	heard time.Time // zero: in an earlier run
+}
+
+func (p *Post) openInbox() error {
+	stored, err := load[expected](p.cfg.Store, prefixExpected)
+	if err != nil {
+		return err
+	}
+	if p.in.expected, err = simplelru.NewLRU[fastpay.ID, *expected](maxExpected, nil); err != nil {
+		return err
+	}
+	byAge := func(a, b fastpay.ID) int { return cmp.Compare(stored[a].Since, stored[b].Since) }
+	for _, id := range slices.SortedFunc(maps.Keys(stored), byAge) {
+		if e := stored[id]; time.Since(time.Unix(int64(e.Since), 0)) < expectedLife {
+			p.in.expected.Add(id, e)
+		} else if err := p.giveUp(id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Expect has the text of a payment's note fetched, and returns at once. It may be called again, and reports
+// whether the text is likely to come in a moment. The error is the store's.
+func (p *Post) Expect(tx *fastpay.Tx) (soon bool, err error) {
+	p.in.mu.Lock()
+	defer p.in.mu.Unlock()
+	id := tx.ID()
+	if e, known := p.in.expected.Peek(id); known {
+		return time.Since(e.heard) < textPatience, nil
+	}
+	if text, err := p.cfg.Store.Get([]byte(storeKey(prefixText, id))); text != nil || err != nil {
+		return false, err
+	}
+	if p.in.expected.Len() == maxExpected {
+		oldest, _, _ := p.in.expected.GetOldest()
+		if err := p.giveUp(oldest); err != nil {
+			return false, err
+		}
+	}
+	now := time.Now()
+	e := &expected{Payee: tx.Recipient(), Hash: tx.Envelope().Note, Since: uint64(now.Unix()), heard: now}
+	p.in.expected.Add(id, e)
+	for _, k := range p.keepers.list() {
+		k.expected.add(id, e)
+	}
+	return true, save(p.cfg.Store, prefixExpected, id, e)
+}
+
+// Text returns what the payer of a payment has written; empty if that has not come. The error is the store's.
+func (p *Post) Text(id fastpay.ID) (string, error) {
+	text, err := p.cfg.Store.Get([]byte(storeKey(prefixText, id)))
+	return string(text), err
+}
+
+// fetchFrom asks a keeper for the expected texts until ctx ends.
+func (p *Post) fetchFrom(ctx context.Context, k *keeper) error {
+	p.in.mu.Lock()
+	for _, id := range p.in.expected.Keys() {
+		e, _ := p.in.expected.Peek(id)
+		k.expected.add(id, e)
+	}
+	p.in.mu.Unlock()
+	for due := k.expected.next(ctx); due != nil; due = k.expected.next(ctx) {
+		res, _ := p.ask(ctx, k, &p2p.NotesRequest{WantNotes: slices.Collect(maps.Keys(due))}) // what is not answered is due again
+		for _, note := range res.Notes {
+			e := due[note.ID]
+			// A keeper has one note for a payment, so it is not asked again after a bad one.
+			if e != nil && p.cfg.Key(e.Payee) != nil && k.expected.remove(note.ID) {
+				if err := p.read(&note, e); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// read stores the text of a note if it is the expected one. The error is the store's.
+func (p *Post) read(note *p2p.SealedNote, e *expected) error {
+	text, err := unseal(p.cfg.ChainID, p.cfg.Key(e.Payee), note, e.Hash)
+	if err != nil {
+		p.dropped.WithLabelValues("bad_note").Inc()
+		logger.Debugw("opening a note", "tx", note.ID, "error", err)
+		return nil
+	}
+	p.in.mu.Lock()
+	defer p.in.mu.Unlock()
+	return p.keepText(note.ID, text)
+}
+
+func (p *Post) giveUp(id fastpay.ID) error {
+	p.dropped.WithLabelValues("never_came").Inc()
+	return p.keepText(id, "")
+}
+
+// keepText ends the wait for a text. The caller holds mu.
+func (p *Post) keepText(id fastpay.ID, text string) error {
+	p.in.expected.Remove(id)
+	for _, k := range p.keepers.list() {
+		k.expected.remove(id)
+	}
+	return p.cfg.Store.Put(map[string][]byte{storeKey(prefixExpected, id): nil, storeKey(prefixText, id): []byte(text)}, false)
+}

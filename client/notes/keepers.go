@@ -1,0 +1,110 @@
+package notes
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/allegro-p2p/allegro/p2p"
+	"golang.org/x/time/rate"
+)
+
+// requestsPerSecond is per keeper. What comes faster shares requests.
+const requestsPerSecond = 50
+
+// keeper is a full peer, for as long as one connection to it lasts.
+type keeper struct {
+	id       p2p.PeerID
+	pace     *rate.Limiter
+	older    atomic.Bool // it does not speak the protocol
+	accounts bell        // the wallet has further ones
+	letters  *errands[*letter]
+	expected *errands[*expected]
+
+	// Both are nil until the keeper is started.
+	network Network
+	stop    context.CancelFunc
+}
+
+// keepers are the connected ones. Safe for concurrent use.
+type keepers struct {
+	joined bell
+	mu     sync.Mutex
+	byID   map[p2p.PeerID]*keeper
+}
+
+// PeerEvent tells the post who comes and goes; see [p2p.Node.OnPeer].
+func (p *Post) PeerEvent(e p2p.PeerEvent) {
+	ks, id := &p.keepers, e.Peer.ID
+	ks.mu.Lock()
+	defer ks.mu.Unlock()
+	if k := ks.byID[id]; k != nil && k.stop != nil {
+		k.stop()
+	}
+	delete(ks.byID, id)
+	// A stranger who dials the wallet can claim any role, and could outvote the others.
+	if e.Joined && (e.Peer.Member != nil || e.Peer.Outbound && e.Peer.Role != p2p.RoleClient) {
+		behind := p.dropped.WithLabelValues("keeper_behind")
+		ks.byID[id] = &keeper{
+			id: id, pace: rate.NewLimiter(requestsPerSecond, requestsPerSecond), accounts: newBell(),
+			letters: newErrands[*letter](maxLetters, behind), expected: newErrands[*expected](maxExpected, behind),
+		}
+		ks.joined.ring()
+	}
+	p.out.changed.ring()
+}
+
+// start calls run for each new keeper, with a context that ends when the keeper leaves.
+func (ks *keepers) start(ctx context.Context, network Network, run func(context.Context, *keeper)) {
+	ks.mu.Lock()
+	defer ks.mu.Unlock()
+	for _, k := range ks.byID {
+		if k.stop == nil {
+			connected, stop := context.WithCancel(ctx)
+			k.network, k.stop = network, stop
+			run(connected, k)
+		}
+	}
+}
+
+// list returns the keepers that may speak the protocol.
+func (ks *keepers) list() (list []*keeper) {
+	ks.mu.Lock()
+	defer ks.mu.Unlock()
+	for _, k := range ks.byID {
+		if !k.older.Load() {
+			list = append(list, k)
+		}
+	}
+	return list
+}
+
+// allOlder reports whether full peers are connected, and none speaks the protocol.
+func (ks *keepers) allOlder() bool {
+	ks.mu.Lock()
+	defer ks.mu.Unlock()
+	for _, k := range ks.byID {
+		if !k.older.Load() {
+			return false
+		}
+	}
+	return len(ks.byID) > 0
+}
+
+// ask sends a request and reports whether it was answered. An older peer is not asked again.
+func (p *Post) ask(ctx context.Context, k *keeper, req *p2p.NotesRequest) (res p2p.NotesResponse, answered bool) {
+	err := k.pace.Wait(ctx)
+	if err == nil {
+		res, err = k.network.AskNotes(ctx, k.id, req)
+	}
+	if errors.Is(err, p2p.ErrUnsupported) {
+		k.older.Store(true)
+		k.stop()
+		p.out.changed.ring()
+	}
+	if err != nil {
+		logger.Debugw("asking a keeper of notes", "peer", k.id, "error", err)
+	}
+	return res, err == nil
+}

@@ -1,0 +1,110 @@
+package notes
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+const (
+	// The pauses for each account that is offered and for each key that is given keep a wallet with
+	// thousands of accounts from taking processors away from payments.
+	offerPause = time.Millisecond
+	keyPause   = 8 * time.Millisecond
+	// offerRetry follows an offer that was not answered.
+	offerRetry = 2 * time.Second
+	// offerAgain is how often all keys are offered, since a full keeper drops the oldest.
+	offerAgain = time.Hour
+)
+
+// offers are the accounts whose note keys the wallet hands out.
+type offers struct {
+	mu       sync.Mutex
+	accounts []common.Address // only appended to
+	keys     map[common.Address]p2p.NoteKey
+}
+
+// Offer hands out the note keys of further accounts. It returns at once: a key is made when a keeper lacks it.
+func (p *Post) Offer(accounts ...common.Address) {
+	p.offers.mu.Lock()
+	for _, account := range slices.Backward(accounts) { // the end of the list is offered first
+		p.offers.accounts = append(p.offers.accounts, account)
+	}
+	p.offers.mu.Unlock()
+	for _, k := range p.keepers.list() {
+		k.accounts.ring()
+	}
+}
+
+func (o *offers) from(place int) []common.Address {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.accounts[place:]
+}
+
+// offerTo keeps a keeper supplied with keys until ctx ends. A new account goes first: it is about to be paid.
+func (p *Post) offerTo(ctx context.Context, k *keeper) error {
+	var stack []common.Address
+	for taken, began := 0, time.Now(); ctx.Err() == nil; {
+		if len(stack) == 0 && time.Since(began) >= offerAgain {
+			taken, began = 0, time.Now()
+		}
+		added := p.offers.from(taken)
+		stack, taken = append(stack, added...), taken+len(added)
+		if len(stack) == 0 {
+			stack = nil
+			k.accounts.wait(ctx, offerAgain-time.Since(began))
+			continue
+		}
+		rest := max(len(stack)-p2p.MaxNoteItems, 0)
+		offered := stack[rest:]
+		res, answered := p.ask(ctx, k, &p2p.NotesRequest{Offered: offered})
+		keys, err := p.keysOf(offered, res.Lacking)
+		if err != nil {
+			return err
+		}
+		if len(keys) > 0 {
+			_, answered = p.ask(ctx, k, &p2p.NotesRequest{Keys: keys})
+		}
+		if !answered {
+			sleep(ctx, offerRetry)
+			continue
+		}
+		stack = stack[:rest]
+		sleep(ctx, time.Duration(len(offered))*offerPause+time.Duration(len(keys))*keyPause)
+	}
+	return nil
+}
+
+// keysOf returns the note keys of the offered accounts that a keeper lacks.
+func (p *Post) keysOf(offered, lacking []common.Address) (keys []p2p.NoteKey, err error) {
+	for _, account := range offered {
+		if !slices.Contains(lacking, account) {
+			continue
+		}
+		key, err := p.keyOf(account)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+// keyOf makes an account's note key once for all keepers.
+func (p *Post) keyOf(account common.Address) (p2p.NoteKey, error) {
+	p.offers.mu.Lock()
+	defer p.offers.mu.Unlock()
+	if key, made := p.offers.keys[account]; made {
+		return key, nil
+	}
+	key, err := signKey(p.cfg.ChainID, p.cfg.Key(account))
+	if err == nil {
+		p.offers.keys[account] = key
+	}
+	return key, err
+}

@@ -1,0 +1,80 @@
+package notes
+
+import (
+	"context"
+	"slices"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+)
+
+// sendTo asks a keeper for the keys of payees and leaves sealed texts with it, until ctx ends.
+func (p *Post) sendTo(ctx context.Context, k *keeper) {
+	p.out.mu.Lock()
+	for id, l := range p.out.letters {
+		if !l.began.IsZero() {
+			k.letters.add(id, l)
+		}
+	}
+	p.out.mu.Unlock()
+	for due := k.letters.next(ctx); due != nil; due = k.letters.next(ctx) {
+		res, answered := p.ask(ctx, k, p.out.request(due))
+		if !answered {
+			continue
+		}
+		for id, l := range due {
+			l.sealing.Lock()
+			p.takeAnswer(k, id, l, p.sealWith(res.Keys, id, l), slices.Contains(res.Kept, id))
+			l.sealing.Unlock()
+		}
+		p.out.changed.ring()
+	}
+}
+
+// request has the letters that are sealed, and asks for the keys of the others.
+func (o *outbox) request(letters map[fastpay.ID]*letter) *p2p.NotesRequest {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	req := new(p2p.NotesRequest)
+	for _, l := range letters {
+		if l.sealed != nil {
+			req.Notes = append(req.Notes, *l.sealed)
+		} else if !slices.Contains(req.WantKeys, l.Payee) {
+			req.WantKeys = append(req.WantKeys, l.Payee)
+		}
+	}
+	return req
+}
+
+// sealWith seals a letter if it is not sealed yet and its payee has signed one of the keys; else it returns nil.
+// It does so without the outbox's lock, which payments take.
+func (p *Post) sealWith(keys []p2p.NoteKey, id fastpay.ID, l *letter) *p2p.SealedNote {
+	p.out.mu.Lock()
+	already := l.sealed != nil
+	p.out.mu.Unlock()
+	i := slices.IndexFunc(keys, func(key p2p.NoteKey) bool { return key.Account == l.Payee })
+	if already || i < 0 {
+		return nil
+	}
+	sealed, err := seal(p.cfg.ChainID, p.cfg.Key(l.Payer), &keys[i], id, l.Text)
+	if err != nil {
+		p.dropped.WithLabelValues("bad_key").Inc()
+		logger.Debugw("sealing a note", "tx", id, "error", err)
+		return nil
+	}
+	return sealed
+}
+
+// takeAnswer records what a keeper's answer has done for a letter.
+func (p *Post) takeAnswer(k *keeper, id fastpay.ID, l *letter, sealed *p2p.SealedNote, kept bool) {
+	p.out.mu.Lock()
+	defer p.out.mu.Unlock()
+	switch {
+	case l.sealed == nil && sealed != nil && p.out.letters[id] == l:
+		l.sealed = sealed
+		p.begin(id, l)
+	case l.sealed == nil || kept:
+		l.answered[k.id] = true
+		k.letters.remove(id)
+	}
+}

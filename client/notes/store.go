@@ -1,0 +1,49 @@
+package notes
+
+import (
+	"fmt"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/rlp"
+)
+
+// Store is the wallet's database. A *replica.Store is one.
+type Store interface {
+	// Get returns the value of a key, nil if there is none.
+	Get(key []byte) ([]byte, error)
+	// Put stores values by key, all or none, and removes the keys whose value is nil.
+	Put(values map[string][]byte, sync bool) error
+	Each(prefix []byte, visit func(key, value []byte) error) error
+}
+
+// Key spaces, each by tx id. No write is synced by itself: a letter reaches the disk with its payment, and what
+// a crash loses of the rest is done again.
+const (
+	prefixLetter   = "Ol" // a letter that is pending
+	prefixDelivery = "Od" // what became of it
+	prefixExpected = "Oe" // a text that is expected
+	prefixText     = "Ot" // the text, or nothing if it was given up
+)
+
+func storeKey(prefix string, id fastpay.ID) string { return prefix + string(id[:]) }
+
+func save(s Store, prefix string, id fastpay.ID, record any) error {
+	data, err := rlp.EncodeToBytes(record)
+	if err != nil {
+		return err
+	}
+	return s.Put(map[string][]byte{storeKey(prefix, id): data}, false)
+}
+
+func load[R any](s Store, prefix string) (map[fastpay.ID]*R, error) {
+	records := make(map[fastpay.ID]*R)
+	return records, s.Each([]byte(prefix), func(key, value []byte) error {
+		id := common.BytesToHash(key[len(prefix):])
+		records[id] = new(R)
+		if err := rlp.DecodeBytes(value, records[id]); err != nil {
+			return fmt.Errorf("store is damaged: the note of payment %s: %w", id, err)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,37 @@
+package orders
+
+import (
+	"slices"
+
+	"github.com/holiman/uint256"
+)
+
+// tellIfPaidInFull makes the message [KindPaidInFull] if an order that has just been counted for its
+// request has paid the rest of it.
+func (t *turn) tellIfPaidInFull(o *openOrder, f fact) error {
+	cfg := &t.book.cfg
+	if !cfg.PaidInFull || o.Match == nil || slices.ContainsFunc(o.Messages, func(m storedMessage) bool { return m.Kind == KindPaidInFull }) {
+		return nil
+	}
+	asked, ok := cfg.Requests.ByNote(o.Note)
+	if !ok || asked.Asset != o.Asset {
+		return nil
+	}
+	due := asked.Amount
+	if cfg.Reopened != nil {
+		again, err := cfg.Reopened(o.Note, asked.Made)
+		if err != nil {
+			return err
+		}
+		due.Add(&due, &again)
+	}
+	paid, err := t.paidFor(o)
+	if err != nil {
+		return err
+	}
+	paid = asked.since(paid)
+	if paid.Lt(&due) || !paid.Lt(new(uint256.Int).Add(&due, o.Amount)) {
+		return nil // something is still open, or nothing was without this order
+	}
+	return t.tell(o, f, KindPaidInFull)
+}

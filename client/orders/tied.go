@@ -1,0 +1,80 @@
+package orders
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// tiedKey lists an order under its request. A note can be used again, so the key also says when the
+// request was made.
+func tiedKey(note common.Hash, made time.Time, number uint64) []byte {
+	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{prefixTied}, note[:]), uint64(made.UnixMicro()))
+	return binary.BigEndian.AppendUint64(key, number)
+}
+
+// OfRequest returns the orders that were accepted for a request, the oldest first. made is [Asked.Made].
+func (b *Book) OfRequest(note common.Hash, made time.Time) (list []Order, err error) {
+	err = b.cfg.Store.Range(tiedKey(note, made, 0), tiedKey(note, made, waitingPlace), false, func(_, id []byte) (bool, error) {
+		o, known, err := b.Show(common.BytesToHash(id))
+		if known {
+			list = append(list, o)
+		}
+		return true, err
+	})
+	return list, err
+}
+
+// TieEarlier lets [Book.OfRequest] find the orders that an earlier version has accepted. madeOf says when
+// the request was made that had a note at a time; zero if it is not known. Call it before [Book.Run].
+func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time, error)) error {
+	return b.inBatches(b.tied, b.nextOrder, func(ids []fastpay.ID) error {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		w := make(changes)
+		for _, id := range ids {
+			s, _, err := b.get(id)
+			if err != nil {
+				return err
+			}
+			if s == nil {
+				continue
+			}
+			b.noteTied(w, s.Number)
+			if s.Match == nil {
+				continue
+			}
+			made, err := madeOf(s.Note, time.UnixMicro(s.Messages[0].At))
+			if err != nil {
+				return err
+			}
+			if !made.IsZero() {
+				w.set(tiedKey(s.Note, made, s.Number), id[:])
+			}
+		}
+		return b.cfg.Store.Put(w, false) // after a crash they are tied again
+	})
+}
+
+// noteTied notes that all orders up to a number are listed under their requests. The caller holds mu.
+func (b *Book) noteTied(w changes, number uint64) {
+	b.tied = number + 1
+	w.set([]byte{keyTied}, binary.BigEndian.AppendUint64(nil, b.tied))
+}
+
+// loadTied reads what noteTied has written.
+func (b *Book) loadTied() error {
+	value, err := b.cfg.Store.Get([]byte{keyTied})
+	if err != nil || value == nil {
+		return err
+	}
+	if len(value) != 8 {
+		return fmt.Errorf("store is damaged: the number of tied orders has %d bytes", len(value))
+	}
+	b.tied = binary.BigEndian.Uint64(value)
+	return nil
+}

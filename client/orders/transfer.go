@@ -1,0 +1,78 @@
+package orders
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+
+	"github.com/allegro-p2p/allegro/client/acceptance"
+	"github.com/allegro-p2p/allegro/client/request"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+// Transfer says where the chain has an order that came as a Tempo transfer, without a payment of the network.
+type Transfer struct {
+	TxHash   common.Hash `json:"tx_hash"`
+	LogIndex uint64      `json:"log_index,string"`
+	Block    uint64      `json:"block,string"`
+	Memo     common.Hash `json:"memo"` // zeros: none
+}
+
+// ID is the id of the transfer's order. No payer can choose it, and no payment of the network has it.
+func (t *Transfer) ID() fastpay.ID {
+	return fastpay.H("allegro/v1/transfer", binary.BigEndian.AppendUint64(t.TxHash.Bytes(), t.LogIndex))
+}
+
+// Received is a transfer to one of the accounts in a finalized block.
+type Received struct {
+	Transfer
+	Payer  common.Address `json:"payer"`
+	Payee  common.Address `json:"payee"`
+	Asset  common.Address `json:"asset"`
+	Amount *uint256.Int   `json:"amount"`
+	Time   uint64         `json:"time"` // of the block, in seconds
+	Seq    *uint64        `json:"seq"`  // the slot that it used in its payer's lane; nil: it used no lane
+}
+
+// Receive makes orders of transfers, and passes over those that it was given before. One that used a lane waits
+// for its payment first. progress are the caller's own values for the store, which become durable together
+// with the orders. The error is the store's, as that of [Book.Run] is.
+func (b *Book) Receive(transfers []Received, progress map[string][]byte) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	t := b.newTurn()
+	maps.Copy(t.write, progress)
+	for _, r := range transfers {
+		if err := t.receive(r); err != nil {
+			return fmt.Errorf("orders: %w", err)
+		}
+	}
+	return t.commit()
+}
+
+func (t *turn) receive(r Received) error {
+	if _, known, err := t.book.get(r.ID()); known || err != nil {
+		return err
+	}
+	if r.Seq != nil && r.Memo != (common.Hash{}) {
+		return t.awaitPayment(r)
+	}
+	return t.acceptTransfer(&r, request.NoteHashOf(r.Memo))
+}
+
+// acceptTransfer makes an order that is final at once.
+func (t *turn) acceptTransfer(r *Received, note common.Hash) error {
+	o := &storedOrder{
+		Payer: r.Payer, Payee: r.Payee, Asset: r.Asset, Amount: r.Amount, Note: note, Transfer: &r.Transfer,
+		At: fastpay.StageFinalized, Reason: "a transfer on the chain is accepted when it is final",
+	}
+	return t.accept(&openOrder{storedOrder: o}, t.book.factOfTransfer(r))
+}
+
+func (b *Book) factOfTransfer(r *Received) fact {
+	f := fact{id: r.ID(), payee: r.Payee, final: true, time: r.Time, payment: acceptance.Payment{Stage: fastpay.StageFinalized}}
+	b.cfg.Replica.Read(func(board *fastpay.Board) { f.height = board.Latest().Number })
+	return f
+}

@@ -1,0 +1,55 @@
+package orders
+
+import (
+	"encoding/binary"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+)
+
+// batchSize is how many orders a walk through the book takes at once: new payments wait for no more.
+const batchSize = 256
+
+// Each visits the orders that were accepted from one time on and before another, the oldest first. A zero
+// time is no bound. The book goes on meanwhile, however slow visit is.
+func (b *Book) Each(since, until time.Time, visit func(Order) error) error {
+	var first uint64
+	end, err := b.acceptedBefore(until)
+	if err == nil && !since.IsZero() {
+		first, err = b.acceptedBefore(since)
+	}
+	if err != nil {
+		return err
+	}
+	return b.inBatches(first, end, func(ids []fastpay.ID) error {
+		for _, id := range ids {
+			o, known, err := b.Show(id)
+			if known {
+				err = visit(o)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// inBatches visits the orders from one number on and below another.
+func (b *Book) inBatches(first, end uint64, visit func([]fastpay.ID) error) error {
+	for first < end {
+		var ids []fastpay.ID
+		lower, upper := numberKey(prefixPlace, first, fastpay.ID{}), numberKey(prefixPlace, end, fastpay.ID{})
+		err := b.cfg.Store.Range(lower, upper, false, func(key, _ []byte) (bool, error) {
+			ids, first = append(ids, fastpay.ID(key[9:])), binary.BigEndian.Uint64(key[1:9])+1
+			return len(ids) < batchSize, nil
+		})
+		if err != nil || len(ids) == 0 {
+			return err
+		}
+		if err := visit(ids); err != nil {
+			return err
+		}
+	}
+	return nil
+}

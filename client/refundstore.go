@@ -1,0 +1,177 @@
+package client
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/replica"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/holiman/uint256"
+)
+
+// prefixRefund is the key space of refunds: note hash ‖ when the request was made ‖ place → refundRecord.
+const prefixRefund = 'F'
+
+func refundKey(note common.Hash, made time.Time, place uint32) []byte {
+	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{prefixRefund}, note[:]), uint64(made.UnixMicro()))
+	return binary.BigEndian.AppendUint32(key, place)
+}
+
+// onceOf is the key for which a refund is paid once. The keys of callers are hashed with SHA-256, so
+// none of them is the same.
+func onceOf(refundKey []byte) common.Hash { return crypto.Keccak256Hash(refundKey) }
+
+// refundRecord is the stored form of a [Refund].
+type refundRecord struct {
+	Invoice, Key           string
+	Payer, From, To, Asset common.Address
+	Amount                 *uint256.Int
+	Micros                 uint64
+	All, Reopens           bool
+	// These are empty until the payment is over.
+	ID   fastpay.ID
+	End  fastpay.Stage
+	Void bool
+
+	Transfer bool `rlp:"optional"`
+}
+
+// refundStore keeps refunds. A record is written before its payment, so that it is on disk whenever the
+// payment is. One whose payment was never made does not count, and the next refund takes its place.
+type refundStore struct {
+	store    *replica.Store
+	record   func(fastpay.ID) (replica.Record, bool)
+	paidOnce func(key common.Hash) (id fastpay.ID, paid bool, err error)
+
+	mu   sync.Mutex
+	open map[string]Refund // those whose end is not stored, by key
+}
+
+// loadRefunds returns the refunds that a client's store holds.
+func loadRefunds(c *Client) (*refundStore, error) {
+	s := &refundStore{store: c.cfg.Store, record: c.replica.Record, paidOnce: c.paidOnce, open: make(map[string]Refund)}
+	err := s.store.Each([]byte{prefixRefund}, func(key, value []byte) error {
+		r, over, err := s.parse(key, value)
+		if r.ID != (fastpay.ID{}) && !over {
+			s.open[string(key)] = r
+		}
+		return err
+	})
+	return s, err
+}
+
+// parse reads a refund, whose ID is zero if its payment was not made. over says that its end is stored.
+func (s *refundStore) parse(key, value []byte) (r Refund, over bool, err error) {
+	var rec refundRecord
+	if err := rlp.DecodeBytes(value, &rec); err != nil {
+		return r, false, fmt.Errorf("store is damaged: refund: %w", err)
+	}
+	r = Refund{
+		ID: rec.ID, Invoice: rec.Invoice, Key: rec.Key, Payer: rec.Payer, From: rec.From, To: rec.To, Asset: rec.Asset, Amount: *rec.Amount,
+		Made: time.UnixMicro(int64(rec.Micros)), Stage: rec.End, Void: rec.Void,
+		place: binary.BigEndian.Uint32(key[len(key)-4:]), all: rec.All, reopens: rec.Reopens, transfer: rec.Transfer,
+	}
+	if r.ID != (fastpay.ID{}) {
+		return r, true, nil
+	}
+	err = s.findPayment(key, &r)
+	return r, false, err
+}
+
+// findPayment fills in a refund's payment and how far it has come, if it was made.
+func (s *refundStore) findPayment(key []byte, r *Refund) (err error) {
+	if r.ID, _, err = s.paidOnce(onceOf(key)); r.ID != (fastpay.ID{}) {
+		s.update(r)
+	}
+	return err
+}
+
+// update fills in how far a refund's payment has come, and reports whether it stays so.
+func (s *refundStore) update(r *Refund) (over bool) {
+	made, _ := s.record(r.ID) // one that is not known may have moved money
+	r.Stage, r.Void = made.Stage, made.CameToNothing()
+	return r.Void || made.Final && (made.Stage == fastpay.StageFinalized || made.Stage == fastpay.StageConflicted)
+}
+
+func (s *refundStore) put(key []byte, r *Refund) error {
+	value, err := rlp.EncodeToBytes(&refundRecord{
+		r.Invoice, r.Key, r.Payer, r.From, r.To, r.Asset, &r.Amount, uint64(r.Made.UnixMicro()), r.all, r.reopens, r.ID, r.Stage, r.Void, r.transfer,
+	})
+	if err != nil {
+		return fmt.Errorf("encoding refund: %w", err)
+	}
+	return s.store.Put(map[string][]byte{string(key): value}, false)
+}
+
+// add keeps a refund, has it paid, and returns it with its payment.
+func (s *refundStore) add(key []byte, r Refund, pay func(once common.Hash) error) (Refund, error) {
+	if err := s.put(key, &r); err != nil {
+		return Refund{}, err
+	}
+	if err := pay(onceOf(key)); err != nil {
+		return Refund{}, err
+	}
+	if err := s.findPayment(key, &r); err != nil {
+		return Refund{}, fmt.Errorf("the refund was sent, and cannot be read: %w", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.open[string(key)] = r
+	return r, nil
+}
+
+// noteEnds stores how refunds have ended. The replica forgets a payment that never had a quorum, and
+// nothing would say then that its money can be refunded again.
+func (s *refundStore) noteEnds() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, r := range s.open {
+		if !s.update(&r) {
+			continue
+		}
+		if err := s.put([]byte(key), &r); err != nil {
+			return err
+		}
+		delete(s.open, key)
+	}
+	return nil
+}
+
+// list returns the refunds between two keys that fit.
+func (s *refundStore) list(lower, upper []byte, fits func(*Refund) bool) (list []Refund, err error) {
+	err = s.store.Range(lower, upper, false, func(key, value []byte) (bool, error) {
+		r, _, err := s.parse(key, value)
+		if r.ID != (fastpay.ID{}) && fits(&r) {
+			list = append(list, r)
+		}
+		return true, err
+	})
+	return list, err
+}
+
+// of returns the refunds of an invoice, the oldest first.
+func (s *refundStore) of(note common.Hash, made time.Time) ([]Refund, error) {
+	return s.list(refundKey(note, made, 0), refundKey(note, made, math.MaxUint32), func(*Refund) bool { return true })
+}
+
+// between returns the refunds from one time on and before another, the oldest first. Zero is no bound.
+func (s *refundStore) between(since, until time.Time) ([]Refund, error) {
+	list, err := s.list([]byte{prefixRefund}, []byte{prefixRefund + 1}, func(r *Refund) bool {
+		return !r.Made.Before(since) && (until.IsZero() || r.Made.Before(until))
+	})
+	slices.SortStableFunc(list, func(a, b Refund) int { return a.Made.Compare(b.Made) })
+	return list, err
+}
+
+// reopened is what refunds of part payments have made open again of an invoice.
+func (s *refundStore) reopened(note common.Hash, made time.Time) (uint256.Int, error) {
+	list, err := s.of(note, made)
+	return reopenedBy(list), err
+}

@@ -1,0 +1,36 @@
+package request
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// maxPage bounds the URL of a page, in bytes, so that every link fits into a QR code.
+const maxPage = 256
+
+// linkStart matches what stands before the URI in a link.
+var linkStart = regexp.MustCompile(`^https?://[^#]+#/request/\d+/`)
+
+// CheckPage reports why a text cannot be the URL of an aggregator's page in [Link].
+func CheckPage(page string) error {
+	u, err := url.Parse(page)
+	switch {
+	case err != nil || u.Hostname() == "" || !strings.HasPrefix(page, "http://") && !strings.HasPrefix(page, "https://"):
+		return errors.New("it is no URL of a page: want one like https://pay.example")
+	case u.User != nil || strings.ContainsAny(page, "?# "):
+		return errors.New("every customer gets this URL: want it without a user, a space, ? and #")
+	case len(page) > maxPage:
+		return fmt.Errorf("it has %d bytes: at most %d are possible", len(page), maxPage)
+	}
+	return nil
+}
+
+// Link returns the address at which an aggregator's page shows a request, takes its payment, and counts
+// what was paid for it since a moment. It holds the whole URI, so that a payer who gets both pays once.
+func Link(page string, r *Request, since time.Time) string {
+	return fmt.Sprintf("%s/#/request/%d/%s", strings.TrimRight(page, "/"), max(since.Unix(), 0), r.String())
+}

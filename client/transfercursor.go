@@ -1,0 +1,82 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/p2p/replica"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/rlp"
+)
+
+// Keys that say how far transfers were read.
+const (
+	keyCursor   = "Xc" // → cursor
+	prefixPayee = "Xa" // account → the first block that was not read for it; 0 while the cursor says that
+)
+
+// maxSpans bounds a list of spans.
+const maxSpans = 64
+
+// span is the blocks First..Last, both included.
+type span struct{ First, Last uint64 }
+
+// joined returns spans in order that cover the given ones. Too many are joined with the blocks between them:
+// no transfer counts twice, however often it is read.
+func joined(spans ...span) (all []span) {
+	spans = slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.First, b.First) })
+	for i, s := range spans {
+		switch last := len(all) - 1; {
+		case s.First > s.Last:
+		case last >= 0 && (s.First <= all[last].Last+1 || len(spans)-i >= maxSpans):
+			all[last].Last = max(all[last].Last, s.Last)
+		default:
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// cursor says which blocks have yet to be read for transfers.
+type cursor struct {
+	Opened uint64 // when the store got its cursor, in Unix microseconds
+	Next   uint64 // all from this one on; 0: the chain was never seen
+	Missed []span // and these
+}
+
+// loadCursor reads the cursor, and gives one to a store that has none.
+func loadCursor(store *replica.Store, now time.Time) (c cursor, err error) {
+	value, err := store.Get([]byte(keyCursor))
+	if err != nil {
+		return c, err
+	}
+	if value != nil {
+		if err := rlp.DecodeBytes(value, &c); err != nil {
+			return c, fmt.Errorf("store is damaged: cursor of transfers: %w", err)
+		}
+		return c, nil
+	}
+	c.Opened = uint64(now.UnixMicro())
+	if value, err = rlp.EncodeToBytes(&c); err != nil {
+		return c, err
+	}
+	return c, store.Put(map[string][]byte{keyCursor: value}, false) // it matters once there is a request, which is synced
+}
+
+func payeeKey(account common.Address) string { return prefixPayee + string(account[:]) }
+
+// loadPayees returns the accounts that the store knows, each with the first block that was not read for it,
+// or 0 if the cursor says that.
+func loadPayees(store *replica.Store) (map[common.Address]uint64, error) {
+	payees := make(map[common.Address]uint64)
+	return payees, store.Each([]byte(prefixPayee), func(key, value []byte) error {
+		var first uint64
+		if err := rlp.DecodeBytes(value, &first); err != nil {
+			return fmt.Errorf("store is damaged: cursor of an account's transfers: %w", err)
+		}
+		payees[common.BytesToAddress(key)] = first
+		return nil
+	})
+}

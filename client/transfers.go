@@ -1,0 +1,257 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sort"
+	"sync/atomic"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/holiman/uint256"
+)
+
+const (
+	// maxSpan is how many blocks are read for transfers at once.
+	maxSpan = 2_048
+	// quietBlocks is how many blocks without a transfer pass before the cursor is written.
+	quietBlocks = 64
+	// rereadAfter is how long blocks wait that the node has failed to tell of.
+	rereadAfter = 10 * time.Second
+)
+
+// transferReader hands the book of orders the transfers to a client's accounts. The goroutine of run owns all
+// of it but news and finding.
+type transferReader struct {
+	c       *Client
+	news    *transferNews
+	finding atomic.Pointer[health.Finding] // nil: nothing is wrong
+	least   map[common.Address]uint256.Int // the network's least amount, by token
+
+	cursor
+	stored  uint64 // Next as the store has it
+	size    uint64 // how many blocks are read at once; fewer after the node was too slow
+	failed  []span // missed blocks that wait until reread
+	failure error  // of the last of them
+	reread  time.Time
+	pruned  []span // missed blocks that wait for a run with another node
+
+	accounts []common.Address          // that are read for
+	absent   map[common.Address]uint64 // accounts of earlier runs alone, as loadPayees returns them
+	write    map[string][]byte         // what is stored with the cursor next
+}
+
+func newTransferReader(c *Client) (r *transferReader, err error) {
+	r = &transferReader{c: c, news: newTransferNews(c), least: make(map[common.Address]uint256.Int), size: maxSpan, write: make(map[string][]byte)}
+	for _, a := range c.cfg.Rules.Assets() {
+		r.least[a.Address] = a.MinAmount
+	}
+	if r.cursor, err = loadCursor(c.cfg.Store, c.cfg.Now()); err != nil {
+		return nil, err
+	}
+	r.absent, err = loadPayees(c.cfg.Store)
+	return r, err
+}
+
+// run reads until ctx ends or the store fails.
+func (r *transferReader) run(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-r.news.wake:
+		}
+		if err := r.step(ctx); err != nil {
+			return err
+		}
+		r.finding.Store(r.problem())
+	}
+}
+
+// step reads what was missed, and then what is new.
+func (r *transferReader) step(ctx context.Context) error {
+	known, paid, accounts := r.news.take()
+	if r.Next == 0 {
+		if r.Next, r.failure = r.beginning(ctx, known.First); r.failure != nil {
+			return ctx.Err() // the next block is another chance
+		}
+	}
+	r.admit(accounts, known.Last)
+	if known.Last >= known.First+r.size {
+		known.First = known.Last + 1
+	}
+	if !r.c.cfg.Now().Before(r.reread) {
+		r.Missed, r.failed = append(r.Missed, r.failed...), nil
+	}
+	r.Missed = joined(append(r.Missed, span{r.Next, known.First - 1})...)
+	r.Next = max(r.Next, known.First)
+	for len(r.Missed) > 0 {
+		found := r.readMissed(ctx)
+		if err := errors.Join(r.save(found), ctx.Err()); err != nil {
+			return err
+		}
+	}
+	found := r.read(ctx, span{r.Next, known.Last}, paid)
+	r.Next = max(r.Next, known.Last+1)
+	if len(found) == 0 && len(r.write) == 0 && r.Next < r.stored+quietBlocks {
+		return nil
+	}
+	return r.save(found)
+}
+
+// beginning is the first block that a store reads: the present one, unless a request was made with the store
+// before it saw the chain. That request may have been paid since.
+func (r *transferReader) beginning(ctx context.Context, present uint64) (first uint64, err error) {
+	made := slices.DeleteFunc(r.c.requests.List(), func(k KeptRequest) bool { return k.Made.UnixMicro() < int64(r.Opened) })
+	if len(made) == 0 {
+		return present, nil
+	}
+	oldest := made[len(made)-1].Made.Unix()
+	found := sort.Search(int(present), func(number int) bool {
+		if err != nil {
+			return true
+		}
+		header, failure := r.c.cfg.Transfers.HeaderByNumber(ctx, uint64(number))
+		if !errors.Is(failure, tempo.ErrUnavailable) { // a block that the node has forgotten is an old one
+			err = failure
+		}
+		return int64(header.Time) >= oldest
+	})
+	if err != nil {
+		return 0, err
+	}
+	return max(1, uint64(found)), nil
+}
+
+// admit reads for further accounts from now on, and for one that an earlier run had, from where that stopped.
+func (r *transferReader) admit(accounts []common.Address, final uint64) {
+	added := accounts[len(r.accounts):]
+	if r.accounts = accounts; len(added) == 0 {
+		return
+	}
+	unread := r.Next
+	if len(r.Missed) > 0 {
+		unread = r.Missed[0].First
+	}
+	for _, account := range added {
+		first, known := r.absent[account]
+		if first > 0 {
+			r.Missed = append(r.Missed, span{first, final})
+		}
+		if first > 0 || !known {
+			r.write[payeeKey(account)] = rlp.AppendUint64(nil, 0)
+		}
+		delete(r.absent, account)
+	}
+	for account, first := range r.absent {
+		if first == 0 {
+			r.absent[account], r.write[payeeKey(account)] = unread, rlp.AppendUint64(nil, unread)
+		}
+	}
+}
+
+// readMissed reads the oldest of the missed blocks.
+func (r *transferReader) readMissed(ctx context.Context) []orders.Received {
+	s := r.Missed[0]
+	s.Last = min(s.Last, s.First+r.size-1)
+	r.Missed[0].First = s.Last + 1
+	r.Missed = joined(r.Missed...)
+	keeps, err := r.c.cfg.Transfers.KeepsLogs(ctx, s.First, s.Last)
+	if err != nil {
+		r.fail(s, err)
+		return nil
+	}
+	if !keeps {
+		r.pruned = joined(append(r.pruned, s)...)
+	}
+	return r.read(ctx, s, r.accounts) // a node that prunes may have the newer ones
+}
+
+// read returns the transfers that count in some blocks. If the node fails, they are read again later.
+func (r *transferReader) read(ctx context.Context, s span, payees []common.Address) (found []orders.Received) {
+	if len(payees) == 0 {
+		return nil
+	}
+	all, err := r.c.cfg.Transfers.Received(ctx, tempo.ReceivedFilter{Payees: payees, Tokens: slices.Collect(maps.Keys(r.least)), First: s.First, Last: s.Last})
+	if err != nil {
+		r.fail(s, err)
+		return nil
+	}
+	r.size = min(maxSpan, r.size+r.size/4+1)
+	for _, t := range all {
+		if least := r.least[t.Token]; t.Amount.Lt(&least) || r.c.accounts.writer(t.From) != nil {
+			r.c.metrics.transfersIgnored.Inc()
+			continue
+		}
+		received := orders.Received{
+			Transfer: orders.Transfer{TxHash: t.TxHash, LogIndex: t.LogIndex, Block: t.Block.Number, Memo: t.Memo},
+			Payer:    t.From, Payee: t.To, Asset: t.Token, Amount: &t.Amount, Time: t.Block.Time,
+		}
+		// In a vault no transaction uses a lane, whatever nonce key it names.
+		if lane, ok := r.c.cfg.Rules.LaneOf(t.Sender, t.NonceKey); ok && lane.Asset == t.Token && !r.c.inVault() {
+			received.Seq = &t.Nonce
+		}
+		found = append(found, received)
+	}
+	return found
+}
+
+// fail puts off blocks that were not read, and all missed ones if the node gives no answer.
+func (r *transferReader) fail(s span, err error) {
+	if errors.Is(err, tempo.ErrUnreachable) {
+		r.failed, r.Missed, r.size = append(r.failed, r.Missed...), nil, max(1, r.size/2)
+	}
+	r.failed, r.failure = joined(append(r.failed, s)...), err
+	if now := r.c.cfg.Now(); !now.Before(r.reread) {
+		r.reread = now.Add(rereadAfter)
+	}
+}
+
+// save makes orders of transfers, and stores the cursor in the same write.
+func (r *transferReader) save(found []orders.Received) (err error) {
+	if err := r.c.replica.Save(); err != nil { // the cursor has passed payments because the Board holds them
+		return err
+	}
+	write, durable := r.write, len(found) > 0 || len(r.write) > 0
+	r.write, r.stored = make(map[string][]byte), r.Next
+	write[keyCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, joined(slices.Concat(r.Missed, r.failed, r.pruned)...)})
+	if err != nil {
+		return err
+	}
+	if durable {
+		return r.c.orders.Receive(found, write)
+	}
+	return r.c.cfg.Store.Put(write, false) // after a crash the blocks are read again
+}
+
+// problem says which blocks could not be read; nil if there are none.
+func (r *transferReader) problem() *health.Finding {
+	const lookAtNode = "look at the chain node: nothing is lost, and this peer asks again"
+	var f health.Finding
+	switch {
+	case len(r.pruned) > 0:
+		f = health.Bad(health.Degraded, "start this peer once with a chain.rpc that keeps all receipts: it then reads those blocks",
+			"transfers in blocks %d to %d may be missing from the orders: the node has pruned their receipts", r.pruned[0].First, r.pruned[len(r.pruned)-1].Last)
+	case len(r.failed) > 0:
+		f = health.Bad(health.Degraded, lookAtNode, "transfers in blocks %d to %d are not read yet: %v", r.failed[0].First, r.failed[len(r.failed)-1].Last, r.failure)
+	case r.Next == 0:
+		f = health.Bad(health.Degraded, lookAtNode, "no transfers are read yet: %v", r.failure)
+	default:
+		return nil
+	}
+	return &f
+}
+
+// judge judges whether a transfer may be missing from the orders.
+func (r *transferReader) judge(health.Severity) health.Finding {
+	if f := r.finding.Load(); f != nil {
+		return *f
+	}
+	return health.Good("transfers on the chain become orders")
+}

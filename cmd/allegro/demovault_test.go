@@ -1,0 +1,44 @@
+package main
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Alice makes her four attempts in one process and among processes. None moves money.
+func TestDemoInAVault(t *testing.T) {
+	t.Parallel()
+	for _, ofProcesses := range []bool{false, true} {
+		cmd := exec.CommandContext(t.Context(), "allegro", "demo", "--vault", "--once", "--block-time", "2s", "-o", "json")
+		if ofProcesses {
+			cmd.Args = append(cmd.Args, "--processes")
+		}
+		var prose strings.Builder
+		cmd.Stderr = &prose
+		out, err := cmd.Output()
+		told := prose.String()
+		// On a busy machine a block comes before a QC, which is no failure.
+		require.Contains(t, []int{exitOK, exitDeadline}, cmd.ProcessState.ExitCode(), "%v\n%s", err, told)
+		var doc demoDocument
+		decodeOne(t, string(out), &doc)
+		require.Equal(t, map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"}, doc.Balances, told)
+		require.Contains(t, told, "Alice tries to take back the money")
+		require.Len(t, doc.Attempts, 4, told)
+		for i, want := range []struct{ always, ahead string }{
+			{"an ordinary transfer: it reverted", ": the money is not in that account"},
+			{"an exit: it pays out", " what is left in 12h0m0s, long after the payment"},
+			{"T2 without what it relies on: the vault ", "skipped it, and took it when its turn came"},
+			{"a second payment in its place: all validators refused it", " (EQUIVOCATION), and the vault wants their votes"},
+		} {
+			if doc.Attempts[i].Ahead {
+				require.Contains(t, told, want.always+want.ahead+"\n")
+				continue
+			}
+			require.True(t, ofProcesses, "validators in the demo's own process wait for her:\n%s", told)
+			require.Regexp(t, want.always+`.* \(not ahead of the payment\)\n`, told)
+		}
+	}
+}

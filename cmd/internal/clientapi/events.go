@@ -1,0 +1,147 @@
+package clientapi
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
+)
+
+// The types of events. The book's event n has two places in a stream: 2n-1 for the first type, 2n for the second.
+const (
+	eventOrder   = "order"   // the message, as a webhook gets it
+	eventInvoice = "invoice" // the order's invoice as it stands now, if it has one
+)
+
+// chunk is the number of the book's events that are written to a reader at once.
+const chunk = 64
+
+// beginning is the place before all events.
+var beginning = httpkit.EventID{Mark: "0"}
+
+// markOf tells an event from the one with the same number in another home, or in this one before it was
+// restored from a backup.
+func markOf(e *orders.Event) string {
+	sum := sha256.Sum256(e.Message.Body)
+	return hex.EncodeToString(sum[:8])
+}
+
+// feed is one reader's way through the book's events.
+type feed struct {
+	cfg   *Config
+	types []string
+	at    httpkit.EventID
+}
+
+// openFeed finds where a reader goes on. One whose place is not known starts behind the newest event.
+func (s *Server) openFeed(r *http.Request) (_ httpkit.Feed, known bool, err error) {
+	if err := httpkit.CheckQuery(r, []string{"types", "since"}); err != nil {
+		return nil, false, err
+	}
+	f := &feed{cfg: &s.cfg}
+	if f.types, err = parseTypes(r.URL.Query().Get("types"), s.roleOf(r)); err != nil {
+		return nil, false, err
+	}
+	last, given, err := httpkit.LastEventID(r)
+	if err != nil {
+		return nil, false, err
+	}
+	if given {
+		if err := f.seek(last.Place); err != nil || f.at == last {
+			return f, true, err
+		}
+	}
+	newest, _ := s.cfg.Client.Orders().LastEvent()
+	return f, !given, f.seek(2 * newest)
+}
+
+// parseTypes reads ?types=, which by default are all that a role may read.
+func parseTypes(text string, has role) ([]string, error) {
+	allowed := []string{eventInvoice}
+	if has == payer {
+		allowed = append(allowed, eventOrder)
+	}
+	if text == "" {
+		return allowed, nil
+	}
+	types := strings.Split(text, ",")
+	for _, word := range types {
+		switch {
+		case slices.Contains(allowed, word):
+		case word == eventOrder:
+			return nil, errInvoicesOnly
+		default:
+			return nil, httpkit.BadRequestf("types: %q is no type of event: want some of order, invoice", word)
+		}
+	}
+	return types, nil
+}
+
+// seek goes to a place, or to the beginning if there is no such place.
+func (f *feed) seek(place uint64) error {
+	f.at = beginning
+	if place == 0 {
+		return nil
+	}
+	events, err := f.cfg.Client.Orders().Events((place-1)/2, 1)
+	if len(events) > 0 {
+		f.at = httpkit.EventID{Mark: markOf(&events[0]), Place: place}
+	}
+	return err
+}
+
+// At implements [httpkit.Feed].
+func (f *feed) At() httpkit.EventID { return f.at }
+
+// Next implements [httpkit.Feed].
+func (f *feed) Next(out *httpkit.Stream) (<-chan struct{}, error) {
+	book := f.cfg.Client.Orders()
+	_, more := book.LastEvent()
+	events, err := book.Events(f.at.Place/2, chunk)
+	for i := 0; i < len(events) && err == nil; i++ {
+		err = f.write(out, &events[i])
+	}
+	if err != nil {
+		logger.Errorw("a stream of events ends", "error", err)
+	}
+	if len(events) == chunk {
+		more = nil
+	}
+	return more, err
+}
+
+// write tells what the reader wants of an event and has not had yet.
+func (f *feed) write(out *httpkit.Stream, e *orders.Event) error {
+	first := httpkit.EventID{Mark: markOf(e), Place: 2*e.Number - 1}
+	if f.at.Place < first.Place && slices.Contains(f.types, eventOrder) {
+		out.Event(first.String(), eventOrder, e.Message.Body)
+	}
+	f.at = httpkit.EventID{Mark: first.Mark, Place: 2 * e.Number}
+	if e.Order.Match == nil || !slices.Contains(f.types, eventInvoice) {
+		return nil
+	}
+	// The number may have gone to another invoice since the order was accepted.
+	inv, err := f.cfg.Client.Invoice(e.Order.Match.Note, e.Order.Messages[0].At.Add(time.Microsecond))
+	if errors.Is(err, client.ErrNoInvoice) { // the clock was set back between the two
+		inv, err = f.cfg.Client.Invoice(e.Order.Match.Note, time.Time{})
+	}
+	if errors.Is(err, client.ErrNoInvoice) {
+		return nil // an earlier version has let it go
+	}
+	if err != nil {
+		return err
+	}
+	data, err := json.Marshal(f.cfg.Describe.Invoice(&inv))
+	if err == nil {
+		out.Event(f.at.String(), eventInvoice, data)
+	}
+	return err
+}

@@ -1,0 +1,564 @@
+openapi: 3.1.0
+info:
+  title: Allegro client
+  version: "1"
+  license:
+    name: MIT
+    identifier: MIT
+  description: |
+    The invoices, orders and payments of one wallet. `allegro client api` switches this API on and prints its tokens.
+
+    Amounts are token units. Amounts, heights and times are decimal strings: `*_unix_micros` are of the wallet's clock,
+    chain times are seconds. Unknown query parameters and members of a body are refused.
+
+    A request without a token is answered 401 UNAUTHORIZED, and one with too weak a token 403 FORBIDDEN. A `Host` header
+    must be an IP address, localhost or a name in api.hosts. Pages in browsers cannot use this API.
+servers:
+  - url: /
+security: [{payToken: []}]
+tags:
+  - {name: invoices, description: Asking for money}
+  - {name: orders, description: Payments to the wallet}
+  - {name: payments, description: Paying and refunding}
+  - {name: events, description: 'What changes, as it happens'}
+  - {name: operation, description: This document}
+paths:
+  /api/v1/invoices:
+    post:
+      operationId: makeInvoice
+      tags: [invoices]
+      summary: Makes an invoice
+      description: |
+        A number is taken while its invoice is open, and for good once that has an order: 409 NUMBER_TAKEN.
+      security: [{invoiceToken: []}, {payToken: []}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/InvoiceRequest'}}}
+      responses:
+        '200':
+          description: The invoice is on disk.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Invoice'}}}
+        default: {$ref: '#/components/responses/Error'}
+    get:
+      operationId: listInvoices
+      tags: [invoices]
+      summary: Lists invoices, the newest first
+      security: [{invoiceToken: []}, {payToken: []}]
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+        - {$ref: '#/components/parameters/SinceDate'}
+        - {$ref: '#/components/parameters/UntilDate'}
+        - {$ref: '#/components/parameters/InvoiceState'}
+      responses:
+        '200':
+          description: A page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Invoices'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/invoices/{number}:
+    get:
+      operationId: getInvoice
+      tags: [invoices]
+      summary: Returns an invoice with its orders and refunds
+      security: [{invoiceToken: []}, {payToken: []}]
+      parameters:
+        - {$ref: '#/components/parameters/Number'}
+        - {$ref: '#/components/parameters/UntilDate'}
+      responses:
+        '200':
+          description: The newest invoice with that number.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Invoice'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/invoices/{number}/refunds:
+    post:
+      operationId: refund
+      tags: [payments]
+      summary: Gives back what was paid for an invoice
+      description: |
+        It waits up to 45 seconds for the orders to be final. Refusals are 403 DAILY_LIMIT, 422 KEY_REUSED, and 409 with
+        NOT_REFUNDABLE, NEEDS_PAYER or NEEDS_ADDRESS.
+      parameters:
+        - {$ref: '#/components/parameters/Number'}
+        - {$ref: '#/components/parameters/UntilDate'}
+        - {$ref: '#/components/parameters/RefundKey'}
+        - {$ref: '#/components/parameters/Wait'}
+        - {$ref: '#/components/parameters/TimeoutMS'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RefundRequest'}}}
+      responses:
+        '200':
+          description: The payment is on disk. Its stage says how far it has come.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/payments:
+    post:
+      operationId: pay
+      tags: [payments]
+      summary: Pays an account or a payment request
+      description: |
+        The same key again returns the first payment, unless that came to nothing. Refusals are 403 DAILY_LIMIT,
+        422 KEY_REUSED and reject codes of the protocol, such as 402 INSUFFICIENT_FUNDS.
+      parameters:
+        - {$ref: '#/components/parameters/PayKey'}
+        - {$ref: '#/components/parameters/Wait'}
+        - {$ref: '#/components/parameters/TimeoutMS'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/PayRequest'}}}
+      responses:
+        '200':
+          description: The payment is on disk. Its stage says how far it has come.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/payments/{id}:
+    get:
+      operationId: getPayment
+      tags: [payments]
+      summary: Returns a payment that the wallet holds
+      parameters:
+        - {$ref: '#/components/parameters/ID'}
+        - {$ref: '#/components/parameters/Wait'}
+        - {$ref: '#/components/parameters/TimeoutMS'}
+      responses:
+        '200':
+          description: The payment as it stands.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/daily-limit:
+    get:
+      operationId: getDailyLimit
+      tags: [payments]
+      summary: Returns what can still be paid and refunded
+      responses:
+        '200':
+          description: The limit of each asset.
+          content: {application/json: {schema: {$ref: '#/components/schemas/DailyLimit'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/orders:
+    get:
+      operationId: listOrders
+      tags: [orders]
+      summary: Lists the orders that wait, then the others, the newest first
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+        - {$ref: '#/components/parameters/SinceDate'}
+        - {$ref: '#/components/parameters/UntilDate'}
+        - {$ref: '#/components/parameters/OrderState'}
+        - {$ref: '#/components/parameters/Payee'}
+      responses:
+        '200':
+          description: A page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Orders'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/orders/{id}:
+    get:
+      operationId: getOrder
+      tags: [orders]
+      summary: Returns an order
+      parameters:
+        - {$ref: '#/components/parameters/ID'}
+      responses:
+        '200':
+          description: The order as it stands.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/events:
+    get:
+      operationId: streamEvents
+      tags: [events]
+      summary: Streams server-sent events
+      description: |
+        Each message of an order makes an event `order` with a Message, for the pay token alone. If the order is for an
+        invoice, `invoice` with an Invoice follows, as that stands when it is sent. Ids hold over restarts. An id that this
+        wallet does not know is answered with the event `reset`, and the stream goes on from now.
+      security: [{invoiceToken: []}, {payToken: []}]
+      parameters:
+        - {$ref: '#/components/parameters/Types'}
+        - {$ref: '#/components/parameters/Since'}
+        - {$ref: '#/components/parameters/LastEventID'}
+      responses:
+        '200':
+          description: The stream stays open.
+          content: {text/event-stream: {schema: {type: string}}}
+        default: {$ref: '#/components/responses/Error'}
+  /openapi.yaml:
+    get:
+      operationId: getOpenAPI
+      tags: [operation]
+      summary: Returns this document
+      security: []
+      responses:
+        '200':
+          description: The description.
+          content: {application/yaml: {schema: {type: string}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/openapi.yaml:
+    get:
+      operationId: getOpenAPIV1
+      tags: [operation]
+      summary: Returns this document
+      security: []
+      responses:
+        '200':
+          description: The description.
+          content: {application/yaml: {schema: {type: string}}}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  securitySchemes:
+    invoiceToken: {type: http, scheme: bearer, description: 'Makes and reads invoices; keys/invoice-token in the home'}
+    payToken: {type: http, scheme: bearer, description: 'Does everything, within the daily limit; keys/pay-token in the home'}
+  parameters:
+    ID: {name: id, in: path, required: true, description: 'Tx id', schema: {$ref: '#/components/schemas/Hash'}}
+    Number: {name: number, in: path, required: true, description: 'Of the invoice, percent-encoded', schema: {type: string}}
+    Limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 200, default: 50}}
+    Cursor: {name: cursor, in: query, description: 'next_cursor of the page before', schema: {type: string}}
+    SinceDate: {name: since, in: query, description: 'Made or accepted then or later: a date in UTC, or a date and time with its zone', schema: {type: string}}
+    UntilDate: {name: until, in: query, description: 'Made or accepted before then', schema: {type: string}}
+    InvoiceState: {name: state, in: query, schema: {$ref: '#/components/schemas/InvoiceState'}}
+    OrderState: {name: state, in: query, schema: {$ref: '#/components/schemas/OrderState'}}
+    Payee: {name: payee, in: query, schema: {$ref: '#/components/schemas/Address'}}
+    Wait: {name: wait, in: query, description: 'Answer when the payment has come so far, has ended, or the time is over', schema: {type: string, enum: [certified, included, finalized]}}
+    TimeoutMS: {name: timeout_ms, in: query, description: 'The time to wait', schema: {type: integer, minimum: 1, maximum: 30000, default: 5000}}
+    Types: {name: types, in: query, description: 'order, invoice or both with a comma; by default all that the token may read', schema: {type: string}}
+    Since: {name: since, in: query, description: 'Id of the last event received; 0-0 for all events', schema: {type: string}}
+    LastEventID: {name: Last-Event-ID, in: header, description: 'The same as since, and wins over it', schema: {type: string}}
+    PayKey: {name: Idempotency-Key, in: header, description: 'Your name for this payment, 1 to 128 bytes of printable ASCII. Only a payment request can go without, and is its own key then', schema: {type: string}}
+    RefundKey: {name: Idempotency-Key, in: header, required: true, description: 'Your name for this refund among those of the invoice', schema: {type: string}}
+  responses:
+    Error:
+      description: A refusal or a failure.
+      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+  schemas:
+    InvoiceState: {type: string, enum: [open, part_paid, paid, part_refunded, refunded, expired, removed]}
+    OrderState: {type: string, enum: [waiting, accepted, reversed, final]}
+    MessageKind: {enum: [accepted, reversed, final, paid_in_full], description: 'paid_in_full only with delivery.paid_in_full'}
+    StageOrEmpty: {oneOf: [{$ref: '#/components/schemas/Stage'}, {const: ''}], description: 'Empty while no vote is known'}
+    InvoiceRequest:
+      type: object
+      additionalProperties: false
+      required: [number, amount]
+      properties:
+        number: {type: string, description: 'Up to 140 bytes of printable text; the note of its payments'}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        asset: {type: string, description: 'Address or symbol; by default the network''s first'}
+        payee: {$ref: '#/components/schemas/Address', description: 'One of the wallet''s accounts; by default the first'}
+        expires_in_seconds: {type: integer, minimum: 0, maximum: 4294967295, default: 3600, description: '0 for never'}
+    Invoice:
+      type: object
+      additionalProperties: false
+      required: [schema, number, state, uri, link, payee, asset, symbol, decimals, amount, paid, refunded, open, made_unix_micros, expires, removed]
+      properties:
+        schema: {const: allegro.invoice/v1}
+        number: {type: string}
+        state: {$ref: '#/components/schemas/InvoiceState'}
+        uri: {type: string, description: 'The payment request, for the customer''s wallet'}
+        link: {$ref: '#/components/schemas/TextOrNull', description: 'Its page, for the customer''s browser; null without client.page'}
+        payee: {$ref: '#/components/schemas/Address'}
+        asset: {$ref: '#/components/schemas/Address'}
+        symbol: {$ref: '#/components/schemas/TextOrNull'}
+        decimals: {type: [integer, 'null'], minimum: 0}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        paid: {$ref: '#/components/schemas/Decimal'}
+        refunded: {$ref: '#/components/schemas/Decimal'}
+        open: {$ref: '#/components/schemas/Decimal'}
+        made_unix_micros: {$ref: '#/components/schemas/Decimal'}
+        expires: {$ref: '#/components/schemas/DecimalOrNull', description: 'Chain seconds; null for never'}
+        removed: {type: boolean}
+        orders: {type: array, items: {$ref: '#/components/schemas/Order'}, description: 'Left out in lists and events'}
+        refunds: {type: array, items: {$ref: '#/components/schemas/Refund'}, description: 'Left out in lists and events'}
+    Invoices:
+      type: object
+      additionalProperties: false
+      required: [schema, invoices, next_cursor]
+      properties:
+        schema: {const: allegro.invoices/v1}
+        invoices: {type: array, items: {$ref: '#/components/schemas/Invoice'}}
+        next_cursor: {$ref: '#/components/schemas/TextOrNull'}
+    Orders:
+      type: object
+      additionalProperties: false
+      required: [schema, orders, next_cursor]
+      properties:
+        schema: {const: allegro.orders/v1}
+        orders: {type: array, items: {$ref: '#/components/schemas/Order'}}
+        next_cursor: {$ref: '#/components/schemas/TextOrNull'}
+    Order:
+      type: object
+      additionalProperties: false
+      required: [schema, tx_id, payer, payee, asset, symbol, decimals, amount, note_hash, request, state, stage, at, rule, reason, messages, note_text]
+      properties:
+        schema: {const: allegro.order_state/v1}
+        tx_id: {$ref: '#/components/schemas/Hash'}
+        payer: {$ref: '#/components/schemas/Address'}
+        payee: {$ref: '#/components/schemas/Address'}
+        asset: {$ref: '#/components/schemas/Address'}
+        symbol: {$ref: '#/components/schemas/TextOrNull'}
+        decimals: {type: [integer, 'null'], minimum: 0}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        note_hash: {$ref: '#/components/schemas/HashOrNull'}
+        request: {oneOf: [{$ref: '#/components/schemas/Match'}, {type: 'null'}], description: 'The invoice that it is for; null for none, and while it waits'}
+        state: {$ref: '#/components/schemas/OrderState'}
+        stage: {$ref: '#/components/schemas/StageOrEmpty'}
+        at: {$ref: '#/components/schemas/Stage', description: 'What the policy asks of it'}
+        rule: {type: integer, description: 'The rule of the policy that decides, from 1; 0 if none fits'}
+        reason: {type: string}
+        messages: {type: array, items: {$ref: '#/components/schemas/OrderMessage'}}
+        transfer: {$ref: '#/components/schemas/Transfer', description: 'Only if it came as an ordinary transfer on the chain'}
+        note_text: {$ref: '#/components/schemas/TextOrNull', description: 'What the payer wrote; null if that has not come'}
+    Match:
+      type: object
+      additionalProperties: false
+      required: [note, amount, paid_before, verdict, late]
+      properties:
+        note: {type: string, description: 'The number of the invoice'}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        paid_before: {$ref: '#/components/schemas/Decimal'}
+        verdict: {enum: [exact, under, over, double, wrong_asset]}
+        late: {type: boolean}
+    OrderMessage:
+      type: object
+      additionalProperties: false
+      required: [message_id, kind, made_unix_micros, delivered_unix_micros, attempts, problem]
+      properties:
+        message_id: {type: string}
+        kind: {$ref: '#/components/schemas/MessageKind'}
+        made_unix_micros: {$ref: '#/components/schemas/Decimal'}
+        delivered_unix_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'When the webhook or command took it; streams do not count'}
+        attempts: {$ref: '#/components/schemas/Decimal'}
+        problem: {$ref: '#/components/schemas/TextOrNull'}
+    Message:
+      type: object
+      additionalProperties: false
+      required: [schema, message_id, kind, tx_id, payer, payee, asset, amount, note, request, stage, rule, reason, height, unix_micros, qc]
+      properties:
+        schema: {const: allegro.order/v1}
+        message_id: {type: string}
+        kind: {$ref: '#/components/schemas/MessageKind'}
+        tx_id: {$ref: '#/components/schemas/Hash'}
+        payer: {$ref: '#/components/schemas/Address'}
+        payee: {$ref: '#/components/schemas/Address'}
+        asset: {$ref: '#/components/schemas/Address'}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        note: {$ref: '#/components/schemas/Hash', description: 'SHA-256 of the payer''s text, or zeros'}
+        request: {oneOf: [{$ref: '#/components/schemas/Match'}, {type: 'null'}]}
+        stage: {$ref: '#/components/schemas/Stage'}
+        rule: {type: integer}
+        reason: {type: string}
+        height: {$ref: '#/components/schemas/Decimal'}
+        unix_micros: {$ref: '#/components/schemas/Decimal'}
+        qc: {oneOf: [{$ref: '#/components/schemas/QCFile'}, {type: 'null'}]}
+        transfer: {$ref: '#/components/schemas/Transfer', description: 'Only if it came as an ordinary transfer on the chain'}
+        note_text: {type: string, description: 'What the payer wrote, if it had come when the message was made'}
+    Transfer:
+      type: object
+      additionalProperties: false
+      required: [tx_hash, log_index, block, memo]
+      properties:
+        tx_hash: {$ref: '#/components/schemas/Hash'}
+        log_index: {$ref: '#/components/schemas/Decimal'}
+        block: {$ref: '#/components/schemas/Decimal'}
+        memo: {$ref: '#/components/schemas/Hash', description: 'Zeros for none'}
+    PayRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        request: {type: string, description: 'The URI of a payment request, instead of to, amount, asset and note'}
+        to: {$ref: '#/components/schemas/Address'}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        asset: {type: string, description: 'Address or symbol; by default the network''s first'}
+        note: {type: string}
+        from: {$ref: '#/components/schemas/Address', description: 'One of the wallet''s accounts; by default the first'}
+    RefundRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        amount: {$ref: '#/components/schemas/Decimal', description: 'By default all that is left'}
+        asset: {type: string, description: 'Address or symbol; by default the invoice''s'}
+        payer: {$ref: '#/components/schemas/Address', description: 'Whose money goes back; needed if several have paid'}
+        to: {$ref: '#/components/schemas/Address', description: 'By default the payer; needed if that has paid by an ordinary transfer'}
+    Refund:
+      type: object
+      additionalProperties: false
+      required: [tx_id, key, payer, to, asset, symbol, decimals, amount, state, stage, made_unix_micros]
+      properties:
+        tx_id: {$ref: '#/components/schemas/Hash'}
+        key: {$ref: '#/components/schemas/TextOrNull'}
+        payer: {$ref: '#/components/schemas/Address'}
+        to: {$ref: '#/components/schemas/Address'}
+        asset: {$ref: '#/components/schemas/Address'}
+        symbol: {$ref: '#/components/schemas/TextOrNull'}
+        decimals: {type: [integer, 'null'], minimum: 0}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        state: {enum: [sent, final, conflicted, void]}
+        stage: {$ref: '#/components/schemas/StageOrEmpty'}
+        made_unix_micros: {$ref: '#/components/schemas/Decimal'}
+    DailyLimit:
+      type: object
+      additionalProperties: false
+      required: [schema, assets]
+      properties:
+        schema: {const: allegro.daily_limit/v1}
+        assets: {type: array, items: {$ref: '#/components/schemas/AssetLimit'}}
+    AssetLimit:
+      type: object
+      additionalProperties: false
+      required: [asset, symbol, decimals, limit, left]
+      properties:
+        asset: {$ref: '#/components/schemas/Address'}
+        symbol: {type: string}
+        decimals: {type: integer}
+        limit: {$ref: '#/components/schemas/Decimal', description: 'In any 24 hours'}
+        left: {$ref: '#/components/schemas/Decimal'}
+    # An aggregator's API has these too.
+    Payment:
+      type: object
+      additionalProperties: false
+      required: [schema, tx_id, from, to, asset, symbol, decimals, amount, seq, parents, valid_before, restart, note, committee_id, raw, home, stage, guarantee, why, first_seen_unix_micros, certified_unix_micros, latency_micros, height_at_qc, lead_micros, queued_unix_micros, included_unix_micros, included_height, finalized_unix_micros, chain_tx_hash, stage_evidence, timeline, votes, weight, threshold, total, signers, waiting, heads]
+      properties:
+        schema: {const: allegro.tx/v1}
+        tx_id: {$ref: '#/components/schemas/Hash'}
+        from: {$ref: '#/components/schemas/Address'}
+        to: {$ref: '#/components/schemas/Address'}
+        asset: {$ref: '#/components/schemas/Address'}
+        symbol: {$ref: '#/components/schemas/TextOrNull'}
+        decimals: {type: [integer, 'null'], minimum: 0}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        seq: {$ref: '#/components/schemas/Decimal'}
+        parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
+        valid_before: {$ref: '#/components/schemas/Decimal'}
+        restart: {$ref: '#/components/schemas/Decimal'}
+        note: {$ref: '#/components/schemas/HashOrNull', description: 'SHA-256 of the payer''s text'}
+        committee_id: {$ref: '#/components/schemas/Hash'}
+        raw: {$ref: '#/components/schemas/Bytes', description: 'FastPayTx: what the payer signed, with the signature'}
+        home: {$ref: '#/components/schemas/TextOrNull', description: 'Validator through whose node alone it settles, with sub-block lanes'}
+        stage: {oneOf: [{$ref: '#/components/schemas/Stage'}, {type: 'null'}]}
+        guarantee: {type: string, description: 'none, conditional, secured (in a vault: no payer can take it back) or final'}
+        why: {type: string}
+        first_seen_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
+        certified_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
+        latency_micros: {$ref: '#/components/schemas/DecimalOrNull'}
+        height_at_qc: {$ref: '#/components/schemas/DecimalOrNull'}
+        lead_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'QC to the next height; null before that was seen, and for good if it came while the wallet did not run'}
+        queued_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
+        included_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
+        included_height: {$ref: '#/components/schemas/DecimalOrNull'}
+        finalized_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
+        chain_tx_hash: {$ref: '#/components/schemas/HashOrNull'}
+        stage_evidence: {oneOf: [{$ref: '#/components/schemas/StageEvidence'}, {type: 'null'}]}
+        timeline: {type: array, items: {$ref: '#/components/schemas/TimelineEvent'}}
+        votes: {type: array, items: {$ref: '#/components/schemas/Vote'}}
+        weight: {type: integer, minimum: 0}
+        threshold: {type: integer, minimum: 0}
+        total: {type: integer, minimum: 0}
+        signers: {type: array, items: {type: string}}
+        waiting: {type: array, items: {$ref: '#/components/schemas/Waiting'}}
+        heads: {type: array, items: {$ref: '#/components/schemas/ValidatorHead'}}
+        paid_before: {type: boolean, description: 'Only in the answer to a POST: an earlier request has made the payment, and nothing was signed now'}
+        note_delivery: {enum: [sent, pending, no_key, unfit, failed], description: 'Only if this wallet had the text of a note to send. With the last three the payee gets its hash alone'}
+    Hash: {type: string, pattern: '^0x[0-9a-f]{64}$'}
+    Address: {type: string, pattern: '^0x[0-9a-fA-F]{40}$'}
+    Error:
+      type: object
+      additionalProperties: false
+      required: [error, code]
+      properties:
+        error: {type: string, description: 'For people'}
+        code: {type: string, description: 'A reject code of the protocol or one of this API, in capitals'}
+        hint: {type: string, description: 'What to do'}
+        details: {type: object}
+    Stage: {enum: [ACCEPTED, CERTIFIED, QUEUED_ONCHAIN, INCLUDED, FINALIZED, REJECTED, EXPIRED, FAILED, CONFLICTED]}
+    Decimal: {type: string, pattern: '^(0|[1-9][0-9]*)$'}
+    TextOrNull: {type: [string, 'null']}
+    DecimalOrNull: {type: [string, 'null'], pattern: '^-?(0|[1-9][0-9]*)$'}
+    HashOrNull: {type: [string, 'null'], pattern: '^0x[0-9a-f]{64}$'}
+    QCFile:
+      type: object
+      additionalProperties: false
+      required: [schema, tx_id, qc, view]
+      properties:
+        schema: {const: allegro.qc/v1}
+        tx_id: {$ref: '#/components/schemas/Hash'}
+        qc: {$ref: '#/components/schemas/Bytes', description: 'Canonical RLP'}
+        view: {$ref: '#/components/schemas/QCView'}
+    Bytes: {type: string, pattern: '^0x([0-9a-f]{2})+$'}
+    StageEvidence:
+      type: object
+      additionalProperties: false
+      description: What of the chain the stage rests on
+      required: [cause, block, block_hash, block_time, chain_tx_hash, outflow_tx_hash, parent, claimant, receipt]
+      properties:
+        cause: {enum: [settled, before_parent, reverted, out_of_gas, outflow, slot_taken, receive_policy, redirected, unused]}
+        block: {$ref: '#/components/schemas/Decimal', description: 'It used the slot or, if none has, is the finalized one at which that was read'}
+        block_hash: {$ref: '#/components/schemas/Hash'}
+        block_time: {$ref: '#/components/schemas/Decimal'}
+        chain_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: What used the slot}
+        outflow_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'What moved the money away, of outflow'}
+        parent: {$ref: '#/components/schemas/HashOrNull', description: 'What was not executed before, of before_parent'}
+        claimant: {$ref: '#/components/schemas/TextOrNull', description: 'Who alone can claim the money, of receive_policy'}
+        receipt: {$ref: '#/components/schemas/TextOrNull', description: 'What the claim has to show, as 0x-hex, of receive_policy'}
+    TimelineEvent:
+      type: object
+      additionalProperties: false
+      required: [event, unix_micros, height, validator]
+      properties:
+        event: {enum: [first_seen, vote, certified, queued, included, finalized, rejected, expired, failed, conflicted]}
+        unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
+        height: {$ref: '#/components/schemas/DecimalOrNull', description: That the node had shown by then}
+        validator: {$ref: '#/components/schemas/TextOrNull', description: Of a vote}
+    Vote:
+      type: object
+      additionalProperties: false
+      required: [validator, index, weight, seen_unix_micros]
+      properties:
+        validator: {type: string}
+        index: {type: integer, minimum: 0}
+        weight: {type: integer, minimum: 0}
+        seen_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
+    Waiting:
+      type: object
+      additionalProperties: false
+      required: [validator, code, problem]
+      properties:
+        validator: {type: string}
+        code: {$ref: '#/components/schemas/TextOrNull', description: 'Its last refusal'}
+        problem: {$ref: '#/components/schemas/TextOrNull'}
+    ValidatorHead:
+      type: object
+      additionalProperties: false
+      required: [validator, height, finalized_height, time]
+      properties:
+        validator: {type: string}
+        height: {$ref: '#/components/schemas/Decimal'}
+        finalized_height: {$ref: '#/components/schemas/Decimal'}
+        time: {$ref: '#/components/schemas/Decimal', description: 'Its now, in chain seconds'}
+    QCView:
+      type: object
+      additionalProperties: false
+      required: [chain_id, committee_id, epoch, payer, payee, asset, amount, seq, parents, valid_before, restart, note, signers, weight, threshold, total]
+      properties:
+        chain_id: {$ref: '#/components/schemas/Decimal'}
+        committee_id: {$ref: '#/components/schemas/Hash'}
+        epoch: {$ref: '#/components/schemas/Decimal'}
+        payer: {$ref: '#/components/schemas/Address'}
+        payee: {$ref: '#/components/schemas/Address'}
+        asset: {$ref: '#/components/schemas/Address'}
+        amount: {$ref: '#/components/schemas/Decimal'}
+        seq: {$ref: '#/components/schemas/Decimal'}
+        parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
+        valid_before: {$ref: '#/components/schemas/Decimal'}
+        restart: {$ref: '#/components/schemas/Decimal'}
+        note: {$ref: '#/components/schemas/Hash'}
+        signers: {type: array, items: {$ref: '#/components/schemas/QCSigner'}}
+        weight: {type: integer, minimum: 0}
+        threshold: {type: integer, minimum: 0}
+        total: {type: integer, minimum: 0}
+    QCSigner:
+      type: object
+      additionalProperties: false
+      required: [index, key, weight]
+      properties:
+        index: {type: integer, minimum: 0}
+        key: {$ref: '#/components/schemas/Hash'}
+        weight: {type: integer, minimum: 0}

@@ -1,0 +1,145 @@
+package fastpay
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/holiman/uint256"
+)
+
+// payee is a Board in a vault, whose chain and node a test plays.
+type payee struct {
+	*Board
+	t    *testing.T
+	n    *network
+	lags bool // further blocks are not final
+}
+
+func newPayee(t *testing.T) payee {
+	n := newVaultNetwork(t)
+	p := payee{Board: n.newBoard(nil), t: t, n: n}
+	p.block(1_100)
+	return p
+}
+
+// block executes payments in a block, some seconds after the last.
+func (p payee) block(seconds uint64, txs ...*Tx) {
+	at := Block{Number: p.Latest().Number + 1, Time: p.Latest().Time + seconds}
+	view := ChainView{Latest: at, Finalized: at}
+	if p.lags {
+		view.Finalized = p.Finalized()
+	}
+	for _, tx := range txs {
+		u := use{block: &at, payment: tx}
+		view.Outcomes = append(view.Outcomes, u.outcome(&laneRecords{lane: tx.Lane()}, p.n.c, tx.Seq()))
+	}
+	p.ApplyChain(view)
+}
+
+// answer tells what the payer of a payment holds, which the Board must have asked.
+func (p payee) answer(tx *Tx, nonce, balance uint64, exiting bool) {
+	p.t.Helper()
+	equal(p.t, "asked", slices.ContainsFunc(p.Questions(10), func(q LaneQuestion) bool { return q.Lane == tx.Lane() }), true)
+	p.NoteNonce(tx.Lane(), nonce, p.Finalized())
+	p.NoteHolding(tx.Lane(), tx76.Holding{Nonce: nonce, Balance: *uint256.NewInt(balance), Exiting: exiting}, p.Finalized())
+}
+
+func (p payee) hear(tx *Tx) {
+	p.t.Helper()
+	noError(p.t, p.AddTx(tx))
+	for _, votes := range p.n.ballots(p.t, tx.ID()) {
+		p.AddBatch(votes)
+	}
+}
+
+// relies checks the closure that the payee may rely on; none if it has to wait.
+func (p payee) relies(what string, tx *Tx, want ...*Tx) {
+	p.t.Helper()
+	order, complete, unread := p.CoveredClosure(tx.ID(), 10)
+	if !complete || unread {
+		order = nil
+	}
+	if !slices.Equal(order, want) {
+		p.t.Errorf("%s: the closure has %d payments, want %d", what, len(order), len(want))
+	}
+}
+
+func TestCoverLeadsToAnUncitedCredit(t *testing.T) {
+	p := newPayee(t)
+	credit := p.n.pay(t, 0, 1, 8, free)
+	first := p.n.pay(t, 1, 3, 1, free, citing(credit))
+	second := p.n.pay(t, 1, 3, 1, free, on(first))
+	tx := p.n.pay(t, 1, 2, 11, free, on(second))
+	p.block(1, first, second)
+	p.hear(tx)
+	p.answer(tx, 2, 3, false)
+	for _, next := range []*Tx{second, first, credit} {
+		p.relies("while money is missing", tx)
+		equal(t, "what is asked for", slices.Equal(p.Lack(tx.ID()).IDs, []ID{next.ID()}), true)
+		p.hear(next)
+	}
+	p.relies("before the credit's payer is read", tx)
+	p.answer(credit, 0, 8, false)
+	p.relies("at last", tx, credit, tx)
+	equal(t, "nothing lacks", p.Lack(tx.ID()).None(), true)
+}
+
+func TestCoverReadsABalanceAgainOnlyWhenItMayNotDo(t *testing.T) {
+	for name, c := range map[string]struct {
+		balance, seconds uint64
+		exiting, again   bool
+	}{
+		"enough is left":             {balance: 10, seconds: 1},
+		"too little is left":         {balance: 9, seconds: 1, again: true},
+		"an exit is under way":       {balance: 10, seconds: 1, exiting: true, again: true},
+		"there was time for an exit": {balance: 10, seconds: newVaultNetwork(t).MaxLife(), again: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPayee(t)
+			first := p.n.pay(t, 1, 2, 3, free)
+			unheard := p.n.pay(t, 1, 3, 3, free, on(first))
+			tx := p.n.pay(t, 1, 2, 4, free, on(unheard), until(1_200+c.seconds))
+			p.hear(first)
+			p.answer(first, 0, c.balance, c.exiting)
+			p.relies("the first", first, first)
+			p.block(c.seconds, first, unheard)
+			p.hear(tx)
+			if c.again {
+				p.relies("before the node has answered", tx)
+				p.answer(tx, 2, 4, false)
+			}
+			p.relies("the next", tx, tx)
+			equal(t, "questions", len(p.Questions(10)), 0)
+		})
+	}
+}
+
+func TestCoverCountsNoPayout(t *testing.T) {
+	p := newPayee(t)
+	payout := p.n.pay(t, 0, 1, 8, free, func(e *Envelope) { e.Payout = true })
+	tx := p.n.pay(t, 1, 2, 8, free, citing(payout))
+	p.hear(payout)
+	p.hear(tx)
+	p.answer(payout, 0, 8, false)
+	p.answer(tx, 0, 7, false)
+	p.relies("with money that has left", tx)
+}
+
+// Of 5 and a credit of 8, 6 are spent in a block that is not final. The credit counts, and once.
+func TestCoverCountsWhatArrivedSinceTheReading(t *testing.T) {
+	for amount, covered := range map[uint64]bool{7: true, 8: false} {
+		p := newPayee(t)
+		p.lags = true
+		credit := p.n.pay(t, 0, 1, 8, free)
+		first := p.n.pay(t, 1, 3, 6, free, citing(credit))
+		tx := p.n.pay(t, 1, 2, amount, free, on(first), citing(credit))
+		for _, heard := range []*Tx{credit, first, tx} {
+			p.hear(heard)
+		}
+		p.answer(tx, 0, 5, false)
+		p.block(1, credit, first)
+		_, complete, unread := p.CoveredClosure(tx.ID(), 10)
+		equal(t, "covered", complete && !unread, covered)
+	}
+}

@@ -1,0 +1,108 @@
+package home
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+// API is a client's HTTP API.
+type API struct {
+	Listen     string   `toml:"listen" comment:"HOST:PORT; empty: not served. Port 0 lets the system choose. It speaks plain HTTP: beyond this machine it needs a proxy with TLS, or a tunnel."`
+	Hosts      []string `toml:"hosts" comment:"Names under which it may be asked, beside localhost and IP addresses."`
+	DailyLimit string   `toml:"daily_limit" comment:"Most that it pays and refunds of each asset in any 24 hours, such as 100 or 12.50."`
+}
+
+// limitDecimals stand for those of an asset where no network file is at hand.
+const limitDecimals = 18
+
+func (a API) check() error {
+	if _, err := netfile.ParseAmount(a.DailyLimit, limitDecimals); err != nil {
+		return faulty("api.daily_limit", ": %w", err)
+	}
+	return cmp.Or(checkListen("api.listen", a.Listen), checkHosts("api.hosts", a.Hosts))
+}
+
+// dailyLimit is api.daily_limit in the units of a network's assets.
+func (h *Home) dailyLimit(f *netfile.File) (map[common.Address]uint256.Int, error) {
+	limit := make(map[common.Address]uint256.Int)
+	for _, a := range f.Assets {
+		units, err := netfile.ParseAmount(h.config.API.DailyLimit, a.Decimals)
+		if err != nil {
+			return nil, fmt.Errorf("%s: api.daily_limit in %s: %w", h.ConfigPath(), a.Symbol, err)
+		}
+		limit[common.Address(a.Address)] = units
+	}
+	return limit, nil
+}
+
+// ServesAPI reports whether the peer is a client with an HTTP API.
+func (c *Config) ServesAPI() bool { return c.uses("api") && c.API.Listen != "" }
+
+// Tokens are the bearer tokens of a client's HTTP API.
+type Tokens struct {
+	Invoice string // makes and reads invoices
+	Pay     string // does everything
+}
+
+// TokenPaths are the files of the tokens.
+func (h *Home) TokenPaths() (invoice, pay string) {
+	return filepath.Join(h.dir, keysName, "invoice-token"), filepath.Join(h.dir, keysName, "pay-token")
+}
+
+// MakeTokens writes the tokens that are missing.
+func (h *Home) MakeTokens() error {
+	invoice, pay := h.TokenPaths()
+	for path, prefix := range map[string]string{invoice: "allegro_invoice_", pay: "allegro_pay_"} {
+		if _, err := os.Lstat(path); err == nil {
+			continue
+		}
+		if err := writeNew(path, []byte(prefix+rand.Text()+"\n"), h.dir); err != nil && !errors.Is(err, fs.ErrExist) {
+			return fmt.Errorf("writing %s: %w", path, err)
+		}
+	}
+	return nil
+}
+
+// Tokens reads the tokens.
+func (h *Home) Tokens() (t Tokens, err error) {
+	invoice, pay := h.TokenPaths()
+	if t.Invoice, err = readToken(invoice); err != nil {
+		return t, err
+	}
+	if t.Pay, err = readToken(pay); err == nil && t.Pay == t.Invoice {
+		err = fmt.Errorf("%s and %s have the same token: remove one, and allegro client api makes another", invoice, pay)
+	}
+	return t, err
+}
+
+// minToken is the least length of a token that somebody else has made.
+const minToken = 32
+
+func readToken(path string) (string, error) {
+	data, err := ReadPrivate(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("api.listen is set, and %s is missing: allegro client api makes the tokens and shows them", path)
+	}
+	if err != nil {
+		return "", err
+	}
+	if data, err = strict.Text(data); err != nil {
+		return "", fmt.Errorf("%s %w", path, err)
+	}
+	token := strings.TrimSpace(string(data))
+	if len(token) < minToken || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return "", fmt.Errorf("%s has no token of %d or more ASCII characters without spaces: remove it, and allegro client api makes another", path, minToken)
+	}
+	return token, nil
+}

@@ -1,0 +1,55 @@
+package home
+
+import (
+	"errors"
+	"os"
+	"time"
+
+	"golang.org/x/sys/windows"
+)
+
+// replace puts a file in the place of another one, so that it survives a crash.
+func replace(from, to string) error { return move(from, to, windows.MOVEFILE_REPLACE_EXISTING) }
+
+// putNew is replace for a place that must be free.
+func putNew(from, to string) error { return move(from, to, 0) }
+
+// move renames a file and writes that through to the disk, where Unix would sync the folder.
+func move(from, to string, flags uint32) error {
+	source, errFrom := windows.UTF16PtrFromString(from)
+	target, errTo := windows.UTF16PtrFromString(to)
+	err := errors.Join(errFrom, errTo)
+	if err == nil {
+		err = whenFree(func() error { return windows.MoveFileEx(source, target, flags|windows.MOVEFILE_WRITE_THROUGH) })
+	}
+	if err != nil {
+		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
+	}
+	return nil
+}
+
+// A file that is open elsewhere is tried this often, with this pause between.
+const (
+	busyTries = 200
+	busyPause = 10 * time.Millisecond
+)
+
+// whenFree does something to a file that others may have open. Windows refuses while a command or
+// a virus scanner reads it, and nothing tells when that is over.
+func whenFree(do func() error) error {
+	for range busyTries {
+		if err := do(); !errors.Is(err, windows.ERROR_SHARING_VIOLATION) && !errors.Is(err, windows.ERROR_ACCESS_DENIED) {
+			return err
+		}
+		time.Sleep(busyPause)
+	}
+	return do()
+}
+
+// holderPath is the file that says who has a lock. It is beside the lock, since Windows lets nobody
+// read a locked file.
+func holderPath(lock string) string { return lock + ".holder" }
+
+// keptMode is the mode with which a file is written again. It is a private one, since the mode that
+// Windows reports says nothing of other users.
+func keptMode(os.FileInfo) os.FileMode { return 0o600 }

@@ -1,0 +1,46 @@
+package httpkit
+
+import (
+	"net/http"
+	"strings"
+)
+
+const (
+	// KeyHeader names a payment, as the IETF's draft of that name has it.
+	KeyHeader = "Idempotency-Key"
+	// maxKey bounds what it says, in bytes.
+	maxKey = 128
+)
+
+// IdempotencyKey reads a request's key, empty if it has none. The draft has it in quotes, in which
+// a backslash stands before a quote and before another one; many programs leave them out.
+func IdempotencyKey(r *http.Request) (string, error) {
+	values := r.Header.Values(KeyHeader)
+	if len(values) == 0 {
+		return "", nil
+	}
+	if len(values) > 1 {
+		return "", BadRequestf("%s stands there %d times: want it once", KeyHeader, len(values))
+	}
+	text, quoted := strings.CutPrefix(values[0], `"`)
+	var key strings.Builder
+	closed := !quoted
+	for i := 0; i < len(text); i++ {
+		c := text[i]
+		switch {
+		case quoted && c == '"' && i == len(text)-1:
+			closed = true
+			continue
+		case quoted && c == '\\' && i+1 < len(text) && (text[i+1] == '"' || text[i+1] == '\\'):
+			i++
+			c = text[i]
+		case c < ' ' || c > '~' || c == '"' || c == '\\' || !quoted && strings.IndexByte(" ,;", c) >= 0:
+			return "", BadRequestf(`%s %q: want printable ASCII in quotes, such as "8e03978e-40d5-43e8-bc93-6894a57f9324"`, KeyHeader, values[0])
+		}
+		key.WriteByte(c)
+	}
+	if !closed || key.Len() == 0 || key.Len() > maxKey {
+		return "", BadRequestf("%s has %d bytes: want 1 to %d in a pair of quotes", KeyHeader, key.Len(), maxKey)
+	}
+	return key.String(), nil
+}

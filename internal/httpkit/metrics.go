@@ -1,0 +1,51 @@
+package httpkit
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// metrics are the series of a server. Routes are those of the table, so no label has
+// unbounded values.
+type metrics struct {
+	requests *prometheus.CounterVec
+	seconds  *prometheus.HistogramVec
+	refused  *prometheus.CounterVec
+	clients  prometheus.Gauge
+	dropped  *prometheus.CounterVec
+}
+
+func newMetrics(reg prometheus.Registerer) *metrics {
+	m := &metrics{
+		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "allegro_http_requests_total", Help: "Answered HTTP requests, by route and status.",
+		}, []string{"route", "status"}),
+		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name: "allegro_http_request_seconds", Help: "Time to answer an HTTP request, streams aside.",
+			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
+		}, []string{"route"}),
+		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "allegro_http_refused_total", Help: "HTTP requests refused before they reached a route, by why.",
+		}, []string{"code"}),
+		clients: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "allegro_sse_clients", Help: "Open event streams.",
+		}),
+		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "allegro_sse_dropped_total", Help: "Event streams ended by the server, by why: slow did not receive in time, behind was overtaken by the ring.",
+		}, []string{"reason"}),
+	}
+	if reg != nil {
+		reg.MustRegister(m.requests, m.seconds, m.refused, m.clients, m.dropped)
+	}
+	return m
+}
+
+// observe counts an answered request.
+func (m *metrics) observe(route string, status int, took time.Duration, stream bool) {
+	m.requests.WithLabelValues(route, strconv.Itoa(status)).Inc()
+	if !stream {
+		m.seconds.WithLabelValues(route).Observe(took.Seconds())
+	}
+}

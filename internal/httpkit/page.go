@@ -1,0 +1,65 @@
+package httpkit
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"net/http"
+	"time"
+
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+// defaultPage and maxPage are how many entries a page of a list has.
+const defaultPage, maxPage = 50, 200
+
+// Page is the part of a list that a query asks for, the newest first.
+type Page struct {
+	Limit        int
+	Before       uint64    // place where the page before has ended; 0: the first page
+	Since, Until time.Time // zero: no bound
+}
+
+// ParsePage reads ?limit=, ?cursor=, ?since= and ?until=.
+func ParsePage(r *http.Request) (p Page, err error) {
+	if p.Limit, err = ParseNumber(r, "limit", defaultPage, 1, maxPage); err != nil {
+		return p, err
+	}
+	if p.Before, err = parseCursor(r.URL.Query().Get("cursor")); err != nil {
+		return p, err
+	}
+	if p.Since, err = ParseMoment(r, "since"); err != nil {
+		return p, err
+	}
+	p.Until, err = ParseMoment(r, "until")
+	return p, err
+}
+
+// ParseMoment reads a date of a query; zero if it is not given.
+func ParseMoment(r *http.Request, name string) (at time.Time, err error) {
+	if text := r.URL.Query().Get(name); text != "" {
+		if at, err = document.ParseMoment(text); err != nil {
+			return at, BadRequestf("%s: %v", name, err)
+		}
+	}
+	return at, nil
+}
+
+// CursorOf writes the place where the next page begins, nil for 0. Clients do not look into it.
+func CursorOf(place uint64) *string {
+	if place == 0 {
+		return nil
+	}
+	return new(base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, place)))
+}
+
+// parseCursor reads what [CursorOf] wrote, 0 for none.
+func parseCursor(text string) (uint64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	raw, err := base64.RawURLEncoding.Strict().DecodeString(text)
+	if err != nil || len(raw) != 8 || binary.BigEndian.Uint64(raw) == 0 {
+		return 0, BadRequestf("cursor %q is none of this API: take next_cursor of the page before", text)
+	}
+	return binary.BigEndian.Uint64(raw), nil
+}

@@ -1,0 +1,115 @@
+package httpkit
+
+import (
+	"encoding/hex"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+// ParseAddress reads an address; mixed case must be its EIP-55 checksum.
+func ParseAddress(what, text string) (common.Address, error) {
+	var a netfile.Address
+	if err := a.UnmarshalText([]byte(text)); err != nil {
+		return common.Address{}, BadRequestf("%s: %v", what, err)
+	}
+	return common.Address(a), nil
+}
+
+// ParseHash reads a tx id or the hash of a chain transaction.
+func ParseHash(what, text string) (common.Hash, error) {
+	raw, err := ParseHex(what, text)
+	if err != nil || len(raw) != common.HashLength {
+		return common.Hash{}, BadRequestf("%s %q is no hash: want 0x and 64 hex digits", what, text)
+	}
+	return common.BytesToHash(raw), nil
+}
+
+// ParseHex reads 0x-hex of one byte or more, whatever white space is around it.
+func ParseHex(what, text string) ([]byte, error) {
+	digits, ok := strings.CutPrefix(strings.TrimSpace(text), "0x")
+	raw, err := hex.DecodeString(digits)
+	if !ok || err != nil || len(raw) == 0 {
+		return nil, &Error{
+			Status: http.StatusBadRequest, Code: string(fastpay.InvalidFormat), Message: what + " is no hex: want 0x and an even number of hex digits",
+		}
+	}
+	return raw, nil
+}
+
+// CheckQuery refuses a query with other parameters than those named, and one that is there
+// without a value, or more than once.
+func CheckQuery(r *http.Request, parameters []string) error {
+	query, err := url.ParseQuery(r.URL.RawQuery)
+	if err != nil {
+		return BadRequestf("the query cannot be read: %v", err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		switch values := query[name]; {
+		case !slices.Contains(parameters, name) && len(parameters) == 0:
+			return BadRequestf("query parameter %q is unknown: there are none here", name)
+		case !slices.Contains(parameters, name):
+			return BadRequestf("query parameter %q is unknown: want %s", name, strings.Join(parameters, ", "))
+		case len(values) > 1:
+			return BadRequestf("query parameter %s stands there %d times: want it once", name, len(values))
+		case values[0] == "":
+			return BadRequestf("query parameter %s is empty: give it a value or leave it out", name)
+		}
+	}
+	return nil
+}
+
+// ParseNumber reads a number of a query within bounds; fallback if it is not given.
+func ParseNumber(r *http.Request, name string, fallback, low, high int) (int, error) {
+	text := r.URL.Query().Get(name)
+	if text == "" {
+		return fallback, nil
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < low || n > high {
+		return 0, BadRequestf("%s %q: want a number from %d to %d", name, text, low, high)
+	}
+	return n, nil
+}
+
+// ParseUnits reads an amount in token units. Whoever writes tokens is told the units that they mean.
+func ParseUnits(text string, asset *netfile.Asset) (uint256.Int, error) {
+	var amount netfile.Amount
+	err := amount.UnmarshalText([]byte(text))
+	if err == nil {
+		return uint256.Int(amount), nil
+	}
+	if units, notTokens := netfile.ParseAmount(text, asset.Decimals); notTokens == nil {
+		return uint256.Int{}, BadRequestf("amount %q is no number of token units: for %s %s write %s",
+			text, netfile.FormatAmount(units, asset.Decimals), asset.Symbol, units.Dec())
+	}
+	return uint256.Int{}, BadRequestf("amount: %v", err)
+}
+
+// How long a request waits for a stage.
+const (
+	defaultWait = 5 * time.Second
+	MaxWait     = 30 * time.Second
+)
+
+// ParseWait reads ?wait=, which is one of some words, and returns ?timeout_ms=; 0 if nothing is waited for.
+func ParseWait(r *http.Request, words ...string) (time.Duration, error) {
+	millis, err := ParseNumber(r, "timeout_ms", int(defaultWait.Milliseconds()), 1, int(MaxWait.Milliseconds()))
+	what := r.URL.Query().Get("wait")
+	if err != nil || what == "" {
+		return 0, err
+	}
+	if !slices.Contains(words, what) {
+		return 0, BadRequestf("wait %q: want %s", what, strings.Join(words, ", "))
+	}
+	return time.Duration(millis) * time.Millisecond, nil
+}

@@ -1,0 +1,112 @@
+package httpkit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	// headerTimeout bounds a client that stalls in its headers.
+	headerTimeout = 5 * time.Second
+	// idleTimeout is how long a connection is kept between two requests.
+	idleTimeout = time.Minute
+	// maxHeader bounds the headers of a request, in bytes.
+	maxHeader = 16 << 10
+	// stopTimeout is how long requests may finish when the server ends. Streams end at
+	// once.
+	stopTimeout = 2 * time.Second
+)
+
+// Serve answers on a listener until ctx ends, then lets requests finish for a moment. It
+// closes the listener.
+func (k *Kit) Serve(ctx context.Context, listener net.Listener, routes *http.ServeMux) error {
+	g, ctx := errgroup.WithContext(ctx)
+	server := &http.Server{
+		Handler: k.guarded(routes), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader,
+		BaseContext: func(net.Listener) context.Context { return ctx }, // streams end with it
+	}
+	g.Go(func() error {
+		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			return fmt.Errorf("http: serving on %s: %w", listener.Addr(), err)
+		}
+		return nil
+	})
+	g.Go(func() error {
+		<-ctx.Done()
+		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+		defer cancel()
+		if err := server.Shutdown(limited); errors.Is(err, context.DeadlineExceeded) {
+			return server.Close()
+		} else if err != nil {
+			return fmt.Errorf("http: stopping: %w", err)
+		}
+		return nil
+	})
+	return g.Wait()
+}
+
+// guarded is what happens to every request before and after its route.
+func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		secure(w.Header())
+		// First, for a page that may read the answers reads a refusal too.
+		if k.guard.crossOrigin(w, r) {
+			return
+		}
+		if refusal := k.guard.check(r); refusal != nil {
+			k.metrics.refused.WithLabelValues(refusal.Code).Inc()
+			k.Tell(w, refusal)
+			return
+		}
+		begun := k.cfg.Now()
+		recorder := &recorder{ResponseWriter: w, status: http.StatusOK}
+		bounded := r.WithContext(r.Context()) // in r the server looks whether its reader was asked for the document
+		bounded.URL = withOneSlash(r.URL)
+		_, route := mux.Handler(bounded)
+		bounded.Body = http.MaxBytesReader(recorder, r.Body, k.cfg.Limits.Body)
+		mux.ServeHTTP(recorder, bounded)
+		k.metrics.observe(route, recorder.status, k.cfg.Now().Sub(begun), recorder.stream)
+	})
+}
+
+// withOneSlash is a URL whose path begins with one slash. A proxy that serves this server below a
+// path of its own easily sends two, and the redirect that they are answered with leads out of
+// that path.
+func withOneSlash(u *url.URL) *url.URL {
+	if !strings.HasPrefix(u.Path, "//") {
+		return u
+	}
+	one := *u
+	one.Path, one.RawPath = "/"+strings.TrimLeft(u.Path, "/"), ""
+	return &one
+}
+
+// recorder notes the status of an answer, and whether it stays open.
+type recorder struct {
+	http.ResponseWriter
+	status int
+	stream bool
+}
+
+func (r *recorder) WriteHeader(status int) {
+	r.status = status
+	r.ResponseWriter.WriteHeader(status)
+}
+
+// Unwrap lets [http.ResponseController] reach the connection.
+func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
+
+// open marks an answer that stays open.
+func open(w http.ResponseWriter) {
+	if r, ok := w.(*recorder); ok {
+		r.stream = true
+	}
+}

@@ -1,0 +1,104 @@
+package p2p
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// Cosigner signs the lists that other members of its committee want a vault to settle (section 11).
+type Cosigner interface {
+	// Cosign may wait until ctx ends for payments that it does not know yet.
+	Cosign(ctx context.Context, c *fastpay.Committee, list []fastpay.ID) ([64]byte, error)
+}
+
+const (
+	// maxCosignRequest holds [fastpay.MaxList] tx ids.
+	maxCosignRequest  = 16 << 10
+	maxCosignResponse = 1 << 10
+	// cosignTimeout bounds a request. It is short, for the list can go without the answer.
+	cosignTimeout = time.Second
+)
+
+// cosignRate is per peer: a member makes about ten lists a second.
+var cosignRate = Rate{PerSecond: 50, Burst: 100}
+
+// errNoMember refuses a request that only members of a committee may make.
+var errNoMember = errors.New("the peer has proved no vote key of the committee")
+
+type cosignRequest struct {
+	Committee common.Hash
+	List      []fastpay.ID
+	Further   further `rlp:"tail"`
+}
+
+type cosignResponse struct {
+	Signature [64]byte
+	Further   further `rlp:"tail"`
+}
+
+// Cosign asks the member at a signer index to sign a list, and verifies the answer. It returns within a second.
+func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, list []fastpay.ID) ([64]byte, error) {
+	member, connected := n.roster.speaker(c.Key(signer))
+	if !connected {
+		return [64]byte{}, fmt.Errorf("member %d: %w", signer, ErrNotConnected)
+	}
+	ask := call{
+		protocol: cosignProtocol, request: encodeMessage(&cosignRequest{Committee: c.ID(), List: list}),
+		limits: [2]int{maxCosignRequest, maxCosignResponse}, timeout: cosignTimeout,
+	}
+	data, err := ask.toPeer(ctx, n.host, member)
+	if err != nil {
+		return [64]byte{}, err
+	}
+	var answer cosignResponse
+	if err := decodeMessage("cosign response", data, &answer); err != nil {
+		return [64]byte{}, fmt.Errorf("%s: %w: %w", member, ErrBadAnswer, err)
+	}
+	if !c.VerifyList(signer, list, answer.Signature) {
+		return [64]byte{}, fmt.Errorf("%s: %w: its signature of the list does not verify", member, ErrBadAnswer)
+	}
+	return answer.Signature, nil
+}
+
+// cosignService answers such requests.
+func (n *Node) cosignService() *service {
+	return &service{
+		protocol: cosignProtocol, name: cosignService, limiter: newPeerLimiter(cosignRate),
+		request: maxCosignRequest, response: maxCosignResponse, timeout: cosignTimeout,
+		accept: n.acceptCosign,
+		count:  func(string, string) {}, // allegro_stream_seconds counts them
+	}
+}
+
+func (n *Node) acceptCosign(from PeerID, request []byte) (job, error) {
+	var req cosignRequest
+	if err := decodeMessage("cosign request", request, &req); err != nil {
+		return job{}, err
+	}
+	if len(req.List) == 0 || len(req.List) > fastpay.MaxList {
+		return job{}, fmt.Errorf("%w: a list of %d payments, between 1 and %d are possible", errFrame, len(req.List), fastpay.MaxList)
+	}
+	c, known := n.cfg.Rules.Committee(req.Committee)
+	if !known || !n.speaksFor(from, c) {
+		return job{}, errNoMember
+	}
+	return job{answer: func(ctx context.Context) ([]byte, error) {
+		signature, err := n.cfg.Cosigner.Cosign(ctx, c, req.List)
+		return encodeMessage(&cosignResponse{Signature: signature}), err
+	}}, nil
+}
+
+// speaksFor reports whether a peer has proved the vote key of a member.
+func (n *Node) speaksFor(peer PeerID, c *fastpay.Committee) bool {
+	for i := range c.Len() {
+		if speaker, _ := n.roster.speaker(c.Key(i)); speaker == peer {
+			return true
+		}
+	}
+	return false
+}

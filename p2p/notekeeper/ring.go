@@ -1,0 +1,90 @@
+package notekeeper
+
+import (
+	"encoding/binary"
+	"fmt"
+	"sync"
+
+	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Store is the peer's database. A *replica.Store is one.
+type Store interface {
+	// Get returns the value of a key, nil if there is none.
+	Get(key []byte) ([]byte, error)
+	// Put stores values by key, all or none, and removes the keys whose value is nil.
+	Put(values map[string][]byte, sync bool) error
+}
+
+// Key spaces behind a ring's prefix.
+const (
+	spaceValue = "v" // name → value
+	spacePlace = "p" // place → name
+	keyNext    = "n" // the place that is written next
+)
+
+// ring keeps the newest values by name, on disk alone. Safe for concurrent use.
+type ring[V any] struct {
+	store   Store
+	prefix  string
+	size    uint64
+	evicted prometheus.Counter
+	adding  sync.Mutex
+}
+
+func (r *ring[V]) valueKey(name []byte) string { return r.prefix + spaceValue + string(name) }
+
+// add keeps a value that verify accepts. A name keeps its first value, so a replay costs no verification.
+func (r *ring[V]) add(name []byte, value *V, verify func() error) error {
+	r.adding.Lock()
+	defer r.adding.Unlock()
+	if held, err := r.store.Get([]byte(r.valueKey(name))); held != nil || err != nil {
+		return err
+	}
+	if err := verify(); err != nil {
+		return err
+	}
+	data, err := rlp.EncodeToBytes(value)
+	if err != nil {
+		return err
+	}
+	next, err := r.store.Get([]byte(r.prefix + keyNext))
+	if err != nil {
+		return err
+	}
+	var place [8]byte
+	copy(place[:], next)
+	placeKey := r.prefix + spacePlace + string(place[:])
+	oldest, err := r.store.Get([]byte(placeKey))
+	if err != nil {
+		return err
+	}
+	next = binary.BigEndian.AppendUint64(nil, (binary.BigEndian.Uint64(place[:])+1)%r.size)
+	write := map[string][]byte{r.valueKey(name): data, placeKey: name, r.prefix + keyNext: next}
+	if oldest != nil {
+		write[r.valueKey(oldest)] = nil
+		r.evicted.Inc()
+	}
+	return r.store.Put(write, false) // votes would wait behind a sync, and other peers have copies
+}
+
+// find returns the values that a ring has of some names, and the other names.
+func find[V any, N interface{ Bytes() []byte }](r *ring[V], names []N) (found []V, lacking []N, err error) {
+	for _, name := range names {
+		data, err := r.store.Get([]byte(r.valueKey(name.Bytes())))
+		if err != nil {
+			return nil, nil, err
+		}
+		if data == nil {
+			lacking = append(lacking, name)
+			continue
+		}
+		var value V
+		if err := rlp.DecodeBytes(data, &value); err != nil {
+			return nil, nil, fmt.Errorf("store is damaged: the note or note key of %#x: %w", name.Bytes(), err)
+		}
+		found = append(found, value)
+	}
+	return found, lacking, nil
+}

@@ -1,0 +1,146 @@
+package p2p
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+const (
+	// MaxNoteItems bounds each list of a [NotesRequest] and of its response.
+	MaxNoteItems = 64
+	// MaxNoteText bounds the text of a sealed note, in bytes.
+	MaxNoteText = 512
+	// sealedNoteSize is HPKE's key, the text's length, the padded text and HPKE's tag.
+	sealedNoteSize = 32 + 2 + MaxNoteText + 16
+	// maxNotesFrame holds a message whose lists are all full.
+	maxNotesFrame = 64 << 10
+	notesTimeout  = 5 * time.Second
+)
+
+// notesRate is per peer, and twice the rate at which a wallet asks.
+var notesRate = Rate{PerSecond: 100, Burst: 200}
+
+// NoteKey is the public key for which notes to an account are sealed.
+type NoteKey struct {
+	Account   common.Address
+	Key       [32]byte // X25519
+	Signature [65]byte // the account's, of Digest
+}
+
+// Digest is what the account signs.
+func (k *NoteKey) Digest(chainID uint64) common.Hash {
+	return fastpay.H("allegro/v1/notekey", binary.BigEndian.AppendUint64(nil, chainID), k.Account[:], k.Key[:])
+}
+
+// Verify reports whether the account has signed the key for a chain.
+func (k *NoteKey) Verify(chainID uint64) bool {
+	return signedBy(k.Account, k.Digest(chainID), k.Signature)
+}
+
+// SealedNote is the text of a payment's note, which only the payee can read.
+type SealedNote struct {
+	ID        fastpay.ID
+	Sealed    [sealedNoteSize]byte
+	Signature [65]byte // the payer's, of Digest
+}
+
+// Digest is what the payer signs.
+func (n *SealedNote) Digest() common.Hash { return fastpay.H("allegro/v1/note", n.ID[:], n.Sealed[:]) }
+
+// Verify reports whether a payer has signed the note.
+func (n *SealedNote) Verify(payer common.Address) bool {
+	return signedBy(payer, n.Digest(), n.Signature)
+}
+
+func signedBy(account common.Address, digest common.Hash, signature [65]byte) bool {
+	signer, _, err := tx76.Recover(digest, signature[:])
+	return err == nil && signer == account
+}
+
+// NotesRequest is what a wallet leaves with a full peer and what it asks for. Any list may be empty.
+type NotesRequest struct {
+	Offered   []common.Address // accounts whose keys the wallet can give
+	Keys      []NoteKey        // to be kept
+	WantKeys  []common.Address
+	Notes     []SealedNote // to be kept
+	WantNotes []fastpay.ID
+	Further   further `rlp:"tail"`
+}
+
+// NotesResponse answers a [NotesRequest].
+type NotesResponse struct {
+	Lacking []common.Address // offered accounts whose keys the peer does not have
+	Keys    []NoteKey
+	Kept    []fastpay.ID // notes of the request that the peer has now
+	Notes   []SealedNote
+	Further further `rlp:"tail"`
+}
+
+// NoteKeeper keeps note keys and sealed notes for wallets, which are not connected to each other.
+type NoteKeeper interface {
+	// Answer is given a request whose signatures have not been verified.
+	Answer(ctx context.Context, req *NotesRequest) (NotesResponse, error)
+}
+
+// AskNotes sends a request to a full peer. The caller verifies what the response holds. The error
+// wraps [ErrUnsupported] if the peer keeps no notes.
+func (n *Node) AskNotes(ctx context.Context, peer PeerID, req *NotesRequest) (NotesResponse, error) {
+	ask := call{protocol: notesProtocol, request: encodeMessage(req), limits: [2]int{maxNotesFrame, maxNotesFrame}, timeout: notesTimeout}
+	data, err := ask.toPeer(ctx, n.host, peer)
+	if err != nil {
+		return NotesResponse{}, err
+	}
+	res, err := parseNotesResponse(data)
+	if err != nil {
+		return NotesResponse{}, fmt.Errorf("%s: %w: %w", peer, ErrBadAnswer, err)
+	}
+	return res, nil
+}
+
+// notesService answers such requests.
+func (n *Node) notesService() *service {
+	return &service{
+		protocol: notesProtocol, name: notesService, limiter: newPeerLimiter(notesRate),
+		request: maxNotesFrame, response: maxNotesFrame, timeout: notesTimeout,
+		accept: n.acceptNotes,
+		count:  func(string, string) {}, // allegro_stream_seconds counts them
+	}
+}
+
+func (n *Node) acceptNotes(_ PeerID, request []byte) (job, error) {
+	req, err := parseNotesRequest(request)
+	if err != nil {
+		return job{}, err
+	}
+	return job{answer: func(ctx context.Context) ([]byte, error) {
+		res, err := n.cfg.NoteKeeper.Answer(ctx, &req)
+		return encodeMessage(&res), err
+	}}, nil
+}
+
+func parseNotesRequest(data []byte) (r NotesRequest, err error) {
+	if err := decodeMessage("notes request", data, &r); err != nil {
+		return r, err
+	}
+	return r, checkNoteItems(max(len(r.Offered), len(r.Keys), len(r.WantKeys), len(r.Notes), len(r.WantNotes)))
+}
+
+func parseNotesResponse(data []byte) (r NotesResponse, err error) {
+	if err := decodeMessage("notes response", data, &r); err != nil {
+		return r, err
+	}
+	return r, checkNoteItems(max(len(r.Lacking), len(r.Keys), len(r.Kept), len(r.Notes)))
+}
+
+func checkNoteItems(longest int) error {
+	if longest > MaxNoteItems {
+		return fmt.Errorf("%w: a list of %d items, at most %d are possible", errFrame, longest, MaxNoteItems)
+	}
+	return nil
+}

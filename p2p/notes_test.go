@@ -1,0 +1,53 @@
+package p2p
+
+import (
+	"testing"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/require"
+)
+
+// notesMessages returns a request and a response whose lists all have n items.
+func notesMessages(n int) (request, response []byte) {
+	accounts, keys, ids, notes := make([]common.Address, n), make([]NoteKey, n), make([]fastpay.ID, n), make([]SealedNote, n)
+	later := further{{7}}
+	return encodeMessage(&NotesRequest{accounts, keys, accounts, notes, ids, later}), encodeMessage(&NotesResponse{accounts, keys, ids, notes, later})
+}
+
+func TestNotesMessagesAreBounded(t *testing.T) {
+	for n, want := range map[int]error{MaxNoteItems: nil, MaxNoteItems + 1: errFrame} {
+		request, response := notesMessages(n)
+		require.LessOrEqual(t, max(len(request), len(response)), maxNotesFrame)
+		_, err := parseNotesRequest(request)
+		require.ErrorIs(t, err, want)
+		_, err = parseNotesResponse(response)
+		require.ErrorIs(t, err, want)
+	}
+}
+
+// A message that is read has one encoding, and no made-up signature in it verifies.
+func FuzzNotesMessages(f *testing.F) {
+	for n := range 3 {
+		request, response := notesMessages(n)
+		f.Add(request)
+		f.Add(response)
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if res, err := parseNotesResponse(data); err == nil {
+			require.Equal(t, data, encodeMessage(&res))
+		}
+		req, err := parseNotesRequest(data)
+		if err != nil {
+			require.ErrorIs(t, err, errFrame)
+			return
+		}
+		require.Equal(t, data, encodeMessage(&req))
+		for _, key := range req.Keys {
+			require.False(t, key.Verify(1))
+		}
+		for _, note := range req.Notes {
+			require.False(t, note.Verify(common.Address{}))
+		}
+	})
+}

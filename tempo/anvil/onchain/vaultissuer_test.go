@@ -1,0 +1,213 @@
+package onchain_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/allegro-p2p/allegro/tempo/vault"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator"
+)
+
+// issued is a network in a vault whose token has an issuer with a blacklist: the stranger who pays the test's fees.
+type issued struct {
+	*safe
+	blacklist common.Hash // the policy's id
+}
+
+func number(n uint64) common.Hash          { return uint256.NewInt(n).Bytes32() }
+func account(a common.Address) common.Hash { return common.BytesToHash(a[:]) }
+
+// invoke is a call of a function whose arguments are words.
+func invoke(contract common.Address, function string, arguments ...common.Hash) tx76.Call {
+	input := crypto.Keccak256([]byte(function))[:4]
+	for _, a := range arguments {
+		input = append(input, a[:]...)
+	}
+	return tx76.Call{To: &contract, Input: input}
+}
+
+// withIssuer starts such a network. Nobody has the key of the admin of anvil's tokens, so that one role is written into the
+// token's storage. All else is done by the token's own functions.
+func withIssuer(t *testing.T, change func(*testnet.Config)) *issued {
+	t.Helper()
+	s := &issued{safe: inVault(t, change)}
+	issuer := account(crypto.PubkeyToAddress(s.payer.PublicKey))
+	var roles, admin common.Hash // the mapping's slot, and the role
+	s.do("anvil_setStorageAt", testnet.Asset, crypto.Keccak256Hash(admin[:], crypto.Keccak256(issuer[:], roles[:])), number(1))
+	next, err := s.chain.View(s.ctx, tempo.PolicyRegistry, invoke(tempo.PolicyRegistry, "policyIdCounter()").Input)
+	require.NoError(t, err)
+	s.blacklist = common.Hash(next)
+	calls := []tx76.Call{
+		invoke(tempo.PolicyRegistry, "createPolicy(address,uint8)", issuer, number(1)),
+		invoke(testnet.Asset, "changeTransferPolicyId(uint64)", s.blacklist),
+	}
+	for _, role := range []string{"PAUSE_ROLE", "UNPAUSE_ROLE", "BURN_BLOCKED_ROLE"} {
+		calls = append(calls, invoke(testnet.Asset, "grantRole(bytes32,address)", crypto.Keccak256Hash([]byte(role)), issuer))
+	}
+	s.issuer(calls...)
+	return s
+}
+
+// issuer makes calls of the issuer's, and waits until every peer goes by them.
+func (s *issued) issuer(calls ...tx76.Call) {
+	s.t.Helper()
+	require.True(s.t, s.done(s.send(s.payer, 5_000_000, calls...)))
+	s.waitDecided()
+}
+
+func (s *issued) freeze(who common.Address) tx76.Call {
+	return invoke(tempo.PolicyRegistry, "modifyPolicyBlacklist(uint64,address,bool)", s.blacklist, account(who), number(1))
+}
+
+func (s *issued) thaw(who common.Address) tx76.Call {
+	return invoke(tempo.PolicyRegistry, "modifyPolicyBlacklist(uint64,address,bool)", s.blacklist, account(who), number(0))
+}
+
+// payOut is pay to the payee's own account.
+func (s *safe) payOut(from, to string, dollars uint64) fastpay.ID {
+	s.t.Helper()
+	order := s.order(to, dollars)
+	order.Payout = true
+	id, err := s.Peer(from).Client.Pay(s.ctx, order)
+	require.NoError(s.t, err)
+	s.wait(s.Peer(to), "the QC", func(b *fastpay.Board) bool { _, held := b.QC(id); return held })
+	return id
+}
+
+// stopped requires that Alice's wallet makes no payment and that no member votes for one of Carol's, and that they say why.
+func (s *safe) stopped(why string) {
+	s.t.Helper()
+	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 1))
+	require.ErrorIs(s.t, err, fastpay.TemporaryUnavailable)
+	require.ErrorContains(s.t, err, why)
+	for _, text := range s.refused(fastpay.TemporaryUnavailable, s.sign("carol", s.envelope("carol", "bob", 1))) {
+		require.Contains(s.t, text, why)
+	}
+}
+
+// backed waits until every peer's health says something of the vault's backing.
+func (s *safe) backed(severity health.Severity, text string) {
+	s.t.Helper()
+	for _, p := range s.Peers {
+		s.until("the health of "+p.Name, func() bool {
+			return slices.ContainsFunc(p.Health(), func(c health.Condition) bool {
+				return c.Name == "backing" && c.Severity == severity && strings.Contains(c.Text, text)
+			})
+		})
+	}
+}
+
+// The issuer freezes Alice between her certificate and its block. Bob gets nothing, the payment beside hers is settled, and
+// she can neither pay again nor leave.
+func TestVaultIssuerFreezesThePayer(t *testing.T) {
+	t.Parallel()
+	s := withIssuer(t, nil)
+	s.swallow(true)
+	void, beside := s.pay("alice", "bob", 10), s.pay("carol", "bob", 1)
+	s.issuer(s.freeze(s.address("alice")))
+	list := s.list("bob", void, beside)
+	require.Equal(t, []vault.Result{vault.Frozen, vault.Settled}, s.results(list.Input()))
+	require.True(t, s.done(s.settle(s.payer, list)))
+	s.refused(fastpay.NotPaymentTx, s.sign("alice", s.above(void, "alice", "bob")))
+	_, err := s.Peer("bob").Client.Pay(s.ctx, s.order("carol", 10))
+	require.ErrorIs(t, err, fastpay.InsufficientFunds, "her payment no longer counts for Bob")
+
+	require.True(t, s.done(s.exit("alice")))
+	s.later(maxLife)
+	s.ends(void, fastpay.StageExpired)
+	require.False(t, s.done(s.exit("alice")))
+	s.balances(map[string]uint64{"alice": 15, "bob": 6, "carol": 4})
+}
+
+// The issuer freezes Bob. He is paid inside all the same, also what was to be paid out, so Alice's lane goes on. He has no
+// way out until the issuer relents.
+func TestVaultIssuerFreezesThePayee(t *testing.T) {
+	t.Parallel()
+	s := withIssuer(t, nil)
+	s.issuer(s.freeze(s.address("bob")))
+	for _, id := range []fastpay.ID{s.pay("alice", "bob", 1), s.payOut("alice", "bob", 2), s.pay("alice", "carol", 3)} {
+		s.ends(id, fastpay.StageFinalized)
+	}
+	s.balances(map[string]uint64{"alice": 9, "bob": 8, "carol": 8})
+	require.True(t, s.done(s.exit("bob")))
+	s.later(maxLife)
+	require.False(t, s.done(s.exit("bob")))
+	s.outside(map[string]uint64{"bob": 0})
+	s.issuer(s.thaw(s.address("bob")))
+	require.True(t, s.done(s.exit("bob")))
+	s.outside(map[string]uint64{"bob": 8})
+}
+
+// The issuer freezes the vault, or pauses the token. What was certified is settled inside, nothing leaves, and nothing more
+// is certified until that is over.
+func TestVaultIssuerStopsTheVault(t *testing.T) {
+	t.Parallel()
+	for _, how := range []string{"frozen", "paused"} {
+		t.Run(how, func(t *testing.T) {
+			t.Parallel()
+			s := withIssuer(t, nil)
+			stop, resume := s.freeze(s.vault), s.thaw(s.vault)
+			if how == "paused" {
+				stop, resume = invoke(testnet.Asset, "pause()"), invoke(testnet.Asset, "unpause()")
+				s.fees = tempo.AlphaUSD // a paused token pays no fees
+				s.hold(s.fees, s.payer, 100*testnet.Dollar)
+			}
+			require.True(t, s.done(s.exit("bob")))
+			s.swallow(true)
+			t1 := s.payOut("alice", "bob", 10)
+			s.issuer(stop)
+			s.stopped("the issuer has " + how)
+			require.True(t, s.done(s.settle(s.payer, s.list("bob", t1))))
+			s.later(maxLife)
+			require.False(t, s.done(s.exit("bob")))
+			s.balances(map[string]uint64{"alice": 5, "bob": 15})
+
+			s.issuer(resume)
+			require.True(t, s.done(s.exit("bob")))
+			s.outside(map[string]uint64{"bob": 15})
+			s.pay("alice", "bob", 1)
+		})
+	}
+}
+
+// The issuer burns most of what the vault holds. Nobody votes, and everybody says why. Members who voted all the same would
+// give Bob money that he cannot take out. Payments go on when somebody has made up the loss.
+func TestVaultIsShort(t *testing.T) {
+	t.Parallel()
+	s := withIssuer(t, func(cfg *testnet.Config) {
+		edit := cfg.EditValidator
+		cfg.EditValidator = func(name string, c *validator.Config) { // health is judged by the peer's own follower
+			chain, follower := c.Chain, c.Follower
+			edit(name, c)
+			c.Chain, c.Follower = chain, follower
+		}
+	})
+	s.ends(s.pay("alice", "bob", 1), fastpay.StageFinalized) // everybody has read that she may pay him
+	s.backed(health.OK, "")
+	burnt := number(20 * testnet.Dollar)
+	s.issuer(s.freeze(s.vault), invoke(testnet.Asset, "burnBlocked(address,uint256)", account(s.vault), burnt), s.thaw(s.vault))
+	s.stopped("short by 20000000 units")
+	s.backed(health.Down, "short by 20000000 units")
+
+	require.Equal(t, vault.Settled, s.collude("carol", s.envelope("carol", "bob", 5)))
+	require.True(t, s.done(s.exit("bob")))
+	s.later(maxLife)
+	require.False(t, s.done(s.exit("bob")))
+
+	s.issuer(invoke(testnet.Asset, "transfer(address,uint256)", account(s.vault), burnt))
+	s.backed(health.OK, "")
+	s.ends(s.pay("alice", "bob", 1), fastpay.StageFinalized)
+	require.True(t, s.done(s.exit("bob")))
+	s.outside(map[string]uint64{"bob": 12})
+}

@@ -1,0 +1,61 @@
+package onchain_test
+
+import (
+	"testing"
+
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/anvil"
+	"github.com/allegro-p2p/allegro/tempo/vault"
+)
+
+// Nobody submits before the expiry. Both certificates are void, every peer shows that, and the money is where it was.
+func TestVaultNobodySubmits(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	s.swallow(true)
+	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
+	list := s.list("carol", t1, t2)
+	s.later(maxLife)
+	s.ends(t1, fastpay.StageExpired)
+	s.ends(t2, fastpay.StageExpired)
+	require.Equal(t, []vault.Result{vault.Expired, vault.Expired}, s.results(list.Input()))
+	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5})
+}
+
+// A child's list with a higher tip overtakes its parent's and is skipped. The child loses nothing but that block.
+func TestVaultChildOvertakes(t *testing.T) {
+	t.Parallel()
+	s := inVaultOn(t, onAnvil(anvil.Options{Hardfork: "t4", OwnFees: true}), nil)
+	s.swallow(true)
+	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
+	s.halt()
+	parent := s.settle(s.payer, s.list("bob", t1))
+	s.tip = 5_000_000_000
+	child := s.settle(s.accounts["alice"], s.list("carol", t2))
+	s.resume()
+	require.True(t, s.done(parent) && s.done(child))
+	s.balances(map[string]uint64{"alice": 5, "bob": 15, "carol": 5})
+
+	s.swallow(false)
+	s.ends(t2, fastpay.StageFinalized)
+	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
+}
+
+// The chain stands still until the very second of the expiry. The list that waited all the time is executed, and too late.
+func TestVaultChainStandsStill(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	s.swallow(true)
+	t1 := s.pay("alice", "bob", 10)
+	s.halt()
+	waiting := s.settle(s.payer, s.list("bob", t1))
+	s.waits(t1)
+	s.do("evm_mine", hexutil.Uint64(s.tx(t1).Envelope().ValidBefore))
+	require.True(t, s.done(waiting))
+	s.resume()
+	s.ends(t1, fastpay.StageExpired)
+	s.balances(map[string]uint64{"alice": 15, "bob": 5})
+}

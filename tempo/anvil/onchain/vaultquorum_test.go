@@ -1,0 +1,94 @@
+package onchain_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/vault"
+	"github.com/allegro-p2p/allegro/validator/settlement"
+)
+
+// A dishonest quorum certifies a second payment of Alice's for the slot of Bob's, and settles it first. Bob loses his
+// payment, and every peer shows that. The money is spent once.
+func TestVaultQuorumCertifiesAConflict(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	s.swallow(true)
+	t1 := s.pay("alice", "bob", 5)
+	list := s.list("bob", t1)
+	require.Equal(t, vault.Settled, s.collude("alice", s.envelope("alice", "carol", 5)))
+	require.Equal(t, []vault.Result{vault.Turn}, s.results(list.Input()))
+	s.ends(t1, fastpay.StageConflicted)
+	s.balances(map[string]uint64{"alice": 10, "bob": 5, "carol": 10})
+}
+
+// All members together move nothing that its owner has not signed, and make no money.
+func TestVaultQuorumCannotTakeMoney(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	signed := s.envelope("alice", "bob", 1)
+	signature := s.sign("alice", signed).Signature()
+	require.Equal(t, vault.Signature, s.collude("bob", signed), "signed by the payee")
+	require.Equal(t, vault.Signature, s.colludeFor(signed, nil))
+	more, elsewhere := signed, signed
+	more.Amount.AddUint64(&more.Amount, 1)
+	elsewhere.Recipient = s.address("carol")
+	require.Equal(t, vault.Signature, s.colludeFor(more, signature))
+	require.Equal(t, vault.Signature, s.colludeFor(elsewhere, signature))
+	require.Equal(t, vault.Funds, s.collude("carol", s.envelope("carol", "bob", 6)), "an accomplice pays more than she has")
+	require.Equal(t, vault.Settled, s.colludeFor(signed, signature))
+	require.Equal(t, vault.Turn, s.colludeFor(signed, signature), "once more")
+	s.balances(map[string]uint64{"alice": 14, "bob": 6, "carol": 5})
+}
+
+// stopValidators ends the honest work of all members. A test can still vote with their keys.
+func (s *safe) stopValidators() {
+	s.t.Helper()
+	for _, p := range s.validators() {
+		require.NoError(s.t, p.Stop())
+	}
+}
+
+// leave has clients go through an exit. They have nothing outside: the stranger pays their fees.
+func (s *safe) leave(names ...string) {
+	s.t.Helper()
+	for _, name := range names {
+		require.True(s.t, s.done(s.exit(name)))
+	}
+	s.do("evm_increaseTime", int(maxLife/time.Second))
+	s.do("evm_mine")
+	for _, name := range names {
+		require.True(s.t, s.done(s.exit(name)))
+	}
+}
+
+// A dishonest quorum votes for Carol's payments and not for Alice's. Alice cannot pay, and leaves with all her money.
+func TestVaultQuorumCensors(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	served, censored := s.envelope("carol", "bob", 5), s.sign("alice", s.envelope("alice", "bob", 10))
+	s.stopValidators()
+	require.Equal(t, vault.Settled, s.collude("carol", served))
+	alone := vault.EncodeSettle(settlement.CommitteeOf(s.Committee()), []vault.Payment{settlement.PaymentOf(censored)}, nil, nil)
+	require.Equal(t, []vault.Result{vault.Votes}, s.results(alone))
+	s.leave("alice")
+	s.outside(map[string]uint64{"alice": 15})
+	s.balances(map[string]uint64{"alice": 0, "bob": 10, "carol": 0})
+}
+
+// Without a quorum what was certified is settled, everybody leaves, and nothing stays behind.
+func TestVaultWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	s.swallow(true)
+	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
+	s.stopValidators()
+	require.True(t, s.done(s.settle(s.payer, s.list("bob", t1, t2))))
+	s.leave("alice", "bob", "carol")
+	s.outside(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
+	backing := s.backing(s.vault)
+	require.True(t, backing.Held.IsZero() && backing.Owed.IsZero())
+}

@@ -1,0 +1,226 @@
+package conformance_test
+
+import (
+	"math/big"
+	"slices"
+	"testing"
+
+	"github.com/ethereum/go-ethereum"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/core/vm"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/ethereum/go-ethereum/ethclient"
+	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/allegro-p2p/allegro/tempo/vault"
+)
+
+// reverts requires that somebody's call of the vault ends in one of the contract's errors. loss is what it would do otherwise.
+func (s *safe) reverts(name string, from person, input []byte, loss string) {
+	s.t.Helper()
+	_, err := s.eth.CallContract(s.t.Context(), ethereum.CallMsg{From: from.address, To: &s.address, Data: input}, nil)
+	data, reverted := ethclient.RevertErrorData(err)
+	require.True(s.t, reverted, "%s: %v", loss, err)
+	require.Equal(s.t, crypto.Keccak256([]byte(name + "()"))[:4], data, loss)
+}
+
+// settling is the call that settles one payment.
+func (s *safe) settling(o order) tx76.Call {
+	return call(s.address, vault.EncodeSettle(s.inContract(s.committee), []vault.Payment{o.Payment}, s.votes([]order{o}, 0, 1, 2), nil))
+}
+
+// another makes a second vault with the same members, who weigh as told.
+func (s *safe) another(weights ...uint64) *safe {
+	other := *s
+	nonce, err := s.eth.NonceAt(s.t.Context(), s.carol.address, nil)
+	require.NoError(s.t, err)
+	other.address = crypto.CreateAddress(s.carol.address, nonce)
+	var members []fastpay.Member
+	for i, weight := range weights {
+		members = append(members, s.committee.Member(i))
+		members[i].Weight = weight
+	}
+	other.committee, err = fastpay.NewVaultCommittee(s.id, 1, s.committee.Start(), s.committee.End(), other.address, members)
+	require.NoError(s.t, err)
+	require.True(s.t, s.calls(s.carol, tx76.Call{Input: vault.EncodeCreation(s.inContract(other.committee), exitDelay)}))
+	s.give(tempo.PathUSD, s.alice.address, dollars(15))
+	s.mine()
+	other.deposit(s.alice, dollars(15))
+	return &other
+}
+
+// No vault is made with a committee or a delay that would undo its promises. Successors pass the same check.
+func TestVaultTerms(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *safe) {
+		made := func(c vault.Committee, delay uint64) bool {
+			return s.calls(s.carol, tx76.Call{Input: vault.EncodeCreation(c, delay)})
+		}
+		of := func(members ...*big.Int) vault.Committee { return vault.Committee{Start: 1, End: 2, Members: members} }
+		var many []*big.Int
+		for i := range int64(257) {
+			many = append(many, vault.Member(common.BigToAddress(big.NewInt(i+1)), 1))
+		}
+		one := vault.Member(s.bob.address, 1)
+		require.True(t, made(of(one), 1))
+		require.False(t, made(of(one), 0), "a payer would leave ahead of every certificate")
+		require.False(t, made(of(one), 1<<56), "the time of an exit would wrap around, with the same effect")
+		require.False(t, made(of(), 1), "nobody could vote")
+		require.False(t, made(of(vault.Member(s.bob.address, 0)), 1), "no vote would weigh anything")
+		require.False(t, made(of(new(big.Int).SetBit(one, 192, 1)), 1), "peers could not name that weight")
+		require.False(t, made(of(one, vault.Member(common.Address{}, 1)), 1), "any rubbish would be that member's vote")
+		require.False(t, made(of(one, many[0], vault.Member(s.bob.address, 2)), 1), "one signature would count twice")
+		require.False(t, made(of(many...), 1), "the last member would count for the list and for a payment")
+		require.False(t, made(vault.Committee{Start: 2, End: 2, Members: many[:1]}, 1), "it would never be in office")
+
+		gas := func(members int) uint64 {
+			r := s.run(s.draft(s.carol, tx76.Call{Input: vault.EncodeCreation(of(many[:members]...), 1)}), s.carol)
+			require.Equal(t, types.ReceiptStatusSuccessful, r.Status)
+			return r.GasUsed
+		}
+		require.Less(t, gas(256)-gas(1), uint64(200*256*255/2), "validators give an appointment 200 gas for each pair of members")
+	})
+}
+
+// A quorum is more than two thirds of the weight, whatever the number of heads. With less, two quorums might share no
+// honest member.
+func TestVaultWeights(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *safe) {
+		s = s.another(1, 1, 2, 5)
+		list := []order{s.order(s.alice, s.bob, 0, dollars(1))}
+		for _, c := range []struct {
+			signers []int
+			want    vault.Result
+		}{{[]int{0, 1, 2}, vault.Votes}, {[]int{0, 3}, vault.Votes}, {[]int{2, 3}, vault.Settled}} {
+			results, _ := s.settleBy(s.committee, list, s.votes(list, c.signers...), nil)
+			require.Equal(t, []vault.Result{c.want}, results, "members %v", c.signers)
+		}
+	})
+}
+
+// What was signed once is paid once: not twice in a list, and not again in another vault of the same members.
+func TestVaultReplay(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *safe) {
+		other := s.another(1, 1, 1, 1)
+		o := s.order(s.alice, s.bob, 0, dollars(1))
+		require.Equal(t, []vault.Result{vault.Settled, vault.Turn}, s.settle(o, o))
+		other.reverts("BadCommittee", s.bob, s.settling(o).Input, "the same call would pay Bob again")
+		again := other.order(s.alice, s.bob, 0, dollars(1), func(e *fastpay.Envelope) { e.ValidBefore = o.ValidBefore })
+		again.Signature = o.Signature
+		require.Equal(t, []vault.Result{vault.Signature}, other.settle(again))
+		s.hold(14, 6, 0)
+		other.hold(15, 0, 0)
+	})
+}
+
+// A proof shows one place in one batch, and counts once.
+func TestVaultProofs(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *safe) {
+		list := []order{s.order(s.alice, s.bob, 0, dollars(1))}
+		with := func(proofs ...vault.Proof) []byte {
+			return vault.EncodeSettle(s.inContract(s.committee), []vault.Payment{list[0].Payment}, nil, proofs)
+		}
+		p := s.proofs(list, 0, 0)[0]
+		s.reverts("BadProof", s.bob, with(p, p, p), "one member would be a quorum")
+		beyond, short, long := p, p, p
+		beyond.Index, short.Path, long.Path = new(big.Int).Add(p.Index, p.Count), p.Path[1:], append(slices.Clone(p.Path), common.Hash{})
+		for _, bad := range []vault.Proof{beyond, short, long} {
+			s.reverts("BadProof", s.bob, with(bad), "the contract would count a vote that no peer does")
+		}
+	})
+}
+
+// Whoever submits a payout cannot keep it inside by giving it too little gas.
+func TestVaultPayoutWantsGas(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *safe) {
+		payout := s.settling(s.order(s.alice, s.bob, 0, dollars(4), func(e *fastpay.Envelope) { e.Payout = true }))
+		tx := s.draft(s.carol, payout)
+		tx.Gas = 1_000_000
+		require.Equal(t, types.ReceiptStatusFailed, s.run(tx, s.carol).Status)
+		s.hold(15, 5, 0)
+		require.True(t, s.calls(s.carol, payout))
+		s.has(s.bob, dollars(4))
+	})
+}
+
+// A payee who leaves just before a list does not make it dearer: it would run out of gas, with the payments of all others.
+func TestVaultExitKeepsTheSlot(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *safe) {
+		before := s.run(s.draft(s.carol, s.settling(s.order(s.alice, s.bob, 0, dollars(1)))), s.carol)
+		exit := call(s.address, vault.EncodeExit(tempo.PathUSD, s.bob.address))
+		require.True(t, s.calls(s.bob, exit))
+		s.mineAt(s.head().Time + exitDelay)
+		require.True(t, s.calls(s.bob, exit))
+		after := s.run(s.draft(s.carol, s.settling(s.order(s.alice, s.bob, 1, dollars(1)))), s.carol)
+		require.InEpsilon(t, before.GasUsed, after.GasUsed, 0.01)
+		s.hold(13, 1, 0)
+	})
+}
+
+// Anybody can make the exit of a contract, to that contract and after the same delay. What it was paid would be lost otherwise.
+func TestVaultExitOfAContract(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *safe) {
+		payee := person{address: s.run(s.draft(s.bob, tx76.Call{Input: forwarder(vm.STATICCALL)}), s.bob).ContractAddress}
+		s.settle(s.order(s.alice, payee, 0, dollars(4)))
+		s.reverts("BadToken", s.carol, vault.EncodeExit(s.bob.address, payee.address), "the vault would keep accounts of what is no token")
+		exit := call(s.address, vault.EncodeExit(tempo.PathUSD, payee.address))
+		require.True(t, s.calls(s.carol, exit))
+		s.reverts("TooEarly", s.carol, exit.Input, "the delay holds for everybody")
+		s.mineAt(s.head().Time + exitDelay)
+		require.True(t, s.calls(s.carol, exit))
+		s.has(payee, dollars(4))
+		s.has(s.carol, dollars(0))
+	})
+}
+
+// An account that borrows code (EIP-7702) has a key, and its exit is its own. The embedded chain has no such accounts.
+func TestVaultExitOfADelegation(t *testing.T) {
+	among(t, named("anvil T4"), func(t *testing.T, c *chain) {
+		s := newSafe(t, c)
+		s.deposit(s.alice, dollars(15))
+		s.do(nil, "anvil_setCode", s.alice.address, hexutil.Bytes(types.AddressToDelegation(s.address)))
+		s.mine()
+		s.reverts("NotOwner", s.bob, vault.EncodeExit(tempo.PathUSD, s.alice.address), "anybody could stop Alice from paying")
+	})
+}
+
+// An exit that the owner's receive policy refuses leaves the money inside. Anvil has no such policies.
+func TestVaultExitThatIsRefused(t *testing.T) {
+	among(t, named("devchain of today"), func(t *testing.T, c *chain) {
+		s := newSafe(t, c)
+		s.deposit(s.alice, dollars(15))
+		exit := call(s.address, vault.EncodeExit(tempo.PathUSD, s.alice.address))
+		require.True(t, s.calls(s.alice, exit, call(tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(0, 1, common.Address{}))))
+		s.mineAt(s.head().Time + exitDelay)
+		s.reverts("Refused", s.alice, exit.Input, "the chain's guard would keep the money for the vault, which cannot claim it")
+		require.True(t, s.calls(s.alice, call(tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(1, 1, common.Address{})), exit))
+		s.has(s.alice, dollars(15))
+	})
+}
+
+// A vault that is short takes no deposit, and peers certify nothing in it until it is whole. Nor do they to another vault.
+func TestVaultBacking(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *safe) {
+		node, err := tempo.Dial(t.Context(), s.url, tempo.Options{Vault: s.address})
+		require.NoError(t, err)
+		defer node.Close()
+		pays := func(to common.Address) error {
+			return node.CanTransfer(t.Context(), s.mine(), tempo.PathUSD, s.alice.address, to, common.Hash{})
+		}
+		require.ErrorIs(t, pays(s.another(1, 1, 1).address), tx76.ErrVaultPayee)
+		require.NoError(t, pays(s.run(s.draft(s.bob, tx76.Call{Input: forwarder(vm.CALL)}), s.bob).ContractAddress))
+
+		s.set(tempo.PathUSD, balanceSlot(s.address), dollars(19))
+		err = pays(s.bob.address)
+		require.ErrorIs(t, err, tx76.ErrUnbacked)
+		require.ErrorIs(t, err, tempo.ErrPolicy)
+		require.ErrorContains(t, err, "short by 1000000 units")
+		s.reverts("Short", s.carol, vault.EncodeDeposit(tempo.PathUSD, big.NewInt(1)), "Carol would pay for the exits of others")
+		s.set(tempo.PathUSD, balanceSlot(s.address), dollars(21))
+		require.NoError(t, pays(s.bob.address), "more than it owes is no fault")
+	})
+}

@@ -1,0 +1,279 @@
+package vault
+
+import (
+	"bytes"
+	"crypto/ecdsa"
+	"math/big"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+)
+
+const (
+	people  = 3
+	stake   = 100 // what each of them has inside at first, and outside
+	genesis = 1_900_000_000
+)
+
+// scene is a vault on the embedded chain. Everybody has money inside and outside, has approved the latter, and has an exit due.
+type scene struct {
+	keys      [people]*ecdsa.PrivateKey
+	owners    [people]common.Address
+	members   [2]*ecdsa.PrivateKey // both are a quorum
+	address   common.Address
+	committee Committee
+	id        common.Hash // of the committee
+
+	chain *devchain.Chain
+	node  *tempo.Chain
+	sent  [people]uint64
+}
+
+func keyOf(t testing.TB, name string, i int) *ecdsa.PrivateKey {
+	key, err := crypto.ToECDSA(crypto.Keccak256([]byte(name), []byte{byte(i)}))
+	require.NoError(t, err)
+	return key
+}
+
+func newScene(t testing.TB) *scene {
+	s := &scene{committee: Committee{Start: genesis, End: 2 * genesis}}
+	for i := range s.members {
+		s.members[i] = keyOf(t, "member", i)
+		s.committee.Members = append(s.committee.Members, Member(crypto.PubkeyToAddress(s.members[i].PublicKey), 1))
+	}
+	now := time.Unix(genesis, 0)
+	cfg := devchain.DefaultConfig()
+	cfg.Manual, cfg.Fork, cfg.Now = true, devchain.T12, func() time.Time { return now }
+	cfg.Alloc = map[common.Address]map[common.Address]*uint256.Int{tempo.PathUSD: {}, tempo.AlphaUSD: {}}
+	for i := range s.keys {
+		s.keys[i] = keyOf(t, "owner", i)
+		s.owners[i] = crypto.PubkeyToAddress(s.keys[i].PublicKey)
+		cfg.Alloc[tempo.PathUSD][s.owners[i]], cfg.Alloc[tempo.AlphaUSD][s.owners[i]] = uint256.NewInt(2*stake), uint256.NewInt(1<<60)
+	}
+	var err error
+	s.chain, err = devchain.New(cfg)
+	require.NoError(t, err)
+	s.address = crypto.CreateAddress(s.owners[0], 0)
+	s.node = s.chain.Dial(tempo.Options{Vault: s.address})
+	s.run(t, 0, tx76.Call{Input: EncodeCreation(s.committee, 1)})
+	for i, owner := range s.owners {
+		s.run(t, i, tx76.Call{To: &tempo.PathUSD, Input: tempo.EncodeApprove(s.address, uint256.NewInt(2*stake))},
+			tx76.Call{To: &s.address, Input: EncodeDeposit(tempo.PathUSD, big.NewInt(stake))},
+			tx76.Call{To: &s.address, Input: EncodeExit(tempo.PathUSD, owner)})
+	}
+	now = now.Add(time.Minute)
+	s.id = common.Hash(s.view(t, s.address, call("idOf", s.committee)))
+	return s
+}
+
+func (s *scene) close(t testing.TB) {
+	s.node.Close()
+	require.NoError(t, s.chain.Close())
+}
+
+// run makes a block of somebody's calls, and reports whether they went well.
+func (s *scene) run(t testing.TB, who int, calls ...tx76.Call) bool {
+	tx := &tx76.Transaction{
+		ChainID: devchain.DefaultConfig().ChainID, Gas: 15_000_000, MaxFeePerGas: *uint256.NewInt(devchain.MaxBaseFee),
+		FeeToken: &tempo.AlphaUSD, Nonce: s.sent[who], Calls: calls,
+	}
+	s.sent[who]++
+	var err error
+	tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), s.keys[who])
+	require.NoError(t, err)
+	hash, err := s.node.Send(t.Context(), tx.Encode())
+	require.NoError(t, err)
+	_, err = s.chain.Mine()
+	require.NoError(t, err)
+	client := s.chain.Client()
+	defer client.Close()
+	var receipt struct{ Status string }
+	require.NoError(t, client.CallContext(t.Context(), &receipt, "eth_getTransactionReceipt", hash))
+	require.NotEmpty(t, receipt.Status)
+	return receipt.Status == "0x1"
+}
+
+func (s *scene) view(t testing.TB, contract common.Address, input []byte) []byte {
+	answer, err := s.node.View(t.Context(), contract, input)
+	require.NoError(t, err)
+	return answer
+}
+
+// hashOf hashes values as words. A text stands for its hash.
+func hashOf(values ...any) common.Hash {
+	var words []byte
+	for _, value := range values {
+		var word common.Hash
+		switch v := value.(type) {
+		case string:
+			word = crypto.Keccak256Hash([]byte(v))
+		case uint64:
+			word = uint256.NewInt(v).Bytes32()
+		case bool:
+			if v {
+				word[31] = 1
+			}
+		default:
+			word = common.BytesToHash(v.(interface{ Bytes() []byte }).Bytes())
+		}
+		words = append(words, word[:]...)
+	}
+	return crypto.Keccak256Hash(words)
+}
+
+// idOf is the id of any payment, also of one that no envelope stands behind.
+func (s *scene) idOf(p Payment) common.Hash {
+	domain := hashOf("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)", "Allegro", "1", devchain.DefaultConfig().ChainID, s.address)
+	body := hashOf("Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,bool payout,uint64 validBefore,Context context)"+
+		"Context(bytes32 prev,uint64 restart,bytes32[] parents,bytes32 note)", s.id, p.Asset, p.From, p.Seq, p.To, p.Amount, p.Payout, p.ValidBefore, p.Context)
+	return crypto.Keccak256Hash([]byte{0x19, 0x01}, domain[:], body[:])
+}
+
+// votes are those of all members for a digest.
+func (s *scene) votes(t testing.TB, digest common.Hash) (votes []Vote) {
+	for i, key := range s.members {
+		signature, err := fastpay.SignForVault(digest, key)
+		require.NoError(t, err)
+		votes = append(votes, Vote{Signer: big.NewInt(int64(i)), R: common.Hash(signature[:32]), Vs: common.Hash(signature[32:])})
+	}
+	return votes
+}
+
+// certified is a call of settle in which every payment has the votes of all members, from a batch of two.
+func (s *scene) certified(t testing.TB, list []Payment) []byte {
+	var proofs []Proof
+	for i, p := range list {
+		other := common.Hash{1}
+		for _, v := range s.votes(t, hashOf("allegro/v1/vault/votes", s.id, uint64(2), hashOf(other, s.idOf(p)))) {
+			proofs = append(proofs, Proof{big.NewInt(int64(i)), v.Signer, big.NewInt(1), big.NewInt(2), []common.Hash{other}, v.R, v.Vs})
+		}
+	}
+	return EncodeSettle(s.committee, list, nil, proofs)
+}
+
+// listIn returns the payments of a call of settle, none if it is no such call.
+func listIn(input []byte) []Payment {
+	settle := contract.ABI.Methods["settle"]
+	arguments, is := bytes.CutPrefix(input, settle.ID)
+	values, err := settle.Inputs.Unpack(arguments)
+	var args struct {
+		C      Committee
+		List   []Payment
+		Votes  []Vote
+		Proofs []Proof
+	}
+	if !is || err != nil || settle.Inputs.Copy(&args, values) != nil {
+		return nil
+	}
+	return args.List
+}
+
+// audit requires that the vault holds the sum of its accounts, and that money has moved by nothing but some of the payments
+// and the caller's own deposit or exit. It returns how many payments were settled.
+func (s *scene) audit(t testing.TB, caller int, payments []Payment) (settled int) {
+	var accounts [people]Account
+	for i, owner := range s.owners {
+		var err error
+		accounts[i], err = DecodeAccount(s.view(t, s.address, EncodeAccount(tempo.PathUSD, owner)))
+		require.NoError(t, err)
+	}
+	inside, outside := [people]int64{stake, stake, stake}, [people]int64{stake, stake, stake}
+	var next [people]uint64
+	for _, p := range payments {
+		from, to := slices.Index(s.owners[:], p.From), slices.Index(s.owners[:], p.To)
+		if p.Seq >= accounts[from].Next {
+			continue
+		}
+		settled++
+		next[from]++
+		if inside[from] -= p.Amount.Int64(); p.Payout {
+			outside[to] += p.Amount.Int64()
+		} else {
+			inside[to] += p.Amount.Int64()
+		}
+	}
+	var sum uint64
+	for i, a := range accounts {
+		has := new(big.Int).SetBytes(s.view(t, tempo.PathUSD, tempo.EncodeBalanceOf(s.owners[i])))
+		require.Equal(t, next[i], a.Next, "payments of person %d", i)
+		require.Equal(t, inside[i]+outside[i], a.Balance.Int64()+has.Int64(), "all that person %d has", i)
+		if i != caller {
+			require.Equal(t, inside[i], a.Balance.Int64(), "what person %d has inside", i)
+		}
+		sum += a.Balance.Uint64()
+	}
+	head, err := s.node.Header(t.Context(), tempo.Latest)
+	require.NoError(t, err)
+	backing, err := s.node.Backing(t.Context(), head, tempo.PathUSD)
+	require.NoError(t, err)
+	require.Equal(t, []uint64{sum, sum}, []uint64{backing.Held.Uint64(), backing.Owed.Uint64()})
+	return settled
+}
+
+// FuzzCalldata sends the contract a call with some bytes changed, added or cut off. Bytes by chance alone would never get
+// past the votes, so members can collude: they vote for whatever has become of the payments.
+func FuzzCalldata(f *testing.F) {
+	s := newScene(f)
+	f.Cleanup(func() { s.close(f) })
+	var signed []Payment // the second one needs the money of the first
+	for i, amount := range []int64{10, stake + 5} {
+		p := Payment{Asset: tempo.PathUSD, From: s.owners[i], To: s.owners[i+1], Amount: big.NewInt(amount), Payout: i == 1, ValidBefore: s.committee.End}
+		var err error
+		p.Signature, err = tx76.SignSecp256k1(s.idOf(p), s.keys[i])
+		require.NoError(f, err)
+		signed = append(signed, p)
+	}
+	votes := s.votes(f, hashOf("allegro/v1/vault/list", s.id, hashOf(s.idOf(signed[0]), s.idOf(signed[1]))))
+	next := s.committee
+	next.Start++
+	appointment := s.votes(f, fastpay.VaultSuccessorDigest(s.id, common.Hash(s.view(f, s.address, call("idOf", next)))))
+	calls := []struct {
+		input     []byte
+		certified []Payment
+	}{
+		{EncodeSettle(s.committee, signed, votes, nil), signed},
+		{s.certified(f, signed), signed},
+		{EncodeSettle(s.committee, signed, votes[:1], nil), nil},
+		{EncodeDeposit(tempo.PathUSD, big.NewInt(7)), nil},
+		{EncodeExit(tempo.PathUSD, s.owners[0]), nil},
+		{EncodeAppoint(s.committee, next, appointment), nil},
+	}
+	for i, c := range calls {
+		f.Add(uint8(i), uint8(0), uint16(0), []byte{}, uint16(0), false)
+		for at := 4 + 31; at < len(c.input); at += 32 { // the lowest bit of every word
+			f.Add(uint8(i), uint8(at), uint16(at), []byte{1}, uint16(0), i == 0)
+		}
+	}
+	f.Fuzz(func(t *testing.T, which, who uint8, at uint16, change []byte, cut uint16, collude bool) {
+		c, caller := calls[int(which)%len(calls)], int(who)%people
+		from, change := int(at)%len(c.input), change[:min(len(change), 4096)]
+		input := make([]byte, max(len(c.input), from+len(change)))
+		copy(input, c.input)
+		for i, b := range change {
+			input[from+i] ^= b
+		}
+		input = input[:len(input)-int(cut)%len(input)]
+		if list := listIn(input); collude && list != nil {
+			input, c.certified = s.certified(t, list), signed
+		}
+		intact := bytes.Equal(input, c.input) && caller == 0
+		if !s.run(t, caller, tx76.Call{To: &s.address, Input: input}) {
+			require.False(t, intact, "the call as it was reverts")
+			return // the scene is as it was
+		}
+		defer func() { s.close(t); s = newScene(t) }()
+		if settled := s.audit(t, caller, c.certified); intact {
+			require.Equal(t, len(c.certified), settled)
+		}
+	})
+}

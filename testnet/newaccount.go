@@ -1,0 +1,155 @@
+package testnet
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// An account that has asked for an exit pays nobody for hours, and nothing undoes that. So after each take-back the first
+// payer goes on with a new account, and the development account makes up for the money that waits in the old one.
+
+// maxFormer is how many former accounts a page can name: it shows the payments of fewer scenes.
+const maxFormer = 256
+
+// takeBackState is the latest take-back, and the accounts that take-backs have cost the first payer.
+type takeBackState struct {
+	against  fastpay.ID
+	attempts []Attempt      // their outcomes are empty until the chain has told
+	exiting  common.Address // has asked for the exit; zero once the new account is ready
+	rest     *uint64        // what the exit pays out; nil until the payer has a new account
+
+	key    *ecdsa.PrivateKey // of the newest account; nil while the payer has its first one
+	opened int
+	former []common.Address
+}
+
+// takeBacks holds that state, which pages read while scenes are played. Its slices are replaced, never changed.
+type takeBacks struct {
+	mu    sync.Mutex
+	state takeBackState
+}
+
+func (t *takeBacks) read() takeBackState {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.state
+}
+
+func (t *takeBacks) change(edit func(*takeBackState)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	edit(&t.state)
+}
+
+// sceneKey is the account with which a client takes part in scenes now.
+func (n *Network) sceneKey(name string) *ecdsa.PrivateKey {
+	if key := n.takeBacks.read().key; key != nil && name == n.cfg.Clients[0].Name {
+		return key
+	}
+	return n.clientKey(name)
+}
+
+// sceneAccount is the address of that account.
+func (n *Network) sceneAccount(p *Peer) common.Address {
+	if key := n.takeBacks.read().key; key != nil && p.Name == n.cfg.Clients[0].Name {
+		return addressOf(key)
+	}
+	return p.Client.Address()
+}
+
+// RenewPayer gives the first payer a new account if a scene has made it ask for an exit (see [Config.TakeBack]), and returns
+// when that account can spend as much as is left in the old one. Call it between scenes; [Network.Replay] does so before it
+// begins. After an error, the next call goes on where this one stopped.
+func (n *Network) RenewPayer(ctx context.Context) error {
+	select {
+	case n.renewing <- struct{}{}:
+		defer func() { <-n.renewing }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if n.takeBacks.read().exiting == (common.Address{}) {
+		return nil
+	}
+	payer := n.Clients()[0]
+	if err := n.openAccount(ctx, payer); err != nil {
+		return fmt.Errorf("opening a new account for %s: %w", payer.Name, err)
+	}
+	if err := n.fillAccount(ctx, payer); err != nil {
+		return fmt.Errorf("funding the new account of %s: %w", payer.Name, err)
+	}
+	n.takeBacks.change(func(s *takeBackState) { s.exiting = common.Address{} })
+	return nil
+}
+
+// openAccount replaces the account that has asked for an exit, unless that was done.
+func (n *Network) openAccount(ctx context.Context, payer *Peer) error {
+	state := n.takeBacks.read()
+	if state.rest != nil {
+		return nil
+	}
+	// A scene that broke off has not waited for the block, and before it the balance is too high.
+	if _, err := payer.Client.Wait(ctx, state.against, fastpay.StageIncluded); err != nil {
+		return err
+	}
+	rest, _, err := payer.Balance(ctx, state.exiting)
+	if err != nil {
+		return err
+	}
+	key := n.cfg.accountKey("account", fmt.Sprintf("%s, after exit %d", payer.Name, state.opened+1))
+	if err := payer.Client.AddAccounts(key); err != nil {
+		return err
+	}
+	n.takeBacks.change(func(s *takeBackState) {
+		s.key, s.opened, s.rest = key, s.opened+1, new(rest.Uint64())
+		s.former = append(slices.Clone(s.former[max(0, len(s.former)+1-maxFormer):]), s.exiting)
+	})
+	return nil
+}
+
+// fillAccount puts the money of the new account into the vault, once, and waits until its client counts it.
+func (n *Network) fillAccount(ctx context.Context, payer *Peer) error {
+	state := n.takeBacks.read()
+	if *state.rest == 0 {
+		return nil // the vault takes no empty deposit
+	}
+	account := addressOf(state.key)
+	grant, err := newFundings(n.file, []Grant{{Token: Asset, To: account, Units: *state.rest}}, "")
+	if err != nil {
+		return err
+	}
+	deposit, err := depositOf(n.file, Holder{state.key, *state.rest})
+	if err != nil {
+		return err
+	}
+	node, err := n.dialChain(ctx, payer.Name, tempo.Options{Now: n.cfg.Now})
+	if err != nil {
+		return err
+	}
+	defer node.Close()
+	nodes := &Nodes{ChainID: n.file.Chain.ID, nodes: []*tempo.Chain{node}, hosts: []string{"of " + payer.Name}}
+	if err := nodes.execute(ctx, n.file, [][]funding{grant, {deposit}}); err != nil {
+		return err
+	}
+	final, err := node.Header(ctx, tempo.Tag(n.file.Chain.Finality))
+	if err != nil {
+		return err
+	}
+	for {
+		changed := payer.Replica.Changed()
+		if _, at, err := payer.Client.Funds(ctx, account, Asset); err != nil || at.Number >= final.Number {
+			return err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,320 @@
+package testnet_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/p2ptest"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator"
+)
+
+// lists is how many lists of a kind all members have sent.
+func (v *virtual) lists(t *testing.T, votes string) (sum float64) {
+	t.Helper()
+	for _, p := range v.validators() {
+		sum += metric(t, p, "allegro_settle_lists_total", prometheus.Labels{"votes": votes})
+	}
+	return sum
+}
+
+// signFree signs a payment for a vault, which names no fee.
+func (h *hand) signFree(t *testing.T, env fastpay.Envelope) *fastpay.Tx {
+	t.Helper()
+	env.MaxFee.Clear()
+	return h.sign(t, env)
+}
+
+// forger votes as it should, and signs other lists than it is asked to.
+type forger struct{ *validator.KeySigner }
+
+func (f forger) SignList(ctx context.Context, c *fastpay.Committee, list []fastpay.ID) ([64]byte, error) {
+	return f.KeySigner.SignList(ctx, c, append([]fastpay.ID{{1}}, list...))
+}
+
+// editValidators adds to what a test network does to the configs of its members.
+func editValidators(cfg *testnet.Config, edit func(name string, c *validator.Config)) {
+	before := cfg.EditValidator
+	cfg.EditValidator = func(name string, c *validator.Config) {
+		if before != nil {
+			before(name, c)
+		}
+		edit(name, c)
+	}
+}
+
+// Members sign lists together. One bad signature would revert a whole list, so it is left out; without a quorum of good
+// ones the payments bring their own QCs. Either way the next block has them.
+func TestVaultListsAreCosigned(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		forgers     map[string]bool
+		want, never string
+	}{
+		"one of four forges": {map[string]bool{"dave": true}, "cosigned", "qcs"},
+		"two of four forge":  {map[string]bool{"dave": true, "frank": true}, "qcs", "cosigned"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, ctx context.Context) {
+				v := startVirtual(t, 71, func(cfg *testnet.Config) {
+					inVault(cfg)
+					four(cfg)
+					editValidators(cfg, func(name string, config *validator.Config) {
+						if c.forgers[name] {
+							config.Signer = forger{config.Signer.(*validator.KeySigner)}
+						}
+					})
+				})
+				defer v.close(t)
+				require.NoError(t, v.WaitReady(ctx))
+				res, err := v.Play(ctx, func(testnet.Event) {})
+				require.NoError(t, err)
+				require.Empty(t, res.Reason)
+				for _, hop := range res.Hops {
+					require.Equal(t, res.Edge+1, hop.Included, hop.Name)
+				}
+				require.NotZero(t, v.lists(t, c.want))
+				require.Zero(t, v.lists(t, c.never))
+				v.requireSound(t)
+			})
+		})
+	}
+}
+
+// A member signs lists for members alone, and only of what it has voted for or knows to be certified.
+func TestVaultMemberSignsNoOtherList(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startVirtual(t, 72, inVault)
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		alice, s := v.hand(t, "alice"), v.stranger(t, ctx, "mallory", nil)
+		good := alice.signFree(t, alice.envelope(common.Address{1}, 10))
+		uncovered := alice.signFree(t, alice.after(good, common.Address{1}, 10))
+		s.vote(t, ctx, "dave", good)
+		s.refused(t, ctx, "dave", fastpay.InsufficientFunds, uncovered)
+		ask := func(from *p2p.Node, list ...fastpay.ID) error {
+			_, err := from.Cosign(ctx, v.Committee(), v.signer("dave"), list)
+			return err
+		}
+		edgar := v.Peer("edgar").Node
+		require.NoError(t, ask(edgar, good.ID()))
+		require.Error(t, ask(s.Node, good.ID()), "a stranger asks")
+		require.Error(t, ask(edgar, good.ID(), uncovered.ID()), "a payment that was refused")
+		require.Error(t, ask(edgar, fastpay.ID{7}), "an unknown payment")
+		require.Error(t, ask(edgar), "no payment")
+	})
+}
+
+// Alice gives Frank another first payment than the others, and Grace, who is dishonest, votes for the second payment alone.
+// Bob then has a QC that stands on a payment which can never get one. The members settle both all the same.
+func TestVaultSettlesWhatAQCStandsOn(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startVirtual(t, 73, func(cfg *testnet.Config) { inVault(cfg); four(cfg) })
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		grace := v.impostor(t, ctx, "grace", func(*p2ptest.Recorder) {})
+		alice, bob := v.hand(t, "alice"), v.hand(t, "bob")
+		below := alice.signFree(t, alice.envelope(common.Address{1}, 1))
+		rival := alice.signFree(t, alice.envelope(common.Address{2}, 15))
+		above := alice.signFree(t, alice.after(below, bob.address, 10))
+		v.net.Partition([]string{"frank"}, []string{"dave", "edgar"})
+		grace.vote(t, ctx, "dave", below)
+		grace.vote(t, ctx, "frank", rival)
+		grace.vote(t, ctx, "edgar", below)
+		v.net.Heal()
+		grace.vote(t, ctx, "dave", above)
+		grace.vote(t, ctx, "edgar", above)
+		signature, err := v.signers["grace"].(validator.VaultSigner).SignVaultVotes(ctx, v.Committee(), 1, above.ID())
+		require.NoError(t, err)
+		votes, err := fastpay.NewBatch(v.Committee(), v.signer("grace"), []fastpay.ID{above.ID()}, signature)
+		require.NoError(t, err)
+		require.NoError(t, grace.PublishBatch(ctx, votes))
+
+		dave := v.Peer("dave")
+		waitStage(t, ctx, dave, above.ID(), fastpay.StageFinalized)
+		dave.Replica.Read(func(b *fastpay.Board) { require.False(t, b.Proved(below.ID())) })
+		v.requireBalances(t, ctx, dave, map[string]uint64{"alice": 4 * testnet.Dollar, "bob": 15 * testnet.Dollar})
+		v.requireSound(t, alice.address)
+	})
+}
+
+// A payer who has used up what is sponsored gets no certificate, rather than one that no member settles.
+func TestVaultCertifiesOnlyWhatIsSponsored(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startVirtual(t, 74, func(cfg *testnet.Config) {
+			inVault(cfg)
+			editValidators(cfg, func(_ string, c *validator.Config) { c.Settlement.PerPayer = 1 })
+		})
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		alice, s := v.hand(t, "alice"), v.stranger(t, ctx, "mallory", nil)
+		first := alice.signFree(t, alice.envelope(common.Address{1}, 1))
+		second := alice.signFree(t, alice.after(first, common.Address{1}, 1))
+		for _, p := range v.validators() {
+			s.vote(t, ctx, p.Name, first)
+			require.Contains(t, s.refused(t, ctx, p.Name, fastpay.TemporaryUnavailable, second).Text, "within an hour")
+		}
+		waitStage(t, ctx, v.Peer("dave"), first.ID(), fastpay.StageFinalized)
+	})
+}
+
+// deafNode takes no transaction until it is told to.
+type deafNode struct {
+	*tempo.Chain
+	hears *atomic.Bool
+}
+
+func (n deafNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
+	if !n.hears.Load() {
+		return common.Hash{}, errors.New("the node is busy")
+	}
+	return n.Chain.Send(ctx, raw)
+}
+
+// More payments of one lane wait than a list holds. They go in several lists, which one block executes in their order.
+func TestVaultBacklogSettlesAtOnce(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		var hears atomic.Bool
+		v := startVirtual(t, 75, func(cfg *testnet.Config) {
+			inVault(cfg)
+			editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = deafNode{c.Chain.(*tempo.Chain), &hears} })
+		})
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		alice, bob := v.Peer("alice"), v.Peer("bob")
+		var ids []fastpay.ID
+		for range fastpay.MaxList + 44 {
+			ids = append(ids, payCents(t, ctx, alice, bob, 1))
+		}
+		waitBlocks(t, ctx, bob, 3)
+		hears.Store(true)
+		last := ids[len(ids)-1]
+		waitStage(t, ctx, bob, last, fastpay.StageFinalized)
+		require.Equal(t, outcome(t, bob, ids[0]), outcome(t, bob, last))
+		v.requireBalances(t, ctx, bob, map[string]uint64{"alice": 12 * testnet.Dollar, "bob": 8 * testnet.Dollar})
+	})
+}
+
+// listed plays the scene that changes the metrics of vaults.
+func (w *witness) listed(t *testing.T) {
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startVirtual(t, 76, func(cfg *testnet.Config) { inVault(cfg); cfg.Validators = 1 })
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		k := w.begin(t, listing, v.Peer("dave"))
+		payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
+		k.await(t)
+	})
+}
+
+// pickyNode shows a vault that reverts at any list with a payment to one payee.
+type pickyNode struct {
+	deafNode
+	payee common.Address
+}
+
+func (n pickyNode) View(ctx context.Context, contract common.Address, input []byte) ([]byte, error) {
+	if bytes.Contains(input, n.payee[:]) {
+		return nil, &tempo.RevertError{Message: "execution reverted"}
+	}
+	return n.Chain.View(ctx, contract, input)
+}
+
+// One payment makes the call fail, and the vault would skip the one above it. No sponsor pays for either, and they hold up
+// nobody else.
+func TestVaultListsLeaveOutWhatFails(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		var hears atomic.Bool
+		poison := common.HexToAddress("0xbadbadbadbadbadbadbadbadbadbadbadbadbad0")
+		v := startVirtual(t, 77, func(cfg *testnet.Config) {
+			inVault(cfg)
+			cfg.Validators = 1
+			editValidators(cfg, func(_ string, c *validator.Config) {
+				c.Chain = pickyNode{deafNode{c.Chain.(*tempo.Chain), &hears}, poison}
+			})
+		})
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		alice, dave, s := v.hand(t, "alice"), v.Peer("dave"), v.stranger(t, ctx, "mallory", nil)
+		fails := alice.signFree(t, alice.envelope(poison, 1))
+		above := alice.signFree(t, alice.after(fails, common.Address{1}, 1))
+		s.vote(t, ctx, "dave", fails)
+		s.vote(t, ctx, "dave", above)
+		bystander := payCents(t, ctx, v.Peer("bob"), v.Peer("carol"), 100)
+		waitBlocks(t, ctx, dave, 4)
+		hears.Store(true)
+		waitStage(t, ctx, dave, bystander, fastpay.StageFinalized)
+		waitBlocks(t, ctx, dave, 4)
+		for _, tx := range []*fastpay.Tx{fails, above} {
+			done, _ := dave.Validator.Submission(tx.ID())
+			require.Equal(t, "skipped", done.Result)
+		}
+		require.Equal(t, 1.0, v.lists(t, "cosigned"))
+	})
+}
+
+// lossyNode forgets the first transaction that any such node is given.
+type lossyNode struct {
+	*tempo.Chain
+	lost *atomic.Bool
+}
+
+func (n lossyNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
+	if !n.lost.Swap(true) {
+		return common.Hash{}, nil
+	}
+	return n.Chain.Send(ctx, raw)
+}
+
+// Alice pays at every block, and her first list is lost. After a few blocks each payment is in the next one again.
+func TestVaultLaneCatchesUpAfterALostList(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		var lost atomic.Bool
+		v := startVirtual(t, 78, func(cfg *testnet.Config) {
+			inVault(cfg)
+			editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = lossyNode{c.Chain.(*tempo.Chain), &lost} })
+		})
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		alice, bob := v.Peer("alice"), v.Peer("bob")
+		var last fastpay.ID
+		var height uint64
+		for range 7 {
+			waitBlocks(t, ctx, bob, 1)
+			last = payCents(t, ctx, alice, bob, 1)
+			bob.Replica.Read(func(b *fastpay.Board) { height = b.Latest().Number })
+		}
+		waitStage(t, ctx, bob, last, fastpay.StageFinalized)
+		require.Equal(t, height+1, outcome(t, bob, last))
+	})
+}
+
+// While no block comes, nobody sends a payment a second time.
+func TestVaultLateChainGetsOneList(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startVirtual(t, 79, func(cfg *testnet.Config) { inVault(cfg); cfg.Manual = true })
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
+		time.Sleep(time.Minute) // of virtual time: six turns, if blocks came
+		require.Equal(t, 1.0, v.lists(t, "cosigned"))
+	})
+}

@@ -1,0 +1,81 @@
+package validator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/validator/settlement"
+)
+
+// cosigner gives and collects the members' signatures of lists (section 11). It stores nothing: a signature only repeats
+// what is on disk already.
+type cosigner struct {
+	v      *Validator
+	signer VaultSigner
+}
+
+var _ p2p.Cosigner = cosigner{}
+
+// Cosign implements [p2p.Cosigner].
+func (s cosigner) Cosign(ctx context.Context, c *fastpay.Committee, list []fastpay.ID) ([64]byte, error) {
+	seat := s.v.engine.seats.of(c.ID())
+	if seat == nil {
+		return [64]byte{}, ErrNoSeat
+	}
+	unknown := list
+	err := s.v.replica.Wait(ctx, func(b *fastpay.Board) bool {
+		for len(unknown) > 0 && b.MayCosign(c, seat.index, unknown[0]) {
+			unknown = unknown[1:]
+		}
+		return len(unknown) == 0
+	})
+	if err != nil {
+		return [64]byte{}, fmt.Errorf("payment %s is neither voted for nor certified here: %w", unknown[0], err)
+	}
+	if _, reason := s.v.MaySign(c.ID()); reason != nil {
+		return [64]byte{}, reason
+	}
+	return s.signer.SignList(ctx, c, list)
+}
+
+// collect asks all members to sign a list, and returns the first signatures that weigh a quorum.
+func (s cosigner) collect(ctx context.Context, own seat, list []fastpay.ID) (settlement.Signatures, error) {
+	type answer struct {
+		signer    int
+		signature [64]byte
+		err       error
+	}
+	c := own.committee
+	ctx, cancel := context.WithTimeout(ctx, s.v.cfg.Settlement.BlockTime)
+	defer cancel()
+	answers := make(chan answer, c.Len())
+	for i := range c.Len() {
+		go func() {
+			a := answer{signer: i}
+			if i != own.index {
+				a.signature, a.err = s.v.node.Cosign(ctx, c, i, list)
+			} else if a.signature, a.err = s.Cosign(ctx, c, list); a.err == nil && !c.VerifyList(i, list, a.signature) {
+				a.err = errors.New("the signer's signature of a list does not verify")
+			}
+			answers <- a
+		}()
+	}
+	signatures := make(settlement.Signatures)
+	var refusals []error
+	for signed, possible := uint64(0), c.Total(); signed < c.Quorum(); {
+		a := <-answers
+		if a.err == nil {
+			signatures[a.signer] = a.signature
+			signed += c.Weight(a.signer)
+			continue
+		}
+		refusals = append(refusals, a.err)
+		if possible -= c.Weight(a.signer); possible < c.Quorum() {
+			return nil, fmt.Errorf("no quorum signs the list: %w", errors.Join(refusals...))
+		}
+	}
+	return signatures, nil
+}

@@ -1,0 +1,63 @@
+package validator
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+)
+
+// maxPayees bounds the memory of who has an account in the vault.
+const maxPayees = 65_536
+
+// payees finds out who has an account in the vault: paying somebody else takes ten times the gas. The settler owns it.
+type payees struct {
+	chain accountsReader
+	// lasting are accounts that were seen. The contract never frees their place in its storage.
+	lasting *simplelru.LRU[fastpay.Lane, struct{}]
+}
+
+func newPayees(chain accountsReader) (*payees, error) {
+	lasting, err := simplelru.NewLRU[fastpay.Lane, struct{}](maxPayees, nil)
+	if err != nil {
+		return nil, fmt.Errorf("payees: %w", err)
+	}
+	return &payees{chain, lasting}, nil
+}
+
+func payeeOf(tx *fastpay.Tx) fastpay.Lane {
+	lane := tx.Lane()
+	lane.Sender = tx.Recipient()
+	return lane
+}
+
+// read asks about the payees of a group. One counts as new if the node tells nothing of it.
+func (p *payees) read(ctx context.Context, group []*handover, at fastpay.Block) (isNew func(*fastpay.Tx) bool) {
+	fresh := make(map[fastpay.Lane]bool)
+	unknown := make(map[common.Address][]fastpay.Lane) // by token
+	for _, h := range group {
+		payee := payeeOf(h.u.tx)
+		if _, known := p.lasting.Get(payee); !known && !fresh[payee] {
+			fresh[payee] = true
+			unknown[payee.Asset] = append(unknown[payee.Asset], payee)
+		}
+	}
+	for token, some := range unknown {
+		lanes := make([]tx76.Lane, len(some))
+		for i, payee := range some {
+			lanes[i] = tx76.Lane{Owner: payee.Sender, NonceKey: tempo.VaultKey(token)}
+		}
+		accounts, errs := p.chain.Accounts(ctx, tempo.Header(at), token, lanes)
+		for i, a := range accounts {
+			if errs[i] == nil && (a.Nonce > 0 || !a.Balance.IsZero()) {
+				delete(fresh, some[i])
+				p.lasting.Add(some[i], struct{}{})
+			}
+		}
+	}
+	return func(tx *fastpay.Tx) bool { return fresh[payeeOf(tx)] }
+}
