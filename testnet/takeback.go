@@ -91,7 +91,7 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 	}{
 		{attempt{Attempt: Attempt{How: "an ordinary transfer", Became: "it reverted: the money is not in that account"}}, fundGas,
 			tx76.Call{To: &asset, Input: tempo.EncodeTransfer(friend, uint256.NewInt(HopAmount))}},
-		{attempt{Attempt: Attempt{How: "an exit", Became: fmt.Sprintf("it pays out what is left in %s, long after the payment", time.Duration(rules.MaxLife())*time.Second)}, expected: true}, fundGas,
+		{attempt{Attempt: Attempt{How: "an exit", Became: "it pays out what is left in " + inWords(rules.MaxLife()) + ", long after the payment"}, expected: true}, fundGas,
 			tx76.Call{To: &contract, Input: vault.EncodeExit(asset, addressOf(key))}},
 		{attempt{Attempt: Attempt{How: lastHop.Name + " without what it relies on"}, expected: true, handsChild: true}, alone.Gas() + fundGas,
 			tx76.Call{To: &contract, Input: alone.Input()}},
@@ -114,6 +114,15 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 		t.sent = append(t.sent, try.attempt)
 	}
 	return nil
+}
+
+// inWords writes whole hours as people say them, and any other number of seconds as Go does.
+func inWords(seconds uint64) string {
+	d := time.Duration(seconds) * time.Second
+	if d > time.Hour && d%time.Hour == 0 {
+		return fmt.Sprintf("%d hours", d/time.Hour)
+	}
+	return d.String()
 }
 
 // askAll asks every validator to vote for a payment, and says what they answer.

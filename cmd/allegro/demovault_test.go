@@ -29,7 +29,7 @@ func TestDemoInAVault(t *testing.T) {
 		require.Len(t, doc.Attempts, 4, told)
 		for i, want := range []struct{ always, ahead string }{
 			{"an ordinary transfer: it reverted", ": the money is not in that account"},
-			{"an exit: it pays out", " what is left in 12h0m0s, long after the payment"},
+			{"an exit: it pays out", " what is left in 12 hours, long after the payment"},
 			{"T2 without what it relies on: the vault ", "skipped it, and took it when its turn came"},
 			{"a second payment in its place: all validators refused it", " (EQUIVOCATION), and the vault wants their votes"},
 		} {

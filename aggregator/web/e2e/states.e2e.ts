@@ -264,12 +264,16 @@ describe('states of the page', () => {
 
   test('every end that is none of a payment’s is shown with its reason', async () => {
     const evidence = { cause: 'unused', block: '44', block_hash: `0x${'44'.repeat(32)}`, block_time: '1900000000', chain_tx_hash: null, outflow_tx_hash: null, parent: null, claimant: null, receipt: null };
+    const executed = (cause: string) => ({ stage_evidence: { ...evidence, cause }, included_height: '44' });
     fake.payments(
       fake.payment(1, 'REJECTED', 9000, { waiting: [{ validator: 'dave', code: 'INSUFFICIENT_FUNDS', problem: 'has 5.00, needs 10.00' }] }),
-      fake.payment(2, 'EXPIRED', 8000, { stage_evidence: evidence, why: 'its time to be executed has passed' }), fake.payment(3, 'FAILED', 7000), fake.payment(4, 'CONFLICTED', 6000),
+      fake.payment(2, 'EXPIRED', 8000, { stage_evidence: evidence, why: 'its time to be executed has passed' }), fake.payment(3, 'FAILED', 7000, executed('reverted')),
+      fake.payment(4, 'CONFLICTED', 6000, executed('slot_taken')),
     );
     await open();
     for (const word of ['REJECTED', 'EXPIRED', 'FAILED', 'CONFLICTED']) await page.getByRole('cell', { name: word }).waitFor();
+    const includedIn = (stage: Stage) => page.locator(`tr[data-stage=${stage}] [data-head="Included in"]`).innerText();
+    assert.deepEqual([await includedIn('FAILED'), await includedIn('CONFLICTED')], ['44', '–'], 'the block has another transaction in the place of the second');
     await inspect(page, 'state-ends');
     await go(page, `#/payment/0x${'2'.padStart(64, '0')}`);
     await page.getByText('Its time to be executed has passed').waitFor();
@@ -423,11 +427,11 @@ describe('states of the page', () => {
     assert.equal(fake.asked.filter((route) => route === 'POST /payments/prepare').length, 1);
   });
 
-  async function payBob(): Promise<void> {
-    await open('#/pay');
-    await page.getByLabel('To', { exact: true }).fill(BOB);
-    await page.getByLabel('Amount').fill('1');
-    await page.getByRole('button', { name: 'Pay $1.00' }).click();
+  /** Orders $1 for Bob in a window that shows Pay. */
+  async function payBob(window: Page): Promise<void> {
+    await window.getByLabel('To', { exact: true }).fill(BOB);
+    await window.getByLabel('Amount').fill('1');
+    await window.getByRole('button', { name: 'Pay $1.00' }).click();
   }
 
   test('when the answer to a payment is lost, the page asks what became of it and claims nothing before', async () => {
@@ -435,7 +439,8 @@ describe('states of the page', () => {
     const id = txIdOf(honest);
     fake.answers.set('POST /payments/prepare', plan(honest));
     fake.answers.set('POST /submit-raw-tx', 'broken');
-    await payBob();
+    await open('#/pay');
+    await payBob(page);
     await page.getByText('The money may be on its way.').waitFor();
     assert.equal(await page.getByText('Nothing was paid.').count(), 0);
     assert.ok(await page.getByRole('button', { name: 'Pay $1.00' }).isDisabled());
@@ -453,7 +458,8 @@ describe('states of the page', () => {
     fake.answers.set('POST /submit-raw-tx', { body: {} });
     fake.answers.set(`GET /payments/${txIdOf(honest)}`, { body: fake.payment(1, 'CERTIFIED', 0, { tx_id: txIdOf(honest) }) });
     await page.setViewportSize({ width: 390, height: 660 });
-    await payBob();
+    await open('#/pay');
+    await payBob(page);
     await page.getByRole('status').getByText('The payment is through.').waitFor();
     await page.waitForFunction(() => {
       const heading = document.querySelector('.outcome h2')!;
@@ -466,7 +472,8 @@ describe('states of the page', () => {
     const { honest, plan } = planning();
     fake.answers.set('POST /payments/prepare', plan(honest));
     fake.answers.set('POST /submit-raw-tx', { body: {} });
-    await payBob();
+    await open('#/pay');
+    await payBob(page);
     await page.getByText('The money may be on its way.').waitFor();
   });
 
@@ -477,19 +484,14 @@ describe('states of the page', () => {
     fake.answers.set('POST /submit-raw-tx', { status: 422, body: { error: 'dave refused the payment: has 0.50, needs 1.00', code: 'INSUFFICIENT_FUNDS' } });
     const waiting = [{ validator: 'dave', code: 'INSUFFICIENT_FUNDS', problem: 'has 0.50, needs 1.00' }];
     fake.answers.set(`GET /payments/${id}`, { body: fake.payment(1, null, 10, { tx_id: id, waiting }) });
-    await payBob();
+    await open('#/pay');
+    await payBob(page);
     await page.getByText('Refused by dave.').waitFor();
     await page.getByText(/It is still on its way: do not pay again/).waitFor(); // with more money it is voted for
     fake.tell('payment', fake.payment(1, 'REJECTED', 10, { tx_id: id, waiting }));
     await page.getByRole('heading', { name: 'Not paid' }).waitFor();
   });
 
-  /** Opens Pay in a window and orders $1 for Bob there. */
-  async function payBob(window: Page): Promise<void> {
-    await window.getByLabel('To', { exact: true }).fill(BOB);
-    await window.getByLabel('Amount').fill('1');
-    await window.getByRole('button', { name: 'Pay $1.00' }).click();
-  }
   const prepared = () => fake.asked.filter((route) => route === 'POST /payments/prepare').length;
 
   test('two windows of one browser take turns with an account', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { noteHash } from '../../verifier/index.ts';
 import { giveName } from '../state/names.ts';
-import { putBlock } from '../state/store.ts';
+import { putBlock, takeBack } from '../state/store.ts';
 import { nextPage } from './filter.ts';
 import { readQuery } from './query.ts';
 
@@ -18,6 +18,12 @@ test('a number is a block if the chain has it, and may always be an invoice', ()
 test('hex is read in either case, with or without 0x', () => {
   assert.equal(readQuery('aB'.repeat(20)).screen, `#/account/0x${'ab'.repeat(20)}`);
   assert.equal(readQuery(`0X${'aB'.repeat(32)}\n`).hash, `0x${'ab'.repeat(32)}`);
+});
+
+test('the transaction of an attempt in a vault demo is found', () => {
+  const sent = `0x${'cd'.repeat(32)}`;
+  takeBack.value = { tx_id: '0x01', new_account: null, former_accounts: [], attempts: [{ how: 'an exit', tempo_tx_hash: sent, became: null, included_height: '6', ahead: true }] };
+  for (const text of [sent, '0xcdcd…cdcd']) assert.deepEqual(hits(text), ['#/block/6']);
 });
 
 test('a name is found by a part of it, names one address only, and can be removed', () => {

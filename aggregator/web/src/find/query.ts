@@ -4,7 +4,7 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { checksummed } from '../checksum.ts';
 import { short } from '../format.ts';
 import { parseRequest } from '../request/request.ts';
-import { committee, latest, nameOf, names, network, recent, tab } from '../state/store.ts';
+import { committee, latest, nameOf, names, network, recent, tab, takeBack } from '../state/store.ts';
 
 export interface Hit {
   href: string;
@@ -50,6 +50,9 @@ export function readQuery(typed: string): Query {
     if (hex === p.id || hex === p.document?.raw) screen = `#/payment/${p.id}`;
     if (!isHash && [p.id, p.document?.chain_tx_hash, p.document?.note].some(fits)) hits.set(`#/payment/${p.id}`, `Payment ${short(p.id)}, ${nameOf(p.from)} → ${nameOf(p.to)}`);
     for (const address of [p.from, p.to].filter(fits)) hits.set(`#/account/${address}`, `Account ${nameOf(address)}`);
+  }
+  for (const { tempo_tx_hash: sent, included_height: block } of takeBack.value?.attempts ?? []) {
+    if (fits(sent)) hits.set(block === null ? '#/' : `#/block/${block}`, 'An attempt to take the money back');
   }
   if (fits(committee.value?.id)) hits.set('#/network', 'The current committee');
   if (text !== '' && [network.value?.peer_id, tab.value?.peerId].includes(text)) hits.set('#/network', `Peer ${short(text)}`);

@@ -12,7 +12,7 @@ import { useReplay, type Replay } from '../timeline/motion.tsx';
 import { sceneryAt, spanOf } from '../timeline/replay.ts';
 import { Log } from './log.tsx';
 import { Pictures } from './pictures.tsx';
-import { featured, shownWith } from './rewind.ts';
+import { featured, shownWith } from './featured.ts';
 import { asked, loadRun, runProblem } from './run.ts';
 import { Scene } from './scene.tsx';
 import { sentence, type Sentence } from './sentence.ts';

@@ -5,7 +5,7 @@ import { timeOfDay } from '../format.ts';
 import { lookOf } from '../payments/stage.ts';
 import { Card } from '../shell/parts.tsx';
 import { clock, link, moneyOf, nameOf } from '../state/store.ts';
-import { featured } from './rewind.ts';
+import { featured } from './featured.ts';
 
 const MAX_LINES = 30;
 /** More lines than this at once are told as one: nobody can follow them. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Payment } from '../api/documents.ts';
 import { payment } from '../payments/payment.fixture.ts';
 import { sentence, type Words } from './sentence.ts';
 
@@ -56,6 +57,11 @@ test('missing votes are counted and named', () => {
 test('a payment that failed is told first', () => {
   const s = sentence([{ ...first, stage: 'EXPIRED' }, second], closed, words);
   assert.deepEqual([s.tone, s.text], ['bad', 'Alice’s payment to Bob did not go through.']);
+});
+
+test('why it failed is a sentence, with hashes as the page shows them', () => {
+  const document = { why: `transaction 0x${'9a'.repeat(32)} took its place on the chain` } as Payment;
+  assert.equal(sentence([{ ...first, stage: 'CONFLICTED', document }], closed, words).aside, 'Transaction 0x9a9a…9a9a took its place on the chain.');
 });
 
 test('without payments there is nothing to claim', () => {

@@ -1,5 +1,5 @@
 // The sentences beside the height. Pure: they say only what was seen.
-import { capital, list, spoken } from '../format.ts';
+import { capital, list, short, spoken } from '../format.ts';
 import { plainly } from '../pay/words.ts';
 import { judge, type BlockSeen, type Verdict } from '../payments/verdict.ts';
 import { begunAt, certified, failed, onChain, type PaymentView } from '../payments/view.ts';
@@ -32,7 +32,7 @@ export function sentence(chain: readonly PaymentView[], latest: BlockSeen | null
   if (!last) return { tone: 'plain', text: 'No payment yet.', aside: 'Make one under Pay.' };
   const { name } = words;
   const lost = chain.find(failed);
-  if (lost) return { tone: 'bad', text: `${name(lost.from)}’s payment to ${name(lost.to)} did not go through.`, aside: capital(plainly(lost.document?.why || lookOf(lost.stage).meaning, (units) => words.money(units, lost.asset))) };
+  if (lost) return { tone: 'bad', text: `${name(lost.from)}’s payment to ${name(lost.to)} did not go through.`, aside: whyLost(lost, words) };
   const waiting = chain.find((p) => !certified(p));
   if (waiting) {
     const whom = list(waiting.waiting.map((w) => capital(w.name)));
@@ -49,6 +49,12 @@ export function sentence(chain: readonly PaymentView[], latest: BlockSeen | null
     aside: ofBlock(verdict),
     worth: worthOf(last, way, words) + (took !== null && first.signedAt === null ? ' Timed from when the payment was first seen.' : ''),
   };
+}
+
+/** The aggregator's reason as a sentence. Whole hashes are on the payment's own page. */
+function whyLost(p: PaymentView, { money }: Words): string {
+  if (!p.document?.why) return lookOf(p.stage).meaning;
+  return `${capital(plainly(p.document.why, (units) => money(units, p.asset))).replace(/0x[0-9a-f]{40,}/gi, short)}.`;
 }
 
 /** The payments that passed the money on at once, up to the last one. */

@@ -4,7 +4,7 @@ import type { TargetedMouseEvent } from 'preact';
 import { PAGE } from '../api/client.ts';
 import { duration } from '../format.ts';
 import { judge, verdictTexts, type Verdict } from '../payments/verdict.ts';
-import { failed, newestFirst, sinceBegun, type PaymentView } from '../payments/view.ts';
+import { blockOf, failed, newestFirst, sinceBegun, type PaymentView } from '../payments/view.ts';
 import { lookOf, STAGES } from '../payments/stage.ts';
 import { ShieldIcon } from '../shell/icons.tsx';
 import { Card, Money, Name, StageBadge } from '../shell/parts.tsx';
@@ -29,7 +29,7 @@ const COLUMNS: Column[] = [
   { key: 'votes', head: 'Votes', sort: by((p) => p.weight) },
   { key: 'qc', head: 'Time to QC', sort: by((p) => sinceBegun(p, p.certifiedAt)?.ms ?? Infinity) },
   { key: 'height', head: 'Height at QC', sort: by((p) => p.heightAtQC ?? 0) },
-  { key: 'included', head: 'Included in', sort: by((p) => p.includedHeight ?? Infinity) },
+  { key: 'included', head: 'Included in', sort: by((p) => blockOf(p) ?? Infinity) },
   { key: 'lead', head: 'Before the block', sort: by((p) => p.lead ?? -Infinity) },
 ];
 
@@ -91,6 +91,7 @@ function HeadCell({ column }: { column: Column }) {
 
 function Row({ p, chosen }: { p: PaymentView; chosen: boolean }) {
   const verdict: Verdict = stale.value ? { kind: 'none' } : judge(p, latest.value);
+  const block = blockOf(p);
   return (
     <tr role="row" class={chosen ? 'chosen' : undefined} onClick={follow} data-id={p.id} data-stage={p.stage ?? ''}>
       <td role="cell" class="c-seen"><a href={`#/payment/${p.id}`} title={p.id}>{p.firstSeen === null ? 'earlier' : <When at={p.firstSeen} />}</a></td>
@@ -100,7 +101,7 @@ function Row({ p, chosen }: { p: PaymentView; chosen: boolean }) {
       <td role="cell" data-head="Votes">{p.weight}/{p.threshold}</td>
       <td role="cell" data-head="Time to QC"><QCAfter p={p} /></td>
       <td role="cell" data-head="Height at QC">{p.heightAtQC ?? '–'}</td>
-      <td role="cell" data-head="Included in">{p.includedHeight === null ? '–' : <a href={`#/block/${p.includedHeight}`} aria-label={`Block ${p.includedHeight}`}>{p.includedHeight}</a>}</td>
+      <td role="cell" data-head="Included in">{block === null ? '–' : <a href={`#/block/${block}`} aria-label={`Block ${block}`}>{block}</a>}</td>
       <td role="cell" data-head="Before the block">
         {verdict.kind === 'before' && duration(verdict.margin)}
         {verdict.kind === 'after' && <span class="open-text">block {verdict.block} came first</span>}

@@ -109,7 +109,7 @@ function Paying({ file }: { file: NetworkJSON }) {
               <div class="can-spend">
                 <p>{most !== null && <>{nameOf(payer.address)} can spend <Money units={most} asset={token.address} /></>}</p>
                 {most !== null && most > 0n && !fixed && <button type="button" class="quiet" onClick={() => { amount.value = tokens(most, Number(token.decimals)).replaceAll(',', ''); }}>Max</button>}
-                {mayHoldKey.value && !alone && payer.kind !== 'demo' && <Faucet to={payer.address} asset={token.address} />}
+                {HAS_AGGREGATOR && mayHoldKey.value && !alone && payer.kind !== 'demo' && <Faucet to={payer.address} asset={token.address} />}
               </div>
             )}
             <PayerChoice among={all} payer={payer} onChoose={(key) => { from.value = key; }} />
@@ -127,7 +127,7 @@ function Paying({ file }: { file: NetworkJSON }) {
               <span key={`${busy} ${price}`}>{busy ? 'Paying …' : 'Pay'} <span translate={false}>{price}</span></span>
             </button>
             <p id="why-not" class="hint why-not">{whyNot}</p>
-            {payer && <ExitHint payer={payer.address} payee={payee} />}
+            {HAS_AGGREGATOR && payer && <ExitHint payer={payer.address} payee={payee} />}
             <hr />
             <RequestField text={request.value} onText={(text) => { if (text === '') forget(); else request.value = text; }} />
           </form>

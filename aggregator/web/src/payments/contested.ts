@@ -22,7 +22,7 @@ export function waitsUntil(account: string, asset: string, all: Iterable<Payment
 const refused = (p: PaymentView) => p.waiting.some((w) => w.code === 'EQUIVOCATION');
 
 /** Whether another payment has the quorum for a payment's place. One that was made after that had expired took nothing from it. */
-function lostTo(p: PaymentView, all: readonly PaymentView[]): boolean {
+export function lostTo(p: PaymentView, all: readonly PaymentView[]): boolean {
   return all.some((other) => other.id !== p.id && other.from === p.from && other.asset === p.asset && other.seq === p.seq
     && certified(other) && other.firstSeen !== null && other.firstSeen < p.validBefore);
 }

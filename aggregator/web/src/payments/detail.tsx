@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import * as api from '../api/client.ts';
 import { capital, dateAndTime, duration, timeOfDay, tokens } from '../format.ts';
-import { shownWith } from '../live/rewind.ts';
+import { shownWith } from '../live/featured.ts';
 import { StageCell } from '../live/table.tsx';
 import { Card, Fact, Facts, Hash, Loading, Money, Name, Notice, Scroll, Title } from '../shell/parts.tsx';
 import { saveAs } from '../shell/save.ts';
@@ -18,7 +18,7 @@ import { contested } from './contested.ts';
 import { usePayment } from './known.ts';
 import { lookOf } from './stage.ts';
 import { judge, verdictTexts } from './verdict.ts';
-import { certified, chainOf, failed, onChain, sinceBegun, type PaymentView } from './view.ts';
+import { blockOf, certified, chainOf, failed, onChain, sinceBegun, type PaymentView } from './view.ts';
 import { ContestedWarning } from './warning.tsx';
 import { whose } from './worth.ts';
 
@@ -66,7 +66,7 @@ function Known({ p }: { p: PaymentView }) {
           {cites.length > 0 && <Fact name="Spent by">{cites.map((c) => <PaymentLink key={c.id} id={c.id} />)}</Fact>}
           {p.document && <Fact name="Valid before">{dateAndTime(Math.min(p.validBefore, LAST_DATE))}</Fact>}
           {p.document?.note && <Fact name="Note"><Hash value={p.document.note} label="SHA-256 of the note" /></Fact>}
-          {p.document?.chain_tx_hash && <Fact name="On the chain"><Hash value={p.document.chain_tx_hash} label="hash of the chain transaction" /> in <a href={`#/block/${p.includedHeight}`}>block {p.includedHeight}</a></Fact>}
+          {p.document?.chain_tx_hash && blockOf(p) !== null && <Fact name="On the chain"><Hash value={p.document.chain_tx_hash} label="hash of the chain transaction" /> in <a href={`#/block/${p.includedHeight}`}>block {p.includedHeight}</a></Fact>}
         </Facts>
         {p.document && <details><summary>Signed bytes (FastPayTx)</summary><Hash value={p.document.raw} label="signed bytes" full /></details>}
       </Card>

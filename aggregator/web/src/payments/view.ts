@@ -113,6 +113,11 @@ export function failed(p: PaymentView): boolean {
   return over && !executed;
 }
 
+/** The block that has its transaction, with effect or without. Null also if a block has another one in its place. */
+export function blockOf(p: PaymentView): number | null {
+  return p.evidence?.cause === 'slot_taken' || p.evidence?.cause === 'redirected' ? null : p.includedHeight;
+}
+
 /** A span in a payment's life, in milliseconds, and what it counts from: its payer's signature or, where nobody here knows that moment, the first sight of it. */
 export interface Span {
   ms: number;

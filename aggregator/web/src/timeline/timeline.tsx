@@ -79,7 +79,7 @@ export function Timeline({ scenery, replayed, kept, selected, onSelect, stale }:
             <g clip-path="url(#window)">
               <g transform={`translate(${labels} 0)`}>
                 <g ref={moving}>
-                  <Moving plan={plan} left={stopped ? (rightEdge() - span - plan.epoch) * pixelsPerMs : -Infinity} open={blocks.at(-1)?.height} selected={selected} onSelect={onSelect} stale={stale} narrow={narrow} cursor={walk.moment} />
+                  <Moving plan={plan} left={stopped ? (rightEdge() - span - plan.epoch) * pixelsPerMs : -Infinity} right={stopped ? (rightEdge() - plan.epoch) * pixelsPerMs : Infinity} open={blocks.at(-1)?.height} selected={selected} onSelect={onSelect} stale={stale} narrow={narrow} cursor={walk.moment} />
                 </g>
                 {!stopped && <line x1={inner - 1} x2={inner - 1} y1={0} y2={plan.height} class="now" />}
               </g>
@@ -118,8 +118,8 @@ function keepInSight(text: SVGTextElement, left: number, right: number): void {
 }
 
 /** Lines come before the bars, so that none is drawn across an amount. */
-function Moving({ plan, left, open, selected, onSelect, stale, narrow, cursor }: {
-  plan: Layout; /** Where the window begins, once it has stopped. */ left: number; /** The newest height. */ open: number | undefined;
+function Moving({ plan, left, right, open, selected, onSelect, stale, narrow, cursor }: {
+  plan: Layout; /** Where the window begins and ends, once it has stopped. */ left: number; right: number; /** The newest height. */ open: number | undefined;
   selected: string | null; onSelect: (id: string) => void; stale: boolean; narrow: boolean; cursor: Moment | null;
 }) {
   const last = plan.edges.find((edge) => edge.height === open);
@@ -129,7 +129,7 @@ function Moving({ plan, left, open, selected, onSelect, stale, narrow, cursor }:
       {plan.edges.map((edge) => (
         <g key={edge.height} class="edge">
           <line x1={edge.x} x2={edge.x} y1={0} y2={plan.height} />
-          <text x={edge.x + 6} y={14}>#{edge.height}</text>
+          {edge.x + 6 >= left && edge.x + 6 + `#${edge.height}`.length * LETTER < right && <text x={edge.x + 6} y={14}>#{edge.height}</text>}
         </g>
       ))}
       {plan.validators.map((row) => row.votes.map((v) => (

@@ -1,1 +1,0 @@
-import{En as e,U as t,W as n,q as r}from"./index-DMpRbYOS.js";function i({p:i}){return e(`p`,{class:`lead`,children:[e(n,{address:i.from}),` → `,e(n,{address:i.to}),` `,e(t,{units:i.amount,asset:i.asset}),` `,e(r,{stage:i.stage}),` `,e(`a`,{href:`#/payment/${i.id}`,children:`Details`})]})}export{i as t};

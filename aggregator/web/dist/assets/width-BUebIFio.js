@@ -1,1 +1,0 @@
-import{Jn as e,Xn as t}from"./index-DMpRbYOS.js";function n(n){let[r,i]=t(0);return e(()=>{let e=n.current;if(!e)return;i(e.clientWidth);let t=new ResizeObserver(()=>i(e.clientWidth));return t.observe(e),()=>t.disconnect()},[n]),r}export{n as t};

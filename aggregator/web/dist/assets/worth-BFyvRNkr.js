@@ -1,1 +1,0 @@
-import{st as e}from"./index-DMpRbYOS.js";function t({from:t,to:n}){return`It is ${e(n)}’s, whatever ${e(t)} does.`}export{t};
