@@ -21,6 +21,7 @@ type Funds struct {
 	// SpendableInAll is what several payments may move, one upon the other: each cites 8
 	// further credits.
 	SpendableInAll *big.Int
+	Exiting        bool // the owner has asked to leave its vault, so nothing is spendable
 }
 
 // Plan is where an account's next payment stands and what funds it.
@@ -85,7 +86,8 @@ func (l *Ledger) plan(lane Lane, snap *Snapshot, amount *uint256.Int, until uint
 		plan.Funds = e.fundsOf(lane, account, &s, spare)
 	}
 	if account.Exiting {
-		plan.Funds.Spendable, plan.Funds.SpendableInAll, slotErr = new(big.Int), new(big.Int), errExiting
+		plan.Funds.Spendable, plan.Funds.SpendableInAll, plan.Funds.Exiting = new(big.Int), new(big.Int), true
+		slotErr = errExiting
 	}
 	if slotErr != nil {
 		return plan, slotErr

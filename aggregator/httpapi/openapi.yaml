@@ -797,6 +797,7 @@ components:
         spendable_in_all: {$ref: '#/components/schemas/SignedDecimal', description: 'By several payments, one after the other: one can cite 8 incoming payments at most'}
         height: {$ref: '#/components/schemas/Decimal', description: 'Of the finalized block that it is read at'}
         nonce: {$ref: '#/components/schemas/Decimal', description: 'Of the account''s lane on the chain'}
+        exiting: {const: true, description: 'Only if the owner has asked to leave the vault: nothing is spendable then'}
     Received:
       type: object
       additionalProperties: false

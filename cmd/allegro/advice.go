@@ -51,7 +51,7 @@ func (a adviser) of(doc *document.Why, s *document.WhyStep) advice {
 			"Wait a moment. If a validator stays silent, its operator looks at it with allegro doctor.", show,
 		}
 	case fastpay.ReasonUnreached:
-		return a.unreached(s)
+		return a.orSettleAlone(doc, a.unreached(s))
 	case fastpay.ReasonRefused:
 		return a.refused(doc, s)
 	case fastpay.ReasonRival:
@@ -75,7 +75,7 @@ func (a adviser) of(doc *document.Why, s *document.WhyStep) advice {
 			"Look at the chain node that chain.rpc in config.toml names.", "allegro doctor" + a.home,
 		}
 	case fastpay.ReasonSettling:
-		return a.settling(doc, s)
+		return a.orSettleAlone(doc, a.settling(doc, s))
 	case fastpay.ReasonIncluded:
 		return advice{"block " + or(s.Payment.IncludedHeight, "unknown") + " has executed it, and is not final yet", "Wait for its finality.", "allegro tx show " + s.TxID + " --wait finalized" + a.home}
 	case fastpay.ReasonFinalized:
@@ -127,6 +127,18 @@ func (a adviser) unreached(s *document.WhyStep) advice {
 			strings.Join(s.About, " or "), becomes),
 		"allegro tx show " + s.TxID + " --wait " + wait + a.home,
 	}
+}
+
+// orSettleAlone adds that a certified payment in a vault needs no validator. It names the payment that was asked about, since
+// vault settle takes along what that one waits for.
+func (a adviser) orSettleAlone(doc *document.Why, out advice) advice {
+	p := doc.Steps[0].Payment
+	if a.account == (common.Address{}) || p == nil || p.Guarantee != "secured" {
+		return out
+	}
+	out.next += fmt.Sprintf(" You can also settle it without the validators, before %s: allegro qc get %s --out qc.json%s, then allegro vault settle qc.json%[3]s",
+		dateOf(p.ValidBefore), p.TxID, a.home)
+	return out
 }
 
 // notReached says which of the validators that a reason is about are not reached, and

@@ -66,11 +66,15 @@ func (p payments) balance(doc *document.Balance) error {
 	if doc.Outside != "" {
 		place, pending = "in the vault", "incoming, no payer can take it back"
 	}
+	spendable := "by the next payment"
+	if doc.Exiting {
+		spendable = "since an exit was asked for: allegro vault exit pays out, or says when it can"
+	}
 	rows := []row{
 		{"confirmed", doc.Confirmed, place},
 		{"certified in", doc.CertifiedIn, pending},
 		{"certified out", doc.CertifiedOut, "outgoing, signed and not on the chain yet"},
-		{"spendable", doc.Spendable, "by the next payment"},
+		{"spendable", doc.Spendable, spendable},
 	}
 	if severalMoveMore(doc) {
 		rows = append(rows, row{"in all", doc.SpendableInAll, fmt.Sprintf("by several payments: one can rely on %d incoming ones at most", fastpay.MaxParents)})

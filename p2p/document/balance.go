@@ -14,5 +14,6 @@ func BalanceOf(owner common.Address, asset *netfile.Asset, f *fastpay.Funds, hei
 		Schema: BalanceSchema, Account: owner.Hex(), Asset: asset.Address.String(), Symbol: asset.Symbol, Decimals: asset.Decimals,
 		Confirmed: f.Confirmed.Dec(), CertifiedIn: f.CertifiedIn.String(), CertifiedOut: f.CertifiedOut.String(),
 		Spendable: f.Spendable.String(), SpendableInAll: f.SpendableInAll.String(), Height: strconv.FormatUint(height, 10),
+		Exiting: f.Exiting,
 	}
 }

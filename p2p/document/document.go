@@ -148,6 +148,8 @@ type Balance struct {
 	Height         string `json:"height"` // of the finalized block that it is read at
 	// Outside is what the account has outside the vault that the network's money is in; left out where there is none.
 	Outside string `json:"outside,omitempty"`
+	// Exiting says that the owner has asked to leave the vault, so that nothing is spendable; left out otherwise.
+	Exiting bool `json:"exiting,omitempty"`
 }
 
 // BalanceSchema names the format of Balance.
