@@ -49,7 +49,7 @@ const (
 	forgetting   scene = "what became final long ago is dropped"
 	asking       scene = "a wallet makes more payment requests than it keeps"
 	noting       scene = "a note key is forged, and a payee has none"
-	transferring scene = "a wallet gets an ordinary transfer from its own account"
+	transferring scene = "a wallet gets an ordinary transfer from another of its accounts"
 	runningDry   scene = "sponsors have no money"
 	following    scene = "a wallet follows more accounts than peers tell of, and one of them tells rubbish"
 	vandalising  scene = "a peer sends rubbish"
@@ -116,16 +116,19 @@ func (w *witness) peaceful(t *testing.T) {
 		k.await(t)
 
 		k = w.begin(t, noting, v.Peers...)
-		for _, keeper := range []*testnet.Peer{dave, v.Peer("olivia")} {
-			_, err := alice.Node.AskNotes(ctx, keeper.Node.ID(), &p2p.NotesRequest{Keys: []p2p.NoteKey{{Account: common.Address{1}}}})
+		for forger, keeper := range map[*testnet.Peer]*testnet.Peer{alice: dave, dave: v.Peer("olivia")} { // no wallet dials an aggregator
+			_, err := forger.Node.AskNotes(ctx, keeper.Node.ID(), &p2p.NotesRequest{Keys: []p2p.NoteKey{{Account: common.Address{1}}}})
 			require.Error(t, err)
+			require.NotErrorIs(t, err, p2p.ErrNotConnected)
 		}
 		_, err := alice.Client.Pay(ctx, client.Order{To: common.Address{1}, Asset: testnet.Asset, Amount: *uint256.NewInt(1), Note: "unread"})
 		require.NoError(t, err)
 		k.await(t)
 
 		k = w.begin(t, transferring, bob)
-		v.call(t, ctx, payer, ownKey, 0, testnet.Asset, tempo.EncodeTransfer(bob.Client.Address(), uint256.NewInt(1)))
+		savings := crypto.ToECDSAUnsafe(crypto.Keccak256([]byte("savings")))
+		require.NoError(t, bob.Client.AddAccounts(savings))
+		v.call(t, ctx, payer, ownKey, 0, testnet.Asset, tempo.EncodeTransfer(crypto.PubkeyToAddress(savings.PublicKey), uint256.NewInt(1)))
 		k.await(t)
 
 		k = w.begin(t, returning, dave, alice, carol)
