@@ -76,6 +76,20 @@ describe('a visitor', () => {
     assert.equal(await page.locator('.timeline .bar').count(), 0);
   });
 
+  test('finds the run in the picture at once on coming back from another screen', async () => {
+    await comeLate(100);
+    await go(page, '#/how');
+    const held = fake.hold('GET /chain/heads'); // its answer would have the picture drawn again
+    await go(page, '#/');
+    const inSight = await page.locator('.timeline').evaluate(async (timeline) => {
+      for (let i = 0; i < 5; i++) await new Promise(requestAnimationFrame); // what an earlier drawing has asked for comes late
+      const [frame, diamond] = [timeline, timeline.querySelector('.diamond')!].map((part) => part.getBoundingClientRect());
+      return diamond!.left > frame!.left && diamond!.right < frame!.right;
+    });
+    held.answer();
+    assert.ok(inSight);
+  });
+
   test('sees a crowd as ticks, with a count per block', async () => {
     await comeLate(...Array.from({ length: 20 }, (_, n) => 3100 + 200 * n));
     assert.deepEqual(await page.locator('.tally').allTextContents(), ['10+ payments', '10 payments']);

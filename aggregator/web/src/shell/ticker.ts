@@ -1,6 +1,6 @@
 // The present moment, for what moves by itself.
 import { computed, signal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import { clock, latest, staleAfter } from '../state/store.ts';
 
 /** Whether the visitor wants things to stand still. */
@@ -28,7 +28,8 @@ export function tick(): void {
 
 /** Calls draw while the page is visible; once a second for those who want no motion. */
 export function useFrames(draw: () => void): void {
-  useEffect(() => {
+  // A later effect would let the draw of the render before run once more, and have the last word.
+  useLayoutEffect(() => {
     let frame = 0;
     let pause: ReturnType<typeof setTimeout>;
     const step = () => {

@@ -123,13 +123,14 @@ function Moving({ plan, left, right, open, selected, onSelect, stale, narrow, cu
   selected: string | null; onSelect: (id: string) => void; stale: boolean; narrow: boolean; cursor: Moment | null;
 }) {
   const last = plan.edges.find((edge) => edge.height === open);
+  const whole = ({ x, height }: Layout['edges'][number]) => x + 6 >= left && x + 6 + `#${height}`.length * LETTER < right;
   return (
     <>
       {last && <rect class="open-block" x={last.x} y={0} width={1e6} height={plan.height} />}
       {plan.edges.map((edge) => (
         <g key={edge.height} class="edge">
           <line x1={edge.x} x2={edge.x} y1={0} y2={plan.height} />
-          {edge.x + 6 >= left && edge.x + 6 + `#${edge.height}`.length * LETTER < right && <text x={edge.x + 6} y={14}>#{edge.height}</text>}
+          <text x={edge.x + 6} y={14} visibility={whole(edge) ? undefined : 'hidden'}>#{edge.height}</text>
         </g>
       ))}
       {plan.validators.map((row) => row.votes.map((v) => (
