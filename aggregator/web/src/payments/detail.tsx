@@ -97,7 +97,7 @@ function Votes({ p }: { p: PaymentView }) {
           {p.waiting.map((w) => <tr key={w.name}><th scope="row">{w.name}</th><td colSpan={3}><span class="open-text">◔ {inTokens(w.problem, p.asset)}</span></td></tr>)}
         </tbody>
       </table></Scroll>
-      {!certified(p) && <p class="hint">{waitingText(p)}</p>}
+      {!certified(p) && !failed(p) && <p class="hint">{waitingText(p)}</p>}
     </>
   );
 }

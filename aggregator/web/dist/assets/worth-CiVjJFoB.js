@@ -1,1 +1,0 @@
-import{lt as e}from"./index-BkDcM1hT.js";function t({from:t,to:n}){return`It is ${e(n)}’s, whatever ${e(t)} does.`}export{t};
