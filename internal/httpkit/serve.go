@@ -28,11 +28,13 @@ const (
 // Serve answers on a listener until ctx ends, then lets requests finish for a moment. It
 // closes the listener.
 func (k *Kit) Serve(ctx context.Context, listener net.Listener, routes *http.ServeMux) error {
+	return Run(ctx, listener, &http.Server{Handler: k.guarded(routes), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader})
+}
+
+// Run is [Kit.Serve] for any server. It sets the server's BaseContext, so that streams and requests that wait end with ctx.
+func Run(ctx context.Context, listener net.Listener, server *http.Server) error {
 	g, ctx := errgroup.WithContext(ctx)
-	server := &http.Server{
-		Handler: k.guarded(routes), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader,
-		BaseContext: func(net.Listener) context.Context { return ctx }, // streams end with it
-	}
+	server.BaseContext = func(net.Listener) context.Context { return ctx }
 	g.Go(func() error {
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 			return fmt.Errorf("http: serving on %s: %w", listener.Addr(), err)

@@ -14,6 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/aggregator"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"golang.org/x/sync/errgroup"
@@ -23,8 +24,6 @@ const (
 	// headerTimeout and metricsTimeout bound what a client that stalls can hold.
 	headerTimeout  = 5 * time.Second
 	metricsTimeout = 5 * time.Second
-	// stopTimeout is how long requests may finish when the daemon ends.
-	stopTimeout = 2 * time.Second
 	// maxRequest bounds a request's body, in bytes: the largest is a payment.
 	maxRequest = 64 << 10
 )
@@ -111,28 +110,8 @@ func closeIfOpen(l net.Listener) error {
 
 // serveOn serves until ctx ends, then lets requests finish for a moment.
 func serveOn(ctx context.Context, g *errgroup.Group, listener net.Listener, handler http.Handler) *http.Server {
-	server := &http.Server{
-		Handler: handler, ReadHeaderTimeout: headerTimeout,
-		// Requests that wait end with the daemon.
-		BaseContext: func(net.Listener) context.Context { return ctx },
-	}
-	g.Go(func() error {
-		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			return err
-		}
-		return nil
-	})
-	g.Go(func() error {
-		<-ctx.Done()
-		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
-		defer cancel()
-		if err := server.Shutdown(limited); errors.Is(err, context.DeadlineExceeded) {
-			return server.Close()
-		} else if err != nil {
-			return err
-		}
-		return nil
-	})
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: headerTimeout}
+	g.Go(func() error { return httpkit.Run(ctx, listener, server) })
 	return server
 }
 
