@@ -69,18 +69,19 @@ func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 // other, and from there to what composes them.
 func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
 	mayImport := map[string][]string{
-		"tempo/tx76": {},
-		"fastpay":    {"tempo/tx76"},
-		"tempo":      {"tempo"},
-		"p2p":        {"p2p", "fastpay", "tempo/tx76", "internal/private"},
-		"p2p/peer":   {"p2p", "fastpay", "tempo"}, // what every role is made of
-		"validator":  {"validator", "fastpay", "p2p", "tempo"},
-		"client":     {"client", "internal", "fastpay", "p2p", "tempo"},
-		"aggregator": {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
-		"internal":   {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},
-		"testnet":    {"testnet", "internal", "aggregator", "client", "fastpay", "p2p", "tempo", "validator"},
-		"cmd":        {""},
-		"docs":       {"docs", "client", "fastpay", "p2p", "tempo"}, // examples: what integrators import
+		"tempo/tx76":        {},
+		"fastpay":           {"tempo/tx76"},
+		"fastpay/vaultlist": {"fastpay", "tempo/vault"},
+		"tempo":             {"tempo"},
+		"p2p":               {"p2p", "fastpay", "tempo/tx76", "internal/private"},
+		"p2p/peer":          {"p2p", "fastpay", "tempo"}, // what every role is made of
+		"validator":         {"validator", "fastpay", "p2p", "tempo"},
+		"client":            {"client", "internal", "fastpay", "p2p", "tempo"},
+		"aggregator":        {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
+		"internal":          {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},
+		"testnet":           {"testnet", "internal", "aggregator", "client", "fastpay", "p2p", "tempo", "validator"},
+		"cmd":               {""},
+		"docs":              {"docs", "client", "fastpay", "p2p", "tempo"}, // examples: what integrators import
 	}
 	for pkg, imported := range imports(t) {
 		folder := ""

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -82,7 +82,7 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 	if err != nil {
 		return err
 	}
-	var alone settlement.List
+	var alone vaultlist.List
 	alone.Add(child, false)
 	tries := []struct {
 		attempt
@@ -96,7 +96,7 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 		{attempt{Attempt: Attempt{How: lastHop.Name + " without what it relies on"}, expected: true, handsChild: true}, alone.Gas() + fundGas,
 			tx76.Call{To: &contract, Input: alone.Input()}},
 		{attempt{Attempt: Attempt{How: "a second payment in its place", Became: refused + ", and the vault wants their votes"}, expected: true}, depositGas,
-			tx76.Call{To: &contract, Input: vault.EncodeSettle(settlement.CommitteeOf(t.committee), []vault.Payment{settlement.PaymentOf(second)}, nil, nil)}},
+			tx76.Call{To: &contract, Input: vault.EncodeSettle(vaultlist.CommitteeOf(t.committee), []vault.Payment{vaultlist.PaymentOf(second)}, nil, nil)}},
 	}
 	chain, err := t.Dial(ctx, tempo.Options{})
 	if err != nil {

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
@@ -104,7 +104,7 @@ func vaultSteps(f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][
 	if err != nil {
 		return nil, err
 	}
-	creation := vault.EncodeCreation(settlement.CommitteeOf(rules.Committees()[0]), f.Limits.MaxLifeSeconds)
+	creation := vault.EncodeCreation(vaultlist.CommitteeOf(rules.Committees()[0]), f.Limits.MaxLifeSeconds)
 	made, err := sponsoredByFaucet(f, maker, 0, vaultGas, tx76.Call{Input: creation})
 	if err != nil {
 		return nil, err

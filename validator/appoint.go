@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // A vault settles payments of those committees alone that were appointed in it. So validators hand it each succession, and
@@ -211,7 +211,7 @@ func (a *appointment) call(ctx context.Context, latest fastpay.Block) error {
 	cfg := &a.v.cfg
 	predecessor, _ := cfg.Rules.Committee(a.succession.Proposal().Predecessor()) // the rules have the succession from it
 	contract := predecessor.Vault()
-	input, gas := settlement.Appointment(predecessor, a.succession)
+	input, gas := vaultlist.Appointment(predecessor, a.succession)
 	_, err := a.chain.ViewAt(ctx, tempo.Header(latest), contract, input)
 	if err != nil {
 		return fmt.Errorf("trying appoint at block %d: %w", latest.Number, err)

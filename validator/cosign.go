@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // cosigner gives and collects the members' signatures of lists (section 11). It stores nothing: a signature only repeats
@@ -42,7 +42,7 @@ func (s cosigner) Cosign(ctx context.Context, c *fastpay.Committee, list []fastp
 }
 
 // collect asks all members to sign a list, and returns the first signatures that weigh a quorum.
-func (s cosigner) collect(ctx context.Context, own seat, list []fastpay.ID) (settlement.Signatures, error) {
+func (s cosigner) collect(ctx context.Context, own seat, list []fastpay.ID) (vaultlist.Signatures, error) {
 	type answer struct {
 		signer    int
 		signature [64]byte
@@ -63,7 +63,7 @@ func (s cosigner) collect(ctx context.Context, own seat, list []fastpay.ID) (set
 			answers <- a
 		}()
 	}
-	signatures := make(settlement.Signatures)
+	signatures := make(vaultlist.Signatures)
 	var refusals []error
 	for signed, possible := uint64(0), c.Total(); signed < c.Quorum(); {
 		a := <-answers

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -162,10 +162,10 @@ func (l *lister) fail(h *handover, result string, err error) {
 }
 
 // next makes a list of the first payments of an offer. It is nil if the first one had to be dropped.
-func (l *lister) next(ctx context.Context, o *offer, most int) *settlement.List {
+func (l *lister) next(ctx context.Context, o *offer, most int) *vaultlist.List {
 	first := o.rest[:min(most, len(o.rest))]
 	if !o.alone {
-		list := &settlement.List{Committee: o.seat.committee}
+		list := &vaultlist.List{Committee: o.seat.committee}
 		for _, h := range first {
 			if !list.AddPayment(h.u.tx, o.isNew(h.u.tx)) {
 				break
@@ -179,7 +179,7 @@ func (l *lister) next(ctx context.Context, o *offer, most int) *settlement.List 
 		logger.Debugw("payments bring their own QCs to the vault", "error", err)
 		o.alone = true
 	}
-	list := new(settlement.List)
+	list := new(vaultlist.List)
 	l.v.replica.Read(func(b *fastpay.Board) {
 		for _, h := range first {
 			if qc, held := b.QC(h.u.tx.ID()); !held || !list.Add(qc, o.isNew(h.u.tx)) {
@@ -197,7 +197,7 @@ func (l *lister) next(ctx context.Context, o *offer, most int) *settlement.List 
 
 // try asks the vault what it would make of a list, and fails the payments that it would skip: those of a frozen payer
 // would cost the highest tip again and again. It returns an error if the call reverts.
-func (l *lister) try(ctx context.Context, o *offer, list *settlement.List, in []*handover) error {
+func (l *lister) try(ctx context.Context, o *offer, list *vaultlist.List, in []*handover) error {
 	answer, err := l.chain.View(ctx, list.Committee.Vault(), list.Input())
 	if revert := new(tempo.RevertError); errors.As(err, &revert) {
 		return fmt.Errorf("the vault fails at it: %w", err)
@@ -220,7 +220,7 @@ func (l *lister) try(ctx context.Context, o *offer, list *settlement.List, in []
 }
 
 // send submits a list, notes for its payments what came of it, and reports whether the node has it.
-func (l *lister) send(ctx context.Context, o *offer, list *settlement.List, in []*handover) bool {
+func (l *lister) send(ctx context.Context, o *offer, list *vaultlist.List, in []*handover) bool {
 	payer, gas := l.v.cfg.payer(o.raise), list.Gas()
 	for payer.Raised > 0 && !l.sponsor.affords(ctx, payer.Fee(gas), o.at) {
 		payer.Raised-- // a lower tip is better than no list

@@ -3,9 +3,9 @@ package main
 import (
 	"context"
 
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/urfave/cli/v3"
@@ -29,7 +29,7 @@ func deployVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			return fail(exitUsage, "account %s makes its contract at %s, %s names %s: run this in the home whose account allegro committee new --vault was given",
 				s.owner, own, s.home.NetworkPath(), s.address)
 		}
-		creation := vault.EncodeCreation(settlement.CommitteeOf(s.rules.Committees()[0]), s.rules.MaxLife())
+		creation := vault.EncodeCreation(vaultlist.CommitteeOf(s.rules.Committees()[0]), s.rules.MaxLife())
 		hash, err := s.transact(ctx, deployGas, tx76.Call{Input: creation})
 		if err != nil {
 			return err

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/urfave/cli/v3"
 )
@@ -140,8 +140,8 @@ func (s *settling) send(ctx context.Context, order []*fastpay.QC) error {
 }
 
 // firstList makes a list of as many of the first payments as it takes.
-func (s *settling) firstList(ctx context.Context, order []*fastpay.QC) (*settlement.List, error) {
-	list := new(settlement.List)
+func (s *settling) firstList(ctx context.Context, order []*fastpay.QC) (*vaultlist.List, error) {
+	list := new(vaultlist.List)
 	for _, qc := range order {
 		payee, err := s.account(ctx, qc.Tx().Lane().Asset, qc.Tx().Recipient())
 		if err != nil {
@@ -156,7 +156,7 @@ func (s *settling) firstList(ctx context.Context, order []*fastpay.QC) (*settlem
 
 // simulate returns the payments of a list that the vault would execute now, and notes why it would not the others. A
 // transaction would skip those without a word, and pay for them.
-func (s *settling) simulate(ctx context.Context, list *settlement.List, qcs []*fastpay.QC) (good []*fastpay.QC, err error) {
+func (s *settling) simulate(ctx context.Context, list *vaultlist.List, qcs []*fastpay.QC) (good []*fastpay.QC, err error) {
 	answer, err := s.chain.View(ctx, s.address, list.Input())
 	if err != nil {
 		return nil, fmt.Errorf("asking the vault about payments of committee %s: %w", qcs[0].Committee().ID(), err)

@@ -64,11 +64,6 @@ type Chain struct {
 	Backups []string `toml:"backups" comment:"URLs of further nodes of the same chain, trusted like the own one: used in this order while that gives no answer."`
 }
 
-// Validator is what only a validator needs.
-type Validator struct {
-	Sponsor netfile.Address `toml:"sponsor" comment:"Account in keystore/ that pays the fees of what this validator puts on the chain; zeros: none."`
-}
-
 // Client is what only a client needs.
 type Client struct {
 	Account     netfile.Address `toml:"account" comment:"Account in keystore/ that pays and is paid; zeros: none."`

@@ -1,4 +1,4 @@
-package settlement
+package vaultlist
 
 import (
 	"math/big"

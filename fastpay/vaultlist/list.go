@@ -1,8 +1,8 @@
-// Package settlement makes of certified payments what the contract of a vault settles: validators do it, and whoever was
-// paid can.
-package settlement
+// Package vaultlist builds the calls that settle certified payments in a vault. Validators and payees both use it.
+package vaultlist
 
 import (
+	"cmp"
 	"maps"
 	"math/big"
 	"slices"
@@ -12,35 +12,6 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
-
-// CommitteeOf returns a committee for the contract.
-func CommitteeOf(c *fastpay.Committee) vault.Committee {
-	out := vault.Committee{Body: c.VaultBody(), Start: c.Start(), End: c.End()}
-	for i := range c.Len() {
-		m := c.Member(i)
-		out.Members = append(out.Members, vault.Member(common.Address(m.NodeKey[12:]), uint32(m.Weight)))
-	}
-	return out
-}
-
-// PaymentOf returns a payment for the contract.
-func PaymentOf(tx *fastpay.Tx) vault.Payment {
-	e := tx.Envelope()
-	return vault.Payment{
-		Asset: e.Asset, From: e.Sender, Seq: e.Seq, To: e.Recipient, Amount: e.Amount.ToBig(), Payout: e.Payout,
-		ValidBefore: e.ValidBefore, Context: e.VaultContext(), Signature: tx.Signature(),
-	}
-}
-
-// ProofOf returns a member's vote for the payment at a place of a list.
-func ProofOf(payment int, c *fastpay.Certificate) vault.Proof {
-	index, count, path, signature := c.Proof()
-	return vault.Proof{
-		Payment: big.NewInt(int64(payment)), Signer: big.NewInt(int64(c.Signer())),
-		Index: new(big.Int).SetUint64(index), Count: new(big.Int).SetUint64(count), Path: path,
-		R: common.Hash(signature[:32]), Vs: common.Hash(signature[32:]),
-	}
-}
 
 // Limits of one call of settle. Nodes take transactions of up to 131,072 bytes and 30,000,000 gas.
 const (
@@ -76,6 +47,8 @@ type List struct {
 	Committee *fastpay.Committee
 	Payments  []vault.Payment
 	Proofs    []vault.Proof
+	// MaxGas bounds the gas limit of the call; 0 selects the default. The first payment is always added.
+	MaxGas uint64
 
 	ids   []fastpay.ID
 	votes []vault.Vote
@@ -120,7 +93,7 @@ func (l *List) AddPayment(tx *fastpay.Tx, isNew bool) bool {
 	if payment.Payout {
 		next.gas, next.payout = next.gas+gasOutside, gasPayout
 	}
-	if len(l.Payments) > 0 && (len(next.ids) > fastpay.MaxList || next.Gas() > maxSettleGas || next.bytes() > maxSettleInput) {
+	if len(l.Payments) > 0 && (len(next.ids) > fastpay.MaxList || next.Gas() > cmp.Or(l.MaxGas, maxSettleGas) || next.bytes() > maxSettleInput) {
 		return false
 	}
 	*l = next
@@ -145,9 +118,4 @@ func (l *List) bytes() uint64 { return sizeSettle + uint64(l.Committee.Len())*si
 // Gas is the gas limit that the call needs.
 func (l *List) Gas() uint64 {
 	return gasSettle + uint64(l.Committee.Len())*(gasMember+gasVote) + l.gas + l.payout + l.bytes()*gasByte
-}
-
-// Input returns the calldata of settle.
-func (l *List) Input() []byte {
-	return vault.EncodeSettle(CommitteeOf(l.Committee), l.Payments, l.votes, l.Proofs)
 }
