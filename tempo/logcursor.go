@@ -110,7 +110,7 @@ func (c *logCursor) readData() {
 		c.Fail()
 		return
 	}
-	if size := len(text)/2 - 1; size == common.HashLength || size == movedSize || size == blockedSize {
+	if size := len(text)/2 - 1; size == common.HashLength || size == movedSize || size == movedSizeV2 || size == blockedSize {
 		c.log.Data = c.data[:size]
 		if !wire.Unhex(c.log.Data, text[2:]) {
 			c.Fail()

@@ -18,8 +18,11 @@ import (
 // precompile tell of others: balances, positions and what used them. A lane is then an owner in one token, whose
 // nonce key is [VaultKey]. Package vault has the contract.
 
-// movedSize is the data of a Moved log: token, amount and position.
-const movedSize = 3 * 32
+// Sizes of the data of a Moved log: token, amount and position, followed in version 2 by the fee.
+const (
+	movedSize   = 3 * 32
+	movedSizeV2 = 4 * 32
+)
 
 // vaultLane is the first byte of a vault lane's nonce key.
 const vaultLane = 0x56
@@ -41,6 +44,7 @@ func (c *Chain) vaultToken(lane tx76.Lane) (common.Address, bool) {
 var (
 	selectorVaultAccounts = selectorOf("accounts(address,address)")
 	topicMoved            = crypto.Keccak256Hash([]byte("Moved(bytes32,address,address,address,uint128,uint64)"))
+	topicMovedV2          = crypto.Keccak256Hash([]byte("Moved(bytes32,address,address,address,uint128,uint64,uint128)"))
 	topicExiting          = crypto.Keccak256Hash([]byte("Exiting(address,address,uint64)"))
 	topicAppointed        = crypto.Keccak256Hash([]byte("Appointed(bytes32,bytes32,uint64,uint64)"))
 
@@ -86,9 +90,9 @@ func (c *Chain) ExitingAt(ctx context.Context, number uint64, hash common.Hash, 
 
 // vaultMoves matches everything that moves in the vault, but for payments of others if owners are named.
 func (c *Chain) vaultMoves(owners []common.Hash) logFilter {
-	filter := logFilter{Address: []common.Address{c.opts.Vault}, Topics: [][]common.Hash{{topicMoved, topicExiting}}}
+	filter := logFilter{Address: []common.Address{c.opts.Vault}, Topics: [][]common.Hash{{topicMoved, topicMovedV2, topicExiting}}}
 	if owners != nil {
-		filter.Topics = [][]common.Hash{{topicMoved}, nil, owners}
+		filter.Topics = [][]common.Hash{{topicMoved, topicMovedV2}, nil, owners}
 	}
 	return filter
 }
@@ -100,16 +104,21 @@ type vaultMove struct {
 	token    common.Address
 	amount   uint256.Int
 	seq      uint64
+	fee      uint256.Int // debited in addition to amount; 0 in version 1
 }
 
-// parseVaultMove reads a Moved log. It reports false for any other log.
+// parseVaultMove reads a Moved log of either version of the contract. It reports false for any other log.
 func parseVaultMove(log *types.Log) (m vaultMove, ok bool) {
-	if len(log.Topics) != 4 || log.Topics[0] != topicMoved || len(log.Data) != movedSize {
+	if len(log.Topics) != 4 {
+		return m, false
+	}
+	if (log.Topics[0] != topicMoved || len(log.Data) != movedSize) && (log.Topics[0] != topicMovedV2 || len(log.Data) != movedSizeV2) {
 		return m, false
 	}
 	m = vaultMove{id: log.Topics[1], from: topicAddress(log, 2), to: topicAddress(log, 3), token: common.Address(log.Data[12:32])}
 	m.amount.SetBytes32(log.Data[32:64])
-	seq, err := DecodeUint64(log.Data[64:])
+	m.fee.SetBytes(log.Data[96:])
+	seq, err := DecodeUint64(log.Data[64:96])
 	m.seq = seq
 	return m, err == nil
 }
@@ -120,6 +129,7 @@ func (m *vaultMove) outcome(log *types.Log, block Header) tx76.Outcome {
 		Sender: m.from, NonceKey: VaultKey(m.token), Nonce: m.seq,
 		TxHash: log.TxHash, TxIndex: uint64(log.TxIndex), BlockHash: block.Hash, BlockNumber: block.Number, BlockTime: block.Time, Success: true,
 		Transfers: []tx76.MemoTransfer{{Token: m.token, From: m.from, To: m.to, Amount: m.amount, Memo: m.id}}, Plain: 1,
+		VaultFee: m.fee,
 	}
 }
 
@@ -140,7 +150,9 @@ func (b *block) takeMove(log *types.Log, touched *touches) error {
 		b.leaving = append(b.leaving, m.from) // a payout too, which costs a question
 	}
 	t := Transfer{Token: m.token, From: m.from, To: m.to, Amount: m.amount}
-	touched.sent(&t) // the zero address has no account
+	debit := t
+	debit.Amount.Add(&m.amount, &m.fee)
+	touched.sent(&debit) // the zero address has no account
 	touched.received(&t)
 	return nil
 }

@@ -19,6 +19,12 @@ func CommitteeOf(c *fastpay.Committee) vault.Committee {
 	return out
 }
 
+// Address returns the address of the version 2 vault with the given first committee and exit delay in seconds. The result
+// does not depend on the vault address that first names.
+func Address(first *fastpay.Committee, delay uint64) common.Address {
+	return vault.Address(CommitteeOf(first), delay)
+}
+
 // PaymentOf returns a payment for the contract.
 func PaymentOf(tx *fastpay.Tx) vault.Payment {
 	e := tx.Envelope()

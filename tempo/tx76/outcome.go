@@ -54,6 +54,9 @@ type Outcome struct {
 	// (token, from, to, amount), one for one. A payment is settled only if
 	// each of its Transfers has its plain log beside it.
 	Plain int
+	// VaultFee is the fee that a vault has debited from the sender in addition to the amount in Transfers. It is 0 for
+	// ordinary accounts.
+	VaultFee uint256.Int
 
 	// Blocked are the transfers that did not reach their payee. They are in no other field.
 	Blocked []Blocked

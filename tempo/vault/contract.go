@@ -1,36 +1,13 @@
 package vault
 
 import (
-	_ "embed"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/big"
 
-	"github.com/ethereum/go-ethereum/accounts/abi"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
-	"github.com/ethereum/go-ethereum/crypto"
 )
-
-//go:embed Vault.json
-var artifact []byte
-
-// contract is what the compiler made of the source.
-var contract = func() (c struct {
-	ABI      abi.ABI       `json:"abi"`
-	Creation hexutil.Bytes `json:"creation"`
-	Code     hexutil.Bytes `json:"code"`
-}) {
-	if err := json.Unmarshal(artifact, &c); err != nil {
-		panic("vault: Vault.json: " + err.Error()) // its test reads it
-	}
-	return c
-}()
-
-// CodeHash is the hash of the code of every vault.
-func CodeHash() common.Hash { return crypto.Keccak256Hash(contract.Code) }
 
 // Payment is what a payer signs for the contract, with the signature.
 type Payment struct {
@@ -39,6 +16,7 @@ type Payment struct {
 	Seq         uint64
 	To          common.Address
 	Amount      *big.Int // below 2^128
+	Fee         *big.Int // debited in addition to Amount and paid to the caller of settle; nil is 0. Version 1 has no fees.
 	Payout      bool     // to the payee's own account, outside
 	ValidBefore uint64
 	Context     common.Hash // of what only peers look at
@@ -105,31 +83,26 @@ type Account struct {
 	Exit    uint64 // when the rest may leave; 0 if nobody has asked for it
 }
 
-// call returns the calldata of a method. Its arguments are of this package.
-func call(method string, args ...any) []byte {
-	input, err := contract.ABI.Pack(method, args...)
-	if err != nil {
-		panic("vault: " + method + ": " + err.Error())
-	}
-	return input
-}
+// call returns the calldata of a method that is the same in all versions.
+func call(method string, args ...any) []byte { return V1.call(method, args...) }
 
-// EncodeCreation returns the code that makes a vault, whose exits take so many seconds.
-func EncodeCreation(first Committee, delay uint64) []byte {
-	return append(append([]byte(nil), contract.Creation...), call("", first, delay)...)
-}
+// CodeHash returns the hash of the code of a version 1 vault.
+func CodeHash() common.Hash { return V1.CodeHash() }
+
+// EncodeCreation returns the creation code of a version 1 vault whose exits take delay seconds.
+func EncodeCreation(first Committee, delay uint64) []byte { return V1.EncodeCreation(first, delay) }
 
 // EncodeDeposit returns the calldata of deposit.
 func EncodeDeposit(asset common.Address, amount *big.Int) []byte {
 	return call("deposit", asset, amount)
 }
 
-// EncodeExit returns the calldata of exit, which asks for it or carries it out.
-func EncodeExit(asset, owner common.Address) []byte { return call("exit", asset, owner) }
+// EncodeExit returns the calldata of exit in version 1, which requests an exit or completes a pending one.
+func EncodeExit(asset, owner common.Address) []byte { return V1.call("exit", asset, owner) }
 
-// EncodeSettle returns the calldata of settle. votes are for the whole list, proofs for single payments.
+// EncodeSettle is [Version.EncodeSettle] for version 1.
 func EncodeSettle(c Committee, list []Payment, votes []Vote, proofs []Proof) []byte {
-	return call("settle", c, list, votes, proofs)
+	return V1.EncodeSettle(c, list, votes, proofs)
 }
 
 // EncodeAppoint returns the calldata of appoint.
@@ -182,35 +155,42 @@ func DecodeDelay(result []byte) (delay uint64, err error) {
 }
 
 func decode(method string, result []byte, into any) error {
-	if err := contract.ABI.UnpackIntoInterface(into, method, result); err != nil {
+	if err := v1.ABI.UnpackIntoInterface(into, method, result); err != nil {
 		return fmt.Errorf("vault: answer of %s: %w", method, err)
 	}
 	return nil
 }
 
-// Moved is money that moved in a vault: from the zero address is a deposit, to it has left. ID is zero but for payments.
-// One that is paid out reaches its payee first, and leaves then.
+// Moved is a change of balances in a vault: From loses Amount + Fee, and To gains Amount. From is zero for a deposit and
+// for fees that are credited inside; To is zero for money that leaves. ID, Seq and Fee are zero except for payments. A
+// payout is logged as a payment to its payee, followed by a withdrawal.
 type Moved struct {
 	ID       common.Hash
 	From, To common.Address
 	Asset    common.Address
 	Amount   *big.Int
 	Seq      uint64
+	Fee      *big.Int // never nil; 0 in version 1
 }
 
-// First topics of a vault's events.
+// First topics of a vault's events. Only Moved differs between versions.
 var (
-	TopicMoved     = contract.ABI.Events["Moved"].ID
-	TopicExiting   = contract.ABI.Events["Exiting"].ID
-	TopicAppointed = contract.ABI.Events["Appointed"].ID
+	TopicMoved     = v1.ABI.Events["Moved"].ID
+	TopicMovedV2   = v2.ABI.Events["Moved"].ID
+	TopicExiting   = v1.ABI.Events["Exiting"].ID
+	TopicAppointed = v1.ABI.Events["Appointed"].ID
 )
 
 var errForeignLog = errors.New("vault: not such a log")
 
-// ParseMoved reads a Moved log.
+// ParseMoved reads a Moved log of any version.
 func ParseMoved(log *types.Log) (m Moved, err error) {
-	if len(log.Topics) != 4 || log.Topics[0] != TopicMoved {
+	if len(log.Topics) != 4 || log.Topics[0] != TopicMoved && log.Topics[0] != TopicMovedV2 {
 		return m, errForeignLog
+	}
+	contract := v2
+	if log.Topics[0] == TopicMoved {
+		contract, m.Fee = v1, new(big.Int)
 	}
 	if err := contract.ABI.UnpackIntoInterface(&m, "Moved", log.Data); err != nil {
 		return m, fmt.Errorf("vault: Moved: %w", err)

@@ -163,7 +163,7 @@ func (s *scene) certified(t testing.TB, list []Payment) []byte {
 
 // listIn returns the payments of a call of settle, none if it is no such call.
 func listIn(input []byte) []Payment {
-	settle := contract.ABI.Methods["settle"]
+	settle := v1.ABI.Methods["settle"]
 	arguments, is := bytes.CutPrefix(input, settle.ID)
 	values, err := settle.Inputs.Unpack(arguments)
 	var args struct {

@@ -15,15 +15,17 @@ func TestCodeIsThatOfTheSource(t *testing.T) {
 		}
 		t.Skipf("skipped: %v: run npm ci in tempo/vault/solc", err)
 	}
-	want, err := compile(compiler)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile(artifact)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(got) != string(want) {
-		t.Error("Vault.json is not what the compiler makes of Vault.sol: run go generate in tempo/vault")
+	for _, contract := range contracts {
+		want, err := compile(compiler, contract)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := os.ReadFile(contract + ".json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if string(got) != string(want) {
+			t.Errorf("%[1]s.json is not what the compiler makes of %[1]s.sol: run go generate in tempo/vault", contract)
+		}
 	}
 }

@@ -1,5 +1,5 @@
-// Command compile makes Vault.json of Vault.sol, in the working directory: run it by go generate in tempo/vault,
-// after npm ci in its folder solc.
+// Command compile builds the JSON artifact of each version of the contract from its source in the working directory.
+// Run it with go generate in tempo/vault, after npm ci in its folder solc.
 package main
 
 import (
@@ -11,25 +11,25 @@ import (
 	"strings"
 )
 
-const (
-	source   = "Vault.sol"
-	contract = "Vault"
-	artifact = "Vault.json"
-)
+// contracts names the versions. Each has a source NAME.sol and an artifact NAME.json.
+var contracts = []string{"Vault", "VaultV2"}
 
 func main() {
-	text, err := compile("solc/node_modules/.bin/solcjs")
-	if err == nil {
-		err = os.WriteFile(artifact, text, 0o644)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "compile:", err)
-		os.Exit(1)
+	for _, contract := range contracts {
+		text, err := compile("solc/node_modules/.bin/solcjs", contract)
+		if err == nil {
+			err = os.WriteFile(contract+".json", text, 0o644)
+		}
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "compile:", err)
+			os.Exit(1)
+		}
 	}
 }
 
-// compile returns the contract's ABI and code, as the compiler at a path makes them.
-func compile(compiler string) ([]byte, error) {
+// compile returns a contract's ABI and code, as built by the compiler at the given path.
+func compile(compiler, contract string) ([]byte, error) {
+	source := contract + ".sol"
 	text, err := os.ReadFile(source)
 	if err != nil {
 		return nil, err
