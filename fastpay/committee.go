@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"fmt"
-	"io"
 
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
 )
 
@@ -64,33 +62,6 @@ type committeeBody struct {
 	Terms    *terms `rlp:"optional"` // nil for the usual ones
 }
 
-// terms are what payments of some committees have: gas of their own, or a vault. Their RLP is that of the one which
-// is there.
-type terms struct {
-	gas   Gas
-	vault common.Address // zero: there is none
-}
-
-// EncodeRLP implements [rlp.Encoder].
-func (t *terms) EncodeRLP(w io.Writer) error {
-	if t.vault != (common.Address{}) {
-		return rlp.Encode(w, t.vault)
-	}
-	return rlp.Encode(w, &t.gas)
-}
-
-// DecodeRLP implements [rlp.Decoder].
-func (t *terms) DecodeRLP(s *rlp.Stream) error {
-	kind, _, err := s.Kind()
-	switch {
-	case err != nil:
-		return err
-	case kind == rlp.List:
-		return s.Decode(&t.gas)
-	}
-	return s.Decode(&t.vault)
-}
-
 // NewCommittee checks and builds a committee. Members must ascend strictly by
 // key. For a [VaultLane] there is [NewVaultCommittee].
 func NewCommittee(chainID, epoch, start, end uint64, kind LaneKind, members []Member) (*Committee, error) {
@@ -135,52 +106,6 @@ func newCommittee(chainID, epoch, start, end uint64, kind LaneKind, members []Me
 	}
 	c.quorum = QuorumOf(c.total)
 	return c, nil
-}
-
-// WithGas returns a committee with the same members and times whose payments have other gas than the
-// usual, a tip of 0 and a limit of [PaymentGas]. It has another id.
-func (c *Committee) WithGas(g Gas) (*Committee, error) {
-	switch {
-	case g.Limit < PaymentGas || g.Limit > maxGas:
-		return nil, fmt.Errorf("committee: gas limit %d: between %d and %d are possible", g.Limit, PaymentGas, maxGas)
-	case g.Tip.BitLen() > 128:
-		return nil, fmt.Errorf("committee: the tip has more than 16 bytes")
-	case c.body.LaneKind != PaymentLane && g != usualGas:
-		return nil, fmt.Errorf("committee: only payments of a payment lane have gas of their own")
-	}
-	with := *c
-	with.body.Terms = &terms{gas: g}
-	if g == usualGas {
-		with.body.Terms = nil
-	}
-	with.id = H(tagCommittee, encode(&with.body))
-	return &with, nil
-}
-
-// committee checks and builds the committee that came in its RLP form.
-func (b *committeeBody) committee() (*Committee, error) {
-	if b.LaneKind == VaultLane {
-		if b.Terms == nil {
-			return nil, fmt.Errorf("committee: it names no vault")
-		}
-		return NewVaultCommittee(b.ChainID, b.Epoch, b.Start, b.End, b.Terms.vault, b.Members)
-	}
-	c, err := NewCommittee(b.ChainID, b.Epoch, b.Start, b.End, b.LaneKind, b.Members)
-	if err != nil || b.Terms == nil {
-		return c, err
-	}
-	if c, err = c.WithGas(b.Terms.gas); err == nil && (c.body.Terms == nil || b.Terms.vault != common.Address{}) {
-		return nil, fmt.Errorf("committee: it names the gas that payments have anyway, or a vault that they are not in")
-	}
-	return c, err
-}
-
-// Gas is what the chain transactions of the committee's payments have.
-func (c *Committee) Gas() Gas {
-	if c.body.Terms == nil || c.inVault() {
-		return usualGas
-	}
-	return c.body.Terms.gas
 }
 
 // QuorumOf is the weight that more than two thirds of total need:

@@ -31,6 +31,7 @@ type Envelope struct {
 	Restart     uint64      // generation: 0, or the time of the restart that opened it
 	Note        common.Hash // [NoteHash] of the payer's text
 	Payout      bool        `rlp:"optional"` // to the payee's own account, out of the vault that the money is in
+	Fee         uint256.Int `rlp:"optional"` // debited in addition to Amount; see [Fees]
 }
 
 // NoteHash is a note as a payment carries it: its SHA-256, or zeros for an empty one.
@@ -61,8 +62,8 @@ func ParseEnvelope(raw []byte) (Envelope, error) {
 }
 
 // maxEnvelope is the most bytes that a valid envelope takes: eight parents of 33 bytes,
-// 277 for the other fields, and the headers of two lists.
-const maxEnvelope = 560
+// 294 for the other fields, and the headers of two lists.
+const maxEnvelope = 577
 
 // appendTo appends the envelope's RLP.
 func (e *Envelope) appendTo(dst []byte) []byte {
@@ -85,6 +86,11 @@ func (e *Envelope) appendTo(dst []byte) []byte {
 	b = appendString(b, e.Note[:])
 	if e.Payout {
 		b = append(b, 1)
+	} else if !e.Fee.IsZero() {
+		b = rlp.AppendUint64(b, 0)
+	}
+	if !e.Fee.IsZero() {
+		b = appendUint256(b, &e.Fee)
 	}
 	return append(appendList(dst, len(b)), b...)
 }
@@ -116,8 +122,21 @@ func (e *Envelope) decode(raw []byte) error {
 	e.ValidBefore = r.uint()
 	e.Restart = r.uint()
 	r.fixed(e.Note[:])
-	if e.Payout = r.more(); e.Payout && r.uint() != 1 {
-		return errors.New("payout is 1 or left out")
+	if !r.more() {
+		return r.end()
+	}
+	payout, hasFee := r.uint(), r.more()
+	if hasFee {
+		r.uint256(&e.Fee)
+	}
+	e.Payout = payout == 1
+	switch {
+	case r.err != nil:
+		return r.err
+	case payout > 1 || payout == 0 && !hasFee:
+		return errors.New("payout is 1 or left out, or 0 before a fee")
+	case hasFee && e.Fee.IsZero():
+		return errors.New("a fee of 0 must be left out")
 	}
 	return r.end()
 }
@@ -130,12 +149,16 @@ func (e *Envelope) Lane() Lane { return Lane{e.ChainID, e.Asset, e.Sender} }
 // its memo names the tx id, so that one signature binds both.
 func (e *Envelope) Transaction(c *Committee) *tx76.Transaction {
 	asset, gas := e.Asset, c.Gas()
+	calls := []tx76.Call{{To: &asset, Input: transferWithMemo(e.Recipient, e.Amount, e.ID())}}
+	if !e.Fee.IsZero() {
+		calls = append(calls, tx76.Call{To: &asset, Input: e.feeTransfer(c)})
+	}
 	return &tx76.Transaction{
 		ChainID:              e.ChainID,
 		MaxPriorityFeePerGas: gas.Tip,
 		MaxFeePerGas:         e.MaxFee,
 		Gas:                  gas.Limit,
-		Calls:                []tx76.Call{{To: &asset, Input: transferWithMemo(e.Recipient, e.Amount, e.ID())}},
+		Calls:                calls,
 		NonceKey:             e.Lane().NonceKey(c),
 		Nonce:                e.Seq,
 		ValidBefore:          e.ValidBefore,
@@ -144,7 +167,7 @@ func (e *Envelope) Transaction(c *Committee) *tx76.Transaction {
 }
 
 // signHash is the sign hash of [Envelope.Transaction], whose tx id the caller knows. Every
-// payment is hashed at every peer, so the one form that a payment can have is written out here.
+// payment is hashed at every peer, so the encoding is written out here.
 func (e *Envelope) signHash(id ID, c *Committee) common.Hash {
 	if c.inVault() {
 		return id
@@ -156,10 +179,19 @@ func (e *Envelope) signHash(id ID, c *Committee) common.Hash {
 	b = appendUint256(b, &e.MaxFee)
 	b = rlp.AppendUint64(b, gas.Limit)
 	const call = 1 + 20 + 1 + 2 + 100 // the token, no value, and the transfer
-	b = append(b, 0xf8, call+2, 0xf8, call)
+	const feeCall = 1 + 20 + 1 + 2 + 68
+	calls := byte(call + 2)
+	if !e.Fee.IsZero() {
+		calls += feeCall + 2
+	}
+	b = append(b, 0xf8, calls, 0xf8, call)
 	b = appendString(b, e.Asset[:])
 	b = append(b, 0x80, 0xb8, 100)
 	b = appendTransferWithMemo(b, e.Recipient, &e.Amount, id)
+	if !e.Fee.IsZero() {
+		b = appendString(append(b, 0xf8, feeCall), e.Asset[:])
+		b = appendString(append(b, 0x80), e.feeTransfer(c))
+	}
 	b = append(b, 0xc0) // no access list
 	b = appendUint256(b, &nonceKey)
 	b = rlp.AppendUint64(b, e.Seq)
@@ -192,6 +224,7 @@ var (
 
 // check applies the rules of form that hold on every network.
 func (e *Envelope) check(c *Committee) error {
+	debit := e.Debit()
 	switch {
 	case e.ChainID != c.ChainID():
 		return refuse(WrongChain, "payment is for chain %d, this network settles on chain %d", e.ChainID, c.ChainID())
@@ -201,6 +234,10 @@ func (e *Envelope) check(c *Committee) error {
 		return invalid("amount is 0")
 	case e.Amount.BitLen() > 128:
 		return invalid("amount has more than 16 bytes")
+	case e.Fee.BitLen() > 128 || debit.BitLen() > 128:
+		return invalid("amount plus fee has more than 16 bytes")
+	case !e.Fee.IsZero() && !c.carriesFees():
+		return invalid("fee is %s: payments of this committee cannot carry a fee", e.Fee.Dec())
 	case e.MaxFee.BitLen() > 128:
 		return invalid("max_fee has more than 16 bytes")
 	case c.inVault() && !e.MaxFee.IsZero():
@@ -211,14 +248,8 @@ func (e *Envelope) check(c *Committee) error {
 		return invalid("the money is in no vault that it could leave")
 	case e.ValidBefore == 0:
 		return invalid("valid_before is 0: a payment needs an expiry")
-	case e.Recipient == (common.Address{}):
-		return invalid("recipient is the zero address")
 	case e.Recipient == e.Sender && !e.Payout: // who pays out to itself takes money out of the vault
 		return invalid("recipient %s is the sender", e.Recipient)
-	case bytes.HasPrefix(e.Recipient[:], tip20Prefix):
-		return invalid("recipient %s is a token", e.Recipient)
-	case bytes.Equal(e.Recipient[4:14], virtualInfix):
-		return invalid("recipient %s is a virtual address, which credits another account", e.Recipient)
 	case len(e.Parents) > MaxParents:
 		return invalid("%d parents: at most %d can be cited", len(e.Parents), MaxParents)
 	}
@@ -226,6 +257,19 @@ func (e *Envelope) check(c *Committee) error {
 		if e.Parents[i-1].Cmp(e.Parents[i]) >= 0 {
 			return invalid("parents do not ascend strictly at %d", i)
 		}
+	}
+	return checkRecipient(e.Recipient)
+}
+
+// checkRecipient returns an error if the chain never credits an address.
+func checkRecipient(to common.Address) error {
+	switch {
+	case to == (common.Address{}):
+		return invalid("recipient is the zero address")
+	case bytes.HasPrefix(to[:], tip20Prefix):
+		return invalid("recipient %s is a token", to)
+	case bytes.Equal(to[4:14], virtualInfix):
+		return invalid("recipient %s is a virtual address, which credits another account", to)
 	}
 	return nil
 }

@@ -166,6 +166,9 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if err := e.checkPolicy(tx); err != nil {
 		return nil, err
 	}
+	if err := l.checkFee(tx, snap); err != nil {
+		return nil, err
+	}
 	return &Promise{Tx: tx, Height: snap.block.Number}, nil
 }
 
@@ -359,7 +362,7 @@ func (e *evaluation) anticipate(tx *Tx) error {
 }
 
 // checkFunds is rule 7 and the part of rule 6 that concerns credits: avail
-// covers the amount.
+// covers the amount and the fee.
 func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *standing, account Account, now uint64) error {
 	s := standing{}
 	if below != nil {
@@ -390,8 +393,8 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *standing, acco
 			return refuse(TemporaryUnavailable, "payment lives until %d, its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(p.id), expiry)
 		}
 	}
-	if !s.covers(&account.Balance, &tx.env.Amount) {
-		return e.tooLittle(&s, account, &tx.env.Amount)
+	if debit := tx.Debit(); !s.covers(&account.Balance, &debit) {
+		return e.tooLittle(&s, account, &debit)
 	}
 	return nil
 }
@@ -423,9 +426,18 @@ func checkParent(tx *Tx, id ID, q *record, state creditState) error {
 }
 
 // policy reads from the snapshot whether the token and the recipient let the sender
-// pay, or notes that it is needed.
+// pay the amount and the fee, or notes that it is needed.
 func (e *evaluation) policy(tx *Tx) (refusal error, known bool) {
-	t := Transfer{tx.env.Asset, tx.env.Sender, tx.env.Recipient}
+	refusal, known = e.transferPolicy(Transfer{tx.env.Asset, tx.env.Sender, tx.env.Recipient})
+	feeRefusal, feeKnown := e.feePolicy(tx)
+	if refusal == nil {
+		refusal = feeRefusal
+	}
+	return refusal, known && feeKnown
+}
+
+// transferPolicy does that for one transfer.
+func (e *evaluation) transferPolicy(t Transfer) (refusal error, known bool) {
 	refusal, known = e.snap.policies[t]
 	if !known {
 		if e.needTransfers == nil {

@@ -46,6 +46,10 @@ const (
 	// about 550,000 from Tempo's T1 on.
 	PaymentGas = 1_000_000
 
+	// FeePaymentGas is the least gas limit of a committee with fees in ordinary accounts. The fee is a second transfer,
+	// and its recipient must not be able to make the payment run out of gas by refusing it.
+	FeePaymentGas = 2_000_000
+
 	// maxGas is the most gas that Tempo lets a transaction have.
 	maxGas = 30_000_000
 )

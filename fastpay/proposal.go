@@ -143,7 +143,7 @@ func (c *Committee) checkSuccessor(next *Committee, seats []Seat) error {
 	switch {
 	case next.ChainID() != c.ChainID() || next.LaneKind() != c.LaneKind():
 		return fmt.Errorf("it is for another chain or other lanes than the committee before")
-	case next.Vault() != c.Vault():
+	case next.Vault() != c.Vault() || next.VaultVersion() != c.VaultVersion():
 		return fmt.Errorf("its money is in vault %s, that of the committee before in %s", next.Vault(), c.Vault())
 	case next.Epoch() != c.Epoch()+1:
 		return fmt.Errorf("its epoch is %d, after %d comes %d", next.Epoch(), c.Epoch(), c.Epoch()+1)
@@ -153,7 +153,10 @@ func (c *Committee) checkSuccessor(next *Committee, seats []Seat) error {
 		return fmt.Errorf("it describes %d of %d members", len(seats), next.Len())
 	}
 	names := make(map[common.Address]string, len(seats))
-	for _, seat := range seats {
+	for i, seat := range seats {
+		if paid := next.terms().sponsors; paid != nil && paid[i] != seat.Sponsor {
+			return fmt.Errorf("the fees of %s go to %s, not to its sponsor %s", seat.Name, paid[i], seat.Sponsor)
+		}
 		if other, taken := names[seat.Sponsor]; taken {
 			return fmt.Errorf("%s and %s have one sponsor: each approves with its own", other, seat.Name)
 		}

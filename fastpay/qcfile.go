@@ -33,6 +33,7 @@ type QCView struct {
 	Payee       string     `json:"payee"`
 	Asset       string     `json:"asset"`
 	Amount      string     `json:"amount"`
+	Fee         string     `json:"fee,omitempty"` // left out if zero
 	Seq         string     `json:"seq"`
 	Parents     []string   `json:"parents"`
 	ValidBefore string     `json:"valid_before"`
@@ -70,6 +71,9 @@ func (q *QC) View() QCView {
 		Weight:      q.weight,
 		Threshold:   c.Quorum(),
 		Total:       c.Total(),
+	}
+	if !e.Fee.IsZero() {
+		v.Fee = e.Fee.Dec()
 	}
 	for _, p := range e.Parents {
 		v.Parents = append(v.Parents, p.Hex())

@@ -41,6 +41,16 @@ const (
 	InvalidParentQC Code = "INVALID_PARENT_QC"
 	// TemporaryUnavailable: not now, for a reason of the validator or of time.
 	TemporaryUnavailable Code = "TEMPORARY_UNAVAILABLE"
+	// FeeTooLow: the fee is below the one that the committee requires of this payment.
+	FeeTooLow Code = "FEE_TOO_LOW"
+	// SponsorUnfunded: the validator's sponsor cannot pay for settling the payment.
+	SponsorUnfunded Code = "SPONSOR_UNFUNDED"
+	// BudgetExhausted: the validator has used up its hourly budget for gas.
+	BudgetExhausted Code = "BUDGET_EXHAUSTED"
+	// PayerLimit: the payer has used up the payments that a validator sponsors in an hour.
+	PayerLimit Code = "PAYER_LIMIT"
+	// SettlementBacklog: the chain would not settle the payment well before its deadline.
+	SettlementBacklog Code = "SETTLEMENT_BACKLOG"
 )
 
 // Outcomes of handling evidence that refuse nobody's payment.
@@ -109,13 +119,19 @@ var classes = map[error]Class{
 	MissingParentQC:      {MissingParentQC, VerdictIgnore, true, 409, exitRejected},
 	InvalidParentQC:      {InvalidParentQC, VerdictReject, false, 422, exitRejected},
 	TemporaryUnavailable: {TemporaryUnavailable, VerdictIgnore, true, 503, exitRejected},
+	FeeTooLow:            {FeeTooLow, VerdictIgnore, true, 402, exitRejected},
+	SponsorUnfunded:      {SponsorUnfunded, VerdictIgnore, true, 503, exitRejected},
+	BudgetExhausted:      {BudgetExhausted, VerdictIgnore, true, 503, exitRejected},
+	PayerLimit:           {PayerLimit, VerdictIgnore, true, 429, exitRejected},
+	SettlementBacklog:    {SettlementBacklog, VerdictIgnore, true, 503, exitRejected},
 	ErrKnown:             {"", VerdictIgnore, false, 200, exitOK},
 }
 
 // Codes returns every reject code, in the order of section 4.6.
 func Codes() []Code {
 	return []Code{InvalidFormat, WrongChain, WrongCommittee, Expired, NotPaymentTx, ReceivePolicy, NonceSeqTooLow, NonceSeqTooHigh,
-		Equivocation, InsufficientFunds, MissingParentQC, InvalidParentQC, TemporaryUnavailable}
+		Equivocation, InsufficientFunds, MissingParentQC, InvalidParentQC, TemporaryUnavailable,
+		FeeTooLow, SponsorUnfunded, BudgetExhausted, PayerLimit, SettlementBacklog}
 }
 
 // Classify maps err to its class. nil is accepted; an error that wraps no

@@ -222,7 +222,7 @@ func (e *evaluation) put(r *record, account Account) *standing {
 			s.branch = &branch{from: env.Seq, below: p.branch}
 		}
 	}
-	s.out.Add(&s.out, &env.Amount)
+	s.out.Add(&s.out, new(env.Debit()))
 	if !r.protected() {
 		s.held, s.settled, r.awaited = false, false, true
 	}

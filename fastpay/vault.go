@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/big"
+	"strconv"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -19,9 +20,11 @@ import (
 var (
 	vaultDomain  = crypto.Keccak256Hash([]byte("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)"))
 	vaultName    = crypto.Keccak256Hash([]byte("Allegro"))
-	vaultVersion = crypto.Keccak256Hash([]byte("1"))
 	vaultPayment = crypto.Keccak256Hash([]byte(
 		"Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,bool payout,uint64 validBefore,Context context)" +
+			vaultContextType))
+	vaultPaymentV2 = crypto.Keccak256Hash([]byte(
+		"Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,uint128 fee,bool payout,uint64 validBefore,Context context)" +
 			vaultContextType))
 	vaultContext = crypto.Keccak256Hash([]byte(vaultContextType))
 	noParents    = crypto.Keccak256Hash()
@@ -36,14 +39,23 @@ const vaultContextType = "Context(bytes32 prev,uint64 restart,bytes32[] parents,
 // maxVaultMembers is how many members the contract counts.
 const maxVaultMembers = 256
 
-// NewVaultCommittee checks and builds a committee whose payments are in a vault. The NodeKey of each member is
+// NewVaultCommittee checks and builds a committee whose payments are in a version 1 vault. The NodeKey of each member is
 // [VaultVoter] of its vote key.
 func NewVaultCommittee(chainID, epoch, start, end uint64, vault common.Address, members []Member) (*Committee, error) {
+	return newVaultCommittee(chainID, epoch, start, end, terms{vault: vault, version: 1}, members)
+}
+
+// NewVaultCommitteeV2 is [NewVaultCommittee] for a version 2 vault, whose payments can carry a fee.
+func NewVaultCommitteeV2(chainID, epoch, start, end uint64, vault common.Address, members []Member) (*Committee, error) {
+	return newVaultCommittee(chainID, epoch, start, end, terms{vault: vault, version: 2}, members)
+}
+
+func newVaultCommittee(chainID, epoch, start, end uint64, t terms, members []Member) (*Committee, error) {
 	c, err := newCommittee(chainID, epoch, start, end, VaultLane, members)
 	if err != nil {
 		return nil, err
 	}
-	if vault == (common.Address{}) {
+	if t.vault == (common.Address{}) {
 		return nil, fmt.Errorf("committee: a vault has an address")
 	}
 	if len(members) > maxVaultMembers {
@@ -61,19 +73,16 @@ func NewVaultCommittee(chainID, epoch, start, end uint64, vault common.Address, 
 		}
 		seen[m.NodeKey] = true
 	}
-	c.body.Terms = &terms{vault: vault}
-	c.id, c.domain = c.vaultID(), domainOf(chainID, vault)
-	return c, nil
+	t.gas = usualGas
+	return c.withTerms(t)
 }
 
 // Vault is the contract that has the money of the committee's payments; the zero address if they are in ordinary
 // accounts.
-func (c *Committee) Vault() common.Address {
-	if c.body.Terms == nil {
-		return common.Address{}
-	}
-	return c.body.Terms.vault
-}
+func (c *Committee) Vault() common.Address { return c.terms().vault }
+
+// VaultVersion returns the version of the vault contract, 1 or 2. It returns 0 in ordinary accounts.
+func (c *Committee) VaultVersion() int { return c.terms().version }
 
 // inVault reports whether the committee's payments are in a vault.
 func (c *Committee) inVault() bool { return c.body.LaneKind == VaultLane }
@@ -99,8 +108,17 @@ func wordOf(x uint64) (h common.Hash) {
 	return h
 }
 
-// VaultBody is the hash by which the contract knows all of a committee that it does not look at.
-func (c *Committee) VaultBody() common.Hash { return H(tagCommittee, encode(&c.body)) }
+// VaultBody is the hash by which the contract knows all of a committee that it does not look at. In version 2 it
+// leaves out the vault's address, which is derived from the first committee's hash.
+func (c *Committee) VaultBody() common.Hash {
+	body := c.body
+	if c.VaultVersion() == 2 {
+		t := *body.Terms
+		t.vault = common.Address{}
+		body.Terms = &t
+	}
+	return H(tagCommittee, encode(&body))
+}
 
 // vaultID is the id by which the contract knows the committee: it computes the same.
 func (c *Committee) vaultID() common.Hash {
@@ -115,22 +133,28 @@ func (c *Committee) vaultID() common.Hash {
 	return crypto.Keccak256Hash(list)
 }
 
-func domainOf(chainID uint64, vault common.Address) common.Hash {
-	return crypto.Keccak256Hash(words(vaultDomain, vaultName, vaultVersion, wordOf(chainID), addressWord(vault)))
+func domainOf(chainID uint64, t *terms) common.Hash {
+	version := crypto.Keccak256Hash([]byte(strconv.Itoa(t.version)))
+	return crypto.Keccak256Hash(words(vaultDomain, vaultName, version, wordOf(chainID), addressWord(t.vault)))
 }
 
 // vaultTxID is what the payer of an envelope signs, by EIP-712, and the payment's id.
 func (c *Committee) vaultTxID(e *Envelope) ID {
 	domain := c.domain
 	if e.ChainID != c.body.ChainID {
-		domain = domainOf(e.ChainID, c.Vault())
+		domain = domainOf(e.ChainID, c.terms())
 	}
 	payout := uint64(0)
 	if e.Payout {
 		payout = 1
 	}
-	body := crypto.Keccak256Hash(words(vaultPayment, e.CommitteeID, addressWord(e.Asset), addressWord(e.Sender), wordOf(e.Seq), addressWord(e.Recipient),
-		e.Amount.Bytes32(), wordOf(payout), wordOf(e.ValidBefore), e.VaultContext()))
+	var buf [11]common.Hash
+	fields := append(buf[:0], vaultPayment, e.CommitteeID, addressWord(e.Asset), addressWord(e.Sender), wordOf(e.Seq), addressWord(e.Recipient), e.Amount.Bytes32())
+	if c.VaultVersion() == 2 {
+		fields[0] = vaultPaymentV2
+		fields = append(fields, e.Fee.Bytes32())
+	}
+	body := crypto.Keccak256Hash(joined(append(fields, wordOf(payout), wordOf(e.ValidBefore), e.VaultContext())))
 	return crypto.Keccak256Hash([]byte{0x19, 0x01}, domain[:], body[:])
 }
 

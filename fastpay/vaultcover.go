@@ -85,7 +85,7 @@ func (c *closure) pays(rec *record) bool {
 	if payer.lowest == nil {
 		payer.lowest, payer.executed = rec, env.Prev
 	}
-	payer.out.Add(&payer.out, &env.Amount)
+	payer.out.Add(&payer.out, new(env.Debit()))
 	h := lane.holding
 	known := h != nil && h.Nonce == payer.lowest.tx.env.Seq
 	if known {
@@ -169,7 +169,7 @@ func (l *laneRecords) spend() {
 		var amount *uint256.Int
 		switch u := l.use(h.Nonce); {
 		case u != nil && u.payment != nil:
-			amount = &u.payment.env.Amount
+			amount = new(u.payment.Debit())
 		case u != nil && len(u.other.Transfers) == 1:
 			amount = &u.other.Transfers[0].Amount
 		default:

@@ -48,7 +48,8 @@ type agreedCommittee struct {
 	Start   uint64
 	End     uint64
 	Members []agreedMember
-	Gas     *fastpay.Gas `rlp:"optional"` // nil for the usual one
+	Gas     *fastpay.Gas  `rlp:"optional"` // nil for the usual one, unless there are fees
+	Fees    *fastpay.Fees `rlp:"optional"` // nil if there are none
 }
 
 type agreedMember struct {
@@ -68,9 +69,9 @@ type agreedMember struct {
 //	  [[epoch, start, end, [[key32, weight, node_key32, sponsor20] …]] …]]))
 //
 // A committee whose payments have another tip than 0 or another gas limit than 1,000,000 has [tip, gas_limit]
-// behind its members.
+// behind its members. One with fees has [tip, gas_limit] and [fee, surcharge] there.
 //
-// with H of [fastpay.H]. finality and lane are the file's words, with "vault" a space and the address, fifo is 1 or 0,
+// with H of [fastpay.H]. finality and lane are the file's words, with "vault" ("vault2" for version 2) a space and the address, fifo is 1 or 0,
 // assets ascend by address, fees by value, committees by their place in the file
 // and members by key.
 func (f *File) Digest() common.Hash {
@@ -85,6 +86,9 @@ func (f *File) Digest() common.Hash {
 func (c Chain) place() string {
 	if c.Vault == (Address{}) {
 		return string(c.Lane)
+	}
+	if c.VaultVersion == 2 {
+		return fmt.Sprintf("%s2 0x%x", c.Lane, c.Vault[:])
 	}
 	return fmt.Sprintf("%s 0x%x", c.Lane, c.Vault[:])
 }
@@ -114,7 +118,10 @@ func (f *File) agreement() *agreement {
 		for _, m := range bySigner(c.Members) {
 			agreed.Members = append(agreed.Members, agreedMember{m.Key, m.Weight, m.NodeKey, common.Address(m.Sponsor)})
 		}
-		if gas := c.Gas(); gas != usualGas {
+		if fees := c.Fees(); !fees.IsZero() {
+			agreed.Fees = &fees
+		}
+		if gas := c.Gas(); gas != usualGas || agreed.Fees != nil {
 			agreed.Gas = &gas
 		}
 		a.Committees = append(a.Committees, agreed)

@@ -42,6 +42,8 @@ type Chain struct {
 	Lane Lane `toml:"lane" comment:"\"payment\", \"vault\", or \"subblock\" (Tempo before T4)."`
 	// Vault is the contract that holds the money of the network's accounts, with a VaultLane alone.
 	Vault Address `toml:"vault,omitzero" comment:"The contract that holds the accounts' money, with lane \"vault\"."`
+	// VaultVersion is the version of that contract. 0 means 1, as in files written before version 2.
+	VaultVersion uint64 `toml:"vault_version,omitzero" comment:"Version of that contract. Left out: 1."`
 	// FIFO says that the chain executes transactions in order of submission, so
 	// that a payment and its parents may be handed over at once. If it is false,
 	// a member submits a payment when its parents have their receipts.
@@ -115,6 +117,10 @@ type Committee struct {
 	// 1,000,000 and none, as in files of earlier versions. TipPerGas is in attodollars.
 	GasLimit  uint64 `toml:"gas_limit,omitzero" comment:"Gas limit of its payments, and the tip in attodollars per gas by which blocks take them before\nothers. Left out: 1000000 and none."`
 	TipPerGas Amount `toml:"tip_per_gas,omitzero"`
+	// Fee is required of every payment, and Surcharge in addition of one that creates state on the chain. Both are in
+	// units of the payment's asset.
+	Fee       Amount `toml:"fee,omitzero" comment:"Fee that the payer adds to each payment, and the surcharge for a payment that creates an\naccount on the chain, in token units. Left out: none."`
+	Surcharge Amount `toml:"surcharge,omitzero"`
 	// Members stand in any order; their signer indexes follow from the keys.
 	Members []Member `toml:"member" comment:"A validator: its Ed25519 vote key, its weight in the quorum, what its chain node or the\nvault knows it by (node_key, not with lane \"payment\"), the account that sponsors what it submits (which cannot\npay through the network) and where to dial it, each address ending in /p2p/ and its peer id."`
 }

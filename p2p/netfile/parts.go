@@ -24,7 +24,7 @@ const partTag = "allegro/v1/part"
 //	assets             [asset20, decimals, min_amount] …
 //	fees               [max_fee …], fee_token20
 //	limits             min_settle_seconds, max_life_seconds, default_life_seconds, sponsored_per_payer_per_hour
-//	committee/<epoch>  epoch, start, end, [[key32, weight, node_key32, sponsor20] …], and [tip, gas_limit] if it has one
+//	committee/<epoch>  epoch, start, end, [[key32, weight, node_key32, sponsor20] …], and [tip, gas_limit] and [fee, surcharge] if it has them
 func (f *File) Parts() map[string]common.Hash {
 	a := f.agreement()
 	parts := make(map[string]common.Hash)
@@ -47,6 +47,9 @@ func (f *File) Parts() map[string]common.Hash {
 		values := []any{c.Epoch, c.Start, c.End, c.Members}
 		if c.Gas != nil {
 			values = append(values, c.Gas)
+		}
+		if c.Fees != nil {
+			values = append(values, c.Fees)
 		}
 		add(fmt.Sprintf("committee/%d", c.Epoch), values...)
 	}

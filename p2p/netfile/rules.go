@@ -53,18 +53,31 @@ func (f *File) rules() (*fastpay.Rules, error) {
 
 // committee builds one of the file's committees.
 func (f *File) committee(c Committee) (*fastpay.Committee, error) {
-	members := make([]fastpay.Member, 0, len(c.Members))
+	var members []fastpay.Member
+	var sponsors []common.Address
 	for _, m := range bySigner(c.Members) {
 		members = append(members, fastpay.Member{Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey})
+		sponsors = append(sponsors, common.Address(m.Sponsor))
 	}
-	if f.Chain.Lane == VaultLane {
-		return fastpay.NewVaultCommittee(f.Chain.ID, c.Epoch, c.Start, c.End, common.Address(f.Chain.Vault), members)
+	made, err := f.Chain.committee(c, members)
+	if err != nil {
+		return nil, err
 	}
+	return made.WithFees(c.Fees(), sponsors)
+}
+
+// committee builds a committee of the chain's kind of lane, without its fees.
+func (ch Chain) committee(c Committee, members []fastpay.Member) (*fastpay.Committee, error) {
 	kind := fastpay.PaymentLane
-	if f.Chain.Lane == SubBlockLane {
+	switch {
+	case ch.Lane == VaultLane && ch.VaultVersion == 2:
+		return fastpay.NewVaultCommitteeV2(ch.ID, c.Epoch, c.Start, c.End, common.Address(ch.Vault), members)
+	case ch.Lane == VaultLane:
+		return fastpay.NewVaultCommittee(ch.ID, c.Epoch, c.Start, c.End, common.Address(ch.Vault), members)
+	case ch.Lane == SubBlockLane:
 		kind = fastpay.SubBlockLane
 	}
-	made, err := fastpay.NewCommittee(f.Chain.ID, c.Epoch, c.Start, c.End, kind, members)
+	made, err := fastpay.NewCommittee(ch.ID, c.Epoch, c.Start, c.End, kind, members)
 	if err != nil {
 		return nil, err
 	}

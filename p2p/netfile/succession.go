@@ -103,7 +103,7 @@ func (f *File) AllCommittees() []Committee {
 // committeeOf describes a proposed committee as a network file does.
 func committeeOf(p *fastpay.Proposal) Committee {
 	c := p.Committee()
-	out := Committee{Epoch: c.Epoch(), Start: c.Start(), End: c.End()}
+	out := Committee{Epoch: c.Epoch(), Start: c.Start(), End: c.End(), Fee: Amount(c.Fees().Base), Surcharge: Amount(c.Fees().Surcharge)}
 	if gas := c.Gas(); gas != usualGas {
 		out.GasLimit, out.TipPerGas = gas.Limit, Amount(gas.Tip)
 	}

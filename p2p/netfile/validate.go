@@ -90,6 +90,10 @@ func (c Chain) check() error {
 		return fmt.Errorf("chain.block_time_seconds is %d: with lane %q at most %d are possible, since what settles payments expires after 25", c.BlockTimeSeconds, VaultLane, maxVaultBlockTime)
 	case c.Lane != VaultLane && c.Vault != Address{}:
 		return fmt.Errorf("chain.vault belongs to lane %q: leave it out with lane %q", VaultLane, c.Lane)
+	case c.Lane != VaultLane && c.VaultVersion != 0:
+		return fmt.Errorf("chain.vault_version belongs to lane %q: leave it out with lane %q", VaultLane, c.Lane)
+	case c.VaultVersion > 2:
+		return fmt.Errorf("chain.vault_version is %d: this program supports versions 1 and 2", c.VaultVersion)
 	}
 	return nil
 }

@@ -82,9 +82,16 @@ func (t *Turn) plan(ctx context.Context, from common.Address, o Order, find find
 	}
 	lane := fastpay.Lane{ChainID: rules.ChainID(), Asset: o.Asset, Sender: from}
 	now := t.now()
+	env := fastpay.Envelope{
+		ChainID: lane.ChainID, CommitteeID: t.committee.ID(), Asset: o.Asset, Sender: from,
+		Recipient: o.To, Amount: o.Amount, MaxFee: rules.MaxFee(), Note: fastpay.NoteHash(o.Note), Payout: o.Payout,
+	}
 	var plan fastpay.Plan
 	err := t.withState(ctx, func(l *fastpay.Ledger) (err error) {
-		ask := &o.Amount
+		if env.Fee, err = t.fee(l, env, t.leastExpiry(now)); err != nil {
+			return err
+		}
+		ask := new(env.Debit())
 		if !o.Parents.Auto {
 			ask = nil
 		}
@@ -111,15 +118,24 @@ func (t *Turn) plan(ctx context.Context, from common.Address, o Order, find find
 	if err != nil {
 		return fastpay.Envelope{}, plan.Funds, err
 	}
-	env := fastpay.Envelope{
-		ChainID: lane.ChainID, CommitteeID: t.committee.ID(), Asset: o.Asset, Sender: from,
-		Seq: plan.Seq, Prev: plan.Prev, Recipient: o.To, Amount: o.Amount, MaxFee: rules.MaxFee(),
-		Parents: plan.Parents, ValidBefore: expiry, Restart: plan.Restart, Note: fastpay.NoteHash(o.Note), Payout: o.Payout,
-	}
+	env.Seq, env.Prev, env.Restart, env.Parents, env.ValidBefore = plan.Seq, plan.Prev, plan.Restart, plan.Parents, expiry
 	if t.committee.LaneKind() == fastpay.VaultLane {
 		env.MaxFee = uint256.Int{} // who settles it names the fee
 	}
 	return env, plan.Funds, nil
+}
+
+// fee returns the fee of a payment at the next slot of its lane. The only error is a [fastpay.NeedError].
+func (t *Turn) fee(l *fastpay.Ledger, env fastpay.Envelope, until uint64) (uint256.Int, error) {
+	if t.committee.Fees().IsZero() {
+		return uint256.Int{}, nil
+	}
+	slot, err := l.Next(env.Lane(), t.planner.snap, nil, until)
+	if need := new(fastpay.NeedError); errors.As(err, &need) {
+		return uint256.Int{}, err // planning reports any other error, together with the account's funds
+	}
+	env.Seq = slot.Seq
+	return l.RequiredFee(&env, t.planner.snap)
 }
 
 // limitExpiry lowers a plan's expiry to what the parents that it cites allow: an

@@ -1,0 +1,183 @@
+package fastpay
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/rlp"
+)
+
+// terms are the optional last item of a committee: the gas and fees of its payments, or its vault. The RLP is one of
+//
+//	[tip, gas_limit]                                       ordinary accounts
+//	[tip, gas_limit, fee, surcharge, [sponsor20, …]]       ordinary accounts with fees
+//	vault20                                                a version 1 vault
+//	[vault20, fee, surcharge]                              a version 2 vault
+type terms struct {
+	gas      Gas
+	fees     Fees
+	sponsors []common.Address // by signer index; only with fees in ordinary accounts
+	vault    common.Address
+	version  int // of the vault; 0 in ordinary accounts
+}
+
+// listFields returns pointers to the items of the list form that has n items, or nil if there is no such form.
+func (t *terms) listFields(n int) []any {
+	switch n {
+	case 2:
+		return []any{&t.gas.Tip, &t.gas.Limit}
+	case 3:
+		return []any{&t.vault, &t.fees.Base, &t.fees.Surcharge}
+	case 5:
+		return []any{&t.gas.Tip, &t.gas.Limit, &t.fees.Base, &t.fees.Surcharge, &t.sponsors}
+	}
+	return nil
+}
+
+// EncodeRLP implements [rlp.Encoder].
+func (t *terms) EncodeRLP(w io.Writer) error {
+	switch {
+	case t.version == 1:
+		return rlp.Encode(w, t.vault)
+	case t.version == 2:
+		return rlp.Encode(w, t.listFields(3))
+	case t.fees.IsZero():
+		return rlp.Encode(w, t.listFields(2))
+	}
+	return rlp.Encode(w, t.listFields(5))
+}
+
+// DecodeRLP implements [rlp.Decoder].
+func (t *terms) DecodeRLP(s *rlp.Stream) error {
+	kind, _, err := s.Kind()
+	if err != nil {
+		return err
+	}
+	if kind != rlp.List {
+		t.version = 1
+		return s.Decode(&t.vault)
+	}
+	var items []rlp.RawValue
+	if err := s.Decode(&items); err != nil {
+		return err
+	}
+	fields := t.listFields(len(items))
+	if fields == nil {
+		return fmt.Errorf("the terms of a committee have %d items, expected 2, 3 or 5", len(items))
+	}
+	for i, item := range items {
+		if err := rlp.DecodeBytes(item, fields[i]); err != nil {
+			return err
+		}
+	}
+	if len(items) == 3 {
+		t.version = 2
+	}
+	if len(items) == 5 && t.fees.IsZero() {
+		return errors.New("fees of zero must be left out")
+	}
+	return nil
+}
+
+// terms returns the committee's terms, with the defaults of a committee that names none.
+func (c *Committee) terms() *terms {
+	if c.body.Terms == nil {
+		return &usualTerms
+	}
+	return c.body.Terms
+}
+
+// usualTerms are the terms of a committee that names none.
+var usualTerms = terms{gas: usualGas}
+
+// withTerms returns a copy of the committee with other terms, and the id that follows from them.
+func (c *Committee) withTerms(t terms) (*Committee, error) {
+	if err := c.checkTerms(&t); err != nil {
+		return nil, fmt.Errorf("committee: %w", err)
+	}
+	with := *c
+	with.body.Terms = &t
+	if with.inVault() {
+		with.id, with.domain = with.vaultID(), domainOf(c.ChainID(), &t)
+		return &with, nil
+	}
+	if t.gas == usualGas {
+		with.body.Terms = nil
+	}
+	with.id = H(tagCommittee, encode(&with.body))
+	return &with, nil
+}
+
+func (c *Committee) checkTerms(t *terms) error {
+	payment := c.body.LaneKind == PaymentLane
+	switch {
+	case t.gas.Limit < PaymentGas || t.gas.Limit > maxGas:
+		return fmt.Errorf("gas limit %d: between %d and %d are possible", t.gas.Limit, PaymentGas, maxGas)
+	case t.gas.Tip.BitLen() > 128:
+		return errors.New("the tip has more than 16 bytes")
+	case !payment && t.gas != usualGas:
+		return errors.New("only payments of a payment lane have gas of their own")
+	case t.fees.IsZero():
+		return nil
+	case t.fees.Base.BitLen() > 64 || t.fees.Surcharge.BitLen() > 64:
+		return errors.New("fee and surcharge must be below 2^64")
+	case !payment && t.version != 2:
+		return errors.New("fees require a payment lane or a version 2 vault")
+	case payment && t.gas.Limit < FeePaymentGas:
+		return fmt.Errorf("fees require a gas limit of at least %d, not %d", FeePaymentGas, t.gas.Limit)
+	case payment && len(t.sponsors) != c.Len():
+		return fmt.Errorf("fees require a sponsor for each of the %d members, not %d", c.Len(), len(t.sponsors))
+	}
+	for _, sponsor := range t.sponsors {
+		if err := checkRecipient(sponsor); err != nil {
+			return fmt.Errorf("a sponsor cannot receive fees: %v", err)
+		}
+	}
+	return nil
+}
+
+// WithGas returns a committee with the same members and times whose payments have other gas than the
+// usual, a tip of 0 and a limit of [PaymentGas]. It has another id.
+func (c *Committee) WithGas(g Gas) (*Committee, error) {
+	t := *c.terms()
+	t.gas = g
+	return c.withTerms(t)
+}
+
+// WithFees returns a committee with the same members and times that requires fees. It has another id.
+//
+// In ordinary accounts the fees are paid to the members' sponsors, which are listed by signer index, and the gas limit
+// must be at least [FeePaymentGas]. A vault pays them to the account that settles, and sponsors is ignored.
+func (c *Committee) WithFees(fees Fees, sponsors []common.Address) (*Committee, error) {
+	t := *c.terms()
+	t.fees, t.sponsors = fees, nil
+	if !fees.IsZero() && !c.inVault() {
+		t.sponsors = slices.Clone(sponsors)
+	}
+	return c.withTerms(t)
+}
+
+// Gas returns the tip and gas limit of the chain transactions of the committee's payments.
+func (c *Committee) Gas() Gas { return c.terms().gas }
+
+// committee checks and builds the committee that was decoded from its RLP form.
+func (b *committeeBody) committee() (*Committee, error) {
+	t := b.Terms
+	if b.LaneKind == VaultLane {
+		if t == nil {
+			return nil, fmt.Errorf("committee: it names no vault")
+		}
+		return newVaultCommittee(b.ChainID, b.Epoch, b.Start, b.End, *t, b.Members)
+	}
+	c, err := NewCommittee(b.ChainID, b.Epoch, b.Start, b.End, b.LaneKind, b.Members)
+	if err != nil || t == nil {
+		return c, err
+	}
+	if t.version != 0 || t.gas == usualGas {
+		return nil, fmt.Errorf("committee: it names the gas that payments have anyway, or a vault that they are not in")
+	}
+	return c.withTerms(*t)
+}
