@@ -114,12 +114,13 @@ func (b *Board) AddTx(tx *Tx) error {
 	return err
 }
 
-// addTx stores a payment; one that comes with a QC is never refused.
+// addTx stores a payment. One that is certified, by its own QC or by a successor's, is never refused.
 func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 	if rec, ok := b.records[tx.id]; ok {
 		return rec, ErrKnown
 	}
-	if !certified && !b.makeRoom(tx) {
+	inherits := b.precedesCertified(tx)
+	if !certified && !inherits && !b.makeRoom(tx) {
 		b.dropped.Payments++
 		return nil, ErrBusy
 	}
@@ -157,7 +158,9 @@ func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 			b.addVote(rec, v)
 		}
 	}
-	b.inheritCertified(rec)
+	if inherits {
+		b.certify(rec)
+	}
 	b.arrive(rec, used)
 	return rec, nil
 }

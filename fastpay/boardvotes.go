@@ -189,18 +189,18 @@ func (b *Board) certify(rec *record) {
 	for rec != nil && !rec.certified {
 		b.protect(rec, func() { rec.certified = true })
 		b.hold(rec)
+		b.indebt(rec)
 		rec = rec.lane.predecessor(rec)
 	}
 }
 
-// inheritCertified marks a payment that arrives after its certified descendant.
-func (b *Board) inheritCertified(rec *record) {
-	for _, next := range rec.lane.at(rec.tx.env.Seq + 1) {
-		if next.certified && rec.lane.predecessor(next) == rec {
-			b.certify(rec)
-			return
-		}
-	}
+// precedesCertified reports whether a certified payment names tx as its predecessor.
+func (b *Board) precedesCertified(tx *Tx) bool {
+	lane := b.lanes[tx.lane]
+	return lane != nil && slices.ContainsFunc(lane.at(tx.env.Seq+1), func(next *record) bool {
+		env := &next.tx.env
+		return next.certified && env.Prev == tx.id && env.Restart == tx.env.Restart && env.CommitteeID == tx.env.CommitteeID
+	})
 }
 
 // Proved reports whether a QC of a payment is held, or the votes that make one.

@@ -37,6 +37,8 @@ type chainRecords struct {
 	// due are the undecided payments by valid_before, as far as that lies ahead.
 	due   map[uint64]*recordList
 	block *Block // of the last use that was noted
+	// updates counts the changes to what is known of the chain.
+	updates uint64
 }
 
 func newChainRecords() chainRecords {
@@ -56,6 +58,7 @@ func (b *Board) ApplyChain(v ChainView) {
 	if v.Reverted > 0 {
 		b.revert(v.Reverted)
 	}
+	b.chain.updates++
 	b.chain.latest = v.Latest
 	if !b.chain.following {
 		b.chain.following, b.chain.since = true, v.Finalized.Number
@@ -146,6 +149,7 @@ func (b *Board) NoteOutcome(o tx76.Outcome) {
 
 // land notes what used a slot.
 func (b *Board) land(lane *laneRecords, seq uint64, u *use) {
+	b.chain.updates++
 	b.raise(lane, seq+1)
 	slot := lane.open(seq)
 	if len(slot.records) > 0 {
@@ -249,6 +253,7 @@ func (b *Board) finishRecord(rec *record) {
 	payee.received.remove(rec)
 	payee.past.push(rec)
 	b.protect(rec, func() { rec.final = true })
+	rec.deadline = nil
 	if rec.standing != nil {
 		b.standings.over = append(b.standings.over, rec)
 	}
@@ -264,7 +269,6 @@ func (b *Board) arrive(rec *record, used *use) {
 	lane.dying = lane.dying || lane.expired(rec.tx)
 	switch {
 	case used != nil:
-		b.indebt(rec)
 		if used.block.Number <= b.chain.finalized.Number {
 			b.finishRecord(rec)
 			return
@@ -319,6 +323,8 @@ func (b *Board) expire() {
 type LaneQuestion struct {
 	Lane     Lane
 	NonceKey uint256.Int
+	// Balance is set if a closure waits for the payer's balance: see [Board.NoteHolding].
+	Balance bool
 }
 
 // Questions returns up to max lanes that have payments but were never read at
@@ -355,7 +361,7 @@ func (b *Board) Questions(max int) []LaneQuestion {
 	out := make([]LaneQuestion, min(len(open), max))
 	for i := range out {
 		l := open[i].lane.lane
-		out[i] = LaneQuestion{l, l.NonceKey(open[i].rec.committee)}
+		out[i] = LaneQuestion{l, l.NonceKey(open[i].rec.committee), open[i].lane.holdingWanted}
 	}
 	return out
 }
@@ -409,6 +415,7 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	if lane == nil {
 		return nil
 	}
+	b.chain.updates++
 	b.raise(lane, nonce)
 	before := lane.readAt
 	if b.chain.following && at.Number >= max(lane.readAt.Number, lane.since, b.chain.since) {
@@ -497,6 +504,8 @@ func (b *Board) stage(rec *record) Stage {
 	switch {
 	case rec.lane.expired(rec.tx):
 		return StageExpired
+	case rec.proved() && b.outlivesEpoch(rec):
+		return StageRejected // no honest validator has voted for it
 	case rec.proved() && rec.queued:
 		return StageQueuedOnchain
 	case rec.proved():

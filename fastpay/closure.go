@@ -7,42 +7,67 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// PendingClosure returns what the chain must execute for a payment: its pending
-// predecessors by prev and its pending parents, each before what stands on it,
-// and the payment last (section 4.7). What a block has executed is left out, and
-// so are parents that can no longer execute: they fund nothing. It reports false
-// if a part is unknown, or not certified: then nothing of it may be submitted. In a vault
-// each part needs a QC of its own, so that the caller can settle without the members.
+// PendingClosure returns the payments that the chain must execute for a payment, in execution order and with the payment
+// last (section 4.7): its pending predecessors and the pending credits that they may spend. It reports false if a part is
+// unknown or not certified; then none of it may be submitted. In a vault each part needs a QC of its own, so that the caller
+// can settle without the validators.
+//
+// A cited payment that is unknown or lacks a QC makes the closure incomplete only while the payer's balance is not known to
+// suffice without it. That balance is then among the Board's [Board.Questions].
 func (b *Board) PendingClosure(id ID) (order []*Tx, complete bool) {
 	return b.PendingClosureWithin(id, math.MaxInt)
 }
 
-// PendingClosureWithin does that for who has no time for more than max payments, and
-// reports false if there are.
+// PendingClosureWithin is like [Board.PendingClosure], but reports false if the closure has more than max payments.
 func (b *Board) PendingClosureWithin(id ID, max int) (order []*Tx, complete bool) {
-	c := closure{board: b, max: max, alone: true}
-	return c.of(id)
+	return closure{board: b, max: max, alone: true}.resolve(id)
 }
 
-// PendingClosureBut does that and leaves out the payments for which known is true, with all
-// that they stand on: who hands payments over one after the other knows them. It is for
-// members, who sign a list for what has no QC of its own.
+// PendingClosureBut is like [Board.PendingClosureWithin], but omits the payments for which known is true, with all that they
+// depend on. It is for validators, which can sign a batch for a payment that has no QC of its own. Until the Board changes, a
+// payment that depends on one with an incomplete closure is refused without another walk.
 func (b *Board) PendingClosureBut(id ID, max int, known func(ID) bool) (order []*Tx, complete bool) {
-	c := closure{board: b, max: max, known: known}
-	return c.of(id)
+	return closure{board: b, max: max, known: known}.resolve(id)
 }
 
-// closure collects payments in the order in which the chain can execute them.
+// closure is one walk that collects payments in an order in which the chain can execute them.
 type closure struct {
 	board *Board
 	max   int
 	known func(ID) bool
-	done  map[ID]bool
-	order []*Tx
-	alone bool   // see [record.settlesAlone]
-	cover *cover // nil: balances are not looked at
+	alone bool // see [record.settlesAlone]
+	// cover is set if balances decide which citations are needed. Otherwise all of them are.
+	cover *cover
+
+	done     map[ID]bool // false if the payment's closure is incomplete
+	order    []*Tx
+	gaps     bool      // a cited payment could not be included
+	tooLarge bool      // there are more than max payments
+	failed   []*record // payments whose closure is incomplete, or waits for a balance
 }
 
+// resolve walks a closure by its citations alone and, if one of them cannot be included, again with balances. A payer can
+// cite payments that nobody has to store, so a citation alone must never block settlement.
+func (c closure) resolve(id ID) (order []*Tx, complete bool) {
+	order, complete = c.of(id)
+	if !complete && c.gaps && !c.tooLarge {
+		known := c.known
+		c = closure{board: c.board, max: c.max, alone: c.alone, cover: newCover()}
+		if order, complete = c.of(id); c.cover.unread {
+			order, complete = nil, false
+		} else if known != nil {
+			order = slices.DeleteFunc(order, func(tx *Tx) bool { return known(tx.id) })
+		}
+	}
+	if !complete && !c.alone && !c.tooLarge {
+		for _, rec := range c.failed {
+			rec.blocked = c.board.revision()
+		}
+	}
+	return order, complete
+}
+
+// of walks the closure of a payment.
 func (c *closure) of(id ID) (order []*Tx, complete bool) {
 	c.done = make(map[ID]bool)
 	if !c.visit(id) {
@@ -51,79 +76,159 @@ func (c *closure) of(id ID) (order []*Tx, complete bool) {
 	return c.order, true
 }
 
-// visit adds a payment behind what it stands on, and reports false if something is unknown,
-// not certified, or too much.
+// visit adds a payment after all that it depends on, and reports false if it cannot.
 func (c *closure) visit(id ID) bool {
-	if c.done[id] {
-		return true
+	path, lowest, ok := c.pendingPath(id)
+	for i := len(path) - 1; i >= 0; i-- {
+		rec := path[i]
+		if _, seen := c.done[rec.tx.id]; seen && ok {
+			ok = c.done[rec.tx.id] // a credit depended on it
+			continue
+		}
+		c.done[rec.tx.id] = ok
+		if ok = ok && c.add(rec, lowest && i == len(path)-1); !ok {
+			c.done[rec.tx.id] = false
+			c.failed = append(c.failed, rec)
+		}
 	}
-	// The lane below first, from the bottom up: it can be long.
-	var run []*record
+	return ok
+}
+
+// pendingPath returns a payment and its pending predecessors that are not in the closure yet, the highest first. lowest
+// reports whether the last of them is the first pending payment of its lane. ok is false if the path cannot be completed.
+func (c *closure) pendingPath(id ID) (path []*record, lowest, ok bool) {
+	b := c.board
 	for {
-		rec, ok := c.board.records[id]
-		if !ok {
-			return false
+		if complete, seen := c.done[id]; seen {
+			return path, false, complete
 		}
-		if rec.use() != nil || c.known != nil && c.known(id) {
-			break
+		rec, held := b.records[id]
+		switch {
+		case !held:
+			return path, false, false
+		case rec.slotUsed(), c.known != nil && c.known(id):
+			return path, false, true
+		case !rec.certified, c.alone && !rec.settlesAlone(), b.outlivesEpoch(rec):
+			return path, false, false
+		case c.cover == nil && rec.blocked == b.revision():
+			return path, false, false
+		case len(c.order)+len(path) >= c.max:
+			c.tooLarge = true
+			return path, false, false
 		}
-		if !rec.certified || c.alone && !rec.settlesAlone() || len(c.done)+len(run) >= c.max {
-			return false
-		}
-		run = append(run, rec)
-		below, pending := c.board.pendingBelow(rec)
-		if !pending || c.done[below] {
-			break
+		path = append(path, rec)
+		below, pending := b.pendingBelow(rec)
+		if !pending {
+			return path, true, true
 		}
 		id = below
 	}
-	for i := len(run) - 1; i >= 0; i-- {
-		rec := run[i]
-		if c.done[rec.tx.id] {
-			continue // what it stands on stands on it no more: payments name others by hash
-		}
-		c.done[rec.tx.id] = true
-		if i == len(run)-1 && c.cover == nil && !c.debts(rec) {
-			return false
-		}
-		for _, parent := range rec.tx.env.Parents {
-			if !c.board.dead(parent) && !c.visit(parent) {
-				return false
-			}
-		}
-		if c.cover != nil && !c.pays(rec) || len(c.done) > c.max {
-			return false
-		}
-		c.order = append(c.order, rec.tx)
+}
+
+// add appends a payment after the credits that it may spend. Its predecessor is in the closure or executed.
+func (c *closure) add(rec *record, lowest bool) bool {
+	if !c.addCredits(rec, c.board.citations(rec, lowest)) || c.cover != nil && !c.pays(rec) {
+		return false
+	}
+	if len(c.order) >= c.max {
+		c.tooLarge = true
+		return false
+	}
+	c.order = append(c.order, rec.tx)
+	if c.cover != nil && c.cover.unread {
+		c.failed = append(c.failed, rec)
+	} else if c.cover != nil {
+		rec.funded = true
 	}
 	return true
 }
 
-// debts adds what executed payments below the lowest pending one of a lane cite. The
-// balance covered those when a block executed them. What stands on them was certified while
-// they waited, and may need the money of the same credits.
-func (c *closure) debts(rec *record) bool {
-	lane := rec.lane
-	left := lane.owed[:0]
+// addCredits adds those of the cited payments that can still fund a payment. It reports false if one cannot be added and
+// balances are not checked.
+func (c *closure) addCredits(rec *record, cited []ID) bool {
+	for _, id := range cited {
+		switch _, state := c.board.citation(id, rec); {
+		case state == citationVoid, state == citationPending && c.visit(id):
+		case c.cover != nil:
+			c.gaps = true
+			c.cover.lacking = append(c.cover.lacking, id)
+		case state == citationUnresolved && rec.funded:
+		default:
+			c.gaps = true
+			return false
+		}
+	}
+	return true
+}
+
+// citationState says what a cited payment means for the settlement of a payment.
+type citationState uint8
+
+const (
+	citationVoid       citationState = iota // it is executed, or no validator can have counted it
+	citationUnresolved                      // the payment or its QC is not held
+	citationPending                         // a certified credit that the chain may still execute
+)
+
+// citation classifies a payment whose money the payer of rec may have counted on (section 4.3).
+func (b *Board) citation(id ID, rec *record) (*record, citationState) {
+	q, held := b.records[id]
+	if !held {
+		return nil, citationUnresolved
+	}
+	switch {
+	case !q.credits(rec), q.committee.id != rec.committee.id, q.slotUsed(), b.dead(id), b.outlivesEpoch(q):
+		return q, citationVoid
+	case !q.proved():
+		return q, citationUnresolved
+	}
+	return q, citationPending
+}
+
+// credits reports whether a payment pays into the account that another one is paid from.
+func (r *record) credits(other *record) bool {
+	in, out := &r.tx.env, &other.tx.env
+	return in.Recipient == out.Sender && in.Asset == out.Asset && !in.Payout
+}
+
+// slotUsed reports whether a block has used the payment's slot, even if the outcome has not been read yet.
+func (r *record) slotUsed() bool { return r.tx.env.Seq < r.lane.nonce || r.use() != nil }
+
+// citations returns the payments that rec cites. For the lowest pending payment of a lane it adds the lane's debts: what
+// executed predecessors cite. Those were covered by the balance, but rec may have been certified while they were pending, and
+// may need the same credits.
+func (b *Board) citations(rec *record, lowest bool) []ID {
+	lane, env := rec.lane, &rec.tx.env
+	if !lowest || len(lane.owed) == 0 {
+		return env.Parents
+	}
+	lane.owed = slices.DeleteFunc(lane.owed, func(d debt) bool {
+		q, state := b.citation(d.cited, d.by)
+		return state == citationVoid || q == nil && d.by.final // nobody stores executed payments forever
+	})
+	var cited []ID
 	for _, d := range lane.owed {
-		if q, held := c.board.records[d.cited]; held && q.use() != nil || !held && d.by.final || c.board.dead(d.cited) {
-			continue // the balance has it by now, or never will
-		}
-		left = append(left, d)
-	}
-	lane.owed = left
-	for _, d := range slices.Clone(left) {
-		if d.by.tx.env.Seq < rec.tx.env.Seq && !c.visit(d.cited) {
-			return false
+		if d.binds(rec) {
+			cited = append(cited, d.cited)
 		}
 	}
-	return true
+	return append(cited, env.Parents...)
 }
 
-// indebt notes what an executed payment cites, if the chain may still execute it.
+// binds reports whether validators may have counted a debt's credit for a payment: credits count along one generation.
+func (d debt) binds(rec *record) bool {
+	by, env := &d.by.tx.env, &rec.tx.env
+	return by.Seq < env.Seq && by.Restart == env.Restart && by.CommitteeID == env.CommitteeID
+}
+
+// indebt records the citations of a payment as debts of its lane, once it is both certified and executed. No certified payment
+// depends on any other record of a used slot, and a payer can create those at will.
 func (b *Board) indebt(rec *record) {
+	if !rec.certified || rec.use() == nil {
+		return
+	}
 	for _, id := range rec.tx.env.Parents {
-		if q, held := b.records[id]; !held || q.use() == nil {
+		if _, state := b.citation(id, rec); state != citationVoid && !slices.Contains(rec.lane.owed, debt{id, rec}) {
 			rec.lane.owed = append(rec.lane.owed, debt{id, rec})
 		}
 	}
@@ -178,10 +283,11 @@ const maxLack = 256
 func (b *Board) Lack(id ID) Lack {
 	lack := Lack{Lanes: make(map[common.Hash]uint64)}
 	todo, seen := []ID{id}, make(map[ID]bool)
+	unread := false
 	if c := b.payeeClosure(id, maxLack); c.cover != nil {
 		_, complete := c.of(id)
-		lack.Unread = complete && c.cover.unread
-		if !complete {
+		unread = complete && c.cover.unread
+		if !complete || unread {
 			todo = append(todo, c.cover.lacking...)
 		}
 	}
@@ -193,25 +299,31 @@ func (b *Board) Lack(id ID) Lack {
 		}
 		seen[id] = true
 		rec, held := b.records[id]
-		if !held || !rec.settlesAlone() && rec.use() == nil {
+		if !held || !rec.settlesAlone() && !rec.slotUsed() {
 			lack.IDs = append(lack.IDs, id)
 		}
-		if !held || rec.use() != nil {
+		if !held || rec.slotUsed() {
 			continue
 		}
-		if below, pending := b.pendingBelow(rec); pending && b.records[below] != nil {
+		below, pending := b.pendingBelow(rec)
+		if pending && b.records[below] != nil {
 			todo = append(todo, below)
 		} else if pending && rec.lane.unread() {
 			lack.Unread = true
 		} else if pending {
 			lack.Lanes[rec.lane.id] = rec.lane.firstMissing(rec.lane.nonce, rec.tx.env.Seq-1)
 		}
-		for _, parent := range rec.tx.env.Parents {
-			if !b.dead(parent) {
-				todo = append(todo, parent)
+		for _, cited := range b.citations(rec, !pending) {
+			q, state := b.citation(cited, rec)
+			if state == citationUnresolved && !rec.funded && q != nil && q.settlesAlone() {
+				lack.IDs = append(lack.IDs, cited) // a credit needs its own QC
+			}
+			if state == citationPending || state == citationUnresolved && !rec.funded {
+				todo = append(todo, cited)
 			}
 		}
 	}
+	lack.Unread = lack.Unread || unread && lack.None() // payments are fetched while the balances are read
 	return lack
 }
 
@@ -274,7 +386,7 @@ func (b *Board) ByNonce(order []*Tx) []*Tx {
 	for _, tx := range order {
 		rec := b.records[tx.id]
 		below, pending := b.pendingBelow(rec)
-		if pending && waiting[below] || b.owed(rec) || slices.ContainsFunc(tx.env.Parents, b.awaited) {
+		if pending && waiting[below] || b.awaitsCredit(rec) {
 			waiting[tx.id] = true
 			continue
 		}
@@ -283,17 +395,12 @@ func (b *Board) ByNonce(order []*Tx) []*Tx {
 	return out
 }
 
-// owed reports whether executed payments below cite one that the chain may still execute: see debts.
-func (b *Board) owed(rec *record) bool {
-	return slices.ContainsFunc(rec.lane.owed, func(d debt) bool {
-		return d.by.tx.env.Seq < rec.tx.env.Seq && b.awaited(d.cited)
+// awaitsCredit reports whether a payment may need a credit that the chain has yet to execute.
+func (b *Board) awaitsCredit(rec *record) bool {
+	return slices.ContainsFunc(b.citations(rec, true), func(id ID) bool {
+		_, state := b.citation(id, rec)
+		return state == citationPending
 	})
-}
-
-// awaited reports whether the chain may still execute a payment.
-func (b *Board) awaited(id ID) bool {
-	rec, held := b.records[id]
-	return held && rec.use() == nil && !b.dead(id)
 }
 
 // AtHome returns what a member may hand over of a closure whose lanes are sub-block

@@ -26,8 +26,18 @@ type qcBody struct {
 	Certificates []certificateBody
 }
 
-// ParseQC decodes and verifies a QC of a committee of this network.
-func (r *Rules) ParseQC(raw []byte) (*QC, error) { return r.parseQC(raw, nothing{}, nil) }
+// ParseQC decodes and verifies a QC of a committee of this network. It returns an error that wraps [WrongCommittee] if the
+// payment is valid beyond the end of its committee's epoch: the keys of a replaced committee can still sign.
+func (r *Rules) ParseQC(raw []byte) (*QC, error) {
+	qc, err := r.parseQC(raw, nothing{}, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkEpoch(qc.tx, qc.committee); err != nil {
+		return nil, err
+	}
+	return qc, nil
+}
 
 func (r *Rules) parseQC(raw []byte, held Memory, roots *roots) (*QC, error) {
 	body, err := decodeQC(raw)

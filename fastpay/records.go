@@ -22,6 +22,10 @@ type record struct {
 	queued    bool // handed to this peer's node
 	final     bool // a finalized block has used its slot
 	awaited   bool // a standing depends on what becomes of it
+	funded    bool // the payer's balance was shown to cover it without its unresolved citations
+
+	deadline *deadline // cached; nil until it was needed, and once final
+	blocked  revision  // at which its closure was last found incomplete
 
 	note     any    // the owner's
 	version  uint64 // of the last change
@@ -153,8 +157,8 @@ type laneRecords struct {
 	owed   []debt
 	view   laneView
 
-	holding       *holding // in a vault, once the node has told it
-	holdingWanted bool     // a payee waits for a newer one
+	holding       *holding // nil until the node has reported it
+	holdingWanted bool     // a closure needs a newer one
 }
 
 // debt is a payment that an executed one of a lane cites: what stands on that one may need

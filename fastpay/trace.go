@@ -117,7 +117,7 @@ func (b *Board) dependencies(rec *record) []Dependency {
 		}
 	}
 	for _, parent := range rec.tx.env.Parents {
-		if rec.certified && b.dead(parent) {
+		if _, state := b.citation(parent, rec); rec.certified && (state == citationVoid || state == citationUnresolved && rec.funded) {
 			continue // nothing waits for it, see PendingClosure
 		}
 		d := b.dependency(parent)

@@ -16,24 +16,32 @@ const MaxExecutedBelow = 256
 // nobody may rely on the closure.
 func (b *Board) CoveredClosure(id ID, max int) (order []*Tx, complete, unread bool) {
 	c := b.payeeClosure(id, max)
-	order, complete = c.of(id)
-	return order, complete, c.cover != nil && c.cover.unread
+	if c.cover == nil {
+		order, complete = c.resolve(id)
+		return order, complete, false
+	}
+	if order, complete = c.of(id); c.gaps && c.cover.unread {
+		return nil, false, true // the missing payments may be needed
+	}
+	return order, complete, c.cover.unread
 }
 
 func (b *Board) payeeClosure(id ID, max int) closure {
 	c := closure{board: b, max: max, alone: true}
 	if rec := b.records[id]; rec != nil && rec.committee.inVault() {
-		c.cover = &cover{flows: make(map[Lane]*flow)}
+		c.cover = newCover()
 	}
 	return c
 }
 
-// cover follows the balances in a vault through a closure, as the contract would.
+// cover tracks the payers' balances through a closure, as the chain would.
 type cover struct {
 	flows   map[Lane]*flow
 	unread  bool
 	lacking []ID // payments that may lead to money which is missing
 }
+
+func newCover() *cover { return &cover{flows: make(map[Lane]*flow)} }
 
 // flow is what the payments of a closure do to one account.
 type flow struct {
@@ -65,15 +73,14 @@ func (p *flow) covered(h *holding) bool {
 // countArrived counts the credits that a payment cites and that blocks have executed since its payer's holding was read.
 // Without them a payee would wait until those blocks are final.
 func (c *closure) countArrived(p *flow, rec *record) {
-	env := &rec.tx.env
-	for _, id := range env.Parents {
+	for _, id := range rec.tx.env.Parents {
 		q := c.board.records[id]
 		if q == nil || c.done[id] || !q.usedAfter(rec.lane.holding.at.Number) || !q.use().settled(q.tx) {
 			continue
 		}
-		if credit := &q.tx.env; credit.Recipient == env.Sender && credit.Asset == env.Asset && !credit.Payout {
+		if q.credits(rec) {
 			c.done[id] = true
-			p.arrived.Add(&p.arrived, &credit.Amount)
+			p.arrived.Add(&p.arrived, &q.tx.env.Amount)
 		}
 	}
 }
@@ -110,32 +117,25 @@ func (c *closure) pays(rec *record) bool {
 	return true
 }
 
-// searchBelow adds what one more executed payment of a lane cites, and reports false if it cannot.
+// searchBelow adds the credits that one more executed payment of a lane cites, and reports false if there is no such payment.
+// It restores the debts that the Board dropped, or never recorded, because it did not hold the payments then.
 func (c *closure) searchBelow(p *flow) bool {
 	if uint64(p.searched) >= min(p.lowest.tx.env.Seq, MaxExecutedBelow) {
 		return false
 	}
 	below := c.board.records[p.executed]
-	if below == nil || below.lane != p.lowest.lane || !below.proved() {
+	if below == nil || below.lane != p.lowest.lane {
 		c.cover.lacking = append(c.cover.lacking, p.executed)
 		return false
 	}
 	p.executed = below.tx.env.Prev
 	p.searched++
 	c.countArrived(p, below)
-	for _, id := range below.tx.env.Parents {
-		switch {
-		case c.board.records[id] == nil: // it may be so old that nobody has it, so the search goes on
-			c.cover.lacking = append(c.cover.lacking, id)
-		case !c.board.dead(id) && !c.visit(id):
-			c.cover.lacking = append(c.cover.lacking, id)
-			return false
-		}
-	}
-	return true
+	c.board.indebt(below)
+	return c.addCredits(p.lowest, below.tx.env.Parents)
 }
 
-// holding is an account in a vault as it was read at a final block, and what it has paid since. The node is asked again only
+// holding is an account as it was read at a final block, and what it has paid since. The node is asked again only
 // when the rest does not do.
 type holding struct {
 	tx76.Holding
@@ -148,12 +148,13 @@ func (h *holding) outlasts(b *Board) bool {
 	return !h.Exiting && b.chain.latest.Time < h.at.Time+b.rules.MaxLife()
 }
 
-// NoteHolding stores what a lane's account has in a vault, as read at a finalized block.
+// NoteHolding stores the balance of a lane's account, as read at a finalized block.
 func (b *Board) NoteHolding(l Lane, read tx76.Holding, at Block) {
 	lane := b.lanes[l.ID()]
 	if lane == nil {
 		return
 	}
+	b.chain.updates++
 	lane.holding = &holding{Holding: read, at: at}
 	lane.spend()
 	// A lane that is not known up to its nonce would be asked about again at once, with the same answer.

@@ -62,6 +62,33 @@ func (r *Replica) readLanes(ctx context.Context, chain LanesReader, at fastpay.B
 	return nonces, holdings, err
 }
 
+// balanceReader is a [LaneReader] that reads ordinary accounts. Without one, a payment that cites an unknown payment has an
+// incomplete closure until that payment arrives.
+type balanceReader interface {
+	BalanceAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (uint256.Int, error)
+}
+
+// readBalances returns the balances of the ordinary accounts that closures wait for, by the index of the question. It stops
+// at the first error.
+func (r *Replica) readBalances(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) (map[int]uint256.Int, error) {
+	chain, ok := r.cfg.Chain.(balanceReader)
+	if !ok || r.cfg.Rules.Committees()[0].LaneKind() == fastpay.VaultLane {
+		return nil, nil
+	}
+	balances := make(map[int]uint256.Int)
+	for i, q := range questions {
+		if !q.Balance {
+			continue
+		}
+		balance, err := chain.BalanceAt(ctx, at.Number, at.Hash, q.Lane.Asset, q.Lane.Sender)
+		if err != nil {
+			return balances, err
+		}
+		balances[i] = balance
+	}
+	return balances, nil
+}
+
 // lanesOf asks for one lane after the other if the reader knows no better.
 func lanesOf(chain LaneReader) LanesReader {
 	if many, ok := chain.(LanesReader); ok {
@@ -174,6 +201,7 @@ func (r *Replica) answer(ctx context.Context, chain LanesReader, at fastpay.Bloc
 	if err != nil {
 		return err
 	}
+	balances, unread := r.readBalances(ctx, at, questions)
 	var slots []tx76.Slot
 	if err := r.Update(func(b *fastpay.Board) {
 		for i, q := range questions {
@@ -184,10 +212,13 @@ func (r *Replica) answer(ctx context.Context, chain LanesReader, at fastpay.Bloc
 		for i, h := range holdings {
 			b.NoteHolding(questions[i].Lane, h, at)
 		}
+		for i, balance := range balances {
+			b.NoteHolding(questions[i].Lane, tx76.Holding{Nonce: nonces[i], Balance: balance}, at)
+		}
 	}); err != nil {
 		return err
 	}
-	var errs []error
+	errs := []error{unread}
 	for ; len(slots) > 0 && !r.newer(); slots = slots[min(len(slots), maxQuestions):] {
 		some := slots[:min(len(slots), maxQuestions)]
 		outcomes, failed := chain.OutcomesAt(ctx, at.Number, at.Hash, some)

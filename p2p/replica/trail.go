@@ -222,6 +222,9 @@ func (r *Replica) depth(i fastpay.Item) int {
 	if below, alone := i.Below(); alone {
 		return min(below, maxDepthSeen)
 	}
+	if _, complete := r.board.Deadline(i.ID()); !complete {
+		return maxDepthSeen // the walk below would have balances read
+	}
 	order, whole := r.board.PendingClosureWithin(i.ID(), maxDepthSeen)
 	if !whole {
 		return maxDepthSeen
