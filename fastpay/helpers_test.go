@@ -203,6 +203,7 @@ func (n *network) envelope(from, to int, amount uint64, changes ...change) Envel
 		Amount:      *uint256.NewInt(amount),
 		MaxFee:      *uint256.NewInt(maxFee),
 		ValidBefore: epochStart + 1_000,
+		Fee:         n.c.Fees().Max(),
 	}
 	e.Prev = e.Lane().Genesis()
 	for _, c := range changes {

@@ -20,6 +20,7 @@ type historyConfig struct {
 	byzantine int  // the last members, which vote for everything
 	foreign   bool // accounts also move money outside the protocol, and anybody submits anything
 	signed    bool // votes carry real signatures
+	fees      Fees
 	without   rule
 	steps     int
 }
@@ -331,10 +332,11 @@ func (h *history) honestEnvelope(from int) (Envelope, bool) {
 		return Envelope{}, false
 	}
 	amount := uint64(1 + h.rng.IntN(int(max(1, p.Funds.Spendable.Int64()))))
-	if amount > p.Funds.Spendable.Uint64() {
+	fee := h.c.Fees().Max()
+	if amount+fee.Uint64() > p.Funds.Spendable.Uint64() {
 		return Envelope{}, false
 	}
-	if p, err = w.plan(from, amount); err != nil {
+	if p, err = w.plan(from, amount+fee.Uint64()); err != nil {
 		return Envelope{}, false
 	}
 	return h.envelope(from, h.other(from), amount, until(vb), func(e *Envelope) {
@@ -409,6 +411,9 @@ func (h *history) adversaryEnvelope(from int) Envelope {
 		amount = 1 + uint64(h.rng.IntN(int(tip.Balance.Uint64()+credit+2)))
 	}
 	changes = append(changes, citing(parents...), noted(byte(h.rng.IntN(3))))
+	if !h.c.Fees().IsZero() && h.chance(50) {
+		changes = append(changes, paying(h.rng.Uint64N(3)))
+	}
 	return h.envelope(from, h.other(from), amount, changes...)
 }
 
@@ -850,7 +855,7 @@ func (h *history) checkFunds(lane Lane, number uint64, live map[Lane][]*Tx) erro
 		switch {
 		case e.block > number || !e.success:
 		case e.tx.Lane() == lane && h.certified(e.tx):
-			out += amount
+			out += amount + e.tx.env.Fee.Uint64()
 		case e.tx.Recipient() == lane.Sender:
 			in += amount
 		}
@@ -859,7 +864,7 @@ func (h *history) checkFunds(lane Lane, number uint64, live map[Lane][]*Tx) erro
 		for _, tx := range txs {
 			switch {
 			case tx.Lane() == lane:
-				out += tx.env.Amount.Uint64()
+				out += tx.env.Amount.Uint64() + tx.env.Fee.Uint64()
 			case tx.Recipient() == lane.Sender:
 				in += tx.env.Amount.Uint64()
 			}

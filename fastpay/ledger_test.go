@@ -563,6 +563,13 @@ func TestHopelessPaymentsAreRefusedWithoutReading(t *testing.T) {
 // tx0 is a plain payment of a scene.
 func tx0(s *scene) *Tx { return s.pay(0, 1, 5) }
 
+// ledgerCodes returns the codes of this package's own refusals. Package validator returns the others.
+func ledgerCodes() []Code {
+	return slices.DeleteFunc(Codes(), func(c Code) bool {
+		return slices.Contains([]Code{SponsorUnfunded, BudgetExhausted, PayerLimit, SettlementBacklog}, c)
+	})
+}
+
 // Every code of section 4.6 has a cause, in parsing or in deciding.
 func TestEveryCodeHasACause(t *testing.T) {
 	s := newScene(t, 10, 10)
@@ -596,7 +603,9 @@ func TestEveryCodeHasACause(t *testing.T) {
 	causes[NonceSeqTooLow] = decide(s.pay(0, 2, 5))
 	s.mine(5, refuses(2, 0, true))
 	causes[ReceivePolicy] = decide(s.pay(0, 2, 5, on(tx0(s))))
-	for _, code := range Codes() {
+	charging := newSceneOn(t, newNetwork4(t).charging(t, feesOf(2, 0)), 10)
+	_, causes[FeeTooLow] = charging.me.decide(charging.pay(0, 1, 5, paying(1)))
+	for _, code := range ledgerCodes() {
 		err, ok := causes[code]
 		if !ok {
 			t.Errorf("no cause of %s", code)

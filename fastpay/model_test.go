@@ -120,13 +120,15 @@ func includes(tx *Tx) effect {
 		}
 		o := tx76.Outcome{TxHash: crypto.Keccak256Hash(tx.id[:])}
 		transfer := tx76.MemoTransfer{Token: e.Asset, From: e.Sender, To: e.Recipient, Amount: e.Amount, Memo: tx.id}
-		if s.refused[Transfer{e.Asset, e.Sender, e.Recipient}] && s.move(l, Lane{}, e.Amount.Uint64()) {
+		switch amount, fee := e.Amount.Uint64(), e.Fee.Uint64(); {
+		case !s.move(l, Lane{}, amount+fee):
+			o.Attempted = tx.id
+		case s.refused[Transfer{e.Asset, e.Sender, e.Recipient}]:
 			o.Success, o.Blocked = true, []tx76.Blocked{{Transfer: transfer, Claimant: e.Recipient, Receipt: "receipt"}}
-		} else if s.move(l, Lane{l.ChainID, l.Asset, e.Recipient}, e.Amount.Uint64()) {
+		default:
+			s.move(Lane{}, Lane{l.ChainID, l.Asset, e.Recipient}, amount)
 			o.Success, o.Plain = true, 1
 			o.Transfers = []tx76.MemoTransfer{transfer}
-		} else {
-			o.Attempted = tx.id
 		}
 		s.use(m, l, o)
 		return nil
@@ -289,7 +291,10 @@ type scene struct {
 // otherwise lives for another 900.
 func newScene(t testing.TB, balances ...uint64) *scene {
 	t.Helper()
-	n := newNetwork4(t)
+	return newSceneOn(t, newNetwork4(t), balances...)
+}
+
+func newSceneOn(t testing.TB, n *network, balances ...uint64) *scene {
 	m := newModel(n, epochStart+100, balances...)
 	return &scene{n, t, m, newParty(m)}
 }

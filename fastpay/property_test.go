@@ -17,6 +17,7 @@ var historyConfigs = map[string]historyConfig{
 	"a light one is Byzantine": {weights: []uint64{3, 2, 2, 1, 2}, byzantine: 1, steps: 160},
 	"nobody is Byzantine":      {weights: equalWeights(3), steps: 160},
 	"foreign transactions":     {weights: equalWeights(4), byzantine: 1, foreign: true, steps: 160},
+	"with fees":                {weights: equalWeights(4), byzantine: 1, fees: feesOf(1, 1), steps: 160},
 	"all votes signed":         {weights: equalWeights(4), byzantine: 1, signed: true, steps: 100},
 }
 
@@ -38,6 +39,9 @@ func TestInvariantsHoldInRandomHistories(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ran++
 			n := newNetwork(t, cfg.weights...)
+			if !cfg.fees.IsZero() {
+				n.charging(t, cfg.fees)
+			}
 			runs := *histories
 			if cfg.signed {
 				runs = max(1, runs/15)
@@ -52,7 +56,7 @@ func TestInvariantsHoldInRandomHistories(t *testing.T) {
 	if ran < len(historyConfigs) {
 		return // some were not asked for: the coverage says nothing
 	}
-	for _, code := range Codes() {
+	for _, code := range ledgerCodes() {
 		t.Logf("%6d %s", seen.codes[code], code)
 		if seen.codes[code] == 0 {
 			t.Errorf("vacuous: no member answered %s", code)

@@ -67,7 +67,28 @@ func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
 	if err := e.checkFunds(tx, prefix, account, now); err != nil {
 		return err
 	}
-	return e.checkPolicy(tx)
+	if err := e.checkPolicy(tx); err != nil {
+		return err
+	}
+	return e.checkFee(tx, l.committee.Fees())
+}
+
+// checkFee is rule 8.
+func (e *reckoning) checkFee(tx *Tx, fees Fees) error {
+	required := fees.Base.Uint64() + fees.Surcharge.Uint64()
+	if tx.env.Fee.Uint64() < required && !tx.env.Payout && (tx.env.Seq > 0 || e.committee.inVault()) {
+		payee, ok := e.account(Lane{tx.env.ChainID, tx.env.Asset, tx.env.Recipient})
+		if !ok {
+			return e.needs()
+		}
+		if !payee.Balance.IsZero() || payee.Nonce > 0 {
+			required = fees.Base.Uint64()
+		}
+	}
+	if tx.env.Fee.Uint64() < required {
+		return refuse(FeeTooLow, "%d are required", required)
+	}
+	return nil
 }
 
 // refView is a lane from the pinned nonce N up: what this party promised and
@@ -367,6 +388,7 @@ func (e *reckoning) balance(debits []*Tx, account Account) (counted []*credit, r
 	seen := make(map[ID]bool)
 	for _, d := range debits {
 		rest.Sub(rest, d.env.Amount.ToBig())
+		rest.Sub(rest, d.env.Fee.ToBig())
 		for _, id := range d.env.Parents {
 			if seen[id] {
 				continue

@@ -76,7 +76,8 @@ func declaredSentinels(t *testing.T) sentinels {
 // Only what can never be valid may cost a sender score.
 func TestOnlyPermanentFaultsAreRejectedByGossip(t *testing.T) {
 	reject := map[Code]bool{InvalidFormat: true, WrongChain: true, InvalidParentQC: true}
-	retry := map[Code]bool{ReceivePolicy: true, NonceSeqTooHigh: true, InsufficientFunds: true, MissingParentQC: true, TemporaryUnavailable: true}
+	retry := map[Code]bool{ReceivePolicy: true, NonceSeqTooHigh: true, InsufficientFunds: true, MissingParentQC: true, TemporaryUnavailable: true,
+		FeeTooLow: true, SponsorUnfunded: true, BudgetExhausted: true, PayerLimit: true, SettlementBacklog: true}
 	for _, code := range Codes() {
 		class := Classify(code)
 		equal(t, "rejected: "+string(code), class.Verdict == VerdictReject, reject[code])
