@@ -19,17 +19,14 @@ func CommitteeOf(c *fastpay.Committee) vault.Committee {
 	return out
 }
 
-// Address returns the address of the version 2 vault with the given first committee and exit delay in seconds. The result
-// does not depend on the vault address that first names.
-func Address(first *fastpay.Committee, delay uint64) common.Address {
-	return vault.Address(CommitteeOf(first), delay)
-}
+// VersionOf returns the version of the contract of a vault's committee.
+func VersionOf(c *fastpay.Committee) vault.Version { return vault.Version(c.VaultVersion()) }
 
 // PaymentOf returns a payment for the contract.
 func PaymentOf(tx *fastpay.Tx) vault.Payment {
 	e := tx.Envelope()
 	return vault.Payment{
-		Asset: e.Asset, From: e.Sender, Seq: e.Seq, To: e.Recipient, Amount: e.Amount.ToBig(), Payout: e.Payout,
+		Asset: e.Asset, From: e.Sender, Seq: e.Seq, To: e.Recipient, Amount: e.Amount.ToBig(), Fee: e.Fee.ToBig(), Payout: e.Payout,
 		ValidBefore: e.ValidBefore, Context: e.VaultContext(), Signature: tx.Signature(),
 	}
 }
@@ -46,5 +43,5 @@ func ProofOf(payment int, c *fastpay.Certificate) vault.Proof {
 
 // Input returns the calldata of settle.
 func (l *List) Input() []byte {
-	return vault.EncodeSettle(CommitteeOf(l.Committee), l.Payments, l.votes, l.Proofs)
+	return VersionOf(l.Committee).EncodeSettle(CommitteeOf(l.Committee), l.Payments, l.votes, l.Proofs)
 }

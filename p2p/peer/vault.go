@@ -1,11 +1,13 @@
 package peer
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
@@ -14,38 +16,92 @@ import (
 // not be safe, or worth nothing.
 var ErrWrongVault = errors.New("the vault of the network file is not one for this network: correct chain.vault")
 
+// ErrVaultUnverified means that the node cannot show how a version 1 vault was created. Its creator may have given
+// itself a balance, and could then withdraw the deposits of others.
+var ErrVaultUnverified = errors.New("the creation of this version 1 vault cannot be verified, so its deposits are only as safe as its creator is honest")
+
 // errNoVault tells that the node has not come to the block with the vault yet.
 var errNoVault = errors.New("the node's newest block has no contract at chain.vault: it was not made yet (allegro vault deploy), or the node still has to catch up")
 
-// CheckVault compares the contract that a network file names with what the rules ask for: its code, how long exits take,
-// and its committees (section 11).
+// CheckVault compares the contract that a network file names with the rules: its code, its exit delay, how it was
+// created, and its committees (section 11). It accepts a version 1 vault whose creation cannot be verified, and logs a
+// warning.
 func CheckVault(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules, now uint64) error {
-	committee := rules.CommitteeAt(now)
-	if committee.LaneKind() != fastpay.VaultLane {
+	if rules.CommitteeAt(now).LaneKind() != fastpay.VaultLane {
 		return nil
 	}
-	contract := committee.Vault()
-	code, err := chain.CodeHash(ctx, contract)
-	switch {
+	switch err := VerifyVaultCreation(ctx, chain, rules); {
+	case errors.Is(err, ErrVaultUnverified):
+		logger.Warnw("the vault's creation cannot be verified", "error", err)
+	case err != nil:
+		return err
+	}
+	return checkOffices(ctx, chain, rules.Committees())
+}
+
+// VerifyVaultCreation checks that the vault of a network was created by this program's creation code, with the network's
+// first committee and an exit delay between max_life and [vault.MaxDelay]. If not, the error is [ErrWrongVault].
+//
+// For version 2 the current state is enough. Version 1 requires the creating transaction; if the node does not provide
+// it, the error is [ErrVaultUnverified]. For a network without a vault the result is nil.
+func VerifyVaultCreation(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules) error {
+	first := rules.Committees()[0]
+	if first.LaneKind() != fastpay.VaultLane {
+		return nil
+	}
+	contract, version := first.Vault(), vaultlist.VersionOf(first)
+	switch code, err := chain.CodeHash(ctx, contract); {
 	case err != nil:
 		return err
 	case code == [32]byte{}:
 		return errNoVault
-	case code != vault.CodeHash():
-		return fmt.Errorf("%w: the contract at %s has other code", ErrWrongVault, contract)
+	case code != version.CodeHash():
+		return fmt.Errorf("%w: the contract at %s has other code than a version %d vault", ErrWrongVault, contract, version)
 	}
-	answer, err := chain.View(ctx, contract, vault.EncodeDelay())
+	delay, err := exitDelay(ctx, chain, rules)
 	if err != nil {
 		return err
 	}
-	delay, err := vault.DecodeDelay(answer)
+	if version == vault.V1 {
+		return checkCreatingTransaction(ctx, chain, first, delay)
+	}
+	if want := vaultlist.Address(first, delay); contract != want {
+		return fmt.Errorf("%w: the contract at %s was not created for this network's first committee, whose vault is at %s", ErrWrongVault, contract, want)
+	}
+	return nil
+}
+
+// exitDelay reads a vault's exit delay and checks its bounds.
+func exitDelay(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules) (uint64, error) {
+	answer, err := chain.View(ctx, rules.Committees()[0].Vault(), vault.EncodeDelay())
 	if err != nil {
-		return err
+		return 0, err
 	}
-	if delay < rules.MaxLife() {
-		return fmt.Errorf("%w: an exit from it takes %d s, and payments live for up to %d s", ErrWrongVault, delay, rules.MaxLife())
+	switch delay, err := vault.DecodeDelay(answer); {
+	case err != nil:
+		return 0, err
+	case delay < rules.MaxLife():
+		return 0, fmt.Errorf("%w: an exit from it takes %d s, and payments live for up to %d s", ErrWrongVault, delay, rules.MaxLife())
+	case delay > vault.MaxDelay:
+		return 0, fmt.Errorf("%w: an exit from it takes %d s, and must take at most %d s", ErrWrongVault, delay, vault.MaxDelay)
+	default:
+		return delay, nil
 	}
-	return checkOffices(ctx, chain, rules.Committees())
+}
+
+// checkCreatingTransaction compares the transaction that created a version 1 vault with the expected creation code.
+func checkCreatingTransaction(ctx context.Context, chain *tempo.Chain, first *fastpay.Committee, delay uint64) error {
+	switch code, err := chain.VaultCreation(ctx, first.Vault()); {
+	case errors.Is(err, tempo.ErrForeignCreation):
+		return fmt.Errorf("%w: %w", ErrWrongVault, err)
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		return fmt.Errorf("%w: %w", ErrVaultUnverified, err)
+	case !bytes.Equal(code, vault.V1.EncodeCreation(vaultlist.CommitteeOf(first), delay)):
+		return fmt.Errorf("%w: the contract at %s was created by other code or for another committee", ErrWrongVault, first.Vault())
+	}
+	return nil
 }
 
 // checkOffices refuses a vault that does not know the first committee, or has other successors. It may lack the last ones:

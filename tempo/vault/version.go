@@ -73,6 +73,9 @@ func (v Version) call(method string, args ...any) []byte {
 // CodeHash returns the hash of the runtime code. A matching hash does not show how the contract's storage was initialized.
 func (v Version) CodeHash() common.Hash { return crypto.Keccak256Hash(v.artifact().Code) }
 
+// CodeSize returns the length of the runtime code in bytes.
+func (v Version) CodeSize() int { return len(v.artifact().Code) }
+
 // EncodeCreation returns the creation code of a vault whose exits take delay seconds.
 func (v Version) EncodeCreation(first Committee, delay uint64) []byte {
 	return slices.Concat(v.artifact().Creation, v.call("", first, delay))
