@@ -8,6 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/holiman/uint256"
 )
 
 // A log is what a Board has taken in, piece by piece, as its owner stores it: each payment
@@ -85,10 +86,10 @@ func appendUse(log []byte, lane *laneRecords, c *Committee, seq uint64, u *use) 
 	plain := uint64(o.Plain)
 	o.Plain = 0
 	body := outcomeBody{o.Sender, o.NonceKey.Bytes32(), o.Nonce, o.TxHash, o.BlockHash, o.BlockNumber, o.BlockTime, o.TxIndex, o.Success, o.Attempted, o.Outflow, o.Transfers, plain}
-	if len(o.Blocked) == 0 && !o.OutOfGas {
+	if len(o.Blocked) == 0 && !o.OutOfGas && o.VaultFee.IsZero() {
 		return appendEntry(log, entryOutcome, encode(&body))
 	}
-	return appendEntry(log, entryRefused, encode(&refusedBody{body, o.Blocked, o.OutOfGas}))
+	return appendEntry(log, entryRefused, encode(&refusedBody{body, o.Blocked, o.OutOfGas, o.VaultFee}))
 }
 
 // refusedBody is the RLP form of an outcome of which outcomeBody does not say all.
@@ -96,6 +97,7 @@ type refusedBody struct {
 	Outcome  outcomeBody
 	Blocked  []tx76.Blocked
 	OutOfGas bool
+	VaultFee uint256.Int `rlp:"optional"`
 }
 
 // outcomeBody is the RLP form of an outcome.
@@ -237,7 +239,7 @@ func (b *Board) restore(kind byte, entry []byte, into *Restored) error {
 		o := tx76.Outcome{
 			Sender: body.Sender, Nonce: body.Nonce, TxHash: body.TxHash, BlockHash: body.BlockHash, BlockNumber: body.BlockNumber, BlockTime: body.BlockTime,
 			TxIndex: body.TxIndex, Success: body.Success, Attempted: body.Attempted, Outflow: body.Outflow, Transfers: body.Transfers, Plain: int(body.Plain),
-			Blocked: more.Blocked, OutOfGas: more.OutOfGas,
+			Blocked: more.Blocked, OutOfGas: more.OutOfGas, VaultFee: more.VaultFee,
 		}
 		o.NonceKey.SetBytes32(body.NonceKey[:])
 		b.final(o.BlockNumber, o.BlockHash, o.BlockTime)

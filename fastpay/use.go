@@ -70,10 +70,14 @@ func (u *use) outcome(lane *laneRecords, c *Committee, seq uint64) tx76.Outcome 
 		return *u.other
 	}
 	env := &u.payment.env
-	return tx76.Outcome{
+	o := tx76.Outcome{
 		Sender: lane.lane.Sender, NonceKey: lane.lane.NonceKey(c), Nonce: seq,
 		TxHash: u.tx, BlockHash: u.block.Hash, BlockNumber: u.block.Number, BlockTime: u.block.Time, TxIndex: u.index,
 		Success: true, Plain: 1,
 		Transfers: []tx76.MemoTransfer{{Token: env.Asset, From: env.Sender, To: env.Recipient, Amount: *new(uint256.Int).Set(&env.Amount), Memo: u.payment.id}},
 	}
+	if c.inVault() {
+		o.VaultFee = env.Fee
+	}
+	return o
 }

@@ -24,6 +24,21 @@ type wireCall struct {
 	Input hexutil.Bytes   `json:"input"`
 }
 
+// paymentMemo returns the memo of calls that have the form of a payment: a transferWithMemo of a TIP-20 token, optionally
+// followed by a transfer of the same token, which is the fee.
+func paymentMemo(calls []wireCall) (memo common.Hash, ok bool) {
+	if len(calls) == 0 || len(calls) > 2 || calls[0].To == nil || !IsTIP20(*calls[0].To) {
+		return memo, false
+	}
+	for _, fee := range calls[1:] {
+		if _, _, err := DecodeTransfer(fee.Input); err != nil || fee.To == nil || *fee.To != *calls[0].To {
+			return memo, false
+		}
+	}
+	_, _, memo, err := DecodeTransferWithMemo(calls[0].Input)
+	return memo, err == nil
+}
+
 // explain fills in what reverted transactions tried to do, and what had taken their money. A
 // receipt does not say it, since a revert leaves no log of the transfer. It costs a search of the
 // logs of each sender.
@@ -47,13 +62,11 @@ func (c *Chain) explain(ctx context.Context, outcomes []*tx76.Outcome) error {
 		if tx == nil || tx.Hash != o.TxHash {
 			return fmt.Errorf("transaction %s of block %d is not on this node: %w", o.TxHash, o.BlockNumber, ErrUnavailable)
 		}
-		if len(tx.Calls) != 1 || tx.Calls[0].To == nil || !IsTIP20(*tx.Calls[0].To) {
+		memo, ok := paymentMemo(tx.Calls)
+		if !ok {
 			continue
 		}
-		_, _, memo, err := DecodeTransferWithMemo(tx.Calls[0].Input)
-		if err != nil {
-			continue
-		}
+		var err error
 		o.Attempted, o.OutOfGas = memo, tx.Gas > 0 && o.GasUsed >= uint64(tx.Gas)
 		if o.Outflow, err = c.outflow(ctx, o, *tx.Calls[0].To); err != nil {
 			return fmt.Errorf("looking for what emptied account %s before transaction %s: %w", o.Sender, o.TxHash, err)

@@ -35,7 +35,7 @@ type Outcome struct {
 	GasUsed     uint64 // of a reverted transaction, else 0
 
 	// Attempted is the memo of the transferWithMemo call that a reverted
-	// transaction consisted of; zero for any other transaction.
+	// transaction consisted of, apart from the transfer of a fee; zero for any other transaction.
 	Attempted common.Hash
 	// Outflow is set beside Attempted: the last transaction before this one, not
 	// long ago, that moved the attempted token out of the sender's account without
