@@ -126,6 +126,9 @@ func (s *contractState) GetCodeHash(a common.Address) common.Hash {
 }
 
 func (s *contractState) SetCode(a common.Address, code []byte, _ tracing.CodeChangeReason) []byte {
+	if len(s.machine.open) > 1 { // created by a contract; frame.create charges for a transaction's own creation
+		s.machine.extra += gasCreate + gasCodeByte*uint64(len(code))
+	}
 	was, deployed := s.codes[a]
 	s.codes[a] = code
 	s.undone(func() {

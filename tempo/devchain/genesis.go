@@ -54,6 +54,13 @@ func nameOf(token common.Address) (string, bool) {
 // units, as on anvil.
 const devBalance = 1<<64 - 1
 
+// The CREATE2 factory that Tempo's chains have in their genesis. Every state has its code, but no state root covers it,
+// so that chains which were stored before the factory was added keep their block hashes.
+var (
+	factory     = common.HexToAddress("0x4e59b44847b379578588920ca78fbf26c0b4956c")
+	factoryCode = common.FromHex("0x7fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffe03601600081602082378035828234f58015156039578182fd5b8082525050506014600cf3")
+)
+
 // genesis builds block 0 and commits its state to db.
 func genesis(cfg Config, db state.Database) (*block, error) {
 	reader, err := db.Reader(types.EmptyRootHash)

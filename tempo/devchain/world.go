@@ -213,6 +213,9 @@ func (w *world) account(address common.Address) *types.StateAccount {
 
 // code returns the code of an account.
 func (w *world) code(address common.Address) []byte {
+	if address == factory {
+		return factoryCode
+	}
 	if code, made := w.codes[address]; made {
 		return code
 	}
