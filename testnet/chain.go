@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/url"
@@ -12,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -93,6 +95,9 @@ func (n *Network) holders() (all []Holder) {
 func (n *Network) makeRules(chainID uint64) (err error) {
 	if n.file = n.cfg.Join; n.file == nil {
 		n.file = n.cfg.file(chainID)
+		if err := n.cfg.setTerms(n.file); err != nil {
+			return err
+		}
 	}
 	if n.file.Chain.ID != chainID {
 		return fmt.Errorf("the network is of chain %d, its nodes follow chain %d", n.file.Chain.ID, chainID)
@@ -106,6 +111,26 @@ func (n *Network) makeRules(chainID uint64) (err error) {
 	}
 	n.chooseAccounts()
 	return nil
+}
+
+// setTerms writes the fees and the vault into the file of a new network.
+func (c *Config) setTerms(f *netfile.File) error {
+	first := &f.Committees[0]
+	if !c.Fees.IsZero() {
+		first.SetFees(c.Lane, c.Fees)
+	}
+	switch {
+	case c.Lane != netfile.VaultLane:
+		return nil
+	case c.VaultVersion == vault.V1:
+		f.Chain.Vault = VaultAt(c.vaultMaker())
+		return nil
+	case c.Salt != "":
+		// Validators have the same keys in every network. Without this, networks on one chain would share a vault.
+		seed := keySeed("vault", c.Salt)
+		first.End += uint64(binary.BigEndian.Uint32(seed[:]))
+	}
+	return NameVault(f)
 }
 
 // chainConfig is the embedded chain with the accounts' balances.

@@ -11,12 +11,14 @@ import (
 
 	"github.com/allegro-p2p/allegro/aggregator"
 	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/link"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/holiman/uint256"
@@ -42,6 +44,10 @@ type Config struct {
 	// Lane is the kind of the network's lanes. With sub-block lanes the embedded chain
 	// is one before T4, which has a node for each validator.
 	Lane netfile.Lane
+	// VaultVersion is the version of the contract if Lane is a vault; 0 selects the newest.
+	VaultVersion vault.Version
+	// Fees are required of every payment; see [netfile.DefaultFees]. Sub-block lanes and version 1 vaults have none.
+	Fees fastpay.Fees
 	// OneHome chooses the keys of all clients so that their sub-block lanes have one
 	// home: what they pay each other with settles in one block then (section 4.7).
 	OneHome bool
@@ -180,6 +186,10 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("testnet: lanes have one home only with lane %q", netfile.SubBlockLane)
 	case c.TakeBack && c.Lane != netfile.VaultLane:
 		return fmt.Errorf("testnet: a payer that takes back its money has it, unless that is in a vault: use lane %q", netfile.VaultLane)
+	case c.VaultVersion > vault.V2:
+		return fmt.Errorf("testnet: vault version %d is unknown: use %d or %d", c.VaultVersion, vault.V1, vault.V2)
+	case !c.Fees.IsZero() && (c.Lane == netfile.SubBlockLane || c.VaultVersion == vault.V1):
+		return errors.New("testnet: fees require a payment lane or a version 2 vault")
 	case c.Dir == "":
 		return errors.New("testnet: no folder for the peers")
 	case c.Now == nil || c.FS == nil || c.Place == nil:
@@ -249,13 +259,10 @@ func SetMaxLife(f *netfile.File, life time.Duration) {
 	l.DefaultLifeSeconds = max(min(l.DefaultLifeSeconds, l.MaxLifeSeconds*2/3), l.MinSettleSeconds)
 }
 
-// file is the network file for a chain, without addresses.
+// file returns the network file for a chain, without addresses and without the terms that setTerms adds.
 func (c *Config) file(chainID uint64) *netfile.File {
 	f := NewFile(c.Lane, c.BlockTime)
 	ForChain(f, chainID, c.Finality)
-	if c.Lane == netfile.VaultLane {
-		f.Chain.Vault = VaultAt(c.vaultMaker())
-	}
 	committee := NewCommittee(c.Lane)
 	committee.End = 1 << 40
 	for i := range c.Validators {

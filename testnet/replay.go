@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/big"
 	"strings"
 
 	"github.com/allegro-p2p/allegro/client"
@@ -130,15 +131,17 @@ func (n *Network) payBack(ctx context.Context, from, to *Peer, amount uint256.In
 	return nil
 }
 
-// spendable is what a client may spend now.
+// spendable returns the largest amount that a client can pay now, after the highest fee.
 func (n *Network) spendable(ctx context.Context, p *Peer) (uint256.Int, error) {
 	funds, _, err := p.Client.Funds(ctx, n.sceneAccount(p), Asset)
 	if err != nil {
 		return uint256.Int{}, fmt.Errorf("funds of %s: %w", p.Name, err)
 	}
-	if funds.Spendable.Sign() < 0 { // it has promised more than it has
+	fee := n.committee.Fees().Max()
+	rest := new(big.Int).Sub(funds.Spendable, fee.ToBig())
+	if rest.Sign() < 0 {
 		return uint256.Int{}, nil
 	}
-	spendable, _ := uint256.FromBig(funds.Spendable) // less than there is of the token
+	spendable, _ := uint256.FromBig(rest) // less than there is of the token
 	return *spendable, nil
 }

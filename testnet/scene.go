@@ -51,6 +51,7 @@ type Hop struct {
 	From, To  string
 	ID        fastpay.ID
 	Amount    uint256.Int
+	Fee       uint256.Int // paid in addition to Amount
 	Parents   []fastpay.ID
 	Stage     fastpay.Stage
 	Submitted time.Time
@@ -149,8 +150,8 @@ func (n *Network) play(ctx context.Context, accounts []Account, report func(Even
 	}
 	openGate := n.lists.shut(ctx)
 	defer openGate()
-	res.Start, res.Edge = edge.Seen, edge.Block.Number
-	report(Event{Kind: EventEdge, At: edge.Seen, Height: edge.Block.Number})
+	res.Start, res.Edge = n.cfg.Now(), edge
+	report(Event{Kind: EventEdge, At: res.Start, Height: edge})
 
 	for i := range len(clients) - 1 {
 		hop, err := n.hop(ctx, i, report)
@@ -213,19 +214,35 @@ func (n *Network) takeBack(ctx context.Context, res *Result, qcs []*fastpay.QC) 
 	return t, err
 }
 
-// waitEdge waits until a peer sees the height move.
-func (n *Network) waitEdge(ctx context.Context, p *Peer) (replica.BlockSeen, error) {
+// waitEdge waits until a peer sees the height move, and returns the height after which the scene starts.
+func (n *Network) waitEdge(ctx context.Context, p *Peer) (uint64, error) {
 	start := n.cfg.Now()
 	for {
 		changed := p.Replica.Changed()
 		if blocks := p.Replica.BlocksSeen(); len(blocks) > 1 && blocks[len(blocks)-1].Seen.After(start) {
-			return blocks[len(blocks)-1], nil
+			err := AwaitBurst(ctx, n.cfg.BlockTime)
+			return height(p), err
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return replica.BlockSeen{}, fmt.Errorf("waiting for a block: %w", ctx.Err())
+			return 0, fmt.Errorf("waiting for a block: %w", ctx.Err())
 		}
+	}
+}
+
+// maxBurst is the longest that a scene waits for further blocks of a burst.
+const maxBurst = 50 * time.Millisecond
+
+// AwaitBurst waits for blocks that appear together with one that was just seen, for at most a tenth of the block time.
+// Tempo's development node often shows two blocks at once. Both exist before the scene's first payment, so the scene
+// must start after the second.
+func AwaitBurst(ctx context.Context, blockTime time.Duration) error {
+	select {
+	case <-time.After(min(blockTime/10, maxBurst)):
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("waiting for a block: %w", ctx.Err())
 	}
 }
 
@@ -244,7 +261,7 @@ func (n *Network) hop(ctx context.Context, i int, report func(Event)) (*Hop, err
 	hop.ID = id
 	payer.Replica.Read(func(b *fastpay.Board) {
 		if tx, ok := b.Tx(id); ok {
-			hop.Parents = slices.Clone(tx.Envelope().Parents)
+			hop.Parents, hop.Fee = slices.Clone(tx.Envelope().Parents), tx.Fee()
 		}
 	})
 	report(Event{Kind: EventSubmitted, At: hop.Submitted, Hop: hop, Height: height(payer)})
@@ -386,13 +403,22 @@ func (n *Network) finish(ctx context.Context, res *Result, last *Peer, accounts 
 		if err != nil {
 			return fmt.Errorf("reading the balance of %s: %w", p.Name, err)
 		}
-		res.Balances = append(res.Balances, Balance{p.Name, have, ExpectedBalance(accounts, i)})
+		res.Balances = append(res.Balances, Balance{p.Name, have, res.ExpectedBalance(accounts, i)})
 	}
 	res.Judge()
 	return nil
 }
 
-// ExpectedBalance is what the i-th of the clients of a scene should hold at its end: the
+// ExpectedBalance returns the final balance of the i-th client of the scene, after the fee of its payment.
+func (r *Result) ExpectedBalance(clients []Account, i int) uint256.Int {
+	want := ExpectedBalance(clients, i)
+	if i < len(r.Hops) {
+		want.Sub(&want, &r.Hops[i].Fee)
+	}
+	return want
+}
+
+// ExpectedBalance is what the i-th of the clients of a scene without fees should hold at its end: the
 // first has paid, the last has been paid, and what came to the others went on.
 func ExpectedBalance(clients []Account, i int) uint256.Int {
 	want := clients[i].Balance

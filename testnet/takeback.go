@@ -82,6 +82,7 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 	if err != nil {
 		return err
 	}
+	version := vaultlist.VersionOf(t.committee)
 	var alone vaultlist.List
 	alone.Add(child, false)
 	tries := []struct {
@@ -92,11 +93,11 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 		{attempt{Attempt: Attempt{How: "an ordinary transfer", Became: "it reverted: the money is not in that account"}}, fundGas,
 			tx76.Call{To: &asset, Input: tempo.EncodeTransfer(friend, uint256.NewInt(HopAmount))}},
 		{attempt{Attempt: Attempt{How: "an exit", Became: "it pays out what is left in " + inWords(rules.MaxLife()) + ", long after the payment"}, expected: true}, fundGas,
-			tx76.Call{To: &contract, Input: vault.EncodeExit(asset, addressOf(key))}},
+			tx76.Call{To: &contract, Input: version.EncodeRequestExit(asset, addressOf(key))}},
 		{attempt{Attempt: Attempt{How: lastHop.Name + " without what it relies on"}, expected: true, handsChild: true}, alone.Gas() + fundGas,
 			tx76.Call{To: &contract, Input: alone.Input()}},
 		{attempt{Attempt: Attempt{How: "a second payment in its place", Became: refused + ", and the vault wants their votes"}, expected: true}, depositGas,
-			tx76.Call{To: &contract, Input: vault.EncodeSettle(vaultlist.CommitteeOf(t.committee), []vault.Payment{vaultlist.PaymentOf(second)}, nil, nil)}},
+			tx76.Call{To: &contract, Input: version.EncodeSettle(vaultlist.CommitteeOf(t.committee), []vault.Payment{vaultlist.PaymentOf(second)}, nil, nil)}},
 	}
 	chain, err := t.Dial(ctx, tempo.Options{})
 	if err != nil {

@@ -23,7 +23,6 @@ import (
 // the first payment. The development account pays the fees of all that, so that balances are exact.
 
 const (
-	vaultGas   = 29_000_000 // makes the contract: anvil asks more for that than a node
 	depositGas = 2_000_000
 	// vaultGrace is what a busy machine may take beside the blocks: the contract is most of one.
 	vaultGrace = 30 * time.Second
@@ -52,9 +51,21 @@ func (n *Network) vaultHolders() []Holder {
 	return n.holders()
 }
 
-// VaultAt is the address of the vault that an account makes with its first transaction.
+// VaultAt is the address of the version 1 vault that an account makes with its first transaction.
 func VaultAt(maker *ecdsa.PrivateKey) netfile.Address {
 	return netfile.Address(crypto.CreateAddress(addressOf(maker), 0))
+}
+
+// NameVault sets the vault of a new network to the version 2 contract that follows from its first committee and its
+// max_life. Call it when the rest of the file is complete.
+func NameVault(f *netfile.File) error {
+	f.Chain.VaultVersion, f.Chain.Vault = uint64(vault.V2), netfile.Address(vault.Factory) // any address gives the same result
+	rules, err := f.Rules()
+	if err != nil {
+		return err
+	}
+	f.Chain.Vault = netfile.Address(vaultlist.Address(rules.Committees()[0], rules.MaxLife()))
+	return nil
 }
 
 // VaultMember is what a vault knows a member by, made of its vote key.
@@ -66,8 +77,8 @@ func VaultMember(vote ed25519.PrivateKey) (netfile.Key, error) {
 	return fastpay.VaultVoter(key), nil
 }
 
-// OpenVault makes the vault of a network, which maker has not made a contract before, puts the holders' money into it, and
-// returns when that is final at every node. It does so once, however often it is called.
+// OpenVault creates the vault of a network, deposits the holders' money, and returns when that is final at every node. It
+// does so once, however often it is called. maker sends the creation; for version 1 it must not have created a contract.
 func (n *Nodes) OpenVault(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) error {
 	steps, err := vaultSteps(f, maker, holders)
 	if err != nil {
@@ -104,8 +115,8 @@ func vaultSteps(f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][
 	if err != nil {
 		return nil, err
 	}
-	creation := vault.EncodeCreation(vaultlist.CommitteeOf(rules.Committees()[0]), f.Limits.MaxLifeSeconds)
-	made, err := sponsoredByFaucet(f, maker, 0, vaultGas, tx76.Call{Input: creation})
+	to, input, gas := vaultlist.Creation(rules.Committees()[0], rules.MaxLife())
+	made, err := sponsoredByFaucet(f, maker, 0, gas, tx76.Call{To: to, Input: input})
 	if err != nil {
 		return nil, err
 	}

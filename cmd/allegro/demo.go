@@ -41,7 +41,7 @@ func demoCommand() *cli.Command {
 			&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks", Local: true},
 			&cli.IntFlag{Name: "validators", Value: 2, Usage: "number of validators", Local: true},
 			&cli.IntFlag{Name: "hops", Value: 2, Usage: "number of chained payments, through one client more", Local: true},
-			laneFlag(), vaultFlag(),
+			laneFlag(), vaultFlag(), feeSwitch(),
 			&cli.StringFlag{Name: "home", Usage: "keep everything in `DIR`: network file, QC files and the peers' data", Local: true},
 			&cli.BoolFlag{Name: "once", Usage: "end after the verdict, and serve no page", Local: true},
 			&cli.BoolFlag{Name: "open", Usage: "open the page in a browser", Local: true},
@@ -174,6 +174,11 @@ func vaultFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "vault", Local: true, Usage: "have the money in a vault, so that no payer can take back what was certified"}
 }
 
+// feeSwitch turns on the default fees in a demo or a testnet.
+func feeSwitch() cli.Flag {
+	return &cli.BoolFlag{Name: "fee", Local: true, Usage: "require the default fee of a real network for each payment"}
+}
+
 func laneOf(cmd *cli.Command) (netfile.Lane, error) {
 	lane := netfile.Lane(cmd.String("lane"))
 	if !cmd.Bool("vault") {
@@ -193,6 +198,11 @@ func demoConfig(cmd *cli.Command) (cfg testnet.Config, end func() error, err err
 	cfg.Version = buildVersion()
 	if cfg.Lane, err = laneOf(cmd); err != nil {
 		return cfg, nil, err
+	}
+	if cmd.Bool("fee") {
+		if cfg.Fees = netfile.DefaultFees(cfg.Lane); cfg.Fees.IsZero() {
+			return cfg, nil, fail(exitUsage, "--fee requires --lane %s or %s", netfile.PaymentLane, netfile.VaultLane)
+		}
 	}
 	cfg.TakeBack = cfg.Lane == netfile.VaultLane
 	cfg.Faucet = !cmd.Bool("once")

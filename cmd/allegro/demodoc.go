@@ -53,6 +53,7 @@ type demoPayment struct {
 	From                string   `json:"from"`
 	To                  string   `json:"to"`
 	Amount              string   `json:"amount"`
+	Fee                 string   `json:"fee"`
 	Parents             []string `json:"parents"`
 	Stage               *string  `json:"stage"`
 	SubmittedUnixMicros *string  `json:"submitted_unix_micros"`
@@ -97,7 +98,7 @@ func newDemoDocument(file *netfile.File, c *fastpay.Committee, r *testnet.Result
 
 func newDemoPayment(hop *testnet.Hop) demoPayment {
 	p := demoPayment{
-		Name: hop.Name, From: hop.From, To: hop.To, Amount: hop.Amount.Dec(), Parents: []string{},
+		Name: hop.Name, From: hop.From, To: hop.To, Amount: hop.Amount.Dec(), Fee: hop.Fee.Dec(), Parents: []string{},
 		TxID: hashText(hop.ID), ChainTxHash: hashText(hop.ChainTx),
 		SubmittedUnixMicros: microsText(hop.Submitted), CertifiedUnixMicros: microsText(hop.Certified),
 		Signers: append([]string{}, hop.Signers...), VerifiedBy: append([]string{}, hop.VerifiedBy...),

@@ -47,6 +47,9 @@ func (p *demoPrinter) header(home string) {
 	if p.cfg.Lane == netfile.VaultLane {
 		say(p.out, "  vault     the money is in a contract that certified payments alone move\n")
 	}
+	if fees := p.cfg.Fees; !fees.IsZero() {
+		say(p.out, "  fee       %s for each payment, and %s more if it creates state on the chain\n", dollars(fees.Base), dollars(fees.Surcharge))
+	}
 	if home != "" {
 		say(p.out, "  home      %s\n", home)
 	}
@@ -173,6 +176,15 @@ func (p *demoPrinter) verdict(r *testnet.Result) {
 		ends = append(ends, text)
 	}
 	say(p.out, "\n  balances  %s\n", strings.Join(ends, " · "))
+	var fees []string
+	for _, hop := range r.Hops {
+		if !hop.Fee.IsZero() {
+			fees = append(fees, fmt.Sprintf("%s %s for %s", title(hop.From), dollars(hop.Fee), hop.Name))
+		}
+	}
+	if len(fees) > 0 {
+		say(p.out, "  fees      %s\n", strings.Join(fees, " · "))
+	}
 }
 
 func (p *demoPrinter) kept(home string, r *testnet.Result) {

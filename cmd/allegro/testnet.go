@@ -41,7 +41,7 @@ func testnetCommand() *cli.Command {
 					&cli.StringFlag{Name: "clients", Value: "alice,bob,carol", Usage: "clients called `NAMES`: the first gets $15, the others $5", Local: true},
 					&cli.IntFlag{Name: "aggregators", Value: 1, Usage: "`N` aggregators", Local: true},
 					&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks", Local: true},
-					laneFlag(), vaultFlag(),
+					laneFlag(), vaultFlag(), feeSwitch(),
 					&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of the embedded one: tempo, Tempo's own node, which up starts, or the URL of a node of a Tempo chain with blocks of --block-time whose development accounts hold money; can be repeated, the peers take the nodes in turn", Local: true},
 					tempoFlag(),
 					finalityFlag(),
@@ -151,7 +151,7 @@ func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	spec := processes.Spec{
 		Validators: cmd.Int("validators"), Aggregators: cmd.Int("aggregators"), Lane: lane,
 		BlockTime: cmd.Duration("block-time"), EpochLength: cmd.Duration("epoch-length"), MaxLife: cmd.Duration("max-life"),
-		ChainURLs: cmd.StringSlice("chain"), Finality: finality,
+		ChainURLs: cmd.StringSlice("chain"), Finality: finality, Fee: cmd.Bool("fee"),
 	}
 	if slices.Contains(spec.ChainURLs, chainTempo) {
 		if len(spec.ChainURLs) > 1 {

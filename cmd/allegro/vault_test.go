@@ -121,7 +121,7 @@ func (l *vaultLab) open(chainID uint64) {
 	})
 	require.NoError(l.t, err)
 	first, second := settlement.CommitteeOf(committees[0]), settlement.CommitteeOf(committees[1])
-	_, err = l.transact(l.t.Context(), deployGas, tx76.Call{Input: vault.EncodeCreation(first, 600)})
+	_, err = l.transact(l.t.Context(), 29_000_000, tx76.Call{Input: vault.EncodeCreation(first, 600)})
 	require.NoError(l.t, err)
 	sig, err := crypto.Sign(crypto.Keccak256(crypto.Keccak256([]byte("allegro/v1/vault/successor")), committees[0].ID().Bytes(), committees[1].ID().Bytes()), voter)
 	require.NoError(l.t, err)
@@ -283,7 +283,7 @@ func TestVaultSignsForNoOtherChain(t *testing.T) {
 		defer other.Close()
 		l.chain = other.Dial(tempo.Options{})
 		defer l.chain.Close()
-		_, err = l.transact(l.t.Context(), deployGas, tx76.Call{})
+		_, err = l.transact(l.t.Context(), 29_000_000, tx76.Call{})
 		require.ErrorContains(l.t, err, "the home's node is on chain")
 	})
 }

@@ -11,9 +11,6 @@ import (
 	"github.com/urfave/cli/v3"
 )
 
-// deployGas is the gas limit of the transaction that makes a vault.
-const deployGas = 29_000_000
-
 func deployVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := takesNothing(cmd); err != nil {
 		return err
@@ -25,18 +22,26 @@ func deployVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			}
 			return err
 		}
-		if own := crypto.CreateAddress(s.owner, 0); own != s.address {
-			return fail(exitUsage, "account %s makes its contract at %s, %s names %s: run this in the home whose account allegro committee new --vault was given",
-				s.owner, own, s.home.NetworkPath(), s.address)
+		first, delay := s.rules.Committees()[0], s.rules.MaxLife()
+		if vaultlist.VersionOf(first) == vault.V1 {
+			if own := crypto.CreateAddress(s.owner, 0); own != s.address {
+				return fail(exitUsage, "account %s makes its contract at %s, %s names %s: run this in the home whose account allegro committee new --vault was given",
+					s.owner, own, s.home.NetworkPath(), s.address)
+			}
+		} else if want := vaultlist.Address(first, delay); want != s.address {
+			return fail(exitUsage, "%s names the vault %s, but its first committee and max_life_seconds give the address %s: "+
+				"if they were edited after the file was created, set chain.vault to that address in every home", s.home.NetworkPath(), s.address, want)
 		}
-		creation := vault.EncodeCreation(vaultlist.CommitteeOf(s.rules.Committees()[0]), s.rules.MaxLife())
-		hash, err := s.transact(ctx, deployGas, tx76.Call{Input: creation})
+		to, input, gas := vaultlist.Creation(first, delay)
+		hash, err := s.transact(ctx, gas, tx76.Call{To: to, Input: input})
 		if err != nil {
 			return err
 		}
-		if code, err := s.chain.CodeHash(ctx, s.address); err != nil || code != vault.CodeHash() {
-			if err == nil {
+		if code, err := s.chain.CodeHash(ctx, s.address); err != nil || code != vaultlist.VersionOf(first).CodeHash() {
+			if err == nil && to == nil {
 				err = fail(exitInternal, "transaction %s made no vault at %s: the account has made a contract before, use a new one", hash, s.address)
+			} else if err == nil {
+				err = fail(exitInternal, "transaction %s made no vault at %s: the chain has no CREATE2 factory at %s", hash, s.address, to)
 			}
 			return err
 		}

@@ -184,13 +184,6 @@ func (n *Net) writeNetwork(chainID uint64, peers []member, made []identity) erro
 	file := testnet.NewFile(n.state.Spec.Lane, n.state.Spec.BlockTime)
 	testnet.ForChain(file, chainID, n.state.Spec.Finality)
 	testnet.SetMaxLife(file, n.state.Spec.MaxLife)
-	if n.state.Spec.Lane == netfile.VaultLane {
-		maker, err := n.vaultMaker()
-		if err != nil {
-			return err
-		}
-		file.Chain.Vault = testnet.VaultAt(maker)
-	}
 	committee := testnet.NewCommittee(n.state.Spec.Lane)
 	committee.End = uint64(time.Now().Add(n.state.Spec.EpochLength).Unix())
 	accounts := make(map[string]common.Address)
@@ -214,7 +207,13 @@ func (n *Net) writeNetwork(chainID uint64, peers []member, made []identity) erro
 			accounts[m.Name] = common.HexToAddress(*made[i].Account)
 		}
 	}
+	committee.SetFees(n.state.Spec.Lane, n.state.Spec.Fees())
 	file.Committees = []netfile.Committee{committee}
+	if n.state.Spec.Lane == netfile.VaultLane {
+		if err := n.nameVault(file); err != nil {
+			return err
+		}
+	}
 	data, err := file.Encode()
 	if err != nil {
 		return err

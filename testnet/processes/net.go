@@ -15,9 +15,11 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/contacts"
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
@@ -40,6 +42,18 @@ type Spec struct {
 	// MaxLife is the longest that a payment may wait for its block, and so the least time from the choice of a
 	// committee to its office; 0: as [testnet.NewFile] has it.
 	MaxLife time.Duration `json:"max_life_nanos,omitempty"`
+	// VaultVersion is the version of the contract that [Init] chooses if Lane is a vault; 0 selects the newest.
+	VaultVersion vault.Version `json:"vault_version,omitempty"`
+	// Fee makes validators require [netfile.DefaultFees].
+	Fee bool `json:"fee,omitempty"`
+}
+
+// Fees returns the fees of the first committee.
+func (s *Spec) Fees() fastpay.Fees {
+	if !s.Fee {
+		return fastpay.Fees{}
+	}
+	return netfile.DefaultFees(s.Lane)
 }
 
 // maxPeers bounds each kind of peer: each is a process of its own.
@@ -58,6 +72,10 @@ func (s *Spec) Validate() error {
 		return fmt.Errorf("lane %q is unknown: use %q, %q or %q", s.Lane, netfile.PaymentLane, netfile.VaultLane, netfile.SubBlockLane)
 	case s.Lane == netfile.SubBlockLane && (len(s.ChainURLs) > 0 || s.Tempo != ""):
 		return errors.New("sub-block lanes want a chain before T4 with a node for each validator: leave out the nodes of another's chain")
+	case s.VaultVersion > vault.V2:
+		return fmt.Errorf("vault version %d is unknown: use %d or %d", s.VaultVersion, vault.V1, vault.V2)
+	case s.Fee && (s.Lane == netfile.SubBlockLane || s.VaultVersion == vault.V1):
+		return errors.New("fees require a payment lane or a version 2 vault")
 	case s.Finality != netfile.Finalized && s.Finality != netfile.Latest:
 		return fmt.Errorf("finality %q: use %s or %s", s.Finality, netfile.Finalized, netfile.Latest)
 	case s.MaxLife%time.Second != 0 || s.MaxLife < 0:

@@ -60,7 +60,12 @@ func (n *Net) Play(ctx context.Context, dir string, report func(testnet.Event)) 
 	if err != nil {
 		return nil, err
 	}
-	s := &scene{Net: n, clients: clients, last: clients[len(clients)-1], dir: dir, rules: rules, report: report, result: &testnet.Result{Verdict: testnet.Failed}}
+	chain, err := tempo.Dial(ctx, n.ChainURL(), tempo.Options{Vault: rules.Committees()[0].Vault()})
+	if err != nil {
+		return nil, err
+	}
+	defer chain.Close()
+	s := &scene{Net: n, chain: chain, clients: clients, last: clients[len(clients)-1], dir: dir, rules: rules, report: report, result: &testnet.Result{Verdict: testnet.Failed}}
 	settle := s.settle
 	if file.Chain.Lane == netfile.VaultLane {
 		end, perr := s.prepareTakeBack(ctx, file)
@@ -88,6 +93,7 @@ func (n *Net) Play(ctx context.Context, dir string, report func(testnet.Event)) 
 // scene is one run of it.
 type scene struct {
 	*Net
+	chain   *tempo.Chain
 	clients []string
 	last    string // the last client
 	dir     string
@@ -108,8 +114,15 @@ func (s *scene) start(ctx context.Context) error {
 	if self.Running == nil || self.Running.Chain.Height == nil || self.Running.Chain.HeadSeen == nil {
 		return errors.New("waiting for a block: the peer does not tell the height")
 	}
-	s.result.Edge, s.result.Start = number(self.Running.Chain.Height), moment(self.Running.Chain.HeadSeen)
-	s.result.Blocks = []replica.BlockSeen{{Block: fastpay.Block{Number: s.result.Edge}, Seen: s.result.Start}}
+	if err := testnet.AwaitBurst(ctx, s.state.Spec.BlockTime); err != nil {
+		return err
+	}
+	head, err := s.chain.Header(ctx, tempo.Latest) // quicker than another command to the client
+	if err != nil {
+		return fmt.Errorf("waiting for a block: %w", err)
+	}
+	s.result.Edge, s.result.Start = max(number(self.Running.Chain.Height), head.Number), time.Now()
+	s.result.Blocks = []replica.BlockSeen{{Block: fastpay.Block{Number: s.result.Edge}, Seen: moment(self.Running.Chain.HeadSeen)}}
 	s.report(testnet.Event{Kind: testnet.EventEdge, At: s.result.Start, Height: s.result.Edge})
 	return nil
 }
@@ -213,7 +226,7 @@ func (s *scene) verify(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("QC of %s: %w", hop.Name, err)
 			}
-			s.checked = append(s.checked, qc)
+			s.checked, hop.Fee = append(s.checked, qc), qc.Tx().Fee()
 		}
 	}
 	s.report(testnet.Event{Kind: testnet.EventVerified, At: time.Now(), Height: s.result.Edge, Checked: s.checked})
@@ -237,12 +250,7 @@ func (s *scene) settle(ctx context.Context) error {
 
 // finish reads the balances at the chain's latest block and comes to the verdict.
 func (s *scene) finish(ctx context.Context) error {
-	chain, err := tempo.Dial(ctx, s.ChainURL(), tempo.Options{Vault: s.rules.Committees()[0].Vault()})
-	if err != nil {
-		return err
-	}
-	defer chain.Close()
-	head, err := chain.Header(ctx, tempo.Latest)
+	head, err := s.chain.Header(ctx, tempo.Latest)
 	if err != nil {
 		return fmt.Errorf("reading balances: %w", err)
 	}
@@ -257,11 +265,11 @@ func (s *scene) finish(ctx context.Context) error {
 		}
 		owner := common.Address(*self.Account)
 		lane := fastpay.Lane{ChainID: s.rules.ChainID(), Asset: testnet.Asset, Sender: owner}
-		account, err := chain.Account(ctx, head, testnet.Asset, owner, lane.NonceKey(c))
+		account, err := s.chain.Account(ctx, head, testnet.Asset, owner, lane.NonceKey(c))
 		if err != nil {
 			return fmt.Errorf("reading the balance of %s: %w", name, err)
 		}
-		s.result.Balances = append(s.result.Balances, testnet.Balance{Name: name, Have: account.Balance, Want: testnet.ExpectedBalance(s.state.Spec.Clients, i)})
+		s.result.Balances = append(s.result.Balances, testnet.Balance{Name: name, Have: account.Balance, Want: s.result.ExpectedBalance(s.state.Spec.Clients, i)})
 	}
 	s.result.Judge()
 	return nil

@@ -8,13 +8,14 @@ import (
 	"path/filepath"
 
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// makeVaultMaker chooses the account that makes the network's vault, and nothing else: the contract's address follows from
-// it, and the network file names that before there is a chain.
+// makeVaultMaker generates the account that creates the network's vault and does nothing else.
 func (n *Net) makeVaultMaker() error {
 	key, err := crypto.GenerateKey()
 	if err != nil {
@@ -30,6 +31,19 @@ func (n *Net) vaultMaker() (*ecdsa.PrivateKey, error) {
 		return nil, fmt.Errorf("reading %s: vault_maker_key: %w", stateName, err)
 	}
 	return key, nil
+}
+
+// nameVault writes the vault's version and address into an otherwise complete network file.
+func (n *Net) nameVault(file *netfile.File) error {
+	if n.state.Spec.VaultVersion != vault.V1 {
+		return testnet.NameVault(file)
+	}
+	maker, err := n.vaultMaker()
+	if err != nil {
+		return err
+	}
+	file.Chain.Vault = testnet.VaultAt(maker)
+	return nil
 }
 
 // accountKey reads the key of a client's account from its home.
