@@ -14,7 +14,9 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -74,19 +76,17 @@ type Options struct {
 	Output io.Writer
 }
 
-// args returns the command line. Everything listens on loopback but for what Listen names, and nobody else is contacted.
-func (o *Options) args() ([]string, error) {
+// args returns the command line. All listeners but the one that Listen names are on loopback, and the node contacts no
+// other host. ports are two free ports for services that Allegro does not use.
+func (o *Options) args(ports []string) ([]string, error) {
 	host, port, err := net.SplitHostPort(o.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("where Tempo's node is to listen: %w", err)
 	}
-	ports, err := freePorts(2) // of what nobody asks here
-	if err != nil {
-		return nil, err
-	}
 	return []string{
 		"node", "--dev", "--dev.block-time", o.BlockTime.String(), "--dev.finality-depth", "1", "--datadir", o.Dir,
 		"--engine.cross-block-cache-size", "16", // its 4 GB slow small machines to a block in seconds
+		"--log.file.max-files", "0", // otherwise it writes logs to the user's cache folder
 		"--addr", "127.0.0.1", "--port", ports[0], "--disable-discovery", "--nat", "none", "--no-persist-peers", "--tempo.bootnodes-endpoint", "none",
 		"--ipcdisable", "--authrpc.addr", "127.0.0.1", "--authrpc.port", ports[1],
 		"--http", "--http.addr", host, "--http.port", port, "--ws", "--ws.addr", host, "--ws.port", port,
@@ -121,13 +121,15 @@ func Start(ctx context.Context, opts Options) (_ *Process, err error) {
 			return nil, err
 		}
 	}
+	ports, err := freePorts(3)
+	if err != nil {
+		return nil, err
+	}
 	if opts.Listen == "" {
-		ports, err := freePorts(1)
-		if err != nil {
-			return nil, err
-		}
 		opts.Listen = net.JoinHostPort("127.0.0.1", ports[0])
 	}
+	// The JSON-RPC port is not bound yet, so it can be among the free ones even if the caller chose it.
+	ports = slices.DeleteFunc(ports, func(port string) bool { return strings.HasSuffix(opts.Listen, ":"+port) })
 	p := &Process{url: "http://" + opts.Listen}
 	if opts.Dir == "" {
 		if opts.Dir, err = os.MkdirTemp("", "allegro-tempo-"); err != nil {
@@ -140,7 +142,7 @@ func Start(ctx context.Context, opts Options) (_ *Process, err error) {
 			err = errors.Join(err, os.RemoveAll(p.remove))
 		}
 	}()
-	args, err := opts.args()
+	args, err := opts.args(ports)
 	if err != nil {
 		return nil, err
 	}
