@@ -36,6 +36,11 @@ paths:
         is the first refusal: its code, with the status of that code, and all refusals in `details.rejects`.
         NOT_PAYMENT_TX means that the transaction is no payment, or not the one of its envelope; without an envelope,
         that it is not the payment that this aggregator sees next in the payer's lane.
+
+        Five refusals concern fees and settlement, and all are retryable. FEE_TOO_LOW (402): the fee is below the one
+        that this payment requires. SPONSOR_UNFUNDED (503): the validator cannot pay the gas. BUDGET_EXHAUSTED (503): it
+        has used up its hourly gas budget. PAYER_LIMIT (429): the payer has reached its hourly limit.
+        SETTLEMENT_BACKLOG (503): the chain would not settle the payment well before its deadline.
       parameters:
         - {$ref: '#/components/parameters/Wait'}
         - {$ref: '#/components/parameters/TimeoutMS'}
@@ -58,6 +63,9 @@ paths:
         The wallet recomputes `tx_id` from the envelope, and the transaction from both, before it signs `signing_hash`.
         The signed transaction goes to submit-raw-tx with the envelope. Nothing is reserved: a payment that was signed
         and waits for its quorum keeps its slot, and a second one is refused with TEMPORARY_UNAVAILABLE.
+
+        The payer is debited `amount` plus `fee`; INSUFFICIENT_FUNDS (402) means that the account does not cover both.
+        The wallet checks the fee in the envelope against the network file and its own maximum before it signs.
 
         With `Idempotency-Key` the same payer gets the same payment again, over restarts too, and `stage` says whether it
         was submitted. One that came to nothing is planned anew. KEY_REUSED (422): the key stands for another payment.
@@ -509,7 +517,13 @@ components:
       required: [error, code]
       properties:
         error: {type: string, description: 'For people'}
-        code: {type: string, description: 'A reject code of the protocol or one of this API, in capitals'}
+        code:
+          type: string
+          description: |
+            A code of this API or a reject code of the protocol: INVALID_FORMAT, WRONG_CHAIN, WRONG_COMMITTEE, EXPIRED,
+            NOT_PAYMENT_TX, RECEIVE_POLICY, NONCE_SEQ_TOO_LOW, NONCE_SEQ_TOO_HIGH, EQUIVOCATION, INSUFFICIENT_FUNDS,
+            MISSING_PARENT_QC, INVALID_PARENT_QC, TEMPORARY_UNAVAILABLE, FEE_TOO_LOW, SPONSOR_UNFUNDED,
+            BUDGET_EXHAUSTED, PAYER_LIMIT or SETTLEMENT_BACKLOG. Later versions may add codes.
         hint: {type: string, description: 'What to do'}
         details: {type: object}
     SubmitRequest:
@@ -577,19 +591,20 @@ components:
     Prepared:
       type: object
       additionalProperties: false
-      required: [tx_id, envelope, envelope_fields, signing_hash, transaction, stage, explain]
+      required: [tx_id, envelope, envelope_fields, fee, signing_hash, transaction, stage, explain]
       properties:
         tx_id: {$ref: '#/components/schemas/Hash'}
         envelope: {$ref: '#/components/schemas/Bytes', description: 'Canonical RLP'}
         envelope_fields: {$ref: '#/components/schemas/EnvelopeFields'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Token units that the payer pays in addition to the amount; 0 on a network without fees'}
         signing_hash: {$ref: '#/components/schemas/Hash', description: 'keccak256 of transaction; where the money is in a vault, tx_id'}
-        transaction: {type: string, pattern: '^0x([0-9a-f]{2})*$', description: 'The Tempo transaction in the form that its sender signs, a sponsor paying the fee; 0x where the money is in a vault'}
+        transaction: {type: string, pattern: '^0x([0-9a-f]{2})*$', description: 'The Tempo transaction in the form that its sender signs, a sponsor paying the gas, with a second call for a fee above 0; 0x where the money is in a vault'}
         stage: {oneOf: [{$ref: '#/components/schemas/CompatStage'}, {type: 'null'}], description: 'Null while it waits to be signed; else it was submitted for the same key before, and came this far'}
         explain: {type: string, description: 'Why these parents, or what became of the payment since it was prepared'}
     EnvelopeFields:
       type: object
       additionalProperties: false
-      required: [chain_id, committee_id, asset, sender, seq, prev, recipient, amount, max_fee, parents, valid_before, restart, note]
+      required: [chain_id, committee_id, asset, sender, seq, prev, recipient, amount, fee, max_fee, parents, valid_before, restart, note]
       properties:
         chain_id: {$ref: '#/components/schemas/Decimal'}
         committee_id: {$ref: '#/components/schemas/Hash'}
@@ -599,7 +614,8 @@ components:
         prev: {$ref: '#/components/schemas/Hash'}
         recipient: {$ref: '#/components/schemas/Address'}
         amount: {$ref: '#/components/schemas/Decimal'}
-        max_fee: {$ref: '#/components/schemas/Decimal'}
+        fee: {$ref: '#/components/schemas/Decimal'}
+        max_fee: {$ref: '#/components/schemas/Decimal', description: 'Highest gas price, in attodollars'}
         parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
         valid_before: {$ref: '#/components/schemas/Decimal'}
         restart: {$ref: '#/components/schemas/Decimal'}
@@ -625,16 +641,19 @@ components:
         symbol: {$ref: '#/components/schemas/TextOrNull'}
         decimals: {type: [integer, 'null'], minimum: 0}
         amount: {$ref: '#/components/schemas/Decimal'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Paid by the payer in addition to the amount'}
         seq: {$ref: '#/components/schemas/Decimal'}
         parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
         valid_before: {$ref: '#/components/schemas/Decimal'}
+        deadline: {$ref: '#/components/schemas/Decimal', description: 'Chain seconds before which a block must execute it: the earliest valid_before in its pending closure, at most the end of its committee''s epoch'}
+        deadline_complete: {type: boolean, description: 'False if a part of the closure is unknown or not certified: the deadline may be earlier then'}
         restart: {$ref: '#/components/schemas/Decimal'}
         note: {$ref: '#/components/schemas/HashOrNull', description: 'SHA-256 of the payer''s text'}
         committee_id: {$ref: '#/components/schemas/Hash'}
         raw: {$ref: '#/components/schemas/Bytes', description: 'FastPayTx: what the payer signed, with the signature'}
         home: {$ref: '#/components/schemas/TextOrNull', description: 'Validator through whose node alone it settles, with sub-block lanes'}
         stage: {oneOf: [{$ref: '#/components/schemas/Stage'}, {type: 'null'}]}
-        guarantee: {type: string, description: 'none, conditional, secured (in a vault: no payer can take it back) or final'}
+        guarantee: {type: string, description: 'none, conditional, secured (in a vault: lost only if no block executes it before its deadline, or if the issuer freezes a payer in its closure) or final'}
         why: {type: string}
         first_seen_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         certified_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
@@ -746,6 +765,7 @@ components:
         payee: {$ref: '#/components/schemas/Address'}
         asset: {$ref: '#/components/schemas/Address'}
         amount: {$ref: '#/components/schemas/Decimal'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Left out if 0'}
         seq: {$ref: '#/components/schemas/Decimal'}
         parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
         valid_before: {$ref: '#/components/schemas/Decimal'}
@@ -792,11 +812,13 @@ components:
         decimals: {type: integer, minimum: 0}
         confirmed: {$ref: '#/components/schemas/Decimal', description: 'On the chain'}
         certified_in: {$ref: '#/components/schemas/Decimal', description: 'Pending credits with a QC'}
-        certified_out: {$ref: '#/components/schemas/Decimal', description: 'Pending payments of the account'}
-        spendable: {$ref: '#/components/schemas/SignedDecimal', description: 'By the next payment'}
+        certified_out: {$ref: '#/components/schemas/Decimal', description: 'Pending payments of the account, with their fees'}
+        spendable: {$ref: '#/components/schemas/SignedDecimal', description: 'By the next payment: its amount plus its fee'}
         spendable_in_all: {$ref: '#/components/schemas/SignedDecimal', description: 'By several payments, one after the other: one can cite 8 incoming payments at most'}
         height: {$ref: '#/components/schemas/Decimal', description: 'Of the finalized block that it is read at'}
         nonce: {$ref: '#/components/schemas/Decimal', description: 'Of the account''s lane on the chain'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Required of every payment. Left out: 0'}
+        surcharge: {$ref: '#/components/schemas/Decimal', description: 'Required in addition of a payment that creates state on the chain. Left out: 0'}
         exiting: {const: true, description: 'Only if the owner has asked to leave the vault: nothing is spendable then'}
     Received:
       type: object
@@ -889,6 +911,8 @@ components:
         block_time_seconds: {$ref: '#/components/schemas/Decimal'}
         finality: {type: string}
         lane: {type: string}
+        vault: {$ref: '#/components/schemas/Address', description: 'Only with lane vault'}
+        vault_version: {$ref: '#/components/schemas/Decimal', description: 'Of the vault contract. Left out: 1'}
         fifo: {type: boolean}
     NetworkAsset:
       type: object
@@ -925,6 +949,8 @@ components:
         end: {$ref: '#/components/schemas/Decimal'}
         gas_limit: {$ref: '#/components/schemas/Decimal', description: 'Of its payments. Left out: 1000000'}
         tip_per_gas: {$ref: '#/components/schemas/Decimal', description: 'Of its payments, in attodollars. Left out: none'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Token units required of every payment. Left out: 0'}
+        surcharge: {$ref: '#/components/schemas/Decimal', description: 'Required in addition of a payment that creates state on the chain. Left out: 0'}
         member: {type: array, items: {$ref: '#/components/schemas/NetworkMember'}}
     NetworkMember:
       type: object

@@ -71,8 +71,9 @@ type Prepared struct {
 	TxID        string         `json:"tx_id"`
 	Envelope    string         `json:"envelope"` // canonical RLP, 0x-hex
 	Fields      EnvelopeFields `json:"envelope_fields"`
+	Fee         string         `json:"fee"`          // token units that the payer pays in addition to the amount
 	SigningHash string         `json:"signing_hash"` // keccak256 of transaction, or tx_id where the money is in a vault
-	Transaction string         `json:"transaction"`  // empty in a vault, else the Tempo transaction in the form that its sender signs, a sponsor paying the fee
+	Transaction string         `json:"transaction"`  // empty in a vault, else the Tempo transaction in the form that its sender signs, a sponsor paying the gas
 	// Stage is null while the payment waits to be signed. If it was submitted before, by its
 	// idempotency key, this is how far it came: STAGE_UNSPECIFIED before a vote was seen.
 	Stage   *string `json:"stage"`
@@ -89,6 +90,7 @@ type EnvelopeFields struct {
 	Prev        string   `json:"prev"`
 	Recipient   string   `json:"recipient"`
 	Amount      string   `json:"amount"`
+	Fee         string   `json:"fee"`
 	MaxFee      string   `json:"max_fee"`
 	Parents     []string `json:"parents"`
 	ValidBefore string   `json:"valid_before"`
@@ -123,7 +125,7 @@ func (s *Server) servePrepare(ctx context.Context, r *http.Request) (any, error)
 		return nil, fmt.Errorf("the plan is for committee %s, which is not in the network file", env.CommitteeID)
 	}
 	id := committee.TxID(env)
-	doc := Prepared{TxID: id.Hex(), Envelope: hexOf(env.Encode()), Fields: fieldsOf(env), SigningHash: id.Hex(), Transaction: "0x", Stage: stage, Explain: why}
+	doc := Prepared{TxID: id.Hex(), Envelope: hexOf(env.Encode()), Fields: fieldsOf(env), Fee: env.Fee.Dec(), SigningHash: id.Hex(), Transaction: "0x", Stage: stage, Explain: why}
 	if committee.LaneKind() != fastpay.VaultLane {
 		tx := env.Transaction(committee)
 		doc.SigningHash, doc.Transaction = tx.SignHash().Hex(), hexOf(tx.EncodeForSigning())
@@ -215,7 +217,7 @@ func fieldsOf(e *fastpay.Envelope) EnvelopeFields {
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	f := EnvelopeFields{
 		ChainID: number(e.ChainID), CommitteeID: e.CommitteeID.Hex(), Asset: e.Asset.Hex(), Sender: e.Sender.Hex(), Seq: number(e.Seq),
-		Prev: e.Prev.Hex(), Recipient: e.Recipient.Hex(), Amount: e.Amount.Dec(), MaxFee: e.MaxFee.Dec(), Parents: []string{},
+		Prev: e.Prev.Hex(), Recipient: e.Recipient.Hex(), Amount: e.Amount.Dec(), Fee: e.Fee.Dec(), MaxFee: e.MaxFee.Dec(), Parents: []string{},
 		ValidBefore: number(e.ValidBefore), Restart: number(e.Restart), Note: e.Note.Hex(),
 	}
 	for _, id := range e.Parents {

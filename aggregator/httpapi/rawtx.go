@@ -16,12 +16,13 @@ import (
 )
 
 // rawTx is a Tempo transaction that pays as payments do: one transferWithMemo whose memo
-// is a tx id.
+// is a tx id, and one transfer of the fee if there is a fee.
 type rawTx struct {
 	*tx76.Transaction
 	sender common.Address
 	to     common.Address
 	amount uint256.Int
+	fee    uint256.Int
 	memo   common.Hash
 }
 
@@ -64,11 +65,17 @@ func parseRawTx(raw []byte) (*rawTx, error) {
 		return nil, fmt.Errorf("%w: signed_tx: signature: %w", fastpay.InvalidFormat, err)
 	}
 	call := decoded.Calls[0]
-	if len(decoded.Calls) != 1 || call.To == nil {
-		return nil, fmt.Errorf("%w: the transaction has %d calls: want one transferWithMemo of a token", fastpay.NotPaymentTx, len(decoded.Calls))
+	if len(decoded.Calls) > 2 || call.To == nil {
+		return nil, fmt.Errorf("%w: the transaction has %d calls: want one transferWithMemo of a token, and at most one transfer of the fee", fastpay.NotPaymentTx, len(decoded.Calls))
 	}
 	if tx.to, tx.amount, tx.memo, err = tempo.DecodeTransferWithMemo(call.Input); err != nil {
 		return nil, fmt.Errorf("%w: the transaction's call is no transferWithMemo: %w", fastpay.NotPaymentTx, err)
+	}
+	if len(decoded.Calls) == 2 {
+		// paymentOf compares the whole transaction, which covers the token and the recipient of the fee.
+		if _, tx.fee, err = tempo.DecodeTransfer(decoded.Calls[1].Input); err != nil {
+			return nil, fmt.Errorf("%w: the transaction has 2 calls, and the second is not a transfer of the fee: %w", fastpay.NotPaymentTx, err)
+		}
 	}
 	return tx, nil
 }
@@ -132,7 +139,7 @@ func (s *Server) rebuild(ctx context.Context, raw *rawTx, parent *fastpay.ID) (f
 		if err != nil {
 			return env, err
 		}
-		env.MaxFee, env.ValidBefore = raw.MaxFeePerGas, raw.ValidBefore
+		env.Fee, env.MaxFee, env.ValidBefore = raw.fee, raw.MaxFeePerGas, raw.ValidBefore
 		if env.ID() == raw.memo {
 			return env, nil
 		}

@@ -21,15 +21,16 @@ interface Request {
   nonceKey: Hex;
   nonce: Hex;
   validBefore: Hex;
-  calls: [Call];
+  calls: [Call, Call?];
 }
 
 /** Reads a request as a wallet that knows Tempo does. */
 function transferOf(r: Request): Transfer {
-  const { to, data } = r.calls[0];
+  const [{ to, data }, fee] = r.calls;
   return {
     chainId: BigInt(r.chainId), tip: BigInt(r.maxPriorityFeePerGas), maxFee: BigInt(r.maxFeePerGas), gasLimit: BigInt(r.gas), asset: to, nonceKey: BigInt(r.nonceKey), nonce: BigInt(r.nonce),
     validBefore: BigInt(r.validBefore), recipient: `0x${data.slice(34, 74)}`, amount: BigInt(`0x${data.slice(74, 138)}`), memo: `0x${data.slice(138)}`,
+    ...(fee && { fee: { recipient: `0x${fee.data.slice(34, 74)}`, amount: BigInt(`0x${fee.data.slice(74)}`) } }),
   };
 }
 

@@ -5,7 +5,7 @@ import type { PrivateKeyAccount } from 'viem';
 import { Transaction } from 'viem/tempo';
 import { type Plan, request, type Submission } from '../packages/wallet/http.ts';
 import { acceptSigned, check, type Order } from '../src/pay/signing.ts';
-import { fromHex, Network, type NetworkJSON, type QC, toHex, transferOf } from '../verifier/index.ts';
+import { callsOf, fromHex, Network, type NetworkJSON, type QC, toHex, transferOf } from '../verifier/index.ts';
 
 export * from '../packages/wallet/http.ts';
 
@@ -42,10 +42,9 @@ export async function sign(plan: Plan, order: Order, file: NetworkJSON, account:
   const checked = check(plan, order, file); // throws if anything differs
   if (checked.network.vault !== null) return acceptSigned(checked, await account.sign({ hash: checked.signingHash })); // the tx id, in a vault
   const t = transferOf(checked.envelope, checked.network.committeeOf(checked.envelope.committeeId));
-  const word = (hex: string) => hex.padStart(64, '0');
-  const data = `0x95777d59${word(t.recipient.slice(2))}${word(t.amount.toString(16))}${t.memo.slice(2)}` as const; // transferWithMemo
+  const calls = callsOf(t).map((data) => ({ to: t.asset, data, value: 0n })); // transferWithMemo, and a transfer of the fee if there is one
   const signed = await Transaction.serialize({
-    type: 'tempo', chainId: Number(t.chainId), calls: [{ to: t.asset, data, value: 0n }], gas: t.gasLimit,
+    type: 'tempo', chainId: Number(t.chainId), calls, gas: t.gasLimit,
     maxFeePerGas: t.maxFee, maxPriorityFeePerGas: t.tip, nonceKey: t.nonceKey, nonce: t.nonce, validBefore: Number(t.validBefore),
     feePayerSignature: null, // a sponsor signs for the fee later; feePayer: true would make another form
   } as never, await signatureOf(checked.signingHash, account));
@@ -58,7 +57,10 @@ async function signatureOf(hash: `0x${string}`, account: PrivateKeyAccount): Pro
   return { r: toHex(bytes.slice(0, 32)), s: toHex(bytes.slice(32, 64)), yParity: bytes[64]! - 27 };
 }
 
-/** What a shop asks of a QC that it has verified: is it its money, and is there time left for the chain to take it? */
+/**
+ * What a shop asks of a QC that it has verified: is it its money, and is there time left for the chain to take it? A pending
+ * payment that it depends on can expire sooner: `receive` of the wallet package checks that too.
+ */
 export function pays(qc: QC, want: { payee: string; asset: string; atLeast: bigint; now: bigint; leastLeft: bigint }): boolean {
   const e = qc.tx.envelope;
   return e.recipient === want.payee.toLowerCase() && e.asset === want.asset.toLowerCase() && e.amount >= want.atLeast

@@ -100,7 +100,7 @@ export class CatchUp {
 
   /** held returns the payment of these bytes if its QC is held. */
   private held(rawTx: Uint8Array): Tx | null {
-    const id = idOf(rawTx, this.network.vault);
+    const id = idOf(rawTx, this.network.vault, this.network.vaultVersion);
     const record = id && this.board.get(id);
     return record && record.qc && equal(record.tx.raw, rawTx) ? record.tx : null;
   }

@@ -1,5 +1,5 @@
-import { type Committee, type Envelope, type Hex, type Lane, maxDepth, maxParents, type Network, noteHash, Refusal } from '../verifier/index.ts';
-import { type Board, isFinal, type Record, stageOf } from './board.ts';
+import { type Committee, debitOf, type Envelope, type Hex, type Lane, maxDepth, maxParents, type Network, noteHash, Refusal, requiredFee } from '../verifier/index.ts';
+import { type Board, isFinal, isKnownFinal, type Record, stageOf } from './board.ts';
 
 /**
  * Known is what somebody with a chain node said of an account at a final block: decimal
@@ -30,6 +30,8 @@ export interface Request extends Payer {
   to: Hex;
   amount: bigint;
   note: string; // its SHA-256 is in the payment; empty for none
+  /** The payee's account, if it was read from the chain. It can only spare the payer the surcharge. */
+  payee?: Known | undefined;
 }
 
 /** Stages at which something else has used the slot of a payment. */
@@ -39,6 +41,7 @@ const displaced = ['FAILED', 'CONFLICTED'];
 const unused = ['EXPIRED', 'REJECTED'];
 
 const slack = 5n; // seconds by which clocks and blocks differ
+const freshBlocks = 4n; // how far a payee's balance may lag behind the final block and still count
 
 /**
  * planPayment finds the next slot of a lane and the credits to cite, by the evidence of this
@@ -56,22 +59,33 @@ export function planPayment(n: Network, board: Board, q: Request): Envelope {
   const last = pending.at(-1) ?? null;
   const below = last ?? (nonce === 0n || restart !== null ? null : executedAt(slots, nonce - 1n));
   const least = leastExpiry(n, q);
-  const parents = fund(board, pending, q, least);
+  const seq = nonce + BigInt(pending.length);
+  const fee = requiredFee(q.committee.fees, { inVault: n.vault !== null, seq, payout: false, newPayee: !payeeExists(board, q) });
+  const parents = fund(board, pending, q, fee, least);
   let expiry = min(q.now + lifeOf(n), endOf(q));
   for (const id of new Set([...parents, ...pending.flatMap((r) => r.tx.envelope.parents)])) expiry = min(expiry, effectiveExpiry(board, id) ?? expiry);
   if (expiry < least) {
     throw unavailable(`a cited payment or the committee ends at chain time ${expiry}, too soon for another payment on top: wait until it is on the chain`);
   }
-  const seq = nonce + BigInt(pending.length);
   return {
     chainId: n.chainId, committeeId: q.committee.id, asset: q.lane.asset, sender: q.lane.sender, seq,
     prev: restart !== null ? q.lane.restart(seq, restart) : below ? below.tx.id : q.lane.genesis(), recipient: q.to, amount: q.amount, maxFee: n.maxFees[0]!, parents, validBefore: expiry,
-    restart: restart ?? below?.tx.envelope.restart ?? 0n, note: noteHash(q.note),
+    restart: restart ?? below?.tx.envelope.restart ?? 0n, note: noteHash(q.note), ...(fee > 0n && { fee }),
   };
 }
 
 /**
- * spendableOf returns what the next payment of a lane can be at most: what is left of the
+ * payeeExists reports whether the payee is known to have a balance or to have paid through the network. In doubt the tab
+ * pays the surcharge, because a fee that is too low blocks the lane until the payment expires. A payment to the payee is no
+ * evidence: the payee may have moved that money away.
+ */
+function payeeExists(board: Board, { payee, to, lane }: Request): boolean {
+  if (payee && (BigInt(payee.nonce) > 0n || (BigInt(payee.confirmed) > 0n && BigInt(payee.height) + freshBlocks >= board.finalizedHeight()))) return true;
+  return [...board.all()].some((r) => r.tx.envelope.sender === to && r.tx.envelope.asset === lane.asset && isKnownFinal(r));
+}
+
+/**
+ * spendableOf returns what the next payment of a lane can debit at most, fee included: what is left of the
  * balance and the largest credits that one payment can cite. It throws a Refusal if none can
  * be made now.
  */
@@ -169,7 +183,7 @@ function fundsOf(board: Board, pending: Record[], p: Payer, least: bigint): { re
   const counts = (r: Record | undefined) => (r?.qc && (r.committee === p.committee || isFinal(r)) && pays(r.tx.envelope) && missing(r) ? r.tx.envelope.amount : 0n);
   const cited = new Set(pending.flatMap((r) => r.tx.envelope.parents));
   let rest = BigInt(p.known.confirmed);
-  for (const r of pending) rest -= r.tx.envelope.amount;
+  for (const r of pending) rest -= debitOf(r.tx.envelope);
   for (const id of cited) rest += counts(board.get(id));
   const spare = [...board.all()]
     .filter((r) => !cited.has(r.tx.id) && counts(r) > 0n && livesLong(effectiveExpiry(board, r.tx.id), least))
@@ -177,17 +191,18 @@ function fundsOf(board: Board, pending: Record[], p: Payer, least: bigint): { re
   return { rest, spare };
 }
 
-/** fund returns the credits to cite, ascending: none if the rest covers the amount, else as few as do, the largest first. */
-function fund(board: Board, pending: Record[], q: Request, least: bigint): Hex[] {
+/** fund returns the credits to cite, ascending: none if the rest covers amount and fee, else as few as do, the largest first. */
+function fund(board: Board, pending: Record[], q: Request, fee: bigint, least: bigint): Hex[] {
+  const debit = q.amount + fee;
   const { rest, spare } = fundsOf(board, pending, q, least);
   const parents: Hex[] = [];
   let have = rest;
   for (const r of spare) {
-    if (have >= q.amount || parents.length === maxParents) break;
+    if (have >= debit || parents.length === maxParents) break;
     parents.push(r.tx.id);
     have += r.tx.envelope.amount;
   }
-  if (have < q.amount) throw new Refusal('INSUFFICIENT_FUNDS', `${have} units are spendable by what this tab knows, the payment needs ${q.amount}`);
+  if (have < debit) throw new Refusal('INSUFFICIENT_FUNDS', `${have} units are spendable by what this tab knows, the payment needs ${debit}`);
   return parents.sort();
 }
 

@@ -18,6 +18,7 @@ export interface TabPayment {
   to: string;
   asset: string;
   amount: bigint;
+  fee: bigint;
   parents: string[];
   seq: bigint;
   validBefore: number; // chain seconds
@@ -84,6 +85,8 @@ export interface TabOrder {
   asset: string;
   amount: bigint;
   note: string;
+  /** The highest fee to sign; 50,000 units by default. */
+  maxFee?: bigint | undefined;
   /** Is told the tx id once the payment is signed. If it throws, nothing is kept or sent. */
   onSigned?: (txId: string) => void;
 }
@@ -101,7 +104,7 @@ export interface TabPeer {
    */
   pay(order: TabOrder): Promise<string>;
   /**
-   * spendable is what the next payment of an account can be at most by what this tab knows,
+   * spendable is what the next payment of an account can debit at most, fee included, by what this tab knows,
    * in token units; null if the account's balance was never told, or none can be made now.
    */
   spendable(account: string, asset: string): bigint | null;
@@ -155,11 +158,12 @@ export function describe(p: Parts): TabSnapshot {
 function describePayment(network: Network, r: Held): TabPayment {
   const e = r.tx.envelope;
   const name = (signer: number) => network.memberName(r.committee, signer);
+  const outlived = network.outlivesEpoch(e); // signed with the keys of a replaced committee
   return {
-    txId: r.tx.id, from: e.sender, to: e.recipient, asset: e.asset, amount: e.amount, parents: [...e.parents], seq: e.seq, validBefore: Number(e.validBefore), stage: stageOf(r),
+    txId: r.tx.id, from: e.sender, to: e.recipient, asset: e.asset, amount: e.amount, fee: e.fee ?? 0n, parents: [...e.parents], seq: e.seq, validBefore: Number(e.validBefore), stage: outlived ? 'REJECTED' : stageOf(r),
     votes: [...r.votes].map(([signer, v]) => ({ signer, name: name(signer), seenAt: v.seenAt })).sort((a, b) => a.seenAt - b.seenAt),
     weight: Number(r.committee.weightOf(r.votes.keys())), threshold: Number(r.committee.quorum),
-    certified: r.qc !== null, final: isKnownFinal(r), certifiedAt: r.certifiedAt, firstSeenAt: r.firstSeenAt,
+    certified: r.qc !== null && !outlived, final: isKnownFinal(r), certifiedAt: r.certifiedAt, firstSeenAt: r.firstSeenAt,
     heightSeen: Number(r.heightSeen) || null, heightAtQC: Number(r.heightAtQC) || null, lead: r.nextBlockAt === null || r.certifiedAt === null ? null : r.nextBlockAt - r.certifiedAt,
     rejects: [...r.rejects].map(([signer, { code, text }]) => ({ name: name(signer), code, text })),
   };

@@ -1,5 +1,5 @@
 import type { Connection } from '@libp2p/interface';
-import { accountOf, type Committee, fileOf, type Hex, isHex, Lane, Network, type NetworkJSON, Refusal, signTx } from '../verifier/index.ts';
+import { accountOf, checkFee, type Committee, fileOf, type Hex, isHex, Lane, Network, type NetworkJSON, Refusal, signTx } from '../verifier/index.ts';
 import { forBrowsers } from './addresses.ts';
 import { Board } from './board.ts';
 import { CatchUp } from './catchup.ts';
@@ -163,7 +163,9 @@ export class Tab implements TabPeer {
     for (const p of this.journal.read()) this.board.addTx(p.tx, true);
     const office = this.inOffice();
     const { committee } = office;
-    const envelope = planPayment(this.network, this.board, { lane, to: address(order.to), amount: order.amount, note: order.note, known, ...office });
+    const to = address(order.to);
+    const envelope = planPayment(this.network, this.board, { lane, to, amount: order.amount, note: order.note, known, payee: this.options.known?.[to], ...office });
+    checkFee(envelope.fee ?? 0n, committee.fees, order.maxFee);
     const tx = this.network.parseTx(signTx(envelope, committee, order.key));
     const payment: Outgoing = { tx, parents: envelope.parents.flatMap((id) => this.board.get(id)?.qc ?? []) };
     order.onSigned?.(tx.id);

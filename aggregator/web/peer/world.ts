@@ -1,7 +1,9 @@
 // A network's cryptographic material for tests: the same at every run.
 import { ed25519 } from '@noble/curves/ed25519.js';
-import { accountOf, Committee, concat, encode, type Envelope, fromHex, H, type Head, type Hex, Lane, Network, type NetworkJSON, QC, Raw, sha256, signTx, toHex, type Tx, zeros } from '../verifier/index.ts';
+import { accountOf, Committee, concat, encode, type Envelope, type Fees, fromHex, H, type Head, type Hex, highestFee, Lane, Network, type NetworkJSON, QC, Raw, sha256, signTx, toHex, type Tx, zeros } from '../verifier/index.ts';
+import { usualGas } from '../verifier/committee.ts';
 import { headDigest } from '../verifier/head.ts';
+import { feePaymentGas } from '../verifier/limits.ts';
 import { hashesOf, levels } from '../verifier/merkle.ts';
 import { signSecp256k1 } from '../verifier/signature.ts';
 import { vaultSuccessorDigest } from '../verifier/vault.ts';
@@ -26,14 +28,16 @@ export class World {
   readonly committee: Committee;
   private readonly secrets: Uint8Array[]; // by signer
 
-  constructor(n: number, vault: Hex | null = null) {
+  /** With fees, even with zero ones, a vault is of version 2. */
+  constructor(n: number, vault: Hex | null = null, fees?: Fees) {
     const secrets = Array.from({ length: n }, (_, i) => key(`validator ${i}`));
     this.file = {
-      version: 1, name: 'test', chain: { id: 1337, block_time_seconds: 5, finality: 'finalized', fifo: true, ...(vault === null ? { lane: 'payment' } : { lane: 'vault', vault }) },
+      version: 1, name: 'test', chain: { id: 1337, block_time_seconds: 5, finality: 'finalized', fifo: true, ...(vault === null ? { lane: 'payment' } : { lane: 'vault', vault, ...(fees && { vault_version: 2 }) }) },
       asset: [{ symbol: 'USD', address: asset, decimals: 6, min_amount: '1' }], fees: { max_fee_per_gas: ['1000'], fee_token: asset },
       limits: { min_settle_seconds: 60, max_life_seconds: 86_400, default_life_seconds: 600, sponsored_per_payer_per_hour: 10 },
       committee: [{
         epoch: 1, start: 0, end: '9000000000',
+        ...(fees && { fee: String(fees.base), surcharge: String(fees.surcharge), ...(vault === null && { gas_limit: String(feePaymentGas) }) }),
         member: secrets.map((s, i) => ({
           name: `v${i}`, key: toHex(ed25519.getPublicKey(s)), weight: 1, sponsor: accountOf(key(`sponsor ${i}`)),
           node_key: vault === null ? zeros : voterOf(s),
@@ -90,20 +94,24 @@ export class World {
   }
 
   /** succession is the word of all members for a successor in which somebody new sits in place of member 0. */
-  succession(start: bigint, vault = this.committee.vault): Uint8Array {
+  succession(start: bigint, vault = this.committee.vault, fees: Fees = this.committee.fees): Uint8Array {
     const c = this.committee;
     const voters = this.heirs().map((secret) => (c.vault === null ? zeros : voterOf(secret)));
     const members = this.heirs().map((secret, i) => ({ key: toHex(ed25519.getPublicKey(secret)), seat: [text(`next-${i}`), accountOf(key(`heir ${i}`)), [text(`/ip4/127.0.0.1/tcp/${i + 1}/p2p/${peerId}`)], new Uint8Array()] }));
-    const content = encode([c.id, [c.chainId, c.epoch + 1n, start, c.end + start, BigInt(c.laneKind), members.map((m, i) => [m.key, 1n, voters[i]!]), ...(vault === null ? [] : [vault])], members.map((m) => m.seat)]);
+    const sponsors = members.map((_, i) => accountOf(key(`heir ${i}`)));
+    const gas = vault === null && highestFee(fees) > 0n ? { tip: 0n, limit: feePaymentGas } : usualGas;
+    const ordinary = highestFee(fees) > 0n ? [[gas.tip, gas.limit, fees.base, fees.surcharge, sponsors]] : [];
+    const last = vault === null ? ordinary : [c.vaultVersion === 2 ? [vault, fees.base, fees.surcharge] : vault];
+    const content = encode([c.id, [c.chainId, c.epoch + 1n, start, c.end + start, BigInt(c.laneKind), members.map((m, i) => [m.key, 1n, voters[i]!]), ...last], members.map((m) => m.seat)]);
     const digest = H('succession', fromHex(c.id), H('proposal', content));
-    const next = new Committee(c.curves, c.chainId, c.epoch + 1n, start, c.end + start, c.laneKind, members.map((m, i) => ({ key: m.key, weight: 1n, nodeKey: voters[i]! })), c.gas, vault);
+    const next = new Committee(c.curves, c.chainId, c.epoch + 1n, start, c.end + start, c.laneKind, members.map((m, i) => ({ key: m.key, weight: 1n, nodeKey: voters[i]! })), gas, vault, { vaultVersion: vault === null ? 0 : c.vaultVersion || 1, fees, sponsors });
     const forVault = (secret: Uint8Array) => (vault === null ? new Uint8Array() : signVaultVote(vaultSuccessorDigest(c, next), secret));
     return encode([new Raw(content), this.secrets.map((secret, i) => [BigInt(i), concat(ed25519.sign(digest, secret), forVault(secret))])]);
   }
 
   /** succeed has the successor take office, and returns the world as it is then. */
-  succeed(start: bigint): World {
-    const committee = this.network.succeed(this.succession(start));
+  succeed(start: bigint, fees: Fees = this.committee.fees): World {
+    const committee = this.network.succeed(this.succession(start, this.committee.vault, fees));
     return Object.assign(Object.create(World.prototype) as World, this, { committee, secrets: this.heirs() });
   }
 

@@ -2,9 +2,10 @@ import { fromHex, type Hex, zeros } from './bytes.ts';
 import type { Curves } from './curves.ts';
 import { VoteKey } from './ed25519.ts';
 import { invalid } from './errors.ts';
+import { type Fees, highestFee, noFees } from './fee.ts';
 import { hexOf } from './hash.ts';
-import { maxGas, maxMembers, maxU128, maxWeight } from './limits.ts';
-import { encode } from './rlp.ts';
+import { feePaymentGas, maxGas, maxMembers, maxU128, maxU64, maxWeight } from './limits.ts';
+import { encode, type Item } from './rlp.ts';
 import { checkVault, vaultCommitteeId } from './vault.ts';
 
 /** Member is a validator of a committee. nodeKey is zeros on payment lanes, and the address of its votes in a vault. */
@@ -31,6 +32,18 @@ export function namedGas({ tip, limit }: Gas): [bigint, bigint][] {
 /** 0: payment lanes. 1: sub-block lanes, which settle through the node of their home member. 2: accounts in a vault. */
 export type LaneKind = 0 | 1 | 2;
 
+/** VaultVersion is the version of a vault's contract, or 0 for ordinary accounts. */
+export type VaultVersion = 0 | 1 | 2;
+
+/** Terms are the optional settings of a committee. */
+export interface Terms {
+  /** The default is 1 for a vault. */
+  readonly vaultVersion?: VaultVersion;
+  readonly fees?: Fees;
+  /** The members' sponsors by signer index. Only a committee with fees on payment lanes uses them. */
+  readonly sponsors?: readonly Hex[];
+}
+
 /**
  * Committee is the set of validators of one epoch; times are seconds of chain time. The
  * quorum is computed from the members and read from nowhere else. Immutable.
@@ -46,6 +59,10 @@ export class Committee {
   readonly gas: Gas;
   /** The contract that has the money of its payments; null if that is in ordinary accounts. */
   readonly vault: Hex | null;
+  readonly vaultVersion: VaultVersion;
+  readonly fees: Fees;
+  /** The accounts that receive fees, by signer index. Empty in a vault and without fees. */
+  readonly feeRecipients: readonly Hex[];
   readonly total: bigint;
   readonly quorum: bigint;
   /** First part of its gossip topics: /allegro/2/<8 hex digits>. */
@@ -57,7 +74,7 @@ export class Committee {
   /** Members must ascend strictly by key. It throws an Error that names the fault. */
   constructor(
     curves: Curves, chainId: bigint, epoch: bigint, start: bigint, end: bigint, laneKind: LaneKind, members: readonly Member[],
-    gas: Gas = usualGas, vault: Hex | null = null,
+    gas: Gas = usualGas, vault: Hex | null = null, { vaultVersion = vault === null ? 0 : 1, fees = noFees, sponsors = [] }: Terms = {},
   ) {
     if (chainId === 0n) throw new Error('committee: chain id is 0');
     if (start >= end) throw new Error(`committee: start ${start} is not before end ${end}`);
@@ -74,6 +91,15 @@ export class Committee {
     if (gas.limit < usualGas.limit || gas.limit > maxGas || gas.tip > maxU128 || (laneKind !== 0 && namedGas(gas).length > 0)) {
       throw new Error(`committee: payments with a gas limit of ${gas.limit} and a tip of ${gas.tip} are not possible`);
     }
+    if ((vault === null) !== (vaultVersion === 0)) throw new Error('committee: only a vault has a vault version');
+    const charges = highestFee(fees) > 0n;
+    if (charges && laneKind !== 0 && vaultVersion !== 2) throw new Error('committee: fees require payment lanes or a version 2 vault');
+    if (fees.base > maxU64 || fees.surcharge > maxU64) throw new Error('committee: fee and surcharge must be below 2^64');
+    if (charges && vault === null && gas.limit < feePaymentGas) throw new Error(`committee: fees require a gas limit of at least ${feePaymentGas}`);
+    this.feeRecipients = charges && vault === null ? sponsors : [];
+    if (charges && vault === null && sponsors.length !== members.length) throw new Error('committee: fees require one sponsor for each member');
+    this.vaultVersion = vaultVersion;
+    this.fees = fees;
     this.chainId = chainId;
     this.epoch = epoch;
     this.start = start;
@@ -115,9 +141,15 @@ export class Committee {
 /** bodyOf is the hash of all that a committee is. It is the id, but for a committee whose payments are in a vault. */
 export function bodyOf(c: Committee): Hex {
   return hexOf('committee', encode([
-    c.chainId, c.epoch, c.start, c.end, BigInt(c.laneKind), c.members.map((m) => [m.key, m.weight, m.nodeKey]), ...namedGas(c.gas),
-    ...(c.vault === null ? [] : [c.vault]),
+    c.chainId, c.epoch, c.start, c.end, BigInt(c.laneKind), c.members.map((m) => [m.key, m.weight, m.nodeKey]), ...lastItemOf(c),
   ]));
+}
+
+/** lastItemOf returns the optional last item of the RLP that {@link bodyOf} hashes. */
+function lastItemOf({ vault, vaultVersion, gas, fees, feeRecipients }: Committee): Item[] {
+  // The address of a version 2 vault depends on the body of its first committee, so the body has zeros in its place.
+  if (vault !== null) return [vaultVersion === 2 ? [new Uint8Array(20), fees.base, fees.surcharge] : vault];
+  return highestFee(fees) > 0n ? [[gas.tip, gas.limit, fees.base, fees.surcharge, feeRecipients]] : namedGas(gas);
 }
 
 /** short is the beginning of a hash, for texts. */

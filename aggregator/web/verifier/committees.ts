@@ -1,6 +1,7 @@
 import { fromHex, type Hex, toHex, zeros } from './bytes.ts';
-import { Committee, type LaneKind, type Member, short, usualGas } from './committee.ts';
+import { Committee, type LaneKind, type Member, short, usualGas, type VaultVersion } from './committee.ts';
 import type { Curves } from './curves.ts';
+import type { Envelope } from './envelope.ts';
 import { Refusal } from './errors.ts';
 import { address, key32, type NetworkJSON, u128, u64 } from './netfile.ts';
 import { QC } from './qc.ts';
@@ -10,11 +11,22 @@ import { parseSuccession, type Seat } from './succession.ts';
 /** What chain.lane can be. */
 const laneKinds: Readonly<Record<string, LaneKind>> = { payment: 0, subblock: 1, vault: 2 };
 
+/** OutlivedEpoch refuses a QC whose signatures are good, but whose payment is valid beyond the end of its committee's epoch. */
+export class OutlivedEpoch extends Refusal {
+  readonly qc: QC;
+
+  constructor(qc: QC, end: bigint) {
+    super('WRONG_COMMITTEE', `valid_before ${qc.tx.envelope.validBefore} outlives the committee, which ends at ${end}`);
+    this.qc = qc;
+  }
+}
+
 /** Committees are those of a network file and their successors. They are all that it takes to verify a QC. */
 export class Committees {
   readonly chainId: bigint;
   /** The contract that has the money of all accounts; null if that is in ordinary ones. */
   readonly vault: Hex | null;
+  readonly vaultVersion: VaultVersion;
   /** By epoch, ascending. It is replaced when another one follows, and never changed. */
   committees: readonly Committee[];
   /** Those that {@link succeed} has taken, as a network file has them: they lead from its last committee to the newest one. */
@@ -31,6 +43,9 @@ export class Committees {
     if (laneKind === null) throw new Error(`chain.lane is ${lane}: want ${Object.keys(laneKinds).join(', ')}`);
     if ((laneKind === 2) !== (vault !== undefined)) throw new Error('chain.vault belongs to lane vault, and only there');
     this.vault = vault === undefined ? null : address(vault, 'chain.vault');
+    const version = u64(file.chain.vault_version ?? 0, 'chain.vault_version');
+    if (version > (vault === undefined ? 0n : 2n)) throw new Error(`chain.vault_version is ${version}: it must be 1 or 2, and requires lane vault`);
+    this.vaultVersion = vault === undefined ? 0 : version === 2n ? 2 : 1;
     this.committees = file.committee.map((c) => this.committee(curves, c, laneKind));
     if (this.committees.length === 0) throw new Error('the network file lists no committee');
     if (this.vault !== null && this.committees.length > 1) throw new Error('the network file of a vault lists its first committee alone: later ones follow by successions');
@@ -66,7 +81,9 @@ export class Committees {
     });
     members.sort((a, b) => (a.key < b.key ? -1 : 1));
     const gas = { tip: u128(c.tip_per_gas ?? '0', 'tip_per_gas'), limit: c.gas_limit === undefined ? usualGas.limit : u64(c.gas_limit, 'gas_limit') };
-    const made = new Committee(curves, this.chainId, u64(c.epoch, 'epoch'), u64(c.start, 'start'), u64(c.end, 'end'), laneKind, members, gas, this.vault);
+    const fees = { base: u128(c.fee ?? '0', 'fee'), surcharge: u128(c.surcharge ?? '0', 'surcharge') };
+    const terms = { vaultVersion: this.vaultVersion, fees, sponsors: members.map((m) => this.seats.get(m.key)!.sponsor) };
+    const made = new Committee(curves, this.chainId, u64(c.epoch, 'epoch'), u64(c.start, 'start'), u64(c.end, 'end'), laneKind, members, gas, this.vault, terms);
     this.byId.set(made.id, made);
     return made;
   }
@@ -78,6 +95,12 @@ export class Committees {
     return c;
   };
 
+  /** endOf returns the chain time at which a committee's epoch ends: its own end, or the earlier start of its successor. */
+  endOf(c: Committee): bigint {
+    const start = this.committees[this.committees.indexOf(c) + 1]?.start;
+    return start !== undefined && start < c.end ? start : c.end;
+  }
+
   /** memberName names a member for people. */
   memberName(c: Committee, signer: number): string {
     return this.nameOfKey(c.members[signer]?.key ?? zeros) ?? `member ${signer}`;
@@ -88,9 +111,19 @@ export class Committees {
     return this.seats.get(key)?.name ?? null;
   }
 
-  /** parseQC decodes and verifies a QC. The lists of assets and fees are not asked. */
+  /** outlivesEpoch reports whether a payment is valid beyond the end of its committee's epoch. No honest validator votes for it. */
+  outlivesEpoch({ committeeId, validBefore }: Envelope): boolean {
+    return validBefore > this.endOf(this.committeeOf(committeeId));
+  }
+
+  /**
+   * parseQC decodes and verifies a QC. The lists of assets and fees are not asked. It throws {@link OutlivedEpoch} if the
+   * payment outlives its epoch, because the keys of a replaced committee can still sign.
+   */
   parseQC(raw: Uint8Array): QC {
-    return QC.parse(raw, this.committeeOf);
+    const qc = QC.parse(raw, this.committeeOf);
+    if (this.outlivesEpoch(qc.tx.envelope)) throw new OutlivedEpoch(qc, this.endOf(qc.committee));
+    return qc;
   }
 
   /** parseQCFile verifies a QC file: bytes, and that its view says the same. */

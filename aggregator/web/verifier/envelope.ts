@@ -1,6 +1,7 @@
 import { fromHex, type Hex } from './bytes.ts';
 import type { Committee } from './committee.ts';
 import { invalid, Refusal } from './errors.ts';
+import { highestFee } from './fee.ts';
 import { hexOf } from './hash.ts';
 import { Lane } from './lane.ts';
 import { maxParents, maxU128, maxU64 } from './limits.ts';
@@ -25,13 +26,20 @@ export interface Envelope {
   readonly note: Hex;
   /** To the payee's own account, out of the vault that the money is in. */
   readonly payout?: boolean;
+  /** Debited in addition to the amount and credited to whoever settles the payment; left out if 0. */
+  readonly fee?: bigint;
+}
+
+/** debitOf returns what a payment takes from its payer: the amount plus the fee. */
+export function debitOf(e: Envelope): bigint {
+  return e.amount + (e.fee ?? 0n);
 }
 
 /** envelopeItem is the envelope in the order of its RLP. */
 export function envelopeItem(e: Envelope): Item {
   return [
     e.chainId, e.committeeId, e.asset, e.sender, e.seq, e.prev, e.recipient, e.amount, e.maxFee, e.parents, e.validBefore, e.restart, e.note,
-    ...(e.payout ? [true] : []),
+    ...(e.fee ? [e.payout ?? false, e.fee] : e.payout ? [true] : []),
   ];
 }
 
@@ -49,16 +57,20 @@ export function readEnvelope(outer: Reader): Envelope {
     validBefore: r.uint(), restart: r.uint(), note: r.hex(32),
   };
   if (!r.more) return e;
-  if (r.uint() !== 1n) throw invalid('payout is 1 or left out');
+  const payout = r.uint();
+  if (payout > 1n || (payout === 0n && !r.more)) throw invalid('payout is 1 or left out, or 0 before a fee');
+  const fee = r.more ? r.uint(32) : null;
+  if (fee === 0n) throw invalid('a fee of 0 must be left out');
   r.end();
-  return { ...e, payout: true };
+  return { ...e, ...(payout === 1n && { payout: true }), ...(fee !== null && { fee }) };
 }
 
 const noVault = 'the money is in no vault that it could leave';
+const noFee = 'the payment has a fee, but its committee takes none';
 
 /** txIdOf is the only identity of a payment. Its committee may be left out if the money is in no vault. */
 export function txIdOf(e: Envelope, c?: Committee): Hex {
-  if (c?.vault) return vaultTxId(e, c.vault);
+  if (c?.vault) return vaultTxId(e, c.vault, c.vaultVersion);
   if (e.payout) throw invalid(noVault); // who signs a plan of somebody else's asks for its id first
   return hexOf('tx', encodeEnvelope(e));
 }
@@ -70,9 +82,12 @@ export function laneOf(e: Envelope): Lane {
 
 /** transferOf is the chain transaction that settles the payment. */
 export function transferOf(e: Envelope, c: Committee): Transfer {
+  const lane = laneOf(e);
+  const recipient = c.feeRecipients[lane.home(c)];
+  if (e.fee && !recipient) throw invalid(noFee);
   return {
     chainId: e.chainId, tip: c.gas.tip, maxFee: e.maxFee, gasLimit: c.gas.limit, asset: e.asset, recipient: e.recipient, amount: e.amount, memo: txIdOf(e),
-    nonceKey: laneOf(e).nonceKey(c), nonce: e.seq, validBefore: e.validBefore,
+    nonceKey: lane.nonceKey(c), nonce: e.seq, validBefore: e.validBefore, ...(e.fee && recipient ? { fee: { recipient, amount: e.fee } } : {}),
   };
 }
 
@@ -90,13 +105,15 @@ export function checkEnvelope(e: Envelope, c: Committee): void {
   if (e.seq === maxU64) throw invalid(`seq ${e.seq} is above the highest nonce`);
   if (e.amount === 0n) throw invalid('amount is 0');
   if (e.amount > maxU128) throw invalid('amount has more than 16 bytes');
+  if (debitOf(e) > maxU128) throw invalid('amount plus fee has more than 16 bytes');
+  if (e.fee && c.vaultVersion !== 2 && highestFee(c.fees) === 0n) throw invalid(noFee);
   if (e.maxFee > maxU128) throw invalid('max_fee has more than 16 bytes');
   if (c.vault !== null && e.maxFee !== 0n) throw invalid(`max_fee is ${e.maxFee}: who settles payments in a vault names the fee`);
   if (e.recipient === c.vault) throw invalid(`recipient ${e.recipient} is the vault`);
   if (c.vault === null && e.payout) throw invalid(noVault);
   if (e.validBefore === 0n) throw invalid('valid_before is 0: a payment needs an expiry');
   if (fromHex(e.recipient).every((b) => b === 0)) throw invalid('recipient is the zero address');
-  if (e.recipient === e.sender) throw invalid(`recipient ${e.recipient} is the sender`);
+  if (e.recipient === e.sender && !e.payout) throw invalid(`recipient ${e.recipient} is the sender`);
   if (e.recipient.startsWith(tokenPrefix)) throw invalid(`recipient ${e.recipient} is a token`);
   if (e.recipient.slice(10, 30) === virtualInfix) throw invalid(`recipient ${e.recipient} is a virtual address, which credits another account`);
   if (e.parents.length > maxParents) throw invalid(`${e.parents.length} parents: at most ${maxParents} can be cited`);

@@ -12,7 +12,12 @@ export type Code =
   | 'INSUFFICIENT_FUNDS'
   | 'MISSING_PARENT_QC'
   | 'INVALID_PARENT_QC'
-  | 'TEMPORARY_UNAVAILABLE';
+  | 'TEMPORARY_UNAVAILABLE'
+  | 'FEE_TOO_LOW'
+  | 'SPONSOR_UNFUNDED'
+  | 'BUDGET_EXHAUSTED'
+  | 'PAYER_LIMIT'
+  | 'SETTLEMENT_BACKLOG';
 
 /** Refusal says why something was not taken. Its message starts with the code. */
 export class Refusal extends Error {

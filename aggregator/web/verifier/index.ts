@@ -7,10 +7,12 @@
  */
 export { concat, equal, fromHex, type Hex, isHex, toHex, zeros } from './bytes.ts';
 export { Committee, type Member, short } from './committee.ts';
-export { encodeEnvelope, type Envelope, laneOf, readEnvelope, signingHashOf, transferOf, txIdOf } from './envelope.ts';
+export { type Deadline, deadlineOf } from './deadline.ts';
+export { debitOf, encodeEnvelope, type Envelope, laneOf, readEnvelope, signingHashOf, transferOf, txIdOf } from './envelope.ts';
 export { noteHash } from './note.ts';
 export { type Code, invalid, Refusal, type Verdict, verdictOf } from './errors.ts';
 export type { Evidence } from './evidence.ts';
+export { checkFee, defaultMaxFee, type Fees, highestFee, requiredFee } from './fee.ts';
 export { H, sha256 } from './hash.ts';
 export { type Head, isNewer } from './head.ts';
 export { helloDigest } from './hello.ts';
@@ -22,7 +24,7 @@ export { fileOf, parseQCFile, type QCFile } from './qcfile.ts';
 export { encode, type Item, Raw, Reader } from './rlp.ts';
 export { accountOf, recoverSender } from './signature.ts';
 export { parseSuccession } from './succession.ts';
-export { sponsoredForm } from './transaction.ts';
+export { callsOf, sponsoredForm } from './transaction.ts';
 export { idOf, signTx, Tx } from './tx.ts';
 export { typedData } from './vault.ts';
 export { Batch, Certificate } from './vote.ts';

@@ -9,6 +9,7 @@ export const maxDepth = 32; // chains of pending credits, open payments of a lan
 export const maxMembers = 1024;
 export const maxWeight = 1n << 32n;
 export const maxGas = 30_000_000n; // of a transaction on Tempo
+export const feePaymentGas = 2_000_000n; // least gas limit of a committee with fees on payment lanes
 export const maxSignature = 2049; // bytes of a payer's signature
 export const maxU64 = (1n << 64n) - 1n;
 export const maxU128 = (1n << 128n) - 1n;

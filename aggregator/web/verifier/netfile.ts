@@ -10,7 +10,7 @@ export interface NetworkJSON {
   version: Whole;
   name: string;
   /** vault is the contract that holds the money, with lane "vault" alone. */
-  chain: { id: Whole; block_time_seconds: Whole; finality: string; lane: string; vault?: string; fifo: boolean };
+  chain: { id: Whole; block_time_seconds: Whole; finality: string; lane: string; vault?: string; vault_version?: Whole; fifo: boolean };
   asset: { symbol: string; address: string; decimals: Whole; min_amount: string }[];
   fees: { max_fee_per_gas: string[]; fee_token: string };
   limits: { min_settle_seconds: Whole; max_life_seconds: Whole; default_life_seconds: Whole; sponsored_per_payer_per_hour: Whole };
@@ -21,6 +21,9 @@ export interface NetworkJSON {
     /** Of its payments; left out for 1,000,000 and no tip. */
     gas_limit?: Whole;
     tip_per_gas?: string; // attodollars
+    /** The required fee and the surcharge for a payment that creates state, in token units; left out if 0. */
+    fee?: string;
+    surcharge?: string;
     member: { name: string; key: string; weight: Whole; node_key?: string; sponsor: string; addresses?: string[] }[];
   }[];
   /** Of the committees that followed the last one by themselves, in order, as 0x-hex. */

@@ -5,11 +5,12 @@ import { fastCurves } from './curves.ts';
 import type { Envelope } from './envelope.ts';
 import { invalid, Refusal } from './errors.ts';
 import { type Evidence, parseEvidence } from './evidence.ts';
+import { highestFee } from './fee.ts';
 import { hexOf } from './hash.ts';
 import { type Head, parseHead } from './head.ts';
 import { maxMessageSize, maxParents, maxPayments } from './limits.ts';
 import { address, type NetworkJSON, u128, u64 } from './netfile.ts';
-import type { QC } from './qc.ts';
+import { QC } from './qc.ts';
 import { encode, type Item, Reader } from './rlp.ts';
 import { Tx } from './tx.ts';
 import { Batch, Certificate } from './vote.ts';
@@ -88,9 +89,10 @@ export class Network extends Committees {
     const committees = file.committee.map((c, i): Item[] => {
       const made = this.committees[i]!;
       const sponsors = new Map(c.member.map((m) => [m.key.toLowerCase(), address(m.sponsor, 'member.sponsor')]));
-      return [made.epoch, made.start, made.end, made.members.map((m) => [m.key, m.weight, m.nodeKey, sponsors.get(m.key)!]), ...namedGas(made.gas)];
+      const terms = highestFee(made.fees) > 0n ? [[made.gas.tip, made.gas.limit], [made.fees.base, made.fees.surcharge]] : namedGas(made.gas);
+      return [made.epoch, made.start, made.end, made.members.map((m) => [m.key, m.weight, m.nodeKey, sponsors.get(m.key)!]), ...terms];
     });
-    const place = this.vault === null ? file.chain.lane : `${file.chain.lane} ${this.vault}`; // where the money is
+    const place = this.vault === null ? file.chain.lane : `${this.vaultVersion === 2 ? 'vault2' : 'vault'} ${this.vault}`; // where the money is
     const network: Item[] = [u64(file.version, 'version'), this.chainId, this.blockTime, ascii(file.chain.finality), ascii(place), file.chain.fifo];
     const fees: Item[] = [[...maxFees].sort((a, b) => (a < b ? -1 : 1)), address(file.fees.fee_token, 'fees.fee_token')];
     const limits: Item[] = [this.minSettle, this.maxLife, this.defaultLife, u64(file.limits.sponsored_per_payer_per_hour, 'limits.sponsored_per_payer_per_hour')];
@@ -144,7 +146,7 @@ export class Network extends Committees {
 
   private parseParent(i: number, raw: Uint8Array): QC {
     try {
-      return this.parseQC(raw);
+      return QC.parse(raw, this.committeeOf); // a QC that outlives its epoch is not the sender's fault either
     } catch (error) {
       // One of a committee that this peer does not know is not the sender's fault.
       if (error instanceof Refusal && error.code !== 'WRONG_COMMITTEE') throw new Refusal('INVALID_PARENT_QC', `parent ${i}: ${error.message}`);

@@ -22,7 +22,7 @@ export function fileOf(qc: QC): QCFile {
     qc: toHex(qc.raw),
     view: {
       chain_id: String(e.chainId), committee_id: c.id, epoch: String(c.epoch), payer: e.sender, payee: e.recipient, asset: e.asset,
-      amount: String(e.amount), seq: String(e.seq), parents: e.parents, valid_before: String(e.validBefore), restart: String(e.restart),
+      amount: String(e.amount), ...(e.fee ? { fee: String(e.fee) } : {}), seq: String(e.seq), parents: e.parents, valid_before: String(e.validBefore), restart: String(e.restart),
       note: e.note,
       signers: qc.certificates.map(({ signer }) => ({ index: signer, key: c.members[signer]!.key, weight: Number(c.members[signer]!.weight) })),
       weight: Number(qc.weight), threshold: Number(c.quorum), total: Number(c.total),

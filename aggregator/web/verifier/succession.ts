@@ -1,8 +1,9 @@
 import { fromHex, type Hex } from './bytes.ts';
-import { Committee, namedGas, short, usualGas } from './committee.ts';
+import { Committee, type Gas, namedGas, short, usualGas } from './committee.ts';
 import { invalid, Refusal } from './errors.ts';
+import { type Fees, highestFee, noFees } from './fee.ts';
 import { H } from './hash.ts';
-import { maxSuccession } from './limits.ts';
+import { maxMembers, maxSuccession } from './limits.ts';
 import { Reader } from './rlp.ts';
 import { vaultSuccessorDigest, verifyVaultVote } from './vault.ts';
 
@@ -46,6 +47,29 @@ export function parseSuccession(before: Committee, raw: Uint8Array): Succession 
   return succession;
 }
 
+/** readLastItem reads the item behind the members of a proposed committee. Its form depends on the kind of network. */
+function readLastItem(before: Committee, committee: Reader): { vault: Hex | null; gas: Gas; fees: Fees; sponsors: Hex[] } {
+  const usual = { vault: null, gas: usualGas, fees: noFees, sponsors: [] };
+  if (before.vaultVersion === 1) return { ...usual, vault: committee.hex(20) };
+  if (before.vault === null && !committee.more) return usual;
+  const r = committee.list();
+  const readFees = (): Fees => ({ base: r.uint(16), surcharge: r.uint(16) });
+  if (before.vault !== null) {
+    const item = { ...usual, vault: r.hex(20), fees: readFees() };
+    r.end();
+    return item;
+  }
+  const gas = { tip: r.uint(16), limit: r.uint() };
+  if (!r.more) {
+    if (namedGas(gas).length === 0) throw invalid('proposal: it names the gas that payments have anyway');
+    return { ...usual, gas };
+  }
+  const item = { ...usual, gas, fees: readFees(), sponsors: r.all(maxMembers, (s) => s.hex(20)) };
+  r.end();
+  if (highestFee(item.fees) === 0n) throw invalid('proposal: fees of 0 must be left out');
+  return item;
+}
+
 /** parseContent reads what was proposed, and checks that it can follow the committee. */
 function parseContent(before: Committee, content: Uint8Array): Succession {
   const r = Reader.of(content, 'proposal');
@@ -58,10 +82,7 @@ function parseContent(before: Committee, content: Uint8Array): Succession {
     m.end();
     return member;
   });
-  const vault = before.vault === null ? null : c.hex(20);
-  const gas = c.more ? c.list() : null;
-  const named = gas && { tip: gas.uint(16), limit: gas.uint() };
-  gas?.end();
+  const { vault, gas, fees, sponsors } = readLastItem(before, c);
   c.end();
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   const seats = r.all(members.length, (outer) => {
@@ -78,9 +99,9 @@ function parseContent(before: Committee, content: Uint8Array): Succession {
   }
   if (vault !== before.vault) throw invalid(`proposal: its money is in vault ${vault}, that of the committee before in ${before.vault}`);
   if (new Set(seats.map((s) => s.sponsor)).size !== members.length) throw invalid('proposal: want a sponsor of its own for each member');
-  if (named && namedGas(named).length === 0) throw invalid('proposal: it names the gas that payments have anyway');
+  if (sponsors.some((sponsor, i) => sponsor !== seats[i]?.sponsor)) throw invalid("proposal: the fee recipients are not the members' sponsors");
   try {
-    return { committee: new Committee(before.curves, chainId, epoch, start, end, before.laneKind, members, named ?? usualGas, vault), seats };
+    return { committee: new Committee(before.curves, chainId, epoch, start, end, before.laneKind, members, gas, vault, { vaultVersion: before.vaultVersion, fees, sponsors }), seats };
   } catch (error) {
     throw invalid(`proposal: ${String(error)}`);
   }

@@ -1,5 +1,5 @@
 import { keccak_256 } from '@noble/hashes/sha3.js';
-import { concat, fromBigInt, fromHex, type Hex } from './bytes.ts';
+import { concat, fromBigInt, fromHex, type Hex, toHex } from './bytes.ts';
 import { encode, type Item, Raw } from './rlp.ts';
 
 /** Transfer is the one Tempo transaction (type 0x76) that settles a payment. */
@@ -15,6 +15,8 @@ export interface Transfer {
   readonly nonceKey: bigint;
   readonly nonce: bigint;
   readonly validBefore: bigint;
+  /** The second call, which pays the fee to a validator's sponsor. */
+  readonly fee?: { readonly recipient: Hex; readonly amount: bigint };
 }
 
 /** The raw zero byte in the fee payer slot, where the sponsor's signature is not signed for. */
@@ -22,13 +24,16 @@ const placeholder = new Raw(Uint8Array.of(0x00));
 
 const none = new Uint8Array();
 
+/** callsOf returns the input of each call to the token: the payment, then the fee if there is one. */
+export function callsOf(t: Transfer): Hex[] {
+  const input = (selector: Hex, ...words: (Hex | bigint)[]): Hex => toHex(concat(fromHex(selector), ...words.map((w) => fromBigInt(BigInt(w), 32))));
+  const payment = input('0x95777d59', t.recipient, t.amount, t.memo); // transferWithMemo(address,uint256,bytes32)
+  return t.fee ? [payment, input('0xa9059cbb', t.fee.recipient, t.fee.amount)] : [payment]; // transfer(address,uint256)
+}
+
 function fields(t: Transfer): Item[] {
-  const input = concat(
-    fromHex('0x95777d59'), // transferWithMemo(address,uint256,bytes32)
-    new Uint8Array(12), fromHex(t.recipient), fromBigInt(t.amount, 32), fromHex(t.memo),
-  );
   return [
-    t.chainId, t.tip, t.maxFee, t.gasLimit, [[t.asset, 0n, input]], [], t.nonceKey, t.nonce, t.validBefore, 0n, none, placeholder, [],
+    t.chainId, t.tip, t.maxFee, t.gasLimit, callsOf(t).map((input) => [t.asset, 0n, input]), [], t.nonceKey, t.nonce, t.validBefore, 0n, none, placeholder, [],
   ];
 }
 

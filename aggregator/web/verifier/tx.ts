@@ -1,5 +1,5 @@
 import type { Hex } from './bytes.ts';
-import type { Committee } from './committee.ts';
+import type { Committee, VaultVersion } from './committee.ts';
 import { checkEnvelope, type Envelope, envelopeItem, laneOf, readEnvelope, signingHashOf, txIdOf } from './envelope.ts';
 import { invalid } from './errors.ts';
 import { hexOf } from './hash.ts';
@@ -44,10 +44,10 @@ export class Tx {
 }
 
 /** idOf is the tx id of a FastPayTx of which nothing has been verified, in the network of a vault or of none; null for bytes that cannot be one. */
-export function idOf(raw: Uint8Array, vault: Hex | null): Hex | null {
+export function idOf(raw: Uint8Array, vault: Hex | null, version: VaultVersion = 1): Hex | null {
   try {
     const r = Reader.of(raw, 'payment');
-    return vault === null ? hexOf('tx', r.raw()) : vaultTxId(readEnvelope(r), vault);
+    return vault === null ? hexOf('tx', r.raw()) : vaultTxId(readEnvelope(r), vault, version);
   } catch {
     return null;
   }

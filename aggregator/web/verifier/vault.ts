@@ -1,8 +1,9 @@
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { ascii, concat, fromBigInt, fromHex, type Hex, toHex } from './bytes.ts';
-import type { Committee, Member } from './committee.ts';
+import type { Committee, Member, VaultVersion } from './committee.ts';
 import type { Curves } from './curves.ts';
 import type { Envelope } from './envelope.ts';
+import { invalid } from './errors.ts';
 import type { Hashes } from './merkle.ts';
 import { recoverSender } from './signature.ts';
 
@@ -11,7 +12,8 @@ import { recoverSender } from './signature.ts';
 // kinds.
 
 const contextType = 'Context(bytes32 prev,uint64 restart,bytes32[] parents,bytes32 note)';
-const paymentType = `Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,bool payout,uint64 validBefore,Context context)${contextType}`;
+const paymentType = (version: VaultVersion): string =>
+  `Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,${version === 2 ? 'uint128 fee,' : ''}bool payout,uint64 validBefore,Context context)${contextType}`;
 const domainType = 'EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)';
 
 const maxVaultMembers = 256; // that the contract counts
@@ -49,27 +51,30 @@ export function vaultCommitteeId(c: Committee, vault: Hex, body: Hex): Hex {
 }
 
 /** vaultTxId is what the payer signs, by EIP-712, and the payment's id. */
-export function vaultTxId(e: Envelope, vault: Hex): Hex {
-  const domain = k(words(k(ascii(domainType)), k(ascii('Allegro')), k(ascii('1')), e.chainId, vault));
+export function vaultTxId(e: Envelope, vault: Hex, version: VaultVersion): Hex {
+  if (e.fee && version !== 2) throw invalid('the payment has a fee, but a version 1 vault takes none'); // the id would not cover it
+  const domain = k(words(k(ascii(domainType)), k(ascii('Allegro')), k(ascii(String(version))), e.chainId, vault));
   const payment = k(words(
-    k(ascii(paymentType)), e.committeeId, e.asset, e.sender, e.seq, e.recipient, e.amount, e.payout ?? false, e.validBefore, vaultContext(e),
+    k(ascii(paymentType(version))), e.committeeId, e.asset, e.sender, e.seq, e.recipient, e.amount, ...(version === 2 ? [e.fee ?? 0n] : []),
+    e.payout ?? false, e.validBefore, vaultContext(e),
   ));
   return k(Uint8Array.of(0x19, 0x01), fromHex(domain), fromHex(payment));
 }
 
 /** typedData is a payment as eth_signTypedData_v4 takes it: wallets show what it says, and its hash is the tx id. */
-export function typedData(e: Envelope, vault: Hex): object {
+export function typedData(e: Envelope, vault: Hex, version: VaultVersion = 1): object {
   const fields = (type: string) => type.slice(type.indexOf('(') + 1, type.indexOf(')')).split(',').map((field) => {
     const [kind, name] = field.split(' ');
     return { name, type: kind };
   });
   return {
-    types: { EIP712Domain: fields(domainType), Payment: fields(paymentType), Context: fields(contextType) },
+    types: { EIP712Domain: fields(domainType), Payment: fields(paymentType(version)), Context: fields(contextType) },
     primaryType: 'Payment',
-    domain: { name: 'Allegro', version: '1', chainId: Number(e.chainId), verifyingContract: vault },
+    domain: { name: 'Allegro', version: String(version), chainId: Number(e.chainId), verifyingContract: vault },
     message: {
       committee: e.committeeId, asset: e.asset, from: e.sender, seq: String(e.seq), to: e.recipient, amount: String(e.amount), payout: e.payout ?? false,
       validBefore: String(e.validBefore), context: { prev: e.prev, restart: String(e.restart), parents: e.parents, note: e.note },
+      ...(version === 2 && { fee: String(e.fee ?? 0n) }),
     },
   };
 }

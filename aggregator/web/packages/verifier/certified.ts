@@ -1,9 +1,10 @@
 import type { Hex } from '../../verifier/bytes.ts';
 import type { Committees } from '../../verifier/committees.ts';
+import { type Deadline, deadlineOf } from '../../verifier/deadline.ts';
 import type { QC } from '../../verifier/qc.ts';
 
 /** What a verified QC proves. Addresses are in lower case. */
-export interface Certified {
+export interface Certified extends Deadline {
   txId: Hex;
   payer: Hex;
   payee: Hex;
@@ -13,9 +14,11 @@ export interface Certified {
   symbol: string | null;
   /** In the token's smallest units. */
   amount: bigint;
+  /** What the payer pays in addition to the amount, in the same units. */
+  fee: bigint;
   /** The hash of the note: compare it with noteHash(text). */
   note: Hex;
-  /** The payment is void unless a block takes it before this time, in Unix seconds. */
+  /** The payment's own expiry, in Unix seconds. Its deadline can be earlier. */
   validBefore: bigint;
   /** The names of the validators whose votes are in the QC. */
   signers: string[];
@@ -23,9 +26,9 @@ export interface Certified {
 
 /** @internal */
 export function certifiedBy(qc: QC, committees: Committees, assets: readonly { address: Hex; symbol: string }[]): Certified {
-  const { sender, recipient, asset, amount, note, validBefore } = qc.tx.envelope;
+  const { sender, recipient, asset, amount, fee = 0n, note, validBefore } = qc.tx.envelope;
   return {
     txId: qc.tx.id, payer: sender, payee: recipient, asset, symbol: assets.find((a) => a.address === asset)?.symbol ?? null,
-    amount, note, validBefore, signers: qc.certificates.map(({ signer }) => committees.memberName(qc.committee, signer)),
+    amount, fee, note, validBefore, signers: qc.certificates.map(({ signer }) => committees.memberName(qc.committee, signer)), ...deadlineOf(qc, committees),
   };
 }

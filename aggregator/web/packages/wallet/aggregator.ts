@@ -1,7 +1,9 @@
 import { factsOf } from '../../peer/stage.ts';
 import { checksummed } from '../../src/checksum.ts';
 import { fromHex, type Hex, isHex } from '../../verifier/bytes.ts';
+import { OutlivedEpoch } from '../../verifier/committees.ts';
 import { Refusal } from '../../verifier/errors.ts';
+import type { Fees } from '../../verifier/fee.ts';
 import { type Asset, Network, type NetworkJSON } from '../../verifier/network.ts';
 import type { QC } from '../../verifier/qc.ts';
 import { fileOf } from '../../verifier/qcfile.ts';
@@ -22,6 +24,13 @@ export interface Receiving {
   signal?: AbortSignal;
   /** Is told of each certified payment that is not handed out. */
   skipped?: (payment: Payment, reason: string) => void;
+}
+
+/** The aggregator's claims about a payment. An older aggregator leaves out the deadline. */
+interface Status {
+  stage: string | null;
+  deadline?: string;
+  deadline_complete?: boolean;
 }
 
 /** An aggregator, whose answers are checked against the network file. */
@@ -56,7 +65,12 @@ export class Aggregator {
     return found;
   }
 
-  /** Returns how many units the next payment of an account can move. This is the aggregator's word. */
+  /** Returns the fee terms of the committee in office, from the network file and the successions verified so far. */
+  fees(): Fees {
+    return this.network.committeeAt(now()).fees;
+  }
+
+  /** Returns how many units the next payment of an account can debit, its fee included. This is the aggregator's word. */
   async spendable(account: string, asset?: string): Promise<bigint> {
     const { address } = this.asset(asset);
     const { balances } = await request<{ balances: { asset: string; spendable: string }[] }>(`${this.url}/api/v1/accounts/${parseAddress(account)}`);
@@ -65,10 +79,15 @@ export class Aggregator {
 
   /** Returns the stage of a payment, or null if no vote for it is known. This is the aggregator's word. */
   async stage(txId: string): Promise<string | null> {
-    return (await request<{ stage: string | null }>(`${this.url}/api/v1/payments/${parseTxId(txId)}`).catch(missing))?.stage ?? null;
+    return (await this.status(txId)).stage;
   }
 
-  /** Fetches and verifies the QC of a payment. It returns null if the aggregator has none. */
+  private async status(txId: string): Promise<Status> {
+    const status = await request<Status>(`${this.url}/api/v1/payments/${parseTxId(txId)}`).catch(missing);
+    return { ...status, stage: status?.stage ?? null };
+  }
+
+  /** Fetches and verifies the QC of a payment. It returns null if the aggregator has none, and throws if the QC is not valid. */
   async payment(txId: string): Promise<Payment | null> {
     const qc = await this.qc(txId);
     return qc && this.paymentOf(qc);
@@ -81,7 +100,10 @@ export class Aggregator {
     for (;;) {
       const page = await patiently(() => request<{ payments: { tx_id: string }[]; next_cursor: string | null }>(`${this.url}/api/v1/payments?${query}`));
       for (const { tx_id } of page.payments) {
-        const payment = await patiently(() => this.payment(tx_id));
+        const payment = await patiently(() => this.payment(tx_id)).catch((problem: unknown) => {
+          if (problem instanceof OutlivedEpoch) return null;
+          throw problem;
+        });
         if (payment && (payment.payer === address || payment.payee === address)) yield payment;
       }
       if (!page.next_cursor) return;
@@ -89,7 +111,7 @@ export class Aggregator {
     }
   }
 
-  /** Returns the payments that an account gets from now on: each once, with a verified QC and time left to settle. */
+  /** Returns the payments that an account gets from now on: each once, with a verified QC and time left before its deadline. */
   async receive(account: string, options: Receiving = {}): Promise<AsyncGenerator<Payment>> {
     const payee = parseAddress(account);
     return this.received(payee, this.asset(options.asset), await incoming(this.url, payee, options.signal), options);
@@ -99,10 +121,17 @@ export class Aggregator {
     const seen = new Map<string, bigint>(); // until they expire: from then on they are refused anyway
     for await (const id of told) {
       if (seen.has(parseTxId(id))) continue;
-      const qc = await patiently(() => this.qc(id), signal);
+      const qc = await patiently(() => this.qc(id), signal).catch((problem: unknown) => {
+        if (problem instanceof OutlivedEpoch) return problem.qc; // skipped below
+        throw problem;
+      });
       if (!qc) continue; // an event tells when there is one
       const payment = this.paymentOf(qc);
-      const stage = await patiently(() => this.stage(id), signal);
+      const { stage, deadline, deadline_complete: complete } = await patiently(() => this.status(id), signal);
+      // The aggregator knows the closure. Its claim can only shorten the deadline.
+      if (deadline !== undefined && BigInt(deadline) < payment.deadline) payment.deadline = BigInt(deadline);
+      // With a gap in the closure the payment may never settle. A later event reports its block or its end.
+      if (complete === false && !factsOf(stage).executed && !endedBadly(stage)) continue;
       for (const [old, validBefore] of seen) {
         if (validBefore > now()) break;
         seen.delete(old);
@@ -111,16 +140,10 @@ export class Aggregator {
       if (payment.payee !== payee) skipped?.(payment, 'it pays another account');
       else if (payment.asset !== asset.address) skipped?.(payment, 'it pays another token');
       else if (endedBadly(stage)) skipped?.(payment, `the aggregator says that it is ${stage}`);
-      else if (!this.canSettle(qc)) skipped?.(payment, 'too little time is left for a block to take it');
+      else if (this.network.outlivesEpoch(qc.tx.envelope)) skipped?.(payment, "it outlives its committee's epoch");
+      else if (payment.deadline <= now() + this.network.minSettle / 2n) skipped?.(payment, 'too little time is left for a block to take it');
       else yield payment;
     }
-  }
-
-  /** The keys of a committee that has left office still make good signatures, but nobody settles what they sign. */
-  private canSettle({ tx, committee }: QC): boolean {
-    const { committees, minSettle } = this.network;
-    const relieved = committees[committees.indexOf(committee) + 1]?.start ?? committee.end;
-    return [tx.envelope.validBefore, committee.end, relieved].every((end) => end > now() + minSettle / 2n);
   }
 
   private qc(txId: string): Promise<QC | null> {

@@ -51,7 +51,9 @@ export class Refused extends Error {
 
 /** Codes after which the same bytes may succeed later (docs/integrators.md, Refusals). */
 export const RETRYABLE = [
-  'NONCE_SEQ_TOO_HIGH', 'INSUFFICIENT_FUNDS', 'RECEIVE_POLICY', 'MISSING_PARENT_QC', 'TEMPORARY_UNAVAILABLE', 'NO_QC', 'RATE_LIMITED', 'BUSY', 'NOT_READY', 'DEADLINE',
+  'NONCE_SEQ_TOO_HIGH', 'INSUFFICIENT_FUNDS', 'RECEIVE_POLICY', 'MISSING_PARENT_QC', 'TEMPORARY_UNAVAILABLE',
+  'FEE_TOO_LOW', 'SPONSOR_UNFUNDED', 'BUDGET_EXHAUSTED', 'PAYER_LIMIT', 'SETTLEMENT_BACKLOG',
+  'NO_QC', 'RATE_LIMITED', 'BUSY', 'NOT_READY', 'DEADLINE',
 ];
 
 /** Submits until the QC has formed. A time-out says nothing about the payment: the same bytes go out again. */

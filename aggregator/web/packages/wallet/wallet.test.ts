@@ -6,21 +6,21 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { privateKeyToAccount } from 'viem/accounts';
 import { key, World } from '../../peer/world.ts';
-import { accountOf, encodeEnvelope, type Envelope, fileOf, type Hex, signingHashOf, toHex, type Tx } from '../../verifier/index.ts';
-import { Aggregator, type Journal, newPrivateKey, verify, Wallet } from './index.ts';
+import { accountOf, encodeEnvelope, type Envelope, type Fees, fileOf, type Hex, signingHashOf, toHex, type Tx } from '../../verifier/index.ts';
+import { Aggregator, FeeTooHigh, type Journal, newPrivateKey, verify, Wallet } from './index.ts';
 import { fileJournal } from './node.ts';
 
 const order = { key: 'a', to: accountOf(key('payee')), amount: 5n };
 const refusal = (status: number, code: string) => Response.json({ code, error: code }, { status });
 
-async function scene(t: TestContext, vault: Hex | null = null) {
+async function scene(t: TestContext, vault: Hex | null = null, fees?: Fees) {
   t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
   const dir = mkdtempSync(join(tmpdir(), 'allegro-journal-'));
   t.after(() => rmSync(dir, { recursive: true }));
   const planned = new Map<string, Tx>();
   const s = {
-    w: new World(2, vault), plan: {} as Partial<Envelope>, stage: 'CERTIFIED', sent: [] as string[], told: [] as string[],
-    qcs: new Map<string, object>(), refusals: [] as Response[], journal: fileJournal(join(dir, 'new/journal')),
+    w: new World(2, vault, fees), plan: {} as Partial<Envelope>, stage: 'CERTIFIED', sent: [] as string[], told: [] as string[],
+    claims: new Map<string, object[]>(), qcs: new Map<string, object>(), refusals: [] as Response[], journal: fileJournal(join(dir, 'new/journal')),
   };
   t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
     init.signal?.throwIfAborted();
@@ -41,7 +41,7 @@ async function scene(t: TestContext, vault: Hex | null = null) {
       return Response.json({ tx_id: tx.id, envelope, signing_hash: toHex(signingHashOf(tx.envelope, s.w.committee)) });
     }
     if (id === undefined) return Response.json({ payments: [] });
-    return s.qcs.has(id) ? Response.json(qc ? s.qcs.get(id) : { stage: s.stage }) : refusal(404, 'NOT_FOUND');
+    return s.qcs.has(id) ? Response.json(qc ? s.qcs.get(id) : { stage: s.stage, ...s.claims.get(id)?.shift() }) : refusal(404, 'NOT_FOUND');
   });
   const aggregator = await Aggregator.connect('http://aggregator.invalid/', s.w.file);
   return Object.assign(s, { aggregator, wallet: (journal = s.journal) => new Wallet(aggregator, privateKeyToAccount(toHex(key('alice'))), journal) });
@@ -111,6 +111,24 @@ for (const vault of [null, `0x${'ab'.repeat(20)}`] as const) {
   });
 }
 
+for (const vault of [null, `0x${'ab'.repeat(20)}`] as const) {
+  test(`a wallet pays a fee up to its maximum and reports it, with vault ${vault}`, async (t) => {
+    const fees = { base: 50_000n, surcharge: 1n };
+    const s = await scene(t, vault, fees);
+    assert.deepEqual(s.aggregator.fees(), fees);
+    s.plan = { fee: 50_001n };
+    await assert.rejects(s.wallet().pay(order), FeeTooHigh);
+    assert.deepEqual(s.sent, []);
+    const generous = new Wallet(s.aggregator, toHex(key('alice')), s.journal, { maxFee: 50_001n });
+    const paid = await generous.pay(order);
+    assert.deepEqual([paid.amount, paid.fee], [5n, 50_001n]);
+    assert.deepEqual(await s.wallet().pay(order), paid, 'a payment that was signed is not judged again');
+    s.plan = { fee: 50_000n };
+    assert.equal((await s.wallet().pay({ ...order, key: 'b' })).fee, 50_000n);
+    for (const maxFee of [-1n, 0.05 as never]) assert.throws(() => new Wallet(s.aggregator, newPrivateKey(), s.journal, { maxFee }), /maxFee must be/);
+  });
+}
+
 test('a payee is handed its own money once, while that can settle', async (t) => {
   const s = await scene(t);
   const tell = (w: World, change: Partial<Envelope>) => {
@@ -134,4 +152,25 @@ test('a payee is handed its own money once, while that can settle', async (t) =>
     }
   }, { name: 'AbortError' });
   assert.deepEqual([taken, skipped], [[first, last], bad]);
+});
+
+test('a payee goes by the deadline of the closure, and waits while that has a gap', async (t) => {
+  const s = await scene(t);
+  const tell = (seq: bigint, ...claims: object[]): string => {
+    const tx = s.w.tx('alice', { seq });
+    s.qcs.set(tx.id, fileOf(s.w.qc(tx)));
+    s.claims.set(tx.id, claims);
+    s.told.push(...claims.map(() => tx.id));
+    return tx.id;
+  };
+  const gap = { deadline: '5000', deadline_complete: false };
+  const late = tell(1n, { deadline: '1010', deadline_complete: true });
+  tell(2n, gap);
+  const want = [[tell(3n, gap, { ...gap, stage: 'INCLUDED' }), 5_000n], [tell(4n, { deadline: '2000' }), 2_000n], [tell(5n, { deadline: '9000' }), 5_000n]];
+  const taken: [string, bigint][] = [];
+  const skipped: string[] = [];
+  for await (const { txId, deadline } of await s.aggregator.receive(order.to, { skipped: (p) => skipped.push(p.txId) })) {
+    if (taken.push([txId, deadline]) === want.length) break;
+  }
+  assert.deepEqual([taken, skipped], [want, [late]]);
 });

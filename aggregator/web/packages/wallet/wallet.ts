@@ -2,6 +2,7 @@ import { checksummed } from '../../src/checksum.ts';
 import { acceptSigned, check, type Checked } from '../../src/pay/signing.ts';
 import { fromHex, type Hex, toHex } from '../../verifier/bytes.ts';
 import { transferOf } from '../../verifier/envelope.ts';
+import { defaultMaxFee } from '../../verifier/fee.ts';
 import { noteHash } from '../../verifier/note.ts';
 import { sponsoredForm } from '../../verifier/transaction.ts';
 import { type Aggregator, endedBadly, now, parseAddress, type Payment } from './aggregator.ts';
@@ -25,6 +26,11 @@ export interface Order {
   asset?: string;
   /** Only its hash travels: the payee cannot read the text, and has to know it. */
   note?: string;
+}
+
+export interface WalletOptions {
+  /** The highest fee that the wallet signs for one payment, in the token's smallest units; 50_000n by default. */
+  maxFee?: bigint;
 }
 
 /** A payment was signed and has not succeeded so far. To pay again with the same key is always safe. */
@@ -56,10 +62,13 @@ export class Wallet {
   private readonly aggregator: Aggregator;
   private readonly signer: Signer;
   private readonly journal: Journal;
+  private readonly maxFee: bigint;
   private turn: Promise<unknown> = Promise.resolve();
 
   /** account is a private key as hex, or whoever signs with one. */
-  constructor(aggregator: Aggregator, account: string | Signer, journal: Journal) {
+  constructor(aggregator: Aggregator, account: string | Signer, journal: Journal, { maxFee = defaultMaxFee }: WalletOptions = {}) {
+    if (typeof maxFee !== 'bigint' || maxFee < 0n) throw new TypeError("maxFee must be a bigint of at least zero, in the token's smallest units");
+    this.maxFee = maxFee;
     this.aggregator = aggregator;
     this.signer = typeof account === 'string' ? signerOf(account) : account;
     if (typeof this.signer?.sign !== 'function') throw new TypeError('account: want a private key as text, or an object with address and sign');
@@ -88,7 +97,7 @@ export class Wallet {
     let signed: Signed;
     if (kept === undefined) {
       const plan = await this.plan({ ...order, amount: String(amount), parents: 'auto' });
-      const checked = await this.aggregator.following(() => check(plan, order, this.aggregator.networkFile));
+      const checked = await this.aggregator.following(() => check(plan, { ...order, maxFee: this.maxFee }, this.aggregator.networkFile));
       const { seq, validBefore } = checked.envelope;
       const signed_tx = await this.sign(checked);
       signed = await this.keep(`${order.asset} ${seq}`, { key, tx_id: checked.txId, terms, valid_before: String(validBefore), envelope: plan.envelope, signed_tx });

@@ -47,9 +47,14 @@ export interface Payment {
   symbol: string | null;
   decimals: number | null;
   amount: string;
+  /** An older aggregator leaves it out. */
+  fee?: string;
   seq: string;
   parents: string[];
   valid_before: string;
+  /** The earliest expiry among the pending payments that it depends on, itself included. An older aggregator leaves both out. */
+  deadline?: string;
+  deadline_complete?: boolean;
   restart: string;
   note: string | null;
   committee_id: string;

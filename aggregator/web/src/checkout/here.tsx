@@ -5,6 +5,7 @@ import '../style/pay.css';
 import { mayHoldKey, payers } from '../pay/accounts.ts';
 import { PaidBefore } from '../pay/asked.tsx';
 import { Faucet } from '../pay/faucet.tsx';
+import { FeeLine, useFee } from '../pay/fee.tsx';
 import { canSpend, keyOf, MoreAccounts, PayerChoice } from '../pay/from.tsx';
 import { cameToNothing, paidFor } from '../pay/once.ts';
 import { Result } from '../pay/result.tsx';
@@ -33,11 +34,13 @@ export function PayHere({ request, open, counted }: { request: PaymentRequest; o
   const mine = usePayment(before).payment;
   const undecided = before !== null && !counted.some((p) => p.id === before) && !(mine && cameToNothing(mine, finalHeight.value));
   const most = address ? canSpend(address, asset) : null;
+  const fee = useFee(asset);
+  const missing = most === null ? 0n : open + fee.least - most;
   const whyNot = link.value !== 'live' ? 'You can pay when this page is connected again.'
-    : most !== null && most < open ? `This account is ${moneyOf(open - most, asset)} short.` : null;
+    : missing > 0n ? `This account is ${moneyOf(missing, asset)} short${fee.least > 0n ? ', fee included' : ''}.` : fee.problem;
   const ready = payer !== undefined && most !== null && whyNot === null && !busy;
   const pay = () => {
-    if (ready) void send({ payer, to: payee, asset, amount: open, note, via: 'aggregator', request, before });
+    if (ready) void send({ payer, to: payee, asset, amount: open, note, maxFee: fee.maxFee, via: 'aggregator', request, before });
   };
   return (
     <Card title="Pay here" aside={<span class="count">arrives at once</span>}>
@@ -48,8 +51,9 @@ export function PayHere({ request, open, counted }: { request: PaymentRequest; o
             <PayerChoice among={all} payer={payer} onChoose={(key) => { from.value = key; }} />
             <div class="can-spend">
               <p>{most !== null && <>{nameOf(payer.address)} can spend <Money units={most} asset={asset} /></>}</p>
-              {mayHoldKey.value && payer.kind !== 'demo' && most !== null && most < open && <Faucet to={payer.address} asset={asset} />}
+              {mayHoldKey.value && payer.kind !== 'demo' && most !== null && most < open + fee.most && <Faucet to={payer.address} asset={asset} />}
             </div>
+            <FeeLine fee={fee} asset={asset} />
             <button type="button" class="primary" disabled={!ready || undecided} onClick={pay} aria-describedby="why-not">
               <span key={String(open)}>Pay <span translate={false}>{moneyOf(open, asset)}</span></span>
             </button>

@@ -1,6 +1,7 @@
 // How it works: five steps over the same drawing as the lens, at the visitor's pace.
 import { useSignal } from '@preact/signals';
 import type { PaymentView } from '../payments/view.ts';
+import { CONDITIONAL, LOST_ONLY_IF } from '../payments/worth.ts';
 import { Card, Title } from '../shell/parts.tsx';
 import { inVault, link } from '../state/store.ts';
 import { Lens } from '../timeline/lens.tsx';
@@ -17,7 +18,7 @@ const STEPS = [
 /** The drawing of this page: typical moments, no measurement. */
 function illustration(): PaymentView[] {
   const base: PaymentView = {
-    id: 'first', from: 'Alice', to: 'Bob', asset: '', amount: 10n, parents: [], seq: 0n, validBefore: 0, stage: 'CERTIFIED', weight: 2, threshold: 2, total: 2, signedAt: 0, firstSeen: 1,
+    id: 'first', from: 'Alice', to: 'Bob', asset: '', amount: 10n, fee: 0n, parents: [], seq: 0n, validBefore: 0, stage: 'CERTIFIED', weight: 2, threshold: 2, total: 2, signedAt: 0, firstSeen: 1,
     certifiedAt: 6, heightSeen: 41, heightAtQC: 41, lead: null, includedAt: null, includedHeight: null, finalizedAt: null, waiting: [], evidence: null, document: null, tab: null,
     votes: [{ name: 'dave', at: 4, tabAt: null }, { name: 'edgar', at: 6, tabAt: null }],
   };
@@ -53,8 +54,8 @@ export function How() {
         ))}
       </ol>
       <Card title="What a certificate is worth">
-        {inVault.value ? <p>The money is in a vault, so a certificate makes it Bob’s, whatever Alice does. It is lost only if no block takes the payment before it expires, or if the token’s issuer freezes Alice. A payment is final once it is in a final block, and this page never says so sooner.</p>
-          : <p>A certificate is conditional until the payment is in a block. Until then the payer can still spend the money outside Allegro, and the token’s issuer can freeze it. A payment is final once it is in a final block, and this page never says so sooner.</p>}
+        <p>{inVault.value ? `The money is in a vault, so a certificate makes it Bob’s, whatever Alice does. ${LOST_ONLY_IF}` : `A certificate is the validators’ promise of the money. ${CONDITIONAL}`} A payment is final once it is in a final block, and this page never says so sooner.</p>
+        <p>The deadline is the earliest expiry among those payments. Validators vote only for payments that they can settle by then. If they all fail, a payee that runs the Allegro wallet settles the payment itself. This page does not.</p>
         <p>No server is needed. {link.value === 'none' ? 'This page is a peer, and talks to the validators directly.' : <>The aggregator that serves this page is just another peer. <a href="#/network">Make this tab a peer</a>, and it talks to the validators directly.</>}</p>
       </Card>
     </>

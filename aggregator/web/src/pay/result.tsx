@@ -1,19 +1,19 @@
 // What became of the payment that was ordered last.
 import { useEffect, useRef } from 'preact/hooks';
 import { duration, list } from '../format.ts';
-import { certified, chainOf, failed, sinceBegun, type PaymentView } from '../payments/view.ts';
+import { certified, chainOf, failed, onChain, sinceBegun, type PaymentView } from '../payments/view.ts';
 import { lookOf } from '../payments/stage.ts';
 import { contested, waitsUntil } from '../payments/contested.ts';
 import { PaymentLine } from '../payments/line.tsx';
 import { ContestedWarning } from '../payments/warning.tsx';
-import { whose } from '../payments/worth.ts';
+import { LOST_ONLY_IF, whose } from '../payments/worth.ts';
 import { Card, Hash, Money, Name, Notice } from '../shell/parts.tsx';
 import { inVault, nameOf, payments } from '../state/store.ts';
 import { networkTime } from '../state/time.ts';
 import { Lens, waitingText } from '../timeline/lens.tsx';
 import { repeats } from './once.ts';
 import { forgetLast, sending, type Ordered, type Sending } from './send.ts';
-import { inTokens } from './words.ts';
+import { inTokens, refusalText } from './words.ts';
 
 export function Result() {
   const s = sending.value;
@@ -55,7 +55,8 @@ function Failed({ failure: { order, problem, code, hint, behind } }: { failure: 
             <p>{behindText(order, first)}</p>
             <PaymentLine p={first} />
           </>
-        ) : !twice && <p>{inTokens(problem, order.asset)}</p>}
+        ) : !twice && <p>{refusalText(code)} {inTokens(problem, order.asset)}</p>}
+        {code === 'INSUFFICIENT_FUNDS' && Boolean(order.maxFee) && <p>The account must cover the amount plus the fee.</p>}
         {hint && <p>{inTokens(hint, order.asset)}</p>}
       </Notice>
       {twice && <ContestedWarning account={order.from} asset={order.asset} />}
@@ -86,13 +87,14 @@ function Known({ p, sent }: { p: PaymentView; sent: Sent }) {
       <div data-testid="sent-stage"><PaymentLine p={p} /></div>
       {took && <p class="verdict">{`${nameOf(p.to)} had the money ${duration(took.ms)} after ${took.from === 'the signature' ? `${nameOf(p.from)} paid` : 'the payment was first seen'}.`}</p>}
       {done && inVault.value && !failed(p) && <p>{whose(p)}</p>}
+      {done && inVault.value && !onChain(p) && <p class="hint">{LOST_ONLY_IF}</p>}
       {failed(p) && <p>{lookOf(p.stage).meaning}</p>}
       {lost && <ContestedWarning account={p.from} asset={p.asset} />}
       {!done && !failed(p) && !lost && <p class="hint">{waitingText(p)}. It is still on its way: do not pay again.</p>}
       <Lens chain={chainOf(p.id, payments.value)} />
       {refusals.length > 0 && (
         <Notice tone="bad" title={`Refused by ${list(refusals.map((r) => r.name))}.`}>
-          <ul>{refusals.map((r) => <li key={r.name}><code>{r.code}</code> {inTokens(r.problem, p.asset)}</li>)}</ul>
+          <ul>{refusals.map((r) => <li key={r.name}><code>{r.code}</code> {refusalText(r.code)} {inTokens(r.problem, p.asset)}</li>)}</ul>
         </Notice>
       )}
       {sent.explain && <p class="hint">{sent.explain}</p>}

@@ -14,6 +14,7 @@ import { Ask } from './ask.tsx';
 import { Asked, PaidBefore, readAsked, RequestField } from './asked.tsx';
 import { mayHoldKey, payers, type Payer } from './accounts.ts';
 import { Faucet } from './faucet.tsx';
+import { FeeLine, useFee } from './fee.tsx';
 import { canSpend, keyOf, MoreAccounts, PayerChoice } from './from.tsx';
 import { cameToNothing, paidElsewhere, paidFor } from './once.ts';
 import { Result } from './result.tsx';
@@ -55,18 +56,23 @@ function Paying({ file }: { file: NetworkJSON }) {
   const earlier = before !== null && !(mine && cameToNothing(mine, finalHeight.value)) ? { id: before, payment: mine, elsewhere: false }
     : elsewhere && { id: elsewhere.id, payment: elsewhere, elsewhere: true };
   const most = payer && token ? canSpend(payer.address, token.address) : null;
+  const fee = useFee(token?.address ?? '');
+  // A tab pays the surcharge unless it has read the payee's account.
+  const readPayee = sender === 'tab' && fee.most > fee.least && addressFault(payee) === null;
+  useEffect(() => (readPayee ? watch(payee) : undefined), [readPayee, payee]);
   // Only the aggregator's figure is fresh enough to refuse by: a tab asks the validators anew when it pays.
-  const short = !alone && payer && token && most !== null && typeof units === 'bigint' && units > most;
+  const short = !alone && payer && token && most !== null && typeof units === 'bigint' && units + fee.least > most;
   const wrong = [
     payer ? null : 'You need an account to pay from.',
     asked?.problem ? 'The request above cannot be paid.' : faultOf(payee, payer),
     typeof units === 'string' ? units : null,
-    short ? `That is ${moneyOf(units - most, token.address)} more than ${nameOf(payer.address)} can spend.` : null,
+    short ? `${fee.least > 0n ? 'With the fee, that' : 'That'} is ${moneyOf(units + fee.least - most, token.address)} more than ${nameOf(payer.address)} can spend.` : null,
     alone && sender !== 'tab' ? aloneText() : null,
+    fee.problem,
   ].find((t) => t !== null);
   const pay = () => {
     if (wrong || !payer || !token || typeof units === 'string' || (asked && readAsked(request.value, payer.address)?.problem)) return;
-    void send({ payer, to: payee, asset: token.address, amount: units, note: fixed?.note ?? '', via: sender, request: fixed, before }).then(() => {
+    void send({ payer, to: payee, asset: token.address, amount: units, note: fixed?.note ?? '', maxFee: fee.maxFee, via: sender, request: fixed, before }).then(() => {
       if (sending.value.state === 'sent') {
         forget();
         to.value = ''; // a second click pays nobody
@@ -108,7 +114,7 @@ function Paying({ file }: { file: NetworkJSON }) {
             {payer && token && (
               <div class="can-spend">
                 <p>{most !== null && <>{nameOf(payer.address)} can spend <Money units={most} asset={token.address} /></>}</p>
-                {most !== null && most > 0n && !fixed && <button type="button" class="quiet" onClick={() => { amount.value = tokens(most, Number(token.decimals)).replaceAll(',', ''); }}>Max</button>}
+                {most !== null && most > fee.most && !fixed && <button type="button" class="quiet" onClick={() => { amount.value = tokens(most - fee.most, Number(token.decimals)).replaceAll(',', ''); }}>Max</button>}
                 {HAS_AGGREGATOR && mayHoldKey.value && !alone && payer.kind !== 'demo' && <Faucet to={payer.address} asset={token.address} />}
               </div>
             )}
@@ -121,6 +127,7 @@ function Paying({ file }: { file: NetworkJSON }) {
                 <label class="switch"><input type="radio" name="via" checked={sender === 'tab'} onChange={() => { via.value = 'tab'; }} /> this tab, as a peer</label>
               </fieldset>
             )}
+            {token && <FeeLine fee={fee} asset={token.address} />}
             {/* No submit button: Enter, which a scanner types behind what it reads, pays nothing. */}
             <button type="button" class="primary" disabled={!ready || earlier !== null} onClick={pay} aria-describedby="why-not">
               {/* Made anew with each amount: a translator may have swapped the old text for one that no longer changes. */}

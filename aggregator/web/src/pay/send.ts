@@ -17,6 +17,8 @@ export interface Order {
   amount: bigint;
   /** Text of which the payment has the SHA-256; empty for none. */
   note: string;
+  /** The highest fee to sign, in token units; 50,000 by default. */
+  maxFee?: bigint | undefined;
   /** Who sends it: the aggregator for the visitor, or this tab as a peer. */
   via: 'aggregator' | 'tab';
   /** The request that it pays; null for none. */
@@ -26,7 +28,7 @@ export interface Order {
 }
 
 /** What an order was, once it needs no key any more. */
-export interface Ordered extends Pick<Order, 'to' | 'asset' | 'amount' | 'request' | 'before'> {
+export interface Ordered extends Pick<Order, 'to' | 'asset' | 'amount' | 'maxFee' | 'request' | 'before'> {
   from: string;
 }
 
@@ -94,7 +96,7 @@ export async function send(order: Order): Promise<void> {
   }
 }
 
-const ordered = ({ payer, to, asset, amount, request, before }: Order): Ordered => ({ from: payer.address, to, asset, amount, request, before });
+const ordered = ({ payer, to, asset, amount, maxFee, request, before }: Order): Ordered => ({ from: payer.address, to, asset, amount, maxFee, request, before });
 
 /** Pays while no other window of this browser pays from the account: two payments for one place in it would be held against the payer. */
 function pay(order: Order): Promise<Sending> {
@@ -127,7 +129,7 @@ const textOf = (problem: unknown): string => (problem instanceof Error ? problem
 
 /** Keeps that a payment is signed, before anybody else learns of it. */
 function keep(order: Order, id: string, signed: string | null, envelope: string | null): void {
-  const { request, amount, ...rest } = ordered(order);
+  const { request, amount, maxFee: _, ...rest } = ordered(order);
   noteSigned(id, clock.now());
   if (request) notePaid(request, id);
   const last: Last = { id, ...rest, amount: String(amount), request: request && requestURI(request), signed, envelope };
@@ -145,7 +147,7 @@ async function sendFromTab(order: Order): Promise<Sending> {
   if (payer.kind === 'wallet') throw new Error('A browser wallet can only pay through the aggregator.');
   sending.value = { state: 'busy', doing: 'Planning, signing and sending in this tab …' };
   const { fromHex } = await import('../../verifier/index.ts');
-  const id = await peer.pay({ key: fromHex(payer.key), to: to.toLowerCase(), asset: asset.toLowerCase(), amount, note, onSigned: (txId) => keep(order, txId, null, null) });
+  const id = await peer.pay({ key: fromHex(payer.key), to: to.toLowerCase(), asset: asset.toLowerCase(), amount, note, maxFee: order.maxFee, onSigned: (txId) => keep(order, txId, null, null) });
   await heardByAggregator(id);
   return { state: 'sent', order: ordered(order), id, explain: 'This tab planned it from the certificates that it holds, signed it and sent it to the validators itself.', unheard: null };
 }
@@ -173,7 +175,7 @@ async function sendByAggregator(order: Order, again: boolean): Promise<Sending> 
   const [signing, plan] = await Promise.all([
     import('./signing.ts'), api.prepare({ from: payer.address, to, asset, amount: amount.toString(), note }),
   ]);
-  const checked = signing.check(plan, { from: payer.address, to, asset, amount, note }, file);
+  const checked = signing.check(plan, { from: payer.address, to, asset, amount, note, maxFee: order.maxFee }, file);
   let signed: string;
   if (payer.kind === 'wallet') {
     sending.value = { state: 'busy', doing: `Waiting for ${payer.wallet.name} to sign …` };

@@ -2,11 +2,10 @@
 // decoded, compared with what the payer ordered and hashed anew before a key touches it.
 // Loaded when somebody pays: it brings the curves.
 import {
-  encode, encodeEnvelope, fromHex, Network, noteHash, Raw, Reader, readEnvelope, signingHashOf, signTx, sponsoredForm, toHex, transferOf, txIdOf, typedData,
-  type Envelope, type Hex, type NetworkJSON, type Tx,
+  callsOf, checkFee, encode, encodeEnvelope, fromHex, Network, noteHash, Raw, Reader, readEnvelope, signingHashOf, signTx, sponsoredForm, toHex, transferOf, txIdOf, typedData,
+  type Envelope, type Fees, type Hex, type NetworkJSON, type Tx,
 } from '../../verifier/index.ts';
 import type { Prepared } from '../api/documents.ts';
-import { transferWithMemo } from './call.ts';
 import type { WalletRequest } from './wallet.ts';
 
 export { noteHash };
@@ -22,6 +21,8 @@ export interface Order {
   amount: bigint;
   /** Text of which the payment has the SHA-256; empty for none. */
   note: string;
+  /** The highest fee to sign, in token units; 50,000 by default. */
+  maxFee?: bigint | undefined;
 }
 
 /** A plan that is what the payer ordered. */
@@ -53,11 +54,17 @@ export function check(plan: Pick<Prepared, 'tx_id' | 'envelope' | 'signing_hash'
   differs('chain', envelope.chainId, network.chainId);
   differs('payout', envelope.payout ?? false, false);
   if (!network.maxFees.includes(envelope.maxFee)) throw new Error(`the plan allows a fee of ${envelope.maxFee}, which the network file does not list: nothing was signed`);
+  checkFee(envelope.fee ?? 0n, committee.fees, order.maxFee);
   const txId = txIdOf(envelope, committee);
   differs('tx id', plan.tx_id, txId);
   const signingHash = toHex(signingHashOf(envelope, committee));
   differs('signing hash', plan.signing_hash, signingHash);
   return { txId, envelope, signingHash, network };
+}
+
+/** Returns the fee terms of a committee of the network. */
+export function feesOf(file: NetworkJSON, committeeId: string): Fees {
+  return new Network(file).committeeOf(committeeId as Hex).fees;
 }
 
 /** Signs a checked plan and returns what to hand over. */
@@ -94,14 +101,13 @@ function withSignature({ envelope, network }: Checked, tx: Tx): Hex {
 
 /** What an EIP-1193 wallet is asked to sign: the payment as typed data where the money is in a vault, else its transaction in the names that Tempo's wallets use. */
 export function walletRequest({ envelope, network }: Checked): WalletRequest {
-  if (network.vault !== null) return { method: 'eth_signTypedData_v4', params: [envelope.sender, JSON.stringify(typedData(envelope, network.vault))] };
+  if (network.vault !== null) return { method: 'eth_signTypedData_v4', params: [envelope.sender, JSON.stringify(typedData(envelope, network.vault, network.vaultVersion))] };
   const t = transferOf(envelope, network.committeeOf(envelope.committeeId));
   const quantity = (n: bigint) => `0x${n.toString(16)}`;
-  const data = transferWithMemo(t.recipient, t.amount, t.memo);
   const transaction = {
     type: '0x76', chainId: quantity(t.chainId), from: envelope.sender, gas: quantity(t.gasLimit), maxFeePerGas: quantity(t.maxFee), maxPriorityFeePerGas: quantity(t.tip),
     nonceKey: quantity(t.nonceKey), nonce: quantity(t.nonce), validBefore: quantity(t.validBefore), feePayer: true,
-    calls: [{ to: t.asset, value: '0x0', data }],
+    calls: callsOf(t).map((data) => ({ to: t.asset, value: '0x0', data })),
   };
   return { method: 'eth_signTransaction', params: [transaction] };
 }

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { plainly } from './words.ts';
+import { plainly, refusalText } from './words.ts';
+
+test('refusals about fees and settlement are explained', () => {
+  for (const code of ['FEE_TOO_LOW', 'SPONSOR_UNFUNDED', 'BUDGET_EXHAUSTED', 'PAYER_LIMIT', 'SETTLEMENT_BACKLOG']) assert.match(refusalText(code), /^[A-Z].*\.$/);
+  for (const code of [null, '', 'EXPIRED', 'constructor']) assert.equal(refusalText(code), '');
+  assert.equal(plainly('the fee is 3000 units, this payment requires 9000 at block 4', (units) => `$${Number(units) / 1e6}`), 'the fee is $0.003, this payment requires $0.009 at block 4');
+});
 
 test('amounts are told in tokens, and times by the clock of the visitor', () => {
   const said = (text: string) => plainly(text, (units) => `$${Number(units) / 1e6}`);

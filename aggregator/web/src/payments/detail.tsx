@@ -20,7 +20,7 @@ import { lookOf } from './stage.ts';
 import { judge, verdictTexts } from './verdict.ts';
 import { blockOf, certified, chainOf, failed, onChain, sinceBegun, type PaymentView } from './view.ts';
 import { ContestedWarning } from './warning.tsx';
-import { whose } from './worth.ts';
+import { LOST_ONLY_IF, whose } from './worth.ts';
 
 /** A payer may sign an expiry beyond what a Date holds. */
 const LAST_DATE = 8.64e15;
@@ -43,12 +43,14 @@ function Known({ p }: { p: PaymentView }) {
   const chain = chainOf(p.id, new Map([...shownWith(p.id), p].map((shown) => [shown.id, shown]))); // the page may not hold one that is old
   const motion = useSlowMotion(lengthOf(chain, p.id));
   const verdict = stale.value ? undefined : verdictTexts(judge(p, latest.value))[0];
+  const pending = certified(p) && !onChain(p);
   const asset = assetOf(p.asset);
   const cites = [...payments.value.values()].filter((other) => other.parents.includes(p.id));
   return (
     <>
       <Title><Name address={p.from} /> → <Name address={p.to} /> <Money units={p.amount} asset={p.asset} /></Title>
       <p class="lead"><StageCell p={p} /> <span>{lookOf(p.stage).meaning}{inVault.value && certified(p) && ` ${whose(p)}`}</span></p>
+      {inVault.value && pending && <p class="hint">{LOST_ONLY_IF}</p>}
       {verdict && <p class="verdict">{capital(verdict)}.</p>}
       {p.evidence && p.document && !onChain(p) && <Notice tone={failed(p) ? 'bad' : 'plain'} title={capital(inTokens(p.document.why, p.asset))}>{p.evidence.chain_tx_hash && <p>Chain transaction <Hash value={p.evidence.chain_tx_hash} label="hash of the chain transaction" /></p>}</Notice>}
       {contested(p, payments.value.values()) && <ContestedWarning account={p.from} asset={p.asset} />}
@@ -61,10 +63,12 @@ function Known({ p }: { p: PaymentView }) {
           <Fact name="From"><a href={`#/account/${p.from}`}><Name address={p.from} /></a> <Hash value={p.from} label="payer's address" /></Fact>
           <Fact name="To"><a href={`#/account/${p.to}`}><Name address={p.to} /></a> <Hash value={p.to} label="payee's address" /></Fact>
           <Fact name="Amount">{tokens(p.amount, asset.decimals)} {asset.symbol}</Fact>
+          {p.fee > 0n && <Fact name="Fee">{tokens(p.fee, asset.decimals)} {asset.symbol}, paid by the payer in addition</Fact>}
           {p.firstSeen !== null && <Fact name="Seen"><When at={p.firstSeen} /></Fact>}
           <Fact name="Relies on">{p.parents.length === 0 ? 'only the payer’s own balance' : p.parents.map((id) => <PaymentLink key={id} id={id} />)}</Fact>
           {cites.length > 0 && <Fact name="Spent by">{cites.map((c) => <PaymentLink key={c.id} id={c.id} />)}</Fact>}
           {p.document && <Fact name="Valid before">{dateAndTime(Math.min(p.validBefore, LAST_DATE))}</Fact>}
+          {pending && p.document?.deadline && <Fact name="Deadline">{dateAndTime(Math.min(Number(p.document.deadline) * 1000, LAST_DATE))}{!p.document.deadline_complete && ', or earlier: a payment that it depends on is not known to be certified'}</Fact>}
           {p.document?.note && <Fact name="Note"><Hash value={p.document.note} label="SHA-256 of the note" /></Fact>}
           {p.document?.chain_tx_hash && blockOf(p) !== null && <Fact name="On the chain"><Hash value={p.document.chain_tx_hash} label="hash of the chain transaction" /> in <a href={`#/block/${p.includedHeight}`}>block {p.includedHeight}</a></Fact>}
         </Facts>

@@ -5,7 +5,7 @@ import { payment } from './payment.fixture.ts';
 import { chainOf, sinceBegun, withTab } from './view.ts';
 
 const seen: TabPayment = {
-  txId: '0x01', from: '0xA', to: '0xB', asset: '0x20', amount: 5n, parents: [], seq: 4n, validBefore: 9, weight: 1, certified: false, certifiedAt: null, stage: 'ACCEPTED', threshold: 2,
+  txId: '0x01', from: '0xA', to: '0xB', asset: '0x20', fee: 0n, amount: 5n, parents: [], seq: 4n, validBefore: 9, weight: 1, certified: false, certifiedAt: null, stage: 'ACCEPTED', threshold: 2,
   votes: [{ signer: 0, name: 'dave', seenAt: 12 }], final: false, firstSeenAt: 10, heightSeen: 41, heightAtQC: null, lead: null, rejects: [{ name: 'edgar', code: 'EXPIRED', text: 'too late' }],
 };
 const at = (local: number) => local + 1000;

@@ -18,6 +18,8 @@ export interface PaymentView {
   to: string;
   asset: string;
   amount: bigint;
+  /** Paid by the payer in addition to the amount. */
+  fee: bigint;
   parents: string[];
   /** Its place in the payer's account. */
   seq: bigint;
@@ -58,7 +60,7 @@ const height = (decimal: string | null | undefined): number | null => Number(dec
 /** The view of what the aggregator tells. */
 export function ofDocument(p: Payment): PaymentView {
   return {
-    id: p.tx_id, from: p.from.toLowerCase(), to: p.to.toLowerCase(), asset: p.asset.toLowerCase(), amount: BigInt(p.amount),
+    id: p.tx_id, from: p.from.toLowerCase(), to: p.to.toLowerCase(), asset: p.asset.toLowerCase(), amount: BigInt(p.amount), fee: BigInt(p.fee ?? 0),
     parents: p.parents, seq: BigInt(p.seq), validBefore: Number(p.valid_before) * 1000, stage: p.stage,
     votes: p.votes.map((v) => ({ name: v.validator, at: millis(v.seen_unix_micros), tabAt: null })),
     weight: p.weight, threshold: p.threshold, total: p.total, signedAt: null,
@@ -85,7 +87,7 @@ export function withTab(told: PaymentView | null, seen: TabPayment, total: numbe
     return { ...told, votes, tab };
   }
   return {
-    id: seen.txId, from: seen.from.toLowerCase(), to: seen.to.toLowerCase(), asset: seen.asset.toLowerCase(), amount: seen.amount,
+    id: seen.txId, from: seen.from.toLowerCase(), to: seen.to.toLowerCase(), asset: seen.asset.toLowerCase(), amount: seen.amount, fee: seen.fee,
     parents: seen.parents, seq: seen.seq, validBefore: seen.validBefore * 1000, stage: seen.final ? 'FINALIZED' : seen.stage === '' ? null : (seen.stage as Stage),
     votes: seen.votes.map((v) => ({ name: v.name, at: null, tabAt: at(v.seenAt) })),
     weight: seen.weight, threshold: seen.threshold, total, signedAt: null,

@@ -15,8 +15,13 @@ export type Verification =
     to: string;
     asset: string;
     amount: bigint;
+    fee: bigint;
     parents: readonly string[];
-    validBefore: number;
+    /** In Unix seconds; an upper bound unless deadlineComplete. */
+    deadline: number;
+    deadlineComplete: boolean;
+    /** What this check cannot know. */
+    caveats: string[];
     signers: Signer[];
     weight: number;
     threshold: number;
@@ -35,14 +40,16 @@ export async function verifyQC(qc: string | Uint8Array): Promise<Verification> {
   const file: NetworkJSON | null = network.value;
   if (!file) return { valid: false, problem: 'The network file has not been loaded, so there is no committee to check the certificate against.' };
   if (qc.length > MAX_FILE) return { valid: false, problem: 'The file is too large to be a certificate.' };
-  const { Network } = await import('../../verifier/index.ts');
+  const { deadlineOf, Network } = await import('../../verifier/index.ts');
   try {
     const known = new Network(file);
     const good = typeof qc === 'string' ? known.parseQCFile(qc) : known.parseQC(qc);
     const { envelope } = good.tx;
+    const { deadline, deadlineComplete, caveats } = deadlineOf(good, known);
     return {
-      valid: true, txId: good.tx.id, from: envelope.sender, to: envelope.recipient, asset: envelope.asset, amount: envelope.amount,
-      parents: envelope.parents, validBefore: Number(envelope.validBefore),
+      valid: true, txId: good.tx.id, from: envelope.sender, to: envelope.recipient, asset: envelope.asset, amount: envelope.amount, fee: envelope.fee ?? 0n,
+      parents: envelope.parents, deadline: Number(deadline), deadlineComplete,
+      caveats: caveats.map((text) => text.replace(/\bQC/g, 'certificate').replace('valid_before', 'the deadline')),
       signers: good.certificates.map((c) => ({ name: known.memberName(good.committee, c.signer), weight: Number(good.committee.weightOf([c.signer])) })),
       weight: Number(good.weight), threshold: Number(good.committee.quorum), total: Number(good.committee.total),
       committee: good.committee.id, epoch: String(good.committee.epoch), digest: known.digest,

@@ -1,1 +1,0 @@
-var e=e=>e.padStart(64,`0`);function t(t,n,r){return`0x95777d59${e(t.slice(2).toLowerCase())}${e(n.toString(16))}${r.slice(2)}`}export{t};

@@ -1,1 +1,0 @@
-import{G as e,K as t,Y as n,kn as r}from"./index-BqU8Mik7.js";function i({p:i}){return r(`p`,{class:`lead`,children:[r(t,{address:i.from}),` → `,r(t,{address:i.to}),` `,r(e,{units:i.amount,asset:i.asset}),` `,r(n,{stage:i.stage}),` `,r(`a`,{href:`#/payment/${i.id}`,children:`Details`})]})}export{i as t};

@@ -1,1 +1,0 @@
-import{lt as e}from"./index-BqU8Mik7.js";function t({from:t,to:n}){return`It is ${e(n)}’s, whatever ${e(t)} does.`}export{t};
