@@ -13,33 +13,61 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// Limits of one call of settle. Nodes take transactions of up to 131,072 bytes and 30,000,000 gas.
 const (
+	// BlockGas is the gas that all contract calls of one block share. A block takes a call only if the call's gas limit
+	// fits into what is left.
+	BlockGas = 30_000_000
+	// DefaultMaxGas is the default bound of a list's gas limit. Such a list fits into a block that is three quarters full.
+	DefaultMaxGas = BlockGas / 4
+
+	// maxSettleInput keeps a call below the 131,072 bytes that nodes accept.
 	maxSettleInput = 120_000
-	maxSettleGas   = 28_000_000
 )
 
-// What settle costs at most, in gas. New says what a payee costs who was never paid inside.
+// Upper bounds of the gas that settle uses.
 const (
-	gasSettle  = 120_000 // of the call, with a committee
+	gasSettle  = 100_000 // the transaction and the committee's office
 	gasMember  = 1_500
-	gasVote    = 7_000 // of a member that signs the list
-	gasPayment = 60_000
-	gasNew     = 255_000
-	gasOutside = 320_000   // of a payout, to somebody who has nothing outside
-	gasPayout  = 1_400_000 // that has to be left when its turn comes
+	gasVote    = 7_000     // a member's signature of the list
+	gasPayment = 44_000    // with cold accounts, a passkey's signature and a token policy
+	gasNew     = 250_000   // a payee without an account in the vault
+	gasOutside = 320_000   // a payout or a transfer of fees, to an account without a balance
+	gasPayout  = 1_400_000 // must be left when a payout starts
 	gasProof   = 9_000
-	gasStep    = 900 // of a proof's path
-	gasByte    = 16  // of input
+	gasStep    = 900 // one hash of a proof's path
+	gasByte    = 16
 )
+
+// gasTypical is the gas that a payment to an existing account typically uses.
+const gasTypical = 25_000
 
 // Bytes of the call.
 const (
 	sizeSettle  = 1_000
 	sizeMember  = 4 * 32 // with its signature of the list
-	sizePayment = 11 * 32
+	sizePayment = 12 * 32
 	sizeProof   = 9 * 32
 )
+
+// ExpectedGas estimates the block space that a payment takes in a list. isNew says that its payee has no account in the
+// vault yet.
+func ExpectedGas(tx *fastpay.Tx, isNew bool) uint64 {
+	switch {
+	case tx.Envelope().Payout:
+		return gasTypical + gasOutside
+	case isNew:
+		return gasTypical + gasNew
+	}
+	return gasTypical
+}
+
+// GasAlone returns the gas limit of a cosigned list that holds only one payment, with the given envelope, to a new payee.
+// No payment adds more than this to a cosigned list.
+func GasAlone(c *fastpay.Committee, e *fastpay.Envelope, signatureSize int) uint64 {
+	l := List{Committee: c}
+	l.count(e, signatureSize, true, !e.Fee.IsZero())
+	return l.Gas()
+}
 
 // List is certified payments of one committee on their way to the contract. Either each brings the votes of its QC
 // ([List.Add]), or members sign the list as a whole ([List.AddPayment], [List.Cosign]), which costs a fraction.
@@ -47,12 +75,13 @@ type List struct {
 	Committee *fastpay.Committee
 	Payments  []vault.Payment
 	Proofs    []vault.Proof
-	// MaxGas bounds the gas limit of the call; 0 selects the default. The first payment is always added.
+	// MaxGas bounds the gas limit of the call; 0 selects [DefaultMaxGas]. The first payment is always added.
 	MaxGas uint64
 
 	ids   []fastpay.ID
 	votes []vault.Vote
 	made  [][2]common.Address // token and owner of the new accounts whose gas is counted
+	paid  []common.Address    // tokens whose transfer of fees is counted
 
 	gas, size, payout uint64
 }
@@ -85,19 +114,36 @@ func (l *List) Add(qc *fastpay.QC, isNew bool) bool {
 func (l *List) AddPayment(tx *fastpay.Tx, isNew bool) bool {
 	payment, next := PaymentOf(tx), *l
 	next.Payments, next.ids = append(l.Payments, payment), append(l.ids, tx.ID())
-	next.gas += gasPayment
-	next.size += sizePayment + (uint64(len(payment.Signature))+31)/32*32
-	if payee := [2]common.Address{payment.Asset, payment.To}; isNew && !slices.Contains(l.made, payee) {
-		next.made, next.gas = append(l.made, payee), next.gas+gasNew
+	e := tx.Envelope()
+	payee := [2]common.Address{e.Asset, e.Recipient}
+	if isNew = isNew && !slices.Contains(l.made, payee); isNew {
+		next.made = append(l.made, payee)
 	}
-	if payment.Payout {
-		next.gas, next.payout = next.gas+gasOutside, gasPayout
+	firstFee := !e.Fee.IsZero() && !slices.Contains(l.paid, e.Asset)
+	if firstFee {
+		next.paid = append(l.paid, e.Asset)
 	}
-	if len(l.Payments) > 0 && (len(next.ids) > fastpay.MaxList || next.Gas() > cmp.Or(l.MaxGas, maxSettleGas) || next.bytes() > maxSettleInput) {
+	next.count(&e, len(payment.Signature), isNew, firstFee)
+	if len(l.Payments) > 0 && (len(next.ids) > fastpay.MaxList || next.Gas() > cmp.Or(l.MaxGas, DefaultMaxGas) || next.bytes() > maxSettleInput) {
 		return false
 	}
 	*l = next
 	return true
+}
+
+// count adds the gas and the bytes of a payment.
+func (l *List) count(e *fastpay.Envelope, signatureSize int, isNew, firstFee bool) {
+	l.gas += gasPayment
+	l.size += sizePayment + (uint64(signatureSize)+31)/32*32
+	if isNew {
+		l.gas += gasNew
+	}
+	if firstFee {
+		l.gas += gasOutside
+	}
+	if e.Payout {
+		l.gas, l.payout = l.gas+gasOutside, gasPayout
+	}
 }
 
 // IDs are those of the payments, in their order: what members sign. Do not modify.

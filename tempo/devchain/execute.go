@@ -31,6 +31,7 @@ type executor struct {
 	header  *types.Header
 	limit   uint64 // of the gas of ordinary transactions
 	gas     uint64 // used by the transactions so far
+	general uint64 // the part of gas that the general lane has used
 	txs     []*included
 	logged  uint // logs of the transactions so far
 }
@@ -59,7 +60,14 @@ func (x *executor) run(s *signed) (verdict, error) {
 	case s.tx.Gas > x.limit-x.gas:
 		return full, nil
 	}
+	general, before := !isPayment(s.tx), x.gas
+	if general && s.tx.Gas > generalGasLimit-x.general {
+		return wait, nil // a later call with a lower limit may still fit
+	}
 	x.include(s)
+	if general {
+		x.general += x.gas - before
+	}
 	return include, nil
 }
 

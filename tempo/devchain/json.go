@@ -57,7 +57,7 @@ func newHeaderJSON(b *block) headerJSON {
 		MixDigest:       h.MixDigest,
 		Nonce:           h.Nonce,
 		BaseFee:         (*hexutil.Big)(h.BaseFee),
-		GeneralGasLimit: hexutil.Uint64(h.GasLimit),
+		GeneralGasLimit: generalGasLimit,
 		SharedGasLimit:  hexutil.Uint64(b.shared),
 		TimestampMillis: hexutil.Uint64(h.Time * 1000),
 	}
