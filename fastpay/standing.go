@@ -188,16 +188,21 @@ func (e *evaluation) stand(rec *record) *standing {
 		if len(e.needLanes) > 0 {
 			return nil
 		}
+		s := e.put(r, account)
+		if s == nil {
+			return nil
+		}
 		if r.final && r.standing == nil {
 			e.board.standings.over = append(e.board.standings.over, r)
 		}
-		r.standing = e.put(r, account)
+		r.standing = s
 	}
 	return rec.standing
 }
 
 // put computes a payment's standing from that of the payment below it and those of the
-// credits that it cites.
+// credits that it cites. It returns nil if the snapshot lacks something: a standing without that credit
+// would be reused by a later decision, which would then not ask for the missing state.
 func (e *evaluation) put(r *record, account Account) *standing {
 	b, env := e.board, &r.tx.env
 	s := &standing{snap: e.snap.id, shake: b.standings.shake, rev: b.standings.rev + e.snap.filled, settled: true, depth: 1, first: r}
@@ -227,25 +232,31 @@ func (e *evaluation) put(r *record, account Account) *standing {
 		s.held, s.settled, r.awaited = false, false, true
 	}
 	s.held = s.held && r.lane.position(env.Seq, env.Restart, e.committee) == r
+	unread := false
 	for _, id := range env.Parents {
-		e.cite(s, r, id)
+		unread = e.cite(s, r, id) == creditUnread || unread
+	}
+	if unread {
+		return nil
 	}
 	return s
 }
 
-// cite adds a credit to the standing of a payment that cites it, unless the path has it.
-func (e *evaluation) cite(s *standing, r *record, id ID) {
+// cite adds a credit to the standing of a payment that cites it, unless the path has it. It returns the
+// credit's state.
+func (e *evaluation) cite(s *standing, r *record, id ID) creditState {
 	q, state := e.credit(id, r)
 	if state.open() {
 		s.settled = false
 	}
 	if state != creditPending || e.cited(q, r, s.branch) {
-		return
+		return state
 	}
 	if !slices.Contains(q.citers.by, r) {
 		q.citers.by = append(q.citers.by, r)
 	}
 	s.count(q)
+	return state
 }
 
 // count adds a credit.
@@ -299,7 +310,7 @@ const (
 
 // open reports whether further evidence can make a credit count.
 func (s creditState) open() bool {
-	return s == creditUnread || s == creditUnknown || s == creditDoubtful
+	return s == creditUnknown || s == creditDoubtful
 }
 
 // credit evaluates a payment that r cites. Payments cite by hash, so there is no cycle.
