@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math/big"
 
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -491,10 +492,19 @@ func (e *reckoning) pendingPath(rec *record, account Account) (path []*Tx, linke
 // policy reads from the snapshot whether the token lets the sender pay the
 // recipient, or notes that it is needed.
 func (e *reckoning) policy(tx *Tx) (refusal error, known bool) {
-	t := Transfer{tx.env.Asset, tx.env.Sender, tx.env.Recipient}
-	refusal, known = e.snap.policies[t]
-	if !known {
-		e.needTransfers = append(e.needTransfers, t)
+	transfers := []Transfer{{tx.env.Asset, tx.env.Sender, tx.env.Recipient}}
+	if sponsor := e.committee.FeeRecipient(tx.Lane()); sponsor != (common.Address{}) && !tx.env.Fee.IsZero() {
+		transfers = append(transfers, Transfer{tx.env.Asset, tx.env.Sender, sponsor})
+	}
+	known = true
+	for i, t := range transfers {
+		err, read := e.snap.policies[t]
+		if !read {
+			e.needTransfers, known = append(e.needTransfers, t), false
+		}
+		if refusal == nil && (i == 0 || !errors.Is(err, tx76.ErrReceivePolicy)) {
+			refusal = err
+		}
 	}
 	return refusal, known
 }

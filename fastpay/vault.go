@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/big"
-	"strconv"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -134,7 +133,7 @@ func (c *Committee) vaultID() common.Hash {
 }
 
 func domainOf(chainID uint64, t *terms) common.Hash {
-	version := crypto.Keccak256Hash([]byte(strconv.Itoa(t.version)))
+	version := crypto.Keccak256Hash([]byte(fmt.Sprint(t.version)))
 	return crypto.Keccak256Hash(words(vaultDomain, vaultName, version, wordOf(chainID), addressWord(t.vault)))
 }
 

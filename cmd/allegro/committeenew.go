@@ -20,10 +20,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/devchain"
-	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/urfave/cli/v3"
 )
 
@@ -41,24 +38,16 @@ func newCommitteeCommand() *cli.Command {
 			"new one, and only if it is valid. Peers that run with it work on with those that run with the old\n" +
 			"one: start them again with it one by one, all of them before the epoch begins.\n\n" +
 			"--create makes a network: a file for a Tempo chain with blocks of --block-time, whose first committee\n" +
-			"begins at once.",
-		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "create", Usage: "make a new file for a network called `NAME`", Local: true},
-			&cli.Uint64Flag{Name: "chain-id", Usage: "with --create: the chain's `ID`", Value: devchain.DefaultConfig().ChainID, Local: true},
-			&cli.DurationFlag{Name: "block-time", Usage: "with --create: the chain's time between blocks", Value: devchain.DefaultConfig().BlockTime, Local: true},
-			&cli.DurationFlag{Name: "max-life", Usage: "with --create: the longest that a payment may wait for its block, in whole seconds: a new committee can take over that long after it was chosen", Value: 12 * time.Hour, Local: true},
-			&cli.StringFlag{Name: "vault", Usage: "with --create: have the money in a vault, which the account `ADDRESS` makes by allegro vault deploy", Local: true},
+			"begins at once. Unless --chain-id is that of a development chain, 31337 or 1337, the defaults are safe for\n" +
+			"real money: payments carry a fee that covers their gas, and have at least ten minutes to settle.",
+		Flags: slices.Concat(createFlags(), memberFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "network", Usage: "the network `FILE` to read", Value: "network.toml", Sources: cli.EnvVars("ALLEGRO_NETWORK"), Local: true},
-			&cli.StringSliceFlag{Name: "add", Usage: "add the validator that `ID.json` describes; can be repeated", Local: true},
-			&cli.StringSliceFlag{Name: "remove", Usage: "remove the member `NAME`; can be repeated", Local: true},
-			&cli.StringSliceFlag{Name: "replace", Usage: "replace a member by another, with its weight: `NAME=ID.json`; can be repeated", Local: true},
-			&cli.StringSliceFlag{Name: "weight", Usage: "give a member a weight: `NAME=W`; can be repeated", Local: true},
 			&cli.StringFlag{Name: "start", Usage: "begin at `TIME`: RFC 3339, Unix seconds, now or now+DURATION", DefaultText: "the end of the last epoch", Local: true},
 			&cli.DurationFlag{Name: "length", Usage: "end after `DURATION`", Value: 30 * 24 * time.Hour, Local: true},
 			&cli.StringFlag{Name: "chain", Usage: "have a node of the chain at `URL` say whether that has the network's tokens", Local: true},
 			&cli.StringFlag{Name: "out", Usage: "write to `FILE`", DefaultText: "the file that was read", Local: true},
 			outputFlag(),
-		}, gasFlags()...),
+		}, feeFlags("as before; with --create, enough to cover the gas, or none on a development chain"), gasFlags()),
 		DisableSliceFlagSeparator: true, // a file's name may have a comma
 		HideHelpCommand:           true,
 		OnUsageError:              usageError,
@@ -79,8 +68,7 @@ func newCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := checkTokens(ctx, cmd.String("chain"), network); err != nil {
 		return err
 	}
-	first := testnet.NewCommittee(network.Chain.Lane)
-	last := netfile.Committee{GasLimit: first.GasLimit, TipPerGas: first.TipPerGas} // none yet in a new network
+	last := firstTerms(network.Chain)
 	if n := len(network.Committees); n > 0 {
 		last = network.Committees[n-1]
 	}
@@ -94,11 +82,17 @@ func newCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	next := last
 	next.Epoch, next.Start, next.End, next.Members = last.Epoch+1, start, end, members
-	if err := setGas(cmd, &next); err != nil {
+	if err := setTerms(cmd, network, &next); err != nil {
 		return err
 	}
 	network.Committees = append(network.Committees, next)
-	data, err := network.Encode() // validates
+	if network.Chain.Lane == netfile.VaultLane && next.Epoch == 1 {
+		err = placeVault(network)
+	}
+	var data []byte
+	if err == nil {
+		data, err = network.Encode() // validates
+	}
 	if err != nil {
 		hint := ""
 		if len(members) == 0 {
@@ -122,6 +116,9 @@ func newCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			note(cmd, "member %s has no address: it dials others and nobody dials it", m.Name)
 		}
 	}
+	for _, risk := range network.Risks() {
+		note(cmd, "%s", risk.Text)
+	}
 	if next.Epoch > 1 {
 		note(cmd, "start all peers again with this file, one by one, before epoch %d begins", next.Epoch)
 	}
@@ -133,41 +130,21 @@ func newCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 
 // networkToExtend reads the network file, or makes the one that --create asks for.
 func networkToExtend(cmd *cli.Command, path string) (*netfile.File, error) {
-	name := cmd.String("create")
-	if name == "" {
-		network, err := netfile.Load(path)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, withHint(fail(exitUsage, "%w", err), "name the network file with --network, or make one with --create NAME")
+	if cmd.String("create") != "" {
+		return createNetwork(cmd, path)
+	}
+	for _, flag := range []string{"min-settle", "min-amount", "lane"} {
+		if cmd.IsSet(flag) {
+			return nil, fail(exitUsage, "--%s requires --create: it cannot change in an existing network", flag)
 		}
-		if err != nil {
-			return nil, fail(exitUsage, "%w", err)
-		}
-		return network, nil
 	}
-	if _, err := os.Stat(path); err == nil {
-		return nil, fail(exitUsage, "--create: %s exists: name a new file with --network", path)
+	network, err := netfile.Load(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, withHint(fail(exitUsage, "%w", err), "name the network file with --network, or make one with --create NAME")
 	}
-	if err := testnet.CheckBlockTime(cmd.Duration("block-time")); err != nil {
-		return nil, fail(exitUsage, "--block-time: %w", err)
+	if err != nil {
+		return nil, fail(exitUsage, "%w", err)
 	}
-	life := cmd.Duration("max-life")
-	if life < time.Second || life%time.Second != 0 {
-		return nil, fail(exitUsage, "--max-life %s: use whole seconds, at least 1s", life)
-	}
-	lane, maker := netfile.PaymentLane, netfile.Address{}
-	if text := cmd.String("vault"); text != "" {
-		if err := maker.UnmarshalText([]byte(text)); err != nil {
-			return nil, fail(exitUsage, "--vault: %w", err)
-		}
-		lane = netfile.VaultLane
-	}
-	network := testnet.NewFile(lane, cmd.Duration("block-time"))
-	if lane == netfile.VaultLane {
-		network.Chain.Vault = netfile.Address(crypto.CreateAddress(common.Address(maker), 0))
-	}
-	testnet.SetMaxLife(network, life)
-	network.Name = name
-	testnet.ForChain(network, cmd.Uint64("chain-id"), netfile.Finalized)
 	return network, nil
 }
 
@@ -384,8 +361,10 @@ type epochDocument struct {
 	EndTime     string           `json:"end_time"`
 	Threshold   uint64           `json:"threshold"` // weight that a QC needs
 	Total       uint64           `json:"total"`
-	MayMiss     int              `json:"may_miss"` // how many members, whichever, can be missing without stopping payments
-	Members     []memberDocument `json:"members"`  // by signer index
+	MayMiss     int              `json:"may_miss"`      // how many members, whichever, can be missing without stopping payments
+	Members     []memberDocument `json:"members"`       // by signer index
+	Fee         string           `json:"fee,omitempty"` // in units; left out with Surcharge if both are zero
+	Surcharge   string           `json:"surcharge,omitempty"`
 }
 
 // memberDocument describes a member of a committee.
@@ -426,6 +405,9 @@ func newCommitteeNewDocument(network *netfile.File, file string) (*committeeNewD
 			EndTime:     rfc3339(c.End()),
 			Threshold:   c.Quorum(),
 			Total:       c.Total(),
+		}
+		if fees := c.Fees(); !fees.IsZero() {
+			epoch.Fee, epoch.Surcharge = fees.Base.Dec(), fees.Surcharge.Dec()
 		}
 		var weights []uint64
 		for _, m := range network.MembersOf(c.ID()) {
@@ -483,11 +465,15 @@ func (e *epochDocument) rows() []row {
 	for _, m := range e.Members {
 		members = append(members, fmt.Sprintf("%s (%d)", m.Name, m.Weight))
 	}
-	return []row{
+	rows := []row{
 		{"from", e.StartTime},
 		{"until", e.EndTime},
 		{"members", strings.Join(members, ", ")},
 		{"threshold", fmt.Sprintf("%d of %d: %s", e.Threshold, e.Total, whoMayMiss(e.MayMiss))},
 		{"committee", e.CommitteeID},
 	}
+	if e.Fee != "" {
+		rows = append(rows, row{"fee", feeText(e.Fee, e.Surcharge, nil, nil)})
+	}
+	return rows
 }

@@ -42,8 +42,11 @@ func gasFlags() []cli.Flag {
 	}
 }
 
-// setGas gives a committee what the flags say of its payments.
-func setGas(cmd *cli.Command, c *netfile.Committee) error {
+// setTerms applies the fee and gas flags to a committee of a network.
+func setTerms(cmd *cli.Command, network *netfile.File, c *netfile.Committee) error {
+	if err := setFees(cmd, network, c); err != nil {
+		return err
+	}
 	if cmd.IsSet("tip") {
 		if err := c.TipPerGas.UnmarshalText([]byte(cmd.String("tip"))); err != nil {
 			return fail(exitUsage, "--tip: %w", err)
@@ -73,7 +76,7 @@ func proposeCommitteeCommand() *cli.Command {
 			"run. Each operator looks at it with allegro committee show and approves it with allegro committee approve.\n\n" +
 			"Members that weigh a quorum have to approve it the network's max_life before --start at the latest. Nobody\n" +
 			"is restarted, and payments go on.",
-		Flags:                     slices.Concat(memberFlags(), gasFlags(), termFlags(), []cli.Flag{homeFlag(), outputFlag()}),
+		Flags:                     slices.Concat(memberFlags(), feeFlags("as before"), gasFlags(), termFlags(), []cli.Flag{homeFlag(), outputFlag()}),
 		DisableSliceFlagSeparator: true, // a file's name may have a comma
 		HideHelpCommand:           true, OnUsageError: usageError,
 		Action: withOutput(proposeCommittee),
@@ -105,7 +108,7 @@ func proposeCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error 
 	}
 	maps.Copy(proofs, kept)
 	next.Members = members
-	if err := setGas(cmd, &next); err != nil {
+	if err := setTerms(cmd, network, &next); err != nil {
 		return err
 	}
 	return propose(ctx, cmd, h, next, proofs, asJSON)
@@ -142,7 +145,7 @@ func chosenCommittee(ctx context.Context, h *home.Home) (netfile.Committee, map[
 	if err != nil {
 		return newest, nil, fail(exitInternal, "the peer tells no gas of proposal %s: %w", chosen.Hash, err)
 	}
-	newest.Members = nil
+	newest.Fee, newest.Surcharge, newest.Members = chosen.Fee, chosen.Surcharge, nil
 	for _, s := range chosen.Members {
 		newest.Members = append(newest.Members, netfile.Member{
 			Name: s.Name, Key: s.Key, Weight: s.Weight, NodeKey: s.NodeKey, Sponsor: s.Sponsor, Addresses: s.Addresses,
@@ -176,7 +179,7 @@ func propose(ctx context.Context, cmd *cli.Command, h *home.Home, next netfile.C
 	if length <= life || length > maxEpoch {
 		return fail(exitUsage, "--length %s: want more than the network's max_life, %s, and at most %s", length, life, maxEpoch)
 	}
-	req := api.ProposeRequest{Start: start, End: start + uint64(length/time.Second), GasLimit: next.GasLimit, TipPerGas: next.TipPerGas}
+	req := api.ProposeRequest{Start: start, End: start + uint64(length/time.Second), GasLimit: next.GasLimit, TipPerGas: next.TipPerGas, Fee: next.Fee, Surcharge: next.Surcharge}
 	for _, m := range next.Members {
 		seat := api.Seat{Name: m.Name, Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey, Sponsor: m.Sponsor, Addresses: append([]string{}, m.Addresses...)}
 		if proof, ok := proofs[m.Key]; ok {
@@ -280,6 +283,9 @@ func changesOf(p *api.Proposal, before netfile.Committee) []string {
 	gas := before.Gas()
 	if limit, tip := strconv.FormatUint(gas.Limit, 10), gas.Tip.Dec(); limit != p.GasLimit || tip != p.TipPerGas {
 		out = append(out, fmt.Sprintf("payments use %s gas at most instead of %s and offer a tip of %s attodollars per gas instead of %s", p.GasLimit, limit, p.TipPerGas, tip))
+	}
+	if p.Fee != before.Fee || p.Surcharge != before.Surcharge {
+		out = append(out, fmt.Sprintf("the fee becomes %s; it was %s and %s units", feeText(p.Fee.String(), p.Surcharge.String(), nil, nil), before.Fee, before.Surcharge))
 	}
 	return out
 }

@@ -28,6 +28,9 @@ type Proposal struct {
 	GasLimit   string   `json:"gas_limit"`   // of its payments
 	TipPerGas  string   `json:"tip_per_gas"` // of its payments, in attodollars
 	Members    []Seat   `json:"members"`     // by signer index
+	// Fee and Surcharge are those of [netfile.Committee].
+	Fee       netfile.Amount `json:"fee,omitzero"`
+	Surcharge netfile.Amount `json:"surcharge,omitzero"`
 }
 
 // Seat describes a member that is proposed.
@@ -45,9 +48,11 @@ type Seat struct {
 type ProposeRequest struct {
 	Start uint64 `json:"start"` // Unix seconds
 	End   uint64 `json:"end"`
-	// GasLimit and TipPerGas are those of [netfile.Committee].
+	// GasLimit, TipPerGas, Fee and Surcharge are those of [netfile.Committee].
 	GasLimit  uint64         `json:"gas_limit"`
 	TipPerGas netfile.Amount `json:"tip_per_gas"`
+	Fee       netfile.Amount `json:"fee,omitzero"`
+	Surcharge netfile.Amount `json:"surcharge,omitzero"`
 	Members   []Seat         `json:"members"`
 }
 

@@ -84,13 +84,14 @@ func (f *File) Digest() common.Hash {
 
 // place says where the accounts' money is.
 func (c Chain) place() string {
+	place := string(c.Lane)
+	if c.VaultVersion != 0 {
+		place += fmt.Sprint(c.VaultVersion)
+	}
 	if c.Vault == (Address{}) {
-		return string(c.Lane)
+		return place
 	}
-	if c.VaultVersion == 2 {
-		return fmt.Sprintf("%s2 0x%x", c.Lane, c.Vault[:])
-	}
-	return fmt.Sprintf("%s 0x%x", c.Lane, c.Vault[:])
+	return fmt.Sprintf("%s 0x%x", place, c.Vault[:])
 }
 
 // agreement puts what counts into an order that does not depend on the file's.

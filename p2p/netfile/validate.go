@@ -92,8 +92,8 @@ func (c Chain) check() error {
 		return fmt.Errorf("chain.vault belongs to lane %q: leave it out with lane %q", VaultLane, c.Lane)
 	case c.Lane != VaultLane && c.VaultVersion != 0:
 		return fmt.Errorf("chain.vault_version belongs to lane %q: leave it out with lane %q", VaultLane, c.Lane)
-	case c.VaultVersion > 2:
-		return fmt.Errorf("chain.vault_version is %d: this program supports versions 1 and 2", c.VaultVersion)
+	case c.VaultVersion != 0 && c.VaultVersion != 2:
+		return fmt.Errorf("chain.vault_version is %d: it must be 2, or left out for version 1", c.VaultVersion)
 	}
 	return nil
 }

@@ -74,6 +74,7 @@ func (d *Daemon) proposal(last *fastpay.Committee, p *fastpay.Proposal) api.Prop
 		Hash: p.Hash().Hex(), Proposer: members[p.Proposer()].Name, Epoch: strconv.FormatUint(c.Epoch(), 10),
 		Start: strconv.FormatUint(c.Start(), 10), End: strconv.FormatUint(c.End(), 10), Threshold: last.Quorum(), ApprovedBy: []string{},
 		GasLimit: strconv.FormatUint(gas.Limit, 10), TipPerGas: gas.Tip.Dec(),
+		Fee: netfile.Amount(c.Fees().Base), Surcharge: netfile.Amount(c.Fees().Surcharge),
 	}
 	if chosen := d.peer.Successions.Chosen(); chosen != nil {
 		doc.Chosen = chosen.Hash() == p.Hash()
@@ -114,7 +115,7 @@ func (d *Daemon) servePropose(ctx context.Context, r *http.Request) (any, error)
 		return nil, badRequest("the proposal is not readable: %v", err)
 	}
 	last := d.peer.Successions.Last()
-	next := netfile.Committee{Epoch: last.Epoch() + 1, Start: req.Start, End: req.End, GasLimit: req.GasLimit, TipPerGas: req.TipPerGas}
+	next := netfile.Committee{Epoch: last.Epoch() + 1, Start: req.Start, End: req.End, GasLimit: req.GasLimit, TipPerGas: req.TipPerGas, Fee: req.Fee, Surcharge: req.Surcharge}
 	proofs := make(map[netfile.Key][]byte)
 	for _, m := range req.Members {
 		next.Members = append(next.Members, netfile.Member{Name: m.Name, Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey, Sponsor: m.Sponsor, Addresses: m.Addresses})

@@ -88,6 +88,7 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 	e.addAll(Permissions(measurePermissions(h)))
 	e.addAll(Keys(measureKeys(h), o.Flag))
 	if err == nil {
+		e.addAll(Limits(file))
 		seat := measureSeat(h, file, o)
 		e.addAll(Seat(seat, o.Flag))
 		if seat.Known && lock.free() {
