@@ -34,7 +34,7 @@ var (
 // LimitError means that a payment is more than the daily limit has left.
 type LimitError struct {
 	Asset common.Address
-	Left  uint256.Int // in token units
+	Left  uint256.Int // the largest amount that fits in addition to the highest fee, in token units
 }
 
 // Error implements error.
@@ -43,7 +43,7 @@ func (e *LimitError) Error() string {
 }
 
 // Allowance pays and refunds for a program that is trusted with [Config.DailyLimit] in any 24 hours, from all
-// accounts together. A payment counts from before it is signed, also over a crash, unless it comes to nothing.
+// accounts together. A payment counts with its fee, from before it is signed, also over a crash, unless it comes to nothing.
 // A repeat does not count, nor does what the [Client] pays by its own methods. Safe for concurrent use.
 type Allowance struct {
 	client *Client
@@ -131,29 +131,42 @@ func (a *Allowance) pay(ctx context.Context, o Order, once *common.Hash) (fastpa
 	ch.paying = false
 	if err != nil { // now, since the client itself may pay for the key next
 		_, failed := a.review(*once, ch, a.client.cfg.Now())
-		err = errors.Join(err, failed)
+		return id, errors.Join(err, failed)
 	}
-	return id, err
+	if made, held := a.client.replica.Record(id); held && made.Tx.Debit() != *ch.Amount {
+		ch.Amount = new(made.Tx.Debit())
+		if err := a.store(*once, ch); err != nil { // the payment is made, and the reserved charge stays on disk
+			logger.Warnw("the daily limit did not record a payment's exact fee", "tx", id, "error", err)
+		}
+	}
+	return id, nil
 }
 
+// store writes a charge without a sync.
+func (a *Allowance) store(once common.Hash, ch *charge) error {
+	value, err := rlp.EncodeToBytes(ch)
+	if err != nil {
+		return err
+	}
+	return a.client.cfg.Store.Put(map[string][]byte{chargeKey(once): value}, false)
+}
+
+// reserve charges an order with the highest fee that it can require.
 func (a *Allowance) reserve(once common.Hash, o *Order) (*charge, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	left, err := a.left(o.Asset)
+	fee := a.client.highestFee()
 	switch {
 	case err != nil:
 		return nil, err
-	case o.Amount.Gt(&left):
-		return nil, &LimitError{o.Asset, left}
+	case o.Amount.Gt(new(less(left, fee))):
+		return nil, &LimitError{o.Asset, less(left, fee)}
 	case len(a.charges) >= maxCharges:
 		return nil, ErrTooManyPayments
 	}
-	ch := &charge{Asset: o.Asset, Amount: o.Amount.Clone(), Micros: uint64(a.client.cfg.Now().UnixMicro()), paying: true}
-	value, err := rlp.EncodeToBytes(ch)
-	if err == nil {
-		err = a.client.cfg.Store.Put(map[string][]byte{chargeKey(once): value}, false)
-	}
-	if err != nil {
+	ch := &charge{Asset: o.Asset, Amount: new(uint256.Int).Add(&o.Amount, &fee), Micros: uint64(a.client.cfg.Now().UnixMicro()), paying: true}
+	if err := a.store(once, ch); err != nil {
 		return nil, fmt.Errorf("counting the payment for the daily limit: %w", err)
 	}
 	a.charges[once] = ch

@@ -47,8 +47,10 @@ type Config struct {
 	Deliverer orders.Deliverer
 	// PaidInFull adds messages of [orders.KindPaidInFull], which the Deliverer has to know.
 	PaidInFull bool
-	// DailyLimit bounds [Client.Allowance], in units by token. It pays nothing of other tokens.
+	// DailyLimit bounds [Client.Allowance], fees included, in units by token. It pays nothing of other tokens.
 	DailyLimit map[common.Address]uint256.Int
+	// MaxFee is the highest fee that the wallet signs for one payment, in token units. nil: [DefaultMaxFee].
+	MaxFee *uint256.Int
 
 	// Now is the clock. Its differences matter, and its value is compared with the expiry
 	// of payment requests, and of payments that are accepted before a block has them.

@@ -26,7 +26,7 @@ type Export struct {
 }
 
 // Export writes the accepted orders and the refunds as CSV for a spreadsheet, the oldest first. No cell
-// is a formula. The columns received and refunded can be summed: they leave out what came to nothing.
+// is a formula. The columns received, refunded and fee_paid can be summed: they leave out what came to nothing.
 func (c *Client) Export(out io.Writer, e Export) error {
 	refunds, err := c.refunds.between(e.Since, e.Until)
 	if err != nil {
@@ -60,6 +60,7 @@ type row struct {
 	at                            time.Time
 	kind, state, invoice, verdict string
 	amount, received, refunded    uint256.Int
+	fee, feePaid                  uint256.Int
 	asset, customer, account      common.Address
 	id                            fastpay.ID
 	note, transfer                common.Hash
@@ -67,7 +68,7 @@ type row struct {
 }
 
 func orderRow(o *orders.Order) row {
-	r := row{at: o.Messages[0].At, kind: "order", state: string(o.State), amount: o.Amount, asset: o.Asset, customer: o.Payer, account: o.Payee, id: o.ID, note: o.Note, noteText: o.NoteText}
+	r := row{at: o.Messages[0].At, kind: "order", state: string(o.State), amount: o.Amount, fee: o.Fee, asset: o.Asset, customer: o.Payer, account: o.Payee, id: o.ID, note: o.Note, noteText: o.NoteText}
 	if o.State != orders.Reversed {
 		r.received = o.Amount
 	}
@@ -82,11 +83,11 @@ func orderRow(o *orders.Order) row {
 
 func refundRow(f *Refund) row {
 	r := row{
-		at: f.Made, kind: "refund", state: f.State(), invoice: f.Invoice, amount: f.Amount, asset: f.Asset, customer: f.To, account: f.From,
+		at: f.Made, kind: "refund", state: f.State(), invoice: f.Invoice, amount: f.Amount, fee: f.Fee, asset: f.Asset, customer: f.To, account: f.From,
 		id: f.ID, note: fastpay.NoteHash(f.note()), noteText: f.note(),
 	}
 	if !f.Void {
-		r.refunded = f.Amount
+		r.refunded, r.feePaid = f.Amount, f.Fee
 	}
 	return r
 }
@@ -98,7 +99,7 @@ type exporter struct {
 
 func (x *exporter) heading() error {
 	var cells []sheet.Cell
-	for _, name := range []string{"date_utc", "kind", "state", "invoice", "verdict", "amount", "received", "refunded", "asset", "customer", "account", "tx_id", "note_hash", "transfer_tx_hash", "note_text"} {
+	for _, name := range []string{"date_utc", "kind", "state", "invoice", "verdict", "amount", "received", "refunded", "asset", "customer", "account", "tx_id", "note_hash", "transfer_tx_hash", "note_text", "fee", "fee_paid"} {
 		cells = append(cells, sheet.Text(name))
 	}
 	return x.sheet.Row(cells...)
@@ -117,6 +118,7 @@ func (x *exporter) write(r row) error {
 		sheet.Time(r.at), sheet.Text(r.kind), sheet.Text(r.state), sheet.Text(r.invoice), sheet.Text(r.verdict),
 		tokens(r.amount), tokens(r.received), tokens(r.refunded), sheet.Text(asset.Symbol),
 		sheet.Text(r.customer.Hex()), sheet.Text(r.account.Hex()), sheet.Text(r.id.Hex()), hashCell(r.note), hashCell(r.transfer), sheet.Text(r.noteText),
+		tokens(r.fee), tokens(r.feePaid),
 	)
 }
 

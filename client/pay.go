@@ -47,6 +47,8 @@ var ErrUnknownAccount = errors.New("the wallet has no key of the account that is
 // accounts have signed so far: its store may be a copy, or older than that. [ErrRival] means
 // that somebody else pays from the account.
 //
+// If the network has fees, the account is debited the amount plus the fee, which is at most [Config.MaxFee].
+//
 // An error that wraps a [fastpay.Code] says why the validators would refuse it;
 // nothing was signed then. With one that wraps [replica.ErrStoreFailed] the payment was not
 // sent, and may be on disk all the same: the next start sends it then.
@@ -144,6 +146,9 @@ func (c *Client) plan(ctx context.Context, w *writer, o Order) (tx *fastpay.Tx, 
 		at = turn.Block()
 		return err
 	})
+	if err == nil {
+		err = c.checkFee(&env.Fee)
+	}
 	if err != nil {
 		return nil, at, err
 	}

@@ -38,6 +38,7 @@ type Refund struct {
 	To      common.Address
 	Asset   common.Address
 	Amount  uint256.Int
+	Fee     uint256.Int // paid to the network in addition to Amount
 	Made    time.Time
 	Stage   fastpay.Stage
 	// Void says that the payment came to nothing for good. Until then it counts as refunded.

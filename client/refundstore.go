@@ -40,7 +40,8 @@ type refundRecord struct {
 	End  fastpay.Stage
 	Void bool
 
-	Transfer bool `rlp:"optional"`
+	Transfer bool        `rlp:"optional"`
+	Fee      uint256.Int `rlp:"optional"`
 }
 
 // refundStore keeps refunds. A record is written before its payment, so that it is on disk whenever the
@@ -74,7 +75,7 @@ func (s *refundStore) parse(key, value []byte) (r Refund, over bool, err error) 
 		return r, false, fmt.Errorf("store is damaged: refund: %w", err)
 	}
 	r = Refund{
-		ID: rec.ID, Invoice: rec.Invoice, Key: rec.Key, Payer: rec.Payer, From: rec.From, To: rec.To, Asset: rec.Asset, Amount: *rec.Amount,
+		ID: rec.ID, Invoice: rec.Invoice, Key: rec.Key, Payer: rec.Payer, From: rec.From, To: rec.To, Asset: rec.Asset, Amount: *rec.Amount, Fee: rec.Fee,
 		Made: time.UnixMicro(int64(rec.Micros)), Stage: rec.End, Void: rec.Void,
 		place: binary.BigEndian.Uint32(key[len(key)-4:]), all: rec.All, reopens: rec.Reopens, transfer: rec.Transfer,
 	}
@@ -95,14 +96,17 @@ func (s *refundStore) findPayment(key []byte, r *Refund) (err error) {
 
 // update fills in how far a refund's payment has come, and reports whether it stays so.
 func (s *refundStore) update(r *Refund) (over bool) {
-	made, _ := s.record(r.ID) // one that is not known may have moved money
+	made, held := s.record(r.ID) // one that is not known may have moved money
+	if held {
+		r.Fee = made.Tx.Fee()
+	}
 	r.Stage, r.Void = made.Stage, made.CameToNothing()
 	return r.Void || made.Final && (made.Stage == fastpay.StageFinalized || made.Stage == fastpay.StageConflicted)
 }
 
 func (s *refundStore) put(key []byte, r *Refund) error {
 	value, err := rlp.EncodeToBytes(&refundRecord{
-		r.Invoice, r.Key, r.Payer, r.From, r.To, r.Asset, &r.Amount, uint64(r.Made.UnixMicro()), r.all, r.reopens, r.ID, r.Stage, r.Void, r.transfer,
+		r.Invoice, r.Key, r.Payer, r.From, r.To, r.Asset, &r.Amount, uint64(r.Made.UnixMicro()), r.all, r.reopens, r.ID, r.Stage, r.Void, r.transfer, r.Fee,
 	})
 	if err != nil {
 		return fmt.Errorf("encoding refund: %w", err)

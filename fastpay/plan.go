@@ -22,6 +22,8 @@ type Funds struct {
 	// further credits.
 	SpendableInAll *big.Int
 	Exiting        bool // the owner has asked to leave its vault, so nothing is spendable
+	// Fees are those of the committee. Spendable has to cover the fee as well as the amount.
+	Fees Fees
 }
 
 // Plan is where an account's next payment stands and what funds it.
@@ -34,7 +36,7 @@ type Plan struct {
 	Funds   Funds
 }
 
-// Plan finds the next slot of a lane, and for an amount the credits to cite:
+// Plan finds the next slot of a lane, and for an amount, its fee included, the credits to cite:
 // none if the balance covers it, else the fewest. amount nil asks for Funds
 // alone. It returns a [NeedError] if the snapshot lacks something, and an error
 // that wraps a [Code] if no payment of the amount can be made now. It costs as much as the
@@ -212,7 +214,7 @@ func (e *evaluation) uncited(lane Lane, records *laneRecords, top *standing, seq
 
 // fundsOf sums up.
 func (e *evaluation) fundsOf(lane Lane, account Account, top *standing, spare []*record) Funds {
-	f := Funds{Confirmed: account.Balance, CertifiedIn: top.in.ToBig(), CertifiedOut: top.out.ToBig()}
+	f := Funds{Confirmed: account.Balance, CertifiedIn: top.in.ToBig(), CertifiedOut: top.out.ToBig(), Fees: e.committee.Fees()}
 	all := account.Balance.ToBig()
 	all.Sub(all.Add(all, f.CertifiedIn), f.CertifiedOut)
 	f.Spendable = new(big.Int).Set(all)

@@ -151,7 +151,7 @@ func (b *Book) listWaiting(before uint64) (out []listed) {
 func waitingOrder(board *fastpay.Board, tx *fastpay.Tx, d acceptance.Decision) Order {
 	env := tx.Envelope()
 	return Order{
-		ID: tx.ID(), Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: env.Amount, Note: env.Note,
+		ID: tx.ID(), Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: env.Amount, Fee: env.Fee, Note: env.Note,
 		State: Waiting, Stage: board.Stage(tx.ID()), Decision: d,
 	}
 }

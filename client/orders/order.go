@@ -30,6 +30,7 @@ type Order struct {
 	Payee  common.Address // the account
 	Asset  common.Address
 	Amount uint256.Int // in token units
+	Fee    uint256.Int // paid to the network by the payer, in addition to Amount
 	Note   common.Hash // SHA-256 of the payer's text, or zeros
 	State  State
 	Stage  fastpay.Stage

@@ -36,6 +36,7 @@ type storedOrder struct {
 	Payee    common.Address  `json:"payee,omitzero"` // zeros: the first account, of a version that knew no other
 	Asset    common.Address  `json:"asset"`
 	Amount   *uint256.Int    `json:"amount"`
+	Fee      uint256.Int     `json:"fee,omitzero"`
 	Note     common.Hash     `json:"note"`
 	State    State           `json:"state"`
 	Stage    fastpay.Stage   `json:"stage"`
@@ -125,7 +126,7 @@ func (b *Book) Paid(note common.Hash, asset common.Address) (sum uint256.Int, er
 // view is an order as it is shown.
 func (b *Book) view(id fastpay.ID, s *storedOrder) Order {
 	o := Order{
-		ID: id, Payer: s.Payer, Payee: cmp.Or(s.Payee, b.cfg.Account), Asset: s.Asset, Amount: *s.Amount, Note: s.Note, State: s.State, Stage: s.Stage,
+		ID: id, Payer: s.Payer, Payee: cmp.Or(s.Payee, b.cfg.Account), Asset: s.Asset, Amount: *s.Amount, Fee: s.Fee, Note: s.Note, State: s.State, Stage: s.Stage,
 		Decision: acceptance.Decision{Accepted: true, At: s.At, Rule: s.Rule, Reason: s.Reason}, Match: s.Match, Transfer: s.Transfer,
 	}
 	for _, m := range s.Messages {

@@ -114,7 +114,7 @@ func (t *turn) consider(f fact) error {
 	delete(b.waiting, f.id)
 	delete(b.early, f.id)
 	o := &openOrder{storedOrder: &storedOrder{
-		Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: &env.Amount, Note: env.Note,
+		Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: &env.Amount, Fee: env.Fee, Note: env.Note,
 		Seq: &env.Seq, At: d.At, Rule: d.Rule, Reason: d.Reason,
 	}}
 	t.relies = t.relies || b.inVault && !f.payment.Stage.Executed()

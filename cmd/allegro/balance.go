@@ -79,6 +79,9 @@ func (p payments) balance(doc *document.Balance) error {
 	if severalMoveMore(doc) {
 		rows = append(rows, row{"in all", doc.SpendableInAll, fmt.Sprintf("by several payments: one can rely on %d incoming ones at most", fastpay.MaxParents)})
 	}
+	if doc.Fee != "" {
+		rows = append(rows, row{"fee", doc.Fee, "of each payment, in addition to its amount"}, row{"surcharge", doc.Surcharge, "more for a payment that creates an account on the chain"})
+	}
 	if doc.Outside != "" {
 		rows = append(rows, row{"outside", doc.Outside, "of the vault: allegro vault deposit puts it in"})
 	}

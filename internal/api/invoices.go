@@ -46,8 +46,9 @@ type Refund struct {
 	Asset    string        `json:"asset"`
 	Symbol   *string       `json:"symbol"`
 	Decimals *uint8        `json:"decimals"`
-	Amount   string        `json:"amount"` // token units
-	State    string        `json:"state"`  // sent, final, conflicted or void
+	Amount   string        `json:"amount"`        // token units
+	Fee      string        `json:"fee,omitempty"` // token units, paid in addition; left out if zero
+	State    string        `json:"state"`         // sent, final, conflicted or void
 	Stage    fastpay.Stage `json:"stage"`
 	Made     string        `json:"made_unix_micros"`
 }

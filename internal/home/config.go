@@ -69,6 +69,7 @@ type Client struct {
 	Account     netfile.Address `toml:"account" comment:"Account in keystore/ that pays and is paid; zeros: none."`
 	AllAccounts bool            `toml:"all_accounts" comment:"Whether all other accounts in keystore/ pay and are paid too: there can be one for each customer."`
 	Page        string          `toml:"page" comment:"URL of an aggregator's page as customers reach it, like https://pay.example: payment requests get a link to it; empty: no links."`
+	MaxFee      string          `toml:"max_fee" comment:"Highest network fee that the wallet adds to one payment, in tokens. It refuses a payment that requires more."`
 }
 
 // Delivery says how a client tells of its orders.
@@ -118,6 +119,7 @@ func DefaultConfig(role p2p.Role) Config {
 		Node:     Node{Name: string(role), Role: role},
 		P2P:      P2P{Listen: []string{}, Announce: []string{}, Peers: []string{}},
 		Chain:    Chain{RPC: "http://127.0.0.1:8545", Backups: []string{}},
+		Client:   Client{MaxFee: "0.05"},
 		Delivery: Delivery{SecretFile: secretFile, Command: []string{}},
 		API:      API{Hosts: []string{}, DailyLimit: "0"},
 		Aggregator: Aggregator{
@@ -245,6 +247,9 @@ func checkNode(key, rawURL string) error {
 }
 
 func (c Client) check() error {
+	if _, err := netfile.ParseAmount(c.MaxFee, limitDecimals); err != nil {
+		return faulty("client.max_fee", ": %w", err)
+	}
 	if c.Page == "" {
 		return nil
 	}

@@ -34,6 +34,8 @@ type Inputs struct {
 	Policy acceptance.Policy // a client's
 	// DailyLimit bounds what a client's HTTP API pays, in units by token.
 	DailyLimit map[common.Address]uint256.Int
+	// MaxFee is the highest fee that a client signs, in units.
+	MaxFee *uint256.Int
 }
 
 // Inputs reads what is the peer's own. The network file is read by [Inputs.ReadNetwork], and the account
@@ -84,6 +86,9 @@ func (in *Inputs) ReadNetwork(h *Home) (err error) {
 	case p2p.RoleClient:
 		if in.Policy, err = h.Policy(file); err == nil {
 			in.DailyLimit, err = h.dailyLimit(file)
+		}
+		if err == nil {
+			in.MaxFee, err = h.maxFee(file)
 		}
 	}
 	return err

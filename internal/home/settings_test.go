@@ -29,6 +29,7 @@ var otherTexts = map[string]string{
 	"validator.sponsor":         "0xa1f30c5e401c2e48ad6022eb617d8e43ed0ad5bc",
 	"client.account":            "0x17605184e34932acec2f404573fdfe7b831c54a9",
 	"client.page":               "https://pay.example",
+	"client.max_fee":            "0.02",
 	"client.all_accounts":       "true",
 	"delivery.webhook":          "https://shop.example/orders",
 	"delivery.secret_file":      "/run/secrets/webhook",

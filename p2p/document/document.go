@@ -145,7 +145,11 @@ type Balance struct {
 	// SpendableInAll is what several payments can move, one after the other: it is more than
 	// Spendable if the account has more incoming payments than one payment can cite.
 	SpendableInAll string `json:"spendable_in_all"`
-	Height         string `json:"height"` // of the finalized block that it is read at
+	// Fee and Surcharge are the network's, in token units. They come out of Spendable. Both are left out if payments
+	// are free.
+	Fee       string `json:"fee,omitempty"`
+	Surcharge string `json:"surcharge,omitempty"`
+	Height    string `json:"height"` // of the finalized block that it is read at
 	// Outside is what the account has outside the vault that the network's money is in; left out where there is none.
 	Outside string `json:"outside,omitempty"`
 	// Exiting says that the owner has asked to leave the vault, so that nothing is spendable; left out otherwise.

@@ -391,6 +391,7 @@ components:
         symbol: {$ref: '#/components/schemas/TextOrNull'}
         decimals: {type: [integer, 'null'], minimum: 0}
         amount: {$ref: '#/components/schemas/Decimal'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Paid to the network in addition to the amount; left out if zero'}
         state: {enum: [sent, final, conflicted, void]}
         stage: {$ref: '#/components/schemas/StageOrEmpty'}
         made_unix_micros: {$ref: '#/components/schemas/Decimal'}

@@ -190,7 +190,7 @@ func (d *Daemon) build() (err error) {
 	case p2p.RoleClient:
 		cfg := client.ConfigOn(d.peer)
 		cfg.Key, cfg.Accounts, cfg.Policy, cfg.Deliverer = d.AccountKey, d.OtherKeys, d.Policy, d.Deliverer
-		cfg.PaidInFull, cfg.DailyLimit = d.PaidInFull, d.DailyLimit
+		cfg.PaidInFull, cfg.DailyLimit, cfg.MaxFee = d.PaidInFull, d.DailyLimit, d.MaxFee
 		if d.client, err = client.New(cfg); err != nil {
 			return err
 		}

@@ -60,6 +60,9 @@ func (d *Daemon) wholeInvoiceDocument(inv *client.Invoice) api.Invoice {
 			TxID: f.ID.Hex(), Key: document.OrNull(f.Key), Payer: f.Payer.Hex(), To: f.To.Hex(), Asset: f.Asset.Hex(), Amount: f.Amount.Dec(),
 			State: f.State(), Stage: f.Stage, Made: document.Micros(f.Made),
 		}
+		if !f.Fee.IsZero() {
+			shown.Fee = f.Fee.Dec()
+		}
 		if a, ok := d.File.AssetByAddress(f.Asset); ok {
 			shown.Symbol, shown.Decimals = &a.Symbol, &a.Decimals
 		}
