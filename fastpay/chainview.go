@@ -267,6 +267,9 @@ func (b *Board) finishRecord(rec *record) {
 func (b *Board) arrive(rec *record, used *use) {
 	lane, expiry := rec.lane, rec.tx.env.ValidBefore
 	lane.dying = lane.dying || lane.expired(rec.tx)
+	if rec.certified && lane.expired(rec.tx) {
+		b.bumpSuccessors(rec)
+	}
 	switch {
 	case used != nil:
 		if used.block.Number <= b.chain.finalized.Number {
@@ -435,13 +438,20 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	// whose time has passed.
 	first, _ := lane.find(lane.nonce)
 	lane.dying = false
+	var lowest *record // of the certified payments that have just expired
 	for _, s := range lane.slots[first:] {
 		for _, rec := range s.records {
 			lane.dying = lane.dying || lane.expired(rec.tx)
 			if before == (Block{}) || before.Time < rec.tx.env.ValidBefore && rec.tx.env.ValidBefore <= lane.readAt.Time {
 				b.bump(rec)
+				if lowest == nil && rec.certified && lane.expired(rec.tx) {
+					lowest = rec
+				}
 			}
 		}
+	}
+	if lowest != nil {
+		b.bumpSuccessors(lowest)
 	}
 	return missing
 }
@@ -502,7 +512,7 @@ func (b *Board) stage(rec *record) Stage {
 		return b.stageOf(rec.tx, u)
 	}
 	switch {
-	case rec.lane.expired(rec.tx):
+	case b.expiredBy(rec) != nil:
 		return StageExpired
 	case rec.proved() && b.outlivesEpoch(rec):
 		return StageRejected // no honest validator has voted for it

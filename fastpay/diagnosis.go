@@ -43,12 +43,22 @@ const (
 	ReasonFinalized Reason = "finalized"
 	// ReasonEnded: the chain has decided against it; the evidence says how.
 	ReasonEnded Reason = "ended"
+	// ReasonClosure: there is a QC, but a payment that it depends on is unknown here or
+	// not certified, so this peer cannot submit it.
+	ReasonClosure Reason = "closure"
+	// ReasonUnfunded: there is a QC, but no validator that is reached can pay the
+	// chain's fees.
+	ReasonUnfunded Reason = "unfunded"
+	// ReasonEpoch: it has the votes of a quorum, but is valid beyond the end of their
+	// committee's epoch.
+	ReasonEpoch Reason = "epoch"
 )
 
 // Reasons returns every reason, in the order of the constants.
 func Reasons() []Reason {
 	return []Reason{ReasonUnknown, ReasonVotes, ReasonUnreached, ReasonRefused, ReasonRival, ReasonPredecessor, ReasonParent,
-		ReasonOverdue, ReasonHome, ReasonStale, ReasonSettling, ReasonIncluded, ReasonFinalized, ReasonEnded}
+		ReasonOverdue, ReasonHome, ReasonStale, ReasonSettling, ReasonIncluded, ReasonFinalized, ReasonEnded,
+		ReasonClosure, ReasonUnfunded, ReasonEpoch}
 }
 
 // Case is what one peer knows of a payment that is asked about. [Board.Trace] makes it.
@@ -67,6 +77,11 @@ type Case struct {
 	// Home is the one member through whose node the payment settles, by signer index;
 	// -1 if the members take turns.
 	Home int
+	// DeadlineOf is the payment of the closure that expires first, if that is before ValidBefore.
+	DeadlineOf ID
+	Incomplete bool   // a part of the closure is unknown or not certified
+	Outlives   bool   // it has a QC and outlives its committee's epoch
+	Unfunded   []bool // validators that cannot pay the chain's fees, by signer index; nil if unknown
 }
 
 // Rival is another payment for the same slot that stands in a payment's way.
@@ -93,7 +108,7 @@ type Diagnosis struct {
 	// Code is what most of the refusing weight says, of ReasonRefused.
 	Code Code
 	// Members are those whom the reason is about, by signer index: those not reached,
-	// those who refuse with Code, or the home.
+	// those who refuse with Code, those who cannot pay, or the home.
 	Members []int
 	// On is the other payment that the reason is about: a rival, a predecessor, a
 	// parent; zero if it is about none.
@@ -113,6 +128,9 @@ func Diagnose(c *Case) Diagnosis {
 		}
 		return d
 	case StageRejected:
+		if c.Outlives {
+			return Diagnosis{Reason: ReasonEpoch}
+		}
 		return c.refused()
 	case StageIncluded:
 		if c.Stale {
@@ -156,9 +174,12 @@ func (c *Case) settling() Diagnosis {
 		return Diagnosis{Reason: ReasonOverdue}
 	}
 	for _, d := range c.WaitsFor {
-		if d.Stage.Rank() < StageIncluded.Rank() && !d.Stage.Terminal() {
+		if d.Stage.Rank() < StageIncluded.Rank() && (!d.Stage.Terminal() || !d.Parent) {
 			return d.reason()
 		}
+	}
+	if c.Incomplete {
+		return Diagnosis{Reason: ReasonClosure}
 	}
 	if c.Home >= 0 && !c.Reached[c.Home] {
 		return Diagnosis{Reason: ReasonHome, Members: []int{c.Home}}
@@ -166,7 +187,17 @@ func (c *Case) settling() Diagnosis {
 	if !slices.Contains(c.Reached, true) {
 		return Diagnosis{Reason: ReasonUnreached, Members: c.away(func(int) bool { return true })}
 	}
-	return Diagnosis{Reason: ReasonSettling}
+	var unfunded []int
+	for i, reached := range c.Reached {
+		switch {
+		case !reached || c.Home >= 0 && i != c.Home:
+		case c.Unfunded == nil || !c.Unfunded[i]:
+			return Diagnosis{Reason: ReasonSettling}
+		default:
+			unfunded = append(unfunded, i)
+		}
+	}
+	return Diagnosis{Reason: ReasonUnfunded, Members: unfunded}
 }
 
 // overdue reports whether the chain's time is past what the payment allows.

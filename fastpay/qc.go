@@ -33,7 +33,7 @@ func (r *Rules) ParseQC(raw []byte) (*QC, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.checkEpoch(qc.tx, qc.committee); err != nil {
+	if err := r.checkEpoch(qc); err != nil {
 		return nil, err
 	}
 	return qc, nil

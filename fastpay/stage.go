@@ -23,10 +23,12 @@ const (
 	StageIncluded Stage = "INCLUDED"
 	// StageFinalized: executed in a finalized block.
 	StageFinalized Stage = "FINALIZED"
-	// StageRejected: members refused it for good, so that no quorum is left.
+	// StageRejected: members refused it for good, so that no quorum is left, or its QC outlives the
+	// epoch of its committee.
 	StageRejected Stage = "REJECTED"
 	// StageExpired: a finalized block's time reached valid_before with the slot unused,
-	// or a block after that time was the first to use it.
+	// or a block after that time was the first to use it. In a vault a certified payment also
+	// expires with its pending predecessor.
 	StageExpired Stage = "EXPIRED"
 	// StageFailed: executed without effect, through no foreign transaction that is
 	// known; the slot is burnt.
@@ -50,7 +52,8 @@ var stages = []stageRow{
 	{StageFailed, 0, true, true, "none", "the chain executed it without effect"},
 }
 
-const untilFinal = "until a finalized block has it, another transaction of the payer, a receive policy or a freeze by the issuer can void it"
+const untilFinal = "until a finalized block has it, another transaction of the payer, a receive policy, or the issuer's freeze of its payer " +
+	"or of the payer of a payment that it depends on can void it"
 
 type stageRow struct {
 	stage     Stage
@@ -118,7 +121,8 @@ func (s Stage) Guarantee() (word, why string) {
 }
 
 // untilBlock says what a certificate is worth where the money is in a vault.
-const untilBlock = "the payer cannot take it back: it is lost only if no block takes it before it expires, or if the issuer freezes the payer"
+const untilBlock = "the payer cannot take it back: it is lost only if no block executes it before its deadline, or if the issuer " +
+	"freezes its payer or the payer of a payment that it depends on"
 
 // GuaranteeOf is [Stage.Guarantee] for a payment of a committee. Where its money is in a vault, "secured" stands for
 // "conditional".

@@ -50,7 +50,8 @@ type StageEvidence struct {
 	ChainTx common.Hash
 	// Outflow is the transaction that moved the money, of CauseOutflow.
 	Outflow common.Hash
-	// Parent is the payment that came too late or not at all, of CauseBeforeParent.
+	// Parent is the payment that came too late or not at all, of CauseBeforeParent. With CauseUnused it is the
+	// predecessor whose expiry ended the payment before its own valid_before, if any.
 	Parent ID
 	// Claimant is the only account that can take the money from the guard, and Receipt the
 	// bytes that its claim has to show, of CauseReceivePolicy.
@@ -68,12 +69,16 @@ func (b *Board) StageEvidence(id ID) (StageEvidence, bool) {
 	if u := rec.use(); u != nil {
 		return b.evidenceOf(rec.tx, u), true
 	}
-	if rec.lane.expired(rec.tx) {
-		at := rec.lane.readAt
-		at.Parent = common.Hash{}
-		return StageEvidence{Cause: CauseUnused, Block: at}, true
+	expired := b.expiredBy(rec)
+	if expired == nil {
+		return StageEvidence{}, false
 	}
-	return StageEvidence{}, false
+	e := StageEvidence{Cause: CauseUnused, Block: rec.lane.readAt}
+	e.Block.Parent = common.Hash{}
+	if expired != rec {
+		e.Parent = expired.tx.id
+	}
+	return e, true
 }
 
 // expired reports whether a finalized block has shown the payment's slot unused at or

@@ -9,6 +9,8 @@ import (
 type Outlook struct {
 	// Reached says, by signer index, which members of a committee the peer reaches.
 	Reached func(c *Committee) []bool
+	// Unfunded says in the same way which members cannot pay the chain's fees. It may be nil.
+	Unfunded func(c *Committee) []bool
 	// Stale: the peer's node has shown no block for too long.
 	Stale bool
 }
@@ -63,6 +65,14 @@ func (b *Board) caseOf(rec *record, o Outlook) Case {
 			c.Refusals[signer] = &r
 		}
 	}
+	if o.Unfunded != nil {
+		c.Unfunded = o.Unfunded(committee)
+	}
+	d := b.deadline(rec)
+	if d.first != rec {
+		c.DeadlineOf = d.first.tx.id
+	}
+	c.Incomplete, c.Outlives = !d.complete, rec.proved() && b.outlivesEpoch(rec)
 	c.Rivals = b.rivals(rec, committee)
 	c.WaitsFor = b.dependencies(rec)
 	return c
@@ -103,11 +113,13 @@ func (b *Board) rivals(rec *record, c *Committee) []Rival {
 }
 
 // dependencies are the payments on which one stands and that the chain has not
-// executed, as far as the chain was asked: its predecessor, then its parents in order.
+// executed, as far as the chain was asked: its predecessor, or else the debts of its lane,
+// then its parents in order.
 func (b *Board) dependencies(rec *record) []Dependency {
 	var out []Dependency
 	lane := rec.lane
-	if below, pending := b.pendingBelow(rec); pending {
+	below, pending := b.pendingBelow(rec)
+	if pending {
 		d := b.dependency(below)
 		if d.Held {
 			d.Certified = b.records[below].certified
@@ -116,7 +128,7 @@ func (b *Board) dependencies(rec *record) []Dependency {
 			out = append(out, d)
 		}
 	}
-	for _, parent := range rec.tx.env.Parents {
+	for _, parent := range b.citations(rec, rec.certified && !pending) {
 		if _, state := b.citation(parent, rec); rec.certified && (state == citationVoid || state == citationUnresolved && rec.funded) {
 			continue // nothing waits for it, see PendingClosure
 		}

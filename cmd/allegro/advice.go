@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/shell"
 	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -30,14 +33,37 @@ type adviser struct {
 func (a adviser) on(doc *document.Why) advice {
 	root := &doc.Steps[len(doc.Steps)-1]
 	out := a.of(doc, root)
-	if first := &doc.Steps[0]; len(doc.Steps) > 1 && first.Reason == fastpay.ReasonEnded {
+	first := &doc.Steps[0]
+	certified := awaitsBlock(first.Payment)
+	switch {
+	case len(doc.Steps) == 1:
+	case first.Reason == fastpay.ReasonEnded:
 		out.because = fmt.Sprintf("it is %s, since it relied on payment %s: %s", or(first.Payment.Stage, "over"), root.TxID, out.because)
 		out.next = a.payAgain(first).next + " " + out.next
-	} else if len(doc.Steps) > 1 {
+	case certified && root.Reason == fastpay.ReasonEnded:
+		out = advice{
+			fmt.Sprintf("it cannot be executed, since it depends on payment %s: %s", root.TxID, out.because),
+			fmt.Sprintf("Deliver nothing for it. The payer can pay again once it has expired, at %s.", dateOf(first.Payment.ValidBefore)),
+			"allegro tx show " + first.TxID + a.home,
+		}
+	case certified && !first.Payment.DeadlineComplete && !awaitsBlock(root.Payment):
+		out.because = fmt.Sprintf("its closure is incomplete, so this peer cannot settle it; it depends on payment %s: %s", root.TxID, out.because)
+	default:
 		out.because = fmt.Sprintf("it waits for payment %s: %s", root.TxID, out.because)
+	}
+	if certified && first.DeadlineOf != "" && root.Reason != fastpay.ReasonEnded {
+		out.because += fmt.Sprintf("; its deadline is %s, when payment %s expires, on which it depends", deadlineOf(first.Payment), first.DeadlineOf)
 	}
 	return out
 }
+
+// awaitsBlock reports whether a payment is certified and not executed. p may be nil.
+func awaitsBlock(p *document.Payment) bool {
+	return p != nil && (stageOf(p) == fastpay.StageCertified || stageOf(p) == fastpay.StageQueuedOnchain)
+}
+
+// deadlineOf formats a payment's deadline. A peer of an older version reports only its expiry.
+func deadlineOf(p *document.Payment) string { return dateOf(cmp.Or(p.Deadline, p.ValidBefore)) }
 
 // of returns what the reason of the last step means.
 func (a adviser) of(doc *document.Why, s *document.WhyStep) advice {
@@ -57,7 +83,7 @@ func (a adviser) of(doc *document.Why, s *document.WhyStep) advice {
 	case fastpay.ReasonRival:
 		return a.rival(s)
 	case fastpay.ReasonPredecessor, fastpay.ReasonParent:
-		return advice{"it waits for payment " + or(s.On, "unknown"), "Ask for the reason of that one.", "allegro why " + or(s.On, "TXID") + a.home}
+		return a.orSettleAlone(doc, advice{"it waits for payment " + or(s.On, "unknown"), "Ask for the reason of that one.", "allegro why " + or(s.On, "TXID") + a.home})
 	case fastpay.ReasonOverdue:
 		return advice{
 			fmt.Sprintf("its time is over: it was valid before %s, and the chain has come to %s", dateOf(s.Payment.ValidBefore), dateOf(or(doc.FinalizedTime, "0"))),
@@ -66,7 +92,7 @@ func (a adviser) of(doc *document.Why, s *document.WhyStep) advice {
 	case fastpay.ReasonHome:
 		return advice{
 			fmt.Sprintf("it is certified and settles only through the node of one validator, and %s", notReached(s)),
-			fmt.Sprintf("Start %s, or mend its connection, before %s: then the payment expires unexecuted.", strings.Join(s.About, ", "), dateOf(s.Payment.ValidBefore)),
+			fmt.Sprintf("Start %s, or mend its connection, before %s: then the payment expires unexecuted.", strings.Join(s.About, ", "), deadlineOf(s.Payment)),
 			"allegro tx show " + s.TxID + " --wait included" + a.home,
 		}
 	case fastpay.ReasonStale:
@@ -76,6 +102,22 @@ func (a adviser) of(doc *document.Why, s *document.WhyStep) advice {
 		}
 	case fastpay.ReasonSettling:
 		return a.orSettleAlone(doc, a.settling(doc, s))
+	case fastpay.ReasonUnfunded:
+		return a.orSettleAlone(doc, advice{
+			"it is certified, but no validator that is reached can pay the chain's fees: " + strings.Join(s.About, ", "),
+			"Ask their operators to fund the sponsor accounts.", "allegro committee show" + a.home,
+		})
+	case fastpay.ReasonClosure:
+		return advice{
+			"it is certified, but its closure is incomplete: this peer lacks a payment that it depends on, that payment's QC, or its chain node's answer about it",
+			fmt.Sprintf("Check that this peer reaches the validators and its chain node. Until then it cannot settle the payment, and the deadline may be earlier than %s.", deadlineOf(s.Payment)),
+			"allegro doctor" + a.home,
+		}
+	case fastpay.ReasonEpoch:
+		return advice{
+			"its votes are worthless: it is valid beyond the end of their committee's epoch, so no honest validator has signed it",
+			"Deliver nothing for it. Tell the operators that vote keys of that committee are misused.", "allegro committee show" + a.home,
+		}
 	case fastpay.ReasonIncluded:
 		return advice{"block " + or(s.Payment.IncludedHeight, "unknown") + " has executed it, and is not final yet", "Wait for its finality.", "allegro tx show " + s.TxID + " --wait finalized" + a.home}
 	case fastpay.ReasonFinalized:
@@ -129,15 +171,18 @@ func (a adviser) unreached(s *document.WhyStep) advice {
 	}
 }
 
-// orSettleAlone adds that a certified payment in a vault needs no validator. It names the payment that was asked about, since
-// vault settle takes along what that one waits for.
+// orSettleAlone adds that a certified payment can settle without the validators. It names the payment that was asked about,
+// since settling it includes its closure.
 func (a adviser) orSettleAlone(doc *document.Why, out advice) advice {
 	p := doc.Steps[0].Payment
-	if a.account == (common.Address{}) || p == nil || p.Guarantee != "secured" {
+	if a.account == (common.Address{}) || !awaitsBlock(p) || p.Guarantee == "none" {
 		return out
 	}
-	out.next += fmt.Sprintf(" You can also settle it without the validators, before %s: allegro qc get %s --out qc.json%s, then allegro vault settle qc.json%[3]s",
-		dateOf(p.ValidBefore), p.TxID, a.home)
+	out.next += " The payee's running wallet settles it automatically if the validators do not, provided that it holds the fee token."
+	if p.Guarantee == "secured" {
+		out.next += fmt.Sprintf(" You can also settle it without the validators, before %s: allegro qc get %s --out qc.json%s, then allegro vault settle qc.json%[3]s",
+			deadlineOf(p), p.TxID, a.home)
+	}
 	return out
 }
 
@@ -192,8 +237,12 @@ func (a adviser) rival(s *document.WhyStep) advice {
 // settling is about a certified payment that is on its way to the chain.
 func (a adviser) settling(doc *document.Why, s *document.WhyStep) advice {
 	out := advice{
-		"it is certified, and on its way to the chain", fmt.Sprintf("Wait for a block. It must have it before %s.", dateOf(s.Payment.ValidBefore)),
+		"it is certified, and on its way to the chain", fmt.Sprintf("Wait for a block. It must have it before %s.", deadlineOf(s.Payment)),
 		"allegro tx show " + s.TxID + " --wait included" + a.home,
+	}
+	if blocks := blocksSinceQC(doc, s.Payment); blocks >= health.LateBlocks {
+		out.because = fmt.Sprintf("it is certified, but none of the %d blocks since then has executed it", blocks)
+		out.next = fmt.Sprintf("Ask the validators' operators: allegro why in their homes shows what fails. A block must have it before %s.", deadlineOf(s.Payment))
 	}
 	if doc.Settlement != nil && doc.Settlement.Turn != nil {
 		out.because += fmt.Sprintf(": %s is to hand it to its node now", *doc.Settlement.Turn)
@@ -203,6 +252,19 @@ func (a adviser) settling(doc *document.Why, s *document.WhyStep) advice {
 		out.next, out.command = "Mend what failed; the other validators take their turns meanwhile.", "allegro doctor"+a.home
 	}
 	return out
+}
+
+// blocksSinceQC returns how many blocks were finalized since the peer saw a payment's QC, or 0 if that is unknown.
+func blocksSinceQC(doc *document.Why, p *document.Payment) uint64 {
+	from, err := strconv.ParseUint(or(p.HeightAtQC, ""), 10, 64)
+	if err != nil || from == 0 {
+		return 0
+	}
+	to, err := strconv.ParseUint(or(doc.FinalizedHeight, ""), 10, 64)
+	if err != nil {
+		return 0
+	}
+	return to - min(to, from)
 }
 
 // attemptFailed says why this validator's last attempt to settle the root failed; empty if

@@ -10,6 +10,9 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
+// retried ends the advice on refusals that pass.
+const retried = " Do not pay again: the payment is resubmitted every second while the payer's peer runs."
+
 // refused is about members that refuse a payment, without which there is no quorum.
 func (a adviser) refused(doc *document.Why, s *document.WhyStep) advice {
 	code := fastpay.Code(or(s.Code, ""))
@@ -51,6 +54,18 @@ func (a adviser) refused(doc *document.Why, s *document.WhyStep) advice {
 		out.next, out.command = "A payment that it cites can never fund it. "+again.next, again.command
 	case fastpay.TemporaryUnavailable:
 		out.next, out.command = "That passes, or the validators' operators mend it: the payment is offered again every second while the payer's peer runs.", wait
+	case fastpay.FeeTooLow:
+		out.next = fmt.Sprintf("A signed fee cannot be raised. Unless the validators stop requiring the surcharge, the payment expires at %s and the payer pays again. "+
+			"Compare the payer's network.toml with the validators'.", dateOf(s.Payment.ValidBefore))
+		out.command = "allegro committee show" + a.home
+	case fastpay.SponsorUnfunded:
+		out.next, out.command = "The validators cannot pay for its gas: ask their operators to fund the sponsor accounts."+retried, wait
+	case fastpay.BudgetExhausted:
+		out.next, out.command = "The validators have used up their hourly gas budget: wait for it to refill, or ask their operators to raise it."+retried, wait
+	case fastpay.PayerLimit:
+		out.next, out.command = "The payer has made as many payments as the validators sponsor in an hour (sponsored_per_payer_per_hour): wait."+retried, wait
+	case fastpay.SettlementBacklog:
+		out.next, out.command = "More payments are certified than the chain can settle in time: wait for the backlog to shrink."+retried, wait
 	default:
 		out.next, out.command = "Ask the validators' operators.", "allegro committee show"+a.home
 	}

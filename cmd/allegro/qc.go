@@ -26,7 +26,9 @@ func qcCommand() *cli.Command {
 				Description: "FILE is a QC file, or - for standard input. The command needs no connection: it checks the\n" +
 					"payer's signature, every validator's signature and the quorum of the committee in the network\n" +
 					"file, and that the readable part of FILE says what the signed bytes say. It ends with exit\n" +
-					"code 0 only if all of that holds, and with 3 if any of it does not.",
+					"code 0 only if all of that holds, and with 3 if any of it does not. A payment that is valid beyond\n" +
+					"the end of its committee's epoch does not verify. The result names what the two files cannot\n" +
+					"tell: earlier payments that expire sooner, and a later change of the committee.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{
 						Name:    "network",

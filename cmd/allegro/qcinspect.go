@@ -25,8 +25,11 @@ type qcInspectDocument struct {
 	Warning  string         `json:"warning"`
 	TxID     string         `json:"tx_id"`
 	View     fastpay.QCView `json:"view"`
-	Bytes    int            `json:"bytes"`           // length of the QC proper
-	Fault    string         `json:"fault,omitempty"` // why these bytes cannot be a QC
+	// Deadline is the claimed valid_before. It is an upper bound, so DeadlineComplete is always false.
+	Deadline         string `json:"deadline"`
+	DeadlineComplete bool   `json:"deadline_complete"`
+	Bytes            int    `json:"bytes"`           // length of the QC proper
+	Fault            string `json:"fault,omitempty"` // why these bytes cannot be a QC
 }
 
 // inspectQC is the action of qc inspect.
@@ -45,7 +48,7 @@ func inspectQC(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if f.Schema != fastpay.QCFileSchema {
 		return fail(exitUsage, "%s has schema %q: a QC file has %q", name, f.Schema, fastpay.QCFileSchema)
 	}
-	d := qcInspectDocument{Schema: "allegro.qc_inspect/v1", Warning: inspectWarning, TxID: f.TxID, View: f.View}
+	d := qcInspectDocument{Schema: "allegro.qc_inspect/v1", Warning: inspectWarning, TxID: f.TxID, View: f.View, Deadline: f.View.ValidBefore}
 	d.Bytes, d.Fault = outline(f.QC)
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, d)
@@ -82,6 +85,10 @@ func (d *qcInspectDocument) print(w io.Writer) error {
 		{"restart", v.Restart}, {"note", v.Note},
 		{"weight", fmt.Sprintf("%d of %d, threshold %d", v.Weight, v.Total, v.Threshold)},
 	}
+	if v.Fee != "" {
+		rows = append(rows, [2]string{"fee", v.Fee + " units"})
+	}
+	rows = append(rows, [2]string{"deadline", "valid_before at the latest: the file shows neither earlier payments nor committee changes"})
 	for _, s := range v.Signers {
 		rows = append(rows, [2]string{fmt.Sprintf("signer %d", s.Index), fmt.Sprintf("%s, weight %d", s.Key, s.Weight)})
 	}

@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -19,13 +22,13 @@ import (
 
 // qcWorth is what the holder of a valid QC may rely on, in one sentence.
 const qcWorth = "This QC is conditional until the chain includes the payment: validators of more than two thirds of " +
-	"the committee's weight stand for it, but it lapses at valid_before, and until then another transaction of the " +
-	"payer or a freeze of the token can still void it."
+	"the committee's weight stand for it, but it lapses at its deadline. Until then another transaction of the " +
+	"payer can still void it, as can the issuer's freeze of its payer or of the payer of a payment that it depends on."
 
 // qcWorthInVault is the same where the money is in a vault.
 const qcWorthInVault = "The payer cannot take this money back: it is in a vault, and validators of more than two thirds of the " +
-	"committee's weight have certified the payment. It lapses at valid_before if no block has it by then: allegro vault settle " +
-	"FILE puts it there without anybody's help."
+	"committee's weight have certified the payment. It lapses if no block has it by its deadline: allegro vault settle " +
+	"FILE puts it there without anybody's help. The issuer can void it by freezing its payer or the payer of a payment that it depends on."
 
 // verifyQC is the action of qc verify.
 func verifyQC(_ context.Context, cmd *cli.Command, asJSON bool) error {
@@ -48,7 +51,7 @@ func verifyQC(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	document := describeQC(qc, network)
+	document := describeQC(qc, network, rules)
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, document)
 	}
@@ -74,6 +77,8 @@ func verifiedQC(rules *fastpay.Rules, data []byte, name string) (*fastpay.QC, er
 // hintOfInvalid says what the holder of a QC that does not verify can do.
 func hintOfInvalid(err error) string {
 	switch {
+	case errors.Is(err, fastpay.ErrOutlivesEpoch):
+		return "deliver nothing for it: no honest validator votes for a payment that outlives its epoch"
 	case errors.Is(err, fastpay.WrongCommittee):
 		return "get the network file of the network that the payment was made in, or its newest version"
 	case errors.Is(err, fastpay.WrongChain):
@@ -86,17 +91,22 @@ func hintOfInvalid(err error) string {
 // qcVerifyDocument is a QC that verified. The fields beside the QC file's own
 // give it the names of the network file.
 type qcVerifyDocument struct {
-	Schema          string         `json:"schema"`
-	Valid           bool           `json:"valid"`
-	Network         string         `json:"network"`
-	TxID            string         `json:"tx_id"`
-	View            fastpay.QCView `json:"view"`
-	Symbol          string         `json:"symbol,omitempty"` // absent if the network file does not list the asset
-	Tokens          string         `json:"tokens,omitempty"` // the amount in tokens, such as "10.50"; absent with the symbol
-	ValidBeforeTime string         `json:"valid_before_time,omitempty"`
-	Signers         []signerName   `json:"signers"`
-	Guarantee       string         `json:"guarantee"`
-	Worth           string         `json:"worth"`
+	Schema           string           `json:"schema"`
+	Valid            bool             `json:"valid"`
+	Network          string           `json:"network"`
+	TxID             string           `json:"tx_id"`
+	View             fastpay.QCView   `json:"view"`
+	Symbol           string           `json:"symbol,omitempty"` // absent if the network file does not list the asset
+	Tokens           string           `json:"tokens,omitempty"` // the amount in tokens, such as "10.50"; absent with the symbol
+	ValidBeforeTime  string           `json:"valid_before_time,omitempty"`
+	Deadline         string           `json:"deadline"` // chain seconds; an upper bound unless DeadlineComplete is set
+	DeadlineTime     string           `json:"deadline_time,omitempty"`
+	DeadlineComplete bool             `json:"deadline_complete"`
+	Unknown          []fastpay.Caveat `json:"unknown"` // what the two files cannot tell
+	Caveats          []string         `json:"caveats"` // a sentence for each of Unknown
+	Signers          []signerName     `json:"signers"`
+	Guarantee        string           `json:"guarantee"`
+	Worth            string           `json:"worth"`
 }
 
 // signerName is a member that voted, by its name in the network file.
@@ -107,7 +117,7 @@ type signerName struct {
 }
 
 // describeQC puts a verified QC into the words of the network file.
-func describeQC(qc *fastpay.QC, network *netfile.File) qcVerifyDocument {
+func describeQC(qc *fastpay.QC, network *netfile.File, rules *fastpay.Rules) qcVerifyDocument {
 	e := qc.Tx().Envelope()
 	d := qcVerifyDocument{
 		Schema:          "allegro.qc_verify/v1",
@@ -117,6 +127,13 @@ func describeQC(qc *fastpay.QC, network *netfile.File) qcVerifyDocument {
 		View:            qc.View(),
 		ValidBeforeTime: rfc3339(e.ValidBefore),
 		Worth:           qcWorth,
+	}
+	deadline, unknown := rules.QCDeadline(qc)
+	d.Deadline, d.DeadlineTime = strconv.FormatUint(deadline, 10), rfc3339(deadline)
+	d.DeadlineComplete = !slices.Contains(unknown, fastpay.CaveatClosure)
+	d.Unknown, d.Caveats = []fastpay.Caveat{}, []string{}
+	for _, caveat := range unknown {
+		d.Unknown, d.Caveats = append(d.Unknown, caveat), append(d.Caveats, caveat.Text())
 	}
 	d.Guarantee, _ = qc.Committee().GuaranteeOf(fastpay.StageCertified)
 	if qc.Committee().LaneKind() == fastpay.VaultLane {
@@ -158,6 +175,10 @@ func (d *qcVerifyDocument) print(w io.Writer) error {
 	if d.ValidBeforeTime != "" {
 		expiry += " (" + d.ValidBeforeTime + ")"
 	}
+	deadline := cmp.Or(d.DeadlineTime, d.Deadline)
+	if !d.DeadlineComplete {
+		deadline += " at the latest"
+	}
 	var signers []string
 	for _, s := range d.Signers {
 		signers = append(signers, fmt.Sprintf("%s (%d)", s.Name, s.Weight))
@@ -169,9 +190,13 @@ func (d *qcVerifyDocument) print(w io.Writer) error {
 		{"asset", common.HexToAddress(v.Asset).Hex()},
 		{"note", note},
 		{"valid before", expiry},
+		{"deadline", deadline},
 		{"signers", strings.Join(signers, ", ")},
 		{"weight", fmt.Sprintf("%d of %d, the threshold is %d", v.Weight, v.Total, v.Threshold)},
 		{"committee", fmt.Sprintf("epoch %s of network %s, %s", v.Epoch, d.Network, v.CommitteeID)},
+	}
+	if v.Fee != "" {
+		rows = append(rows, [2]string{"fee", v.Fee + " units, paid in addition to the amount"})
 	}
 	for _, parent := range v.Parents {
 		rows = append(rows, [2]string{"relies on", "payment " + parent})
@@ -184,6 +209,6 @@ func (d *qcVerifyDocument) print(w io.Writer) error {
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintln(w, d.Worth)
+	_, err := fmt.Fprintln(w, strings.Join(append(slices.Clone(d.Caveats), d.Worth), "\n"))
 	return err
 }

@@ -41,7 +41,10 @@ func (p payments) whyStep(doc *document.Why, s *document.WhyStep) error {
 	}
 	say(p.out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.name(d.From), p.name(d.To), amount(d.Amount, d.Decimals, d.Symbol),
 		or(d.Stage, "no vote seen"), d.Weight, d.Total, d.Threshold)
-	say(p.out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, dateOf(d.ValidBefore), p.left(doc, d))
+	say(p.out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, dateOf(d.ValidBefore), p.left(doc, d, d.ValidBefore))
+	if s.DeadlineOf != "" {
+		say(p.out, "  deadline %s%s: payment %s expires then\n", deadlineOf(d), p.left(doc, d, d.Deadline), s.DeadlineOf)
+	}
 	for _, parent := range d.Parents {
 		say(p.out, "  relies on payment %s\n", parent)
 	}
@@ -57,13 +60,13 @@ func (p payments) whyStep(doc *document.Why, s *document.WhyStep) error {
 	return t.Flush()
 }
 
-// left says how much of the chain's time a payment has left.
-func (p payments) left(doc *document.Why, d *document.Payment) string {
+// left says how much of the chain's time a payment has left until a limit.
+func (p payments) left(doc *document.Why, d *document.Payment, limit string) string {
 	if doc.FinalizedTime == nil || stageOf(d).Terminal() {
 		return ""
 	}
 	now, err := strconv.ParseInt(*doc.FinalizedTime, 10, 63)
-	until, err2 := strconv.ParseInt(d.ValidBefore, 10, 63)
+	until, err2 := strconv.ParseInt(limit, 10, 63)
 	if err != nil || err2 != nil {
 		return ""
 	}

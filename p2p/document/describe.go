@@ -42,7 +42,7 @@ func (d *Describer) payment(rec *replica.Record, c *fastpay.Committee) Payment {
 	env, id := tx.Envelope(), tx.ID()
 	doc := Payment{
 		Schema: PaymentSchema, TxID: id.Hex(), From: env.Sender.Hex(), To: env.Recipient.Hex(), Asset: env.Asset.Hex(),
-		Amount: env.Amount.Dec(), Seq: strconv.FormatUint(env.Seq, 10), Parents: []string{},
+		Amount: env.Amount.Dec(), Fee: env.Fee.Dec(), Seq: strconv.FormatUint(env.Seq, 10), Parents: []string{},
 		ValidBefore: strconv.FormatUint(env.ValidBefore, 10), Restart: strconv.FormatUint(env.Restart, 10),
 		CommitteeID: env.CommitteeID.Hex(), Raw: hexOf(tx.Encode()), Threshold: c.Quorum(), Total: c.Total(),
 		Votes: []Vote{}, Signers: []string{}, Waiting: []WaitingFor{}, Heads: []Head{},
@@ -63,6 +63,17 @@ func (d *Describer) payment(rec *replica.Record, c *fastpay.Committee) Payment {
 	}
 	doc.Stage = OrNull(string(rec.Stage))
 	doc.Guarantee, doc.Why = guarantee(c, rec.Stage, rec.Evidence)
+	deadline, complete := rec.Deadline, rec.DeadlineComplete
+	if deadline == 0 {
+		deadline, complete = min(env.ValidBefore, d.rules.End(c)), rec.Stage.Terminal() || rec.Stage.Executed()
+	}
+	doc.Deadline, doc.DeadlineComplete = strconv.FormatUint(deadline, 10), complete
+	switch {
+	case rec.Stage == fastpay.StageRejected && rec.QC != nil:
+		doc.Why = fmt.Sprintf("it outlives the epoch of its committee, which ends at chain time %d: no honest validator has voted for it", d.rules.End(c))
+	case rec.Overdue:
+		doc.Guarantee, doc.Why = "none", "its deadline has passed, and no block has executed it"
+	}
 	if e := rec.Evidence; e != nil {
 		doc.StageEvidence = stageEvidence(e)
 		if e.ChainTx != (common.Hash{}) {
@@ -163,6 +174,9 @@ func guarantee(c *fastpay.Committee, stage fastpay.Stage, e *fastpay.StageEviden
 	}
 	switch e.Cause {
 	case fastpay.CauseUnused:
+		if e.Parent != (fastpay.ID{}) {
+			return word, fmt.Sprintf("its deadline has passed: payment %s, which precedes it in its lane, had expired by block %d", e.Parent, e.Block.Number)
+		}
 		return word, fmt.Sprintf("its time to be executed has passed: block %d is not before its valid_before, and its slot was unused until then", e.Block.Number)
 	case fastpay.CauseBeforeParent:
 		return word, fmt.Sprintf("the chain executed it without effect, by transaction %s: payment %s, which it relies on, had not been executed before", e.ChainTx, e.Parent)

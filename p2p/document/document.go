@@ -180,13 +180,19 @@ type Payment struct {
 	Symbol      *string  `json:"symbol"`
 	Decimals    *uint8   `json:"decimals"`
 	Amount      string   `json:"amount"` // token units
+	Fee         string   `json:"fee"`    // token units that the payer pays in addition to the amount
 	Seq         string   `json:"seq"`
 	Parents     []string `json:"parents"`
 	ValidBefore string   `json:"valid_before"`
-	Restart     string   `json:"restart"`
-	Note        *string  `json:"note"` // SHA-256 of the payer's text
-	CommitteeID string   `json:"committee_id"`
-	Raw         string   `json:"raw"` // FastPayTx: what the payer signed, with the signature
+	// Deadline is the chain time before which a block must execute the payment: the earliest expiry among the pending payments
+	// that it depends on and its own, and never after the end of its committee's epoch. Unless DeadlineComplete is set, this
+	// peer does not know all of those payments to be certified, and the true deadline may be earlier.
+	Deadline         string  `json:"deadline"`
+	DeadlineComplete bool    `json:"deadline_complete"`
+	Restart          string  `json:"restart"`
+	Note             *string `json:"note"` // SHA-256 of the payer's text
+	CommitteeID      string  `json:"committee_id"`
+	Raw              string  `json:"raw"` // FastPayTx: what the payer signed, with the signature
 	// Home is the validator through whose node alone the payment settles, with lane
 	// "subblock"; null with lane "payment", where the validators take turns.
 	Home *string `json:"home"`

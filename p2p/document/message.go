@@ -46,6 +46,7 @@ type GossipedPayment struct {
 	Symbol   *string  `json:"symbol"`
 	Decimals *uint8   `json:"decimals"`
 	Amount   string   `json:"amount"` // token units
+	Fee      string   `json:"fee"`    // token units
 	Seq      string   `json:"seq"`
 	Parents  []string `json:"parents"`
 	QCs      int      `json:"qcs"` // of its parents that came along
@@ -152,7 +153,7 @@ func (d *Describer) gossipedPayments(data []byte) *Content {
 		env := p.Tx.Envelope()
 		doc := GossipedPayment{
 			TxID: p.Tx.ID().Hex(), From: env.Sender.Hex(), To: env.Recipient.Hex(), Asset: env.Asset.Hex(), Amount: env.Amount.Dec(),
-			Seq: strconv.FormatUint(env.Seq, 10), Parents: []string{}, QCs: len(p.Parents),
+			Fee: env.Fee.Dec(), Seq: strconv.FormatUint(env.Seq, 10), Parents: []string{}, QCs: len(p.Parents),
 		}
 		for _, parent := range env.Parents {
 			doc.Parents = append(doc.Parents, parent.Hex())

@@ -31,7 +31,8 @@ type NetworkChain struct {
 	BlockTimeSeconds string `json:"block_time_seconds"`
 	Finality         string `json:"finality"`
 	Lane             string `json:"lane"`
-	Vault            string `json:"vault,omitempty"` // the contract that holds the money, with lane "vault"
+	Vault            string `json:"vault,omitempty"`         // the contract that holds the money, with lane "vault"
+	VaultVersion     string `json:"vault_version,omitempty"` // left out if the file names none, which means version 1
 	FIFO             bool   `json:"fifo"`
 }
 
@@ -63,8 +64,11 @@ type NetworkCommittee struct {
 	Start string `json:"start"` // chain seconds
 	End   string `json:"end"`   // chain seconds
 	// GasLimit and TipPerGas are what the committee names for its payments; left out if it names nothing.
-	GasLimit  string          `json:"gas_limit,omitempty"`
-	TipPerGas string          `json:"tip_per_gas,omitempty"` // attodollars
+	GasLimit  string `json:"gas_limit,omitempty"`
+	TipPerGas string `json:"tip_per_gas,omitempty"` // attodollars
+	// Fee and Surcharge are what validators require of a payment, in token units; left out if zero.
+	Fee       string          `json:"fee,omitempty"`
+	Surcharge string          `json:"surcharge,omitempty"`
 	Members   []NetworkMember `json:"member"`
 }
 
@@ -98,6 +102,9 @@ func NetworkOf(f *netfile.File) Network {
 	if f.Chain.Lane == netfile.VaultLane {
 		doc.Chain.Vault = f.Chain.Vault.String()
 	}
+	if f.Chain.VaultVersion != 0 {
+		doc.Chain.VaultVersion = number(f.Chain.VaultVersion)
+	}
 	for _, a := range f.Assets {
 		doc.Assets = append(doc.Assets, NetworkAsset{a.Symbol, a.Address.String(), a.Decimals, a.MinAmount.String()})
 	}
@@ -111,6 +118,12 @@ func NetworkOf(f *netfile.File) Network {
 		}
 		if c.TipPerGas != (netfile.Amount{}) {
 			committee.TipPerGas = c.TipPerGas.String()
+		}
+		if c.Fee != (netfile.Amount{}) {
+			committee.Fee = c.Fee.String()
+		}
+		if c.Surcharge != (netfile.Amount{}) {
+			committee.Surcharge = c.Surcharge.String()
 		}
 		for _, m := range c.Members {
 			committee.Members = append(committee.Members, NetworkMember{

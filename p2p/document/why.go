@@ -46,7 +46,9 @@ type WhyStep struct {
 	Code    *string        `json:"code"`  // what most of the refusing weight says, of refused
 	About   []string       `json:"about"` // the validators that the reason is about
 	// On is the payment that the reason is about: a rival, or that of the next step.
-	On         *string        `json:"on"`
+	On *string `json:"on"`
+	// DeadlineOf is the payment whose expiry is this one's deadline; left out if that is its own valid_before.
+	DeadlineOf string         `json:"deadline_of,omitempty"`
 	Validators []Part         `json:"validators"` // each one's part in the payment, by index
 	Rivals     []RivalPayment `json:"rivals"`     // payments for the same slot, the strongest first
 }
@@ -131,7 +133,11 @@ func (d *Describer) Why(id fastpay.ID, stale bool, of RecordOf) (Why, error) {
 	for _, c := range d.rules.Committees() {
 		members[c.ID()] = d.node.Members(c.ID())
 	}
-	outlook := fastpay.Outlook{Stale: stale, Reached: func(c *fastpay.Committee) []bool { return reachedOf(members[c.ID()]) }}
+	outlook := fastpay.Outlook{
+		Stale:    stale,
+		Reached:  func(c *fastpay.Committee) []bool { return reachedOf(members[c.ID()]) },
+		Unfunded: func(c *fastpay.Committee) []bool { return unfundedOf(members[c.ID()]) },
+	}
 	var steps []fastpay.Step
 	var finalized fastpay.Block
 	var evidence []*fastpay.Evidence
@@ -183,6 +189,9 @@ func (d *Describer) whyStep(s *fastpay.Step, rec *replica.Record, known bool, me
 	}
 	if s.On != (fastpay.ID{}) {
 		doc.On = new(s.On.Hex())
+	}
+	if s.Case.DeadlineOf != (fastpay.ID{}) {
+		doc.DeadlineOf = s.Case.DeadlineOf.Hex()
 	}
 	for _, m := range members[c.ID()] {
 		doc.Validators = append(doc.Validators, d.part(&m, rec, c, payment.Heads))
@@ -254,6 +263,15 @@ func reachedOf(members []p2p.MemberInfo) []bool {
 	out := make([]bool, len(members))
 	for i := range members {
 		out[i] = members[i].Reached()
+	}
+	return out
+}
+
+// unfundedOf reports which of a committee's members cannot pay the chain's fees, by signer index.
+func unfundedOf(members []p2p.MemberInfo) []bool {
+	out := make([]bool, len(members))
+	for i := range members {
+		out[i] = slices.Contains(members[i].Lacks, p2p.LackFees)
 	}
 	return out
 }

@@ -31,8 +31,8 @@ func (p *Peer) watch(r Role) {
 	}{
 		{"chain", w.chain}, {"backup", w.backup}, {"finality", w.finality}, {"history", w.history}, {"fork", w.fork}, {"clock", w.clock},
 		{"block-time", w.pace},
-		{"term", w.term}, {"committee", w.committee}, {"quorum", w.quorum}, {"settling", w.settling}, {"gossip", w.gossip},
-		{"store", w.store}, {"space", w.space},
+		{"term", w.term}, {"committee", w.committee}, {"quorum", w.quorum}, {"settling", w.settling}, {"unsettled", w.unsettled},
+		{"gossip", w.gossip}, {"store", w.store}, {"space", w.space},
 	} {
 		p.Health.Register(c.name, c.judge)
 	}
@@ -203,6 +203,11 @@ func (w *watched) quorum(health.Severity) health.Finding {
 func (w *watched) settling(health.Severity) health.Finding {
 	_, members := w.members()
 	return health.Settling(members)
+}
+
+// unsettled judges the age of the oldest certified payment that no block has executed.
+func (w *watched) unsettled(health.Severity) health.Finding {
+	return health.Unsettled(w.role.Replica().Backlog(), w.blockTime())
 }
 
 // backing judges whether the vault could pay out what it owes. Nobody votes for payments in a token of which it could not.

@@ -29,7 +29,8 @@ type storedOutcome struct {
 	Attempted, Outflow  common.Hash
 	Transfers           []storedTransfer
 	Plain               uint64
-	Refused             *storedRefusal `rlp:"optional"` // nil for nearly all
+	Refused             *storedRefusal `rlp:"optional,nil"` // nil for nearly all
+	VaultFee            uint256.Int    `rlp:"optional"`
 }
 
 // storedRefusal is what few outcomes have.
@@ -64,7 +65,7 @@ func (s outcomes) Last(l tx76.Lane) (*tx76.Outcome, error) {
 	o := &tx76.Outcome{
 		Sender: l.Owner, NonceKey: l.NonceKey, Nonce: stored.Nonce, TxHash: stored.TxHash,
 		BlockHash: stored.BlockHash, BlockNumber: stored.Number, BlockTime: stored.Time, TxIndex: stored.Index,
-		Success: stored.Success, Attempted: stored.Attempted, Outflow: stored.Outflow, Plain: int(stored.Plain),
+		Success: stored.Success, Attempted: stored.Attempted, Outflow: stored.Outflow, Plain: int(stored.Plain), VaultFee: stored.VaultFee,
 	}
 	for _, t := range stored.Transfers {
 		o.Transfers = append(o.Transfers, tx76.MemoTransfer{Token: t.Token, From: l.Owner, To: t.To, Amount: t.Amount, Memo: t.Memo})
@@ -96,7 +97,7 @@ func (s outcomes) Keep(all []tx76.Outcome) error {
 		latest[lane] = o.Nonce
 		stored := storedOutcome{
 			Nonce: o.Nonce, TxHash: o.TxHash, BlockHash: o.BlockHash, Number: o.BlockNumber, Time: o.BlockTime, Index: o.TxIndex,
-			Success: o.Success, Attempted: o.Attempted, Outflow: o.Outflow, Plain: uint64(o.Plain),
+			Success: o.Success, Attempted: o.Attempted, Outflow: o.Outflow, Plain: uint64(o.Plain), VaultFee: o.VaultFee,
 		}
 		for _, t := range o.Transfers {
 			stored.Transfers = append(stored.Transfers, storedTransfer{t.Token, t.To, t.Amount, t.Memo})

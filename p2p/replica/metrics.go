@@ -23,6 +23,7 @@ type metrics struct {
 	dropped    *prometheus.CounterVec
 	conflicts  prometheus.Counter
 	payments   prometheus.Gauge
+	expired    prometheus.Counter
 
 	// What each payment counts is looked up once.
 	stages map[fastpay.Stage]prometheus.Counter
@@ -80,13 +81,16 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		payments: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_board_payments", Help: "Payments held.",
 		}),
+		expired: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "allegro_certified_expired_total", Help: "Certified payments that expired without being executed.",
+		}),
 	}
 	m.stages = map[fastpay.Stage]prometheus.Counter{fastpay.StageUnknown: prometheus.NewCounter(prometheus.CounterOpts{Name: "allegro_tx_no_stage_total"})} // shown to nobody
 	for _, s := range fastpay.Stages() {
 		m.stages[s] = m.stage.WithLabelValues(string(s)) // 0 is told: else the first payment that is stuck or lost would be no growth
 	}
 	if reg != nil {
-		reg.MustRegister(m.stage, m.votes, m.qcFormed, m.qcLatency, m.lead, m.depth, m.recovered, m.fetches, m.turnedAway, m.evidence, m.dropped, m.conflicts, m.payments)
+		reg.MustRegister(m.stage, m.votes, m.qcFormed, m.qcLatency, m.lead, m.depth, m.recovered, m.fetches, m.turnedAway, m.evidence, m.dropped, m.conflicts, m.payments, m.expired)
 	}
 	return m
 }

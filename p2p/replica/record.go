@@ -23,6 +23,12 @@ type Record struct {
 	Evidence     *fastpay.StageEvidence // what of the chain the stage rests on; nil until it has said something
 	Rejects      map[int]fastpay.Reject // claims of members, by signer
 	Timeline     Timeline
+	// Deadline and DeadlineComplete are the results of [fastpay.Board.Deadline]. They are zero once the payment is executed or
+	// in a terminal stage.
+	Deadline         uint64
+	DeadlineComplete bool
+	// Overdue is set if a finalized block has reached the deadline and the payment is known not to be executed.
+	Overdue bool
 }
 
 // CameToNothing reports whether the payment has moved no money and never will.
@@ -69,6 +75,10 @@ func recordOf(b *fastpay.Board, id fastpay.ID) (Record, bool) {
 		Certificates: b.Certificates(id), Rejects: maps.Clone(b.Rejects(id)),
 	}
 	rec.QC, _ = b.QC(id)
+	if !rec.Stage.Terminal() && !rec.Stage.Executed() {
+		rec.Deadline, rec.DeadlineComplete = b.Deadline(id)
+		rec.Overdue = rec.DeadlineComplete && !rec.Unread && b.Finalized().Time >= rec.Deadline
+	}
 	if o, used := b.Outcome(id); used {
 		rec.Outcome = &o
 	}

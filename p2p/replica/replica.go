@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"container/list"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -94,6 +95,7 @@ type Replica struct {
 	board    *fastpay.Board
 	promises []*fastpay.Promise // of earlier runs, until their owner takes them
 	awaiting []fastpay.Item     // QC formed, next height not seen
+	backlog  backlog
 	blocks   []BlockSeen
 	changed  chan struct{} // closed at the next change
 	waiters  map[fastpay.ID][]*waiter
@@ -126,6 +128,7 @@ func New(cfg Config) (*Replica, error) {
 		board:   fastpay.NewBoard(cfg.Rules, cfg.Limits),
 		changed: make(chan struct{}),
 		waiters: make(map[fastpay.ID][]*waiter),
+		backlog: backlog{byID: make(map[fastpay.ID]*list.Element)},
 		wanted:  newWants(),
 		forks:   forks{raised: make(map[headKey]uint64)},
 		full:    make(map[p2p.PeerID]*hearing),
@@ -135,6 +138,9 @@ func New(cfg Config) (*Replica, error) {
 		hurried: make(chan struct{}, 1),
 		unsaved: make(chan struct{}, 1),
 		lacks:   make(chan fastpay.ID, maxLacks),
+	}
+	if cfg.Registerer != nil {
+		defer r.registerBacklog(cfg.Registerer) // a scrape reads the Board, so it has to be restored first
 	}
 	if cfg.Store == nil {
 		r.fresh = true
@@ -157,7 +163,7 @@ func New(cfg Config) (*Replica, error) {
 		if i.Final() {
 			i.SetNote(earlier)
 		} else {
-			r.trailOf(i)
+			r.trackBacklog(i.Tx(), r.trailOf(i).stage, r.began)
 		}
 	})
 	r.board.TakeProven()
@@ -238,6 +244,10 @@ func (r *Replica) commit(before uint64) error {
 	now := r.cfg.Now()
 	r.verbose = logger.Level() <= zapcore.DebugLevel
 	r.board.Changes(before, func(i fastpay.Item) { r.observe(i, now) })
+	for i := range gone { // a payment can be executed and evicted in one change
+		stage, _ := gone[i].Stage()
+		r.trackBacklog(gone[i].Tx(), stage, now)
+	}
 	for _, e := range proven {
 		r.metrics.convicted(e)
 		if r.cfg.OnEvidence != nil {

@@ -184,6 +184,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		}
 	}
 	stage := i.Stage()
+	r.trackBacklog(i.Tx(), stage, now)
 	if stage == t.stage {
 		return
 	}

@@ -1,0 +1,93 @@
+package replica
+
+import (
+	"container/list"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// backlog lists the certified payments that no block has executed. The Board never evicts those, so it bounds the list.
+type backlog struct {
+	waiting  list.List // of *waiting, the oldest first
+	byID     map[fastpay.ID]*list.Element
+	progress time.Time // when a block last executed one of them
+}
+
+// waiting is a payment in the backlog.
+type waiting struct {
+	tx    *fastpay.Tx
+	since time.Time
+}
+
+// maxSkipped bounds the payments that one call of [Replica.Backlog] passes over.
+const maxSkipped = 256
+
+// trackBacklog adds a payment to the backlog or removes it, according to its stage. The caller holds mu.
+func (r *Replica) trackBacklog(tx *fastpay.Tx, stage fastpay.Stage, now time.Time) {
+	waits := stage == fastpay.StageCertified || stage == fastpay.StageQueuedOnchain
+	switch entry := r.backlog.byID[tx.ID()]; {
+	case waits && entry == nil:
+		r.backlog.byID[tx.ID()] = r.backlog.waiting.PushBack(&waiting{tx, now})
+	case !waits && entry != nil:
+		w := r.backlog.waiting.Remove(entry).(*waiting)
+		delete(r.backlog.byID, tx.ID())
+		if stage.Executed() {
+			r.backlog.progress = now
+		}
+		// A peer that starts or catches up also receives QCs that expired long ago.
+		if stage == fastpay.StageExpired && chainTime(tx.Envelope().ValidBefore).After(w.since) {
+			r.metrics.expired.Inc()
+			logger.Errorw("a certified payment has expired", "tx", tx.ID(), "payee", tx.Recipient())
+		}
+	}
+}
+
+// Backlog describes the certified payments that no block has executed. Its cost does not depend on their number.
+//
+// A payment ages only up to the time of the newest block, so a peer whose chain node is behind does not count payments that
+// later blocks may have executed. For the same reason a payment does not age before the node has reported on its lane.
+func (r *Replica) Backlog() health.Backlog {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now, latest := r.cfg.Now(), chainTime(r.board.Latest().Time)
+	ageOf := func(since time.Time) time.Duration { return max(min(now.Sub(since), latest.Sub(since)), 0) }
+	queue := &r.backlog.waiting
+	var out health.Backlog
+	for range min(queue.Len(), maxSkipped) {
+		w := queue.Front().Value.(*waiting)
+		id := w.tx.ID()
+		if stage := r.board.Stage(id); stage.Terminal() { // the end of an epoch is no change of the Board
+			r.trackBacklog(w.tx, stage, now)
+			continue
+		}
+		if r.board.Unread(id) {
+			w.since = now
+			queue.MoveToBack(queue.Front())
+			continue
+		}
+		deadline, _ := r.board.Deadline(id)
+		out.Oldest, out.Age, out.Left = id.Hex(), ageOf(w.since), chainTime(deadline).Sub(latest)
+		out.Stalled = min(out.Age, ageOf(r.backlog.progress))
+		break
+	}
+	out.Payments = queue.Len()
+	return out
+}
+
+// chainTime converts chain seconds to a time.
+func chainTime(seconds uint64) time.Time { return time.Unix(int64(min(seconds, 1<<40)), 0) }
+
+// registerBacklog registers the gauges of the backlog.
+func (r *Replica) registerBacklog(reg prometheus.Registerer) {
+	reg.MustRegister(
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "allegro_unsettled_payments", Help: "Certified payments that no block has executed.",
+		}, func() float64 { return float64(r.Backlog().Payments) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "allegro_unsettled_age_seconds", Help: "Age of the oldest certified payment that no block has executed; 0 if there is none.",
+		}, func() float64 { return r.Backlog().Age.Seconds() }),
+	)
+}
