@@ -44,6 +44,7 @@ func TestDiagnoseFindsTheReason(t *testing.T) {
 	stage := func(s Stage) func(*Case) { return func(c *Case) { c.Stage = s } }
 	stale := func(c *Case) { c.Stale = true }
 	home := func(signer int) func(*Case) { return func(c *Case) { c.Home = signer } }
+	unfunded := func(c *Case) { c.Unfunded = []bool{true, true, true, false} }
 	late := func(c *Case) { c.Finalized = c.ValidBefore }
 
 	cases := []struct {
@@ -82,6 +83,12 @@ func TestDiagnoseFindsTheReason(t *testing.T) {
 		{"certified, the predecessor is pending", []func(*Case){stage(StageCertified), on(Dependency{ID: id(1), Held: true, Stage: StageQueuedOnchain, Certified: true})}, Diagnosis{Reason: ReasonPredecessor, On: id(1)}},
 		{"certified, the parent is pending", []func(*Case){stage(StageCertified), on(Dependency{ID: id(1), Parent: true, Held: true, Stage: StageCertified, Certified: true})}, Diagnosis{Reason: ReasonParent, On: id(1)}},
 		{"certified, the parent is dead", []func(*Case){stage(StageCertified), on(Dependency{ID: id(1), Parent: true, Held: true, Stage: StageFailed})}, Diagnosis{Reason: ReasonSettling}},
+		{"certified, the predecessor has expired", []func(*Case){stage(StageCertified), on(Dependency{ID: id(1), Held: true, Stage: StageExpired, Certified: true})}, Diagnosis{Reason: ReasonPredecessor, On: id(1)}},
+		{"certified, the closure is incomplete", []func(*Case){stage(StageCertified), func(c *Case) { c.Incomplete = true }}, Diagnosis{Reason: ReasonClosure}},
+		{"certified, one sponsor can pay", []func(*Case){stage(StageCertified), unfunded}, Diagnosis{Reason: ReasonSettling}},
+		{"certified, that validator is away", []func(*Case){stage(StageCertified), unfunded, away(3)}, Diagnosis{Reason: ReasonUnfunded, Members: []int{0, 1, 2}}},
+		{"certified, the home cannot pay", []func(*Case){stage(StageCertified), unfunded, home(1)}, Diagnosis{Reason: ReasonUnfunded, Members: []int{1}}},
+		{"it outlives its epoch", []func(*Case){stage(StageRejected), func(c *Case) { c.Outlives = true }}, Diagnosis{Reason: ReasonEpoch}},
 		{"certified and overdue", []func(*Case){stage(StageCertified), late}, Diagnosis{Reason: ReasonOverdue}},
 		{"certified, no blocks", []func(*Case){stage(StageCertified), stale, late}, Diagnosis{Reason: ReasonStale}},
 		{"included", []func(*Case){stage(StageIncluded)}, Diagnosis{Reason: ReasonIncluded}},

@@ -122,6 +122,9 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 		{"home", stepOf(fastpay.ReasonHome, later, about("edgar")), "settles only through the node of one validator, and edgar is not reached", "Start edgar", "allegro tx show 0x1d --wait included --home h"},
 		{"stale", stepOf(fastpay.ReasonStale, later), "shows no new blocks", "chain.rpc", "allegro doctor --home h"},
 		{"settling", stepOf(fastpay.ReasonSettling, later), "on its way to the chain: dave is to hand it", "Wait for a block", "allegro tx show 0x1d --wait included --home h"},
+		{"closure", stepOf(fastpay.ReasonClosure, later), "its closure is incomplete", "may be earlier than 2030-03-17T18:46:40Z", "allegro doctor --home h"},
+		{"unfunded", stepOf(fastpay.ReasonUnfunded, later, about("dave", "edgar")), "can pay the chain's fees: dave, edgar", "settles it automatically", "allegro committee show --home h"},
+		{"epoch", stepOf(fastpay.ReasonEpoch, fastpay.StageRejected), "beyond the end of their committee's epoch", "Deliver nothing", "allegro committee show --home h"},
 		{"included", stepOf(fastpay.ReasonIncluded, fastpay.StageIncluded, included), "block 9", "finality", "allegro tx show 0x1d --wait finalized --home h"},
 		{"finalized", stepOf(fastpay.ReasonFinalized, fastpay.StageFinalized, included), "finalized block 9", "Nothing", ""},
 		{"ended", stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseBeforeParent)), "not executed before, as block 7 shows: payment 0x0fa7", "still yours", "allegro pay"},
@@ -140,6 +143,8 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 		fastpay.WrongCommittee: "not in office", fastpay.Expired: "any more", fastpay.NonceSeqTooLow: "any more", fastpay.NonceSeqTooHigh: "lack payments",
 		fastpay.Equivocation: "promised to another payment", fastpay.InsufficientFunds: "can spend 4.00 pathUSD at block 8", fastpay.MissingParentQC: "no QC",
 		fastpay.InvalidParentQC: "never fund", fastpay.ReceivePolicy: "to take your money", fastpay.TemporaryUnavailable: "passes", "MOON": "operators",
+		fastpay.FeeTooLow: "cannot be raised", fastpay.SponsorUnfunded: "fund the sponsor accounts", fastpay.BudgetExhausted: "hourly gas budget",
+		fastpay.PayerLimit: "sponsored_per_payer_per_hour", fastpay.SettlementBacklog: "backlog",
 	} {
 		rows = append(rows, row{string(code), stepOf(fastpay.ReasonRefused, voted, refusing(code, "3 units at block 8")),
 			"edgar refuses it with " + string(code) + ": 3 units at block 8", next, "allegro "})
@@ -233,5 +238,42 @@ func TestAPaymentWithANoteIsPaidAgainWithIt(t *testing.T) {
 	got := adviceOn(true, document.Why{Steps: []document.WhyStep{stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseBeforeParent), noted)}})
 	if !strings.Contains(got.next, "pay again, with the --note or the payment request") || got.command != "" {
 		t.Errorf("next %q, command %q", got.next, got.command)
+	}
+}
+
+func TestAdviceNamesTheObstacleOfACertifiedPayment(t *testing.T) {
+	secured := func(deadline string, complete bool) document.WhyStep {
+		s := stepOf(fastpay.ReasonPredecessor, fastpay.StageCertified)
+		s.TxID, s.Payment.TxID, s.Payment.Guarantee = "0x2e", "0x2e", "secured"
+		s.Payment.Deadline, s.Payment.DeadlineComplete = deadline, complete
+		if deadline != s.Payment.ValidBefore {
+			s.DeadlineOf = "0x1d"
+		}
+		return s
+	}
+	late := stepOf(fastpay.ReasonSettling, fastpay.StageCertified)
+	late.Payment.HeightAtQC = new("5")
+	for name, c := range map[string]struct {
+		steps         []document.WhyStep
+		because, next string
+	}{
+		"a predecessor expires sooner": {
+			[]document.WhyStep{secured("1900000060", true), stepOf(fastpay.ReasonSettling, fastpay.StageCertified)},
+			"its deadline is 2030-03-17T17:47:40Z, when payment 0x1d expires", "without the validators, before 2030-03-17T17:47:40Z: allegro qc get 0x2e",
+		},
+		"a predecessor has expired": {
+			[]document.WhyStep{secured("1900000060", true), stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused))},
+			"it cannot be executed, since it depends on payment 0x1d: it is EXPIRED", "Deliver nothing",
+		},
+		"a predecessor is unknown": {
+			[]document.WhyStep{secured("1900003600", false), {TxID: "0x1d", Reason: fastpay.ReasonUnknown}},
+			"its closure is incomplete, so this peer cannot settle it; it depends on payment 0x1d: this peer does not have it", "Find out",
+		},
+		"blocks pass": {[]document.WhyStep{late}, "none of the 45 blocks since then has executed it", "allegro why in their homes"},
+	} {
+		got := adviceOn(true, document.Why{Steps: c.steps, FinalizedHeight: new("50")})
+		if !strings.Contains(got.because, c.because) || !strings.Contains(got.next, c.next) {
+			t.Errorf("%s: because %q\nnext %q\nwant %q, %q", name, got.because, got.next, c.because, c.next)
+		}
 	}
 }
