@@ -23,6 +23,7 @@ import (
 // the first payment. The development account pays the fees of all that, so that balances are exact.
 
 const (
+	vaultGas   = 29_000_000 // creates the contract, for which anvil charges more than twice as much as Tempo
 	depositGas = 2_000_000
 	// vaultGrace is what a busy machine may take beside the blocks: the contract is most of one.
 	vaultGrace = 30 * time.Second
@@ -115,8 +116,8 @@ func vaultSteps(f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][
 	if err != nil {
 		return nil, err
 	}
-	to, input, gas := vaultlist.Creation(rules.Committees()[0], rules.MaxLife())
-	made, err := sponsoredByFaucet(f, maker, 0, gas, tx76.Call{To: to, Input: input})
+	to, input, _ := vaultlist.Creation(rules.Committees()[0], rules.MaxLife())
+	made, err := sponsoredByFaucet(f, maker, 0, vaultGas, tx76.Call{To: to, Input: input})
 	if err != nil {
 		return nil, err
 	}
