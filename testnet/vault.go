@@ -23,7 +23,6 @@ import (
 // the first payment. The development account pays the fees of all that, so that balances are exact.
 
 const (
-	vaultGas   = 29_000_000 // creates the contract, for which anvil charges more than twice as much as Tempo
 	depositGas = 2_000_000
 	// vaultGrace is what a busy machine may take beside the blocks: the contract is most of one.
 	vaultGrace = 30 * time.Second
@@ -81,7 +80,7 @@ func VaultMember(vote ed25519.PrivateKey) (netfile.Key, error) {
 // OpenVault creates the vault of a network, deposits the holders' money, and returns when that is final at every node. It
 // does so once, however often it is called. maker sends the creation; for version 1 it must not have created a contract.
 func (n *Nodes) OpenVault(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) error {
-	steps, err := vaultSteps(f, maker, holders)
+	steps, err := n.vaultSteps(ctx, f, maker, holders)
 	if err != nil {
 		return err
 	}
@@ -111,13 +110,17 @@ func (n *Nodes) execute(ctx context.Context, f *netfile.File, steps [][]funding)
 }
 
 // vaultSteps are the transactions that open a vault: those of a step want the blocks of the one before.
-func vaultSteps(f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][]funding, error) {
+func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][]funding, error) {
 	rules, err := f.Rules()
 	if err != nil {
 		return nil, err
 	}
-	to, input, _ := vaultlist.Creation(rules.Committees()[0], rules.MaxLife())
-	made, err := sponsoredByFaucet(f, maker, 0, vaultGas, tx76.Call{To: to, Input: input})
+	to, input, gas := vaultlist.Creation(rules.Committees()[0], rules.MaxLife())
+	creation := tx76.Call{To: to, Input: input}
+	if gas, err = n.nodes[0].GasLimit(ctx, faucet, creation, gas); err != nil {
+		return nil, err
+	}
+	made, err := sponsoredByFaucet(f, maker, 0, gas, creation)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +174,7 @@ func (n *Network) openVault(ctx context.Context, finalityLag uint64) error {
 	node := n.Chain.Dial(tempo.Options{Now: n.cfg.Now})
 	nodes := &Nodes{ChainID: n.file.Chain.ID, nodes: []*tempo.Chain{node}, hosts: []string{"the embedded chain"}}
 	defer nodes.Close()
-	steps, err := vaultSteps(n.file, n.cfg.vaultMaker(), n.vaultHolders())
+	steps, err := nodes.vaultSteps(ctx, n.file, n.cfg.vaultMaker(), n.vaultHolders())
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// Upper bounds for the gas of a vault's creation.
+// Upper bounds for the gas of a vault's creation on Tempo.
 const (
 	gasCreate     = 1_600_000 // the creation, the new account, two storage slots and the sender's first transaction
 	gasCreateByte = 1_000     // for each byte of runtime code
@@ -21,7 +21,7 @@ func Address(first *fastpay.Committee, delay uint64) common.Address {
 
 // Creation returns the recipient, the calldata and the gas limit of the call that creates the vault of a network's first
 // committee. Anybody can make it for version 2. For version 1 the recipient is nil, and the call must be the first
-// contract creation of the account from which the vault's address was derived.
+// contract creation of the account from which the vault's address was derived. The gas limit is for Tempo's prices.
 func Creation(first *fastpay.Committee, delay uint64) (to *common.Address, input []byte, gas uint64) {
 	version, members := VersionOf(first), uint64(first.Len())
 	if version == vault.V1 {
