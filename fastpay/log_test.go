@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/holiman/uint256"
+
+	"github.com/allegro-p2p/allegro/internal/suite"
 )
 
 // sameBoard checks that two boards say the same of everything that is final or was never
@@ -46,7 +48,7 @@ func TestBoardComesBackFromItsLog(t *testing.T) {
 	cfg := historyConfigs["foreign transactions"]
 	cfg.signed = true
 	n := newNetwork(t, cfg.weights...)
-	for seed := range uint64(6) {
+	for seed := range suite.Seeds(6) {
 		h := newHistory(t, n, cfg, seed, newCoverage())
 		h.watcher.KeepLog()
 		var log, dumped []byte

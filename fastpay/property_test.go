@@ -2,13 +2,8 @@ package fastpay
 
 import (
 	"errors"
-	"flag"
-	"maps"
-	"slices"
 	"testing"
 )
-
-var histories = flag.Int("histories", 100, "random histories per configuration of the property tests")
 
 // historyConfigs are the networks of the property tests.
 var historyConfigs = map[string]historyConfig{
@@ -19,57 +14,6 @@ var historyConfigs = map[string]historyConfig{
 	"foreign transactions":     {weights: equalWeights(4), byzantine: 1, foreign: true, steps: 160},
 	"with fees":                {weights: equalWeights(4), byzantine: 1, fees: feesOf(1, 1), steps: 160},
 	"all votes signed":         {weights: equalWeights(4), byzantine: 1, signed: true, steps: 100},
-}
-
-// historyEvents must happen in the histories for them to show anything.
-var historyEvents = []string{
-	"certified", "certified restarts", "certified above a restart", "certified on a pending prefix", "certified on a pending credit",
-	"several pending parents", "chains of credits", "cycles of credits", "counted parents included", "votes from different heights",
-	"certified although votes were split", "executed", "expired", "failed", "reverts", "foreign outflow", "foreign transaction in a lane",
-	"executed without a QC", "accounts unharmed beside foreign traffic", "members convicted", "payers convicted", "members restarted", "twins compared",
-	"refused by the payee",
-}
-
-// I1, I2, I3, I4 and I10, and that no certified payment fails if those it
-// stands on are executed first: whatever members learn, and when.
-func TestInvariantsHoldInRandomHistories(t *testing.T) {
-	t.Parallel()
-	seen, ran := newCoverage(), 0
-	for name, cfg := range historyConfigs {
-		t.Run(name, func(t *testing.T) {
-			ran++
-			n := newNetwork(t, cfg.weights...)
-			if !cfg.fees.IsZero() {
-				n.charging(t, cfg.fees)
-			}
-			runs := *histories
-			if cfg.signed {
-				runs = max(1, runs/15)
-			}
-			for seed := range uint64(runs) {
-				if err := newHistory(t, n, cfg, seed, seen).run(); err != nil {
-					t.Fatalf("history %d: %v", seed, err)
-				}
-			}
-		})
-	}
-	if ran < len(historyConfigs) {
-		return // some were not asked for: the coverage says nothing
-	}
-	for _, code := range ledgerCodes() {
-		t.Logf("%6d %s", seen.codes[code], code)
-		if seen.codes[code] == 0 {
-			t.Errorf("vacuous: no member answered %s", code)
-		}
-	}
-	for _, event := range slices.Sorted(maps.Keys(seen.events)) {
-		t.Logf("%6d %s", seen.events[event], event)
-	}
-	for _, event := range historyEvents {
-		if seen.events[event] == 0 {
-			t.Errorf("vacuous: no %s", event)
-		}
-	}
 }
 
 // What a Board keeps up to date with each change, digests and buckets for one, is

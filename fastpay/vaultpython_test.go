@@ -1,3 +1,5 @@
+//go:build e2e
+
 package fastpay
 
 import (
@@ -13,10 +15,7 @@ func TestVaultVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 	t.Parallel()
 	python, err := exec.LookPath("python3")
 	if err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatal("python3 is not in PATH, and CI must check the vectors")
-		}
-		t.Skip("SKIPPED: python3 is not in PATH; the vectors of vaults are not checked independently")
+		t.Fatalf("%v: install Python 3", err)
 	}
 	run := func(file string) (string, error) {
 		out, err := exec.Command(python, "testdata/check_vectors.py", file).CombinedOutput()

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/allegro-p2p/allegro/internal/suite"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
@@ -693,7 +694,7 @@ func TestFollowerHandlerFails(t *testing.T) {
 // Whatever a node does that keeps finality, a consumer of the updates ends up
 // with exactly the node's chain.
 func TestFollowerLosesNothing(t *testing.T) {
-	for seed := range uint64(16) {
+	for seed := range suite.Seeds(16) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 7))

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/allegro-p2p/allegro/internal/suite"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
@@ -71,7 +72,7 @@ func (r *reader) apply(u Update) error {
 // that keeps finality, while others pay each other.
 func TestWhoReadsOnceIsToldTheRest(t *testing.T) {
 	for _, holds := range []func(tx76.Lane) bool{nil, func(tx76.Lane) bool { return false }} {
-		for seed := range uint64(8) {
+		for seed := range suite.Seeds(8) {
 			t.Run(fmt.Sprint("payments held ", holds == nil, " seed ", seed), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					random := rand.New(rand.NewPCG(seed, 6))

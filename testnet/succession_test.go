@@ -20,18 +20,6 @@ func brief(cfg *testnet.Config) {
 	}
 }
 
-// propose has a validator propose a successor of the last committee with other members. New vote keys have proofs.
-func (v *virtual) propose(t *testing.T, by string, start uint64, change func([]netfile.Member) []netfile.Member, proofs map[netfile.Key][]byte) *fastpay.Proposal {
-	t.Helper()
-	member := v.Peer(by).Validator
-	all := member.Successions().Network().AllCommittees()
-	next := all[len(all)-1]
-	next.Epoch, next.Start, next.End, next.Members = next.Epoch+1, start, start+1<<30, change(next.Members)
-	p, err := member.Propose(t.Context(), next, proofs)
-	require.NoError(t, err)
-	return p
-}
-
 // approve has the operators of validators stand by a proposal.
 func (*virtual) approve(t *testing.T, ctx context.Context, p *fastpay.Proposal, by []*testnet.Peer) {
 	t.Helper()
@@ -41,29 +29,4 @@ func (*virtual) approve(t *testing.T, ctx context.Context, p *fastpay.Proposal, 
 		_, err = peer.Validator.Approve(ctx, p.Hash())
 		require.NoError(t, err)
 	}
-}
-
-// TestAnotherCommitteeTakesOverWhilePeoplePay: a member leaves, nothing is restarted, no payment fails, and none
-// waits for longer than the seam.
-func TestAnotherCommitteeTakesOverWhilePeoplePay(t *testing.T) {
-	t.Parallel()
-	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 70, brief)
-		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
-		alice, bob := v.Peer("alice"), v.Peer("bob")
-		start := uint64(time.Now().Unix()) + 45
-		p := v.propose(t, "dave", start, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
-		v.approve(t, ctx, p, v.validators()[:3])
-		var last fastpay.ID
-		for time.Now().Unix() < int64(start)+10 {
-			began := time.Now()
-			last = payCents(t, ctx, alice, bob, 1)
-			require.Less(t, time.Since(began), 20*time.Second)
-			time.Sleep(time.Second)
-		}
-		qc, err := bob.Client.QC(last)
-		require.NoError(t, err)
-		require.Equal(t, p.Committee().ID(), qc.Committee().ID())
-	})
 }

@@ -3,7 +3,6 @@ package testnet_test
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
@@ -15,51 +14,6 @@ import (
 func takingBack(cfg *testnet.Config) {
 	inVault(cfg)
 	cfg.TakeBack = true
-}
-
-// Each scene costs Alice her account. She goes on with a new one, also after a scene that broke off behind her exit, and the
-// balances are those of the first scene each time.
-func TestTakeBackCanBePlayedAgain(t *testing.T) {
-	t.Parallel()
-	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, takingBack)
-		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
-		short, breakOff := context.WithCancel(ctx)
-		defer breakOff()
-		res, err := v.Replay(short, func(e testnet.Event) {
-			if e.Kind == testnet.EventTakeBack {
-				breakOff()
-			}
-		})
-		require.NoError(t, err)
-		require.Equal(t, testnet.Failed, res.Verdict)
-		for range 3 {
-			res, err := v.Replay(ctx, func(testnet.Event) {})
-			require.NoError(t, err)
-			require.Equal(t, testnet.Pass, res.Verdict, res.Reason)
-			require.Len(t, res.Attempts, 4)
-			for i, want := range []string{"it reverted", "it pays out what is left", "the vault skipped it", "EQUIVOCATION"} {
-				require.Contains(t, res.Attempts[i].Became, want)
-				require.True(t, res.Attempts[i].Ahead, want)
-			}
-			require.NoError(t, v.RenewPayer(ctx))
-			for i, a := range testnet.DemoAccounts(v.Network) {
-				account, _, err := v.Peer("carol").Account(ctx, common.HexToAddress(a.Address))
-				require.NoError(t, err)
-				require.Equal(t, []uint64{5, 5, 15}[i]*testnet.Dollar, account.Balance.Uint64(), a.Name)
-				require.False(t, account.Exiting, a.Name)
-			}
-		}
-		alices := v.Peer("alice").Client.Accounts()
-		require.Len(t, alices, 5)
-		for _, former := range alices[:4] {
-			account, _, err := v.Peer("carol").Account(ctx, former)
-			require.NoError(t, err)
-			require.True(t, account.Exiting)
-			require.EqualValues(t, 5*testnet.Dollar, account.Balance.Uint64())
-		}
-	})
 }
 
 // A payment that needs no other one is settled when Alice hands it in, and the scene says so. She has nothing left here.
@@ -78,30 +32,6 @@ func TestTakeBackTellsWhatTheVaultDid(t *testing.T) {
 		require.Contains(t, res.Attempts[2].Became, "the vault settled it")
 		require.NoError(t, v.RenewPayer(ctx))
 	})
-}
-
-// The lists wait for a slow Alice, also for so many blocks that they offer more than she does, but not for ever.
-func TestListsWaitForTheTakeBack(t *testing.T) {
-	t.Parallel()
-	for delay, ahead := range map[time.Duration]bool{2 * time.Second: true, 12 * time.Second: true, 30 * time.Second: false} {
-		inBubble(t, func(t *testing.T, ctx context.Context) {
-			v := startVirtual(t, 1, func(cfg *testnet.Config) { takingBack(cfg); cfg.BlockTime = time.Second })
-			defer v.close(t)
-			require.NoError(t, v.WaitReady(ctx))
-			res, err := v.Play(ctx, func(e testnet.Event) {
-				if e.Kind == testnet.EventVerified {
-					time.Sleep(delay)
-				}
-			})
-			require.NoError(t, err)
-			require.Equal(t, testnet.Pass, res.Verdict, res.Reason)
-			require.Len(t, res.Attempts, 4)
-			for _, a := range res.Attempts {
-				require.Equal(t, ahead, a.Ahead, "%s after %s", a.How, delay)
-				require.Greater(t, a.Included, res.Edge+1, "blocks do not wait")
-			}
-		})
-	}
 }
 
 // Alice's wallet knows the second payment of the scene as hers. It takes any other one for a rival's.

@@ -14,7 +14,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
-	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
@@ -36,13 +35,6 @@ func (h *hand) signFree(t *testing.T, env fastpay.Envelope) *fastpay.Tx {
 	return h.sign(t, env)
 }
 
-// forger votes as it should, and signs other lists than it is asked to.
-type forger struct{ *validator.KeySigner }
-
-func (f forger) SignList(ctx context.Context, c *fastpay.Committee, list []fastpay.ID) ([64]byte, error) {
-	return f.KeySigner.SignList(ctx, c, append([]fastpay.ID{{1}}, list...))
-}
-
 // editValidators adds to what a test network does to the configs of its members.
 func editValidators(cfg *testnet.Config, edit func(name string, c *validator.Config)) {
 	before := cfg.EditValidator
@@ -51,44 +43,6 @@ func editValidators(cfg *testnet.Config, edit func(name string, c *validator.Con
 			before(name, c)
 		}
 		edit(name, c)
-	}
-}
-
-// Members sign lists together. One bad signature would revert a whole list, so it is left out; without a quorum of good
-// ones the payments bring their own QCs. Either way the next block has them.
-func TestVaultListsAreCosigned(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		forgers     map[string]bool
-		want, never string
-	}{
-		"one of four forges": {map[string]bool{"dave": true}, "cosigned", "qcs"},
-		"two of four forge":  {map[string]bool{"dave": true, "frank": true}, "qcs", "cosigned"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, ctx context.Context) {
-				v := startVirtual(t, 71, func(cfg *testnet.Config) {
-					inVault(cfg)
-					four(cfg)
-					editValidators(cfg, func(name string, config *validator.Config) {
-						if c.forgers[name] {
-							config.Signer = forger{config.Signer.(*validator.KeySigner)}
-						}
-					})
-				})
-				defer v.close(t)
-				require.NoError(t, v.WaitReady(ctx))
-				res, err := v.Play(ctx, func(testnet.Event) {})
-				require.NoError(t, err)
-				require.Empty(t, res.Reason)
-				for _, hop := range res.Hops {
-					require.Equal(t, res.Edge+1, hop.Included, hop.Name)
-				}
-				require.NotZero(t, v.lists(t, c.want))
-				require.Zero(t, v.lists(t, c.never))
-				v.requireSound(t)
-			})
-		})
 	}
 }
 
@@ -114,40 +68,6 @@ func TestVaultMemberSignsNoOtherList(t *testing.T) {
 		require.Error(t, ask(edgar, good.ID(), uncovered.ID()), "a payment that was refused")
 		require.Error(t, ask(edgar, fastpay.ID{7}), "an unknown payment")
 		require.Error(t, ask(edgar), "no payment")
-	})
-}
-
-// Alice gives Frank another first payment than the others, and Grace, who is dishonest, votes for the second payment alone.
-// Bob then has a QC that stands on a payment which can never get one. The members settle both all the same.
-func TestVaultSettlesWhatAQCStandsOn(t *testing.T) {
-	t.Parallel()
-	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 73, func(cfg *testnet.Config) { inVault(cfg); four(cfg) })
-		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
-		grace := v.impostor(t, ctx, "grace", func(*p2ptest.Recorder) {})
-		alice, bob := v.hand(t, "alice"), v.hand(t, "bob")
-		below := alice.signFree(t, alice.envelope(common.Address{1}, 1))
-		rival := alice.signFree(t, alice.envelope(common.Address{2}, 15))
-		above := alice.signFree(t, alice.after(below, bob.address, 10))
-		v.net.Partition([]string{"frank"}, []string{"dave", "edgar"})
-		grace.vote(t, ctx, "dave", below)
-		grace.vote(t, ctx, "frank", rival)
-		grace.vote(t, ctx, "edgar", below)
-		v.net.Heal()
-		grace.vote(t, ctx, "dave", above)
-		grace.vote(t, ctx, "edgar", above)
-		signature, err := v.signers["grace"].(validator.VaultSigner).SignVaultVotes(ctx, v.Committee(), 1, above.ID())
-		require.NoError(t, err)
-		votes, err := fastpay.NewBatch(v.Committee(), v.signer("grace"), []fastpay.ID{above.ID()}, signature)
-		require.NoError(t, err)
-		require.NoError(t, grace.PublishBatch(ctx, votes))
-
-		dave := v.Peer("dave")
-		waitStage(t, ctx, dave, above.ID(), fastpay.StageFinalized)
-		dave.Replica.Read(func(b *fastpay.Board) { require.False(t, b.Proved(below.ID())) })
-		v.requireBalances(t, ctx, dave, map[string]uint64{"alice": 4 * testnet.Dollar, "bob": 15 * testnet.Dollar})
-		v.requireSound(t, alice.address)
 	})
 }
 
@@ -183,43 +103,6 @@ func (n deafNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
 		return common.Hash{}, errors.New("the node is busy")
 	}
 	return n.Chain.Send(ctx, raw)
-}
-
-// More payments of one lane wait than a list holds. They go in several lists, which one block executes in their order.
-func TestVaultBacklogSettlesAtOnce(t *testing.T) {
-	t.Parallel()
-	inBubble(t, func(t *testing.T, ctx context.Context) {
-		var hears atomic.Bool
-		v := startVirtual(t, 75, func(cfg *testnet.Config) {
-			inVault(cfg)
-			editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = deafNode{c.Chain.(*tempo.Chain), &hears} })
-		})
-		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
-		alice, bob := v.Peer("alice"), v.Peer("bob")
-		var ids []fastpay.ID
-		for range fastpay.MaxList + 44 {
-			ids = append(ids, payCents(t, ctx, alice, bob, 1))
-		}
-		waitBlocks(t, ctx, bob, 3)
-		hears.Store(true)
-		last := ids[len(ids)-1]
-		waitStage(t, ctx, bob, last, fastpay.StageFinalized)
-		require.Equal(t, outcome(t, bob, ids[0]), outcome(t, bob, last))
-		v.requireBalances(t, ctx, bob, map[string]uint64{"alice": 12 * testnet.Dollar, "bob": 8 * testnet.Dollar})
-	})
-}
-
-// listed plays the scene that changes the metrics of vaults.
-func (w *witness) listed(t *testing.T) {
-	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 76, func(cfg *testnet.Config) { inVault(cfg); cfg.Validators = 1 })
-		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
-		k := w.begin(t, listing, v.Peer("dave"))
-		payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
-		k.await(t)
-	})
 }
 
 // pickyNode shows a vault that reverts at any list with a payment to one payee.

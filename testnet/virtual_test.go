@@ -11,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/suite"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
@@ -223,9 +224,9 @@ func TestSceneWithCrash(t *testing.T) {
 // seeds of the tests that vary links, jitter and the moment of a fault.
 const seeds = 20
 
-// forSeeds runs a test in one bubble per seed.
+// forSeeds runs a test in one bubble per seed. Without the build tag e2e it runs the first seed only.
 func forSeeds(t *testing.T, run func(t *testing.T, ctx context.Context, seed uint64)) {
-	for seed := range uint64(seeds) {
+	for seed := range suite.Seeds(seeds) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/aggregator/archive"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/suite"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
@@ -89,7 +90,7 @@ func TestTimelineSurvivesPowerLoss(t *testing.T) {
 // TestNothingIsShownThatACrashTakesBack takes the power at every moment of a busy
 // minute: whatever was shown by then is shown after the restart, as far as it had come.
 func TestNothingIsShownThatACrashTakesBack(t *testing.T) {
-	for seed := range 12 {
+	for seed := range int(suite.Seeds(12)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)

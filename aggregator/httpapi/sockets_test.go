@@ -1,10 +1,11 @@
+//go:build e2e
+
 package httpapi_test
 
 import (
 	"context"
 	"net"
 	"net/http"
-	"os"
 	"sync"
 	"syscall"
 	"testing"
@@ -79,17 +80,11 @@ func (a *announced) Version() uint64 {
 	return version
 }
 
-// needFiles skips the test where the process may not open so many files, and fails it in
-// CI. The limit is as high as this process may raise it: the Go runtime does so at start.
+// needFiles fails the test if the process may not open that many files.
+// The limit is as high as this process may raise it: the Go runtime does so at start.
 func needFiles(t *testing.T, files uint64) {
 	t.Helper()
 	var limit syscall.Rlimit
 	require.NoError(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
-	if limit.Cur >= files {
-		return
-	}
-	if os.Getenv("CI") == "true" {
-		t.Fatalf("%d files may be open, this test needs %d: raise ulimit -n", limit.Cur, files)
-	}
-	t.Skipf("SKIPPED: %d files may be open, this test needs %d: raise ulimit -n", limit.Cur, files)
+	require.GreaterOrEqual(t, limit.Cur, files, "too few files may be open: raise ulimit -n")
 }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package web_test
 
 import (
@@ -66,16 +68,12 @@ func TestPageInABrowser(t *testing.T) {
 // frames outside the tests, and the fields of the error, which repeat the message.
 var noise = regexp.MustCompile(`(?m)\n *$|(\n +at .*(node:|node_modules|<anonymous>\)).*)? \{\n    (generatedMessage|log|name):(?s:.*?)\n  \}$|\n +at .*(node:|node_modules|<anonymous>\)).*`)
 
-// need returns the absolute path of what the test cannot do without. Missing, it fails
-// the test in CI and skips it on a developer's machine.
+// need returns the absolute path of a required file, and fails the test if it is missing.
 func need(t *testing.T, path, remedy string) string {
 	t.Helper()
 	path = absolute(t, path)
 	if _, err := os.Stat(path); err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatalf("%v: %s", err, remedy)
-		}
-		t.Skipf("SKIPPED: %v: the page is not tested in a browser; %s", err, remedy)
+		t.Fatalf("%v: %s", err, remedy)
 	}
 	return path
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 	"unicode/utf16"
 
 	"github.com/allegro-p2p/allegro/client/contacts"
@@ -135,26 +134,6 @@ func customers(lines int) []byte {
 		fmt.Fprintf(&file, "customer%d = %q\n", i, one.Hex())
 	}
 	return file.Bytes()
-}
-
-// A long book costs as much by the line as a short one, or an exchange waits for every command.
-func TestALongBookIsReadAsFastAsAShortOne(t *testing.T) {
-	const short, times = 500, 40
-	took := func(lines, times int) time.Duration {
-		file, began := customers(lines), time.Now()
-		for range times {
-			_, err := contacts.Parse(file)
-			require.NoError(t, err)
-		}
-		return time.Since(began)
-	}
-	for try := 1; ; try++ { // the machine may do something else meanwhile
-		long, alone := took(short*times, 1), took(short, times)
-		if long < 3*alone {
-			return
-		}
-		require.Less(t, try, 5, "%d lines at once take %s, in parts %s", short*times, long, alone)
-	}
 }
 
 // An exchange has 100,000 customers: each line costs as much as the first.

@@ -289,52 +289,6 @@ func TestAReceiverThatIsAwayIsNotFlooded(t *testing.T) {
 	})
 }
 
-// TestGoneReceiverIsToldNothing: nothing is lost meanwhile, and one order that is to be told again
-// begins anew, as a new start does.
-func TestGoneReceiverIsToldNothing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w, r := newWorld(t), newReceiver()
-		var attempts atomic.Int64
-		gone := func(fastpay.ID, orders.Message) error {
-			attempts.Add(1)
-			return fmt.Errorf("410: %w", orders.ErrGone)
-		}
-		s := w.start(r)
-		s.block(0)
-		taken := w.tx(0, 5, "")
-		s.certify(taken)
-		r.setRefuse(gone)
-		s.certify(w.tx(1, 5, ""))
-		require.ErrorIs(t, s.book.Gone(), orders.ErrGone)
-		for payer := range 20 {
-			s.certify(w.tx(2+payer, 5, ""))
-		}
-		time.Sleep(24 * time.Hour)
-		synctest.Wait()
-		require.EqualValues(t, 1, attempts.Load())
-
-		require.NoError(t, s.book.Redeliver(taken.ID())) // it still wants none
-		time.Sleep(time.Hour)
-		synctest.Wait()
-		require.EqualValues(t, 2, attempts.Load())
-		s.close()
-
-		s = w.start(r)
-		s.block(0)
-		time.Sleep(time.Hour)
-		synctest.Wait()
-		require.LessOrEqual(t, attempts.Load(), int64(2+16), "those that are told at once")
-		require.ErrorIs(t, s.book.Gone(), orders.ErrGone)
-
-		r.setRefuse(nil)
-		require.NoError(t, s.book.Redeliver(taken.ID()))
-		synctest.Wait()
-		require.NoError(t, s.book.Gone())
-		require.Len(t, r.list(), 23)
-		s.close()
-	})
-}
-
 // TestBusyReceiverIsLeftAlone for as long as it asks, but not for ever.
 func TestBusyReceiverIsLeftAlone(t *testing.T) {
 	for asked, kept := range map[time.Duration]time.Duration{20 * time.Minute: 20 * time.Minute, 1e6 * time.Hour: time.Hour} {

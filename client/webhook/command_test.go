@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -101,24 +100,6 @@ func TestSlowCommandIsKilled(t *testing.T) {
 	require.Equal(t, Timeout, c.timeout)
 	c.timeout = 100 * time.Millisecond
 	require.ErrorContains(t, c.Deliver(t.Context(), fastpay.ID{1}, told), "order command: it did not end within 100ms and was killed")
-}
-
-// What a command leaves running is its own business, and does not undo that it took the
-// message.
-func TestCommandMayLeaveSomethingBehind(t *testing.T) {
-	c, dir := script(t, "echo $$ >session; "+brood+"exit 0")
-	require.NoError(t, unix.Mkfifo(filepath.Join(dir, "alive"), 0o600))
-	ended := make(chan error, 1)
-	go func() { ended <- c.Deliver(t.Context(), fastpay.ID{1}, told) }()
-	child := alive(t, dir)
-	result := <-ended
-	var session int
-	_, err := fmt.Sscan(read(t, dir, "session"), &session)
-	require.NoError(t, err)
-	require.NoError(t, unix.Kill(-session, unix.SIGKILL)) // it lives
-	require.NoError(t, result)
-	_, err = io.ReadAll(child)
-	require.NoError(t, err)
 }
 
 func TestCommandMustExist(t *testing.T) {

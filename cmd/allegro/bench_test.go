@@ -2,33 +2,7 @@ package main
 
 import (
 	"testing"
-
-	"github.com/allegro-p2p/allegro/testnet/bench"
-	"github.com/stretchr/testify/require"
 )
-
-// TestBench measures a small network for a moment.
-func TestBench(t *testing.T) {
-	t.Parallel()
-	r := command(t, nil, "bench", "--validators", "1", "--clients", "2", "--accounts", "2", "--for", "200ms", "--dir", t.TempDir(), "-o", "json")
-	r.expect(t, exitOK)
-	var doc bench.Document
-	decodeOne(t, r.stdout, &doc)
-	require.Equal(t, bench.Schema, doc.Schema)
-	require.Len(t, doc.Runs, 2)
-	for _, run := range doc.Runs {
-		require.Positive(t, run.Ceiling)
-		require.Positive(t, run.Certificates)
-		require.Zero(t, run.Lost+run.Refused, run.Refusal)
-		require.Equal(t, run.QC.Payments, run.Told.Payments)
-	}
-	require.NoError(t, printBench(t.Output(), &doc))
-}
-
-// TestBenchFloor measures the floor for a moment.
-func TestBenchFloor(t *testing.T) {
-	command(t, nil, "bench", "--floor", "--for", "40ms").expect(t, exitOK, "4 validators", "Ceiling", "Skeleton")
-}
 
 func TestBenchRefuses(t *testing.T) {
 	for _, args := range [][]string{

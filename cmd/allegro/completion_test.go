@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -17,14 +19,10 @@ func debianTool(t *testing.T, name, pkg string) string {
 	return path
 }
 
-// needsDebian judges what is missing without a Debian package: the test is skipped where
-// somebody develops, and fails where .ci/run has installed it, which CI=true tells.
+// needsDebian fails the test if a Debian package is missing.
 func needsDebian(t *testing.T, missing error, pkg string) {
 	t.Helper()
-	if missing != nil && !strings.EqualFold(os.Getenv("CI"), "true") {
-		t.Skipf("skipped: %v: install Debian's package %s", missing, pkg)
-	}
-	require.NoError(t, missing)
+	require.NoError(t, missing, "install the Debian package %s", pkg)
 }
 
 // Each shell completes a command, a command of a command and flags with its script.

@@ -2,30 +2,8 @@ package main
 
 import (
 	"io"
-	"strings"
 	"testing"
 )
-
-// The demo plays its scene in sub-block lanes on a chain of its own, says what they are,
-// and has both payments in one block.
-func TestDemoInSubBlocks(t *testing.T) {
-	t.Parallel()
-	r := command(t, nil, "demo", "--once", "--lane", "subblock", "--block-time", "4s", "-o", "json")
-	r.expect(t, exitOK)
-	var doc demoDocument
-	decodeOne(t, r.stdout, &doc)
-	if doc.Lane != "subblock" || !strings.Contains(r.stderr, "historical, no Tempo has it now") {
-		t.Errorf("lane %q, and it says\n%s", doc.Lane, r.stderr)
-	}
-	if one, two := doc.Payments[0].IncludedHeight, doc.Payments[1].IncludedHeight; one == nil || two == nil || len(*one) > len(*two) || len(*one) == len(*two) && *one > *two {
-		t.Errorf("the first payment is not in a block, or in a later one than the second:\n%s", r.stdout)
-	}
-	for name, want := range map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"} {
-		if doc.Balances[name] != want {
-			t.Errorf("%s has %s, want %s", name, doc.Balances[name], want)
-		}
-	}
-}
 
 // Others' chains must have the lane, and a node for each validator.
 func TestDemoRefusesChainsWithoutSubBlocks(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,7 +23,6 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/ethclient"
 	"github.com/holiman/uint256"
-	"github.com/stretchr/testify/require"
 )
 
 // The command serves what its flags say, produces blocks and ends cleanly,
@@ -292,26 +290,6 @@ func TestDevchainData(t *testing.T) {
 	} {
 		runOne(t.Context(), devchainCommand(), io.Discard, nil, append(append(args, "--listen", "127.0.0.1:0"), refused.args...)...).
 			expect(t, exitUsage, refused.says)
-	}
-}
-
-// What root keeps of a chain in the folder of another user belongs to that user.
-func TestRootLeavesAChainToTheOwnerOfItsFolder(t *testing.T) {
-	const another = 65534
-	if os.Geteuid() != 0 {
-		t.Skip("only root works in another user's folder")
-	}
-	users := t.TempDir()
-	require.NoError(t, os.Chown(users, another, another))
-	cfg := devchain.DefaultConfig()
-	cfg.Dir = filepath.Join(users, "chain")
-	chain, err := newDevchain(cfg)
-	require.NoError(t, err)
-	require.NoError(t, chain.Close())
-	for _, path := range append(devchain.Files(cfg.Dir), cfg.Dir) {
-		info, err := os.Stat(path)
-		require.NoError(t, err)
-		require.EqualValues(t, another, info.Sys().(*syscall.Stat_t).Uid, path)
 	}
 }
 

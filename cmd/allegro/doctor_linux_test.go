@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -11,12 +13,12 @@ import (
 )
 
 // A disk that fills up is found: data/ is put on one of that size, which only the command
-// sees. Where the kernel lets nobody but its root mount anything, the test is skipped.
+// sees. The test requires mount namespaces.
 func TestDoctorFindsLittleSpace(t *testing.T) {
 	unshare := debianTool(t, "unshare", "util-linux")
 	spaces := []string{"--map-root-user", "--mount"}
 	if out, err := exec.CommandContext(t.Context(), unshare, append(spaces, "true")...).CombinedOutput(); err != nil {
-		t.Skipf("skipped: this machine allows no mount namespaces: %s", out)
+		t.Fatalf("this test requires mount namespaces: %v: %s", err, out)
 	}
 	program, err := exec.LookPath("allegro")
 	require.NoError(t, err)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -153,7 +155,7 @@ func (s *docReader) run(c *shownCommand) {
 		return
 	}
 	if strings.Contains(c.text, "--chain anvil") {
-		anviltest.Path(s.t) // skips without one
+		anviltest.Path(s.t) // fails without one
 	}
 	text := strings.NewReplacer(s.replaced...).Replace(c.text)
 	shown := strings.Join(c.output, "\n")

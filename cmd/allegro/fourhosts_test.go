@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -18,7 +20,7 @@ const playedByNetns = "played by testnet/netns.sh"
 
 // TestFourHosts plays testnet/netns.sh, four hosts with a network between them. What
 // docs/operators.md and then docs/runbook.md show of them is what it types, in its order, and
-// has the shape of what it prints. It skips where the machine allows no namespaces.
+// has the shape of what it prints. It requires network namespaces.
 func TestFourHosts(t *testing.T) {
 	t.Parallel() // it waits, most of the time
 
@@ -30,7 +32,7 @@ func TestFourHosts(t *testing.T) {
 	t.Logf("%s", out)
 	require.NoError(t, err)
 	if reason, skipped := strings.CutPrefix(string(out), "SKIPPED: "); skipped {
-		t.Skip(reason)
+		t.Fatal(reason)
 	}
 	played := transcript(string(out))
 	printedAs, shownAs := make(map[string]string), make(map[string]string) // hashes of the document, and of the script

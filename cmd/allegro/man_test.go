@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -92,20 +91,5 @@ func TestManualExplainsExitCodesLikeTheDocuments(t *testing.T) {
 	commands := strings.ReplaceAll(string(data), "`", "")
 	for _, e := range exitMeanings {
 		require.Contains(t, commands, fmt.Sprintf("| %d | %s |\n", e.code, e.meaning))
-	}
-}
-
-// mandoc finds nothing to warn of; only the date is missing, which a build of a release
-// has.
-func TestManualIsGoodRoff(t *testing.T) {
-	mandoc := debianTool(t, "mandoc", "mandoc")
-	dir, pages := manual(t)
-	var files []string
-	for name := range pages {
-		files = append(files, filepath.Join(dir, name+".1"))
-	}
-	out, _ := exec.CommandContext(t.Context(), mandoc, append([]string{"-T", "lint", "-W", "warning"}, files...)...).CombinedOutput() // its exit code tells of the dates too
-	for line := range strings.Lines(string(out)) {
-		require.Contains(t, line, "missing date")
 	}
 }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -23,9 +25,6 @@ import (
 func newTestAnvil(t *testing.T) (host string) {
 	t.Helper()
 	process, err := anvil.Start(context.WithoutCancel(t.Context()), anvil.Options{Hardfork: "t4", BlockTime: time.Second}) // it ends by Stop
-	if errors.Is(err, anvil.ErrNotFound) && !strings.EqualFold(os.Getenv("CI"), "true") {
-		t.Skipf("skipped: %v", err)
-	}
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, process.Stop()) })
 	u, err := url.Parse(process.URL())

@@ -1,3 +1,5 @@
+//go:build e2e
+
 // Package examples_test runs the examples of docs/integrators.md as programs, on a network
 // with its chain in the test's process.
 package examples_test
@@ -148,18 +150,12 @@ func (p *place) wallet(name string, args ...string) []string {
 	return append([]string{p.path(name)}, args...)
 }
 
-// need skips a test without a program, and fails it in CI.
+// need returns the path of a required program, and fails the test if it is missing.
 func need(t *testing.T, path, remedy string) string {
 	t.Helper()
 	found, err := exec.LookPath(path)
-	if err == nil {
-		return found
-	}
-	if os.Getenv("CI") == "true" {
-		t.Fatalf("%v: %s", err, remedy)
-	}
-	t.Skipf("SKIPPED: %v: the example is not run; %s", err, remedy)
-	return ""
+	require.NoError(t, err, remedy)
+	return found
 }
 
 func TestExamples(t *testing.T) {

@@ -2,7 +2,6 @@ package home
 
 import (
 	"bufio"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -28,7 +27,7 @@ const holdVariable = "HOME_TEST_HOLD"
 func TestHold(t *testing.T) {
 	dir := os.Getenv(holdVariable)
 	if dir == "" {
-		t.Skip("run by TestLockOfAnotherProcess")
+		return // this is not the child process
 	}
 	h, err := Open(dir, noEnv)
 	if err != nil {
@@ -173,65 +172,6 @@ func TestLookingIsNotHolding(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := l.Free(); err != nil {
-		t.Error(err)
-	}
-}
-
-// A peer that is to stay waits for a command that has its home for a moment, but not for
-// another peer that stays.
-func TestPeerWaitsForACommand(t *testing.T) {
-	h := newHome(t, p2p.RoleClient)
-	pays, err := h.Lock("allegro pay")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := h.Override("log.format", "json", "--log-format"); err != nil {
-		t.Fatal(err)
-	}
-	waited := 0
-	stays, err := h.LockToStay(t.Context(), "allegro client run", func(holder Holder) {
-		waited++
-		if holder.PID != os.Getpid() || holder.Command != "allegro pay" {
-			t.Errorf("waits for %s", holder)
-		}
-		if wanted, err := h.Wanted(); !wanted || err != nil {
-			t.Errorf("the command does not see that a peer waits: %v", err)
-		}
-		for key, text := range map[string]string{"log.level": "debug", "log.format": "text"} {
-			if _, err := h.Set(key, text); err != nil {
-				t.Error(err)
-			}
-		}
-		if err := pays.Free(); err != nil {
-			t.Error(err)
-		}
-	})
-	if err != nil || waited != 1 {
-		t.Fatalf("waited for %d commands: %v", waited, err)
-	}
-	if got := h.Config().Log; got != (Log{"debug", LogJSON, ""}) {
-		t.Errorf("what was set meanwhile is not in force, or a flag is not: %+v", got)
-	}
-	if wanted, err := h.Wanted(); wanted || err != nil {
-		t.Errorf("a peer still waits: %v", err)
-	}
-	nobody := func(holder Holder) { t.Errorf("waits for %s", holder) }
-	_, err = h.LockToStay(t.Context(), "allegro client run", nobody)
-	wantError(t, err, ErrInUse, "is in use by pid", "(allegro client run, since")
-	_, err = h.Lock("allegro pay")
-	wantError(t, err, ErrInUse, "(allegro client run, since")
-	if err := stays.Free(); err != nil {
-		t.Fatal(err)
-	}
-
-	// Who waits can be stopped.
-	if pays, err = h.Lock("allegro pay"); err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(t.Context())
-	_, err = h.LockToStay(ctx, "allegro client run", func(Holder) { stop() })
-	wantError(t, err, context.Canceled)
-	if err := pays.Free(); err != nil {
 		t.Error(err)
 	}
 }

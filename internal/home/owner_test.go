@@ -1,3 +1,5 @@
+//go:build e2e
+
 package home
 
 import (
@@ -19,7 +21,7 @@ const another = 65534
 func giveAll(t *testing.T, dir string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Skip("only root works in another user's home")
+		t.Fatal("this test changes file owners: run it as root")
 	}
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, another, another))

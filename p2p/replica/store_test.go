@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -260,49 +257,6 @@ func full() *brokenDisk {
 	return &brokenDisk{suffix: ".sst", kinds: []errorfs.OpKind{errorfs.OpCreate}, with: syscall.ENOSPC}
 }
 
-// fill writes until the store fails, and returns how many values are on disk.
-func fill(t *testing.T, store *replica.Store) (kept int) {
-	t.Helper()
-	for {
-		err := store.Put(map[string][]byte{fmt.Sprintf("x%04d", kept): make([]byte, 512<<10)}, true)
-		if err != nil {
-			require.ErrorIs(t, err, replica.ErrStoreFailed)
-			require.ErrorIs(t, err, syscall.ENOSPC)
-			return kept
-		}
-		kept++
-	}
-}
-
-// requireKept requires that a store has so many values of fill's. It may have the next one too.
-func requireKept(t *testing.T, store *replica.Store, kept int) {
-	t.Helper()
-	found := 0
-	require.NoError(t, store.Each([]byte("x"), func(_, _ []byte) error { found++; return nil }))
-	require.Contains(t, []int{kept, kept + 1}, found)
-}
-
-// TestFullDiskFailsTheStore: what the log holds can be written nowhere. Whoever writes is told,
-// Close returns, a start on the full disk too, and once there is room nothing is missing.
-func TestFullDiskFailsTheStore(t *testing.T) {
-	t.Parallel()
-	w, disk, fs := newWorld(t), full(), vfs.NewCrashableMem()
-	store := w.store(errorfs.Wrap(fs, disk))
-	disk.broken.Store(true)
-	kept := fill(t, store)
-	<-store.Broken()
-	left := fs.CrashClone(vfs.CrashCloneCfg{})
-	require.ErrorIs(t, store.Close(), replica.ErrStoreFailed)
-
-	_, err := replica.OpenStore("/peer/data", errorfs.Wrap(left.CrashClone(vfs.CrashCloneCfg{}), disk))
-	require.ErrorIs(t, err, replica.ErrStoreFailed)
-	require.ErrorIs(t, err, syscall.ENOSPC)
-
-	store = w.store(left)
-	requireKept(t, store, kept)
-	require.NoError(t, store.Close())
-}
-
 // TestStoreWaitsForRoom: a disk that is full for a moment fails nothing.
 func TestStoreWaitsForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -315,38 +269,4 @@ func TestStoreWaitsForRoom(t *testing.T) {
 		}
 		require.NoError(t, store.Close())
 	})
-}
-
-// TestFullRealDisk does the same on a small disk of the kernel's, which only this test sees. It is
-// skipped where nobody but root may mount anything.
-func TestFullRealDisk(t *testing.T) {
-	if dir := os.Getenv("ALLEGRO_TEST_FULL_DISK"); dir != "" {
-		store, err := replica.OpenStore(filepath.Join(dir, "data"), vfs.Default)
-		require.NoError(t, err)
-		kept := fill(t, store)
-		require.ErrorIs(t, store.Close(), replica.ErrStoreFailed)
-		require.NoError(t, os.Remove(filepath.Join(dir, "ballast")))
-		store, err = replica.OpenStore(filepath.Join(dir, "data"), vfs.Default)
-		require.NoError(t, err)
-		requireKept(t, store, kept)
-		require.NoError(t, store.Close())
-		return
-	}
-	t.Parallel()
-	unshare, err := exec.LookPath("unshare")
-	if err != nil {
-		t.Skip("skipped: Debian's package util-linux is not there")
-	}
-	spaces := []string{"--map-root-user", "--mount"}
-	if out, err := exec.CommandContext(t.Context(), unshare, append(spaces, "true")...).CombinedOutput(); err != nil {
-		t.Skipf("skipped: this machine allows no mount namespaces: %s", out)
-	}
-	program, err := os.Executable()
-	require.NoError(t, err)
-	dir := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), unshare, append(spaces, "sh", "-c",
-		`mount -t tmpfs -o size=200m none "$1" && head -c 120m /dev/zero >"$1/ballast" && exec "$0" -test.run '^TestFullRealDisk$'`, program, dir)...)
-	cmd.Env = append(os.Environ(), "ALLEGRO_TEST_FULL_DISK="+dir)
-	out, err := cmd.CombinedOutput()
-	require.NoError(t, err, "%s", out)
 }

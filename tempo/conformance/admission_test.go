@@ -95,10 +95,7 @@ func TestLastNonceIsNotUsed(t *testing.T) {
 // Nobody is their own sponsor since T2: refused when it is submitted, or dropped
 // without a word. The position stays free.
 func TestNobodySponsorsThemselves(t *testing.T) {
-	everywhere(t, func(t *testing.T, c *chain) {
-		if c.fork == "T0" {
-			t.Skip("skipped: the rule came later")
-		}
+	among(t, kindsWith(func(k kind) bool { return k.fork != "T0" }), func(t *testing.T, c *chain) {
 		tx := draft(0, payment(c.bob, dollars(1), 1))
 		tx.FeeToken = &tempo.PathUSD
 		c.sponsoredBy(tx, c.alice, c.alice)

@@ -19,8 +19,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/anvil"
-	"github.com/allegro-p2p/allegro/tempo/anvil/anviltest"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/devnode/devnodetest"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -44,19 +42,12 @@ type kind struct {
 	open      func(t *testing.T) (url string)
 }
 
-// kinds are the chains that every case runs on.
+// kinds are the chains that every case runs on. The build tag e2e adds those that are other programs.
 var kinds = []kind{
 	{name: "devchain", fork: "T4", open: openDevchain(devchain.T4, 0)},
 	{name: "devchain with fees", fork: "T4", fees: true, open: openDevchain(devchain.T4, 20_000_000_000)},
 	{name: "devchain of today", fork: "T12", fees: true, contracts: true, open: openDevchain(devchain.T12, 0)}, // anvil ends with T4
-	{name: "anvil T0", fork: "T0", open: openAnvil(anvil.Options{})},
-	{name: "anvil T4", fork: "T4", contracts: true, open: openAnvil(anvil.Options{Hardfork: "t4"})},
-	{name: "anvil with its own fees and order", fork: "T0", fees: true, open: openAnvil(anvil.Options{OwnFees: true})},
-	{name: "Tempo's own node", fork: "T12", fees: true, contracts: true, live: true, open: openTempo},
 }
-
-// TestTempo says once, for all cases, that there is no node of Tempo to run them on.
-func TestTempo(t *testing.T) { devnodetest.Path(t) }
 
 // openDevchain starts a devchain behind a socket.
 func openDevchain(fork devchain.Fork, baseFee uint64) func(*testing.T) string {
@@ -75,17 +66,6 @@ func openDevchain(fork devchain.Fork, baseFee uint64) func(*testing.T) string {
 		return server.URL
 	}
 }
-
-// openAnvil starts an anvil.
-func openAnvil(opts anvil.Options) func(*testing.T) string {
-	return func(t *testing.T) string {
-		opts.GenesisTime = genesisTime
-		return anviltest.Start(t, opts).URL()
-	}
-}
-
-// openTempo starts Tempo's own node, with time between blocks to submit several transactions.
-func openTempo(t *testing.T) string { return devnodetest.Start(t, 500*time.Millisecond) }
 
 // person is somebody who signs.
 type person struct {
@@ -122,6 +102,7 @@ func everywhere(t *testing.T, run func(t *testing.T, c *chain)) { among(t, kinds
 
 // among runs a case on some kinds of chain.
 func among(t *testing.T, some []kind, run func(t *testing.T, c *chain)) {
+	require.NotEmpty(t, some, "no such chain: a case that requires anvil belongs behind the build tag e2e")
 	for _, k := range some {
 		if k.live && !devnodetest.Found() {
 			continue // TestTempo says so

@@ -5,8 +5,9 @@
 // differ and this list does not say so, devchain is wrong.
 //
 // The suite reads and submits through package tempo wherever that offers the call,
-// and through go-ethereum's clients elsewhere. It needs anvil: see package anvil. Tempo's own
-// node is in no package registry: without it its part is skipped, see package devnode.
+// and through go-ethereum's clients elsewhere. By default it runs on devchain only. The build tag e2e
+// adds anvil, which is then required (see package anvil), and Tempo's own node, which is in no package
+// registry and is skipped if it is missing (see package devnode).
 //
 // Tempo's own node is a live chain: it makes blocks by itself, in the present, and money comes
 // by transfers alone. A case that sets the time or the storage of its chain is skipped there.

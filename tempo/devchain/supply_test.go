@@ -7,6 +7,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 
+	"github.com/allegro-p2p/allegro/internal/suite"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -15,7 +16,7 @@ import (
 // Whatever happens, no token unit appears or vanishes: the supply is the sum
 // of the balances, and every account's nonces count its executed transactions.
 func TestSupplyIsConserved(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range suite.Seeds(8) {
 		c := start(t, withBaseFee(gwei20))
 		rng := rand.New(rand.NewPCG(seed, 76))
 		people := []account{c.alice, c.bob, c.carol, c.sponsor, devAccount(t)}

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package processes
 
 import (
@@ -16,7 +18,7 @@ import (
 func TestRootLeavesATestnetToTheOwnerOfItsFolder(t *testing.T) {
 	const another = 65534
 	if os.Geteuid() != 0 {
-		t.Skip("only root works in another user's folder")
+		t.Fatal("this test changes file owners: run it as root")
 	}
 	users := t.TempDir()
 	if err := os.Chown(users, another, another); err != nil {

@@ -3,25 +3,12 @@ package prometheus_test
 
 import (
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
-
-	"github.com/allegro-p2p/allegro/testnet/prometheus/prometheustest"
 )
-
-// TestPromtool: Prometheus takes the configuration and the rules, and every alert fires
-// and stays silent when alerts_test.yml says so.
-func TestPromtool(t *testing.T) {
-	promtool := prometheustest.Path(t, "promtool")
-	for _, args := range []string{"check config prometheus.yml", "check rules rules.yml alerts.yml", "test rules alerts_test.yml"} {
-		out, err := exec.CommandContext(t.Context(), promtool, strings.Fields(args)...).CombinedOutput()
-		require.NoError(t, err, "promtool %s\n%s", args, out)
-	}
-}
 
 // alerts are the rules of alerts.yml.
 func alerts(t *testing.T) (all []alert) {

@@ -1,12 +1,8 @@
-// Package anviltest starts anvil for tests, and says what becomes of a test without
-// it.
+// Package anviltest starts anvil for tests. Those tests have the build tag e2e, and fail without anvil.
 package anviltest
 
 import (
 	"context"
-	"errors"
-	"os"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,14 +10,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/anvil"
 )
 
-// Path returns the program. Without it a test is skipped where somebody develops, and
-// fails where the stage that installs it has run, which CI=true tells.
+// Path returns the path of anvil, and fails the test if it is not installed.
 func Path(t testing.TB) string {
 	t.Helper()
 	path, err := anvil.Find()
-	if errors.Is(err, anvil.ErrNotFound) && !strings.EqualFold(os.Getenv("CI"), "true") {
-		t.Skipf("skipped: %v", err)
-	}
 	require.NoError(t, err)
 	return path
 }

@@ -4,6 +4,6 @@
 // peer must show the payments in the stage that the protocol names, with its evidence.
 //
 // The same subjects are tested in virtual time in package testnet, on the embedded
-// chain. The tests here need anvil: see package anvil. Those that do not stop its making of
-// blocks run on Tempo's own node too, where there is one: see package devnode.
+// chain. The tests here need the build tag e2e and anvil: see package anvil. Those that do not stop its
+// making of blocks run on Tempo's own node too, where there is one: see package devnode.
 package onchain

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -10,10 +12,7 @@ func TestCodeIsThatOfTheSource(t *testing.T) {
 	t.Chdir("..")
 	const compiler = "solc/node_modules/.bin/solcjs"
 	if _, err := os.Stat(compiler); err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatalf("%v: run npm ci in tempo/vault/solc", err)
-		}
-		t.Skipf("skipped: %v: run npm ci in tempo/vault/solc", err)
+		t.Fatalf("%v: run npm ci in tempo/vault/solc", err)
 	}
 	for _, contract := range contracts {
 		want, err := compile(compiler, contract)

@@ -14,7 +14,7 @@ func TestConfigStaysOutOfErrors(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {
-		t.Skip("this system has no full disk to write to")
+		t.Fatal(err)
 	}
 	defer full.Close()
 	const url = "https://node.example/token"

@@ -3,7 +3,6 @@ package main
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,9 +10,6 @@ import (
 
 // The system's program gets the URL; without one, or if it fails, that is told.
 func TestOpenBrowser(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("the program is a script that is called xdg-open")
-	}
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
 	require.ErrorContains(t, openBrowser(t.Context(), "http://127.0.0.1:8080"), "xdg-open")

@@ -1,0 +1,429 @@
+//go:build e2e
+
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/p2p/peer"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/stretchr/testify/require"
+)
+
+// A clock that is minutes off stops nothing, since time is the chain's, but the operator
+// is told, with the remedy.
+func TestClockThatIsOffIsTold(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	validator := w.home(p2p.RoleValidator, "dave")
+	ahead := w.run(validator, func() time.Time { return time.Now().Add(5 * time.Minute) })
+	w.wait(ahead, "quorum")
+	self := w.wait(ahead, "block")
+	require.True(t, *self.Running.Signing)
+	require.Len(t, self.Running.Problems, 1)
+	require.Regexp(t, `clock is 5m\d+s ahead of the chain's: set it`, self.Running.Problems[0])
+
+	behind := w.run(w.home(p2p.RoleAggregator, "olivia"), func() time.Time { return time.Now().Add(-5 * time.Minute) })
+	w.wait(behind, "block")
+	self = w.wait(behind, "block")
+	require.Regexp(t, `clock is (4m5\d|5m\d+)s behind the chain's: set it`, strings.Join(self.Running.Problems, "\n")) // it reaches nobody, too
+}
+
+// When the last committee's term has ended nobody can pay: whoever waits for a quorum is told, and
+// who asks whether the peer is ready.
+func TestEndedTermIsTold(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	c := w.run(w.home(p2p.RoleValidator, "dave"), time.Now)
+	w.wait(c, "quorum")
+	ready := func() error { return c.Get(t.Context(), api.RouteReady, "", nil, new(document.Health)) }
+	require.NoError(t, ready())
+	w.leap.Store(int64(25 * time.Hour))
+	for range 3 { // the first may be under way, and finality is a block behind
+		w.wait(c, "block")
+	}
+	err := c.Get(t.Context(), api.RouteWait, "", url.Values{"for": {"quorum"}, "timeout": {"1ms"}}, new(api.Self))
+	require.ErrorContains(t, err, "has ended at")
+	require.ErrorContains(t, err, "nothing is certified any more")
+	require.ErrorContains(t, ready(), "503")
+}
+
+// The API answers what it cannot do with an error that says what it wants.
+func TestErrorsOfTheAPI(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	validator := w.run(w.home(p2p.RoleValidator, "dave"), time.Now)
+	client := w.run(w.home(p2p.RoleClient, "alice"), time.Now)
+	w.wait(client, "block")
+	to := "0x70997970C51812dc3A010C7d01b50e0d17dc79C8"
+	id := "0x" + strings.Repeat("ab", 32)
+	for _, c := range []struct {
+		name string
+		do   func() error
+		code string
+		says string
+	}{
+		{"not a client", func() error {
+			return validator.Post(t.Context(), api.RoutePayments, "", api.PayRequest{To: to, Amount: "1", Auto: true}, new(document.Payment))
+		}, api.CodeWrongRole, "has the role validator"},
+		{"too many decimals", func() error {
+			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{To: to, Amount: "10.0000001", Auto: true}, new(document.Payment))
+		}, api.CodeUsage, "round it"},
+		{"unknown asset", func() error {
+			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{To: to, Amount: "1", Asset: "EUR", Auto: true}, new(document.Payment))
+		}, api.CodeUsage, "pathUSD"},
+		{"a payment request and more", func() error {
+			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{To: to, Request: "allegro:" + to, Auto: true}, new(document.Payment))
+		}, api.CodeUsage, "leave out to"},
+		{"no payment request", func() error {
+			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{Request: "allegro:" + to, Auto: true}, new(document.Payment))
+		}, api.CodeUsage, "nothing behind the payee"},
+		{"a request without a note", func() error {
+			return client.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Seconds: "0"}, new(api.PaymentRequest))
+		}, api.CodeUsage, "needs a note"},
+		{"a request with a hidden note", func() error {
+			return client.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "a\u202eb", Seconds: "0"}, new(api.PaymentRequest))
+		}, api.CodeUsage, "not printable"},
+		{"a request for an odd while", func() error {
+			return client.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "a", Seconds: "-1"}, new(api.PaymentRequest))
+		}, api.CodeUsage, "whole number"},
+		{"no hash of a note", func() error { return client.Get(t.Context(), api.RouteRequest, "INV-7", nil, new(api.PaymentRequest)) }, api.CodeUsage, "64 hex digits"},
+		{"an order of nobody", func() error { return client.Get(t.Context(), api.RouteOrder, id, nil, new(api.Order)) }, api.CodeNotFound, "no payment"},
+		{"an order of nobody, again", func() error { return client.Post(t.Context(), api.RouteRedeliver, id, nil, new(api.Order)) }, api.CodeNotFound, "no payment"},
+		{"no state of orders", func() error {
+			return client.Get(t.Context(), api.RouteOrders, "", url.Values{"state": {"paid"}}, new(api.Orders))
+		}, api.CodeUsage, "want waiting, accepted, reversed or final"},
+		{"too many orders", func() error {
+			return client.Get(t.Context(), api.RouteOrders, "", url.Values{"limit": {"1001"}}, new(api.Orders))
+		}, api.CodeUsage, "from 1 to 1000"},
+		{"orders of a validator", func() error { return validator.Get(t.Context(), api.RouteOrders, "", nil, new(api.Orders)) }, api.CodeWrongRole, "has the role validator"},
+		{"a request of a validator", func() error { return validator.Get(t.Context(), api.RouteRequests, "", nil, new(api.Requests)) }, api.CodeWrongRole, "has the role validator"},
+		{"no money", func() error {
+			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{To: to, Amount: "1", Auto: true}, new(document.Payment))
+		}, "insufficient_funds", "spendable"},
+		{"unknown payment", func() error { return client.Get(t.Context(), api.RoutePayment, id, nil, new(document.Payment)) }, api.CodeNotFound, "not known"},
+		{"no tx id", func() error { return client.Get(t.Context(), api.RouteQC, "0x12", nil, new(document.Payment)) }, api.CodeUsage, "64 hex digits"},
+		{"no multiaddr", func() error {
+			return client.Post(t.Context(), api.RoutePeers, "", api.ConnectRequest{Address: "127.0.0.1:4001"}, new(document.Peers))
+		}, api.CodeUsage, "did you mean /ip4/127.0.0.1/tcp/4001"},
+		{"nobody there", func() error {
+			return client.Post(t.Context(), api.RoutePeers, "", api.ConnectRequest{Address: "/ip4/127.0.0.1/tcp/1/p2p/" + p2p.IdentityFromSeed("x").PeerID().String()}, new(document.Peers))
+		}, api.CodeUnreachable, "refused"},
+		{"disconnecting who is not connected", func() error {
+			return client.Delete(t.Context(), api.RoutePeer, p2p.IdentityFromSeed("x").PeerID().String(), new(document.Peers))
+		}, api.CodeUnreachable, "not connected"},
+		{"disconnecting nobody", func() error { return client.Delete(t.Context(), api.RoutePeer, "x", new(document.Peers)) }, api.CodeUsage, "peer id"},
+		{"unknown route", func() error { return client.Get(t.Context(), "/v1/nothing", "", nil, new(document.Peers)) }, api.CodeNotFound, "another version"},
+		{"unknown profile", func() error { _, err := client.Raw(t.Context(), api.RouteProfile, "cpus", nil); return err }, api.CodeNotFound, "no profile"},
+		{"not in time", func() error {
+			return client.Get(t.Context(), api.RouteWait, "", url.Values{"for": {"quorum"}, "timeout": {"10ms"}}, new(api.Self))
+		}, api.CodeDeadline, "dave"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			err := c.do()
+			var told *api.Error
+			require.ErrorAs(t, err, &told)
+			require.Equal(t, c.code, told.Code, told.Message)
+			require.Contains(t, told.Message, c.says)
+		})
+	}
+}
+
+// A peer whose network file differs is refused at hello, and its operator sees why.
+func TestWrongNetworkFileIsTold(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	dave := w.home(p2p.RoleValidator, "dave")
+	validator := w.run(dave, time.Now)
+	self := w.wait(validator, "quorum")
+	w.file.Committees[0].Members[0].Addresses = self.Addresses
+	w.file.Limits.DefaultLifeSeconds++
+	client := w.run(w.home(p2p.RoleClient, "alice"), time.Now)
+	err := client.Get(t.Context(), api.RouteWait, "", url.Values{"for": {"quorum"}, "timeout": {"3s"}}, new(api.Self))
+	var told *api.Error
+	require.ErrorAs(t, err, &told)
+	require.Equal(t, api.CodeDeadline, told.Code)
+	require.Contains(t, told.Message, "another network file")
+	require.Contains(t, told.Message, "compare the two network.toml")
+}
+
+// Every key of a config does something, so that nobody sets one in vain. What is logged
+// is tested where logs are set up.
+func TestEveryConfigKeyHasAnEffect(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.home(p2p.RoleValidator, "dave")
+	// what returns what a config makes of a peer.
+	type made func(t *testing.T, h *home.Home) any
+	node := func(field func(p2p.Config) any) made {
+		return func(t *testing.T, h *home.Home) any {
+			d := &Daemon{home: h, Inputs: home.Inputs{File: w.file}, opts: w.options(time.Now)}
+			return field(d.peerConfig().Node)
+		}
+	}
+	self := func(field func(api.Self) any) made {
+		return func(t *testing.T, h *home.Home) any {
+			require.NoError(t, h.SaveNetwork(w.file))
+			d, err := New(t.Context(), h, w.options(time.Now))
+			if err != nil {
+				return err.Error()
+			}
+			defer func() { require.NoError(t, d.Close()) }()
+			return field(d.self())
+		}
+	}
+	// Which node is used once the own one has given no answer for a while.
+	fallback := func(t *testing.T, h *home.Home) any {
+		h.Config().Chain.RPC = "http://127.0.0.1:1"
+		require.NoError(t, h.SaveNetwork(w.file))
+		var hours atomic.Int64
+		d, err := New(t.Context(), h, w.options(func() time.Time { return time.Unix(3600*hours.Add(1), 0) }))
+		require.NoError(t, err)
+		defer func() { require.NoError(t, d.Close()) }()
+		_, err = d.peer.Chain.ChainID(t.Context())
+		require.ErrorIs(t, err, tempo.ErrUnreachable)
+		node, _ := d.peer.Chain.Node()
+		return node
+	}
+	daemon := func(field func(*Daemon) any) made {
+		return func(_ *testing.T, h *home.Home) any { return field(&Daemon{home: h}) }
+	}
+	// Who is told of orders, or why nobody can be.
+	told := func(d *Daemon) any {
+		in, err := d.home.Inputs(time.Now)
+		return fmt.Sprintf("%T %t %v", in.Deliverer, in.PaidInFull, err)
+	}
+	// Whether new blocks are waited for at elsewhere, which announces none, or at the node itself.
+	elsewhere, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, elsewhere.Close()) })
+	announced := func(t *testing.T, h *home.Home) any {
+		require.NoError(t, h.SaveNetwork(w.file))
+		d, err := New(t.Context(), h, w.options(time.Now))
+		require.NoError(t, err)
+		defer func() { require.NoError(t, d.Close()) }()
+		ctx, cancel := context.WithCancel(t.Context())
+		ended := make(chan error, 1)
+		go func() { ended <- d.peer.Follower.Run(ctx, func(tempo.Update) error { return nil }) }()
+		if h.Config().Chain.Heads != "" {
+			conn, err := elsewhere.Accept()
+			require.NoError(t, err)
+			require.NoError(t, conn.Close())
+		} else {
+			require.Eventually(t, func() bool { return d.peer.Follower.Status().Subscribed }, time.Minute, 10*time.Millisecond)
+		}
+		cancel()
+		require.ErrorIs(t, <-ended, context.Canceled)
+		return h.Config().Chain.Heads
+	}
+	another := "0x70997970C51812dc3A010C7d01b50e0d17dc79C8"
+	peer := p2p.IdentityFromSeed("peer").PeerID().String()
+	effects := map[string]struct {
+		value string
+		made  made
+	}{
+		"node.name":       {"zoe", self(func(s api.Self) any { return s.Name })},
+		"node.role":       {"client", node(func(c p2p.Config) any { return c.Role })},
+		"p2p.listen":      {"/ip4/127.0.0.1/tcp/7101", node(func(c p2p.Config) any { return c.Listen })},
+		"p2p.announce":    {"/ip4/192.0.2.1/tcp/7101", node(func(c p2p.Config) any { return c.Announce })},
+		"p2p.peers":       {"/ip4/192.0.2.1/tcp/7101/p2p/" + peer, node(func(c p2p.Config) any { return c.Peers })},
+		"p2p.browser":     {"true", node(func(c p2p.Config) any { return c.Browser })},
+		"p2p.public":      {"true", node(func(c p2p.Config) any { return c.Public })},
+		"p2p.certificate": {"tls.pem", node(func(c p2p.Config) any { return c.Certificate })},
+		"p2p.certificate_key": {"key.pem", func(t *testing.T, h *home.Home) any {
+			h.Config().P2P.Certificate = "tls.pem"
+			return node(func(c p2p.Config) any { return c.CertificateKey })(t, h)
+		}},
+		"p2p.connections": {"5000", node(func(c p2p.Config) any { return c.Limits.ConnHigh })},
+		"chain.rpc":       {"http://192.0.2.1:1", self(func(s api.Self) any { return s.Running.Chain.Node })},
+		"chain.backups":   {w.url, fallback},
+		"chain.heads":     {"ws://" + elsewhere.Addr().String(), announced},
+		"client.account":  {another, self(func(s api.Self) any { return s.Account })},
+		"client.page":     {"https://pay.example", daemon(func(d *Daemon) any { return d.linkOf(new(client.KeptRequest)) })},
+		"client.all_accounts": {"true", func(t *testing.T, h *home.Home) any {
+			_, err := h.NewAccount("secret", home.RandomKDF)
+			require.NoError(t, err)
+			require.NoError(t, h.SaveNetwork(w.file))
+			d, err := New(t.Context(), h, w.options(time.Now))
+			require.NoError(t, err)
+			defer func() { require.NoError(t, d.Close()) }()
+			return len(d.client.Accounts())
+		}},
+		"delivery.webhook":      {"https://shop.example/orders", daemon(told)},
+		"delivery.paid_in_full": {"true", daemon(told)},
+		"delivery.command":      {"true,--version", daemon(told)},
+		"delivery.secret_file": {"other", func(_ *testing.T, h *home.Home) any {
+			h.Config().Delivery.Webhook = "https://shop.example/orders"
+			return told(&Daemon{home: h})
+		}},
+		"api.daily_limit": {"5", func(t *testing.T, h *home.Home) any {
+			var in home.Inputs
+			require.NoError(t, errors.Join(h.SaveNetwork(w.file), in.ReadNetwork(h)))
+			return in.DailyLimit
+		}},
+		"api.listen":                {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().ServesAPI() }},
+		"api.hosts":                 {"wallet.example", daemon(func(d *Daemon) any { return d.clientAPIConfig().Hosts })},
+		"aggregator.listen":         {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Aggregator.Listen }}, // see TestPortInUse
+		"aggregator.hosts":          {"board.example", daemon(func(d *Daemon) any { return d.httpConfig().Hosts })},
+		"aggregator.cors":           {"https://wallet.example", daemon(func(d *Daemon) any { return d.httpConfig().Origins })},
+		"aggregator.retention_time": {"1h", daemon(func(d *Daemon) any { return d.retention().Time })},
+		"aggregator.retention_size": {"1MB", daemon(func(d *Daemon) any { return d.retention().Bytes })},
+		"metrics.listen":            {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Metrics.Listen }}, // see TestPortInUse
+		"validator.sponsor":         {another, self(func(s api.Self) any { return s.Account })},
+		"keystore.password_file":    {"other", func(_ *testing.T, h *home.Home) any { return h.PasswordPath() }},
+	}
+	for _, key := range home.Keys() {
+		if strings.HasPrefix(key, "log.") {
+			continue
+		}
+		t.Run(key, func(t *testing.T) {
+			effect, ok := effects[key]
+			require.True(t, ok, "nothing shows what this key does")
+			role := p2p.RoleClient
+			switch key {
+			case "node.role", "node.name":
+				role = p2p.RoleAggregator
+			case "validator.sponsor":
+				role = p2p.RoleValidator
+			}
+			h := w.home(role, "p-"+strings.ReplaceAll(key, ".", "-"))
+			before := effect.made(t, h)
+			require.NoError(t, h.Config().Set(key, effect.value))
+			require.NotEqual(t, before, effect.made(t, h))
+		})
+	}
+}
+
+// At the end of an epoch the next committee takes office in peers that go on running:
+// its topics are joined, its members reach each other, and they sign.
+func TestNextCommitteeTakesOffice(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	dave, edgar := w.home(p2p.RoleValidator, "dave"), w.home(p2p.RoleValidator, "edgar")
+	// Dave alone is in office until a while from now, then both are.
+	change := uint64(time.Now().Add(peer.JoinBefore*time.Second + 6*time.Second).Unix())
+	both := w.file.Committees[0]
+	w.file.Committees = []netfile.Committee{
+		{Epoch: 1, End: change, Members: both.Members[:1]},
+		{Epoch: 2, Start: change, End: both.End, Members: both.Members},
+	}
+	first := w.run(dave, time.Now)
+	w.file.Committees[0].Members = []netfile.Member{both.Members[0]}
+	w.file.Committees[0].Members[0].Addresses = w.wait(first, "quorum").Addresses
+	w.file.Committees[1].Members = []netfile.Member{w.file.Committees[0].Members[0], both.Members[1]}
+	second := w.run(edgar, time.Now)
+	topics := func() (names []string) {
+		var doc document.Topics
+		require.NoError(t, first.Get(t.Context(), api.RouteTopics, "", nil, &doc))
+		for _, topic := range doc.Topics {
+			if topic.Kind == "cert" {
+				names = append(names, topic.Name)
+			}
+		}
+		return names
+	}
+	require.Len(t, topics(), 1)
+	w.leap.Store(int64(peer.JoinBefore * time.Second))
+
+	for _, peer := range []*api.Client{first, second} {
+		var c document.Committee
+		for {
+			require.NoError(t, peer.Get(t.Context(), api.RouteCommittee, "", nil, &c))
+			if c.Epoch == "2" {
+				break
+			}
+			w.wait(peer, "block")
+		}
+		self := w.wait(peer, "quorum")
+		require.Equal(t, uint64(2), self.Running.Ready.Weight)
+		require.True(t, *self.Running.Signing)
+	}
+	require.Len(t, topics(), 2, "the old topics are left a while later")
+}
+
+// A node of another chain than the network's, or than the one that the home has evidence
+// of, ends the peer with the reason, whatever its role, before anything is read there.
+func TestWrongChainIsRefused(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.home(p2p.RoleValidator, "dave")
+	for _, role := range []p2p.Role{p2p.RoleClient, p2p.RoleAggregator} {
+		h := w.home(role, "p-"+string(role))
+		w.file.Chain.ID++
+		require.ErrorContains(t, w.end(h), "chain 31337 is at", role)
+		w.file.Chain.ID--
+
+		h = w.home(role, "q-"+string(role))
+		client, stop := w.start(h, time.Now)
+		w.wait(client, "block")
+		stop()
+		other := newWorld(t)
+		require.NoError(t, h.Config().Set("chain.rpc", other.url))
+		require.ErrorIs(t, w.end(h), peer.ErrWrongChain, role)
+	}
+}
+
+// A node that has no consensus of its own repeats what another one calls final. On a public chain that is said.
+func TestFinalityByHearsayIsSaid(t *testing.T) {
+	t.Parallel()
+	w := newWorldOn(t, 42431) // the embedded chain plays such a node
+	w.home(p2p.RoleValidator, "dave")
+	client, stop := w.start(w.home(p2p.RoleClient, "alice"), time.Now)
+	defer stop()
+	self := w.wait(client, "block")
+	require.Contains(t, strings.Join(self.Running.Problems, "\n"), "start it without --follow.nocertify")
+}
+
+// Root that runs a peer in the home of another user leaves nothing there that this user's peer
+// could not open.
+func TestRootLeavesTheHomeToItsOwner(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Fatal("this test changes file owners: run it as root")
+	}
+	const another = 65534
+	w := newWorld(t)
+	w.home(p2p.RoleValidator, "dave")
+	h := w.home(p2p.RoleClient, "alice")
+	require.NoError(t, os.Remove(h.DataDir()))
+	each := func(visit func(path string, info fs.FileInfo)) {
+		require.NoError(t, filepath.WalkDir(h.Dir(), func(path string, entry fs.DirEntry, err error) error {
+			require.NoError(t, err)
+			info, err := entry.Info()
+			if !errors.Is(err, fs.ErrNotExist) { // the database has just removed it
+				require.NoError(t, err)
+				visit(path, info)
+			}
+			return nil
+		}))
+	}
+	each(func(path string, _ fs.FileInfo) { require.NoError(t, os.Lchown(path, another, another)) })
+	_, stop := w.start(h, time.Now)
+	files := 0
+	look := func(path string, info fs.FileInfo) {
+		files++
+		require.EqualValues(t, another, info.Sys().(*syscall.Stat_t).Uid, path)
+	}
+	each(look)
+	stop()
+	each(look)
+	require.Greater(t, files, 20)
+}

@@ -1,0 +1,5 @@
+//go:build e2e
+
+package suite
+
+const e2e = true

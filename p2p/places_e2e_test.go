@@ -1,0 +1,41 @@
+//go:build e2e
+
+package p2p_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+)
+
+// TestManyBehindOneAddress: peers behind one router hear votes, however many there are and were
+// within the hour. The validator is set as the manual says for hosts that strangers reach.
+func TestManyBehindOneAddress(t *testing.T) {
+	play(t, 1, func(s *scene) {
+		v := s.start(validator(0), 0, func(c *p2p.Config) { c.Public = true })
+		router := s.net.Host("router")
+		behind := func(name string) *actor {
+			s.net.HostBehind(router, name)
+			a := s.start(name, -1)
+			s.ready(a)
+			return a
+		}
+		for i := range 40 { // somebody reloads a page
+			if err := behind(fmt.Sprintf("reload %d", i)).stop(); err != nil {
+				s.Fatal(err)
+			}
+		}
+		var tabs []*actor
+		for i := range 30 {
+			tabs = append(tabs, behind(fmt.Sprintf("tab %d", i)))
+		}
+		if err := v.PublishBatch(s.Context(), s.world.Batch(s.world.Now, 0, fastpay.ID{1})); err != nil {
+			s.Fatal(err)
+		}
+		for _, tab := range tabs {
+			s.await(tab, func() bool { return len(tab.rec.Batches()) == 1 })
+		}
+	})
+}

@@ -1,0 +1,51 @@
+//go:build e2e
+
+package p2p_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/allegro-p2p/allegro/p2p"
+)
+
+// What a slow reader has no room for is dropped, the newest first, and counted with the
+// next message; gossip and other readers go on.
+func TestTailOfASlowReader(t *testing.T) {
+	play(t, 2, func(s *scene) {
+		all := s.startAll()
+		w := s.world
+		slow := s.tail(all[1])
+		defer slow.Close()
+		publish := func(from, n int) {
+			for i := range n {
+				if err := all[0].PublishHead(s.Context(), w.Head(w.Now, 0, uint64(from+i))); err != nil {
+					s.Fatal(err)
+				}
+				time.Sleep(time.Millisecond)
+			}
+			s.await(all[1], func() bool { return len(all[1].rec.Heads()) == from+n })
+		}
+		const room, more = p2p.TailMessages, 5
+		publish(0, room+more)
+		for i := range room {
+			if h := s.next(slow); h.Dropped != 0 || !isHead(w, h, i) {
+				s.Fatalf("message %d is not the head of that height, or %d were dropped", i, h.Dropped)
+			}
+		}
+		publish(room+more, 1)
+		if h := s.next(slow); h.Dropped != more || !isHead(w, h, room+more) {
+			s.Errorf("%d messages were dropped, want %d", h.Dropped, more)
+		}
+		publish(room+more+1, 1)
+		if h := s.next(slow); h.Dropped != 0 {
+			s.Errorf("%d messages were dropped once more", h.Dropped)
+		}
+	})
+}
+
+// isHead reports whether a message is member 0's head of a height.
+func isHead(w *p2p.World, h p2p.Heard, height int) bool {
+	head, err := w.Rules.ParseHead(h.Data)
+	return err == nil && head.View().Height == uint64(height)
+}

@@ -1,0 +1,61 @@
+//go:build e2e
+
+package testnet_test
+
+import (
+	"context"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/link"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/stretchr/testify/require"
+)
+
+// TestANetworkFarApart runs one whose peers are 20 ms apart, over real sockets and with
+// blocks that the test makes. Its validators are restarted together, and a client joins it
+// from a network of its own, with the money that the file's chain has for it.
+func TestANetworkFarApart(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	cfg := testnet.DefaultConfig()
+	cfg.Dir, cfg.Manual, cfg.Aggregators = t.TempDir(), true, 0
+	cfg.Wire = &link.Wire{RoundTrip: 20 * time.Millisecond}
+	n, err := testnet.Start(ctx, cfg)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, n.Close()) }()
+	require.NoError(t, n.WaitReady(ctx))
+	begin := time.Now()
+	requireStage(t, ctx, n.Peer("alice"), pay(t, ctx, n.Peer("alice"), n.Peer("bob"), 1), fastpay.StageCertified)
+	require.GreaterOrEqual(t, time.Since(begin), cfg.Wire.RoundTrip, "no vote is faster than the way there and back")
+	require.Zero(t, n.Chain.Height(), "nobody has made a block")
+	bytes, messages := cfg.Wire.Sent()
+	require.Greater(t, bytes, messages)
+
+	require.ErrorContains(t, n.RestartAll(ctx, "dave", "nobody"), "no peer is called nobody")
+	dave := n.Peer("dave")
+	require.NoError(t, n.RestartAll(ctx, "dave", "edgar"))
+	require.NotSame(t, dave, n.Peer("dave"))
+	require.NoError(t, n.WaitReady(ctx))
+	requireStage(t, ctx, n.Peer("alice"), pay(t, ctx, n.Peer("alice"), n.Peer("bob"), 1), fastpay.StageCertified)
+
+	require.NoError(t, n.Remove("carol"))
+	require.Nil(t, n.Peer("carol"))
+	require.ErrorContains(t, n.Remove("carol"), "no peer is called carol")
+	node := httptest.NewServer(n.Chain.Handler())
+	defer node.Close()
+	other := testnet.DefaultConfig()
+	other.Dir, other.Aggregators, other.Validators = t.TempDir(), 0, 0
+	other.Join, other.ChainURLs, other.Funded = n.File(), []string{node.URL}, true
+	other.Clients = []testnet.Account{{Name: "carol"}}
+	joined, err := testnet.Start(ctx, other)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, joined.Close()) }()
+	require.NoError(t, joined.WaitReady(ctx))
+	id := pay(t, ctx, joined.Peer("carol"), n.Peer("bob"), 5)
+	requireStage(t, ctx, joined.Peer("carol"), id, fastpay.StageCertified)
+	requireStage(t, ctx, n.Peer("bob"), id, fastpay.StageCertified)
+}
