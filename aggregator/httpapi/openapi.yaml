@@ -686,7 +686,7 @@ components:
         block_time: {$ref: '#/components/schemas/Decimal'}
         chain_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: What used the slot}
         outflow_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'What moved the money away, of outflow'}
-        parent: {$ref: '#/components/schemas/HashOrNull', description: 'What was not executed before, of before_parent'}
+        parent: {$ref: '#/components/schemas/HashOrNull', description: 'The payment that was not executed before, of before_parent; the expired predecessor, of unused'}
         claimant: {$ref: '#/components/schemas/TextOrNull', description: 'Who alone can claim the money, of receive_policy'}
         receipt: {$ref: '#/components/schemas/TextOrNull', description: 'What the claim has to show, as 0x-hex, of receive_policy'}
     TimelineEvent:

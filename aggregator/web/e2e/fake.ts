@@ -105,7 +105,7 @@ export class Fake implements AsyncDisposable {
     return {
       schema: 'allegro.tx/v1', tx_id: `0x${n.toString(16).padStart(64, '0')}`, from: ALICE, to: BOB, asset: this.network.asset[0]?.address ?? '', symbol: 'pathUSD',
       decimals: 6, amount: '10000000', seq: String(n), parents: [], valid_before: '1900000000', restart: '0', note: null, committee_id: `0x${'20'.repeat(32)}`, raw: '0xc0',
-      stage, guarantee: 'none', why: '', first_seen_unix_micros: micros(seen), certified_unix_micros: good ? micros(seen + 8) : null, latency_micros: good ? '8000' : null,
+      stage, guarantee: good ? 'conditional' : 'none', why: '', first_seen_unix_micros: micros(seen), certified_unix_micros: good ? micros(seen + 8) : null, latency_micros: good ? '8000' : null,
       height_at_qc: good ? '41' : null, lead_micros: null, queued_unix_micros: null, included_unix_micros: null, included_height: null, finalized_unix_micros: null, chain_tx_hash: null,
       votes: voted.map((validator, index) => ({ validator, index, weight: 1, seen_unix_micros: micros(seen + 4 * (index + 1)) })), weight: voted.length, threshold: 2, total: 2,
       signers: good ? voted : [], waiting: [], timeline: [], stage_evidence: null, ...changed,

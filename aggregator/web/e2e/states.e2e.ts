@@ -353,6 +353,9 @@ describe('states of the page', () => {
     await page.getByRole('button', { name: 'Verify in this tab' }).click();
     await page.getByText('It is Bob’s, whatever Alice does. It is lost only if').waitFor();
     await inspect(page, 'state-vault');
+    await page.getByText('freezes its payer or the payer of any pending payment that it depends on').first().waitFor();
+    fake.tell('payment', { ...told('CERTIFIED'), guarantee: 'none' });
+    await page.locator('.lead', { hasText: 'no block took it before its deadline' }).waitFor();
     await go(page, '#/how');
     await page.getByText('a certificate makes it Bob’s, whatever Alice does').waitFor();
     assert.equal(await page.getByText('conditional').count(), 0);

@@ -44,7 +44,7 @@ export class Committees {
     if ((laneKind === 2) !== (vault !== undefined)) throw new Error('chain.vault belongs to lane vault, and only there');
     this.vault = vault === undefined ? null : address(vault, 'chain.vault');
     const version = u64(file.chain.vault_version ?? 0, 'chain.vault_version');
-    if (version > (vault === undefined ? 0n : 2n)) throw new Error(`chain.vault_version is ${version}: it must be 1 or 2, and requires lane vault`);
+    if (version !== 0n && (version !== 2n || vault === undefined)) throw new Error(`chain.vault_version is ${version}: it must be 2 or left out, and requires lane vault`);
     this.vaultVersion = vault === undefined ? 0 : version === 2n ? 2 : 1;
     this.committees = file.committee.map((c) => this.committee(curves, c, laneKind));
     if (this.committees.length === 0) throw new Error('the network file lists no committee');

@@ -103,7 +103,6 @@ test('network files with impossible fees or vault versions are refused', () => {
   for (const [file, text] of [
     [changed(new World(2, vault), {}, { fee: '1' }), /version 2 vault/], [changed(new World(2), {}, { surcharge: '1' }), /gas limit of at least/],
     [changed(new World(2, vault, fees), {}, { fee: String(1n << 64n) }), /below 2\^64/], [changed(new World(2), { vault_version: 2 }, {}), /requires lane vault/],
-    [changed(new World(2, vault), { vault_version: 3 }, {}), /must be 1 or 2/],
+    [changed(new World(2, vault), { vault_version: 1 }, {}), /must be 2 or left out/], [changed(new World(2, vault), { vault_version: 3 }, {}), /must be 2 or left out/],
   ] as const) assert.throws(() => new Network(file), text);
-  assert.equal(new Network(changed(new World(2, vault), { vault_version: 1 }, {})).digest, new World(2, vault).network.digest);
 });

@@ -2,7 +2,7 @@
 // aggregator planned from standard input, refuses it if it is not the order, signs it, and
 // writes the body of the submit request to standard output.
 //
-//	curl … /api/v1/payments/prepare | sign -network network.toml -key KEYFILE -to PAYEE -amount UNITS
+//	curl … /api/v1/payments/prepare | sign -network network.toml -key KEYFILE -to PAYEE -amount UNITS [-max-fee UNITS]
 //
 // KEYFILE holds the account's private key as 64 hex digits. docs/integrators.md explains it.
 package main
@@ -51,6 +51,7 @@ func run(args []string, in io.Reader, out io.Writer) error {
 	keyPath := flags.String("key", "key.hex", "`FILE` with the account's private key")
 	to := flags.String("to", "", "`ADDRESS` of the payee")
 	amount := flags.String("amount", "", "`UNITS` of the network's first token")
+	maxFee := flags.Uint64("max-fee", 50_000, "highest fee to sign, in `UNITS`")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func run(args []string, in io.Reader, out io.Writer) error {
 	if len(p.Envelope) == 0 {
 		return errors.New("standard input has no plan: it has what the aggregator answered instead")
 	}
-	want := order{to: common.HexToAddress(*to), asset: common.Address(network.Assets[0].Address), amount: *units}
+	want := order{to: common.HexToAddress(*to), asset: common.Address(network.Assets[0].Address), amount: *units, maxFee: *maxFee}
 	signed, err := sign(rules, key, &p, &want)
 	if err != nil {
 		return err
@@ -92,6 +93,7 @@ func run(args []string, in io.Reader, out io.Writer) error {
 type order struct {
 	to, asset common.Address
 	amount    uint256.Int
+	maxFee    uint64
 }
 
 // sign signs a plan that is the order. What a wallet must check before it signs is all here.
@@ -108,14 +110,29 @@ func sign(rules *fastpay.Rules, key *ecdsa.PrivateKey, p *plan, want *order) (*s
 	case env.ID() != p.TxID:
 		return nil, fmt.Errorf("the plan names tx id %s, its envelope has %s: nothing was signed", p.TxID, env.ID())
 	}
-	// Chain, committee, fee and form; and with the signature what any peer verifies.
-	tx, err := rules.SignTx(env, key)
-	if err != nil {
-		return nil, err
-	}
 	committee, ok := rules.Committee(env.CommitteeID)
 	if !ok {
 		return nil, fmt.Errorf("%w: committee %s is not in the network file", fastpay.WrongCommittee, env.CommitteeID)
 	}
+	if err := checkFee(&env.Fee, committee.Fees(), want.maxFee); err != nil {
+		return nil, err
+	}
+	// Chain, gas price and form; and with the signature what any peer verifies.
+	tx, err := rules.SignTx(env, key)
+	if err != nil {
+		return nil, err
+	}
 	return &submit{SignedTx: tx.Transaction(committee).Encode(), Envelope: p.Envelope}, nil
+}
+
+// checkFee refuses a fee that the network file does not name or that is above the payer's maximum. Validators accept any
+// fee above the required one, so only the wallet can prevent an overpayment.
+func checkFee(fee *uint256.Int, terms fastpay.Fees, maxFee uint64) error {
+	switch highest := terms.Max(); {
+	case !fee.Eq(&terms.Base) && !fee.Eq(&highest):
+		return fmt.Errorf("the plan's fee is %s units, but the network requires %s, or %s with the surcharge: nothing was signed", fee.Dec(), terms.Base.Dec(), highest.Dec())
+	case fee.GtUint64(maxFee):
+		return fmt.Errorf("the fee of %s units is above -max-fee %d: nothing was signed", fee.Dec(), maxFee)
+	}
+	return nil
 }

@@ -168,6 +168,9 @@ export interface Balance {
   spendable: string;
   /** By several payments, one after another; an older aggregator does not say. */
   spendable_in_all?: string;
+  /** The fee of each payment and the surcharge, which spendable must cover too; left out if payments are free. */
+  fee?: string;
+  surcharge?: string;
   height: string;
   nonce: string;
 }

@@ -50,3 +50,8 @@ test('a wallet that stays on another chain is asked for no transfer', async () =
   await assert.rejects(sendTransfer(wallet, 1337n, request, 1n), /Purse is on another chain/);
   assert.equal(await sendTransfer(wallet, 1n, request, 1n), request.network);
 });
+
+test('a certified payment that has missed its deadline pays nothing', () => {
+  const state = (guarantee: string): string => tally(10n, [payment({ stage: 'CERTIFIED', amount: 10n, fee: 3n, document: { guarantee } as Payment })], null).state;
+  assert.deepEqual([state('secured'), state('none')], ['paid', 'open']);
+});

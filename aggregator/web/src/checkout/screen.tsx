@@ -8,7 +8,7 @@ import { readAsked } from '../pay/asked.tsx';
 import { forgetLast } from '../pay/send.ts';
 import { wallets } from '../pay/wallet.ts';
 import { PaymentLine } from '../payments/line.tsx';
-import { certified, failed } from '../payments/view.ts';
+import { certified, failed, overdue } from '../payments/view.ts';
 import { requestLink } from '../request/link.ts';
 import { QRPicture } from '../request/picture.tsx';
 import { foreign, untilText } from '../request/refusal.ts';
@@ -67,7 +67,7 @@ function Payable({ request, since }: { request: PaymentRequest; since: number })
       </Card>
       {payable && (
         <>
-          {(canSign || request.note === '') && <PayHere request={request} open={sum.open} counted={payments.filter(certified)} />}
+          {(canSign || request.note === '') && <PayHere request={request} open={sum.open} counted={payments.filter((p) => certified(p) && !overdue(p))} />}
           {request.note !== '' && <ByTransfer request={request} open={sum.open} link={link} />}
           <Card title="Pay on another device">
             <QRPicture text={link} />
@@ -110,6 +110,6 @@ function wordsOf(request: PaymentRequest, { state, paid, open }: Tally, progress
     return { state: 'expired', tone: 'open', title: 'Expired', text: `It was good until ${untilText(request)}. ${state === 'open' ? 'Ask the payee for a new one.' : `${part} Ask the payee about the rest.`}` };
   }
   if (state === 'part_paid') return { state, tone: 'open', title: 'Partly paid', text: `${part} ${money(open)} is still to pay.` };
-  if (progress.payments.value.some(failed)) return { state, tone: 'open', title: 'Not paid', text: 'A payment was made, but it did not go through.' };
+  if (progress.payments.value.some((p) => failed(p) || overdue(p))) return { state, tone: 'open', title: 'Not paid', text: 'A payment was made, but it did not go through.' };
   return { state, tone: 'plain', title: 'Waiting for payment', text: 'This page updates by itself.' };
 }

@@ -1,6 +1,6 @@
 // Where a request stands, by the payments and transfers that were made for it.
 import type { Received } from '../api/documents.ts';
-import { certified, type PaymentView } from '../payments/view.ts';
+import { certified, overdue, type PaymentView } from '../payments/view.ts';
 import type { PaymentRequest } from '../request/request.ts';
 
 export interface Tally {
@@ -13,7 +13,7 @@ export interface Tally {
 }
 
 export function tally(amount: bigint, payments: readonly PaymentView[], transfers: Pick<Received, 'finalized' | 'included'> | null): Tally {
-  const paid = payments.filter(certified).reduce((sum, p) => sum + p.amount, BigInt(transfers?.finalized ?? 0));
+  const paid = payments.filter((p) => certified(p) && !overdue(p)).reduce((sum, p) => sum + p.amount, BigInt(transfers?.finalized ?? 0));
   const open = amount - paid - BigInt(transfers?.included ?? 0);
   if (open <= 0n) return { state: paid >= amount ? 'paid' : 'confirming', paid, open: 0n };
   return { state: open < amount ? 'part_paid' : 'open', paid, open };

@@ -30,6 +30,7 @@ export function Account({ address, paging }: { address: string; paging: Paging }
                     <Fact name="On the chain"><Money units={BigInt(b.confirmed)} asset={b.asset} /></Fact>
                     <Fact name="Certified, coming in"><Money units={BigInt(b.certified_in)} asset={b.asset} /></Fact>
                     <Fact name="Certified, going out"><Money units={BigInt(b.certified_out)} asset={b.asset} /></Fact>
+                    {b.fee !== undefined && <Fact name="Fee per payment"><Money units={BigInt(b.fee)} asset={b.asset} /> to <Money units={BigInt(b.fee) + BigInt(b.surcharge ?? 0)} asset={b.asset} /></Fact>}
                   </Facts>
                 </Card>
               )) ?? <Card title="Balance"><p class="empty">{link.value === 'none' ? 'This page has no aggregator to ask for balances.' : problem}</p></Card>}

@@ -2,7 +2,7 @@
 import { capital, list, short, spoken } from '../format.ts';
 import { plainly } from '../pay/words.ts';
 import { judge, type BlockSeen, type Verdict } from '../payments/verdict.ts';
-import { begunAt, certified, failed, onChain, type PaymentView } from '../payments/view.ts';
+import { begunAt, certified, failed, onChain, overdue, type PaymentView } from '../payments/view.ts';
 import { lookOf } from '../payments/stage.ts';
 
 export interface Words {
@@ -33,6 +33,8 @@ export function sentence(chain: readonly PaymentView[], latest: BlockSeen | null
   const { name } = words;
   const lost = chain.find(failed);
   if (lost) return { tone: 'bad', text: `${name(lost.from)}’s payment to ${name(lost.to)} did not go through.`, aside: whyLost(lost, words) };
+  const late = chain.find(overdue);
+  if (late) return { tone: 'bad', text: `${name(late.from)}’s payment to ${name(late.to)} is overdue.`, aside: 'No block took it before its deadline.' };
   const waiting = chain.find((p) => !certified(p));
   if (waiting) {
     const whom = list(waiting.waiting.map((w) => capital(w.name)));

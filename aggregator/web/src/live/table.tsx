@@ -96,7 +96,7 @@ function Row({ p, chosen }: { p: PaymentView; chosen: boolean }) {
     <tr role="row" class={chosen ? 'chosen' : undefined} onClick={follow} data-id={p.id} data-stage={p.stage ?? ''}>
       <td role="cell" class="c-seen"><a href={`#/payment/${p.id}`} title={p.id}>{p.firstSeen === null ? 'earlier' : <When at={p.firstSeen} />}</a></td>
       <td role="cell" class="c-who"><Name address={p.from} /> → <Name address={p.to} /></td>
-      <td role="cell" class="c-amount"><Money units={p.amount} asset={p.asset} /></td>
+      <td role="cell" class="c-amount"><Money units={p.amount} asset={p.asset} />{p.fee > 0n && <div class="count">+ <Money units={p.fee} asset={p.asset} /> fee</div>}</td>
       <td role="cell" class="c-stage"><StageCell p={p} /></td>
       <td role="cell" data-head="Votes">{p.weight}/{p.threshold}</td>
       <td role="cell" data-head="Time to QC"><QCAfter p={p} /></td>

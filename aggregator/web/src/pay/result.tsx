@@ -1,12 +1,12 @@
 // What became of the payment that was ordered last.
 import { useEffect, useRef } from 'preact/hooks';
 import { duration, list } from '../format.ts';
-import { certified, chainOf, failed, onChain, sinceBegun, type PaymentView } from '../payments/view.ts';
+import { certified, chainOf, failed, onChain, overdue, sinceBegun, type PaymentView } from '../payments/view.ts';
 import { lookOf } from '../payments/stage.ts';
 import { contested, waitsUntil } from '../payments/contested.ts';
 import { PaymentLine } from '../payments/line.tsx';
 import { ContestedWarning } from '../payments/warning.tsx';
-import { LOST_ONLY_IF, whose } from '../payments/worth.ts';
+import { LOST_ONLY_IF, OVERDUE, whose } from '../payments/worth.ts';
 import { Card, Hash, Money, Name, Notice } from '../shell/parts.tsx';
 import { inVault, nameOf, payments } from '../state/store.ts';
 import { networkTime } from '../state/time.ts';
@@ -35,6 +35,7 @@ export function Result() {
 }
 
 const lookOfSent = (p: PaymentView) => (failed(p) ? { title: 'Not paid', spoken: 'The payment failed.' }
+  : overdue(p) ? { title: 'Overdue', spoken: OVERDUE }
   : certified(p) ? { title: 'Paid', spoken: 'The payment is through.' } : { title: 'Sent', spoken: 'The payment is sent.' });
 
 function Outcome({ s }: { s: Exclude<Sending, { state: 'idle' }> }) {
@@ -81,13 +82,15 @@ function Known({ p, sent }: { p: PaymentView; sent: Sent }) {
   useEffect(() => { if (done || failed(p)) forgetLast(p.id); }, [done, p.stage]);
   const lost = contested(p, payments.value.values());
   const refusals = done ? [] : p.waiting.filter((w) => w.code !== null);
-  const took = done ? sinceBegun(p, p.certifiedAt) : null;
+  const good = done && !overdue(p);
+  const took = good ? sinceBegun(p, p.certifiedAt) : null;
   return (
     <Card title={lookOfSent(p).title}>
       <div data-testid="sent-stage"><PaymentLine p={p} /></div>
       {took && <p class="verdict">{`${nameOf(p.to)} had the money ${duration(took.ms)} after ${took.from === 'the signature' ? `${nameOf(p.from)} paid` : 'the payment was first seen'}.`}</p>}
-      {done && inVault.value && !failed(p) && <p>{whose(p)}</p>}
-      {done && inVault.value && !onChain(p) && <p class="hint">{LOST_ONLY_IF}</p>}
+      {overdue(p) && <p>{OVERDUE}</p>}
+      {good && inVault.value && <p>{whose(p)}</p>}
+      {good && inVault.value && !onChain(p) && <p class="hint">{LOST_ONLY_IF}</p>}
       {failed(p) && <p>{lookOf(p.stage).meaning}</p>}
       {lost && <ContestedWarning account={p.from} asset={p.asset} />}
       {!done && !failed(p) && !lost && <p class="hint">{waitingText(p)}. It is still on its way: do not pay again.</p>}

@@ -18,9 +18,9 @@ import { contested } from './contested.ts';
 import { usePayment } from './known.ts';
 import { lookOf } from './stage.ts';
 import { judge, verdictTexts } from './verdict.ts';
-import { blockOf, certified, chainOf, failed, onChain, sinceBegun, type PaymentView } from './view.ts';
+import { blockOf, certified, chainOf, failed, onChain, overdue, sinceBegun, type PaymentView } from './view.ts';
 import { ContestedWarning } from './warning.tsx';
-import { LOST_ONLY_IF, whose } from './worth.ts';
+import { LOST_ONLY_IF, OVERDUE, whose } from './worth.ts';
 
 /** A payer may sign an expiry beyond what a Date holds. */
 const LAST_DATE = 8.64e15;
@@ -49,8 +49,8 @@ function Known({ p }: { p: PaymentView }) {
   return (
     <>
       <Title><Name address={p.from} /> → <Name address={p.to} /> <Money units={p.amount} asset={p.asset} /></Title>
-      <p class="lead"><StageCell p={p} /> <span>{lookOf(p.stage).meaning}{inVault.value && certified(p) && ` ${whose(p)}`}</span></p>
-      {inVault.value && pending && <p class="hint">{LOST_ONLY_IF}</p>}
+      <p class="lead"><StageCell p={p} /> <span>{overdue(p) ? OVERDUE : <>{lookOf(p.stage).meaning}{inVault.value && certified(p) && ` ${whose(p)}`}</>}</span></p>
+      {inVault.value && pending && !overdue(p) && <p class="hint">{LOST_ONLY_IF}</p>}
       {verdict && <p class="verdict">{capital(verdict)}.</p>}
       {p.evidence && p.document && !onChain(p) && <Notice tone={failed(p) ? 'bad' : 'plain'} title={capital(inTokens(p.document.why, p.asset))}>{p.evidence.chain_tx_hash && <p>Chain transaction <Hash value={p.evidence.chain_tx_hash} label="hash of the chain transaction" /></p>}</Notice>}
       {contested(p, payments.value.values()) && <ContestedWarning account={p.from} asset={p.asset} />}

@@ -104,6 +104,11 @@ export function certified(p: PaymentView): boolean {
   return factsOf(p.stage).certified;
 }
 
+/** Reports whether the aggregator says that a certified payment has missed its deadline. Its stage changes with a final block. */
+export function overdue(p: PaymentView): boolean {
+  return certified(p) && !onChain(p) && p.document?.guarantee === 'none';
+}
+
 /** Whether the chain has executed it. */
 export function onChain(p: PaymentView): boolean {
   return factsOf(p.stage).executed;

@@ -21,7 +21,7 @@ export function Certificate({ result }: { result: Verification }) {
         {result.fee > 0n && <Fact name="Fee"><Money units={result.fee} asset={result.asset} />, paid by the payer in addition</Fact>}
         <Fact name="Signed by">{list(signers.map((s) => s.name))}: weight {weight} of {total}, {threshold} needed</Fact>
         <Fact name="Tx id"><Hash value={result.txId} label="tx id" /></Fact>
-        <Fact name="Relies on">{result.parents.length === 0 ? 'no other payment' : result.parents.map((id) => <Hash key={id} value={id} label="tx id of the parent" />)}</Fact>
+        <Fact name="Relies on">{result.parents.length === 0 ? 'no incoming payment' : result.parents.map((id) => <Hash key={id} value={id} label="tx id of the parent" />)}</Fact>
         <Fact name="Deadline">{new Date(result.deadline * 1000).toLocaleString()}{!result.deadlineComplete && ', or earlier'}</Fact>
         <Fact name="Committee">epoch {result.epoch} <Hash value={result.committee} label="committee id" /></Fact>
       </Facts>
