@@ -104,6 +104,10 @@ var changes = map[string]change{
 	"allegro_settle_lists_total": {listing, "V"},
 	"allegro_settle_sponsor_dry": {runningDry, "V"},
 
+	"allegro_unsettled_payments":      {expiring, "V C A"},
+	"allegro_unsettled_age_seconds":   {expiring, "V C A"},
+	"allegro_certified_expired_total": {expiring, "V C A"},
+
 	"allegro_followers":            {following, "V A"},
 	"allegro_follow_accounts":      {following, "V A"},
 	"allegro_follow_dropped_total": {following, "V A"},
@@ -147,6 +151,7 @@ func TestEveryMetricChanges(t *testing.T) {
 		{"a chain with two nodes", w.failover},
 		{"a validator that is full", w.crowded},
 		{"a network with a vault", w.listed},
+		{"a validator that cannot settle", w.stalling},
 	} {
 		if !t.Run(film.name, film.play) {
 			return // what it did not come to would be told of as unchanged

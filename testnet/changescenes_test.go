@@ -61,6 +61,7 @@ const (
 	overloading  scene = "a peer takes nothing any more"
 	failingOver  scene = "a backup with other blocks takes the place of the own node"
 	crowding     scene = "more people come than there are places"
+	expiring     scene = "the validator's node takes no transactions, and a certified payment expires"
 	listing      scene = "a member settles a list"
 )
 

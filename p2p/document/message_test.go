@@ -103,7 +103,7 @@ func TestMessages(t *testing.T) {
 		amount := tx.Amount()
 		return GossipedPayment{
 			TxID: tx.ID().Hex(), From: tx.Sender().Hex(), To: common.Address{0xb0}.Hex(), Asset: w.asset.Hex(), Symbol: new("pathUSD"), Decimals: new(uint8(6)),
-			Amount: amount.Dec(), Seq: "0", Parents: parents, QCs: qcs,
+			Amount: amount.Dec(), Fee: "0", Seq: "0", Parents: parents, QCs: qcs,
 		}
 	}
 	for _, c := range []struct {

@@ -113,10 +113,17 @@ func TestLeadIsNotPositiveWithoutALead(t *testing.T) {
 // that no block has executed, by parents of parents, and on no others.
 func TestDepthCountsWhatWaitsForABlock(t *testing.T) {
 	m := measure(t)
-	first := m.tx(0, 0, "")
-	second := m.tx(1, 0, "", first.ID())
-	third := m.tx(2, 0, "", second.ID())
-	fourth := m.tx(3, 0, "", third.ID())
+	passOn := func(payer int, parents ...fastpay.ID) *fastpay.Tx { // pays the next payer
+		env := m.tx(payer, 0, "", parents...).Envelope()
+		env.Recipient = m.tx(payer+1, 0, "").Sender()
+		tx, err := m.rules.SignTx(env, m.payer(payer))
+		require.NoError(t, err)
+		return tx
+	}
+	first := passOn(0)
+	second := passOn(1, first.ID())
+	third := passOn(2, second.ID())
+	fourth := passOn(3, third.ID())
 	m.block(1)
 	deeper := func(tx *fastpay.Tx, by float64) {
 		t.Helper()

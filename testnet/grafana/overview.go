@@ -88,6 +88,21 @@ func overview() Dashboard {
 					Description: "How long the chains of certified payments are when one more is certified. Validators sign no more than 32 above a block.",
 					Queries:     buckets("allegro_qc_depth"),
 				},
+				{
+					Title: "Certified payments without a block", Kind: TimeSeries, Unit: Number, Width: 8,
+					Description: "Normally the payments of the last one or two blocks.",
+					Queries:     []Query{{Expr: by("max", series("allegro_unsettled_payments"), "instance"), Legend: "{{instance}}"}},
+				},
+				{
+					Title: "Age of the oldest of them", Kind: TimeSeries, Unit: Seconds, Width: 8,
+					Description: "The condition unsettled fails from 15 block times on.",
+					Queries:     []Query{{Expr: by("max", series("allegro_unsettled_age_seconds"), "instance"), Legend: "{{instance}}"}},
+				},
+				{
+					Title: "Certified payments that expired", Kind: TimeSeries, Unit: Number, Width: 8,
+					Description: "Since the peer started. A payee may have delivered for each of them.",
+					Queries:     []Query{{Expr: by("max", series("allegro_certified_expired_total"), "instance"), Legend: "{{instance}}"}},
+				},
 			}},
 			{Title: "Committee and chain", Panels: []Panel{
 				{

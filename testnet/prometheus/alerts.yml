@@ -127,9 +127,48 @@ groups:
           summary: "The sponsor of {{ $labels.instance }} cannot pay for a payment: other members must settle."
           runbook: docs/runbook.md#a-dry-sponsor
 
+      - alert: AllegroSettlementLate
+        expr: allegro_health_condition{name="unsettled", severity="degraded"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} holds a certified payment that is late for its block."
+          runbook: docs/runbook.md#a-payment-that-does-not-settle
+
+      - alert: AllegroSettlementStalled
+        expr: allegro_health_condition{name="unsettled", severity="down"} == 1
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} holds a certified payment that will expire unless somebody acts."
+          runbook: docs/runbook.md#a-payment-that-does-not-settle
+
+      - alert: AllegroCertifiedExpired
+        expr: increase(allegro_certified_expired_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} saw a certified payment expire: its payee may have delivered and is not paid."
+          runbook: docs/runbook.md#a-certified-payment-has-expired
+
+      - alert: AllegroBacklog
+        expr: allegro_health_condition{name="backlog"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Validator {{ $labels.instance }} has more payments than the chain settles in time, or pays a high tip."
+          runbook: docs/runbook.md#a-settlement-backlog
+
+      - alert: AllegroNetLoss
+        expr: allegro_health_condition{name="income"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Validator {{ $labels.instance }} spends more on gas than it earns in fees."
+          runbook: docs/runbook.md#a-validator-loses-money
+
       # All other conditions.
       - alert: AllegroDown
-        expr: allegro_health_condition{name!~"quorum|term|signing|chain|fork|sponsor", severity="down"} == 1
+        expr: allegro_health_condition{name!~"quorum|term|signing|chain|fork|sponsor|unsettled|income|backlog", severity="down"} == 1
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -137,7 +176,7 @@ groups:
           runbook: docs/runbook.md#any-other-condition
 
       - alert: AllegroDegraded
-        expr: allegro_health_condition{name!~"quorum|term|signing|chain|fork|sponsor", severity="degraded"} == 1
+        expr: allegro_health_condition{name!~"quorum|term|signing|chain|fork|sponsor|unsettled|income|backlog", severity="degraded"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -291,3 +291,86 @@ tests:
             exp_annotations:
               summary: "The sponsor of dave cannot pay for a payment: other members must settle."
               runbook: docs/runbook.md#a-dry-sponsor
+
+  - name: a certified payment that no block takes
+    interval: 15s
+    input_series:
+      - series: allegro_health_condition{instance="dave", name="unsettled", severity="degraded"}
+        values: 0x3 1x10 0x10
+      - series: allegro_health_condition{instance="dave", name="unsettled", severity="down"}
+        values: 0x14 1x10
+    alert_rule_test:
+      - alertname: AllegroSettlementLate
+        eval_time: 1m30s
+      - alertname: AllegroSettlementLate
+        eval_time: 2m15s
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: dave, name: unsettled}
+            exp_annotations:
+              summary: "dave holds a certified payment that is late for its block."
+              runbook: docs/runbook.md#a-payment-that-does-not-settle
+      - alertname: AllegroSettlementStalled
+        eval_time: 2m15s
+      - alertname: AllegroSettlementStalled
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: dave, name: unsettled}
+            exp_annotations:
+              summary: "dave holds a certified payment that will expire unless somebody acts."
+              runbook: docs/runbook.md#a-payment-that-does-not-settle
+      - alertname: AllegroDown
+        eval_time: 5m # it has an alert of its own
+
+  - name: a certified payment that expires
+    interval: 1m
+    input_series:
+      - series: allegro_certified_expired_total{instance="dave"}
+        values: 0x4 1x70
+    alert_rule_test:
+      - alertname: AllegroCertifiedExpired
+        eval_time: 4m
+      - alertname: AllegroCertifiedExpired
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: dave}
+            exp_annotations:
+              summary: "dave saw a certified payment expire: its payee may have delivered and is not paid."
+              runbook: docs/runbook.md#a-certified-payment-has-expired
+      - alertname: AllegroCertifiedExpired
+        eval_time: 70m
+
+  - name: a backlog that lasts
+    interval: 15s
+    input_series:
+      - series: allegro_health_condition{instance="dave", name="backlog", severity="degraded"}
+        values: 0 1 1 0 1x30
+    alert_rule_test:
+      - alertname: AllegroBacklog
+        eval_time: 40s # a burst
+      - alertname: AllegroBacklog
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: dave, name: backlog}
+            exp_annotations:
+              summary: "Validator dave has more payments than the chain settles in time, or pays a high tip."
+              runbook: docs/runbook.md#a-settlement-backlog
+      - alertname: AllegroDegraded
+        eval_time: 7m
+
+  - name: a validator that loses money
+    interval: 1m
+    input_series:
+      - series: allegro_health_condition{instance="dave", name="income", severity="degraded"}
+        values: 0 1x10
+    alert_rule_test:
+      - alertname: AllegroNetLoss
+        eval_time: 4m
+      - alertname: AllegroNetLoss
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: dave, name: income}
+            exp_annotations:
+              summary: "Validator dave spends more on gas than it earns in fees."
+              runbook: docs/runbook.md#a-validator-loses-money
+      - alertname: AllegroDegraded
+        eval_time: 8m

@@ -1,0 +1,190 @@
+//go:build e2e
+
+package testnet_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/p2p/p2ptest"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator"
+)
+
+// inBothKinds runs a test in a vault and with ordinary accounts.
+func inBothKinds(t *testing.T, run func(t *testing.T, ctx context.Context, lane netfile.Lane)) {
+	t.Parallel()
+	for _, lane := range []netfile.Lane{netfile.VaultLane, netfile.PaymentLane} {
+		t.Run(string(lane), func(t *testing.T) {
+			inBubble(t, func(t *testing.T, ctx context.Context) { run(t, ctx, lane) })
+		})
+	}
+}
+
+// signIn signs a payment for either kind of network.
+func (h *hand) signIn(t *testing.T, lane netfile.Lane, env fastpay.Envelope) *fastpay.Tx {
+	if lane == netfile.VaultLane {
+		return h.signFree(t, env)
+	}
+	return h.sign(t, env)
+}
+
+// voteEverywhere submits a payment to every validator and requires its vote.
+func (s *stranger) voteEverywhere(t *testing.T, ctx context.Context, v *virtual, tx *fastpay.Tx) {
+	t.Helper()
+	for _, p := range v.validators() {
+		s.vote(t, ctx, p.Name, tx)
+	}
+}
+
+// Alice signs two payments that every validator refuses: one from an empty account, and one for a used slot of her lane that
+// cites the first. Her next payment settles.
+func TestRefusedPaymentHoldsUpNoSettlement(t *testing.T) {
+	inBothKinds(t, func(t *testing.T, ctx context.Context, lane netfile.Lane) {
+		v := startVirtual(t, 81, func(cfg *testnet.Config) { four(cfg); cfg.Lane = lane })
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		require.NoError(t, v.Peer("alice").Stop())
+		alice, s := v.hand(t, "alice"), v.stranger(t, ctx, "mallory", nil)
+
+		first := alice.signIn(t, lane, alice.envelope(common.Address{1}, 1))
+		s.voteEverywhere(t, ctx, v, first)
+		for _, p := range v.validators() {
+			waitStage(t, ctx, p, first.ID(), fastpay.StageFinalized)
+		}
+		waitBlocks(t, ctx, v.Peer("dave"), 1)
+
+		key := crypto.ToECDSAUnsafe(crypto.Keccak256([]byte("an empty account")))
+		empty := &hand{key, crypto.PubkeyToAddress(key.PublicKey), alice.rules, v}
+		unfunded := empty.signIn(t, lane, empty.envelope(alice.address, 1))
+		env := alice.envelope(common.Address{2}, 1)
+		env.Parents, env.Restart = []fastpay.ID{unfunded.ID()}, first.Envelope().ValidBefore // so it is no equivocation
+		late := alice.signIn(t, lane, env)
+		for _, p := range v.validators() {
+			require.NotNil(t, s.submit(t, ctx, p.Name, unfunded).Reject)
+			require.NotNil(t, s.submit(t, ctx, p.Name, late).Reject)
+		}
+
+		// The payee runs no wallet, so only the validators can settle.
+		paid := alice.signIn(t, lane, alice.after(first, common.Address{3}, 10))
+		s.voteEverywhere(t, ctx, v, paid)
+		waitStage(t, ctx, v.Peer("dave"), paid.ID(), fastpay.StageFinalized)
+		v.requireSound(t)
+	})
+}
+
+// Alice cites a refused payment for a used slot, which validators accept as executed. The validator then loses that payment,
+// as it does when a flood evicts it: here by being given only the QC of the payment that cites it.
+func TestUnknownParentHoldsUpNoSettlement(t *testing.T) {
+	inBothKinds(t, func(t *testing.T, ctx context.Context, lane netfile.Lane) {
+		v := startVirtual(t, 83, func(cfg *testnet.Config) { cfg.Validators, cfg.Lane = 1, lane })
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		require.NoError(t, v.Peer("alice").Stop())
+		alice, dave := v.hand(t, "alice"), v.Peer("dave")
+		env := alice.envelope(common.Address{1}, 1)
+		env.Parents = []fastpay.ID{{1}}
+		paid := alice.signIn(t, lane, env)
+		proof := v.forgeQC(t, ctx, v.Committee(), paid)
+		require.NoError(t, dave.Replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(proof)) }))
+		waitStage(t, ctx, dave, paid.ID(), fastpay.StageFinalized)
+	})
+}
+
+// forgeQC signs a QC with the key of Dave, the only member of a committee, bypassing his validator.
+func (v *virtual) forgeQC(t *testing.T, ctx context.Context, c *fastpay.Committee, tx *fastpay.Tx) *fastpay.QC {
+	t.Helper()
+	if c.LaneKind() != fastpay.VaultLane {
+		return fastpay.NewQC(c, tx, []*fastpay.Certificate{v.batch(t, ctx, "dave", tx.ID()).Certificate(0)})
+	}
+	signature, err := v.signers["dave"].(validator.VaultSigner).SignVaultVotes(ctx, c, 1, tx.ID())
+	require.NoError(t, err)
+	votes, err := fastpay.NewBatch(c, 0, []fastpay.ID{tx.ID()}, signature)
+	require.NoError(t, err)
+	return fastpay.NewQC(c, tx, []*fastpay.Certificate{votes.Certificate(0)})
+}
+
+// Nora has replaced Dave. His old key then votes for a payment that names his committee and is valid for an hour, which the
+// contract never executes.
+func TestVaultPayeeTakesNothingOfARelievedCommittee(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startChanging(t, ctx, 82, 1)
+		defer v.close(t)
+		old, s := v.Committee(), v.stranger(t, ctx, "mallory", func(cfg *p2p.Config, _ *p2ptest.Recorder) { cfg.Peers = v.nora.Addresses })
+		next := v.choose(t, ctx, v.Peer("dave"))
+		nora := v.Peer("nora")
+		waitBoard(t, ctx, nora, "the new epoch", func(b *fastpay.Board) bool { return b.Finalized().Time >= next.Start()+10 })
+		require.NoError(t, nora.Validator.AwaitSigning(ctx, next.ID()))
+		v.crash(t, "dave")
+		require.NoError(t, v.Peer("alice").Stop())
+
+		alice := v.hand(t, "alice")
+		env := alice.envelope(v.Peer("bob").Client.Address(), 10)
+		env.ValidBefore = uint64(time.Now().Unix()) + 3600
+		paid := alice.signFree(t, env)
+		proof := v.forgeQC(t, ctx, old, paid)
+
+		// Any payment may carry QCs. Nora refuses this one and keeps the QC, and Bob receives it when he next catches up.
+		carrier := alice.signFree(t, alice.after(paid, v.Peer("bob").Client.Address(), 1))
+		results, err := s.Submit(ctx, nora.Node.ID(), []fastpay.Payment{{Tx: carrier, Parents: []*fastpay.QC{proof}}})
+		require.NoError(t, err)
+		require.NotNil(t, results[0].Reject)
+		v.restart(t, "bob", v.crash(t, "bob"))
+		bob := v.Peer("bob")
+		waitBoard(t, ctx, bob, "the QC", func(b *fastpay.Board) bool { return b.Proved(paid.ID()) })
+		require.False(t, acceptsWithin(t, bob, paid.ID(), 20*time.Second))
+		for _, p := range []*testnet.Peer{bob, nora} {
+			require.Equal(t, fastpay.StageRejected, stage(p, paid.ID()), p.Name)
+			require.NotContains(t, standing(p), "unsettled", p.Name)
+		}
+		_, err = nora.Validator.Successions().Rules().ParseQC(proof.Encode())
+		require.ErrorIs(t, err, fastpay.ErrOutlivesEpoch)
+	})
+}
+
+// The validator's chain node serves reads and takes no transactions. Every role reports that long before the payment expires,
+// recovers when the node does, and counts a payment that expires.
+func TestEveryPeerReportsAPaymentThatDoesNotSettle(t *testing.T) {
+	inBothKinds(t, func(t *testing.T, ctx context.Context, lane netfile.Lane) {
+		v := startStalled(t, ctx, func(cfg *testnet.Config) { cfg.Lane = lane })
+		defer v.close(t)
+		requireAll := func(what string, want health.Severity) {
+			t.Helper()
+			for _, p := range v.watching {
+				require.Equal(t, want, standing(p)["unsettled"], "%s at %s", what, p.Name)
+			}
+		}
+		dave := v.Peer("dave")
+		id := v.payOutside(t, ctx)
+		waitBlocks(t, ctx, dave, 10)
+		requireAll("after 10 blocks", "")
+		waitBlocks(t, ctx, dave, 10)
+		requireAll("after 20 blocks", health.Degraded)
+		waitBlocks(t, ctx, dave, 15)
+		requireAll("after 35 blocks", health.Down)
+
+		v.accepts.Store(true)
+		for _, p := range v.watching {
+			waitStage(t, ctx, p, id, fastpay.StageFinalized)
+		}
+		requireAll("after settlement", "")
+
+		v.accepts.Store(false)
+		id = v.payOutside(t, ctx)
+		for _, p := range v.watching {
+			waitStage(t, ctx, p, id, fastpay.StageExpired)
+			require.Equal(t, 1.0, metric(t, p, "allegro_certified_expired_total", nil), p.Name)
+		}
+		requireAll("after the expiry", "")
+	})
+}

@@ -1,0 +1,84 @@
+package testnet_test
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator"
+)
+
+// readOnlyNode serves reads, and refuses transactions unless accepts is set.
+type readOnlyNode struct {
+	*tempo.Chain
+	accepts *atomic.Bool
+}
+
+func (n readOnlyNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
+	if !n.accepts.Load() {
+		return common.Hash{}, errors.New("this method is not served here")
+	}
+	return n.Chain.Send(ctx, raw)
+}
+
+func (n readOnlyNode) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []error) {
+	hashes, errs := make([]common.Hash, len(raws)), make([]error, len(raws))
+	for i, raw := range raws {
+		hashes[i], errs[i] = n.Send(ctx, raw)
+	}
+	return hashes, errs
+}
+
+// stalled is a network whose only validator has a readOnlyNode.
+type stalled struct {
+	*virtual
+	accepts  atomic.Bool
+	watching []*testnet.Peer // one of each role
+}
+
+func startStalled(t *testing.T, ctx context.Context, change func(*testnet.Config)) *stalled {
+	t.Helper()
+	v := new(stalled)
+	v.virtual = startVirtual(t, 84, func(cfg *testnet.Config) {
+		cfg.Validators, cfg.BlockTime = 1, time.Second
+		cfg.EditFile = func(f *netfile.File) { f.Limits.DefaultLifeSeconds = 100 }
+		change(cfg)
+		editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = readOnlyNode{c.Chain.(*tempo.Chain), &v.accepts} })
+	})
+	require.NoError(t, v.WaitReady(ctx))
+	v.watching = []*testnet.Peer{v.Peer("dave"), v.Peer("alice"), v.Peer("olivia")}
+	return v
+}
+
+// payOutside has Alice pay an account without a wallet, so that no payee settles, and waits for the QC.
+func (v *stalled) payOutside(t *testing.T, ctx context.Context) fastpay.ID {
+	t.Helper()
+	tx, err := v.Peer("alice").Client.Pay(ctx, client.Order{To: common.Address{1}, Asset: testnet.Asset, Amount: *uint256.NewInt(testnet.Dollar)})
+	require.NoError(t, err)
+	for _, p := range v.watching {
+		waitBoard(t, ctx, p, "the QC", func(b *fastpay.Board) bool { return b.Proved(tx) })
+	}
+	return tx
+}
+
+// stalling plays the scenes in which the validators cannot settle.
+func (w *witness) stalling(t *testing.T) {
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startStalled(t, ctx, inVault)
+		defer v.close(t)
+		k := w.begin(t, expiring, v.watching...)
+		v.payOutside(t, ctx)
+		k.await(t)
+	})
+}
