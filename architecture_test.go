@@ -50,6 +50,7 @@ func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 		{"github.com/ethereum/go-ethereum/ethclient", []string{"tempo"}},
 		{"github.com/ethereum/go-ethereum/rpc", []string{"tempo"}},
 		{"github.com/urfave/cli/v3", []string{"cmd"}},
+		{module + "/tempo/vault", []string{"tempo", "fastpay/vaultlist", "p2p", "validator", "client/vault", "testnet"}},
 	}
 	for pkg, imported := range imports(t) {
 		for _, o := range owners {

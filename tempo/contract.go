@@ -80,6 +80,36 @@ func (c *Chain) Transact(ctx context.Context, by Payer, gas uint64, calls ...tx7
 	return c.execute(ctx, tx)
 }
 
+// TransactBefore is like [Chain.Transact], but the transaction expires at the given chain time, which must be at most 30
+// seconds after the latest block. Equal arguments produce the same transaction, which the chain executes at most once.
+func (c *Chain) TransactBefore(ctx context.Context, by Payer, expiry, gas uint64, calls ...tx76.Call) (common.Hash, error) {
+	id, err := c.ChainID(ctx)
+	if err != nil {
+		return common.Hash{}, err
+	}
+	tx, err := by.Sign(id, expiry-payerLife, gas, calls...)
+	if err != nil {
+		return common.Hash{}, err
+	}
+	return c.execute(ctx, tx)
+}
+
+// FeePaid returns the fee of an executed transaction, in units of its fee token. The error wraps [ErrUnavailable] if the
+// node has no receipt for it.
+func (c *Chain) FeePaid(ctx context.Context, tx common.Hash) (uint256.Int, error) {
+	var r struct {
+		Gas   *hexutil.Uint64 `json:"gasUsed"`
+		Price *hexutil.U256   `json:"effectiveGasPrice"`
+	}
+	if err := c.call(ctx, query{"eth_getTransactionReceipt", []any{tx}, &r}); err != nil {
+		return uint256.Int{}, err
+	}
+	if r.Gas == nil || r.Price == nil {
+		return uint256.Int{}, fmt.Errorf("transaction %s has no receipt: %w", tx, ErrUnavailable)
+	}
+	return *Fee(uint64(*r.Gas), (*uint256.Int)(r.Price)), nil
+}
+
 // Transferred returns how much of a token an executed transaction has moved from one account to another.
 func (c *Chain) Transferred(ctx context.Context, tx common.Hash, token, from, to common.Address) (sum uint256.Int, err error) {
 	var r receipt

@@ -33,7 +33,8 @@ func vaultCommand() *cli.Command {
 				Action: withOutput(depositVault),
 			},
 			{
-				Name: "withdraw", Usage: "pay money of the home's account out of the vault, by the validators", ArgsUsage: "AMOUNT",
+				Name: "withdraw", Usage: "pay money of the home's account out of the vault, by the validators", ArgsUsage: "AMOUNT|all",
+				Description: "The network's fee is charged in addition to AMOUNT. With all, the amount is the spendable balance less that fee.",
 				Flags: []cli.Flag{
 					asset(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait for a block no longer than this `DURATION`", Local: true}, homeFlag(), outputFlag(),
 				}, HideHelpCommand: true, OnUsageError: usageError,
@@ -53,8 +54,9 @@ func vaultCommand() *cli.Command {
 				Name: "settle", Usage: "put certified payments on the chain, without the validators", ArgsUsage: "FILE…",
 				Description: "FILE is a QC file, as allegro qc get writes it; the home's account pays the fee, whoever is paid. What a payment\n" +
 					"relies on is taken from the other files and from the home, whose peer need not run. What the chain has already is\n" +
-					"passed over. The tip rises while no block takes the transaction. Exit code 0: the chain has the payments of all\n" +
-					"files, 3: a file does not verify, 5: the vault refuses one.",
+					"passed over. If no block takes a batch, the next one is half as large and has a higher tip. A running wallet does\n" +
+					"all this by itself for the payments that it has accepted. Exit code 0: the chain has the payments of all files,\n" +
+					"3: a file does not verify, 5: the vault refuses one.",
 				Flags: []cli.Flag{out(), password(), homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
 				Action: withOutput(settleVault),
 			},

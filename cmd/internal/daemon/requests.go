@@ -179,15 +179,18 @@ func (d *Daemon) servePay(ctx context.Context, r *http.Request) (any, error) {
 	if err := json.NewDecoder(r.Body).Decode(&req); err != nil {
 		return nil, badRequest("reading the request: %v", err)
 	}
-	order, err := d.order(&req)
-	if err != nil {
-		return nil, err
-	}
 	ctx, cancel, err := within(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	defer cancel()
+	if err := d.resolveAll(ctx, &req); err != nil {
+		return nil, d.explainDeadline(err, "nothing was signed")
+	}
+	order, err := d.order(&req)
+	if err != nil {
+		return nil, err
+	}
 	id, before, err := d.pay(ctx, &req, order)
 	if err != nil {
 		return nil, d.explainDeadline(explainRival(err, order.From), "nothing was signed")

@@ -1,0 +1,158 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	contract "github.com/allegro-p2p/allegro/tempo/vault"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+const (
+	// batchGas is the initial gas limit of a batch. All contract calls of a block share 30,000,000 gas, and a block includes
+	// a call only if its whole limit fits beside the others.
+	batchGas = vaultlist.DefaultMaxGas
+	// tipDoublings is how often the tip is doubled after a batch that no block included.
+	tipDoublings = 2
+	// A batch is valid for batchBlocks block times, within these bounds in seconds. Its successor is sent only after it has
+	// expired, so that the account never pays for both.
+	batchBlocks, minBatchLife, maxBatchLife = 4, 10, 25
+)
+
+// batcher sends the batches of one call of [Client.Settle].
+type batcher struct {
+	*Client
+	prices  tempo.Payer
+	maxGas  uint64
+	refused map[fastpay.ID]contract.Result // by the simulation
+	sent    []common.Hash                  // executed transactions
+}
+
+func (c *Client) newBatcher() *batcher {
+	return &batcher{Client: c, prices: c.payer(), maxGas: batchGas, refused: make(map[fastpay.ID]contract.Result)}
+}
+
+// send executes payments in order, one batch after another, so that none overtakes a payment that it depends on.
+func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
+	for len(order) > 0 {
+		head, err := b.cfg.Chain.Header(ctx, tempo.Latest)
+		if err != nil {
+			return err
+		}
+		list, err := b.next(ctx, head, order)
+		if err != nil {
+			return err
+		}
+		n := len(list.Payments)
+		good, err := b.simulate(ctx, list, order[:n])
+		if err != nil {
+			return err
+		}
+		if len(good) < n {
+			order = append(good, order[n:]...)
+			continue
+		}
+		hash, err := b.submit(ctx, list)
+		missed := errors.Is(err, tempo.ErrNotIncluded)
+		switch {
+		case err == nil:
+			b.sent, order = append(b.sent, hash), order[n:]
+		case errors.Is(err, tempo.ErrReverted) && n > 1:
+			b.maxGas = list.Gas() / 2
+			b.notify("transaction %s reverted: the next batch is half as large", hash)
+		case (missed || errors.Is(err, tempo.ErrOutbid)) && (b.prices.Raised < tempo.MaxRaise || missed && n > 1):
+			b.prices.Raised = min(b.prices.Raised+tipDoublings, tempo.MaxRaise)
+			if missed {
+				b.maxGas = list.Gas() / 2
+			}
+			b.notify("no block took transaction %s: the next one has at most %d gas and offers up to %d times the usual tip", hash, b.maxGas, 1<<b.prices.Raised)
+		default:
+			return err
+		}
+	}
+	return nil
+}
+
+// submit sends a batch and returns when a block includes it or it has expired.
+func (b *batcher) submit(ctx context.Context, list *vaultlist.List) (common.Hash, error) {
+	life := min(max(batchBlocks*b.cfg.Network.Chain.BlockTimeSeconds, minBatchLife), maxBatchLife)
+	return b.transactWith(ctx, b.prices, list.Gas(), func(payer tempo.Payer) (common.Hash, error) {
+		head, err := b.cfg.Chain.Header(ctx, tempo.Latest)
+		if err != nil {
+			return common.Hash{}, err
+		}
+		return b.cfg.Chain.TransactBefore(ctx, payer, head.Time+life, list.Gas(), tx76.Call{To: &b.address, Input: list.Input()})
+	})
+}
+
+// next returns a batch of the first payments of order. It has at least one.
+func (b *batcher) next(ctx context.Context, head tempo.Header, order []*fastpay.QC) (*vaultlist.List, error) {
+	gas, err := b.affordableGas(ctx, head)
+	if err != nil {
+		return nil, err
+	}
+	order = order[:min(len(order), fastpay.MaxList)]
+	lanes := make([]tx76.Lane, len(order))
+	for i, qc := range order {
+		lanes[i] = laneOf(qc.Tx().Lane().Asset, qc.Tx().Recipient())
+	}
+	payees, err := b.cfg.Chain.HoldingsAt(ctx, head.Number, head.Hash, lanes)
+	if err != nil {
+		return nil, err
+	}
+	list := &vaultlist.List{MaxGas: max(gas, 1)}
+	for i, qc := range order {
+		if !list.Add(qc, payees[i].Balance.IsZero() && payees[i].Nonce == 0) {
+			break
+		}
+	}
+	return list, nil
+}
+
+// affordableGas returns the largest gas limit, up to maxGas, whose maximum fee the balance and the budget cover.
+func (b *batcher) affordableGas(ctx context.Context, head tempo.Header) (uint64, error) {
+	funds, err := b.cfg.Chain.BalanceAt(ctx, head.Number, head.Hash, b.feeToken, b.cfg.Account)
+	if err != nil {
+		return 0, err
+	}
+	if b.cfg.Budget != nil {
+		if remaining := b.cfg.Budget.Remaining(); remaining.Lt(&funds) {
+			funds = remaining
+		}
+	}
+	fee := b.prices.Fee(b.maxGas)
+	if !fee.Gt(&funds) {
+		return b.maxGas, nil
+	}
+	return funds.Div(funds.Mul(&funds, uint256.NewInt(b.maxGas)), fee).Uint64(), nil
+}
+
+// simulate returns the payments of a batch that the vault would execute now, and records why it would skip the others. A
+// transaction would skip them silently and still pay for them.
+func (b *batcher) simulate(ctx context.Context, list *vaultlist.List, qcs []*fastpay.QC) (good []*fastpay.QC, err error) {
+	answer, err := b.cfg.Chain.View(ctx, b.address, list.Input())
+	if err != nil {
+		return nil, fmt.Errorf("asking the vault about payments of committee %s: %w", qcs[0].Committee().ID(), err)
+	}
+	results, err := contract.DecodeSettle(answer)
+	if err != nil {
+		return nil, err
+	}
+	if len(results) != len(qcs) {
+		return nil, fmt.Errorf("the vault returned %d results for %d payments: %w", len(results), len(qcs), tempo.ErrBadAnswer)
+	}
+	for i, r := range results {
+		if r == contract.Settled {
+			good = append(good, qcs[i])
+		} else {
+			b.refused[qcs[i].Tx().ID()] = r
+		}
+	}
+	return good, nil
+}

@@ -1,0 +1,132 @@
+package vault
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	contract "github.com/allegro-p2p/allegro/tempo/vault"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
+)
+
+func settled(n int) []string { return slices.Repeat([]string{string(Settled)}, n) }
+
+func TestVaultSettleSplitsBySizeAndCommittee(t *testing.T) {
+	inBothLabs(t, func(l *lab) {
+		l.payroll(30) // the gas of so many new payees needs two batches
+		results, transactions := l.settle(l.Client, l.pay(1, richKey, common.Address{2}, 1))
+		require.Equal(l.t, settled(31), results)
+		require.Equal(l.t, 3, transactions)
+	})
+}
+
+func TestVaultSettleTellsWhatTheChainDid(t *testing.T) {
+	inBothLabs(t, func(l *lab) {
+		to := common.Address{1}
+		rival := l.pay(0, richKey, to, 2)
+		clear(l.last)
+		first, second, late := l.pay(0, richKey, to, 1), l.pay(1, richKey, to, 1), l.pay(0, richKey, to, 1)
+		l.send(first)
+		time.Sleep(300 * time.Second)
+		results, _ := l.settle(l.Client, rival, first, second, late)
+		require.Equal(l.t, []string{string(Settled), explain(contract.Expired), "another payment of the payer has taken its slot", string(AlreadySettled)}, results)
+	})
+}
+
+// A payment that was executed before its parent leaves the next one in need of that parent.
+func TestVaultSettleFindsWhatAnExecutedPaymentCites(t *testing.T) {
+	inLab(t, contract.V2, func(l *lab) {
+		key := crypto.ToECDSAUnsafe(crypto.Keccak256([]byte("bob")))
+		bob := crypto.PubkeyToAddress(key.PublicKey)
+		funds, parent := l.pay(0, richKey, bob, 10), l.pay(0, richKey, bob, 10)
+		early, above := l.pay(0, key, common.Address{1}, 10, parent.Tx().ID()), l.pay(0, key, common.Address{2}, 10)
+		l.send(funds, early)
+		results, _ := l.settle(l.Client, above)
+		require.Equal(l.t, settled(2), results)
+	})
+}
+
+func TestVaultSettleWithMissingQCs(t *testing.T) {
+	inLab(t, contract.V2, func(l *lab) {
+		l.pay(0, richKey, common.Address{1}, 1, fastpay.ID{9}) // the balance suffices without that credit
+		results, _ := l.settle(l.Client, l.pay(0, richKey, common.Address{1}, 1))
+		require.Equal(l.t, settled(2), results)
+
+		delete(l.held, l.pay(0, richKey, common.Address{1}, 1).Tx().ID())
+		results, transactions := l.settle(l.Client, l.pay(0, richKey, common.Address{1}, 1))
+		require.Equal(l.t, []string{explain(contract.Turn)}, results)
+		require.Zero(l.t, transactions)
+	})
+}
+
+func TestVaultSettleRaisesItsTip(t *testing.T) {
+	inLab(t, contract.V2, func(l *lab) {
+		b := l.newBatcher()
+		b.prices.MaxFee.Clear() // the usual tip alone is below the base fee
+		require.NoError(l.t, b.send(l.t.Context(), []*fastpay.QC{l.payroll(1)}))
+		require.Len(l.t, b.sent, 1)
+		require.NotZero(l.t, b.prices.Raised)
+	})
+}
+
+// Other calls use about 25,000,000 of each block's 30,000,000 gas, so the first batch fits no block.
+func TestVaultSettleHalvesABatchThatNoBlockTakes(t *testing.T) {
+	inLab(t, contract.V2, func(l *lab) {
+		const blocks = 16
+		ctx := l.t.Context()
+		for nonce := range uint64(blocks) {
+			filler := tx76.Transaction{
+				ChainID: l.cfg.Rules.ChainID(), Gas: 30_000_000, Nonce: nonce, NonceKey: *uint256.NewInt(7), FeeToken: &tempo.PathUSD,
+				MaxFeePerGas: *uint256.NewInt(400 * tempo.UsualTip), MaxPriorityFeePerGas: *uint256.NewInt(300 * tempo.UsualTip),
+				Calls: []tx76.Call{{Input: common.FromHex("6000623600005200")}}, // expands the memory
+			}
+			var err error
+			filler.Signature, err = tx76.SignSecp256k1(filler.SignHash(), richKey)
+			require.NoError(l.t, err)
+			_, err = l.cfg.Chain.Send(ctx, filler.Encode())
+			require.NoError(l.t, err)
+		}
+		var messages []string
+		l.cfg.Notify = func(m string) { messages = append(messages, m) }
+		results, _ := l.settle(l.Client, l.payroll(25))
+		require.Equal(l.t, settled(25), results)
+		require.Len(l.t, messages, 1, "one batch is missed")
+
+		head, err := l.cfg.Chain.Header(ctx, tempo.Latest)
+		require.NoError(l.t, err)
+		executed, err := l.cfg.Chain.NonceAt(ctx, head.Number, head.Hash, l.cfg.Account, *uint256.NewInt(7))
+		require.NoError(l.t, err)
+		require.Less(l.t, executed, uint64(blocks), "the blocks are still full")
+	})
+}
+
+func TestVaultSettleShrinksToWhatTheAccountAffords(t *testing.T) {
+	inLab(t, contract.V2, func(l *lab) {
+		const balance = 100_000 // a full batch could cost three times as much
+		results, transactions := l.settle(l.newcomer(balance), l.payroll(12))
+		require.Equal(l.t, settled(12), results)
+		require.Greater(l.t, transactions, 1)
+
+		_, err := l.newcomer(1).Settle(l.t.Context(), []*fastpay.QC{l.payroll(1)}, nil)
+		require.ErrorAs(l.t, err, new(*FeeError))
+	})
+}
+
+func TestVaultSettleKeepsItsBudget(t *testing.T) {
+	inLab(t, contract.V2, func(l *lab) {
+		const limit = 30_000
+		c := l.newcomer(dollar)
+		c.cfg.Budget = NewBudget(*uint256.NewInt(limit))
+		s, err := c.Settle(l.t.Context(), []*fastpay.QC{l.payroll(20)}, l.source)
+		require.ErrorAs(l.t, err, new(*BudgetError))
+		require.Equal(l.t, Settled, s.Payments[0].Status)
+		require.Equal(l.t, Unsettled, s.Payments[19].Status)
+		require.Equal(l.t, limit-(dollar-l.outside(c)), new(c.cfg.Budget.Remaining()).Uint64(), "the budget is charged what the chain charged")
+	})
+}
