@@ -34,6 +34,7 @@ type Client struct {
 	journal  *journal
 	metrics  *metrics
 	sender   sender
+	settler  *settler
 	rivals   *rivals
 	notes    *notes.Post
 
@@ -86,9 +87,12 @@ func New(cfg Config) (*Client, error) {
 	if c.refunds, err = loadRefunds(c); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
 	}
+	if c.settler, err = newSettler(c); err != nil {
+		return nil, fmt.Errorf("client: %w", err)
+	}
 	c.orders, err = orders.Open(orders.Config{
 		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: askedOf{c.requests},
-		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Notes: c.notes,
+		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Notes: c.notes, Capacity: c.settler.capacity,
 		Told: cfg.Deliverer != nil, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
 	})
 	if err != nil {
@@ -109,7 +113,7 @@ func New(cfg Config) (*Client, error) {
 			return nil, fmt.Errorf("client: %w", err)
 		}
 	}
-	c.planner = planner.New(planner.Config{Rules: cfg.Rules, Replica: c.replica, Chain: cfg.Chain, Now: cfg.Now})
+	c.planner = planner.New(planner.Config{Rules: cfg.Rules, Replica: c.replica, Chain: cfg.Chain, Now: cfg.Now, Reserved: c.settler.fees.reserved})
 	paid := c.replica.TakePromises()
 	if err := c.planner.Record(paid); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
@@ -165,6 +169,7 @@ func (c *Client) run(ctx context.Context) error {
 	g.Go(func() error { return c.notes.Run(ctx, c.node) })
 	g.Go(func() error { return c.runRefresh(ctx) })
 	g.Go(func() error { return c.orders.Run(ctx) })
+	g.Go(func() error { return c.settler.run(ctx) })
 	if c.transfers != nil {
 		g.Go(func() error { return c.transfers.run(ctx) })
 	}
@@ -188,6 +193,7 @@ func (c *Client) followChain(ctx context.Context) error {
 	return c.cfg.Follower.Run(ctx, func(u tempo.Update) error {
 		peer.Advance(c.replica, u)
 		c.planner.Follow(fastpay.Block(u.Finalized), u.Progress(), u.FinalizedSeen)
+		c.settler.noteBlock()
 		if c.transfers != nil {
 			c.transfers.news.add(&u)
 		}

@@ -43,6 +43,8 @@ type Config struct {
 	// Policy says when a payment to one of the accounts is accepted. Empty: when it is INCLUDED, or in a
 	// vault as soon as this client could settle it alone.
 	Policy acceptance.Policy
+	// SelfSettlement says how the client settles accepted payments if the validators do not.
+	SelfSettlement SelfSettlement
 	// Deliverer is told of accepted payments, and to which account each is. nil: nobody is.
 	Deliverer orders.Deliverer
 	// PaidInFull adds messages of [orders.KindPaidInFull], which the Deliverer has to know.
@@ -67,6 +69,7 @@ func ConfigOn(p *peer.Peer) Config {
 	return Config{
 		Rules: p.Rules, Node: p.Node, Store: p.Store, Chain: p.Chain, Follower: p.Follower, Transfers: p.Chain,
 		Now: p.Now, Jitter: p.Jitter("client"), Boot: p.Boot, Registerer: p.Registerer, Tracer: p.Tracer, Health: p.Health,
+		SelfSettlement: SelfSettlement{Network: p.File, Chain: p.Chain, MaxFeePerHour: *uint256.NewInt(DefaultSelfSettleFee)},
 	}
 }
 

@@ -29,6 +29,7 @@ func (c *Client) watch() {
 	c.cfg.Health.Register("account", c.judgeAccount)
 	c.cfg.Health.Register("payments", c.judgePayments)
 	c.cfg.Health.Register("receiver", c.judgeReceiver)
+	c.cfg.Health.Register("self-settlement", c.settler.judge)
 	if c.transfers != nil {
 		c.cfg.Health.Register("transfers", c.transfers.judge)
 	}

@@ -7,6 +7,9 @@ type metrics struct {
 	paid             prometheus.Counter
 	requestsDropped  prometheus.Counter
 	transfersIgnored prometheus.Counter
+	qcsPushed        prometheus.Counter
+	selfSettled      prometheus.Counter
+	selfSettleFees   prometheus.Counter
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -20,9 +23,18 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		transfersIgnored: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_client_transfers_ignored_total", Help: "Transfers that are no order: below the least amount, or between own accounts.",
 		}),
+		qcsPushed: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "allegro_client_qcs_pushed_total", Help: "Certified payments sent to a validator because an accepted payment was in no block.",
+		}),
+		selfSettled: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "allegro_client_self_settled_total", Help: "Payments that this wallet settled at its own cost.",
+		}),
+		selfSettleFees: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "allegro_client_self_settle_fees_units_total", Help: "Chain fees that this wallet paid to settle payments, in units of the fee token.",
+		}),
 	}
 	if reg != nil {
-		reg.MustRegister(m.paid, m.requestsDropped, m.transfersIgnored)
+		reg.MustRegister(m.paid, m.requestsDropped, m.transfersIgnored, m.qcsPushed, m.selfSettled, m.selfSettleFees)
 	}
 	return m
 }

@@ -95,6 +95,7 @@ func open(ctx context.Context, h *home.Home, edit []func(*Config)) (_ *Client, e
 	cfg := ConfigOn(r.peer)
 	cfg.Key, cfg.Accounts, cfg.Policy, cfg.Deliverer = in.AccountKey, in.OtherKeys, in.Policy, in.Deliverer
 	cfg.PaidInFull, cfg.DailyLimit, cfg.MaxFee = in.PaidInFull, in.DailyLimit, in.MaxFee
+	cfg.SelfSettlement.MaxFeePerHour = in.SelfSettleFee
 	for _, change := range edit {
 		change(&cfg)
 	}

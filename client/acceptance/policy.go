@@ -56,7 +56,9 @@ type Payment struct {
 	// Unread reports that the payee's node has yet to say what the chain has made of one of
 	// them, or of the payment itself.
 	Unread bool
-	// Margin is the time until the first of them, or the payment itself, expires.
+	// Unsettleable reports that no validator can pay the chain's fees for them, and that the payee cannot either.
+	Unsettleable bool
+	// Margin is the time until the payment's deadline: see [fastpay.Board.Deadline].
 	Margin time.Duration
 
 	// InVault reports that the money is in a vault, and Payout that the payment takes it out.
@@ -174,6 +176,9 @@ func (pay Payment) doubt() string {
 	}
 	if pay.Unread {
 		return "the chain node has yet to say that it was not executed long ago"
+	}
+	if pay.Unsettleable {
+		return "no validator can pay the chain's fees, and this wallet cannot settle it alone"
 	}
 	return ""
 }

@@ -13,9 +13,9 @@ import (
 const (
 	// leastVaultMargin is the least time that a payee gets to settle a payment alone, whatever the network's min_settle is.
 	leastVaultMargin = time.Minute
-	// marginPerUnit is the time that each token unit at stake adds: a minute for 20 tokens. A payer who fills the chain's
-	// blocks until a payment expires pays about $40 a minute, twice what that wins.
-	marginPerUnit = 3 * time.Microsecond
+	// marginPerUnit is the time that each token unit at stake adds: a minute for 6 tokens. Keeping a settlement out
+	// of Tempo's blocks costs $0.11 a block, or $13 a minute, which is twice what a payer gains if the payments expire.
+	marginPerUnit = 10 * time.Microsecond
 )
 
 // AcceptsCertified reports whether the policy may accept some payment before a block has it.

@@ -26,7 +26,7 @@ func TestDecideInAVault(t *testing.T) {
 		"ordinary accounts":     {func(f *facts) { f.InVault = false }, false, "no rule fits it"},
 		"no quorum yet":         {func(f *facts) { f.Stage = fastpay.StageAccepted }, false, "in a vault"},
 		"expired":               {func(f *facts) { f.Stage = fastpay.StageExpired }, false, "in a vault"},
-		"a second less":         {func(f *facts) { f.Margin -= time.Second }, false, "expire in 10m59s, and with 20000000 units at stake the payee wants 11m0s"},
+		"a second less":         {func(f *facts) { f.Margin -= time.Second }, false, "expire in 10m59s, and with 6000000 units at stake the payee wants 11m0s"},
 		"more outstanding":      {func(f *facts) { f.Total = f.Amount }, false, "wants 12m0s"},
 		"a short min_settle":    {func(f *facts) { f.MinSettle, f.Margin = time.Second, 119*time.Second }, false, "wants 2m0s"},
 		"a huge amount":         {func(f *facts) { f.Amount.SetUint64(1 << 63) }, false, "more is at stake"},
@@ -34,6 +34,7 @@ func TestDecideInAVault(t *testing.T) {
 		"a QC below is lacking": {func(f *facts) { f.Complete = false }, false, "not every payment"},
 		"its QC is lacking":     {func(f *facts) { f.Proved = false }, false, "no QC"},
 		"unfunded":              {func(f *facts) { f.Unfunded = true }, false, "come to nothing"},
+		"nobody can pay":        {func(f *facts) { f.Unsettleable = true }, false, "no validator can pay the chain's fees"},
 		"unread":                {func(f *facts) { f.Unread = true }, false, "has yet to say"},
 		"in a block":            {func(f *facts) { f.Stage, f.Margin = fastpay.StageIncluded, 0 }, true, "no rule fits it"},
 		"a rule that waits":     {func(f *facts) { f.Policy = acceptance.Policy{{At: fastpay.StageIncluded}} }, false, "rule 1"},
@@ -43,7 +44,7 @@ func TestDecideInAVault(t *testing.T) {
 		"a rule for others": {func(f *facts) { f.Policy = acceptance.Policy{{UpTo: uint256.NewInt(1), At: fastpay.StageIncluded}} }, true, "in a vault"},
 	} {
 		f := facts{Payment: acceptance.Payment{
-			Amount: *uint256.NewInt(20_000_000), Stage: fastpay.StageCertified, Proved: true, Complete: true,
+			Amount: *uint256.NewInt(6_000_000), Stage: fastpay.StageCertified, Proved: true, Complete: true,
 			Margin: 11 * time.Minute, InVault: true, MinSettle: 10 * time.Minute,
 		}}
 		c.change(&f)

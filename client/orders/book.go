@@ -37,6 +37,9 @@ type Config struct {
 	// Reopened says what has to be paid again of a request before it is paid in full, because part payments
 	// were refunded. made is [Asked.Made]. nil: nothing is refunded.
 	Reopened func(note common.Hash, made time.Time) (uint256.Int, error)
+	// Capacity returns the number of pending payments for which somebody can pay the chain's fees: [math.MaxInt] unless no
+	// validator can, and then the number that the payee can pay for. Further payments wait for a block. It may be nil.
+	Capacity func() int
 	// Keep is how many orders' details are kept, 0 for all. The oldest that are over and told go
 	// first; that they were orders is never forgotten, so that none is told again.
 	Keep int
@@ -93,6 +96,7 @@ type Book struct {
 	waiting     map[fastpay.ID]*waiting
 	awaiting    []laneTransfer            // bounded by what is paid, as untold is
 	outstanding map[common.Address]*tally // by asset
+	unsettled   int                       // number of the orders in outstanding
 	// untold are the messages by line. There is no bound but what is paid: none is lost.
 	untold      map[line][]untold
 	hurried     map[line]bool // lines whose messages wait no longer after failures

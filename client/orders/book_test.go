@@ -340,9 +340,8 @@ func TestThePaymentOfAnOpenOrderIsBroughtBack(t *testing.T) {
 
 		// Its evidence is gone: as if the disk had been restored from before it was written.
 		s = w.open()
-		key := tx.ID()
 		write := s.store.NewWrite()
-		require.NoError(t, write.Delete(append([]byte{'p'}, key[:]...)))
+		require.NoError(t, write.DeleteRange([]byte{'l'}, []byte{'m'})) // the pages of the Board's log
 		require.NoError(t, s.store.Commit(write, true))
 		require.NoError(t, s.store.Close())
 		s = w.open()

@@ -45,10 +45,12 @@ func (b *Book) count(o *openOrder, stage fastpay.Stage) {
 		t.payers[o.Payer] = sum
 	}
 	if counts {
+		b.unsettled++
 		t.total.Add(&t.total, o.Amount)
 		sum.Add(sum, o.Amount)
 		return
 	}
+	b.unsettled--
 	t.total.Sub(&t.total, o.Amount)
 	if sum.Sub(sum, o.Amount).IsZero() {
 		delete(t.payers, o.Payer)

@@ -22,6 +22,8 @@ type turn struct {
 	ask bool
 	// relies says that a payment was accepted which its payee may have to settle alone.
 	relies bool
+	// capacity caches [Config.Capacity]; nil until it is needed.
+	capacity *int
 }
 
 func (b *Book) newTurn() *turn {
@@ -98,6 +100,7 @@ func (t *turn) consider(f fact) error {
 		b.nextWaiting++
 	}
 	f.payment.Unprovable = w.waitedForProof(f, b.cfg.Now())
+	f.payment.Unsettleable = t.unsettleable(f)
 	env := f.tx.Envelope()
 	d := b.cfg.Policy.Decide(f.payment, b.outstandingOf(env.Asset, env.Sender))
 	if !d.Accepted {
@@ -117,7 +120,7 @@ func (t *turn) consider(f fact) error {
 		Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: &env.Amount, Fee: env.Fee, Note: env.Note,
 		Seq: &env.Seq, At: d.At, Rule: d.Rule, Reason: d.Reason,
 	}}
-	t.relies = t.relies || b.inVault && !f.payment.Stage.Executed()
+	t.relies = t.relies || !f.payment.Stage.Executed()
 	if f.qc != nil { // else it is final, and nothing more comes of it
 		o.QC = f.qc.Encode()
 	}

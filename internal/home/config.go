@@ -30,6 +30,7 @@ type Config struct {
 	Validator  Validator  `toml:"validator" comment:"For role validator."`
 	Client     Client     `toml:"client" comment:"For role client."`
 	Accept     []Accept   `toml:"accept" comment:"For role client: when a payment to its account is accepted. The first rule that fits decides; a payment that none fits waits for included, or in a vault until this peer could settle it alone."`
+	SelfSettle SelfSettle `toml:"self_settle" comment:"For role client: the wallet settles an accepted payment itself if the validators do not."`
 	Delivery   Delivery   `toml:"delivery" comment:"For role client: who is told of accepted payments. At most one of webhook and command."`
 	API        API        `toml:"api" comment:"For role client: its HTTP API. allegro client api switches it on and shows its tokens."`
 	Aggregator Aggregator `toml:"aggregator" comment:"For role aggregator."`
@@ -116,12 +117,13 @@ const (
 // DefaultConfig returns the config of a role before anybody set anything.
 func DefaultConfig(role p2p.Role) Config {
 	c := Config{
-		Node:     Node{Name: string(role), Role: role},
-		P2P:      P2P{Listen: []string{}, Announce: []string{}, Peers: []string{}},
-		Chain:    Chain{RPC: "http://127.0.0.1:8545", Backups: []string{}},
-		Client:   Client{MaxFee: "0.05"},
-		Delivery: Delivery{SecretFile: secretFile, Command: []string{}},
-		API:      API{Hosts: []string{}, DailyLimit: "0"},
+		Node:       Node{Name: string(role), Role: role},
+		P2P:        P2P{Listen: []string{}, Announce: []string{}, Peers: []string{}},
+		Chain:      Chain{RPC: "http://127.0.0.1:8545", Backups: []string{}},
+		Client:     Client{MaxFee: "0.05"},
+		Delivery:   Delivery{SecretFile: secretFile, Command: []string{}},
+		API:        API{Hosts: []string{}, DailyLimit: "0"},
+		SelfSettle: SelfSettle{MaxFeePerHour: "5"},
 		Aggregator: Aggregator{
 			Hosts: []string{}, CORS: []string{}, RetentionTime: Duration(30 * 24 * time.Hour), RetentionSize: 10_000_000_000,
 		},
@@ -146,7 +148,7 @@ const passwordFile = "keys/password"
 
 // Validate reports the first fault of c, with its key and the remedy.
 func (c *Config) Validate() error {
-	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.Client.check, c.checkAccept, c.Delivery.check, c.API.check, c.Aggregator.check, c.Metrics.check, c.Log.check} {
+	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.Client.check, c.checkAccept, c.SelfSettle.check, c.Delivery.check, c.API.check, c.Aggregator.check, c.Metrics.check, c.Log.check} {
 		if err := check(); err != nil {
 			return err
 		}

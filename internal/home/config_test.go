@@ -28,7 +28,7 @@ func TestDefaultConfigIsValid(t *testing.T) {
 func TestConfigFile(t *testing.T) {
 	tables := map[p2p.Role]string{
 		p2p.RoleValidator:  "node p2p chain validator keystore metrics log",
-		p2p.RoleClient:     "node p2p chain client delivery api keystore metrics log",
+		p2p.RoleClient:     "node p2p chain client self_settle delivery api keystore metrics log",
 		p2p.RoleAggregator: "node p2p chain aggregator metrics log",
 	}
 	for _, role := range roles {

@@ -13,13 +13,14 @@ import (
 
 // tablesOf has the tables that only some roles have a use for.
 var tablesOf = map[string][]p2p.Role{
-	"validator":  {p2p.RoleValidator},
-	"client":     {p2p.RoleClient},
-	"accept":     {p2p.RoleClient},
-	"delivery":   {p2p.RoleClient},
-	"api":        {p2p.RoleClient},
-	"aggregator": {p2p.RoleAggregator},
-	"keystore":   {p2p.RoleValidator, p2p.RoleClient},
+	"validator":   {p2p.RoleValidator},
+	"client":      {p2p.RoleClient},
+	"accept":      {p2p.RoleClient},
+	"self_settle": {p2p.RoleClient},
+	"delivery":    {p2p.RoleClient},
+	"api":         {p2p.RoleClient},
+	"aggregator":  {p2p.RoleAggregator},
+	"keystore":    {p2p.RoleValidator, p2p.RoleClient},
 }
 
 // uses reports whether the role of c has a use for a table.

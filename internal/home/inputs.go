@@ -36,6 +36,8 @@ type Inputs struct {
 	DailyLimit map[common.Address]uint256.Int
 	// MaxFee is the highest fee that a client signs, in units.
 	MaxFee *uint256.Int
+	// SelfSettleFee caps the chain fees that a client pays in any hour, in units of the fee token.
+	SelfSettleFee uint256.Int
 }
 
 // Inputs reads what is the peer's own. The network file is read by [Inputs.ReadNetwork], and the account
@@ -64,6 +66,9 @@ func (h *Home) Inputs(now func() time.Time) (in Inputs, err error) {
 		}
 		in.Account = new(common.Address(cfg.Client.Account))
 		in.PaidInFull = cfg.Delivery.PaidInFull
+		if in.SelfSettleFee, err = cfg.SelfSettle.MaxFee(); err != nil {
+			return in, err
+		}
 		in.Deliverer, err = deliverer(h, now)
 	}
 	return in, err

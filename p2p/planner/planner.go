@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 )
 
 // Config is what a Planner needs.
@@ -20,6 +21,8 @@ type Config struct {
 	Chain   Chain
 	// Now is the peer's clock. Only differences matter.
 	Now func() time.Time
+	// Reserved returns the part of an account's balance that new payments must not promise. It may be nil.
+	Reserved func(owner, asset common.Address) uint256.Int
 }
 
 // Planner holds one peer's view of what accounts may spend. Its methods are safe for
@@ -186,6 +189,7 @@ func (t *Turn) Funds(ctx context.Context, owner, asset common.Address) (Funds, e
 		funds.Funds, funds.Nonce = plan.Funds, account.Nonce
 		return nil // what keeps a payment from being made does not change the funds
 	})
+	t.deductReserve(lane, &funds.Funds)
 	return funds, err
 }
 
@@ -197,7 +201,13 @@ func (t *Turn) Decide(ctx context.Context, tx *fastpay.Tx) (promise *fastpay.Pro
 		promise, err = l.Decide(tx, t.planner.snap, now)
 		return err
 	})
-	return promise, err
+	if err == nil {
+		err = t.checkReserve(tx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return promise, nil
 }
 
 // Record notes a promise, on which the next ones can stand. Nobody is told of its payment

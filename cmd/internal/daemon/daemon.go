@@ -191,6 +191,7 @@ func (d *Daemon) build() (err error) {
 		cfg := client.ConfigOn(d.peer)
 		cfg.Key, cfg.Accounts, cfg.Policy, cfg.Deliverer = d.AccountKey, d.OtherKeys, d.Policy, d.Deliverer
 		cfg.PaidInFull, cfg.DailyLimit, cfg.MaxFee = d.PaidInFull, d.DailyLimit, d.MaxFee
+		cfg.SelfSettlement.MaxFeePerHour = d.SelfSettleFee
 		if d.client, err = client.New(cfg); err != nil {
 			return err
 		}

@@ -107,6 +107,7 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 		return e.findings // what follows compares with the network file
 	}
 	e.addAll(Backups(e.measureBackups(file)))
+	e.addAll(FeeToken(e.measureFeeToken(file, rules), o.Flag))
 	if o.Running == nil {
 		e.examineStopped(file, rules)
 	}

@@ -123,8 +123,21 @@ func stoppedCauses() []cause {
 			w.home.Config().Chain.Backups = []string{url}
 		}},
 		{"sponsor", yellow, "could not be read", nil, func(w *world) { w.home.Config().Chain.RPC, _ = serveChain(w.t, refusing("0x70a08231"), nil) }}, // balanceOf
+		{"fee-token", yellow, "has 0.00 of the fee token", nil, shop(func(*world) {})},
+		{"fee-token", yellow, "max_fee_per_hour is 0.00", nil, shop(setting(func(c *home.Config) { c.SelfSettle.MaxFeePerHour = "0" }))},
+		{"fee-token", yellow, "could not be read", nil, shop(func(w *world) { w.home.Config().Chain.RPC, _ = serveChain(w.t, refusing("0x70a08231"), nil) })},
 		{"clock", yellow, "could not be compared", nil, func(w *world) { w.stopChain() }},
 		{"clock", yellow, "could not be compared", nil, func(w *world) { w.stopChain() }},
+	}
+}
+
+// shop replaces the home by that of a wallet that accepts payments at CERTIFIED, and then applies change.
+func shop(change func(*world)) func(*world) {
+	return func(w *world) {
+		h, account := w.create(p2p.RoleClient, "bob", w.home.Config().Chain.RPC, newKey(w.t))
+		h.Config().Client.Account, h.Config().Accept = account, []home.Accept{{At: "certified"}}
+		w.home = h
+		w.edit(func() { change(w) })
 	}
 }
 

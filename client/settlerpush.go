@@ -1,0 +1,94 @@
+package client
+
+import (
+	"context"
+	"math"
+	"sync"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// Bounds of one push. Further lanes follow after the next block, and further payments of a closure when its lane advances.
+const maxPushedLanes, maxPushedClosure = 64, 256
+
+// push submits the closures of late payments, with their QCs, to every connected validator. The wallet may be the only
+// peer that has a quorum's votes.
+func (s *settler) push(ctx context.Context, lanes []lateLane) {
+	items := make(map[common.Hash][]fastpay.Payment) // by committee
+	for _, closure := range s.c.closuresOf(lanes, nil) {
+		s.c.replica.Read(func(b *fastpay.Board) {
+			for _, tx := range closure[:min(len(closure), maxPushedClosure)] {
+				item := fastpay.Payment{Tx: tx}
+				if qc, held := b.QC(tx.ID()); held { // otherwise the QC of a later payment of its lane certifies it
+					item.Parents = []*fastpay.QC{qc}
+				}
+				items[tx.CommitteeID()] = append(items[tx.CommitteeID()], item)
+			}
+		})
+	}
+	var wg sync.WaitGroup
+	for committee, payments := range items {
+		messages := splitSubmits(payments)
+		for _, m := range s.c.node.Members(committee) {
+			if m.Peer != "" {
+				wg.Go(func() { s.submit(ctx, m, messages) })
+			}
+		}
+	}
+	wg.Wait()
+}
+
+// submit sends messages to one validator. It ignores refusals, because a validator stores the QCs in any case.
+func (s *settler) submit(ctx context.Context, to p2p.MemberInfo, messages [][]fastpay.Payment) {
+	for _, items := range messages {
+		if _, err := s.c.node.Submit(ctx, to.Peer, items); err != nil {
+			logger.Debugw("sending QCs to a validator failed", "validator", to.Name, "error", err)
+			return
+		}
+		s.c.metrics.qcsPushed.Add(float64(len(items)))
+	}
+}
+
+// splitSubmits divides items into requests that keep the limits of the submit protocol.
+func splitSubmits(items []fastpay.Payment) (messages [][]fastpay.Payment) {
+	const listHeader = 4
+	first, size := 0, listHeader
+	for i, item := range items {
+		n := len(item.Encode())
+		if i > first && (i-first == fastpay.MaxPayments || size+n > fastpay.MaxMessageSize) {
+			messages, first, size = append(messages, items[first:i]), i, listHeader
+		}
+		size += n
+	}
+	return append(messages, items[first:])
+}
+
+// closuresOf returns the complete closures of the lanes' payments, each in execution order, and fetches what the others
+// lack. A payment that an earlier closure contains gets none of its own. trim, if not nil, is applied to each closure.
+func (c *Client) closuresOf(lanes []lateLane, trim func(*fastpay.Board, []*fastpay.Tx) []*fastpay.Tx) (closures [][]*fastpay.Tx) {
+	seen := make(map[fastpay.ID]bool)
+	for _, lane := range lanes {
+		c.replica.Read(func(b *fastpay.Board) {
+			for _, tx := range lane.payments {
+				if seen[tx.ID()] {
+					continue
+				}
+				order, complete, _ := b.CoveredClosure(tx.ID(), math.MaxInt)
+				if !complete {
+					c.replica.Complete(tx.ID())
+					continue
+				}
+				for _, part := range order {
+					seen[part.ID()] = true
+				}
+				if trim != nil {
+					order = trim(b, order)
+				}
+				closures = append(closures, order)
+			}
+		})
+	}
+	return closures
+}
