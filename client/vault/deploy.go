@@ -34,7 +34,12 @@ func (c *Client) Deploy(ctx context.Context) (common.Hash, error) {
 			"if they were edited after the file was created, set chain.vault to that address in every home", c.address, want)
 	}
 	to, input, gas := vaultlist.Creation(first, delay)
-	hash, err := c.transact(ctx, c.payer(), gas, tx76.Call{To: to, Input: input})
+	call := tx76.Call{To: to, Input: input}
+	gas, err := c.cfg.Chain.GasLimit(ctx, c.cfg.Account, call, gas)
+	if err != nil {
+		return common.Hash{}, err
+	}
+	hash, err := c.transact(ctx, c.payer(), gas, call)
 	if err != nil {
 		return hash, err
 	}
