@@ -286,6 +286,26 @@ func TestPaymentsSpareTheFeeOfSelfSettlement(t *testing.T) {
 	})
 }
 
+// Alice pays Bob with his own pending payment. Bob could not sponsor that one, so he waits until a block includes it.
+func TestPayeeWaitsForItsOwnPaymentInAClosure(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		s := startShops(t, ctx, inAccounts, nil)
+		defer s.close(t)
+		s.muted.Store(true)
+		alice, bob := s.Peer("alice"), s.Peer("bob")
+		own := pay(t, ctx, bob, alice, 4)
+		waitStage(t, ctx, alice, own, fastpay.StageCertified)
+		id := pay(t, ctx, alice, bob, 18)
+		require.False(t, acceptsWithin(t, bob, id, 4*time.Second))
+		order, _, err := bob.Client.Orders().Show(id)
+		require.NoError(t, err)
+		require.Contains(t, order.Decision.Reason, "depends on a pending payment of this wallet")
+		waitStage(t, ctx, bob, own, fastpay.StageFinalized) // Alice settles it
+		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
+	})
+}
+
 // certifyByHand signs the votes of all validators for a payment, and hands the QC to a peer.
 func (v *virtual) certifyByHand(t *testing.T, ctx context.Context, tx *fastpay.Tx, to *testnet.Peer, signers ...string) {
 	t.Helper()

@@ -56,6 +56,9 @@ type Payment struct {
 	// Unread reports that the payee's node has yet to say what the chain has made of one of
 	// them, or of the payment itself.
 	Unread bool
+	// OwnParent reports that one of them is a payment between ordinary accounts from the account that pays the payee's
+	// chain fees. The payee could not settle it alone, because no account can sponsor itself.
+	OwnParent bool
 	// Unsettleable reports that no validator can pay the chain's fees for them, and that the payee cannot either.
 	Unsettleable bool
 	// Margin is the time until the payment's deadline: see [fastpay.Board.Deadline].
@@ -176,6 +179,9 @@ func (pay Payment) doubt() string {
 	}
 	if pay.Unread {
 		return "the chain node has yet to say that it was not executed long ago"
+	}
+	if pay.OwnParent {
+		return "it depends on a pending payment of this wallet, which the wallet cannot settle alone"
 	}
 	if pay.Unsettleable {
 		return "no validator can pay the chain's fees, and this wallet cannot settle it alone"

@@ -21,11 +21,9 @@ type fact struct {
 	payment acceptance.Payment
 	// closure is the number of payments that must execute for it, itself included; 0 unless a decision at CERTIFIED is due.
 	closure int
-	// ownParent means that the account that pays the payee's fees sent one of them. No account can sponsor itself.
-	ownParent bool
-	final     bool
-	height    uint64 // of the newest block
-	time      uint64 // the same, in seconds
+	final   bool
+	height  uint64 // of the newest block
+	time    uint64 // the same, in seconds
 }
 
 // recheckInterval is the least time between two looks at the payments that a limit keeps
@@ -228,7 +226,7 @@ func (b *Book) factOf(board *fastpay.Board, tx *fastpay.Tx) fact {
 	deadline, _ := board.Deadline(f.id) // the closure is complete
 	expires = min(expires, deadline)
 	f.closure = len(order)
-	f.ownParent = !b.inVault && slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return tx.Sender() == b.cfg.Account })
+	f.payment.OwnParent = !b.inVault && slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return tx.Sender() == b.cfg.Account })
 	f.payment.Depth, f.payment.Complete = depth, true
 	f.payment.Unfunded = board.Unfunded(order)
 	// A payment of a lane that was never read looks certified whatever the chain has made of

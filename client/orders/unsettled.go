@@ -1,7 +1,6 @@
 package orders
 
 import (
-	"math"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -30,5 +29,5 @@ func (t *turn) unsettleable(f fact) bool {
 	if t.capacity == nil {
 		t.capacity = new(b.cfg.Capacity())
 	}
-	return *t.capacity != math.MaxInt && (f.ownParent || b.unsettled+f.closure > *t.capacity)
+	return b.unsettled+f.closure > *t.capacity
 }
