@@ -12,7 +12,7 @@ import (
 
 // estimateMargin covers what an estimate leaves out because it is not made for a Tempo transaction: mainly the first use of
 // a nonce.
-const estimateMargin = 300_000
+const estimateMargin = 500_000
 
 // GasLimit returns the gas limit for a call: the node's estimate with a margin, but not below least. It returns least if
 // the node answers without an estimate. Anvil charges more than twice as much as Tempo for a contract's code, so no fixed

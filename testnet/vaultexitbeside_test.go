@@ -25,7 +25,7 @@ func TestVaultExitBesideAPayment(t *testing.T) {
 		waitBlocks(t, ctx, bob, 1)
 		cent := payCents(t, ctx, bob, alice, 1)
 		hand := v.hand(t, "alice")
-		v.call(t, ctx, hand, ownKey, 0, v.Committee().Vault(), vault.EncodeExit(testnet.Asset, hand.address))
+		v.call(t, ctx, hand, ownKey, 0, v.Committee().Vault(), vault.V2.EncodeRequestExit(testnet.Asset, hand.address))
 		findStage(t, ctx, alice, cent, fastpay.StageFinalized)
 		waitBlocks(t, ctx, bob, 4)
 		account, _, err := bob.Account(ctx, hand.address)

@@ -28,6 +28,7 @@ func TestOutcomesOutlastARestart(t *testing.T) {
 	first := tx76.Outcome{Sender: lane.Owner, NonceKey: lane.NonceKey, Nonce: 6, TxHash: common.Hash{2}, BlockNumber: 8, Attempted: common.Hash{3}, Outflow: common.Hash{4}}
 	last := tx76.Outcome{
 		Sender: lane.Owner, NonceKey: lane.NonceKey, Nonce: 7, TxHash: common.Hash{5}, BlockHash: common.Hash{6}, BlockNumber: 9, BlockTime: 10, TxIndex: 11, Success: true, Plain: 1,
+		VaultFee:  *uint256.NewInt(13),
 		Transfers: []tx76.MemoTransfer{{Token: common.Address{7}, From: lane.Owner, To: common.Address{8}, Amount: *uint256.NewInt(12), Memo: common.Hash{9}}},
 	}
 	store, kept := open()

@@ -177,6 +177,7 @@ func (c *chain) give(token, who common.Address, amount *uint256.Int) {
 		return
 	}
 	has := c.account(token, person{address: who}).Balance
+	require.False(c.t, amount.Lt(&has), "a live chain cannot lower a balance")
 	c.gifts = append(c.gifts, call(token, tempo.EncodeTransfer(who, new(uint256.Int).Sub(amount, &has))))
 }
 
@@ -305,6 +306,15 @@ func (c *chain) outcome(who person, nonce uint64) *tx76.Outcome {
 	o, err := c.node.OutcomeAt(c.t.Context(), head.Number, head.Hash, who.address, lane, nonce)
 	require.NoError(c.t, err)
 	return o
+}
+
+// nextContract returns the address of the next contract that an account creates. A receipt cannot tell: Tempo's node
+// derives contractAddress from the transaction's nonce, also if that is a 2D nonce.
+func (c *chain) nextContract(creator person) common.Address {
+	c.t.Helper()
+	nonce, err := c.eth.NonceAt(c.t.Context(), creator.address, nil)
+	require.NoError(c.t, err)
+	return crypto.CreateAddress(creator.address, nonce)
 }
 
 // has checks somebody's pathUSD, in units.

@@ -28,7 +28,7 @@ func forwarder(how vm.OpCode) []byte {
 
 // A contract is the caller of what it calls, spends its own money, and goes on when a call fails.
 func TestContracts(t *testing.T) {
-	among(t, kindsWith(func(k kind) bool { return k.contracts }), func(t *testing.T, c *chain) {
+	among(t, withContracts(), func(t *testing.T, c *chain) {
 		nonce := uint64(0)
 		run := func(calls ...tx76.Call) *types.Receipt {
 			tx := draft(nonce, calls...)
@@ -42,10 +42,11 @@ func TestContracts(t *testing.T) {
 		}
 		contracts := make(map[vm.OpCode]common.Address)
 		for _, how := range []vm.OpCode{vm.CALL, vm.STATICCALL, vm.DELEGATECALL} {
+			contracts[how] = c.nextContract(c.alice)
 			r := run(tx76.Call{Input: forwarder(how)})
 			require.Equal(t, types.ReceiptStatusSuccessful, r.Status)
-			contracts[how] = r.ContractAddress
 		}
+		paid := dollars(0)
 		pay := func(amount *uint256.Int) []byte { return tempo.EncodeTransfer(c.carol.address, amount) }
 		for _, tt := range []struct {
 			name  string
@@ -61,7 +62,6 @@ func TestContracts(t *testing.T) {
 		} {
 			at := contracts[tt.how]
 			c.give(tempo.PathUSD, at, dollars(3))
-			c.give(tempo.PathUSD, c.carol.address, dollars(0))
 			c.mine()
 			input := append(common.LeftPadBytes(tempo.PathUSD[:], 32), tt.input...)
 			require.Equal(t, tt.goes, c.view(at, input)[31] == 1, tt.name)
@@ -69,19 +69,19 @@ func TestContracts(t *testing.T) {
 			require.Equal(t, types.ReceiptStatusSuccessful, r.Status, tt.name)
 			if tt.goes && tt.how == vm.CALL {
 				c.has(person{address: at}, dollars(1))
-				c.has(c.carol, dollars(2))
+				paid = dollars(2)
 				require.Equal(t, common.BytesToHash(at[:]), r.Logs[1].Topics[1], "%s: who pays", tt.name)
 			} else {
 				c.has(person{address: at}, dollars(3))
-				c.has(c.carol, dollars(0))
 			}
+			c.has(c.carol, paid)
 		}
 	})
 }
 
 // A contract's address follows from its maker's transaction count, which rises also if nothing comes of it.
 func TestContractThatIsNotMade(t *testing.T) {
-	among(t, kindsWith(func(k kind) bool { return k.contracts }), func(t *testing.T, c *chain) {
+	among(t, withContracts(), func(t *testing.T, c *chain) {
 		for nonce, code := range [][]byte{{byte(vm.INVALID)}, forwarder(vm.CALL)} {
 			tx := draft(uint64(nonce), tx76.Call{Input: code})
 			tx.NonceKey.Clear()

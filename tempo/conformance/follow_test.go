@@ -70,6 +70,7 @@ type following struct {
 
 	last     tempo.Update
 	outcomes []tx76.Outcome
+	changes  []tx76.BalanceChange    // in what became final
 	touched  map[common.Address]bool // by what became final
 }
 
@@ -123,13 +124,33 @@ func (f *following) reaches(block tempo.Header) {
 		require.Greater(f.t, u.Latest.Number+1, f.last.Latest.Number)
 		require.GreaterOrEqual(f.t, u.Finalized.Number, f.last.Finalized.Number)
 		f.last = u
-		f.outcomes = append(f.outcomes, u.Outcomes...)
+		f.outcomes, f.changes = append(f.outcomes, u.Outcomes...), append(f.changes, u.Balances...)
 		for _, account := range u.Touched {
 			f.touched[account] = true
 		}
 	}
 	if f.last.Latest.Number == block.Number {
 		require.Equal(f.t, block, f.last.Latest)
+	}
+}
+
+// change returns by how many units the follower has seen an account's pathUSD change in final blocks.
+func (f *following) change(who person) (units int64) {
+	for _, c := range f.changes {
+		if c.Account == who.address && c.Token == tempo.PathUSD {
+			units += int64(c.In.Uint64()) - int64(c.Out.Uint64())
+		}
+	}
+	return units
+}
+
+// finalize makes all blocks so far final, and waits for the follower if there is one.
+func (c *chain) finalize(f *following) {
+	for range finalityLag {
+		c.mine()
+	}
+	if f != nil {
+		f.reaches(c.head())
 	}
 }
 

@@ -202,7 +202,11 @@ func TestRevertData(t *testing.T) {
 			}
 			require.ErrorAs(t, err, &revert, tt.name)
 			require.Equal(t, 3, revert.ErrorCode(), tt.name)
-			require.Equal(t, hexutil.Encode(tt.want), revert.ErrorData(), tt.name)
+			data := revert.ErrorData()
+			if data == nil && c.live { // Tempo's node leaves out the data of an empty revert
+				data = "0x"
+			}
+			require.Equal(t, hexutil.Encode(tt.want), data, tt.name)
 		}
 
 		// As Allegro asks before it signs.

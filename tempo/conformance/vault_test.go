@@ -3,6 +3,7 @@ package conformance_test
 import (
 	"bytes"
 	"crypto/ed25519"
+	"fmt"
 	"math/big"
 	"slices"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
@@ -26,37 +28,116 @@ const exitDelay = 1000
 // safe is a vault on a chain, with the committee that votes for its payments.
 type safe struct {
 	*chain
+	version   vault.Version
 	address   common.Address
 	committee *fastpay.Committee
 	keys      []ed25519.PrivateKey // by signer index
 	sent      map[common.Address]uint64
 }
 
-// inVaults runs a case on every chain that runs contracts: four members vote, three are a quorum. Alice has 15 dollars in
-// the vault, Bob has 5, and nobody has anything outside.
-func inVaults(t *testing.T, run func(t *testing.T, s *safe)) {
-	among(t, kindsWith(func(k kind) bool { return k.contracts }), func(t *testing.T, c *chain) {
-		s := newSafe(t, c)
-		s.deposit(c.alice, dollars(15))
-		s.deposit(c.bob, dollars(5))
+// vaultVersions are the versions of the contract. Unless a case says otherwise, their rules are the same.
+var vaultVersions = []vault.Version{vault.V1, vault.V2}
+
+// withContracts returns the chains that run contracts.
+func withContracts() []kind { return kindsWith(func(k kind) bool { return k.contracts }) }
+
+// inEmptyVaults runs a case in a new vault of each version, on some kinds of chain.
+func inEmptyVaults(t *testing.T, some []kind, versions []vault.Version, run func(t *testing.T, s *safe)) {
+	for _, version := range versions {
+		t.Run(fmt.Sprintf("version %d", version), func(t *testing.T) {
+			among(t, some, func(t *testing.T, c *chain) { run(t, newSafe(t, c, version)) })
+		})
+	}
+}
+
+// inVaults runs a case for both versions on every chain that runs contracts: four members vote, three are a quorum. Alice
+// has 15 dollars in the vault, Bob has 5, and nobody has anything outside.
+func inVaults(t *testing.T, run func(t *testing.T, s *safe)) { inVaultsOf(t, vaultVersions, run) }
+
+// inVaultsV2 is inVaults for a rule that only version 2 has.
+func inVaultsV2(t *testing.T, run func(t *testing.T, s *safe)) {
+	inVaultsOf(t, []vault.Version{vault.V2}, run)
+}
+
+func inVaultsOf(t *testing.T, versions []vault.Version, run func(t *testing.T, s *safe)) {
+	inEmptyVaults(t, withContracts(), versions, func(t *testing.T, s *safe) {
+		s.deposit(s.alice, dollars(15))
+		s.deposit(s.bob, dollars(5))
 		run(t, s)
 	})
 }
 
 // newSafe makes an empty vault on a chain.
-func newSafe(t *testing.T, c *chain) *safe {
-	s := &safe{chain: c, sent: make(map[common.Address]uint64)}
-	nonce, err := c.eth.NonceAt(t.Context(), c.carol.address, nil)
-	require.NoError(t, err)
-	s.address = crypto.CreateAddress(c.carol.address, nonce)
+func newSafe(t *testing.T, c *chain, version vault.Version) *safe {
+	s := &safe{chain: c, version: version, address: vault.Factory, sent: make(map[common.Address]uint64)}
 	s.committee, s.keys = s.newCommittee(1, "member", 4)
-	r := s.run(s.draft(c.carol, tx76.Call{Input: vault.EncodeCreation(s.inContract(s.committee), exitDelay)}), c.carol)
-	require.Equal(t, types.ReceiptStatusSuccessful, r.Status, "gas %d", r.GasUsed)
-	require.Equal(t, s.address, r.ContractAddress)
-	code, err := c.eth.CodeAt(t.Context(), s.address, nil)
-	require.NoError(t, err)
-	require.Equal(t, vault.CodeHash(), crypto.Keccak256Hash(code))
+	s.create(exitDelay, 1, 1, 1, 1)
 	return s
+}
+
+// create creates a vault for the first members of s.committee with the given weights, and makes it the vault of s. The
+// transaction has the gas limit that vault deploy asks for, which must be close to what it uses.
+func (s *safe) create(delay uint64, weights ...uint64) {
+	s.t.Helper()
+	var members []fastpay.Member
+	for i, weight := range weights {
+		members = append(members, s.committee.Member(i))
+		members[i].Weight = weight
+	}
+	build := func() *fastpay.Committee { return s.committeeOf(1, s.committee.Start(), s.committee.End(), members) }
+	if s.version == vault.V1 {
+		s.address = s.nextContract(s.carol)
+	} else {
+		s.address = vaultlist.Address(build(), delay)
+	}
+	s.committee = build()
+	to, input, gas := vaultlist.Creation(s.committee, delay)
+	creation := tx76.Call{To: to, Input: input}
+	gas, err := s.node.GasLimit(s.t.Context(), s.carol.address, creation, gas)
+	require.NoError(s.t, err)
+	tx := s.draft(s.carol, creation)
+	tx.Gas = gas
+	r := s.run(tx, s.carol)
+	require.Equal(s.t, types.ReceiptStatusSuccessful, r.Status, "gas %d of %d", r.GasUsed, gas)
+	require.InEpsilon(s.t, gas, r.GasUsed, 0.15)
+	code, err := s.eth.CodeAt(s.t.Context(), s.address, nil)
+	require.NoError(s.t, err)
+	require.Equal(s.t, s.version.CodeHash(), crypto.Keccak256Hash(code))
+}
+
+// creation returns the call that creates a vault with any arguments.
+func (s *safe) creation(c vault.Committee, delay uint64) tx76.Call {
+	if s.version == vault.V1 {
+		return tx76.Call{Input: vault.EncodeCreation(c, delay)}
+	}
+	return call(vault.Factory, vault.EncodeFactoryCall(c, delay))
+}
+
+// newContract has Bob create a contract, and returns its address.
+func (s *safe) newContract(code []byte) common.Address {
+	s.t.Helper()
+	address := s.nextContract(s.bob)
+	require.True(s.t, s.calls(s.bob, tx76.Call{Input: code}))
+	return address
+}
+
+func (s *safe) committeeOf(epoch, start, end uint64, members []fastpay.Member) *fastpay.Committee {
+	build := fastpay.NewVaultCommitteeV2
+	if s.version == vault.V1 {
+		build = fastpay.NewVaultCommittee
+	}
+	c, err := build(s.id, epoch, start, end, s.address, members)
+	require.NoError(s.t, err)
+	return c
+}
+
+// requestExit and completeExit return the two calls of an owner's exit.
+func (s *safe) requestExit(owner person) tx76.Call {
+	return call(s.address, s.version.EncodeRequestExit(tempo.PathUSD, owner.address))
+}
+
+func (s *safe) completeExit(owner person) tx76.Call {
+	return call(s.address, s.version.EncodeCompleteExit(tempo.PathUSD, owner.address))
 }
 
 // newCommittee returns a committee with the keys of its members, which votes from now on.
@@ -73,8 +154,7 @@ func (s *safe) newCommittee(epoch uint64, name string, members int) (*fastpay.Co
 	}
 	slices.SortFunc(all, func(a, b fastpay.Member) int { return bytes.Compare(a.Key[:], b.Key[:]) })
 	now := s.head().Time
-	c, err := fastpay.NewVaultCommittee(s.id, epoch, now, now+100_000, s.address, all)
-	require.NoError(s.t, err)
+	c := s.committeeOf(epoch, now, now+100_000, all)
 	var keys []ed25519.PrivateKey
 	for _, m := range all {
 		keys = append(keys, byKey[m.Key])
@@ -157,7 +237,7 @@ func (s *safe) order(from, to person, seq uint64, amount *uint256.Int, change ..
 	signature, err := tx76.SignSecp256k1(id, from.key)
 	require.NoError(s.t, err)
 	return order{id: id, Payment: vault.Payment{
-		Asset: e.Asset, From: e.Sender, Seq: e.Seq, To: e.Recipient, Amount: e.Amount.ToBig(), Payout: e.Payout,
+		Asset: e.Asset, From: e.Sender, Seq: e.Seq, To: e.Recipient, Amount: e.Amount.ToBig(), Fee: e.Fee.ToBig(), Payout: e.Payout,
 		ValidBefore: e.ValidBefore, Context: e.VaultContext(), Signature: signature,
 	}}
 }
@@ -215,7 +295,7 @@ func (s *safe) settleBy(c *fastpay.Committee, list []order, votes []vault.Vote, 
 	for _, o := range list {
 		payments = append(payments, o.Payment)
 	}
-	input := vault.EncodeSettle(s.inContract(c), payments, votes, proofs)
+	input := s.version.EncodeSettle(s.inContract(c), payments, votes, proofs)
 	out, err := s.eth.CallContract(s.t.Context(), ethereum.CallMsg{To: &s.address, Data: input}, nil)
 	ok := s.calls(s.carol, call(s.address, input))
 	require.Equal(s.t, err == nil, ok, "what is asked and what is done: %v", err)
@@ -342,10 +422,10 @@ func TestVaultPayout(t *testing.T) {
 func TestVaultExit(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *safe) {
 		s.skipLive("it sets the chain's time")
-		exit := call(s.address, vault.EncodeExit(tempo.PathUSD, s.alice.address))
-		require.False(t, s.calls(s.bob, exit), "nobody sends another one's money away")
+		request, exit := s.requestExit(s.alice), s.completeExit(s.alice)
+		require.False(t, s.calls(s.bob, request), "nobody sends another one's money away")
 		before := s.order(s.alice, s.bob, 0, dollars(10), func(e *fastpay.Envelope) { e.ValidBefore = s.head().Time + exitDelay })
-		require.True(t, s.calls(s.alice, exit))
+		require.True(t, s.calls(s.alice, request))
 		asked := s.head().Time
 		require.Equal(t, asked+exitDelay, s.inside(s.alice).Exit)
 		require.False(t, s.calls(s.alice, exit), "not at once")

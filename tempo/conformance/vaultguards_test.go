@@ -30,23 +30,13 @@ func (s *safe) reverts(name string, from person, input []byte, loss string) {
 
 // settling is the call that settles one payment.
 func (s *safe) settling(o order) tx76.Call {
-	return call(s.address, vault.EncodeSettle(s.inContract(s.committee), []vault.Payment{o.Payment}, s.votes([]order{o}, 0, 1, 2), nil))
+	return call(s.address, s.version.EncodeSettle(s.inContract(s.committee), []vault.Payment{o.Payment}, s.votes([]order{o}, 0, 1, 2), nil))
 }
 
 // another makes a second vault with the same members, who weigh as told.
 func (s *safe) another(weights ...uint64) *safe {
 	other := *s
-	nonce, err := s.eth.NonceAt(s.t.Context(), s.carol.address, nil)
-	require.NoError(s.t, err)
-	other.address = crypto.CreateAddress(s.carol.address, nonce)
-	var members []fastpay.Member
-	for i, weight := range weights {
-		members = append(members, s.committee.Member(i))
-		members[i].Weight = weight
-	}
-	other.committee, err = fastpay.NewVaultCommittee(s.id, 1, s.committee.Start(), s.committee.End(), other.address, members)
-	require.NoError(s.t, err)
-	require.True(s.t, s.calls(s.carol, tx76.Call{Input: vault.EncodeCreation(s.inContract(other.committee), exitDelay)}))
+	other.create(exitDelay+1, weights...) // in version 2, the same terms would give the same address
 	s.give(tempo.PathUSD, s.alice.address, dollars(15))
 	s.mine()
 	other.deposit(s.alice, dollars(15))
@@ -57,7 +47,7 @@ func (s *safe) another(weights ...uint64) *safe {
 func TestVaultTerms(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *safe) {
 		made := func(c vault.Committee, delay uint64) bool {
-			return s.calls(s.carol, tx76.Call{Input: vault.EncodeCreation(c, delay)})
+			return s.calls(s.carol, s.creation(c, delay))
 		}
 		of := func(members ...*big.Int) vault.Committee { return vault.Committee{Start: 1, End: 2, Members: members} }
 		var many []*big.Int
@@ -68,6 +58,8 @@ func TestVaultTerms(t *testing.T) {
 		require.True(t, made(of(one), 1))
 		require.False(t, made(of(one), 0), "a payer would leave ahead of every certificate")
 		require.False(t, made(of(one), 1<<56), "the time of an exit would wrap around, with the same effect")
+		require.True(t, made(of(one), vault.MaxDelay))
+		require.Equal(t, s.version == vault.V1, made(of(one), vault.MaxDelay+1), "version 1 leaves this bound to the peers")
 		require.False(t, made(of(), 1), "nobody could vote")
 		require.False(t, made(of(vault.Member(s.bob.address, 0)), 1), "no vote would weigh anything")
 		require.False(t, made(of(new(big.Int).SetBit(one, 192, 1)), 1), "peers could not name that weight")
@@ -77,11 +69,15 @@ func TestVaultTerms(t *testing.T) {
 		require.False(t, made(vault.Committee{Start: 2, End: 2, Members: many[:1]}, 1), "it would never be in office")
 
 		gas := func(members int) uint64 {
-			r := s.run(s.draft(s.carol, tx76.Call{Input: vault.EncodeCreation(of(many[:members]...), 1)}), s.carol)
+			r := s.run(s.draft(s.carol, s.creation(of(many[:members]...), 1)), s.carol)
 			require.Equal(t, types.ReceiptStatusSuccessful, r.Status)
 			return r.GasUsed
 		}
-		require.Less(t, gas(256)-gas(1), uint64(200*256*255/2), "validators give an appointment 200 gas for each pair of members")
+		most := 256
+		if s.version == vault.V2 && s.fork == "T4" {
+			most = 200 // at anvil's price for code, the largest committee does not fit into a transaction
+		}
+		require.Less(t, gas(most)-gas(1), uint64(200*most*(most-1)/2), "validators give an appointment 200 gas for each pair of members")
 	})
 }
 
@@ -107,7 +103,8 @@ func TestVaultReplay(t *testing.T) {
 		other := s.another(1, 1, 1, 1)
 		o := s.order(s.alice, s.bob, 0, dollars(1))
 		require.Equal(t, []vault.Result{vault.Settled, vault.Turn}, s.settle(o, o))
-		other.reverts("BadCommittee", s.bob, s.settling(o).Input, "the same call would pay Bob again")
+		// In version 2 both vaults know these members, but under different ids.
+		other.reverts(map[vault.Version]string{vault.V1: "BadCommittee", vault.V2: "BadVote"}[s.version], s.bob, s.settling(o).Input, "the same call would pay Bob again")
 		again := other.order(s.alice, s.bob, 0, dollars(1), func(e *fastpay.Envelope) { e.ValidBefore = o.ValidBefore })
 		again.Signature = o.Signature
 		require.Equal(t, []vault.Result{vault.Signature}, other.settle(again))
@@ -121,7 +118,7 @@ func TestVaultProofs(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *safe) {
 		list := []order{s.order(s.alice, s.bob, 0, dollars(1))}
 		with := func(proofs ...vault.Proof) []byte {
-			return vault.EncodeSettle(s.inContract(s.committee), []vault.Payment{list[0].Payment}, nil, proofs)
+			return s.version.EncodeSettle(s.inContract(s.committee), []vault.Payment{list[0].Payment}, nil, proofs)
 		}
 		p := s.proofs(list, 0, 0)[0]
 		s.reverts("BadProof", s.bob, with(p, p, p), "one member would be a quorum")
@@ -150,10 +147,9 @@ func TestVaultPayoutWantsGas(t *testing.T) {
 func TestVaultExitKeepsTheSlot(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *safe) {
 		before := s.run(s.draft(s.carol, s.settling(s.order(s.alice, s.bob, 0, dollars(1)))), s.carol)
-		exit := call(s.address, vault.EncodeExit(tempo.PathUSD, s.bob.address))
-		require.True(t, s.calls(s.bob, exit))
+		require.True(t, s.calls(s.bob, s.requestExit(s.bob)))
 		s.mineAt(s.head().Time + exitDelay)
-		require.True(t, s.calls(s.bob, exit))
+		require.True(t, s.calls(s.bob, s.completeExit(s.bob)))
 		after := s.run(s.draft(s.carol, s.settling(s.order(s.alice, s.bob, 1, dollars(1)))), s.carol)
 		require.InEpsilon(t, before.GasUsed, after.GasUsed, 0.01)
 		s.hold(13, 1, 0)
@@ -163,11 +159,11 @@ func TestVaultExitKeepsTheSlot(t *testing.T) {
 // Anybody can make the exit of a contract, to that contract and after the same delay. What it was paid would be lost otherwise.
 func TestVaultExitOfAContract(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *safe) {
-		payee := person{address: s.run(s.draft(s.bob, tx76.Call{Input: forwarder(vm.STATICCALL)}), s.bob).ContractAddress}
+		payee := person{address: s.newContract(forwarder(vm.STATICCALL))}
 		s.settle(s.order(s.alice, payee, 0, dollars(4)))
-		s.reverts("BadToken", s.carol, vault.EncodeExit(s.bob.address, payee.address), "the vault would keep accounts of what is no token")
-		exit := call(s.address, vault.EncodeExit(tempo.PathUSD, payee.address))
-		require.True(t, s.calls(s.carol, exit))
+		s.reverts("BadToken", s.carol, s.version.EncodeRequestExit(s.bob.address, payee.address), "the vault would keep accounts of what is no token")
+		exit := s.completeExit(payee)
+		require.True(t, s.calls(s.carol, s.requestExit(payee)))
 		s.reverts("TooEarly", s.carol, exit.Input, "the delay holds for everybody")
 		s.mineAt(s.head().Time + exitDelay)
 		require.True(t, s.calls(s.carol, exit))
@@ -178,11 +174,10 @@ func TestVaultExitOfAContract(t *testing.T) {
 
 // An exit that the owner's receive policy refuses leaves the money inside. Anvil has no such policies.
 func TestVaultExitThatIsRefused(t *testing.T) {
-	among(t, named("devchain of today"), func(t *testing.T, c *chain) {
-		s := newSafe(t, c)
+	inEmptyVaults(t, named("devchain of today"), vaultVersions, func(t *testing.T, s *safe) {
 		s.deposit(s.alice, dollars(15))
-		exit := call(s.address, vault.EncodeExit(tempo.PathUSD, s.alice.address))
-		require.True(t, s.calls(s.alice, exit, call(tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(0, 1, common.Address{}))))
+		exit := s.completeExit(s.alice)
+		require.True(t, s.calls(s.alice, s.requestExit(s.alice), call(tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(0, 1, common.Address{}))))
 		s.mineAt(s.head().Time + exitDelay)
 		s.reverts("Refused", s.alice, exit.Input, "the chain's guard would keep the money for the vault, which cannot claim it")
 		require.True(t, s.calls(s.alice, call(tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(1, 1, common.Address{})), exit))
@@ -200,7 +195,7 @@ func TestVaultBacking(t *testing.T) {
 			return node.CanTransfer(t.Context(), s.mine(), tempo.PathUSD, s.alice.address, to, common.Hash{})
 		}
 		require.ErrorIs(t, pays(s.another(1, 1, 1).address), tx76.ErrVaultPayee)
-		require.NoError(t, pays(s.run(s.draft(s.bob, tx76.Call{Input: forwarder(vm.CALL)}), s.bob).ContractAddress))
+		require.NoError(t, pays(s.newContract(forwarder(vm.CALL))))
 
 		s.set(tempo.PathUSD, balanceSlot(s.address), dollars(19))
 		err = pays(s.bob.address)

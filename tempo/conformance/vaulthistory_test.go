@@ -28,10 +28,11 @@ func (m *vaultModel) settle(o *drawn, now uint64) vault.Result {
 		return vault.Turn
 	case now >= o.expiry:
 		return vault.Expired
-	case m.inside[o.from] < o.amount:
+	case m.inside[o.from] < o.amount+o.fee:
 		return vault.Funds
 	}
-	m.inside[o.from] -= o.amount
+	m.inside[o.from] -= o.amount + o.fee
+	m.outside[2] += o.fee // Carol settles
 	m.next[o.from]++
 	if o.payout {
 		m.outside[o.to] += o.amount
@@ -43,22 +44,21 @@ func (m *vaultModel) settle(o *drawn, now uint64) vault.Result {
 
 // drawn is a payment by chance, of which some cannot be settled.
 type drawn struct {
-	from, to    int
-	seq, amount uint64
-	expiry      uint64
-	payout      bool
+	from, to         int
+	seq, amount, fee uint64
+	expiry           uint64
+	payout           bool
 }
 
 // In histories by chance the contract does what the model does, and never owes more than it has.
 func TestVaultHistories(t *testing.T) {
 	const steps = 150
-	among(t, named("devchain of today"), func(t *testing.T, c *chain) {
-		s := newSafe(t, c)
-		people := []person{c.alice, c.bob, c.carol}
+	inEmptyVaults(t, named("devchain of today"), vaultVersions, func(t *testing.T, s *safe) {
+		people := []person{s.alice, s.bob, s.carol}
 		for _, who := range people {
-			c.give(tempo.PathUSD, who.address, dollars(30))
+			s.give(tempo.PathUSD, who.address, dollars(30))
 		}
-		c.mine()
+		s.mine()
 		chance := rand.New(rand.NewPCG(1, 2))
 		m := vaultModel{outside: [3]uint64{30, 30, 30}}
 		settled := make(map[vault.Result]int)
@@ -75,7 +75,11 @@ func TestVaultHistories(t *testing.T) {
 					m.inside[who] += amount
 				}
 			case 1:
-				ok := s.calls(people[who], call(s.address, vault.EncodeExit(tempo.PathUSD, people[who].address)))
+				exit := s.completeExit(people[who])
+				if m.exit[who] == 0 {
+					exit = s.requestExit(people[who])
+				}
+				ok := s.calls(people[who], exit)
 				now := s.head().Time
 				require.Equal(t, m.exit[who] == 0 || now >= m.exit[who], ok)
 				switch {
@@ -95,10 +99,13 @@ func TestVaultHistories(t *testing.T) {
 						from: chance.IntN(3), to: chance.IntN(3), amount: 1 + chance.Uint64N(8), expiry: s.head().Time + chance.Uint64N(20), payout: chance.IntN(4) == 0,
 					}
 					o.seq = expected.next[o.from] + chance.Uint64N(8)/7
+					if s.version == vault.V2 {
+						o.fee = chance.Uint64N(3)
+					}
 					expected.settle(&o, s.head().Time)
 					orders = append(orders, o)
 					list[i] = s.order(people[o.from], people[o.to], o.seq, dollars(o.amount), func(e *fastpay.Envelope) {
-						e.ValidBefore, e.Payout, e.Note = o.expiry, o.payout, common.Hash{byte(i)}
+						e.ValidBefore, e.Payout, e.Note, e.Fee = o.expiry, o.payout, common.Hash{byte(i)}, *dollars(o.fee)
 					})
 				}
 				s.settle(list...) // what it answers is of the block before

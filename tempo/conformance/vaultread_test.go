@@ -37,7 +37,7 @@ func TestVaultIsRead(t *testing.T) {
 		require.Equal(t, []tx76.MemoTransfer{{Token: tempo.PathUSD, From: s.alice.address, To: s.bob.address, Amount: *dollars(10), Memo: first.id}}, a.Last.Transfers)
 		require.NoError(t, node.CanTransfer(t.Context(), s.head(), tempo.PathUSD, s.alice.address, s.bob.address, common.Hash{}))
 
-		require.True(t, s.calls(s.alice, call(s.address, vault.EncodeExit(tempo.PathUSD, s.alice.address))))
+		require.True(t, s.calls(s.alice, s.requestExit(s.alice)))
 		require.True(t, read(s.alice).Exiting)
 		for range finalityLag {
 			s.mine()

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"crypto/ecdsa"
 	"math/big"
+	"reflect"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -27,6 +29,7 @@ const (
 
 // scene is a vault on the embedded chain. Everybody has money inside and outside, has approved the latter, and has an exit due.
 type scene struct {
+	version   Version
 	keys      [people]*ecdsa.PrivateKey
 	owners    [people]common.Address
 	members   [2]*ecdsa.PrivateKey // both are a quorum
@@ -45,8 +48,8 @@ func keyOf(t testing.TB, name string, i int) *ecdsa.PrivateKey {
 	return key
 }
 
-func newScene(t testing.TB) *scene {
-	s := &scene{committee: Committee{Start: genesis, End: 2 * genesis}}
+func newScene(t testing.TB, version Version) *scene {
+	s := &scene{version: version, committee: Committee{Start: genesis, End: 2 * genesis}}
 	for i := range s.members {
 		s.members[i] = keyOf(t, "member", i)
 		s.committee.Members = append(s.committee.Members, Member(crypto.PubkeyToAddress(s.members[i].PublicKey), 1))
@@ -64,12 +67,16 @@ func newScene(t testing.TB) *scene {
 	s.chain, err = devchain.New(cfg)
 	require.NoError(t, err)
 	s.address = crypto.CreateAddress(s.owners[0], 0)
+	creation := tx76.Call{Input: EncodeCreation(s.committee, 1)}
+	if version == V2 {
+		s.address, creation = Address(s.committee, 1), tx76.Call{To: &Factory, Input: EncodeFactoryCall(s.committee, 1)}
+	}
 	s.node = s.chain.Dial(tempo.Options{Vault: s.address})
-	s.run(t, 0, tx76.Call{Input: EncodeCreation(s.committee, 1)})
+	s.run(t, 0, creation)
 	for i, owner := range s.owners {
 		s.run(t, i, tx76.Call{To: &tempo.PathUSD, Input: tempo.EncodeApprove(s.address, uint256.NewInt(2*stake))},
 			tx76.Call{To: &s.address, Input: EncodeDeposit(tempo.PathUSD, big.NewInt(stake))},
-			tx76.Call{To: &s.address, Input: EncodeExit(tempo.PathUSD, owner)})
+			tx76.Call{To: &s.address, Input: version.EncodeRequestExit(tempo.PathUSD, owner)})
 	}
 	now = now.Add(time.Minute)
 	s.id = common.Hash(s.view(t, s.address, call("idOf", s.committee)))
@@ -133,9 +140,13 @@ func hashOf(values ...any) common.Hash {
 
 // idOf is the id of any payment, also of one that no envelope stands behind.
 func (s *scene) idOf(p Payment) common.Hash {
-	domain := hashOf("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)", "Allegro", "1", devchain.DefaultConfig().ChainID, s.address)
+	domain := hashOf("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)", "Allegro", strconv.Itoa(int(s.version)), devchain.DefaultConfig().ChainID, s.address)
 	body := hashOf("Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,bool payout,uint64 validBefore,Context context)"+
 		"Context(bytes32 prev,uint64 restart,bytes32[] parents,bytes32 note)", s.id, p.Asset, p.From, p.Seq, p.To, p.Amount, p.Payout, p.ValidBefore, p.Context)
+	if s.version == V2 {
+		body = hashOf("Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,uint128 fee,bool payout,uint64 validBefore,Context context)"+
+			"Context(bytes32 prev,uint64 restart,bytes32[] parents,bytes32 note)", s.id, p.Asset, p.From, p.Seq, p.To, p.Amount, p.Fee, p.Payout, p.ValidBefore, p.Context)
+	}
 	return crypto.Keccak256Hash([]byte{0x19, 0x01}, domain[:], body[:])
 }
 
@@ -158,24 +169,27 @@ func (s *scene) certified(t testing.TB, list []Payment) []byte {
 			proofs = append(proofs, Proof{big.NewInt(int64(i)), v.Signer, big.NewInt(1), big.NewInt(2), []common.Hash{other}, v.R, v.Vs})
 		}
 	}
-	return EncodeSettle(s.committee, list, nil, proofs)
+	return s.version.EncodeSettle(s.committee, list, nil, proofs)
 }
 
 // listIn returns the payments of a call of settle, none if it is no such call.
-func listIn(input []byte) []Payment {
-	settle := v1.ABI.Methods["settle"]
+func (s *scene) listIn(input []byte) (list []Payment) {
+	settle := s.version.artifact().ABI.Methods["settle"]
 	arguments, is := bytes.CutPrefix(input, settle.ID)
 	values, err := settle.Inputs.Unpack(arguments)
-	var args struct {
-		C      Committee
-		List   []Payment
-		Votes  []Vote
-		Proofs []Proof
-	}
-	if !is || err != nil || settle.Inputs.Copy(&args, values) != nil {
+	if !is || err != nil {
 		return nil
 	}
-	return args.List
+	// The ABI package copies fields by position, and version 1 lacks one.
+	for _, decoded := range reflect.ValueOf(values[1]).Seq2() {
+		var p Payment
+		for field, value := range decoded.Fields() {
+			into := reflect.ValueOf(&p).Elem().FieldByName(field.Name)
+			into.Set(value.Convert(into.Type()))
+		}
+		list = append(list, p)
+	}
+	return list
 }
 
 // audit requires that the vault holds the sum of its accounts, and that money has moved by nothing but some of the payments
@@ -196,6 +210,8 @@ func (s *scene) audit(t testing.TB, caller int, payments []Payment) (settled int
 		}
 		settled++
 		next[from]++
+		inside[from] -= p.Fee.Int64()
+		outside[caller] += p.Fee.Int64()
 		if inside[from] -= p.Amount.Int64(); p.Payout {
 			outside[to] += p.Amount.Int64()
 		} else {
@@ -222,12 +238,19 @@ func (s *scene) audit(t testing.TB, caller int, payments []Payment) (settled int
 
 // FuzzCalldata sends the contract a call with some bytes changed, added or cut off. Bytes by chance alone would never get
 // past the votes, so members can collude: they vote for whatever has become of the payments.
-func FuzzCalldata(f *testing.F) {
-	s := newScene(f)
+func FuzzCalldata(f *testing.F) { fuzzCalldata(f, V2) }
+
+func FuzzCalldataV1(f *testing.F) { fuzzCalldata(f, V1) }
+
+func fuzzCalldata(f *testing.F, version Version) {
+	s := newScene(f, version)
 	f.Cleanup(func() { s.close(f) })
 	var signed []Payment // the second one needs the money of the first
 	for i, amount := range []int64{10, stake + 5} {
 		p := Payment{Asset: tempo.PathUSD, From: s.owners[i], To: s.owners[i+1], Amount: big.NewInt(amount), Payout: i == 1, ValidBefore: s.committee.End}
+		if p.Fee = new(big.Int); version == V2 {
+			p.Fee.SetInt64(2)
+		}
 		var err error
 		p.Signature, err = tx76.SignSecp256k1(s.idOf(p), s.keys[i])
 		require.NoError(f, err)
@@ -241,11 +264,11 @@ func FuzzCalldata(f *testing.F) {
 		input     []byte
 		certified []Payment
 	}{
-		{EncodeSettle(s.committee, signed, votes, nil), signed},
+		{version.EncodeSettle(s.committee, signed, votes, nil), signed},
 		{s.certified(f, signed), signed},
-		{EncodeSettle(s.committee, signed, votes[:1], nil), nil},
+		{version.EncodeSettle(s.committee, signed, votes[:1], nil), nil},
 		{EncodeDeposit(tempo.PathUSD, big.NewInt(7)), nil},
-		{EncodeExit(tempo.PathUSD, s.owners[0]), nil},
+		{version.EncodeCompleteExit(tempo.PathUSD, s.owners[0]), nil},
 		{EncodeAppoint(s.committee, next, appointment), nil},
 	}
 	for i, c := range calls {
@@ -263,7 +286,7 @@ func FuzzCalldata(f *testing.F) {
 			input[from+i] ^= b
 		}
 		input = input[:len(input)-int(cut)%len(input)]
-		if list := listIn(input); collude && list != nil {
+		if list := s.listIn(input); collude && list != nil {
 			input, c.certified = s.certified(t, list), signed
 		}
 		intact := bytes.Equal(input, c.input) && caller == 0
@@ -271,7 +294,7 @@ func FuzzCalldata(f *testing.F) {
 			require.False(t, intact, "the call as it was reverts")
 			return // the scene is as it was
 		}
-		defer func() { s.close(t); s = newScene(t) }()
+		defer func() { s.close(t); s = newScene(t, version) }()
 		if settled := s.audit(t, caller, c.certified); intact {
 			require.Equal(t, len(c.certified), settled)
 		}

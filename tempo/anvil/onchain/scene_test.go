@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo/anvil"
 	"github.com/allegro-p2p/allegro/testnet"
 )
@@ -35,4 +36,22 @@ func playScene(t *testing.T, on chain) {
 		require.Equal(t, hop.Included, evidence.Block.Number)
 	}
 	n.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
+}
+
+// With fees the scene ends with exact balances too, in ordinary accounts and in a vault.
+func TestSceneWithFees(t *testing.T) {
+	for _, lane := range []netfile.Lane{netfile.PaymentLane, netfile.VaultLane} {
+		t.Run(string(lane), func(t *testing.T) {
+			t.Parallel()
+			n := start(t, t4, func(cfg *testnet.Config) { cfg.Lane, cfg.Fees = lane, netfile.DefaultFees(lane) })
+			res, err := n.Play(n.ctx, func(testnet.Event) {})
+			require.NoError(t, err)
+			require.NotEqual(t, testnet.Failed, res.Verdict, res.Reason)
+			for i, hop := range res.Hops {
+				require.Equal(t, fastpay.CauseSettled, n.ends(hop.ID, fastpay.StageFinalized).Cause)
+				require.False(t, hop.Fee.IsZero())
+				require.Equal(t, 5*testnet.Dollar-hop.Fee.Uint64(), res.Balances[i].Have.Uint64())
+			}
+		})
+	}
 }

@@ -4,6 +4,7 @@ package onchain_test
 
 import (
 	"crypto/ecdsa"
+	"fmt"
 	"math/big"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -48,7 +50,17 @@ func inVault(t *testing.T, change func(*testnet.Config)) *safe {
 	return inVaultOn(t, t4, change)
 }
 
-// inVaultOn does that on another chain.
+// inEachVersion runs a test on a network of each version of the contract.
+func inEachVersion(t *testing.T, run func(t *testing.T, s *safe)) {
+	for _, version := range []vault.Version{vault.V1, vault.V2} {
+		t.Run(fmt.Sprintf("version %d", version), func(t *testing.T) {
+			t.Parallel()
+			run(t, inVault(t, func(cfg *testnet.Config) { cfg.VaultVersion = version }))
+		})
+	}
+}
+
+// inVaultOn is inVault on another chain.
 func inVaultOn(t *testing.T, on chain, change func(*testnet.Config)) *safe {
 	t.Helper()
 	signers := make(map[string]validator.VaultSigner)
@@ -108,10 +120,18 @@ func (s *safe) done(hash common.Hash) bool {
 	return receipt.Status == types.ReceiptStatusSuccessful
 }
 
-// exit has a client ask for an exit, or carry it out.
-func (s *safe) exit(name string) common.Hash {
+// version is that of the network's contract.
+func (s *safe) version() vault.Version { return vaultlist.VersionOf(s.Committee()) }
+
+// requestExit and completeExit send the two calls of a client's exit.
+func (s *safe) requestExit(name string) common.Hash {
 	s.t.Helper()
-	return s.send(s.accounts[name], 2_000_000, tx76.Call{To: &s.vault, Input: vault.EncodeExit(testnet.Asset, s.address(name))})
+	return s.send(s.accounts[name], 2_000_000, tx76.Call{To: &s.vault, Input: s.version().EncodeRequestExit(testnet.Asset, s.address(name))})
+}
+
+func (s *safe) completeExit(name string) common.Hash {
+	s.t.Helper()
+	return s.send(s.accounts[name], 2_000_000, tx76.Call{To: &s.vault, Input: s.version().EncodeCompleteExit(testnet.Asset, s.address(name))})
 }
 
 // envelope is the first payment of a client, with parents. It lives as long as members allow.
@@ -151,7 +171,7 @@ func (s *safe) colludeFor(env fastpay.Envelope, signature []byte) vault.Result {
 	c := s.Committee()
 	id := c.TxID(&env)
 	payment := vault.Payment{
-		Asset: env.Asset, From: env.Sender, Seq: env.Seq, To: env.Recipient, Amount: env.Amount.ToBig(), Payout: env.Payout,
+		Asset: env.Asset, From: env.Sender, Seq: env.Seq, To: env.Recipient, Amount: env.Amount.ToBig(), Fee: env.Fee.ToBig(), Payout: env.Payout,
 		ValidBefore: env.ValidBefore, Context: env.VaultContext(), Signature: signature,
 	}
 	var votes []vault.Vote
@@ -160,7 +180,7 @@ func (s *safe) colludeFor(env fastpay.Envelope, signature []byte) vault.Result {
 		require.NoError(s.t, err)
 		votes = append(votes, vault.Vote{Signer: big.NewInt(int64(i)), R: common.Hash(vote[:32]), Vs: common.Hash(vote[32:])})
 	}
-	input := vault.EncodeSettle(settlement.CommitteeOf(c), []vault.Payment{payment}, votes, nil)
+	input := s.version().EncodeSettle(settlement.CommitteeOf(c), []vault.Payment{payment}, votes, nil)
 	results := s.results(input)
 	require.Len(s.t, results, 1)
 	require.True(s.t, s.done(s.send(s.payer, 3_000_000, tx76.Call{To: &s.vault, Input: input})))
@@ -263,8 +283,8 @@ func TestVaultPayerCannotTakeItBack(t *testing.T) {
 	away := s.foreign(s.payer, "alice", *uint256.NewInt(77), common.HexToAddress("0xacc"), 10)
 	require.False(t, s.done(away), "she has nothing outside")
 
-	require.True(t, s.done(s.exit("alice")), "anybody may ask for an exit")
-	require.False(t, s.done(s.exit("alice")), "but not have it before the certificates have ended")
+	require.True(t, s.done(s.requestExit("alice")), "anybody may ask for an exit")
+	require.False(t, s.done(s.completeExit("alice")), "but not have it before the certificates have ended")
 
 	require.True(t, s.done(s.settle(s.payer, s.list("carol", t2))), "the child alone")
 	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5}) // it was left out, and its slot is free still

@@ -30,9 +30,12 @@ func (s *safe) later(by time.Duration) {
 // take it for a payment.
 func TestVaultExitBeforeAPayment(t *testing.T) {
 	t.Parallel()
-	s := inVault(t, nil)
+	inEachVersion(t, vaultExitBeforeAPayment)
+}
+
+func vaultExitBeforeAPayment(t *testing.T, s *safe) {
 	for _, name := range []string{"alice", "carol"} {
-		require.True(t, s.done(s.exit(name)))
+		require.True(t, s.done(s.requestExit(name)))
 	}
 	s.later(maxLife / 2)
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 10))
@@ -43,10 +46,10 @@ func TestVaultExitBeforeAPayment(t *testing.T) {
 		require.Contains(t, text, "leaves the vault")
 	}
 
-	require.False(t, s.done(s.exit("alice")), "the delay is not over")
+	require.False(t, s.done(s.completeExit("alice")), "the delay is not over")
 	s.later(maxLife / 2)
 	for _, name := range []string{"alice", "carol"} {
-		require.True(t, s.done(s.exit(name)))
+		require.True(t, s.done(s.completeExit(name)))
 	}
 	s.outside(map[string]uint64{"alice": 15, "carol": 5})
 	require.Equal(t, vault.Funds, s.collude("carol", late), "had the members promised it, Bob would have nothing for it")
@@ -57,16 +60,19 @@ func TestVaultExitBeforeAPayment(t *testing.T) {
 // money all the same, and both payments are settled in the last second of their lives, right after Alice has tried to leave.
 func TestVaultExitAfterAPayment(t *testing.T) {
 	t.Parallel()
-	s := inVault(t, nil)
+	inEachVersion(t, vaultExitAfterAPayment)
+}
+
+func vaultExitAfterAPayment(t *testing.T, s *safe) {
 	s.swallow(true)
 	t1 := s.pay("alice", "bob", 10)
-	require.True(t, s.done(s.exit("alice")))
+	require.True(t, s.done(s.requestExit("alice")))
 	s.waitFinal()
 	t2 := s.pay("bob", "carol", 10)
 	require.Equal(t, []fastpay.ID{t1}, s.tx(t2).Envelope().Parents)
 
 	s.halt()
-	early, settled := s.exit("alice"), s.settle(s.payer, s.list("carol", t1, t2))
+	early, settled := s.completeExit("alice"), s.settle(s.payer, s.list("carol", t1, t2))
 	last := min(s.tx(t1).Envelope().ValidBefore, s.tx(t2).Envelope().ValidBefore) - 1
 	s.do("evm_mine", hexutil.Uint64(last))
 	require.False(t, s.done(early), "the exit takes longer than the payments live")
@@ -77,7 +83,7 @@ func TestVaultExitAfterAPayment(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 
 	s.later(maxLife)
-	require.True(t, s.done(s.exit("alice")))
+	require.True(t, s.done(s.completeExit("alice")))
 	s.outside(map[string]uint64{"alice": 5})
 }
 
@@ -85,13 +91,16 @@ func TestVaultExitAfterAPayment(t *testing.T) {
 // same: nobody promises anything that she could take back.
 func TestVaultExitWithADeposit(t *testing.T) {
 	t.Parallel()
-	s := inVault(t, nil)
+	inEachVersion(t, vaultExitWithADeposit)
+}
+
+func vaultExitWithADeposit(t *testing.T, s *safe) {
 	first := s.pay("alice", "bob", 1)
 	s.ends(first, fastpay.StageFinalized) // every member knows her account
 	s.hold(testnet.Asset, s.accounts["alice"], testnet.Dollar)
 	cent := uint256.NewInt(testnet.Dollar / 100)
 	require.True(t, s.done(s.send(s.accounts["alice"], 3_000_000,
-		tx76.Call{To: &s.vault, Input: vault.EncodeExit(testnet.Asset, s.address("alice"))},
+		tx76.Call{To: &s.vault, Input: s.version().EncodeRequestExit(testnet.Asset, s.address("alice"))},
 		tx76.Call{To: &testnet.Asset, Input: tempo.EncodeApprove(s.vault, cent)},
 		tx76.Call{To: &s.vault, Input: vault.EncodeDeposit(testnet.Asset, cent.ToBig())})))
 	s.later(maxLife - time.Minute)
@@ -107,12 +116,12 @@ func TestVaultExitWithADeposit(t *testing.T) {
 func TestVaultPaysAgainAfterAnExit(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
-	require.True(t, s.done(s.exit("alice")))
+	require.True(t, s.done(s.requestExit("alice")))
 	s.waitFinal()
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 10))
 	require.ErrorContains(t, err, "leaves the vault") // every wallet and member that asked knows it
 	s.later(maxLife)
-	require.True(t, s.done(s.exit("alice")))
+	require.True(t, s.done(s.completeExit("alice")))
 	s.deposit("alice", 15)
 	s.ends(s.pay("alice", "bob", 10), fastpay.StageFinalized)
 	s.balances(map[string]uint64{"alice": 5, "bob": 15})

@@ -125,10 +125,10 @@ func TestVaultIssuerFreezesThePayer(t *testing.T) {
 	_, err := s.Peer("bob").Client.Pay(s.ctx, s.order("carol", 10))
 	require.ErrorIs(t, err, fastpay.InsufficientFunds, "her payment no longer counts for Bob")
 
-	require.True(t, s.done(s.exit("alice")))
+	require.True(t, s.done(s.requestExit("alice")))
 	s.later(maxLife)
 	s.ends(void, fastpay.StageExpired)
-	require.False(t, s.done(s.exit("alice")))
+	require.False(t, s.done(s.completeExit("alice")))
 	s.balances(map[string]uint64{"alice": 15, "bob": 6, "carol": 4})
 }
 
@@ -142,12 +142,12 @@ func TestVaultIssuerFreezesThePayee(t *testing.T) {
 		s.ends(id, fastpay.StageFinalized)
 	}
 	s.balances(map[string]uint64{"alice": 9, "bob": 8, "carol": 8})
-	require.True(t, s.done(s.exit("bob")))
+	require.True(t, s.done(s.requestExit("bob")))
 	s.later(maxLife)
-	require.False(t, s.done(s.exit("bob")))
+	require.False(t, s.done(s.completeExit("bob")))
 	s.outside(map[string]uint64{"bob": 0})
 	s.issuer(s.thaw(s.address("bob")))
-	require.True(t, s.done(s.exit("bob")))
+	require.True(t, s.done(s.completeExit("bob")))
 	s.outside(map[string]uint64{"bob": 8})
 }
 
@@ -165,18 +165,18 @@ func TestVaultIssuerStopsTheVault(t *testing.T) {
 				s.fees = tempo.AlphaUSD // a paused token pays no fees
 				s.hold(s.fees, s.payer, 100*testnet.Dollar)
 			}
-			require.True(t, s.done(s.exit("bob")))
+			require.True(t, s.done(s.requestExit("bob")))
 			s.swallow(true)
 			t1 := s.payOut("alice", "bob", 10)
 			s.issuer(stop)
 			s.stopped("the issuer has " + how)
 			require.True(t, s.done(s.settle(s.payer, s.list("bob", t1))))
 			s.later(maxLife)
-			require.False(t, s.done(s.exit("bob")))
+			require.False(t, s.done(s.completeExit("bob")))
 			s.balances(map[string]uint64{"alice": 5, "bob": 15})
 
 			s.issuer(resume)
-			require.True(t, s.done(s.exit("bob")))
+			require.True(t, s.done(s.completeExit("bob")))
 			s.outside(map[string]uint64{"bob": 15})
 			s.pay("alice", "bob", 1)
 		})
@@ -203,13 +203,13 @@ func TestVaultIsShort(t *testing.T) {
 	s.backed(health.Down, "short by 20000000 units")
 
 	require.Equal(t, vault.Settled, s.collude("carol", s.envelope("carol", "bob", 5)))
-	require.True(t, s.done(s.exit("bob")))
+	require.True(t, s.done(s.requestExit("bob")))
 	s.later(maxLife)
-	require.False(t, s.done(s.exit("bob")))
+	require.False(t, s.done(s.completeExit("bob")))
 
 	s.issuer(invoke(testnet.Asset, "transfer(address,uint256)", account(s.vault), burnt))
 	s.backed(health.OK, "")
 	s.ends(s.pay("alice", "bob", 1), fastpay.StageFinalized)
-	require.True(t, s.done(s.exit("bob")))
+	require.True(t, s.done(s.completeExit("bob")))
 	s.outside(map[string]uint64{"bob": 12})
 }

@@ -58,12 +58,12 @@ func (s *safe) stopValidators() {
 func (s *safe) leave(names ...string) {
 	s.t.Helper()
 	for _, name := range names {
-		require.True(s.t, s.done(s.exit(name)))
+		require.True(s.t, s.done(s.requestExit(name)))
 	}
 	s.do("evm_increaseTime", int(maxLife/time.Second))
 	s.do("evm_mine")
 	for _, name := range names {
-		require.True(s.t, s.done(s.exit(name)))
+		require.True(s.t, s.done(s.completeExit(name)))
 	}
 }
 
@@ -74,7 +74,7 @@ func TestVaultQuorumCensors(t *testing.T) {
 	served, censored := s.envelope("carol", "bob", 5), s.sign("alice", s.envelope("alice", "bob", 10))
 	s.stopValidators()
 	require.Equal(t, vault.Settled, s.collude("carol", served))
-	alone := vault.EncodeSettle(settlement.CommitteeOf(s.Committee()), []vault.Payment{settlement.PaymentOf(censored)}, nil, nil)
+	alone := s.version().EncodeSettle(settlement.CommitteeOf(s.Committee()), []vault.Payment{settlement.PaymentOf(censored)}, nil, nil)
 	require.Equal(t, []vault.Result{vault.Votes}, s.results(alone))
 	s.leave("alice")
 	s.outside(map[string]uint64{"alice": 15})

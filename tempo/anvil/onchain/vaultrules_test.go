@@ -45,9 +45,9 @@ func TestVaultPaymentThatOutlivesAnExit(t *testing.T) {
 	long.ValidBefore += 2 * uint64(maxLife/time.Second)
 	s.refused(fastpay.TemporaryUnavailable, s.sign("alice", long))
 
-	require.True(t, s.done(s.exit("alice")))
+	require.True(t, s.done(s.requestExit("alice")))
 	s.later(maxLife)
-	require.True(t, s.done(s.exit("alice")))
+	require.True(t, s.done(s.completeExit("alice")))
 	require.Equal(t, vault.Funds, s.collude("alice", long))
 	s.outside(map[string]uint64{"alice": 15})
 	s.balances(map[string]uint64{"alice": 0, "bob": 5})

@@ -142,7 +142,7 @@ func TestVaultWithAnotherSuccessorIsRefused(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
 	first, next := s.Committee(), s.choose(s.File().Committees[0].Members, nil)
-	other, err := fastpay.NewVaultCommittee(next.ChainID(), next.Epoch(), next.Start(), next.End(), s.vault, []fastpay.Member{next.Member(0)})
+	other, err := fastpay.NewVaultCommitteeV2(next.ChainID(), next.Epoch(), next.Start(), next.End(), s.vault, []fastpay.Member{next.Member(0)})
 	require.NoError(t, err)
 	var votes []vault.Vote
 	for i := range first.Len() {

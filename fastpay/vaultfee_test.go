@@ -1,0 +1,40 @@
+package fastpay
+
+import "testing"
+
+// A payee deducts the fee of an executed payment from its payer's balance, also if it has never seen that payment.
+func TestCoverCountsTheFeeOfAnUnheardPayment(t *testing.T) {
+	for balance, enough := range map[uint64]bool{16: true, 15: false} {
+		n := newVaultNetwork(t).charging(t, feesOf(2, 0))
+		p := payee{Board: n.newBoard(nil), t: t, n: n}
+		p.block(1_100)
+		first := n.pay(t, 1, 2, 3, free, paying(2))
+		unheard := n.pay(t, 1, 3, 3, free, paying(2), on(first))
+		tx := n.pay(t, 1, 2, 4, free, paying(2), on(unheard))
+		p.hear(first)
+		p.answer(first, 0, balance, false)
+		p.block(1, first, unheard)
+		p.hear(tx)
+		if enough {
+			p.relies("the balance covers three amounts and fees", tx, tx)
+		} else {
+			p.relies("the balance is one unit short", tx)
+		}
+	}
+}
+
+// The log keeps the fee of the payment that has taken another one's slot.
+func TestLogKeepsTheVaultFee(t *testing.T) {
+	n := newVaultNetwork(t).charging(t, feesOf(2, 0))
+	p := payee{Board: n.newBoard(nil), t: t, n: n}
+	p.KeepLog()
+	p.block(1_100)
+	loser := n.pay(t, 1, 2, 3, free, paying(2))
+	p.hear(loser)
+	p.block(1, n.pay(t, 1, 3, 3, free, paying(7)))
+
+	restored := n.newBoard(nil)
+	noError(t, restored.Restore(p.TakeLog(nil), new(Restored)))
+	outcome, _ := restored.Outcome(loser.ID())
+	equal(t, "fee", outcome.VaultFee.Uint64(), 7)
+}
