@@ -89,7 +89,8 @@ type Config struct {
 	Addresses func(name string) []string
 
 	// EditFile and those below change what a network is made of before it is used:
-	// tests put faults in there. nil: nothing is changed.
+	// tests put faults in there. nil: nothing is changed. Fees and the vault's address are
+	// written into the file after EditFile, because the address depends on the rest.
 	EditFile       func(f *netfile.File)
 	EditChain      func(cfg *devchain.Config)
 	EditValidator  func(name string, cfg *validator.Config)

@@ -112,13 +112,14 @@ func start(t *testing.T, on chain, change func(*testnet.Config)) *network {
 
 	cfg := testnet.DefaultConfig()
 	cfg.ChainURLs, cfg.BlockTime, cfg.Dir = []string{n.url}, blockTime, t.TempDir()
+	var file *netfile.File // names its vault only after it was edited
 	cfg.EditFile = func(f *netfile.File) {
-		n.vault = common.Address(f.Chain.Vault)
+		file = f
 		f.Limits.MinSettleSeconds, f.Limits.DefaultLifeSeconds = f.Chain.LeastSettleSeconds(), life
 		f.Chain.FIFO = fifo
 	}
 	cfg.EditValidator = func(name string, c *validator.Config) {
-		n.sponsors[name] = c.Settlement.Sponsor
+		n.vault, n.sponsors[name] = common.Address(file.Chain.Vault), c.Settlement.Sponsor
 		n.nodes[name] = newNode(t, n.url)
 		chain := n.dial(n.nodes[name].url())
 		follower, err := tempo.NewFollower(chain, tempo.FollowerConfig{Tokens: []common.Address{testnet.Asset}, MaxBackoff: time.Second})
