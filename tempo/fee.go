@@ -46,3 +46,41 @@ func (c *Chain) HasToken(ctx context.Context, token common.Address) (bool, error
 	}
 	return IsTIP20(token) && len(code) > 0, nil
 }
+
+// BlockGas returns the gas that a block has used, in all lanes, and its gas limit.
+func (c *Chain) BlockGas(ctx context.Context, hash common.Hash) (used, limit uint64, err error) {
+	var block struct {
+		Used  *hexutil.Uint64 `json:"gasUsed"`
+		Limit *hexutil.Uint64 `json:"gasLimit"`
+	}
+	if err := c.call(ctx, query{"eth_getBlockByHash", []any{hash, false}, &block}); err != nil {
+		return 0, 0, fmt.Errorf("reading the gas of block %s: %w", hash, err)
+	}
+	if block.Used == nil || block.Limit == nil {
+		return 0, 0, fmt.Errorf("reading the gas of block %s: %w", hash, ErrUnavailable)
+	}
+	return uint64(*block.Used), uint64(*block.Limit), nil
+}
+
+// GasPaid returns how many units of a token an account has paid for gas in the blocks from..to.
+func (c *Chain) GasPaid(ctx context.Context, token, payer common.Address, from, to uint64) (sum uint256.Int, err error) {
+	filter := logFilter{Address: []common.Address{token}, Topics: [][]common.Hash{{TopicTransfer}, {addressWord(payer)}, {addressWord(FeeManager)}}}
+	return c.sumTransfers(ctx, filter, from, to, func(common.Hash) bool { return true })
+}
+
+// Income returns how many units of the given tokens an account has received in the blocks from..to, counting only the
+// transactions for which counts returns true.
+func (c *Chain) Income(ctx context.Context, tokens []common.Address, account common.Address, from, to uint64, counts func(tx common.Hash) bool) (uint256.Int, error) {
+	filter := logFilter{Address: tokens, Topics: [][]common.Hash{{TopicTransfer}, nil, {addressWord(account)}}}
+	return c.sumTransfers(ctx, filter, from, to, counts)
+}
+
+func (c *Chain) sumTransfers(ctx context.Context, filter logFilter, from, to uint64, counts func(tx common.Hash) bool) (sum uint256.Int, err error) {
+	logs, err := c.allLogs(ctx, filter, from, to)
+	for i := range logs {
+		if t, ok := ParseTransfer(&logs[i]); ok && counts(logs[i].TxHash) {
+			sum.Add(&sum, &t.Amount)
+		}
+	}
+	return sum, err
+}

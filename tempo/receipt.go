@@ -16,6 +16,7 @@ type receipt struct {
 	complete bool // with a status and the hashes
 	tx       common.Hash
 	block    common.Hash
+	number   uint64 // of the block
 	success  bool
 	gas      uint64 // that was used
 	effects  effects
@@ -40,6 +41,8 @@ func (r *receipt) read(c *wire.Cursor) {
 		case "status":
 			r.success = c.Quantity() == 1
 			has |= 4
+		case "blockNumber":
+			r.number = c.Quantity()
 		case "gasUsed":
 			r.gas = c.Quantity()
 		case "logs":
@@ -91,4 +94,31 @@ func (c *Chain) readReceipts(ctx context.Context, outcomes []*tx76.Outcome) erro
 		receipts[i].effects.describe(o)
 	}
 	return nil
+}
+
+// TxResult is what the receipt of a transaction says. It is the zero value if no block has the transaction.
+type TxResult struct {
+	Found       bool
+	Success     bool
+	BlockNumber uint64
+}
+
+// Receipts returns the receipts of transactions, in their order.
+func (c *Chain) Receipts(ctx context.Context, txs []common.Hash) ([]TxResult, error) {
+	read := make([]receipt, len(txs))
+	queries := make([]query, len(txs))
+	for i, tx := range txs {
+		queries[i] = query{"eth_getTransactionReceipt", []any{tx}, &read[i]}
+	}
+	if err := c.batch(ctx, queries); err != nil {
+		return nil, fmt.Errorf("reading %d receipts: %w", len(txs), err)
+	}
+	receipts := make([]TxResult, len(txs))
+	for i, r := range read {
+		if r.found && (!r.complete || r.tx != txs[i]) {
+			return nil, fmt.Errorf("receipt of transaction %s is incomplete or names another one: %w", txs[i], ErrBadAnswer)
+		}
+		receipts[i] = TxResult{Found: r.found, Success: r.success, BlockNumber: r.number}
+	}
+	return receipts, nil
 }

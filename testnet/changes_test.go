@@ -101,8 +101,13 @@ var changes = map[string]change{
 	"allegro_client_notes_dropped_total":     {noting, "C"},
 	"allegro_client_transfers_ignored_total": {transferring, "C"},
 
-	"allegro_settle_lists_total": {listing, "V"},
-	"allegro_settle_sponsor_dry": {runningDry, "V"},
+	"allegro_settle_fees_earned_units_total": {listing, "V"},
+	"allegro_settle_gas_spent_units_total":   {listing, "V"},
+	"allegro_settle_budget_remaining_units":  {listing, "V"},
+	"allegro_settle_backlog_seconds":         {listing, "V"},
+	"allegro_settle_tip_attodollars":         {listing, "V"},
+	"allegro_settle_lists_total":             {listing, "V"},
+	"allegro_settle_sponsor_dry":             {runningDry, "V"},
 
 	"allegro_unsettled_payments":      {expiring, "V C A"},
 	"allegro_unsettled_age_seconds":   {expiring, "V C A"},
@@ -151,6 +156,7 @@ func TestEveryMetricChanges(t *testing.T) {
 		{"a chain with two nodes", w.failover},
 		{"a validator that is full", w.crowded},
 		{"a network with a vault", w.listed},
+		{"a sponsor without money", w.unfunded},
 		{"a validator that cannot settle", w.stalling},
 	} {
 		if !t.Run(film.name, film.play) {

@@ -220,13 +220,13 @@ func (w *witness) pages(t *testing.T, ctx context.Context, v *virtual, p *testne
 	people.CloseIdleConnections()
 }
 
-// attacked is a network with a peer, a payer and a member that mean ill, and with sponsors
-// that have nothing.
+// attacked is a network with a peer, a payer and a member that mean ill, and with nodes
+// that take no transactions.
 func (w *witness) attacked(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 51, func(cfg *testnet.Config) {
 			attacked(cfg)
-			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.Sponsor = poor(t) }
+			closeNodes(cfg, new(atomic.Bool))
 			cfg.EditClient = func(_ string, c *client.Config) { c.Node.Limits.Queue = 4 }
 			cfg.EditAggregator = func(_ string, c *aggregator.Config) { c.Limits.StrayVotes = fastpay.MaxBatch }
 		})
@@ -239,11 +239,9 @@ func (w *witness) attacked(t *testing.T) {
 			peers = append(peers, v.Peer(name))
 		}
 
-		k := w.begin(t, runningDry, append(peers, v.Peer("grace"))...)
 		first := qc(t, bob, payCents(t, ctx, alice, bob, 1))
-		k.await(t)
 
-		k = w.begin(t, vandalising, peers...)
+		k := w.begin(t, vandalising, peers...)
 		vandal := v.raw(t, ctx, "vandal")
 		for _, p := range peers {
 			require.NoError(t, vandal.Connect(ctx, v.net.Host(p.Name).Addr()))
@@ -320,6 +318,21 @@ func (v *virtual) strays(t *testing.T, ctx context.Context, by *p2p.Node, from, 
 		}
 		require.NoError(t, by.PublishBatch(ctx, v.batch(t, ctx, "grace", ids...)))
 	}
+}
+
+// unfunded is a network whose sponsor has nothing.
+func (w *witness) unfunded(t *testing.T) {
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		k := w.begin(t, runningDry)
+		v := startVirtual(t, 52, func(cfg *testnet.Config) {
+			cfg.Validators = 1
+			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.Sponsor = poor(t) }
+		})
+		defer v.close(t)
+		require.NoError(t, v.WaitReady(ctx))
+		k.started(t, v.Peer("dave"))
+		k.await(t)
+	})
 }
 
 // poor is the key of an account that holds nothing.

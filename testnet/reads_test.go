@@ -111,6 +111,8 @@ const (
 	send = "eth_sendRawTransaction"
 	// sponsor is the question what the account holds that pays for transactions.
 	sponsor = "balance of the sponsor"
+	// gasPaid is the request for the logs of the fees that the sponsor has paid.
+	gasPaid = "gas of the sponsor"
 )
 
 // feeToken is another one than payments are in, so that reads for fees are told from those for payments.
@@ -124,6 +126,9 @@ func nameOfCall(method string, params []any) string {
 		if strings.EqualFold(to, feeToken.Hex()) {
 			return sponsor
 		}
+	}
+	if method == "eth_getLogs" && strings.Contains(strings.ToLower(fmt.Sprint(params)), strings.ToLower(tempo.FeeManager.Hex()[2:])) {
+		return gasPaid
 	}
 	if method == "eth_getBlockByNumber" && len(params) > 0 && (params[0] == "latest" || params[0] == "finalized") {
 		return look
@@ -146,7 +151,8 @@ func (n *countedNode) reads() map[string]int {
 	delete(reads, look)
 	delete(reads, send)
 	delete(reads, sponsor)
-	n.calls = map[string]int{send: n.calls[send], sponsor: n.calls[sponsor]}
+	delete(reads, gasPaid)
+	n.calls = map[string]int{send: n.calls[send], sponsor: n.calls[sponsor], gasPaid: n.calls[gasPaid]}
 	n.logs = 0
 	return reads
 }
@@ -453,6 +459,7 @@ func TestReadsPerPayment(t *testing.T) {
 	for i, p := range c.Peers {
 		reads := c.nodes[i].count(sponsor)
 		looked += reads
+		require.LessOrEqual(t, c.nodes[i].count(gasPaid), blocks, "reads of the gas that the sponsor of %s has paid", p.Name)
 		require.LessOrEqual(t, reads, blocks, "reads of what the sponsor of %s holds", p.Name)
 		require.True(t, reads == 0 || p.Validator != nil, "%s sponsors nothing", p.Name)
 	}

@@ -2,6 +2,7 @@ package testnet_test
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -35,7 +36,7 @@ func submissions(t *testing.T, p *testnet.Peer) float64 {
 }
 
 // TestNextMemberTakesOverSettlement takes the power from the member whose turn it
-// is to submit. The next one does two block times later, and nobody else.
+// is to submit. The next one does at once, and nobody else.
 func TestNextMemberTakesOverSettlement(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -48,13 +49,16 @@ func TestNextMemberTakesOverSettlement(t *testing.T) {
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		payer := v.hand(t, "alice")
 		v.crash(t, v.home(t, payer, 0).Name)
-		time.Sleep(10 * time.Second)
+		for _, p := range v.validators() {
+			for p != v.home(t, payer, 0) && p.Node.Members(v.Committee().ID())[v.signer(v.home(t, payer, 0).Name)].Reached() {
+				waitBlocks(t, ctx, bob, 1)
+			}
+		}
 
 		id := payCents(t, ctx, alice, bob, 100)
 		certified := time.Now()
 		waitBoard(t, ctx, bob, "inclusion", func(b *fastpay.Board) bool { return b.Stage(id).Rank() >= fastpay.StageIncluded.Rank() })
-		require.GreaterOrEqual(t, time.Since(certified), 2*5*time.Second, "somebody submitted out of turn")
-		require.LessOrEqual(t, time.Since(certified), 3*5*time.Second+time.Second)
+		require.LessOrEqual(t, time.Since(certified), 5*time.Second+time.Second, "the member that is down had a turn")
 		require.Equal(t, 1.0, submissions(t, v.home(t, payer, 1)))
 		require.Zero(t, submissions(t, v.home(t, payer, 2)))
 		require.Zero(t, submissions(t, v.home(t, payer, 3)))
@@ -124,41 +128,35 @@ func TestLaneSettlesTogetherWithoutOrder(t *testing.T) {
 }
 
 // TestSponsoringIsLimitedPerPayer lets a payer make more payments than the members
-// sponsor within an hour. The rest stays certified and expires unexecuted: the
-// money is still the payer's, and everybody sees the same.
+// sponsor within an hour. The rest gets no vote and expires: the money is still the
+// payer's, and nobody was promised anything.
 func TestSponsoringIsLimitedPerPayer(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 33, func(cfg *testnet.Config) {
 			cfg.Aggregators = 0
 			cfg.EditFile = shortLives
-			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.PerPayer = 1 }
+			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.PerPayer = 2 }
 		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
-		var ids []fastpay.ID
-		for range 3 {
-			ids = append(ids, payCents(t, ctx, alice, bob, 100))
-		}
-		other := payCents(t, ctx, carol, bob, 100)
-		for _, id := range []fastpay.ID{ids[0], ids[1], other} {
+		ids := []fastpay.ID{payCents(t, ctx, alice, bob, 100), payCents(t, ctx, alice, bob, 100)}
+		excess := payNow(t, ctx, alice, bob, 100)
+		ids = append(ids, payCents(t, ctx, carol, bob, 100))
+		for _, id := range ids {
 			waitStage(t, ctx, bob, id, fastpay.StageFinalized)
 		}
-		for _, p := range v.Peers {
-			findStage(t, ctx, p, ids[2], fastpay.StageExpired)
-		}
+		findStage(t, ctx, alice, excess, fastpay.StageExpired)
 		synctest.Wait() // the settlers have seen it too
 		for _, p := range v.validators() {
-			require.NotZero(t, metric(t, p, "allegro_settle_submissions_total", prometheus.Labels{"result": "payer_limit"}), p.Name)
-			for _, id := range ids[:2] {
+			require.NotZero(t, metric(t, p, "allegro_tx_rejected_total", prometheus.Labels{"code": string(fastpay.PayerLimit)}), p.Name)
+			_, voted := certificate(p, excess, v.signer(p.Name))
+			require.False(t, voted, p.Name)
+			for _, id := range ids {
 				_, held := p.Validator.Submission(id)
 				require.False(t, held, "%s remembers what it did for a payment that the chain has", p.Name)
 			}
-			done, held := p.Validator.Submission(ids[2])
-			require.True(t, held, "%s has forgotten why it did not settle a payment", p.Name)
-			require.Equal(t, "payer_limit", done.Result, p.Name)
-			require.Error(t, done.Err, p.Name)
 		}
 		v.requireBalances(t, ctx, bob, map[string]uint64{"alice": 13 * testnet.Dollar, "bob": 8 * testnet.Dollar})
 		v.requireSound(t)
@@ -171,23 +169,28 @@ func TestSponsoringIsLimitedPerPayer(t *testing.T) {
 func TestDeadParentHoldsNothingBack(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
+		var open atomic.Bool
 		v := startVirtual(t, 36, func(cfg *testnet.Config) {
 			cfg.Aggregators = 0
 			cfg.EditFile = shortLives
-			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.PerPayer = 1 }
+			closeNodes(cfg, &open)
 		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
-		var dead fastpay.ID
-		for range len(v.validators()) + 1 { // each sponsors one of them
-			dead = payCents(t, ctx, alice, bob, 100)
-		}
-		for _, p := range v.Peers {
+		dead := payCents(t, ctx, alice, bob, 100)
+		require.NoError(t, bob.Stop()) // or his wallet would settle it
+		for _, p := range append(v.validators(), alice, carol) {
 			findStage(t, ctx, p, dead, fastpay.StageExpired)
 		}
+		synctest.Wait() // the settlers have seen it too
+		for _, p := range v.validators() {
+			done, held := p.Validator.Submission(dead)
+			require.True(t, held, "%s has forgotten why it did not settle a payment", p.Name)
+			require.Error(t, done.Err, p.Name)
+		}
+		open.Store(true)
 
-		require.NoError(t, bob.Stop())
 		hand, payer := v.stranger(t, ctx, "stranger", nil), v.hand(t, "bob")
 		env := payer.envelope(carol.Client.Address(), 4)
 		env.Parents = []fastpay.ID{dead}
@@ -196,7 +199,7 @@ func TestDeadParentHoldsNothingBack(t *testing.T) {
 			hand.vote(t, ctx, p.Name, tx)
 		}
 		waitStage(t, ctx, carol, tx.ID(), fastpay.StageFinalized)
-		v.requireBalances(t, ctx, carol, map[string]uint64{"alice": 13 * testnet.Dollar, "bob": 3 * testnet.Dollar, "carol": 9 * testnet.Dollar})
+		v.requireBalances(t, ctx, carol, map[string]uint64{"alice": 15 * testnet.Dollar, "bob": 1 * testnet.Dollar, "carol": 9 * testnet.Dollar})
 		v.requireSound(t)
 	})
 }

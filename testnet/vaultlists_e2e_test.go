@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
@@ -124,7 +125,10 @@ func TestVaultBacklogSettlesAtOnce(t *testing.T) {
 // listed plays the scene that changes the metrics of vaults.
 func (w *witness) listed(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 76, func(cfg *testnet.Config) { inVault(cfg); cfg.Validators = 1 })
+		v := startVirtual(t, 76, func(cfg *testnet.Config) {
+			inVault(cfg)
+			cfg.Validators, cfg.Fees = 1, netfile.DefaultFees(cfg.Lane)
+		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		k := w.begin(t, listing, v.Peer("dave"))

@@ -86,7 +86,7 @@ func TestVaultCertifiesOnlyWhatIsSponsored(t *testing.T) {
 		second := alice.signFree(t, alice.after(first, common.Address{1}, 1))
 		for _, p := range v.validators() {
 			s.vote(t, ctx, p.Name, first)
-			require.Contains(t, s.refused(t, ctx, p.Name, fastpay.TemporaryUnavailable, second).Text, "within an hour")
+			require.Contains(t, s.refused(t, ctx, p.Name, fastpay.PayerLimit, second).Text, "within an hour")
 		}
 		waitStage(t, ctx, v.Peer("dave"), first.ID(), fastpay.StageFinalized)
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/p2p/succession"
@@ -56,6 +57,7 @@ func ConfigOn(p *peer.Peer) Config {
 		Settlement: Settlement{
 			FeeToken: common.Address(f.Fees.FeeToken), InOrder: f.Chain.FIFO,
 			BlockTime: time.Duration(f.Chain.BlockTimeSeconds) * time.Second, PerPayer: int(f.Limits.SponsoredPerPayerPerHour),
+			Budget: DefaultBudget(f.Chain),
 		},
 		Limits: DefaultLimits(),
 		Now:    p.Now, Jitter: p.Jitter("validator"), Boot: p.Boot, Registerer: p.Registerer, Tracer: p.Tracer, Health: p.Health,
@@ -71,8 +73,19 @@ type Settlement struct {
 	// the money of a payment in another lane waits for that one's receipt.
 	InOrder   bool
 	BlockTime time.Duration
-	// PerPayer is how many payments of one payer are sponsored within an hour.
+	// PerPayer is how many payments of one payer the validator votes for within an hour.
 	PerPayer int
+	// Budget is how much the sponsor may spend on gas within an hour, net of the fees that it earns, in units of the fee
+	// token. 0 means no limit. The budget limits votes: a certified payment is always sponsored.
+	Budget uint64
+}
+
+// DefaultBudget returns the default of [Settlement.Budget]: 20 dollars on Tempo's public chains, and no limit on others.
+func DefaultBudget(chain netfile.Chain) uint64 {
+	if chain.Public() {
+		return 20_000_000
+	}
+	return 0
 }
 
 // Limits bound what a validator holds. What does not fit is refused with

@@ -30,6 +30,9 @@ type engine struct {
 	journal *journal
 	metrics *metrics
 
+	sponsor   *sponsor
+	admission *admission
+
 	requests chan request            // from Submit and gossip; bounded, full = busy
 	updates  chan tempo.Update       // from the follower
 	commits  chan []*fastpay.Promise // to the committer
@@ -48,7 +51,6 @@ type engine struct {
 	header   tempo.Header      // of snap's block
 	seen     time.Time         // when this process first saw it
 	pool     *pool
-	payers   *payers               // nil unless the money is in a vault
 	parked   map[readKey][]request // waiting for a read of the pinned block
 	signing  map[fastpay.ID][]chan<- p2p.SubmitResult
 	waiting  int                // requests in parked and signing
@@ -208,14 +210,19 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 	var need *fastpay.NeedError
 	switch {
 	case errors.As(err, &need):
-		e.park(req, seat.committee, need)
+		e.park(req, seat.committee, e.keysOf(need))
 		return false
 	case err != nil:
 		noteRefusal(b, id, seat.index, fastpay.RejectOf(err))
 		e.refuse(req, err)
 		return false
-	case !e.payers.allow(req.tx.Sender(), e.cfg.Now()):
-		e.refuse(req, fmt.Errorf("%w: %w", fastpay.TemporaryUnavailable, errPayerLimit))
+	}
+	switch err := e.admission.admit(seat.committee, req.tx, e.now()); {
+	case errors.Is(err, errBalanceUnknown):
+		e.park(req, seat.committee, []readKey{{block: e.header, sponsor: true}})
+		return false
+	case err != nil:
+		e.refuse(req, err)
 		return false
 	}
 	seat.ledger.Record(promise)
@@ -366,6 +373,7 @@ func (e *engine) pin(u tempo.Update) {
 	}
 	e.header, e.seen = u.Finalized, u.FinalizedSeen
 	e.metrics.pinned.Set(float64(e.header.Number))
+	e.replica.Read(e.admission.follow) // the block may have released reservations
 	e.retry(e.pool.all())
 }
 
@@ -418,6 +426,7 @@ func (e *engine) followBoard() {
 	var waiting []*fastpay.Tx
 	var suspects []*fastpay.Certificate
 	e.replica.Read(func(b *fastpay.Board) {
+		e.admission.follow(b)
 		b.Changes(e.cursor, func(i fastpay.Item) {
 			if e.pool.len() > 0 && i.Proved() {
 				waiting = append(waiting, e.pool.waitingFor(i.Tx())...)

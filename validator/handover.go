@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -12,9 +12,12 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxHandover is the number of payments that are handed to the node together, beside what
-// they stand on.
-const maxHandover = 256
+const (
+	// maxHandover is the number of payments that are handed to the node together, in addition to their closures.
+	maxHandover = 256
+	// maxProbe replaces maxHandover while the node accepts nothing.
+	maxProbe = 8
+)
 
 // handover is a payment on its way to the node, in a group of others.
 type handover struct {
@@ -36,31 +39,71 @@ type sender interface {
 	SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []error)
 }
 
-// gather collects payments and what they stand on, in an order in which each can execute.
-// Where the chain keeps no order, only what waits for no payment of another lane; with sub-block lanes,
-// only what goes through this member's node. Of a payment nothing is collected while a part
-// of what it stands on is unknown or not certified.
-func (s *settler) gather(ids []fastpay.ID) []*handover {
+// submitDirect hands the ready payments to the node as transactions of their own, and reports whether it accepted any.
+func (s *settler) submitDirect(ctx context.Context) (handed bool) {
+	for ctx.Err() == nil && !s.paused() {
+		most := maxHandover
+		if s.subBlock != nil {
+			most = 1 // what goes next depends on what went
+		} else if s.probing {
+			most = maxProbe
+		}
+		var some []*unsettled
+		for u := range s.ready() {
+			s.dequeue(u)
+			if some = append(some, u); len(some) == most {
+				break
+			}
+		}
+		if len(some) == 0 {
+			break
+		}
+		group := s.gather(some)
+		accepted := s.handOver(ctx, group, s.head)
+		if len(group) > 0 {
+			s.probing = !accepted && !slices.ContainsFunc(group, func(h *handover) bool { return !affectsAll(h.err) })
+			if s.probing {
+				s.pauseFor(settleInterval)
+			}
+		}
+		for _, u := range some {
+			if !s.inFlight(u) {
+				s.lookAgain(u, u.retry)
+			}
+		}
+		handed = handed || accepted
+	}
+	return handed
+}
+
+// affectsAll reports whether the error of one submission would be that of any other payment too.
+func affectsAll(err error) bool {
+	return errors.Is(err, tempo.ErrOutbid) || errors.Is(err, tempo.ErrUnreachable) || errors.Is(err, errDry) || errors.Is(err, errNextBlock)
+}
+
+// gather collects payments and their closures, in an order in which each can execute. Where the chain keeps no order, it
+// leaves out payments that wait for one of another lane. With sub-block lanes it leaves out those of other members' nodes.
+func (s *settler) gather(payments []*unsettled) []*handover {
 	var group []*handover
 	held := make(map[fastpay.ID]*handover)
 	s.v.replica.Read(func(b *fastpay.Board) {
-		for _, id := range ids {
-			if held[id] != nil {
+		for _, u := range payments {
+			if held[u.tx.ID()] != nil {
 				continue
 			}
 			var below []*handover
-			order, complete := b.PendingClosureBut(id, math.MaxInt, func(id fastpay.ID) bool {
+			order := s.closure(b, u, func(id fastpay.ID) bool {
 				if h := held[id]; h != nil {
 					below = append(below, h)
 					return true
 				}
 				return s.subBlock == nil && s.lately(id)
 			})
-			if !complete {
+			if len(order) == 0 {
 				continue
 			}
-			for _, tx := range s.fitting(b, order, id) {
-				h := &handover{u: s.track(tx, b.Latest()), after: below}
+			for _, tx := range s.fitting(b, order, u) {
+				h := &handover{u: s.track(b, tx), after: below}
 				for _, other := range below {
 					h.wave = max(h.wave, other.wave)
 				}
@@ -74,15 +117,18 @@ func (s *settler) gather(ids []fastpay.ID) []*handover {
 				group = append(group, h)
 				below = []*handover{h}
 			}
+			if held[u.tx.ID()] == nil && s.subBlock == nil {
+				u.retry = s.v.cfg.Now().Add(settleInterval) // it waits for a receipt, and so do the payments that depend on it
+			}
 		}
 	})
 	return group
 }
 
 // fitting returns what of a closure may be handed over now.
-func (s *settler) fitting(b *fastpay.Board, order []*fastpay.Tx, id fastpay.ID) []*fastpay.Tx {
+func (s *settler) fitting(b *fastpay.Board, order []*fastpay.Tx, u *unsettled) []*fastpay.Tx {
 	if s.subBlock != nil {
-		seat := s.v.engine.seats.of(s.open[id].tx.CommitteeID())
+		seat := s.v.engine.seats.of(u.tx.CommitteeID())
 		order = s.subBlock.next(fastpay.AtHome(order, seat.committee, seat.index), s.lately)
 	}
 	if s.v.cfg.Settlement.InOrder {
@@ -133,8 +179,7 @@ func (h *handover) held() bool {
 	return false
 }
 
-// sign adds the sponsor's signature to a payment, and notes why it cannot. A payment counts
-// against its payer's hour once, however often it is sent.
+// sign adds the sponsor's signature to a payment, and notes why it cannot.
 func (s *settler) sign(ctx context.Context, h *handover, at fastpay.Block) bool {
 	h.start = s.v.cfg.Now()
 	h.result, h.err = s.prepare(ctx, h, at)
@@ -146,12 +191,13 @@ func (s *settler) sign(ctx context.Context, h *handover, at fastpay.Block) bool 
 
 func (s *settler) prepare(ctx context.Context, h *handover, at fastpay.Block) (result string, err error) {
 	tx := h.u.tx
-	if !s.sponsors(h.u) {
-		return "payer_limit", errPayerLimit
-	}
 	seat := s.v.engine.seats.of(tx.CommitteeID())
 	if seat == nil {
 		return "error", fmt.Errorf("payment %s is of a committee this validator is not in", tx.ID())
+	}
+	if err := s.checkVoided(ctx, h.u, seat.committee); err != nil {
+		s.backOff(h.u, h)
+		return "skipped", err
 	}
 	chainTx := tx.Transaction(seat.committee)
 	if err = s.sponsor.sign(ctx, chainTx, tx.Sender(), at); err != nil {
@@ -159,12 +205,6 @@ func (s *settler) prepare(ctx context.Context, h *handover, at fastpay.Block) (r
 	}
 	h.raw = chainTx.Encode()
 	return "", nil
-}
-
-// sponsors reports whether the fee of a payment is paid here, and counts it against its payer's hour.
-func (s *settler) sponsors(u *unsettled) bool {
-	u.sponsored = u.sponsored || s.payers.allow(u.tx.Sender(), s.v.cfg.Now())
-	return u.sponsored
 }
 
 // unpaid is the result of an attempt that the sponsor did not sign.
@@ -223,10 +263,16 @@ func (s *settler) note(h *handover) {
 	s.v.metrics.submitted.WithLabelValues(h.result).Inc()
 	s.v.submissions.note(id, now, h.result, h.err)
 	s.tell(h.u, h.result, h.err)
-	if h.err != nil {
+	if h.u.tried = true; h.err != nil {
 		return
 	}
-	h.u.lastSent, h.u.sentAt = now, s.height
+	if h.u.backoff >= waiveAfter {
+		s.v.admission.resume(id)
+	}
+	h.u.sent, h.u.backoff, h.u.obstacle = s.mark(), 0, nil
+	if s.lister == nil {
+		s.lookAgain(h.u, now.Add(s.patience()))
+	}
 	if s.subBlock != nil {
 		s.subBlock.waiting[id] = true
 	}

@@ -144,7 +144,10 @@ func TestWhatStandsOnRefusedGoesAgainWithIt(t *testing.T) {
 // goes with it, and goes again if the node loses it alone.
 func TestParentIsFollowedToo(t *testing.T) {
 	s := newSettling(t)
-	parent := s.lane(0, 1)[0]
+	env := s.tx(0, 0, "").Envelope()
+	env.Recipient = s.tx(1, 0, "").Sender()
+	parent, err := s.rules.SignTx(env, s.key("payer", 0))
+	require.NoError(t, err)
 	child := s.tx(1, 0, "", parent.ID())
 	s.certify(child)
 	fresh := s.follow()

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"math"
 	"slices"
-	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
@@ -31,228 +28,259 @@ type vaultChain interface {
 
 var _ vaultChain = (*tempo.Chain)(nil)
 
-// lister is the part of the settler for a vault, where payments go to the chain in lists: this member's own transactions,
-// which call the contract (section 11).
+// lister is the part of the settler for a vault, where payments reach the chain in batches: this member's own transactions,
+// which call the contract (section 11). This file builds and sends batches, and batches.go follows them.
 type lister struct {
 	*settler
-	chain  vaultChain
-	payees *payees
+	chain     vaultChain
+	inspector blockInspector // nil if the chain is none
+	payees    *payees
+
+	pending  []*batch // in the order of submission
+	reviewed uint64   // the height at which their receipts were last read
+	maxGas   uint64   // of the next batch
+	missed   uint64   // the gas limit of a batch that blocks have left out since the tip was set; 0 if there is none
+	outbid   bool     // the node has refused a batch for its price since then
+	priced   mark     // when the tip was set
 }
 
-// offer is payments of one committee that go to the chain with one tip, in an order in which they can be executed.
-type offer struct {
-	seat  seat
-	raise int // how often the tip is doubled
-	at    fastpay.Block
-	taken map[fastpay.ID]bool
-	rest  []*handover // of those, what is in no list yet
-	isNew func(*fastpay.Tx) bool
-
-	behind bool // it may stand on a list that no block has yet
-	alone  bool // no quorum signs: each payment brings its QC
+func newLister(s *settler) (l *lister, err error) {
+	l = &lister{settler: s, chain: s.v.cfg.Chain.(vaultChain), maxGas: vaultlist.DefaultMaxGas}
+	l.inspector, _ = s.v.cfg.Chain.(blockInspector)
+	l.payees, err = newPayees(l.chain)
+	return l, err
 }
 
-// raiseOf is how often the tip for a payment is doubled: once for each turn in which blocks have left it out, and so that it
-// is highest in the last turn before the payment expires.
-func raiseOf(missed, left uint64) int {
-	return int(max(min(missed, tempo.MaxRaise), tempo.MaxRaise-min(left, tempo.MaxRaise)))
+// draft is a batch that is being built.
+type draft struct {
+	seat     seat
+	payments []*handover // in an order in which they can execute
+	isNew    func(*fastpay.Tx) bool
+	maxGas   uint64
+	alone    bool // no quorum signs: each payment brings its QC
 }
 
-// handOver sends payments with what they stand on, the most urgent first, and reports whether the node has any.
-func (l *lister) handOver(ctx context.Context, ids []fastpay.ID, at fastpay.Block) (handed bool) {
-	type terms struct {
-		committee common.Hash
-		raise     int
-	}
-	groups := make(map[terms][]fastpay.ID)
-	for _, id := range ids {
-		u := l.open[id]
-		left := time.Duration(max(u.tx.Envelope().ValidBefore, at.Time)-at.Time) * time.Second
-		t := terms{u.tx.CommitteeID(), raiseOf(l.turnsSince(u.since, u.height), uint64(left/l.patience()))}
-		groups[t] = append(groups[t], id)
-	}
-	for _, t := range slices.SortedFunc(maps.Keys(groups), func(a, b terms) int { return b.raise - a.raise }) {
-		o := &offer{seat: l.v.engine.seats.of(t.committee).seat, raise: t.raise, at: at, taken: make(map[fastpay.ID]bool)}
-		lanes := l.sendAll(ctx, o, groups[t])
-		if len(lanes) > 0 && len(o.rest) == 0 && o.raise > 0 {
-			// What was sent on top of a lost list was skipped. If it waited for its own turn, so would all that follows.
-			l.sendAll(ctx, o, l.openIn(lanes))
+// submit sends batches from the front of the queue while the next blocks have room for them, and reports whether the node
+// accepted any.
+func (l *lister) submit(ctx context.Context) (handed bool) {
+	l.review(ctx)
+	alone := false
+	for range 2 * maxPending { // drafts may come to nothing, and the Board must be followed meanwhile
+		first := l.front()
+		if first == nil || ctx.Err() != nil || l.paused() || !l.hasRoom() {
+			break
 		}
-		handed = handed || len(lanes) > 0
+		l.reprice(ctx, first)
+		if err := l.sponsor.look(ctx, l.head); err != nil {
+			l.refused([]*handover{{u: first, start: l.v.cfg.Now()}}, "error", err)
+			break
+		}
+		d := &draft{seat: l.v.engine.seats.of(first.tx.CommitteeID()).seat, maxGas: min(l.maxGas, l.affordableGas()), alone: alone}
+		l.gather(d)
+		d.isNew = l.payees.read(ctx, d.payments, l.head)
+		if list := l.build(ctx, d); list != nil {
+			handed = l.send(ctx, d, list) || handed
+		}
+		alone = d.alone
 	}
 	return handed
 }
 
-// openIn returns the unsettled payments of some lanes.
-func (l *lister) openIn(lanes map[common.Hash]bool) (ids []fastpay.ID) {
-	for id, u := range l.open {
-		if lanes[u.tx.LaneID()] {
-			ids = append(ids, id)
-		}
-	}
-	return ids
+// affordableGas returns the gas limit that the sponsor can pay for at the usual tip until the next block. It is at least 1.
+func (l *lister) affordableGas() uint64 {
+	payer := l.v.cfg.payer(0)
+	perBlock := max(units(payer.Fee(vaultlist.BlockGas)), 1)
+	return max(uint64(min(units(&l.sponsor.left), perBlock)*vaultlist.BlockGas/perBlock), 1)
 }
 
-// gather puts payments into an offer, each behind what it stands on. What the node was given lately is left out, unless it
-// offers less: the new list would overtake it, and be skipped.
-func (l *lister) gather(o *offer, ids []fastpay.ID) {
-	known := func(id fastpay.ID) bool {
-		ahead := l.lately(id) && l.open[id].raise >= o.raise
-		o.behind = o.behind || ahead
-		return ahead || o.taken[id]
-	}
+// gather fills a draft with about one batch of queued payments, each after the part of its closure that is in no pending batch.
+func (l *lister) gather(d *draft) {
+	taken, payees := make(map[fastpay.ID]bool), make(map[fastpay.Lane]bool)
+	gas := uint64(0)
 	l.v.replica.Read(func(b *fastpay.Board) {
-		for _, id := range ids {
-			order, _ := b.PendingClosureBut(id, math.MaxInt, known) // nothing while a part is unknown
+		for u := range l.ready() {
+			if taken[u.tx.ID()] || u.tx.CommitteeID() != d.seat.committee.ID() {
+				continue
+			}
+			order := l.closure(b, u, func(id fastpay.ID) bool { return taken[id] || l.lately(id) })
+			if len(order) == 0 {
+				l.dequeue(u) // postponed, or executed by a block that the settler has yet to see
+			}
 			for _, tx := range order {
-				o.taken[tx.ID()] = true
-				if tx.CommitteeID() == o.seat.committee.ID() && tx.Envelope().ValidBefore > o.at.Time {
-					o.rest = append(o.rest, &handover{u: l.track(tx, o.at), start: l.v.cfg.Now()})
+				if taken[tx.ID()] = true; tx.CommitteeID() != d.seat.committee.ID() {
+					continue
+				}
+				d.payments = append(d.payments, &handover{u: l.track(b, tx), start: l.v.cfg.Now()})
+				gas += vaultlist.ExpectedGas(tx, !payees[payeeOf(tx)] && !l.payees.known(tx))
+				if payees[payeeOf(tx)] = true; gas >= d.maxGas || len(d.payments) == fastpay.MaxList {
+					return
 				}
 			}
 		}
 	})
 }
 
-// sendAll sends payments list by list, until the node refuses one. It returns the lanes of what the node has.
-func (l *lister) sendAll(ctx context.Context, o *offer, ids []fastpay.ID) (lanes map[common.Hash]bool) {
-	l.gather(o, ids)
-	o.isNew, lanes = l.payees.read(ctx, o.rest, o.at), make(map[common.Hash]bool)
-	for most := fastpay.MaxList; len(o.rest) > 0 && ctx.Err() == nil; {
-		list := l.next(ctx, o, most)
-		if list == nil {
-			continue
+// build returns a list of the first payments of a draft, and cuts the draft to them. It returns nil if there is nothing to
+// send, or if it has postponed payments: the draft must then be gathered again.
+func (l *lister) build(ctx context.Context, d *draft) *vaultlist.List {
+	for len(d.payments) > 0 && ctx.Err() == nil {
+		list := l.prove(ctx, d)
+		if len(list.Payments) == 0 {
+			l.skip(d.payments[0], "error", errNoProof)
+			return nil
 		}
-		in := o.rest[:len(list.Payments)]
-		if o.raise > 0 { // a first attempt is known to be good: the members have just checked it
-			switch err := l.try(ctx, o, list, in); {
-			case err != nil && len(in) > 1:
-				most = len(in) / 2 // to find the payment that makes the call fail
-				continue
-			case err != nil:
-				l.fail(in[0], "skipped", err)
-			}
-			if o.dropFailed() {
-				most = fastpay.MaxList
-				continue
-			}
-		}
-		if !l.send(ctx, o, list, in) {
-			break
-		}
-		for _, h := range in {
-			lanes[h.u.tx.LaneID()] = true
-		}
-		o.rest, o.behind = o.rest[len(in):], true
-	}
-	return lanes
-}
-
-// dropFailed takes the payments out of the offer that cannot go now, and reports whether there were any.
-func (o *offer) dropFailed() bool {
-	before := len(o.rest)
-	o.rest = slices.DeleteFunc(o.rest, func(h *handover) bool { return h.err != nil })
-	return len(o.rest) < before
-}
-
-// fail notes why a payment is not sent.
-func (l *lister) fail(h *handover, result string, err error) {
-	h.result, h.err = result, err
-	l.note(h)
-}
-
-// next makes a list of the first payments of an offer. It is nil if the first one had to be dropped.
-func (l *lister) next(ctx context.Context, o *offer, most int) *vaultlist.List {
-	first := o.rest[:min(most, len(o.rest))]
-	if !o.alone {
-		list := &vaultlist.List{Committee: o.seat.committee}
-		for _, h := range first {
-			if !list.AddPayment(h.u.tx, o.isNew(h.u.tx)) {
-				break
-			}
-		}
-		signatures, err := l.v.cosigner.collect(ctx, o.seat, list.IDs())
-		if err == nil {
-			list.Cosign(signatures)
+		d.payments = d.payments[:len(list.Payments)]
+		// The home's first attempt is known to be good: the members have just checked it.
+		if !slices.ContainsFunc(d.payments, func(h *handover) bool { return h.u.tried || h.u.attempt > 0 || h.u.home != d.seat.index }) {
 			return list
 		}
-		logger.Debugw("payments bring their own QCs to the vault", "error", err)
-		o.alone = true
-	}
-	list := new(vaultlist.List)
-	l.v.replica.Read(func(b *fastpay.Board) {
-		for _, h := range first {
-			if qc, held := b.QC(h.u.tx.ID()); !held || !list.Add(qc, o.isNew(h.u.tx)) {
-				break
-			}
-		}
-	})
-	if len(list.Payments) == 0 {
-		l.fail(first[0], "error", errNoProof)
-		o.dropFailed()
-		return nil
-	}
-	return list
-}
-
-// try asks the vault what it would make of a list, and fails the payments that it would skip: those of a frozen payer
-// would cost the highest tip again and again. It returns an error if the call reverts.
-func (l *lister) try(ctx context.Context, o *offer, list *vaultlist.List, in []*handover) error {
-	answer, err := l.chain.View(ctx, list.Committee.Vault(), list.Input())
-	if revert := new(tempo.RevertError); errors.As(err, &revert) {
-		return fmt.Errorf("the vault fails at it: %w", err)
-	}
-	var results []vault.Result
-	if err == nil {
-		results, err = vault.DecodeSettle(answer)
-	}
-	if err != nil || len(results) != len(in) {
-		logger.Debugw("a list is sent untried", "results", len(results), "error", err) // an expiry costs more than a fee
-		return nil
-	}
-	for i, r := range results {
-		waits := o.behind && (r == vault.Turn || r == vault.Funds)
-		if r != vault.Settled && !waits {
-			l.fail(in[i], "skipped", fmt.Errorf("the vault would skip it: %s", r))
+		switch skipped, err := l.try(ctx, d, list); {
+		case err != nil && len(d.payments) > 1:
+			d.payments = d.payments[:len(d.payments)/2] // to find the payment that makes the call fail
+		case err != nil:
+			l.skip(d.payments[0], "skipped", err)
+			return nil
+		case skipped:
+			return nil
+		default:
+			return list
 		}
 	}
 	return nil
 }
 
-// send submits a list, notes for its payments what came of it, and reports whether the node has it.
-func (l *lister) send(ctx context.Context, o *offer, list *vaultlist.List, in []*handover) bool {
-	payer, gas := l.v.cfg.payer(o.raise), list.Gas()
-	for payer.Raised > 0 && !l.sponsor.affords(ctx, payer.Fee(gas), o.at) {
-		payer.Raised-- // a lower tip is better than no list
+// prove returns a list of as many of a draft's first payments as fit, with the members' signatures or else with their QCs.
+func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
+	if !d.alone {
+		list := &vaultlist.List{Committee: d.seat.committee, MaxGas: d.maxGas}
+		for _, h := range d.payments {
+			if !list.AddPayment(h.u.tx, d.isNew(h.u.tx)) {
+				break
+			}
+		}
+		signatures, err := l.v.cosigner.collect(ctx, d.seat, list.IDs())
+		if err == nil {
+			list.Cosign(signatures)
+			return list
+		}
+		logger.Debugw("payments bring their own QCs to the vault", "error", err)
+		d.alone = true
 	}
-	tx, err := payer.Sign(list.Committee.ChainID(), o.at.Time, gas, tx76.Call{To: new(list.Committee.Vault()), Input: list.Input()})
+	list := &vaultlist.List{MaxGas: d.maxGas}
+	l.v.replica.Read(func(b *fastpay.Board) {
+		for _, h := range d.payments {
+			if qc, held := b.QC(h.u.tx.ID()); !held || !list.Add(qc, d.isNew(h.u.tx)) {
+				break
+			}
+		}
+	})
+	return list
+}
+
+// try simulates a list, postpones the payments that the vault would skip, and reports whether there are any. It returns an
+// error if the call reverts.
+func (l *lister) try(ctx context.Context, d *draft, list *vaultlist.List) (skipped bool, err error) {
+	answer, err := l.chain.View(ctx, list.Committee.Vault(), list.Input())
+	if revert := new(tempo.RevertError); errors.As(err, &revert) {
+		return false, fmt.Errorf("the vault fails at it: %w", err)
+	}
+	var results []vault.Result
 	if err == nil {
-		err = l.sponsor.reserve(ctx, payer.Fee(gas), o.at)
+		results, err = vault.DecodeSettle(answer)
 	}
-	var answer handover
+	if err != nil || len(results) != len(d.payments) {
+		logger.Debugw("a list is sent untried", "results", len(results), "error", err) // an expiry costs more than a fee
+		return false, nil
+	}
+	// The simulation does not see pending batches, which may bring an account's earlier payments or its money.
+	awaited := make(map[fastpay.Lane]bool)
+	for _, b := range l.pending {
+		for _, u := range b.payments {
+			awaited[u.tx.Lane()], awaited[payeeOf(u.tx)] = true, true
+		}
+	}
+	for i, r := range results {
+		switch h := d.payments[i]; {
+		case r == vault.Settled:
+		case (r == vault.Turn || r == vault.Funds) && awaited[h.u.tx.Lane()]:
+			awaited[payeeOf(h.u.tx)] = true
+		default:
+			l.skip(h, "skipped", fmt.Errorf("the vault would skip it: %s", r))
+			skipped = true
+		}
+	}
+	return skipped, nil
+}
+
+// skip records why a payment cannot be sent, and postpones it.
+func (l *lister) skip(h *handover, result string, err error) {
+	h.result, h.err = result, err
+	l.note(h)
+	l.backOff(h.u, h)
+}
+
+// send submits a list, and reports whether the node accepted it.
+func (l *lister) send(ctx context.Context, d *draft, list *vaultlist.List) bool {
+	gas := l.gasLimit(d, list)
+	payer := l.payer(gas)
+	tx, err := payer.Sign(list.Committee.ChainID(), l.head.Time, gas, tx76.Call{To: new(list.Committee.Vault()), Input: list.Input()})
+	if err == nil {
+		err = l.sponsor.reserve(ctx, payer.Fee(gas), l.head)
+	}
 	if err != nil {
-		answer.result, answer.err = unpaid(err), err
-	} else {
-		_, err = l.v.cfg.Chain.Send(ctx, tx.Encode())
-		answer.answered(err)
+		l.refused(d.payments, unpaid(err), err)
+		return false
 	}
+	hash, err := l.v.cfg.Chain.Send(ctx, tx.Encode())
 	if ctx.Err() != nil {
 		return false
 	}
-	for _, h := range in {
-		if h.result, h.err = answer.result, answer.err; h.err == nil {
-			h.u.raise = int(payer.Raised)
-		}
-		l.note(h)
-	}
-	if answer.err != nil {
+	var answer handover
+	if answer.answered(err); answer.err != nil {
+		l.refused(d.payments, answer.result, answer.err)
 		return false
 	}
+	b := &batch{hash: hash, gas: gas, needs: list.Gas(), since: l.mark(), expires: tx.ValidBefore}
+	for _, h := range d.payments {
+		h.result = answer.result
+		l.note(h)
+		b.payments = append(b.payments, h.u)
+	}
+	l.pending = append(l.pending, b)
 	votes := "cosigned"
-	if o.alone {
+	if d.alone {
 		votes = "qcs"
 	}
 	l.v.metrics.lists.WithLabelValues(votes).Inc()
-	l.markQueued(in)
+	l.v.metrics.tip.Set(tx.MaxPriorityFeePerGas.Float64())
+	l.markQueued(d.payments)
 	return true
+}
+
+// gasLimit returns the gas limit for a list. It is no lower than that of any pending batch: a block that passes over an
+// earlier batch would otherwise take this one, and the vault would skip the payments that depend on the earlier one. A
+// payment that has reverted alone gets twice the gas each time.
+func (l *lister) gasLimit(d *draft, list *vaultlist.List) uint64 {
+	gas := list.Gas() << min(d.payments[0].u.reverts, 3)
+	for _, b := range l.pending {
+		gas = max(gas, b.gas)
+	}
+	return max(list.Gas(), min(gas, vaultlist.DefaultMaxGas, l.affordableGas()))
+}
+
+// refused records that a batch did not reach the node's pool, and pauses. The next attempt differs if the batch was at fault.
+func (l *lister) refused(payments []*handover, result string, err error) {
+	for _, h := range payments {
+		h.result, h.err = result, err
+		l.note(h)
+	}
+	l.pauseFor(settleInterval)
+	switch {
+	case errors.Is(err, tempo.ErrOutbid):
+		l.outbid = true
+	case errors.Is(err, tempo.ErrRefused) && len(payments) > 1:
+		l.halve(l.maxGas)
+	case errors.Is(err, tempo.ErrRefused) || errors.Is(err, errDry):
+		l.postpone(payments[0].u, l.v.cfg.Now().Add(l.patience()), payments[0]) // others may cost less
+	}
 }

@@ -16,6 +16,11 @@ type metrics struct {
 
 	sponsorBalance prometheus.Gauge
 	sponsorDry     prometheus.Gauge
+	feesEarned     prometheus.Counter
+	gasSpent       prometheus.Counter
+	budget         prometheus.Gauge
+	backlog        prometheus.Gauge
+	tip            prometheus.Gauge
 
 	signing prometheus.Gauge
 	pinned  prometheus.Gauge
@@ -56,7 +61,22 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "allegro_settle_sponsor_balance_units", Help: "Fee token units that the sponsor's account held when it was last looked at.",
 		}),
 		sponsorDry: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_settle_sponsor_dry", Help: "1 while the sponsor's account cannot pay for a payment, so that other members must settle: alert on it.",
+			Name: "allegro_settle_sponsor_dry", Help: "1 while the sponsor's account cannot pay for a payment, so that this validator gives no votes: alert on it.",
+		}),
+		feesEarned: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "allegro_settle_fees_earned_units_total", Help: "Token units that payments in final blocks have paid to the sponsor.",
+		}),
+		gasSpent: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "allegro_settle_gas_spent_units_total", Help: "Fee token units that the sponsor has paid for gas in final blocks.",
+		}),
+		budget: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "allegro_settle_budget_remaining_units", Help: "Fee token units that further votes may reserve: the rest of the hourly budget, or of the sponsor's balance if that is less.",
+		}),
+		backlog: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "allegro_settle_backlog_seconds", Help: "Estimated time that the chain needs for the vault payments that are voted for or certified and in no block.",
+		}),
+		tip: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "allegro_settle_tip_attodollars", Help: "Tip per gas of this validator's last settlement batch.",
 		}),
 		signing: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_validator_signing", Help: "1 while this validator may sign, 0 while it recovers or has stopped.",
@@ -67,7 +87,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	}
 	if reg != nil {
 		reg.MustRegister(m.issued, m.rejected, m.pool, m.dropped, m.batchSize, m.syncTime, m.reads, m.submitted, m.lists,
-			m.sponsorBalance, m.sponsorDry, m.signing, m.pinned)
+			m.sponsorBalance, m.sponsorDry, m.feesEarned, m.gasSpent, m.budget, m.backlog, m.tip, m.signing, m.pinned)
 	}
 	return m
 }

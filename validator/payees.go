@@ -35,6 +35,9 @@ func payeeOf(tx *fastpay.Tx) fastpay.Lane {
 	return lane
 }
 
+// known reports whether a payment's payee is known to have an account.
+func (p *payees) known(tx *fastpay.Tx) bool { return p.lasting.Contains(payeeOf(tx)) }
+
 // read asks about the payees of a group. One counts as new if the node tells nothing of it.
 func (p *payees) read(ctx context.Context, group []*handover, at fastpay.Block) (isNew func(*fastpay.Tx) bool) {
 	fresh := make(map[fastpay.Lane]bool)

@@ -1,7 +1,6 @@
 package validator
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -13,12 +12,7 @@ import (
 // maxPayers bounds the memory of sponsored payers.
 const maxPayers = 16_384
 
-// errPayerLimit tells that a payer has to wait for a sponsor.
-var errPayerLimit = errors.New("the payer has used up the payments that this member sponsors within an hour")
-
-// payers counts what is sponsored for each payer within an hour. The settler does that where money is in ordinary
-// accounts. In a vault the engine does, before it votes: a payer who had used up the hour could otherwise get
-// certificates that no member settles. nil allows everything.
+// payers counts the votes for each payer's payments within an hour.
 type payers struct {
 	perHour int
 	limits  *lru.Cache[common.Address, *rate.Limiter]
@@ -41,12 +35,5 @@ func (p *payers) of(payer common.Address) *rate.Limiter {
 	return limit
 }
 
-// allows reports whether another payment of a payer would be sponsored.
-func (p *payers) allows(payer common.Address, now time.Time) bool {
-	return p == nil || p.of(payer).TokensAt(now) >= 1
-}
-
-// allow does the same, and counts the payment.
-func (p *payers) allow(payer common.Address, now time.Time) bool {
-	return p == nil || p.of(payer).AllowN(now, 1)
-}
+// allow reports whether a payer's limit covers another payment, and counts the payment if it does.
+func (p *payers) allow(payer common.Address, now time.Time) bool { return p.of(payer).AllowN(now, 1) }

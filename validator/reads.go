@@ -12,12 +12,13 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// readKey names a piece of chain state at a block: a lane, or a token's policy
-// for a transfer.
+// readKey names a piece of chain state at a block: a lane, a token's policy
+// for a transfer, or the sponsor's balance.
 type readKey struct {
 	block    tempo.Header
 	lane     fastpay.Lane     // zero for a policy
 	transfer fastpay.Transfer // zero for a lane
+	sponsor  bool
 }
 
 // readJob asks the readers for a piece of chain state.
@@ -34,18 +35,22 @@ type readResult struct {
 	err     error // the node's
 }
 
-// park keeps a request until the chain state that its decision needs is read.
-func (e *engine) park(req request, c *fastpay.Committee, need *fastpay.NeedError) {
-	if e.full() {
-		e.refuse(req, fastpay.ErrBusy)
-		return
-	}
-	var keys []readKey
+// keysOf returns the reads that a decision needs at the pinned block.
+func (e *engine) keysOf(need *fastpay.NeedError) (keys []readKey) {
 	for _, lane := range need.Lanes {
 		keys = append(keys, readKey{block: e.header, lane: lane})
 	}
 	for _, t := range need.Transfers {
 		keys = append(keys, readKey{block: e.header, transfer: t})
+	}
+	return keys
+}
+
+// park keeps a request until the chain state that its decision needs is read.
+func (e *engine) park(req request, c *fastpay.Committee, keys []readKey) {
+	if e.full() {
+		e.refuse(req, fastpay.ErrBusy)
+		return
 	}
 	for i, key := range keys {
 		_, asked := e.parked[key]
@@ -90,7 +95,7 @@ func (e *engine) takeReads(found []readResult) {
 		}
 		ready = append(ready, waiting...) // after a newer block it asks again
 		switch {
-		case res.key.block != e.header:
+		case res.key.block != e.header || res.key.sponsor:
 		case res.key.lane != (fastpay.Lane{}):
 			e.snap.SetAccount(res.key.lane, res.account)
 			lanes = append(lanes, res)
@@ -178,13 +183,17 @@ func (e *engine) alike(jobs []readJob) int {
 	return len(jobs)
 }
 
-// read answers a policy, or lanes of one asset at one block.
+// read answers a policy, the sponsor's balance, or lanes of one asset at one block.
 func (e *engine) read(ctx context.Context, jobs ...readJob) []readResult {
 	found := make([]readResult, len(jobs))
 	for i := range jobs {
 		found[i].key = jobs[i].key
 	}
-	if first := jobs[0].key; first.lane == (fastpay.Lane{}) {
+	switch first := jobs[0].key; {
+	case first.sponsor:
+		found[0].err = e.sponsor.readFirst(ctx, fastpay.Block(first.block))
+		return found
+	case first.lane == (fastpay.Lane{}):
 		found[0].refusal, found[0].err = e.readPolicy(ctx, first)
 		return found
 	}

@@ -1,12 +1,18 @@
 package validator
 
 import (
+	"cmp"
+	"container/list"
 	"context"
+	"maps"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/ethereum/go-ethereum/common"
 )
 
 const (
@@ -18,48 +24,73 @@ const (
 	maxSettlePause = 100 * time.Millisecond
 )
 
-// settler puts certified payments on the chain (section 4.7). Its goroutine owns
-// everything here.
+// settler puts certified payments on the chain (section 4.7). A payment waits on a timer until it is this member's turn
+// (turns.go), then in a queue (queue.go) until it is submitted as a transaction of its own (handover.go) or in a batch
+// (lists.go). Its goroutine owns everything here.
 type settler struct {
 	v       *Validator
-	cursor  uint64
-	height  uint64 // of the newest block
-	open    map[fastpay.ID]*unsettled
-	later   map[int64][]fastpay.ID // by the second in which they are looked at again
-	payers  *payers                // nil in a vault
 	sponsor *sponsor
 	told    map[string]bool // troubles that were logged and last, by result
+
+	cursor   uint64        // the version of the Board that has been applied
+	head     fastpay.Block // the newest block at that version
+	headSeen time.Time
+	load     load
+
+	open           map[fastpay.ID]*unsettled
+	count          uint64                 // of the payments that were ever open
+	later          map[int64][]fastpay.ID // timers, by second
+	urgent, normal list.List              // of *unsettled
+	resumeAt       time.Time              // nothing is submitted before
+	probing        bool                   // the node accepted nothing of the last group
+
+	roster     map[common.Hash][]int // the available members, by committee
+	rosterRead time.Time
+	// sparing is set while the sponsor is low and has lost half of its balance. This member then leaves a payment's first
+	// turn unused: with an empty sponsor it could not vote, and one busy lane would stop a small committee.
+	sparing   bool
+	progress  []progress // of the newest blocks
+	lastBlock mark       // the last block that executed a payment
+
+	outflows map[common.Hash]*outflow // by lane, since the newest block
 
 	subBlock *subBlock // nil unless the network's lanes are sub-block lanes
 	lister   *lister   // nil unless its money is in a vault
 }
 
-// unsettled is a certified payment that is not final yet.
+// unsettled is a certified payment that no block has executed.
 type unsettled struct {
-	tx        *fastpay.Tx
-	since     time.Time // certified, as this process saw it
-	height    uint64    // of the newest block then
-	lastSent  time.Time // zero if never
-	sentAt    uint64    // the height then
-	raise     int       // of the list that it was last sent in
-	sponsored bool      // counted against its payer's hour
-	limited   bool      // its payer's hour is used up, which was logged
+	tx       *fastpay.Tx
+	order    uint64 // in which this process saw the payments certified
+	home     int    // the signer index of its lane's home
+	deadline uint64 // see [fastpay.Board.Deadline]
+
+	attempt uint64 // the number of turns that have ended
+	turn    mark   // the start of the current turn
+	timer   int64  // its key in settler.later
+	queue   *list.List
+	place   *list.Element
+
+	tried    bool // this member has made an attempt
+	sent     mark // when the node accepted it; zero if it has not
+	reverts  int  // of batches that held only this payment
+	retry    time.Time
+	backoff  time.Duration
+	obstacle *handover // the failed attempt that retry waits after
 }
 
 func newSettler(v *Validator) (s *settler, err error) {
 	s = &settler{
 		v: v, open: make(map[fastpay.ID]*unsettled), later: make(map[int64][]fastpay.ID),
-		sponsor: v.sponsor, told: make(map[string]bool),
+		sponsor: v.sponsor, told: make(map[string]bool), roster: make(map[common.Hash][]int),
+		outflows: make(map[common.Hash]*outflow),
 	}
 	switch v.cfg.laneKind() {
 	case fastpay.VaultLane:
-		s.lister = &lister{settler: s, chain: v.cfg.Chain.(vaultChain)}
-		s.lister.payees, err = newPayees(s.lister.chain)
-		return s, err
+		s.lister, err = newLister(s)
 	case fastpay.SubBlockLane:
 		s.subBlock = newSubBlock()
 	}
-	s.payers, err = newPayers(v.cfg.Settlement.PerPayer)
 	return s, err
 }
 
@@ -80,7 +111,7 @@ func (s *settler) run(ctx context.Context) error {
 			return ctx.Err()
 		case <-changed:
 		case <-ticker.C:
-			s.settle(ctx, s.due())
+			s.settle(ctx, append(s.follow(), s.due()...))
 			s.watchSponsor(ctx)
 		}
 	}
@@ -106,11 +137,13 @@ func (s *settler) pause(ctx context.Context) error {
 // to pay for, in seconds of chain time.
 const sponsorLook = 600
 
-// watchSponsor notices at the next block that an account which is nearly empty was given money, and
-// that another one has become so, also while there is nothing to pay for.
+// watchSponsor keeps the balance current that votes are checked against. It reads the account at the newest block if a log
+// may have named it or if it is low.
 func (s *settler) watchSponsor(ctx context.Context) {
 	at := s.v.latest()
-	if s.v.judgeSponsor(health.OK).Severity == health.OK && at.Time < s.sponsor.at.Time+sponsorLook {
+	low := s.v.judgeSponsor(health.OK).Severity != health.OK
+	s.sparing = low && s.sponsor.balance() < s.sponsor.peak/2
+	if !low && !s.sponsor.stale.Load() && at.Time < s.sponsor.at.Time+sponsorLook {
 		return
 	}
 	if err := s.sponsor.look(ctx, at); err != nil && ctx.Err() == nil {
@@ -118,177 +151,122 @@ func (s *settler) watchSponsor(ctx context.Context) {
 	}
 }
 
-// follow brings the list of unsettled payments up to date and returns the ones
-// that are new on it.
-func (s *settler) follow() []fastpay.ID {
-	var fresh []fastpay.ID
-	now := s.v.cfg.Now()
+// follow applies the Board's changes and returns the payments that are newly open.
+func (s *settler) follow() (fresh []fastpay.ID) {
 	s.v.replica.Read(func(b *fastpay.Board) {
 		if s.subBlock != nil {
 			s.subBlock.follow(b)
 		}
+		if latest := b.Latest(); latest != s.head {
+			s.head, s.headSeen = latest, s.v.cfg.Now()
+			clear(s.outflows)
+		}
+		var certified []*fastpay.Tx
+		oldest := uint64(math.MaxUint64)
 		b.Changes(s.cursor, func(i fastpay.Item) {
-			switch stage := i.Stage(); stage {
-			case fastpay.StageCertified, fastpay.StageQueuedOnchain, fastpay.StageIncluded:
-				if _, known := s.open[i.ID()]; !known {
-					s.open[i.ID()] = &unsettled{tx: i.Tx(), since: now, height: b.Latest().Number}
-					fresh = append(fresh, i.ID())
+			switch stage, u := i.Stage(), s.open[i.ID()]; stage {
+			case fastpay.StageCertified, fastpay.StageQueuedOnchain:
+				if u == nil {
+					certified = append(certified, i.Tx())
 				}
 			case fastpay.StageUnknown, fastpay.StageAccepted:
-				// Certified by what stands on it, if it is on the list.
+				// If it is open, a payment above it certifies it.
 			default:
-				delete(s.open, i.ID())
-				s.v.submissions.end(i.ID(), stage)
+				if u != nil {
+					s.dequeue(u)
+					delete(s.open, i.ID())
+					if stage.Executed() {
+						oldest = min(oldest, u.order)
+					}
+				}
+				if stage.Terminal() {
+					s.v.submissions.end(i.ID(), stage)
+				}
 			}
 		})
 		s.cursor = b.Version()
+		slices.SortStableFunc(certified, func(a, b *fastpay.Tx) int { return cmp.Compare(a.Seq(), b.Seq()) })
+		for _, tx := range certified {
+			s.track(b, tx)
+			fresh = append(fresh, tx.ID())
+		}
+		if oldest != math.MaxUint64 {
+			s.noteProgress(oldest)
+		}
+		s.v.admission.follow(b)
+		s.load = s.v.admission.status().load
 	})
 	return fresh
 }
 
-// due takes the payments that it is time to look at again.
-func (s *settler) due() []fastpay.ID {
-	var due []fastpay.ID
-	now := s.v.cfg.Now().Unix()
-	for at, ids := range s.later {
-		if at <= now {
-			due = append(due, ids...)
-			delete(s.later, at)
-		}
+// noteProgress records that the newest block has executed payments, before the load is updated.
+func (s *settler) noteProgress(oldest uint64) {
+	s.lastBlock = s.mark()
+	if s.load.gas > vaultlist.DefaultMaxGas {
+		s.progress = append(s.progress[max(len(s.progress)+1-maxProgress, 0):], progress{oldest, s.lastBlock})
 	}
-	return due
 }
 
-// settle hands payments with everything they stand on to the node, if it is this
-// member's turn, and reports whether there were any.
-func (s *settler) settle(ctx context.Context, ids []fastpay.ID) (handed bool) {
-	now, latest := s.v.cfg.Now(), s.v.latest()
-	s.height = latest.Number
-	ours := ids[:0]
-	for _, id := range ids {
-		u := s.open[id]
-		if u == nil {
-			continue
-		}
-		if next := s.turn(u, now); latest == (fastpay.Block{}) || next.After(now) {
-			s.lookAgain(id, next) // or the node has shown nothing yet
-			continue
-		}
-		if !u.sponsored && !s.payers.allows(u.tx.Sender(), now) {
-			s.note(&handover{u: u, start: now, result: "payer_limit", err: errPayerLimit})
-			s.lookAgain(id, now.Add(s.patience())) // until then no other member takes it either
-			continue
-		}
-		ours = append(ours, id)
-	}
-	if s.lister != nil {
-		handed = s.lister.handOver(ctx, ours, latest)
-	} else {
-		handed = s.handOverGroups(ctx, ours, latest)
-	}
-	for _, id := range ours {
-		s.lookAgain(id, s.turn(s.open[id], s.v.cfg.Now()))
-	}
-	return handed
-}
-
-// handOverGroups hands over payments that are transactions of their own.
-func (s *settler) handOverGroups(ctx context.Context, ids []fastpay.ID, at fastpay.Block) (handed bool) {
-	most := maxHandover
-	if s.subBlock != nil {
-		most = 1 // what goes next depends on what went
-	}
-	for some := range slices.Chunk(ids, most) {
-		if ctx.Err() != nil {
-			break
-		}
-		handed = s.handOver(ctx, s.gather(some), at) || handed
-	}
-	return handed
-}
-
-// track returns what is noted of a payment that another one stands on, which may be all that certifies it.
-func (s *settler) track(tx *fastpay.Tx, at fastpay.Block) *unsettled {
+// track returns the open payment, which it adds if necessary. A payment in a closure may have no QC of its own.
+func (s *settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 	u := s.open[tx.ID()]
 	if u == nil {
-		u = &unsettled{tx: tx, since: s.v.cfg.Now(), height: at.Number}
+		s.count++
+		c, _ := b.Rules().Committee(tx.CommitteeID()) // the Board holds no payments of unknown committees
+		u = &unsettled{tx: tx, order: s.count, home: tx.Lane().Home(c, 0), turn: s.mark()}
+		u.deadline, _ = b.Deadline(tx.ID())
 		s.open[tx.ID()] = u
-		s.lookAgain(tx.ID(), u.since) // follow finds it on the list
+		s.lookAgain(u, u.turn.time)
 	}
 	return u
 }
 
-// lookAgain has a payment looked at once more, in a second at the earliest.
-func (s *settler) lookAgain(id fastpay.ID, at time.Time) {
-	second := max(at.Unix(), s.v.cfg.Now().Add(settleInterval).Unix())
-	s.later[second] = append(s.later[second], id)
-}
-
-// turn is when this member hands a payment over next, or now if it is to: the turn moves on
-// every two block times without inclusion.
-func (s *settler) turn(u *unsettled, now time.Time) time.Time {
-	if s.lately(u.tx.ID()) {
-		return after(now, u.lastSent.Add(s.patience()))
-	}
-	seat := s.v.engine.seats.of(u.tx.CommitteeID())
-	if seat == nil {
-		return now.Add(time.Hour) // another committee's members do
-	}
-	lane, n := u.tx.Lane(), uint64(seat.committee.Len())
-	attempt := uint64(0)
-	if s.subBlock == nil {
-		attempt = s.turnsSince(u.since, u.height)
-	} else {
-		n = 1 // only one member's node can take it
-	}
-	for next := attempt; next < attempt+n; next++ {
-		if lane.Home(seat.committee, next) == seat.index {
-			if next == attempt {
-				return now
-			}
-			return after(now, u.since.Add(time.Duration(next)*s.patience()))
+// settle schedules payments, submits the queue as far as the chain takes it, and reports whether the node accepted anything.
+func (s *settler) settle(ctx context.Context, ids []fastpay.ID) (handed bool) {
+	if s.head == (fastpay.Block{}) {
+		for _, id := range ids {
+			s.lookAgain(s.open[id], time.Time{}) // the node has shown no block yet
 		}
+		return false
 	}
-	return now.Add(time.Hour)
+	if s.refreshRoster() {
+		ids = slices.Collect(maps.Keys(s.open))
+	}
+	payments := make([]*unsettled, len(ids))
+	for i, id := range ids {
+		payments[i] = s.open[id]
+	}
+	slices.SortFunc(payments, func(a, b *unsettled) int { return cmp.Compare(a.order, b.order) })
+	s.refreshDeadlines(payments)
+	for _, u := range payments {
+		s.schedule(u)
+	}
+	if s.lister != nil {
+		return s.lister.submit(ctx)
+	}
+	return s.submitDirect(ctx)
 }
 
-// after is a time that was planned, or a moment from now if it has passed and a block is waited for.
-func after(now, planned time.Time) time.Time {
-	if planned.After(now) {
-		return planned
+// refreshDeadlines updates the deadlines that make payments urgent and come from other payments, which a block may have
+// executed since.
+func (s *settler) refreshDeadlines(payments []*unsettled) {
+	inherited := func(u *unsettled) bool { return s.slack(u) <= 0 && u.deadline < u.tx.Envelope().ValidBefore }
+	if !slices.ContainsFunc(payments, inherited) {
+		return
 	}
-	return now.Add(settleInterval)
-}
-
-// turnsSince counts the turns that have ended since a time, when the chain had a height. In a vault a turn also takes two
-// blocks: the chain executes a payment's own transaction once, but charges for every list, so a chain that is late must
-// not be sent more of them.
-func (s *settler) turnsSince(t time.Time, height uint64) uint64 {
-	turns := uint64(max(s.v.cfg.Now().Sub(t), 0) / s.patience())
-	if s.lister == nil {
-		return turns
-	}
-	return min(turns, (max(s.height, height)-height)/2)
-}
-
-// patience is how long a submission is given before it is made again.
-func (s *settler) patience() time.Duration { return 2 * s.v.cfg.Settlement.BlockTime }
-
-// lately tells whether a payment was handed over and is given time.
-func (s *settler) lately(id fastpay.ID) bool {
-	u := s.open[id]
-	return u != nil && !u.lastSent.IsZero() && s.turnsSince(u.lastSent, u.sentAt) == 0
+	s.v.replica.Read(func(b *fastpay.Board) {
+		for _, u := range payments {
+			if inherited(u) {
+				u.deadline, _ = b.Deadline(u.tx.ID())
+			}
+		}
+	})
 }
 
 // tell logs what keeps payments from the chain once while it lasts: they are tried
 // again every second.
 func (s *settler) tell(u *unsettled, result string, err error) {
 	switch {
-	case result == "payer_limit":
-		if !u.limited {
-			u.limited = true
-			logger.Warnw("payment is not sponsored here", "tx", u.tx.ID(), "error", err)
-		}
 	case result == "next_block":
 		// It is short, and ends by itself.
 	case err != nil:

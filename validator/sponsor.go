@@ -24,18 +24,21 @@ var errNextBlock = errors.New("the sponsor's account pays for what was submitted
 // sponsor pays for the transactions that this member submits, and knows what its
 // account holds. A node that is given more than the account can pay drops the rest
 // without a word, so it is looked at first, once per block. The settler's goroutine
-// owns it, but for what the account held.
+// owns it, except for the atomic fields and readFirst.
 type sponsor struct {
 	chain   Chain
 	cfg     *Settlement
+	rules   *fastpay.Rules
 	metrics *metrics
 	address common.Address
 
 	at    fastpay.Block               // at which the account was read; zero if never
 	left  uint256.Int                 // what it held there, without what was set aside since
+	peak  int64                       // the most that it has held in this run
 	needs *uint256.Int                // what it lacked the last time; nil unless it is dry
 	held  atomic.Pointer[uint256.Int] // what a block last showed; nil before that
 
+	stale     atomic.Bool // a final block may have changed the balance since it was read
 	tokenless atomic.Bool // the chain does not have the fee token
 }
 
@@ -48,7 +51,7 @@ var _ tokenFinder = (*tempo.Chain)(nil)
 
 func newSponsor(cfg *Config, m *metrics) *sponsor {
 	return &sponsor{
-		chain: cfg.Chain, cfg: &cfg.Settlement, metrics: m,
+		chain: cfg.Chain, cfg: &cfg.Settlement, rules: cfg.Rules, metrics: m,
 		address: crypto.PubkeyToAddress(cfg.Settlement.Sponsor.PublicKey),
 	}
 }
@@ -70,25 +73,38 @@ func (c *Config) payer(raise int) tempo.Payer {
 	return tempo.Payer{Key: c.Settlement.Sponsor, FeeToken: c.Settlement.FeeToken, MaxFee: c.Rules.MaxFee(), Raised: uint(raise)}
 }
 
-// affords reports whether the account is known to hold a fee at a block.
-func (s *sponsor) affords(ctx context.Context, fee *uint256.Int, at fastpay.Block) bool {
-	return s.look(ctx, at) == nil && !s.left.Lt(fee)
+// balance returns the last known balance, or 0 if none is known.
+func (s *sponsor) balance() int64 {
+	if held := s.held.Load(); held != nil {
+		return units(held)
+	}
+	return 0
+}
+
+// maxUnits bounds amounts in the validator's bookkeeping, so that sums of them fit an int64. It is four million dollars.
+const maxUnits = 1 << 42
+
+// units converts an amount of the fee token, saturating at maxUnits.
+func units(amount *uint256.Int) int64 {
+	if amount.GtUint64(maxUnits) {
+		return maxUnits
+	}
+	return int64(amount.Uint64())
 }
 
 // reserve sets a fee aside, if the account can pay it at a block. The error is errDry, errNextBlock, or the node's.
 func (s *sponsor) reserve(ctx context.Context, need *uint256.Int, at fastpay.Block) error {
-	fresh := s.at != at
 	if err := s.look(ctx, at); err != nil {
 		return err
 	}
 	if s.left.Lt(need) {
-		if !fresh && s.needs == nil {
+		if !s.held.Load().Lt(need) {
 			return errNextBlock
 		}
 		s.needs = need
 		s.metrics.sponsorDry.Set(1)
 		return fmt.Errorf("%w: account %s holds %s units of token %s at block %d, a payment needs %s",
-			errDry, s.address, s.left.Dec(), s.cfg.FeeToken, s.at.Number, need.Dec())
+			errDry, s.address, s.held.Load().Dec(), s.cfg.FeeToken, s.at.Number, need.Dec())
 	}
 	s.left.Sub(&s.left, need)
 	return nil
@@ -99,23 +115,44 @@ func (s *sponsor) look(ctx context.Context, at fastpay.Block) error {
 	if s.at == at {
 		return nil
 	}
-	held, err := s.chain.BalanceAt(ctx, at.Number, at.Hash, s.cfg.FeeToken, s.address)
-	s.metrics.reads.WithLabelValues("sponsor", result(err)).Inc()
-	if finder, can := s.chain.(tokenFinder); can && err != nil && !errors.Is(err, tempo.ErrUnreachable) {
-		if has, unknown := finder.HasToken(ctx, s.cfg.FeeToken); unknown == nil {
-			s.tokenless.Store(!has)
-		}
-	}
+	stale := s.stale.Swap(false)
+	held, err := s.read(ctx, at)
 	if err != nil {
+		s.stale.CompareAndSwap(false, stale)
 		return err
 	}
-	s.tokenless.Store(false)
-	s.at, s.left = at, held
+	s.at, s.left, s.peak = at, held, max(s.peak, units(&held))
 	s.held.Store(&held)
 	s.metrics.sponsorBalance.Set(held.Float64())
 	if s.needs != nil && !held.Lt(s.needs) {
 		s.needs = nil
+	}
+	if s.needs != nil || held.Lt(PaymentCost(s.rules, s.rules.CommitteeAt(at.Time))) {
+		s.metrics.sponsorDry.Set(1)
+	} else {
 		s.metrics.sponsorDry.Set(0)
 	}
 	return nil
+}
+
+// readFirst reads the balance for the first vote, which may come before the settler has read it.
+func (s *sponsor) readFirst(ctx context.Context, at fastpay.Block) error {
+	held, err := s.read(ctx, at)
+	if err == nil {
+		s.held.CompareAndSwap(nil, &held)
+	}
+	return err
+}
+
+func (s *sponsor) read(ctx context.Context, at fastpay.Block) (uint256.Int, error) {
+	held, err := s.chain.BalanceAt(ctx, at.Number, at.Hash, s.cfg.FeeToken, s.address)
+	s.metrics.reads.WithLabelValues("sponsor", result(err)).Inc()
+	if err == nil {
+		s.tokenless.Store(false)
+	} else if finder, can := s.chain.(tokenFinder); can && !errors.Is(err, tempo.ErrUnreachable) {
+		if has, unknown := finder.HasToken(ctx, s.cfg.FeeToken); unknown == nil {
+			s.tokenless.Store(!has)
+		}
+	}
+	return held, err
 }

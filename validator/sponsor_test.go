@@ -186,12 +186,10 @@ func TestTroubleIsToldOnce(t *testing.T) {
 	require.NoError(t, done.Err)
 	require.False(t, done.Last.IsZero())
 
-	for i := range 3 { // two of a payer are sponsored within an hour
-		other := &unsettled{tx: w.tx(0, uint64(i), "more")}
-		require.Equal(t, i == 0, send(other))
-		require.Equal(t, i > 0, other.limited)
+	for i := range 3 { // the payer's limit of two applies to votes only
+		require.True(t, send(&unsettled{tx: w.tx(0, uint64(i), "more")}))
 	}
-	require.Empty(t, s.told, "that is the payer's trouble")
+	require.Empty(t, s.told)
 }
 
 // tokenless is a chain without the token that fees are to be paid in.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -30,6 +31,8 @@ type Validator struct {
 	engine    *engine
 	halt      halt
 	sponsor   *sponsor
+	books     *books
+	admission *admission
 	made      time.Time
 	durable   chan ballot // from the committer to the signer
 	proven    proven      // from the replica, to publish
@@ -48,6 +51,7 @@ type Validator struct {
 	gates      *gates
 
 	submissions *submissions
+	raise       atomic.Int64 // how often the tip of batches is doubled; set by the settler
 }
 
 // proven is evidence waiting to be published, each offence once: sync does not
@@ -110,6 +114,12 @@ func New(cfg Config) (*Validator, error) {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
 	v.journal = newJournal(cfg.Store, v.replica, cfg.Rules)
+	if v.books, err = newBooks(v); err != nil {
+		return nil, fmt.Errorf("validator: %w", err)
+	}
+	if v.admission, err = newAdmission(v); err != nil {
+		return nil, fmt.Errorf("validator: %w", err)
+	}
 	if v.engine, err = newEngine(v); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
@@ -124,9 +134,6 @@ func New(cfg Config) (*Validator, error) {
 	if cfg.laneKind() == fastpay.VaultLane {
 		v.cosigner = cosigner{v, cfg.Signer.(VaultSigner)}
 		node.Cosigner = v.cosigner
-		if v.engine.payers, err = newPayers(cfg.Settlement.PerPayer); err != nil {
-			return nil, fmt.Errorf("validator: %w", err)
-		}
 	}
 	if v.node, err = p2p.New(node); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
@@ -151,6 +158,7 @@ func New(cfg Config) (*Validator, error) {
 func newEngine(v *Validator) (*engine, error) {
 	e := &engine{
 		cfg: &v.cfg, replica: v.replica, journal: v.journal, metrics: v.metrics, halted: v.halt.get, stopped: v.halt.stopped, told: v.gates,
+		sponsor: v.sponsor, admission: v.admission,
 		requests: make(chan request, v.cfg.Limits.Intake),
 		updates:  make(chan tempo.Update),
 		commits:  make(chan []*fastpay.Promise),
@@ -176,6 +184,7 @@ func newEngine(v *Validator) (*engine, error) {
 			for _, p := range votes {
 				if p.Tx.CommitteeID() == s.committee.ID() {
 					state.ledger.Record(p)
+					v.admission.restore(s.committee, p.Tx)
 					// A live vote that was never signed is signed when the seat opens.
 					signed := b.Voted(p.Tx.ID(), s.index)
 					if expiry := p.Tx.Envelope().ValidBefore; !signed && (guard == nil || expiry > guard.Time) {
@@ -273,10 +282,14 @@ func (v *Validator) followChain(ctx context.Context) error {
 		}
 		select {
 		case v.engine.updates <- u:
-			return nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+		if u.MayName(v.sponsor.address) {
+			v.sponsor.stale.Store(true)
+		}
+		v.books.follow(ctx, &u)
+		return nil
 	})
 	if errors.Is(err, tempo.ErrFinalityViolated) {
 		v.halt.set(err)

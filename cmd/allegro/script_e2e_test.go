@@ -23,7 +23,7 @@ func TestScripts(t *testing.T) {
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"contract": makeContract, "fund": fundHome, "exits": exits, "firsttx": firstTx, "flip": flip, "impoverish": impoverish, "kill9": kill9, "outside": outside, "requested": requested,
+			"contract": makeContract, "fund": fundHome, "exits": exits, "firsttx": firstTx, "flip": flip, "kill9": kill9, "mute": mute, "outside": outside, "requested": requested,
 			"secretless": secretless, "shorten": shorten, "target": target, "until": until,
 		},
 		Setup: func(env *testscript.Env) error {

@@ -8,8 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -18,7 +18,6 @@ import (
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/testnet/processes"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/rogpeppe/go-internal/testscript"
@@ -147,21 +146,22 @@ func shorten(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// impoverish takes the sponsors' money in a testnet that has not run, so that nothing
-// reaches the chain: impoverish DIR.
-func impoverish(ts *testscript.TestScript, neg bool, args []string) {
+// mute gives the validators of a testnet that has not run a chain node that takes no
+// transactions, so that nothing reaches the chain: mute DIR.
+func mute(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
-		ts.Fatalf("usage: impoverish DIR")
+		ts.Fatalf("usage: mute DIR")
 	}
-	path := filepath.Join(ts.MkAbs(args[0]), "alloc.json")
-	var alloc map[string]map[string]string
-	ts.Check(json.Unmarshal([]byte(ts.ReadFile(path)), &alloc))
-	for account, units := range alloc[testnet.FeeToken.Hex()] {
-		if units == strconv.Itoa(testnet.SponsorBalance) {
-			alloc[testnet.FeeToken.Hex()][account] = "0"
-		}
+	var muted atomic.Bool
+	muted.Store(true)
+	for _, name := range []string{"dave", "edgar"} {
+		path := filepath.Join(ts.MkAbs(args[0]), name, "config.toml")
+		config := ts.ReadFile(path)
+		_, rest, _ := strings.Cut(config, "\nrpc = '")
+		node, _, _ := strings.Cut(rest, "'")
+		proxy, err := newMutingProxy(node, &muted)
+		ts.Check(err)
+		ts.Defer(proxy.Close)
+		ts.Check(os.WriteFile(path, []byte(strings.Replace(config, "\nrpc = '"+node, "\nrpc = '"+proxy.URL, 1)), 0o600))
 	}
-	changed, err := json.Marshal(alloc)
-	ts.Check(err)
-	ts.Check(os.WriteFile(path, changed, 0o644))
 }

@@ -148,7 +148,7 @@ const passwordFile = "keys/password"
 
 // Validate reports the first fault of c, with its key and the remedy.
 func (c *Config) Validate() error {
-	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.Client.check, c.checkAccept, c.SelfSettle.check, c.Delivery.check, c.API.check, c.Aggregator.check, c.Metrics.check, c.Log.check} {
+	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.Client.check, c.checkAccept, c.SelfSettle.check, c.Delivery.check, c.API.check, c.Validator.check, c.Aggregator.check, c.Metrics.check, c.Log.check} {
 		if err := check(); err != nil {
 			return err
 		}

@@ -1,8 +1,39 @@
 package home
 
-import "github.com/allegro-p2p/allegro/p2p/netfile"
+import (
+	"errors"
+
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+)
 
 // Validator is what only a validator needs.
 type Validator struct {
-	Sponsor netfile.Address `toml:"sponsor" comment:"Account in keystore/ that pays the fees of what this validator puts on the chain; zeros: none."`
+	Sponsor      netfile.Address `toml:"sponsor" comment:"Account in keystore/ that pays the fees of what this validator puts on the chain; zeros: none."`
+	HourlyBudget string          `toml:"hourly_budget" comment:"Dollars that the sponsor may spend on gas in an hour, net of the fees that it earns, such as 20 or 2.50; none: no limit. Empty: 20 on Tempo's public chains, none on others."`
+}
+
+// feeTokenDecimals is the number of decimals of every TIP-20 token.
+const feeTokenDecimals = 6
+
+// Budget returns validator.hourly_budget in units of the fee token: 0 if there is no limit, and fallback if the key is empty.
+func (v Validator) Budget(fallback uint64) (uint64, error) {
+	switch v.HourlyBudget {
+	case "":
+		return fallback, nil
+	case "none":
+		return 0, nil
+	}
+	units, err := netfile.ParseAmount(v.HourlyBudget, feeTokenDecimals)
+	if err == nil && (units.IsZero() || !units.IsUint64()) {
+		err = errors.New("must be above 0 and below 2^64 units: use none for no limit")
+	}
+	if err != nil {
+		return 0, faulty("validator.hourly_budget", ": %w", err)
+	}
+	return units.Uint64(), nil
+}
+
+func (v Validator) check() error {
+	_, err := v.Budget(0)
+	return err
 }

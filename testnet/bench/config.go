@@ -14,9 +14,9 @@ type Config struct {
 	Aggregators int
 	// RoundTrip is the distance between any two peers.
 	RoundTrip time.Duration
-	// Settle lets a block come each second, which has every payment. Otherwise validators
-	// sponsor the first payment of each account alone, and no block comes once they are
-	// final: only certification is measured.
+	// Settle lets a block come each second, which has every payment. Otherwise no block comes once
+	// the first payment of each account is final, and validators stop submitting when the node's
+	// pool is full: only certification is measured.
 	Settle bool
 	// Vault has the money in a vault.
 	Vault bool

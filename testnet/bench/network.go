@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/link"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/testnet/processes"
 	"github.com/ethereum/go-ethereum/common"
@@ -127,16 +128,15 @@ func (n *Network) config() testnet.Config {
 	}
 	cfg.MoreAccounts = n.cfg.Accounts/n.cfg.Clients - 1
 	cfg.BlockTime, cfg.Manual = cmp.Or(n.cfg.blocks, settleTime), false
-	sponsored := uint64(1 << 30)
 	if !n.cfg.Settle {
 		cfg.BlockTime, cfg.Manual = quietTime, true
+		// Validators pause while the node's pool is full, so hardly any settlement is measured.
+		cfg.EditChain = func(c *devchain.Config) { c.PoolLimit = min(n.cfg.Accounts, firstAtOnce) }
 	}
-	if n.cfg.Vault { // whose members certify only what they sponsor
+	if n.cfg.Vault {
 		cfg.Lane, cfg.BlockTime = netfile.VaultLane, min(cfg.BlockTime, quietVault)
-	} else if !n.cfg.Settle {
-		sponsored = 1
 	}
-	cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = sponsored }
+	cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = 1 << 30 }
 	if n.cfg.Tell {
 		cfg.EditClient = func(name string, c *client.Config) {
 			if n.ears[name] == nil { // else the peer was started again

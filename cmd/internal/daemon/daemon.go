@@ -182,6 +182,9 @@ func (d *Daemon) build() (err error) {
 	switch d.home.Config().Node.Role {
 	case p2p.RoleValidator:
 		cfg := validator.ConfigOn(d.peer)
+		if cfg.Settlement.Budget, err = d.home.Config().Validator.Budget(cfg.Settlement.Budget); err != nil {
+			return err
+		}
 		cfg.Signer, cfg.Settlement.Sponsor = validator.NewKeySigner(d.VoteKey), d.AccountKey
 		if d.validator, err = validator.New(cfg); err != nil {
 			return err

@@ -288,7 +288,12 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		"aggregator.retention_size": {"1MB", daemon(func(d *Daemon) any { return d.retention().Bytes })},
 		"metrics.listen":            {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Metrics.Listen }}, // see TestPortInUse
 		"validator.sponsor":         {another, self(func(s api.Self) any { return s.Account })},
-		"keystore.password_file":    {"other", func(_ *testing.T, h *home.Home) any { return h.PasswordPath() }},
+		"validator.hourly_budget": {"5", func(t *testing.T, h *home.Home) any {
+			budget, err := h.Config().Validator.Budget(0)
+			require.NoError(t, err)
+			return budget
+		}},
+		"keystore.password_file": {"other", func(_ *testing.T, h *home.Home) any { return h.PasswordPath() }},
 	}
 	for _, key := range home.Keys() {
 		if strings.HasPrefix(key, "log.") {
@@ -301,7 +306,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			switch key {
 			case "node.role", "node.name":
 				role = p2p.RoleAggregator
-			case "validator.sponsor":
+			case "validator.sponsor", "validator.hourly_budget":
 				role = p2p.RoleValidator
 			}
 			h := w.home(role, "p-"+strings.ReplaceAll(key, ".", "-"))

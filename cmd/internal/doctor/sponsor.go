@@ -6,6 +6,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/validator"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -22,9 +23,8 @@ type SponsorState struct {
 // measureSponsor asks the validator's chain node; nil for other roles, and where the
 // account or the chain is missing, which is told elsewhere.
 func (e *examination) measureSponsor(file *netfile.File, rules *fastpay.Rules, chain *ChainState) *SponsorState {
-	cfg, price := e.home.Config(), rules.MaxFee()
-	gas := rules.CommitteeAt(uint64(max(e.Now().Unix(), 0))).Gas()
-	s := &SponsorState{Account: common.Address(cfg.Validator.Sponsor), Token: common.Address(file.Fees.FeeToken), Fee: tempo.Fee(gas.Limit, &price)}
+	cfg, cost := e.home.Config(), validator.PaymentCost(rules, rules.CommitteeAt(uint64(max(e.Now().Unix(), 0))))
+	s := &SponsorState{Account: common.Address(cfg.Validator.Sponsor), Token: common.Address(file.Fees.FeeToken), Fee: cost}
 	if cfg.Node.Role != p2p.RoleValidator || s.Account == (common.Address{}) || chain.Err != nil || chain.ID != chain.WantID {
 		return nil
 	}
@@ -46,8 +46,7 @@ func (e *examination) measureSponsor(file *netfile.File, rules *fastpay.Rules, c
 	return s
 }
 
-// Sponsor judges whether a validator can pay for what it hands to the chain. If it cannot
-// the others settle in its place: payments are certified all the same.
+// Sponsor judges whether a validator can pay for settling a payment. If it cannot, it gives no votes.
 func Sponsor(s *SponsorState) []Finding {
 	const check = "sponsor"
 	if s == nil {

@@ -3,6 +3,7 @@
 package onchain_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/anvil"
@@ -69,10 +71,10 @@ func dry(t *testing.T, p *testnet.Peer) bool {
 }
 
 // TestSponsorRunsDry takes the fee tokens from the member whose turn it is. It says so,
-// submits nothing, and the next member settles. With fee tokens it settles again.
+// gives no vote, and the others certify and settle. With fee tokens it settles again.
 func TestSponsorRunsDry(t *testing.T) {
 	everywhere(t, func(t *testing.T, on chain) {
-		n := start(t, on, nil)
+		n := start(t, on, func(cfg *testnet.Config) { cfg.Validators = 4 })
 		home, next := n.home("alice", 0), n.home("alice", 1)
 		price := uint256.Int(n.File().Fees.MaxFeePerGas[0])
 		less := tempo.Fee(n.Committee().Gas().Limit, &price).Uint64() - 1
@@ -81,20 +83,22 @@ func TestSponsorRunsDry(t *testing.T) {
 		n.ends(t1, fastpay.StageFinalized)
 		require.True(t, dry(t, home))
 		require.False(t, dry(t, next))
-		require.Positive(t, metric(t, home, "allegro_settle_submissions_total", "sponsor_dry"))
 		require.Equal(t, float64(less), metric(t, home, "allegro_settle_sponsor_balance_units", ""))
 		require.Zero(t, submissions(t, home))
 		require.Positive(t, submissions(t, next))
 
 		n.hold(testnet.FeeToken, n.sponsors[home.Name], testnet.SponsorBalance)
 		n.until("the account is seen to have money", func() bool { return !dry(t, home) })
+		n.until("the member takes turns again", func() bool {
+			return !slices.ContainsFunc(home.Node.Members(n.Committee().ID()), func(m p2p.MemberInfo) bool { return len(m.Lacks) > 0 })
+		})
 		n.ends(n.pay("alice", "bob", 1), fastpay.StageFinalized)
 		require.Positive(t, submissions(t, home))
 		n.balances(map[string]uint64{"alice": 4, "bob": 16})
 	})
 }
 
-// TestNobodyMaySubmit lets every sponsor run dry. A certified payment then expires, by
+// TestNobodyMaySubmit lets no block come in time. A certified payment then expires, by
 // the time of a finalized block and not by a clock: the chain stands still until the
 // clocks are past it. Its slot is free again then.
 func TestNobodyMaySubmit(t *testing.T) {
@@ -106,20 +110,13 @@ func TestNobodyMaySubmit(t *testing.T) {
 			f.Limits.DefaultLifeSeconds = f.Limits.MinSettleSeconds + 5 // the least that wallets give
 		}
 	})
-	for _, p := range n.validators() {
-		n.hold(testnet.FeeToken, n.sponsors[p.Name], 0)
-	}
-	id := n.pay("alice", "bob", 10)
 	n.halt()
+	id := n.pay("alice", "bob", 10)
 	time.Sleep(time.Until(time.Unix(int64(n.tx(id).Envelope().ValidBefore)+2, 0)))
 	n.waits(id)
 	n.resume()
 	require.Equal(t, fastpay.CauseUnused, n.ends(id, fastpay.StageExpired).Cause)
 
-	for _, p := range n.validators() {
-		require.True(t, dry(t, p))
-		n.hold(testnet.FeeToken, n.sponsors[p.Name], testnet.SponsorBalance)
-	}
 	again := n.pay("alice", "bob", 10)
 	require.Zero(t, n.tx(again).Seq())
 	n.ends(again, fastpay.StageFinalized)

@@ -1,0 +1,82 @@
+package validator
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+)
+
+// minRate is the lowest estimate of the gas that a block gives to the network.
+const minRate = vaultlist.BlockGas / 32
+
+// backlog estimates how long the chain needs for the payments of a vault that no block has executed. Payments in ordinary
+// accounts use the payment lane, which is 14 times as large, and count nothing. The admission's lock guards it.
+type backlog struct {
+	blockTime time.Duration
+	payees    *simplelru.LRU[fastpay.Lane, struct{}] // that earlier payments have named; nil outside a vault
+
+	gas      int64  // expected of all waiting payments
+	rate     uint64 // the gas that a block is expected to give them
+	height   uint64 // of the newest block
+	included uint64 // the gas that this block gave them
+}
+
+// load is a snapshot of the backlog.
+type load struct {
+	gas      uint64
+	wait     time.Duration // until the chain has executed all of it
+	included uint64        // the gas of the network's payments in the newest block
+}
+
+func newBacklog(cfg *Config) (b *backlog, err error) {
+	b = &backlog{blockTime: cfg.Settlement.BlockTime, rate: vaultlist.BlockGas}
+	if cfg.laneKind() == fastpay.VaultLane {
+		if b.payees, err = simplelru.NewLRU[fastpay.Lane, struct{}](maxPayees, nil); err != nil {
+			return nil, fmt.Errorf("backlog: %w", err)
+		}
+	}
+	return b, nil
+}
+
+// estimate returns the gas that a payment is expected to use. A payee counts as new the first time that it is named.
+func (b *backlog) estimate(tx *fastpay.Tx) uint64 {
+	if b.payees == nil {
+		return 0
+	}
+	payee := payeeOf(tx)
+	_, named := b.payees.Get(payee)
+	if !named {
+		b.payees.Add(payee, struct{}{})
+	}
+	return vaultlist.ExpectedGas(tx, !named)
+}
+
+// observe updates the rate at a new height. waiting is the backlog before the new blocks, and included is their share of
+// it. Only blocks that had more to take than fits show how much space other traffic leaves.
+func (b *backlog) observe(height uint64, waiting int64, included uint64) {
+	if height <= b.height {
+		return
+	}
+	b.included = included / (height - b.height)
+	sample := uint64(vaultlist.BlockGas)
+	if waiting > vaultlist.BlockGas && b.height > 0 {
+		sample = min(b.included, sample)
+	}
+	b.height, b.rate = height, max((7*b.rate+sample)/8, minRate)
+}
+
+func (b *backlog) load() load {
+	return load{gas: uint64(b.gas), wait: time.Duration(float64(b.blockTime) * float64(b.gas) / float64(b.rate)), included: b.included}
+}
+
+// congested reports whether the backlog exceeds one block.
+func (l load) congested() bool { return l.gas > vaultlist.BlockGas }
+
+// admits reports whether a payment with the given remaining lifetime would settle well before it becomes urgent, that is,
+// even if the backlog took twice as long as expected.
+func (l load) admits(life, urgency time.Duration) bool {
+	return !l.congested() || 2*l.wait <= life-urgency
+}

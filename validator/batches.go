@@ -1,0 +1,225 @@
+package validator
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+const (
+	// window bounds the gas limits of all members' pending batches together: the next two blocks.
+	window = 2 * vaultlist.BlockGas
+	// maxPending bounds the number of one member's pending batches.
+	maxPending = 32
+	// minBatchGas is where halving ends: a batch of one payment to a new payee.
+	minBatchGas = 500_000
+	// highRaise is the number of doublings from which the tip is reported as a problem.
+	highRaise = 3
+)
+
+// errReverted is the result of a payment whose batch the chain executed without effect.
+var errReverted = errors.New("its batch reverted")
+
+// blockInspector is a [Chain] that shows what became of batches. Without it every batch that does not settle its payments
+// counts as displaced.
+type blockInspector interface {
+	// Receipts returns a receipt for each transaction.
+	Receipts(ctx context.Context, txs []common.Hash) ([]tempo.TxResult, error)
+	// BlockGas returns the gas that a block has used, and its gas limit.
+	BlockGas(ctx context.Context, hash common.Hash) (used, limit uint64, err error)
+}
+
+var _ blockInspector = (*tempo.Chain)(nil)
+
+// batch is a settlement transaction that the node has accepted.
+type batch struct {
+	hash     common.Hash
+	gas      uint64 // its limit
+	needs    uint64 // the part of the limit that its payments account for
+	expires  uint64 // chain time
+	since    mark   // when it was sent, or last waited for other batches of the network
+	payments []*unsettled
+}
+
+// hasRoom reports whether another batch may be sent. Under congestion each member's share of the window is its share of
+// the open payments.
+func (l *lister) hasRoom() bool {
+	gas, own := uint64(0), l.urgent.Len()+l.normal.Len()
+	for _, b := range l.pending {
+		gas, own = gas+b.gas, own+len(b.payments)
+	}
+	share := uint64(window)
+	if l.load.congested() && own < len(l.open) {
+		share = share * uint64(own) / uint64(len(l.open))
+	}
+	return len(l.pending) == 0 || len(l.pending) < maxPending && gas < share
+}
+
+// review ends the pending batches that a block has executed or that blocks have left out for a turn.
+func (l *lister) review(ctx context.Context) {
+	if l.head.Number != l.reviewed {
+		l.reviewed = l.head.Number
+		l.pending = slices.DeleteFunc(l.pending, func(b *batch) bool {
+			settled := !slices.ContainsFunc(b.payments, l.isOpen)
+			if settled {
+				l.maxGas = min(l.maxGas+l.maxGas/2, vaultlist.DefaultMaxGas)
+			}
+			return settled
+		})
+		l.readReceipts(ctx)
+		l.excuse()
+	}
+	if i := slices.IndexFunc(l.pending, func(b *batch) bool { return l.turnsSince(b.since) > 0 }); i >= 0 {
+		l.missed = l.pending[i].gas
+		l.halve(l.missed)
+		l.abandon(i) // later batches may depend on it
+	}
+	if len(l.open) == 0 {
+		l.maxGas = vaultlist.DefaultMaxGas
+		l.missed, l.outbid = 0, false
+		if l.turnsSince(l.priced) > 1 {
+			l.v.raise.Store(0)
+		}
+	}
+}
+
+func (l *lister) isOpen(u *unsettled) bool { return l.open[u.tx.ID()] == u }
+
+// readReceipts ends the batches that were executed although payments of theirs are open: they reverted, or the vault
+// skipped those payments. Either way the payments are simulated before they are sent again.
+func (l *lister) readReceipts(ctx context.Context) {
+	if l.inspector == nil || len(l.pending) == 0 {
+		return
+	}
+	hashes := make([]common.Hash, len(l.pending))
+	for i, b := range l.pending {
+		hashes[i] = b.hash
+	}
+	receipts, err := l.inspector.Receipts(ctx, hashes)
+	if l.v.metrics.reads.WithLabelValues("receipt", result(err)).Inc(); err != nil {
+		logger.Debugw("the receipts of batches were not read", "error", err)
+		return
+	}
+	var waiting []*batch
+	for i, b := range l.pending {
+		switch r := receipts[i]; {
+		case !r.Found:
+			waiting = append(waiting, b)
+		case r.BlockNumber > l.head.Number: // the Board has yet to see that block
+			b.since = l.mark()
+			waiting = append(waiting, b)
+		case r.Success:
+			l.requeue(b)
+		default:
+			l.reverted(b)
+		}
+	}
+	l.pending = waiting
+}
+
+// reverted makes sure that a reverted batch is not sent again unchanged: it is split, or its only payment gets more gas.
+func (l *lister) reverted(b *batch) {
+	logger.Warnw("a settlement batch reverted", "hash", b.hash, "payments", len(b.payments), "gas", b.gas)
+	l.requeue(b)
+	if u := b.payments[0]; len(b.payments) == 1 {
+		u.reverts++
+		l.skip(&handover{u: u, start: u.turn.time}, "error", errReverted)
+		return
+	}
+	l.maxGas = min(l.maxGas, b.needs/2)
+}
+
+// excuse restarts the wait of pending batches if the network's own payments took much of the newest block. That is no
+// reason to outbid them, unless time runs out.
+func (l *lister) excuse() {
+	if l.load.included < vaultlist.BlockGas/3 {
+		return
+	}
+	for _, b := range l.pending {
+		if b.expires > l.head.Time && !slices.ContainsFunc(b.payments, func(u *unsettled) bool { return l.timeLeft(u) <= l.v.cfg.urgency() }) {
+			b.since = l.mark()
+		}
+	}
+}
+
+// halve makes the next batches half as large as one with the given gas limit.
+func (l *lister) halve(gas uint64) { l.maxGas = min(l.maxGas, max(min(l.maxGas, gas)/2, minBatchGas)) }
+
+// abandon stops waiting for the pending batches from an index on.
+func (l *lister) abandon(from int) {
+	for _, b := range slices.Backward(l.pending[from:]) {
+		l.requeue(b)
+	}
+	l.pending = l.pending[:from]
+}
+
+// requeue returns the open payments of a batch to the front of the queue.
+func (l *lister) requeue(b *batch) {
+	for _, u := range slices.Backward(b.payments) {
+		if u.sent = (mark{}); l.isOpen(u) {
+			if l.schedule(u); u.queue != nil {
+				u.queue.MoveToFront(u.place)
+			}
+		}
+	}
+}
+
+// raiseOf returns how often the tip is doubled for a payment that other transactions have displaced: once for each turn that
+// it has missed, and so that the tip is highest in the last turn before its deadline.
+func raiseOf(missed, left uint64) int {
+	return int(max(min(missed, tempo.MaxRaise), tempo.MaxRaise-min(left, tempo.MaxRaise)))
+}
+
+// reprice sets the tip, at most once in a turn. It rises only if a batch was left out and other people's transactions
+// have taken its space, and falls when they no longer do. first is the payment at the front of the queue.
+func (l *lister) reprice(ctx context.Context, first *unsettled) {
+	raise := int(l.v.raise.Load())
+	stalled := min(first.attempt, l.turnsSince(l.lastBlock)) // turns in which other members had no success either
+	leftOut := l.missed > 0 || l.outbid || stalled > 0
+	if !leftOut && raise == 0 || l.turnsSince(l.priced) == 0 {
+		return
+	}
+	full, foreign := l.inspectBlock(ctx, max(l.missed, minBatchGas))
+	switch {
+	case l.outbid || leftOut && full && (foreign || l.timeLeft(first) <= l.v.cfg.urgency()):
+		raise = raiseOf(max(uint64(raise)+1, stalled), uint64(max(l.timeLeft(first), 0)/l.patience()))
+		l.abandon(0) // the next batch overtakes them
+	case !full:
+		raise = 0
+	case !leftOut:
+		raise--
+	}
+	l.v.raise.Store(int64(raise))
+	l.missed, l.outbid, l.priced = 0, false, l.mark()
+}
+
+// inspectBlock reports whether the newest block had no room for a gas limit, and whether most of its gas went to other
+// transactions than the network's payments. If the node does not tell, both are assumed: an expiry costs more than a tip.
+func (l *lister) inspectBlock(ctx context.Context, gas uint64) (full, foreign bool) {
+	if l.inspector == nil {
+		return true, true
+	}
+	used, limit, err := l.inspector.BlockGas(ctx, l.head.Hash)
+	if l.v.metrics.reads.WithLabelValues("block", result(err)).Inc(); err != nil {
+		logger.Debugw("the gas of the newest block was not read", "error", err)
+		return true, true
+	}
+	space := min(limit, vaultlist.BlockGas)
+	return used+gas > space, 2*l.load.included < min(used, space)
+}
+
+// payer returns the sponsor with the current tip, or with the highest lower one that it can afford. A raised tip is paid
+// only from the part of the balance that no payment has reserved.
+func (l *lister) payer(gas uint64) tempo.Payer {
+	payer, usual := l.v.cfg.payer(int(l.v.raise.Load())), l.v.cfg.payer(0)
+	spare := l.sponsor.balance() - l.v.admission.status().reserved
+	most := min(units(&l.sponsor.left), units(usual.Fee(gas))+spare)
+	for payer.Raised > 0 && units(payer.Fee(gas)) > most {
+		payer.Raised--
+	}
+	return payer
+}

@@ -1,0 +1,171 @@
+package validator
+
+import (
+	"context"
+	"math"
+	"sync"
+
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+const (
+	// prefixBudget is the key of the budgetRecord in the store.
+	prefixBudget = 'B'
+
+	secondsPerHour = 3600
+	// periods is the number of parts in which the last hour's fees and gas are kept.
+	periods = 12
+	// maxUnbooked bounds the transactions that are remembered while the node serves no logs. The fees of further ones are
+	// not counted, which errs towards refusing.
+	maxUnbooked = 1 << 17
+)
+
+// transferReader is a [Chain] that sums an account's transfers.
+type transferReader interface {
+	// GasPaid returns what an account has paid for gas in a range of blocks.
+	GasPaid(ctx context.Context, token, payer common.Address, from, to uint64) (uint256.Int, error)
+	// Income returns what an account has received by some transactions in a range of blocks.
+	Income(ctx context.Context, tokens []common.Address, account common.Address, from, to uint64, counts func(common.Hash) bool) (uint256.Int, error)
+}
+
+var _ transferReader = (*tempo.Chain)(nil)
+
+// books count the fees that the sponsor earns and the gas that it pays, from the logs of final blocks, and charge the
+// difference to the hourly budget. A unit of any asset counts as a unit of the fee token. Times are chain time.
+type books struct {
+	v      *Validator
+	chain  transferReader // nil if the chain is none
+	budget int64          // per hour; 0 if there is no limit
+
+	// The goroutine of followChain owns these.
+	next     uint64               // the first block that is not booked; 0 before the first update
+	named    bool                 // a block from next on may name the sponsor
+	payments map[common.Hash]bool // the transactions of these blocks that executed payments
+
+	mu   sync.Mutex // guards the fields below
+	used float64    // of the budget; it shrinks by the budget each hour
+	time uint64     // up to which it has shrunk
+	hour [periods]period
+}
+
+// period is a twelfth of an hour.
+type period struct {
+	number        uint64
+	earned, spent int64
+}
+
+// budgetRecord keeps a restart from renewing the budget.
+type budgetRecord struct{ Used, Time uint64 }
+
+func newBooks(v *Validator) (*books, error) {
+	var rec budgetRecord
+	if _, err := v.journal.getRecord(prefixBudget, &rec); err != nil {
+		return nil, err
+	}
+	b := &books{v: v, budget: int64(min(v.cfg.Settlement.Budget, maxUnits)), payments: make(map[common.Hash]bool), used: float64(rec.Used), time: rec.Time}
+	b.chain, _ = v.cfg.Chain.(transferReader)
+	return b, nil
+}
+
+// follow books the blocks that an update has made final. If the node fails, the next update books them.
+func (b *books) follow(ctx context.Context, u *tempo.Update) {
+	last := u.Finalized.Number
+	if b.next == 0 {
+		b.next = last + 1
+	}
+	b.book(u.Finalized.Time, 0, 0)
+	if b.chain == nil || last < b.next {
+		return
+	}
+	if b.named = b.named || u.MayName(b.v.sponsor.address); b.named {
+		earned, spent, err := b.read(ctx, u)
+		if b.v.metrics.reads.WithLabelValues("books", result(err)).Inc(); err != nil {
+			logger.Debugw("the sponsor's fees and gas were not read", "error", err)
+			return
+		}
+		b.book(u.Finalized.Time, units(&earned), units(&spent))
+		b.save()
+	}
+	b.next, b.named = last+1, false
+	clear(b.payments)
+}
+
+// read returns the fees and the gas of the blocks that are not booked. Only transactions that executed payments count as
+// income: the operator's deposits do not.
+func (b *books) read(ctx context.Context, u *tempo.Update) (earned, spent uint256.Int, err error) {
+	cfg, sponsor := &b.v.cfg, b.v.sponsor.address
+	if c := cfg.Rules.CommitteeAt(u.Finalized.Time); !c.Fees().IsZero() {
+		for i := range u.FinalOutcomes {
+			o := &u.FinalOutcomes[i]
+			if _, ours := cfg.Rules.LaneOf(o.Sender, o.NonceKey); ours && len(b.payments) < maxUnbooked {
+				b.payments[o.TxHash] = true
+			}
+		}
+	}
+	spent, err = b.chain.GasPaid(ctx, cfg.Settlement.FeeToken, sponsor, b.next, u.Finalized.Number)
+	if err != nil || len(b.payments) == 0 {
+		return earned, spent, err
+	}
+	var assets []common.Address
+	for _, a := range cfg.Rules.Assets() {
+		assets = append(assets, a.Address)
+	}
+	earned, err = b.chain.Income(ctx, assets, sponsor, b.next, u.Finalized.Number, func(tx common.Hash) bool { return b.payments[tx] })
+	return earned, spent, err
+}
+
+// book advances the time and adds fees and gas. A profit does not raise the budget above its size, and an overdraft
+// counts up to one further hour.
+func (b *books) book(now uint64, earned, spent int64) {
+	b.v.metrics.feesEarned.Add(float64(earned))
+	b.v.metrics.gasSpent.Add(float64(spent))
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now = max(now, b.time)
+	renewed := float64(b.budget) * float64(now-b.time) / secondsPerHour
+	b.used, b.time = min(max(max(b.used-renewed, 0)+float64(spent-earned), 0), 2*float64(b.budget)), now
+
+	number := now / (secondsPerHour / periods)
+	p := &b.hour[number%periods]
+	if p.number != number {
+		*p = period{number: number}
+	}
+	p.earned, p.spent = p.earned+earned, p.spent+spent
+}
+
+// save stores the used part of the budget. The next synced commit makes it durable.
+func (b *books) save() {
+	if b.budget == 0 {
+		return
+	}
+	b.mu.Lock()
+	rec := budgetRecord{uint64(b.used), b.time}
+	b.mu.Unlock()
+	if err := b.v.journal.setRecord(prefixBudget, &rec, false); err != nil {
+		logger.Errorw("the used budget was not stored", "error", err)
+	}
+}
+
+// remaining returns the unused part of the budget, which is negative after an overdraft.
+func (b *books) remaining() int64 {
+	if b.budget == 0 {
+		return math.MaxInt64
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.budget - int64(b.used)
+}
+
+// lastHour returns the fees and the gas of the last hour of this run.
+func (b *books) lastHour() (earned, spent int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, p := range b.hour {
+		if p.number+periods > b.time/(secondsPerHour/periods) {
+			earned, spent = earned+p.earned, spent+p.spent
+		}
+	}
+	return earned, spent
+}

@@ -1,0 +1,191 @@
+package validator
+
+import (
+	"container/list"
+	"iter"
+	"math"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+)
+
+const (
+	// maxBackoff is the longest time between two attempts at a payment that cannot be settled.
+	maxBackoff = 16 * time.Second
+	// waiveAfter is the backoff from which such a payment no longer holds a reservation.
+	waiveAfter = 4 * time.Second
+)
+
+// schedule queues a payment if this member is to submit it now, and sets its timer. Every open payment has a timer.
+func (s *settler) schedule(u *unsettled) {
+	now, slack := s.v.cfg.Now(), s.slack(u)
+	if s.sendable(u) {
+		s.enqueue(u, slack <= 0)
+	}
+	next := now.Add(s.patience())
+	switch {
+	case u.retry.After(now):
+		next = u.retry
+	case s.lister == nil && s.inFlight(u):
+		next = u.sent.time.Add(s.patience())
+	case u.turn.time.Before(now):
+		next = u.turn.time.Add(s.patience())
+	}
+	if slack > 0 && now.Add(slack).Before(next) {
+		next = now.Add(slack)
+	}
+	s.lookAgain(u, next)
+}
+
+// lookAgain sets a payment's timer, to a second from now at the earliest.
+func (s *settler) lookAgain(u *unsettled, at time.Time) {
+	if second := max(at.Unix(), s.v.cfg.Now().Add(settleInterval).Unix()); second != u.timer {
+		u.timer = second
+		s.later[second] = append(s.later[second], u.tx.ID())
+	}
+}
+
+// due returns the payments whose timers have expired.
+func (s *settler) due() (due []fastpay.ID) {
+	now := s.v.cfg.Now().Unix()
+	for second, ids := range s.later {
+		if second > now {
+			continue
+		}
+		for _, id := range ids {
+			if u := s.open[id]; u != nil && u.timer == second {
+				u.timer, due = 0, append(due, id)
+			}
+		}
+		delete(s.later, second)
+	}
+	return due
+}
+
+// sendable reports whether this member is to submit a payment now.
+func (s *settler) sendable(u *unsettled) bool {
+	return s.isTurn(u) && !s.inFlight(u) && !u.retry.After(s.v.cfg.Now())
+}
+
+// inFlight reports whether the node has accepted a payment and is still given time. In a vault the fate of its batch ends that.
+func (s *settler) inFlight(u *unsettled) bool {
+	return !u.sent.time.IsZero() && (s.lister != nil || s.turnsSince(u.sent) == 0)
+}
+
+// lately is inFlight by id.
+func (s *settler) lately(id fastpay.ID) bool {
+	u := s.open[id]
+	return u != nil && s.inFlight(u)
+}
+
+func (s *settler) enqueue(u *unsettled, urgent bool) {
+	queue := &s.normal
+	if urgent {
+		queue = &s.urgent
+	}
+	if u.queue != queue {
+		s.dequeue(u)
+		u.queue, u.place = queue, queue.PushBack(u)
+	}
+}
+
+func (s *settler) dequeue(u *unsettled) {
+	if u.queue != nil {
+		u.queue.Remove(u.place)
+		u.queue, u.place = nil, nil
+	}
+}
+
+// ready yields the queued payments that are still to be submitted, the urgent ones first, and dequeues the others. The
+// caller may dequeue the payment that it was given.
+func (s *settler) ready() iter.Seq[*unsettled] {
+	return func(yield func(*unsettled) bool) {
+		for _, queue := range []*list.List{&s.urgent, &s.normal} {
+			for e := queue.Front(); e != nil; {
+				u := e.Value.(*unsettled)
+				if e = e.Next(); !s.sendable(u) {
+					s.dequeue(u)
+				} else if !yield(u) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// front returns the first payment that is ready, or nil.
+func (s *settler) front() *unsettled {
+	for u := range s.ready() {
+		return u
+	}
+	return nil
+}
+
+// closure returns the part of a payment's pending closure that is not taken, in the order of execution. If the payment
+// cannot be submitted, closure postpones it and returns nil. The walk ends at a payment that is postponed, so a lane of
+// stuck payments costs one step for each of them.
+func (s *settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID) bool) []*fastpay.Tx {
+	now := s.v.cfg.Now()
+	var blocker *unsettled
+	order, complete := b.PendingClosureBut(u.tx.ID(), math.MaxInt, func(id fastpay.ID) bool {
+		if blocker != nil || taken(id) {
+			return true
+		}
+		// Under congestion another member's payments may wait long in its queue, and both would send them.
+		if other := s.open[id]; other != nil && other != u && (other.retry.After(now) || s.load.congested() && s.slack(u) > 0 && !s.isTurn(other)) {
+			blocker = other
+		}
+		return blocker != nil
+	})
+	for _, tx := range order {
+		complete = complete && tx.Envelope().ValidBefore > s.head.Time
+	}
+	switch {
+	case blocker != nil:
+		s.waitFor(u, blocker)
+	case !complete:
+		s.backOff(u, nil)
+		s.v.replica.Complete(u.tx.ID())
+	default:
+		return order
+	}
+	return nil
+}
+
+// backOff postpones a payment that cannot be settled, for twice as long as the last time. obstacle is the failed attempt,
+// or nil if the closure is incomplete.
+func (s *settler) backOff(u *unsettled, obstacle *handover) {
+	u.backoff = min(max(2*u.backoff, settleInterval), maxBackoff)
+	wait := u.backoff
+	if left := s.timeLeft(u); left > 0 {
+		wait = min(wait, max(left/4, settleInterval))
+	}
+	s.postpone(u, s.v.cfg.Now().Add(wait), obstacle)
+}
+
+// waitFor postpones a payment for as long as one in its closure, with the same explanation.
+func (s *settler) waitFor(u, blocker *unsettled) {
+	now := s.v.cfg.Now()
+	if !blocker.retry.After(now) {
+		s.postpone(u, now.Add(s.v.cfg.Settlement.BlockTime), nil)
+		return
+	}
+	u.backoff = max(u.backoff, blocker.backoff)
+	s.postpone(u, blocker.retry, blocker.obstacle)
+	if o := blocker.obstacle; o != nil {
+		s.v.submissions.note(u.tx.ID(), now, o.result, o.err)
+	}
+}
+
+func (s *settler) postpone(u *unsettled, until time.Time, obstacle *handover) {
+	u.retry, u.obstacle = until, obstacle
+	if u.backoff >= waiveAfter {
+		s.v.admission.waive(u.tx.ID())
+	}
+	s.lookAgain(u, until)
+}
+
+// pauseFor stops all submissions for a time.
+func (s *settler) pauseFor(d time.Duration) { s.resumeAt = s.v.cfg.Now().Add(d) }
+
+func (s *settler) paused() bool { return s.v.cfg.Now().Before(s.resumeAt) }

@@ -1,0 +1,74 @@
+package validator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+// maxUnchecked is the number of payments of one lane that are submitted in a block without a look at the payer's balance.
+// It spares most payments a read, and lets the chain show everybody that the payer has voided them.
+const maxUnchecked = 8
+
+// errVoided is the result of a payment that would revert.
+var errVoided = errors.New("the payer's balance no longer covers it")
+
+// outflow is what the payments of a lane that were submitted since the newest block take from its account.
+type outflow struct {
+	count     int
+	next      uint64 // the slot after the last of them
+	debits    uint256.Int
+	balance   uint256.Int
+	available *uint256.Int // the balance, plus open credits if it is short; nil until it is read
+}
+
+// checkVoided returns errVoided if a payment in ordinary accounts is known to revert, because its payer has moved the money
+// away. A revert costs the sponsor gas and pays no fee. Without fees every payment is a loss, and nothing is checked.
+func (s *settler) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Committee) error {
+	if c.Fees().IsZero() {
+		return nil
+	}
+	tx, debit := u.tx, u.tx.Debit()
+	o := s.outflows[tx.LaneID()]
+	if o == nil || tx.Seq() < o.next { // or the lane is submitted again
+		o = new(outflow)
+		s.outflows[tx.LaneID()] = o
+	}
+	o.count, o.next = o.count+1, tx.Seq()+1
+	o.debits.Add(&o.debits, &debit)
+	if o.count <= maxUnchecked && u.obstacle == nil {
+		return nil
+	}
+	lane := tx.Lane()
+	if o.available == nil {
+		balance, err := s.v.cfg.Chain.BalanceAt(ctx, s.head.Number, s.head.Hash, lane.Asset, lane.Sender)
+		if s.v.metrics.reads.WithLabelValues("payer", result(err)).Inc(); err != nil {
+			logger.Debugw("a payment is sent unchecked", "tx", tx.ID(), "error", err) // an expiry costs more than a revert
+			return nil
+		}
+		o.balance, o.available = balance, balance.Clone()
+	}
+	if o.available.Lt(&o.debits) {
+		o.available.Add(&o.balance, s.credits(lane.Asset, lane.Sender))
+	}
+	if o.available.Lt(&o.debits) {
+		return fmt.Errorf("%w: %s units are available at block %d", errVoided, o.available.Dec(), s.head.Number)
+	}
+	return nil
+}
+
+// credits returns the sum of the open payments to an account.
+func (s *settler) credits(asset, account common.Address) *uint256.Int {
+	sum := new(uint256.Int)
+	for _, u := range s.open {
+		if u.tx.Recipient() == account && u.tx.Lane().Asset == asset {
+			e := u.tx.Envelope()
+			sum.Add(sum, &e.Amount)
+		}
+	}
+	return sum
+}
