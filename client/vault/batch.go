@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
@@ -23,6 +24,8 @@ const (
 	// A batch is valid for batchBlocks block times, within these bounds in seconds. Its successor is sent only after it has
 	// expired, so that the account never pays for both.
 	batchBlocks, minBatchLife, maxBatchLife = 4, 10, 25
+	// blockPoll is the pause between two requests for the latest block.
+	blockPoll = 500 * time.Millisecond
 )
 
 // batcher sends the batches of one call of [Client.Settle].
@@ -40,6 +43,7 @@ func (c *Client) newBatcher() *batcher {
 
 // send executes payments in order, one batch after another, so that none overtakes a payment that it depends on.
 func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
+	retried := false
 	for len(order) > 0 {
 		head, err := b.cfg.Chain.Header(ctx, tempo.Latest)
 		if err != nil {
@@ -62,7 +66,7 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 		missed := errors.Is(err, tempo.ErrNotIncluded)
 		switch {
 		case err == nil:
-			b.sent, order = append(b.sent, hash), order[n:]
+			b.sent, order, retried = append(b.sent, hash), order[n:], false
 		case errors.Is(err, tempo.ErrReverted) && n > 1:
 			b.maxGas = list.Gas() / 2
 			b.notify("transaction %s reverted: the next batch is half as large", hash)
@@ -72,11 +76,32 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 				b.maxGas = list.Gas() / 2
 			}
 			b.notify("no block took transaction %s: the next one has at most %d gas and offers up to %d times the usual tip", hash, b.maxGas, 1<<b.prices.Raised)
+		case errors.Is(err, tempo.ErrRefused) && !retried:
+			// The expiry follows from the latest block. If that block is old, the node considers the batch expired.
+			if retried = true; !b.awaitBlock(ctx, head) {
+				return err
+			}
 		default:
 			return err
 		}
 	}
 	return nil
+}
+
+// awaitBlock reports whether a block after head appears within the longest life of a batch.
+func (b *batcher) awaitBlock(ctx context.Context, head tempo.Header) bool {
+	ctx, cancel := context.WithTimeout(ctx, maxBatchLife*time.Second)
+	defer cancel()
+	for {
+		if latest, err := b.cfg.Chain.Header(ctx, tempo.Latest); err != nil || latest.Number > head.Number {
+			return err == nil
+		}
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(blockPoll):
+		}
+	}
 }
 
 // submit sends a batch and returns when a block includes it or it has expired.

@@ -117,7 +117,6 @@ func (c *Client) exit(ctx context.Context, e Exit, want exitStep) (Exit, error) 
 const (
 	completionWindow = 30 // seconds; the longest life of a transaction without a nonce
 	completionMargin = 10 // seconds that must be left of a window
-	completionPoll   = 500 * time.Millisecond
 )
 
 // completeOnce completes an exit from a version 1 vault, in which a second completion would start a new exit. Chain time is
@@ -135,7 +134,7 @@ func (c *Client) completeOnce(ctx context.Context, payer tempo.Payer, e Exit) (c
 		select {
 		case <-ctx.Done():
 			return common.Hash{}, ctx.Err()
-		case <-time.After(completionPoll):
+		case <-time.After(blockPoll):
 		}
 	}
 }

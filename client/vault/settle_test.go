@@ -7,6 +7,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	contract "github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/ethereum/go-ethereum/common"
@@ -103,6 +104,18 @@ func TestVaultSettleHalvesABatchThatNoBlockTakes(t *testing.T) {
 		executed, err := l.cfg.Chain.NonceAt(ctx, head.Number, head.Hash, l.cfg.Account, *uint256.NewInt(7))
 		require.NoError(l.t, err)
 		require.Less(l.t, executed, uint64(blocks), "the blocks are still full")
+	})
+}
+
+// The latest block is so old that the node refuses an expiry that is derived from it.
+func TestVaultSettleAfterALateBlock(t *testing.T) {
+	onChain(t, func(cfg *devchain.Config) { cfg.BlockTime = 9 * time.Second }, func(t *testing.T, chain *devchain.Chain) {
+		l := newLab(t, contract.V2, chain.Dial)
+		l.open()
+		l.cfg.Network.Chain.BlockTimeSeconds = 1
+		time.Sleep(time.Until(chain.NextBlock()) - time.Second)
+		results, _ := l.settle(l.Client, l.payroll(1))
+		require.Equal(t, settled(1), results)
 	})
 }
 
