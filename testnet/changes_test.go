@@ -113,6 +113,10 @@ var changes = map[string]change{
 	"allegro_unsettled_age_seconds":   {expiring, "V C A"},
 	"allegro_certified_expired_total": {expiring, "V C A"},
 
+	"allegro_client_qcs_pushed_total":             {settlingAlone, "C"},
+	"allegro_client_self_settled_total":           {settlingAlone, "C"},
+	"allegro_client_self_settle_fees_units_total": {settlingAlone, "C"},
+
 	"allegro_followers":            {following, "V A"},
 	"allegro_follow_accounts":      {following, "V A"},
 	"allegro_follow_dropped_total": {following, "V A"},
@@ -158,6 +162,7 @@ func TestEveryMetricChanges(t *testing.T) {
 		{"a network with a vault", w.listed},
 		{"a sponsor without money", w.unfunded},
 		{"a validator that cannot settle", w.stalling},
+		{"a payee that settles", w.selfSettling},
 	} {
 		if !t.Run(film.name, film.play) {
 			return // what it did not come to would be told of as unchanged

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package testnet_test
 
 import (
@@ -79,6 +81,18 @@ func (w *witness) stalling(t *testing.T) {
 		defer v.close(t)
 		k := w.begin(t, expiring, v.watching...)
 		v.payOutside(t, ctx)
+		k.await(t)
+	})
+}
+
+// selfSettling plays the scene in which a payee settles a payment that the validators do not.
+func (w *witness) selfSettling(t *testing.T) {
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		s := startShops(t, ctx, func(*testnet.Config) {}, nil)
+		defer s.close(t)
+		s.muted.Store(true)
+		k := w.begin(t, settlingAlone, s.Peer("bob"))
+		pay(t, ctx, s.Peer("alice"), s.Peer("bob"), 1)
 		k.await(t)
 	})
 }

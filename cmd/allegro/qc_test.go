@@ -58,6 +58,12 @@ func TestQCVerifyUnlisted(t *testing.T) {
 	e.Note = common.Hash{1}
 	e.Parents = []fastpay.ID{{7}}
 	e.ValidBefore = 1 << 62
+	s.network.Committees[0].End = e.ValidBefore
+	var err error
+	if s.rules, err = s.network.Rules(); err != nil {
+		t.Fatal(err)
+	}
+	e.CommitteeID = s.rules.Committees()[0].ID()
 	tx, err := s.rules.SignTx(e, s.payer)
 	if err != nil {
 		t.Fatal(err)
@@ -73,6 +79,28 @@ func TestQCVerifyUnlisted(t *testing.T) {
 	if d.Symbol != "" || d.Tokens != "" || d.ValidBeforeTime != "" {
 		t.Errorf("document is %+v", d)
 	}
+}
+
+func TestQCVerifyStatesTheDeadlineAndWhatItCannotKnow(t *testing.T) {
+	s := newScene(t)
+	verify := func(change func(*fastpay.Envelope), args ...string) []string {
+		e := s.tx.Envelope()
+		change(&e)
+		tx, err := s.rules.SignTx(e, s.payer)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file := write(t, "qc.json", encodeQCFile(t, s.certify(t, s.rules.Committees()[0], tx).File()))
+		return append(append([]string{"qc", "verify"}, args...), "--network", s.networkPath(t), file)
+	}
+	var d qcVerifyDocument
+	decodeOne(t, command(t, nil, verify(func(e *fastpay.Envelope) { e.Parents = []fastpay.ID{{7}} }, "-o", "json")...).stdout, &d)
+	if d.Deadline != d.View.ValidBefore || d.DeadlineComplete || len(d.Caveats) != 2 ||
+		len(d.Unknown) != 2 || d.Unknown[0] != fastpay.CaveatClosure || d.Unknown[1] != fastpay.CaveatCommitteeChange {
+		t.Errorf("document is %+v", d)
+	}
+	late := verify(func(e *fastpay.Envelope) { e.ValidBefore = s.rules.Committees()[0].End() + 1 })
+	command(t, nil, late...).expect(t, exitVerify)
 }
 
 // The file of the largest QC of the largest committee is read whole.
