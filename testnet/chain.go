@@ -173,6 +173,9 @@ func (n *Network) ownNode(peer string) (key [32]byte, own bool) {
 
 // dialChain returns a client of a peer's own node.
 func (n *Network) dialChain(ctx context.Context, peer string, options tempo.Options) (*tempo.Chain, error) {
+	if n.Chain != nil && n.cfg.DialEmbedded != nil {
+		return n.cfg.DialEmbedded(peer, n.Chain, options), nil
+	}
 	key, own := n.ownNode(peer)
 	if n.Chain != nil && own {
 		return n.Chain.DialValidator(key, options)

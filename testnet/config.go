@@ -96,6 +96,9 @@ type Config struct {
 	EditValidator  func(name string, cfg *validator.Config)
 	EditClient     func(name string, cfg *client.Config)
 	EditAggregator func(name string, cfg *aggregator.Config)
+	// DialEmbedded connects a peer to the embedded chain, so that tests can observe or refuse its
+	// requests. nil connects the peer directly.
+	DialEmbedded func(name string, chain *devchain.Chain, options tempo.Options) *tempo.Chain
 }
 
 // Account is a client with what it holds at genesis, in units of the asset.

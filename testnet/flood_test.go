@@ -7,7 +7,6 @@ import (
 	"crypto/ecdsa"
 	"encoding/binary"
 	"testing"
-	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -93,43 +92,44 @@ func (c *countedNet) settleRound() {
 // more than a few questions per block.
 func TestReadsDoNotGrowWithOthersTransactions(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
-	defer cancel()
-	others := newStrangers(t, ctx, 250)
-	c := startCounted(t, ctx, others.fund)
-	c.mine()
-	c.settleRound()
-	c.settleRound() // now everybody has read whom it deals with
-	c.mine()
-
-	// Of one block: the uses of nonces, changes of policies in the registry and of the tokens, transfers
-	// from and to the accounts, and what the payers moved.
-	const mostQuestions = 6
-	logs := make([]int, len(c.nodes))
-	for _, flood := range []int{0, 25, 250} {
-		c.settleRound()
-		others.flood(c.chain, flood)
-		c.forget()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		others := newStrangers(t, ctx, 250)
+		c := startCounted(t, ctx, others.fund)
+		defer c.close(t)
 		c.mine()
-		for i, p := range c.Peers {
-			node := c.nodes[i]
-			node.mu.Lock()
-			read := node.logs
-			node.mu.Unlock()
-			if flood == 0 {
-				logs[i] = read
-				require.Positive(t, read, p.Name)
+		c.settleRound()
+		c.settleRound() // now everybody has read whom it deals with
+		c.mine()
+
+		// Of one block: the uses of nonces, changes of policies in the registry and of the tokens, transfers
+		// from and to the accounts, and what the payers moved.
+		const mostQuestions = 6
+		logs := make([]int, len(c.nodes))
+		for _, flood := range []int{0, 25, 250} {
+			c.settleRound()
+			others.flood(c.chain, flood)
+			c.forget()
+			c.mine()
+			for i, p := range c.Peers {
+				node := c.nodes[i]
+				node.mu.Lock()
+				read := node.logs
+				node.mu.Unlock()
+				if flood == 0 {
+					logs[i] = read
+					require.Positive(t, read, p.Name)
+				}
+				require.Equal(t, logs[i], read, "logs that %s read beside %d strangers", p.Name, flood)
+				reads := node.reads()
+				require.LessOrEqual(t, reads["eth_getLogs"], mostQuestions, p.Name)
+				delete(reads, "eth_getLogs")
+				require.Empty(t, reads, "%s beside %d strangers", p.Name, flood)
 			}
-			require.Equal(t, logs[i], read, "logs that %s read beside %d strangers", p.Name, flood)
-			reads := node.reads()
-			require.LessOrEqual(t, reads["eth_getLogs"], mostQuestions, p.Name)
-			delete(reads, "eth_getLogs")
-			require.Empty(t, reads, "%s beside %d strangers", p.Name, flood)
 		}
-	}
-	var last fastpay.Block
-	c.Peers[0].Replica.Read(func(b *fastpay.Board) { last = b.Finalized() })
-	require.Equal(t, c.chain.Height(), last.Number)
+		var last fastpay.Block
+		c.Peers[0].Replica.Read(func(b *fastpay.Board) { last = b.Finalized() })
+		require.Equal(t, c.chain.Height(), last.Number)
+	})
 }
 
 // TestStrangersRevertIsNotExplained lets a stranger use a nonce key of the network in a transaction that
@@ -137,21 +137,22 @@ func TestReadsDoNotGrowWithOthersTransactions(t *testing.T) {
 // account.
 func TestStrangersRevertIsNotExplained(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
-	defer cancel()
-	others := newStrangers(t, ctx, 2)
-	c := startCounted(t, ctx, others.fund)
-	c.mine()
-	c.settleRound()
-	c.mine()
-	c.forget()
-	lane := fastpay.Lane{ChainID: c.Committee().ChainID(), Asset: testnet.Asset}
-	others.send(c.chain, [][]byte{others.transfer(0, 1_000_000, lane.NonceKey(c.Committee()), 0)})
-	c.mine()
-	for i, p := range c.Peers {
-		reads := c.nodes[i].reads()
-		require.LessOrEqual(t, reads["eth_getLogs"], 6, p.Name)
-		delete(reads, "eth_getLogs")
-		require.Empty(t, reads, p.Name)
-	}
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		others := newStrangers(t, ctx, 2)
+		c := startCounted(t, ctx, others.fund)
+		defer c.close(t)
+		c.mine()
+		c.settleRound()
+		c.mine()
+		c.forget()
+		lane := fastpay.Lane{ChainID: c.Committee().ChainID(), Asset: testnet.Asset}
+		others.send(c.chain, [][]byte{others.transfer(0, 1_000_000, lane.NonceKey(c.Committee()), 0)})
+		c.mine()
+		for i, p := range c.Peers {
+			reads := c.nodes[i].reads()
+			require.LessOrEqual(t, reads["eth_getLogs"], 6, p.Name)
+			delete(reads, "eth_getLogs")
+			require.Empty(t, reads, p.Name)
+		}
+	})
 }

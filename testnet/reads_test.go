@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client"
@@ -22,20 +23,20 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/ethereum/go-ethereum/rpc"
 	"github.com/holiman/uint256"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
-// countedNode is a peer's own node behind a counter of JSON-RPC requests: every one
-// that comes over HTTP, those of a batch one by one. There is no WebSocket, which would
-// go past it: peers ask for heads instead.
+// countedNode is a peer's own node behind a counter of JSON-RPC requests. It counts the requests of a
+// batch one by one. It offers no subscriptions, which would bypass the counter, so peers poll for heads.
 type countedNode struct {
-	node   http.Handler
-	server *httptest.Server
+	node http.Handler
 
 	mu    sync.Mutex // guards what follows
 	calls map[string]int
@@ -44,19 +45,8 @@ type countedNode struct {
 	holding bool
 }
 
-func newCountedNode(t *testing.T, node http.Handler) *countedNode {
-	n := &countedNode{node: node, calls: make(map[string]int)}
-	n.server = httptest.NewServer(n)
-	t.Cleanup(n.server.Close)
-	return n
-}
-
 // ServeHTTP implements [http.Handler].
 func (n *countedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Header.Get("Upgrade") != "" {
-		http.Error(w, "no WebSocket here", http.StatusNotFound)
-		return
-	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -166,10 +156,10 @@ func (n *countedNode) count(what string) int {
 	return n.calls[what]
 }
 
-// countedNet is a network over real sockets whose chain makes a block when the test
+// countedNet is a network in virtual time whose chain makes a block when the test
 // says, and whose peers each have a counted node.
 type countedNet struct {
-	*testnet.Network
+	*virtual
 	t     *testing.T
 	ctx   context.Context
 	chain *devchain.Chain
@@ -180,57 +170,52 @@ type countedNet struct {
 // payers is the number of accounts that pay in a ring.
 const payers = 6
 
+// startCounted starts a network in a synctest bubble. The caller closes it. change may set the chain's
+// Alloc, to which the network's accounts are added.
 func startCounted(t *testing.T, ctx context.Context, change ...func(*devchain.Config)) *countedNet {
 	t.Helper()
-	chainConfig := devchain.DefaultConfig()
-	chainConfig.Manual, chainConfig.FinalityLag = true, 0
-	for _, f := range change {
-		f(&chainConfig)
+	c := &countedNet{t: t, ctx: ctx}
+	c.virtual = startVirtual(t, 1, func(cfg *testnet.Config) {
+		// Nothing is sent twice while a block is not late.
+		cfg.BlockTime, cfg.Manual, cfg.Aggregators = time.Minute, true, 0
+		cfg.Clients = testnet.SceneAccounts(payers - 1)
+		cfg.EditFile = func(f *netfile.File) { f.Fees.FeeToken = netfile.Address(feeToken) }
+		cfg.EditChain = func(chain *devchain.Config) {
+			accounts := chain.Alloc
+			accounts[testnet.Asset][crypto.PubkeyToAddress(testnet.FaucetHolder().Key.PublicKey)] = uint256.NewInt(testnet.Dollar)
+			chain.Fork, chain.FinalityLag, chain.Alloc = devchain.T4, 0, nil
+			for _, f := range change {
+				f(chain)
+			}
+			maps.Copy(accounts[testnet.Asset], chain.Alloc[testnet.Asset])
+			chain.Alloc = accounts
+		}
+		cfg.DialEmbedded = func(_ string, chain *devchain.Chain, options tempo.Options) *tempo.Chain {
+			node := &countedNode{node: chain.Handler(), calls: make(map[string]int)}
+			c.nodes = append(c.nodes, node)
+			return tempo.NewInProcess(node, rpc.DialInProc(rpc.NewServer()), options)
+		}
+	})
+	c.chain = c.Chain
+	for _, p := range c.Clients() {
+		c.names = append(c.names, p.Name)
 	}
-	chain, err := devchain.New(chainConfig)
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, chain.Close()) })
-	cfg := testnet.DefaultConfig()
-	// Nothing is sent twice while a block is not late.
-	cfg.BlockTime, cfg.Aggregators, cfg.Dir = time.Minute, 0, t.TempDir()
-	cfg.Clients = testnet.SceneAccounts(payers - 1)
-	cfg.EditFile = func(f *netfile.File) { f.Fees.FeeToken = netfile.Address(feeToken) }
-	c := &countedNet{t: t, ctx: ctx, chain: chain}
-	for range cfg.Validators + len(cfg.Clients) {
-		node := newCountedNode(t, chain.Handler())
-		c.nodes, cfg.ChainURLs = append(c.nodes, node), append(cfg.ChainURLs, node.server.URL)
-	}
-	for _, a := range cfg.Clients {
-		c.names = append(c.names, a.Name)
-	}
-	funded := make(chan struct{})
-	go func() {
-		defer close(funded)
-		c.Network, err = testnet.Start(ctx, cfg)
-	}()
-	c.mineWhen(c.nodes[0], 1) // the transaction that funds the accounts
-	<-funded
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	require.NoError(t, c.WaitReady(ctx))
 	return c
 }
 
-// mineWhen makes a block once a node has been handed so many transactions.
-func (c *countedNet) mineWhen(node *countedNode, sends int) {
-	c.t.Helper()
-	c.eventually("transactions at the node", func() bool { return node.sends() >= sends })
-	_, err := c.chain.Mine()
-	require.NoError(c.t, err)
-}
-
+// eventually waits in virtual time for a condition, and then until all peers are idle.
 func (c *countedNet) eventually(what string, done func() bool) {
 	c.t.Helper()
-	require.Eventually(c.t, done, time.Minute, 5*time.Millisecond, what)
+	require.Eventually(c.t, done, time.Minute, 10*time.Millisecond, what)
+	synctest.Wait()
 }
 
-// hold makes the nodes refuse transactions, or take them again.
+// hold makes the nodes refuse transactions, or take them again. It never switches in the middle of a
+// validator's submissions: a node would then get a payment before its predecessor, the block would drop
+// it, and the validator would wait two block times before it submits it again.
 func (c *countedNet) hold(yes bool) {
+	synctest.Wait()
 	for _, node := range c.nodes {
 		node.hold(yes)
 	}
@@ -241,7 +226,7 @@ func (c *countedNet) forget() {
 	for _, node := range c.nodes {
 		node.reads()
 		node.mu.Lock()
-		delete(node.calls, sponsor) // funding asks for it too
+		delete(node.calls, sponsor)
 		node.mu.Unlock()
 	}
 }
@@ -378,17 +363,18 @@ func (c *countedNet) policyLogs() (questions int) {
 // give lets the development account pay a client in the next block.
 func (c *countedNet) give(name string, units uint64) {
 	c.t.Helper()
-	node := newCountedNode(c.t, c.chain.Handler())
-	nodes, err := testnet.DialNodes(c.ctx, []string{node.server.URL})
+	tx := &tx76.Transaction{
+		ChainID: c.Committee().ChainID(), Gas: 1_000_000,
+		Calls: []tx76.Call{{To: &testnet.Asset, Input: tempo.EncodeTransfer(c.Peer(name).Client.Address(), uint256.NewInt(units))}},
+	}
+	var err error
+	tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), testnet.FaucetHolder().Key)
 	require.NoError(c.t, err)
-	defer nodes.Close()
-	given := make(chan error, 1)
-	go func() {
-		given <- nodes.Fund(c.ctx, c.File(), []testnet.Grant{{Token: testnet.Asset, To: c.Peer(name).Client.Address(), Units: units}})
-	}()
-	c.eventually("a transaction at the node", func() bool { return node.sends() == 1 })
+	node := c.chain.Dial(tempo.Options{})
+	defer node.Close()
+	_, err = node.Send(c.ctx, tx.Encode())
+	require.NoError(c.t, err)
 	c.mine()
-	require.NoError(c.t, <-given)
 }
 
 // TestReadsPerPayment counts every request that reaches the peers' nodes: none on the
@@ -397,71 +383,73 @@ func (c *countedNet) give(name string, units uint64) {
 // and after a block nobody reads an account again, whatever the block did to it.
 func TestReadsPerPayment(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
-	defer cancel()
-	c := startCounted(t, ctx)
-	c.mine()
-	c.forget()
-	none := map[string]int{}
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		c := startCounted(t, ctx)
+		defer c.close(t)
+		c.mine()
+		c.forget()
+		none := map[string]int{}
 
-	// A lane that is new is read, and for a pair that is new the token is asked; once a minute
-	// at most also whether payees can refuse what the token allows.
-	c.round(c.names...)
-	c.validatorReads("first payments", map[string]int{"eth_call": 2*payers + payers + 1})
-	c.round(c.names...) // now the wallets know the lanes that paid them too
-	c.validatorReads("second payments", none)
-
-	// One payment more, and 102, between accounts that are known.
-	c.round(c.names[0])
-	c.everyPeersReads("1 payment", none)
-	const rounds = 17
-	for range rounds {
+		// A lane that is new is read, and for a pair that is new the token is asked; once a minute
+		// at most also whether payees can refuse what the token allows.
 		c.round(c.names...)
-	}
-	c.everyPeersReads("102 payments", none)
-	const paid = (2+rounds)*payers + 1
-	c.eventually("settlement", func() bool { return c.sends() >= 1+paid })
-	require.Equal(t, 1+paid, c.sends(), "each payment, and the funding, is handed to one node once")
+		c.validatorReads("first payments", map[string]int{"eth_call": 2*payers + payers + 1})
+		c.round(c.names...) // now the wallets know the lanes that paid them too
+		c.validatorReads("second payments", none)
 
-	// The block that executes them is read once, by its logs: which nonces were used, what came to
-	// and from the accounts that were read, and what the payers moved with which memos. The logs also
-	// tell how each account stands now, so that none is read again.
-	c.mine()
-	c.everyPeersReads("a block of payments", map[string]int{"eth_getLogs": 4 + c.policyLogs()})
-	c.hold(true)
-	c.round(c.names...)
-	c.validatorReads("payments after a block that touched all accounts", none)
+		// One payment more, and 102, between accounts that are known.
+		c.round(c.names[0])
+		c.everyPeersReads("1 payment", none)
+		const rounds = 17
+		for range rounds {
+			c.round(c.names...)
+		}
+		c.everyPeersReads("102 payments", none)
+		const paid = (2+rounds)*payers + 1
+		c.eventually("settlement", func() bool { return c.sends() >= paid })
+		require.Equal(t, paid, c.sends(), "each payment is handed to one node once")
 
-	// While payments wait for their block, a block that touches nobody costs a wallet nothing
-	// but the nonces of its lane and of the one that pays it, once in its life. Validators
-	// have read them to decide.
-	c.mine()
-	c.readsByRole("a first block under open payments", none, map[string]int{"eth_call": 2})
-	c.mine()
-	c.everyPeersReads("a block that touches nobody", none)
-	c.round(c.names...)
-	c.validatorReads("payments after a block that touched nobody", none)
+		// The block that executes them is read once, by its logs: which nonces were used, what came to
+		// and from the accounts that were read, and what the payers moved with which memos. The logs also
+		// tell how each account stands now, so that none is read again.
+		c.mine()
+		c.everyPeersReads("a block of payments", map[string]int{"eth_getLogs": 4 + c.policyLogs()})
+		c.hold(true)
+		c.round(c.names...)
+		c.validatorReads("payments after a block that touched all accounts", none)
 
-	// A block that others touch one account with is read once too, by those that have read the account.
-	c.give(c.names[0], 1)
-	c.validatorReads("a block that touches one account", map[string]int{"eth_getLogs": 2})
-	last := c.round(c.names...)
-	c.validatorReads("payments after a block that touched one account", none)
+		// While payments wait for their block, a block that touches nobody costs a wallet nothing
+		// but the nonces of its lane and of the one that pays it, once in its life. Validators
+		// have read them to decide.
+		c.mine()
+		c.readsByRole("a first block under open payments", none, map[string]int{"eth_call": 2})
+		c.mine()
+		c.everyPeersReads("a block that touches nobody", none)
+		c.round(c.names...)
+		c.validatorReads("payments after a block that touched nobody", none)
 
-	c.hold(false)
-	c.eventually("settlement of what was held", func() bool {
-		_, err := c.chain.Mine()
-		return !assert.NoError(t, err) || stage(c.Peers[0], last) == fastpay.StageFinalized
+		// A block that others touch one account with is read once too, by those that have read the account.
+		c.give(c.names[0], 1)
+		c.validatorReads("a block that touches one account", map[string]int{"eth_getLogs": 2})
+		last := c.round(c.names...)
+		c.validatorReads("payments after a block that touched one account", none)
+
+		// Validators submit the refused payments again, and one block executes them all.
+		c.hold(false)
+		const held = 3 * payers
+		c.eventually("submission of the held payments", func() bool { return c.sends() >= paid+held })
+		c.mine()
+		require.Equal(t, fastpay.StageFinalized, stage(c.Peers[0], last), "settlement of the held payments")
+		// Who submits looks at what it has to pay with once per block at most, however many
+		// payments there are.
+		blocks, looked := int(c.chain.Height()), 0
+		for i, p := range c.Peers {
+			reads := c.nodes[i].count(sponsor)
+			looked += reads
+			require.LessOrEqual(t, c.nodes[i].count(gasPaid), blocks, "reads of the gas that the sponsor of %s has paid", p.Name)
+			require.LessOrEqual(t, reads, blocks, "reads of what the sponsor of %s holds", p.Name)
+			require.True(t, reads == 0 || p.Validator != nil, "%s sponsors nothing", p.Name)
+		}
+		require.Positive(t, looked)
 	})
-	// Who submits looks at what it has to pay with once per block at most, however many
-	// payments there are.
-	blocks, looked := int(c.chain.Height()), 0
-	for i, p := range c.Peers {
-		reads := c.nodes[i].count(sponsor)
-		looked += reads
-		require.LessOrEqual(t, c.nodes[i].count(gasPaid), blocks, "reads of the gas that the sponsor of %s has paid", p.Name)
-		require.LessOrEqual(t, reads, blocks, "reads of what the sponsor of %s holds", p.Name)
-		require.True(t, reads == 0 || p.Validator != nil, "%s sponsors nothing", p.Name)
-	}
-	require.Positive(t, looked)
 }
