@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,45 +15,93 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// before is a commit of the version before this one, whose peers work in one network with those of
-// today. What the release 311ca2d said to other peers, nobody understands any more: until there is
-// a second version, it is the oldest commit that speaks as today.
-const before = "350e08b"
-
-// TestValidatorsUpgradeOneByOne begins with a network of the version before and gives one peer after
-// another the program of today. Payments are certified and settled at each step.
+// TestValidatorsUpgradeOneByOne starts a network of an older version and restarts one peer after another
+// with the current program. Payments are certified at each step, and settle before and after the upgrade.
 func TestValidatorsUpgradeOneByOne(t *testing.T) {
 	t.Parallel()
-	source := t.TempDir()
-	unpack := exec.Command("sh", "-c", `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar x -C "$2"`, "sh", before, source)
-	out, err := unpack.CombinedOutput()
-	if err != nil && os.Getenv("CI") != "true" {
-		t.Skipf("SKIPPED: commit %s is not here, git fetch --unshallow brings it: %s", before, out)
+	for _, commit := range []string{
+		"350e08b", // the oldest commit with version 2 of the protocols
+		"2a65eff", // the second release
+	} {
+		t.Run(commit, func(t *testing.T) {
+			l, current := startOlderNetwork(t, commit)
+			for _, name := range l.Names() {
+				require.NoError(t, l.Stop(l.ctx, name))
+				require.NoError(t, current.Start(l.ctx, name))
+				l.pay("alice", "bob", "0.1", "certified")
+			}
+			l.Net = current
+			l.pay("bob", "alice", "1", "finalized")
+		})
 	}
-	require.NoError(t, err, "commit %s: %s", before, out)
-	older := filepath.Join(source, "allegro-before")
-	build := exec.Command("go", "run", "-trimpath", "-exec", "cp", "./cmd/allegro", older) // what go run links it keeps
-	build.Dir = source
-	out, err = build.CombinedOutput()
-	require.NoError(t, err, "%s", out)
+}
 
+// TestValidatorsUpgradeFromTheFirstRelease follows the runbook for release 311ca2d, whose peers cannot
+// communicate with current ones: it upgrades all validators without a pause, and then the other peers.
+// The lane that was used before the upgrade continues after it.
+func TestValidatorsUpgradeFromTheFirstRelease(t *testing.T) {
+	t.Parallel()
+	l, current := startOlderNetwork(t, "311ca2d")
+	for _, name := range l.Names() { // validators come first
+		require.NoError(t, l.Stop(l.ctx, name))
+		require.NoError(t, current.Start(l.ctx, name))
+	}
+	l.Net = current
+	l.wait("alice", "quorum")
+	l.wait("bob", "quorum")
+	l.pay("alice", "bob", "2", "finalized")
+	l.pay("bob", "alice", "1", "finalized")
+	l.requireBalances(map[string]string{"alice": "13000000", "bob": "7000000"})
+}
+
+// startOlderNetwork starts four validators with the program of a commit, and settles a payment of $1 from
+// Alice to Bob. It also returns a handle that runs peers of the same network with the current program.
+func startOlderNetwork(t *testing.T, commit string) (l *lab, current *processes.Net) {
+	t.Helper()
+	older := buildCommit(t, commit)
 	dir := filepath.Join(t.TempDir(), "net")
-	out, err = exec.Command(older, "testnet", "--dir", dir, "init", "--validators", "4", "--block-time", "1s").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), older, "testnet", "--dir", dir, "init", "--validators", "4", "--block-time", "1s").CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	made, err := processes.Open(dir, older)
+	network, err := processes.Open(dir, older)
 	require.NoError(t, err)
-	l := newLabIn(t, made, 5*time.Minute)
+	l = newLabIn(t, network, 5*time.Minute)
 	l.up()
 	l.pay("alice", "bob", "1", "finalized")
-	newer, err := exec.LookPath("allegro")
+
+	program, err := exec.LookPath("allegro")
 	require.NoError(t, err)
-	today, err := processes.Open(l.Dir(), newer)
+	current, err = processes.Open(dir, program)
 	require.NoError(t, err)
-	for _, name := range l.Names() {
-		require.NoError(t, l.Stop(l.ctx, name))
-		require.NoError(t, today.Start(l.ctx, name))
-		l.pay("alice", "bob", "0.1", "certified")
+	return l, current
+}
+
+// buildCommit returns the path of the allegro program of a commit. It builds the program once per Go
+// version, and keeps it in the directory of the build cache.
+func buildCommit(t *testing.T, commit string) string {
+	t.Helper()
+	cache, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
+	require.NoError(t, err)
+	name := strings.Join([]string{"allegro", commit, runtime.Version(), runtime.GOOS, runtime.GOARCH}, "-")
+	program := filepath.Join(strings.TrimSpace(string(cache)), name)
+	if _, err := os.Stat(program); err == nil {
+		return program
 	}
-	l.Net = today
-	l.pay("bob", "alice", "1", "finalized")
+
+	source := t.TempDir()
+	run := func(dir, remedy string, args ...string) {
+		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+		cmd.Dir = dir
+		out, err := cmd.CombinedOutput()
+		require.NoError(t, err, "%s\n%s%s", cmd, out, remedy)
+	}
+	archive := filepath.Join(source, "source.tar")
+	run("../..", "this test requires the git history: run git fetch --unshallow", "git", "archive", "-o", archive, commit)
+	run(source, "", "tar", "xf", archive)
+
+	// Flags that apply to dependencies, such as -trimpath, would miss the build cache and compile all of
+	// them again. The module's own packages are always compiled, which is faster without optimization.
+	partial := program + "." + filepath.Base(filepath.Dir(source))
+	run(source, "", "go", "build", "-buildvcs=false", "-gcflags=./...=-N -l", "-ldflags=-s -w", "-o", partial, "./cmd/allegro")
+	require.NoError(t, os.Rename(partial, program)) // concurrent runs never see an incomplete file
+	return program
 }
