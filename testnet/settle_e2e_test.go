@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -50,13 +49,6 @@ func TestEverybodySubmitsAndItExecutesOnce(t *testing.T) {
 		v.requireBalances(t, ctx, last, want)
 		v.requireSound(t)
 	})
-}
-
-// foreign puts a transfer of a payer's own into the pool, outside the protocol, with a tip that lets it go
-// before payments.
-func (v *virtual) foreign(t *testing.T, ctx context.Context, payer *hand, nonceKey uint256.Int, nonce uint64, to common.Address, dollars uint64) common.Hash {
-	t.Helper()
-	return v.call(t, ctx, payer, nonceKey, nonce, testnet.Asset, tempo.EncodeTransfer(to, uint256.NewInt(dollars*testnet.Dollar)))
 }
 
 // TestForeignTransactionInTheLane lets a payer use its lane's next slot by its own

@@ -224,3 +224,10 @@ func (v *virtual) call(t *testing.T, ctx context.Context, payer *hand, nonceKey 
 	require.NoError(t, err)
 	return hash
 }
+
+// foreign puts a transfer of a payer's own into the pool, outside the protocol, with a tip that lets it go
+// before payments.
+func (v *virtual) foreign(t *testing.T, ctx context.Context, payer *hand, nonceKey uint256.Int, nonce uint64, to common.Address, dollars uint64) common.Hash {
+	t.Helper()
+	return v.call(t, ctx, payer, nonceKey, nonce, testnet.Asset, tempo.EncodeTransfer(to, uint256.NewInt(dollars*testnet.Dollar)))
+}
