@@ -43,6 +43,8 @@ type countedNode struct {
 	logs  int // that were answered, those in receipts included
 	// holding lets no transaction through: the node says that its pool is full.
 	holding bool
+	// refusals ends holding after so many more requests with transactions, if it is positive.
+	refusals int
 }
 
 // ServeHTTP implements [http.Handler].
@@ -72,6 +74,10 @@ func (n *countedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	refuse := n.holding && batch[0].Method == "eth_sendRawTransaction"
+	if refuse && n.refusals > 0 {
+		n.refusals--
+		n.holding = n.refusals > 0
+	}
 	n.mu.Unlock()
 	if refuse {
 		w.Header().Set("Content-Type", "application/json")
@@ -452,4 +458,34 @@ func TestReadsPerPayment(t *testing.T) {
 		}
 		require.Positive(t, looked)
 	})
+}
+
+// A node that stops refusing in the middle of a lane receives a payment before its predecessor, and drops it with the
+// next block. The validator sends it again after that block, not two block times later.
+func TestPaymentAboveAGapIsResent(t *testing.T) {
+	t.Parallel()
+	for refusals := 3; refusals <= 5; refusals++ {
+		t.Run(fmt.Sprint(refusals), func(t *testing.T) {
+			inBubble(t, func(t *testing.T, ctx context.Context) {
+				c := startCounted(t, ctx)
+				defer c.close(t)
+				c.mine()
+				c.hold(true)
+				c.round(c.names...)
+				c.round(c.names...)
+				last := c.round(c.names...)
+				for _, n := range c.nodes {
+					n.mu.Lock()
+					n.refusals = refusals
+					n.mu.Unlock()
+				}
+				time.Sleep(15 * time.Second) // several attempts without a block, in virtual time
+				for range 6 {
+					c.chain.Mine()
+					time.Sleep(2 * time.Second)
+				}
+				require.Equal(t, fastpay.StageFinalized, stage(c.Peers[0], last))
+			})
+		})
+	}
 }

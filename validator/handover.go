@@ -156,9 +156,7 @@ func (s *settler) handOver(ctx context.Context, group []*handover, at fastpay.Bl
 			return handed
 		}
 		for _, h := range now {
-			if h.err == nil && h.held() {
-				h.result = "error" // it was taken above a gap in its lane, where nodes may drop it
-			}
+			h.checkGap()
 			handed = handed || h.err == nil
 			s.note(h)
 		}
@@ -166,6 +164,23 @@ func (s *settler) handOver(ctx context.Context, group []*handover, at fastpay.Bl
 		group = rest
 	}
 	return handed
+}
+
+// errAboveGap means that the node holds a payment which it may drop instead of executing it.
+var errAboveGap = errors.New("the node received the payment before its predecessor")
+
+// checkGap fails a submission that the node accepted although one below it failed. A node that executes in order of
+// arrival drops such a payment with the next block, so it counts as sent only once the node accepts it as new.
+func (h *handover) checkGap() {
+	switch {
+	case h.err != nil:
+	case h.held():
+		h.result, h.u.aboveGap = "error", true
+	case h.result == "known" && h.u.aboveGap:
+		h.err = errAboveGap
+	default:
+		h.u.aboveGap = false
+	}
 }
 
 // held reports whether what h stands on did not reach the node.

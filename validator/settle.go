@@ -73,6 +73,7 @@ type unsettled struct {
 
 	tried    bool // this member has made an attempt
 	sent     mark // when the node accepted it; zero if it has not
+	aboveGap bool // see [handover.checkGap]
 	reverts  int  // of batches that held only this payment
 	retry    time.Time
 	backoff  time.Duration
