@@ -13,10 +13,10 @@ import (
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // Bob cites Alice's payment in a small one, pays Carol with Alice's money without citing it, and has only the small one
@@ -51,7 +51,7 @@ func TestVaultPayeeFindsAnUncitedCredit(t *testing.T) {
 					s.vote(t, ctx, p.Name, large)
 				}
 				waitStage(t, ctx, dave, small.ID(), fastpay.StageCertified)
-				var list settlement.List
+				var list vaultlist.List
 				list.Add(qc(t, dave, small.ID()), false)
 				v.call(t, ctx, bob, ownKey, 0, v.Committee().Vault(), list.Input())
 				waitStage(t, ctx, dave, small.ID(), fastpay.StageFinalized)

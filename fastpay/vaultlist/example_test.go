@@ -1,4 +1,4 @@
-package settlement_test
+package vaultlist_test
 
 import (
 	"crypto/ed25519"
@@ -9,8 +9,8 @@ import (
 	"github.com/holiman/uint256"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // Whoever holds a QC can have its payment settled: the call has the votes, and needs no validator.
@@ -55,7 +55,7 @@ func ExampleList() {
 	}
 	qc := fastpay.NewQC(committee, tx, []*fastpay.Certificate{votes.Certificate(0)})
 
-	var list settlement.List
+	var list vaultlist.List
 	fmt.Println("fits:", list.Add(qc, true))
 	fmt.Printf("call %s with 0x%x…\n", committee.Vault(), list.Input()[:4])
 	// Output:

@@ -7,11 +7,33 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// List is [vaultlist.List].
-type List = vaultlist.List
+// List is a [vaultlist.List] under its earlier name.
+type List vaultlist.List
 
-// Signatures is [vaultlist.Signatures].
-type Signatures = vaultlist.Signatures
+// Signatures is [vaultlist.Signatures] under its earlier name.
+type Signatures map[int][64]byte
+
+// Add calls [vaultlist.List.Add].
+func (l *List) Add(qc *fastpay.QC, isNew bool) bool { return (*vaultlist.List)(l).Add(qc, isNew) }
+
+// AddPayment calls [vaultlist.List.AddPayment].
+func (l *List) AddPayment(tx *fastpay.Tx, isNew bool) bool {
+	return (*vaultlist.List)(l).AddPayment(tx, isNew)
+}
+
+// IDs calls [vaultlist.List.IDs].
+func (l *List) IDs() []fastpay.ID { return (*vaultlist.List)(l).IDs() }
+
+// Cosign calls [vaultlist.List.Cosign].
+func (l *List) Cosign(signatures Signatures) {
+	(*vaultlist.List)(l).Cosign(vaultlist.Signatures(signatures))
+}
+
+// Gas calls [vaultlist.List.Gas].
+func (l *List) Gas() uint64 { return (*vaultlist.List)(l).Gas() }
+
+// Input calls [vaultlist.List.Input].
+func (l *List) Input() []byte { return (*vaultlist.List)(l).Input() }
 
 // CommitteeOf calls [vaultlist.CommitteeOf].
 func CommitteeOf(c *fastpay.Committee) vault.Committee { return vaultlist.CommitteeOf(c) }

@@ -25,7 +25,6 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // maxLife is how long a payment in a vault may live, and how long an exit takes. Wallets give payments almost all of it. Half
@@ -180,7 +179,7 @@ func (s *safe) colludeFor(env fastpay.Envelope, signature []byte) vault.Result {
 		require.NoError(s.t, err)
 		votes = append(votes, vault.Vote{Signer: big.NewInt(int64(i)), R: common.Hash(vote[:32]), Vs: common.Hash(vote[32:])})
 	}
-	input := s.version().EncodeSettle(settlement.CommitteeOf(c), []vault.Payment{payment}, votes, nil)
+	input := s.version().EncodeSettle(vaultlist.CommitteeOf(c), []vault.Payment{payment}, votes, nil)
 	results := s.results(input)
 	require.Len(s.t, results, 1)
 	require.True(s.t, s.done(s.send(s.payer, 3_000_000, tx76.Call{To: &s.vault, Input: input})))
@@ -198,9 +197,9 @@ func (s *safe) results(input []byte) []vault.Result {
 }
 
 // list has certified payments in it, with the votes of the QCs that a client holds or asks for.
-func (s *safe) list(holder string, ids ...fastpay.ID) *settlement.List {
+func (s *safe) list(holder string, ids ...fastpay.ID) *vaultlist.List {
 	s.t.Helper()
-	list := new(settlement.List)
+	list := new(vaultlist.List)
 	for _, id := range ids {
 		_, err := s.Peer(holder).Client.Wait(s.ctx, id, fastpay.StageCertified)
 		require.NoError(s.t, err)
@@ -212,7 +211,7 @@ func (s *safe) list(holder string, ids ...fastpay.ID) *settlement.List {
 }
 
 // settle has somebody settle a list.
-func (s *safe) settle(by *ecdsa.PrivateKey, list *settlement.List) common.Hash {
+func (s *safe) settle(by *ecdsa.PrivateKey, list *vaultlist.List) common.Hash {
 	s.t.Helper()
 	return s.send(by, list.Gas(), tx76.Call{To: &s.vault, Input: list.Input()})
 }
@@ -294,7 +293,7 @@ func TestVaultPayerCannotTakeItBack(t *testing.T) {
 	second := s.sign("alice", other)
 	s.refused(fastpay.Equivocation, second)
 	forged := s.list("bob", t1)
-	forged.Payments[0] = settlement.PaymentOf(second)
+	forged.Payments[0] = vaultlist.PaymentOf(second)
 	require.False(t, s.done(s.settle(s.payer, forged)), "the votes are for another payment")
 	forged.Proofs = nil
 	require.True(t, s.done(s.settle(s.payer, forged)), "a list without votes")

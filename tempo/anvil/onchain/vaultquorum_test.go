@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo/vault"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // A dishonest quorum certifies a second payment of Alice's for the slot of Bob's, and settles it first. Bob loses his
@@ -74,7 +74,7 @@ func TestVaultQuorumCensors(t *testing.T) {
 	served, censored := s.envelope("carol", "bob", 5), s.sign("alice", s.envelope("alice", "bob", 10))
 	s.stopValidators()
 	require.Equal(t, vault.Settled, s.collude("carol", served))
-	alone := s.version().EncodeSettle(settlement.CommitteeOf(s.Committee()), []vault.Payment{settlement.PaymentOf(censored)}, nil, nil)
+	alone := s.version().EncodeSettle(vaultlist.CommitteeOf(s.Committee()), []vault.Payment{vaultlist.PaymentOf(censored)}, nil, nil)
 	require.Equal(t, []vault.Result{vault.Votes}, s.results(alone))
 	s.leave("alice")
 	s.outside(map[string]uint64{"alice": 15})

@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // Section 11 of docs/spec.md has rules for networks whose money is in a vault, and names the test of each. The tests show
@@ -78,7 +78,7 @@ func TestVaultPaysNoOtherVault(t *testing.T) {
 	first, err := s.Peer("alice").Client.Pay(s.ctx, order)
 	require.NoError(t, err)
 	s.ends(first, fastpay.StageFinalized)
-	require.True(t, s.done(s.send(s.payer, 29_000_000, tx76.Call{Input: vault.EncodeCreation(settlement.CommitteeOf(s.Committee()), 1)})))
+	require.True(t, s.done(s.send(s.payer, 29_000_000, tx76.Call{Input: vault.EncodeCreation(vaultlist.CommitteeOf(s.Committee()), 1)})))
 	s.waitDecided()
 
 	_, err = s.Peer("alice").Client.Pay(s.ctx, order)

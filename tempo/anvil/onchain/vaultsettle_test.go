@@ -14,11 +14,11 @@ import (
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // TestVaultPayeeSettlesAlone stops every validator once Bob has the QC, before any of them has handed over a list. Bob
@@ -62,7 +62,7 @@ func TestVaultPayeeSettlesWhatItStandsOn(t *testing.T) {
 		return err == nil && order.State == orders.Accepted
 	})
 	s.stopValidators()
-	list := new(settlement.List)
+	list := new(vaultlist.List)
 	for _, id := range []fastpay.ID{t1, t2} {
 		qc, err := carol.Client.QC(id)
 		require.NoError(t, err)
@@ -152,7 +152,7 @@ func TestVaultGasOfPayouts(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, func(cfg *testnet.Config) { cfg.Clients = testnet.SceneAccounts(12) })
 	s.swallow(true)
-	alice, list := s.Clients()[0], new(settlement.List)
+	alice, list := s.Clients()[0], new(vaultlist.List)
 	for _, payee := range s.Clients()[1:] {
 		order := s.order(payee.Name, 1)
 		order.Payout = true

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/peer"
@@ -24,7 +25,6 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
-	"github.com/allegro-p2p/allegro/validator/settlement"
 )
 
 // eachValidator changes the config of each validator, after all other changes.
@@ -130,7 +130,7 @@ func TestVaultLossIfTheSuccessorDoesNotWait(t *testing.T) {
 	require.False(t, s.done(s.settle(s.payer, list)), "the vault does not know who has voted")
 
 	s.later(maxLife)
-	input, gas := settlement.Appointment(s.Committee(), rules.Successions()[0])
+	input, gas := vaultlist.Appointment(s.Committee(), rules.Successions()[0])
 	require.True(t, s.done(s.send(s.payer, gas, tx76.Call{To: &s.vault, Input: input})))
 	require.Equal(t, []vault.Result{vault.Expired}, s.results(list.Input()))
 	s.balances(map[string]uint64{"alice": 15, "bob": 5})
@@ -150,7 +150,7 @@ func TestVaultWithAnotherSuccessorIsRefused(t *testing.T) {
 		require.NoError(t, err)
 		votes = append(votes, vault.Vote{Signer: big.NewInt(int64(i)), R: common.Hash(vote[:32]), Vs: common.Hash(vote[32:])})
 	}
-	input := vault.EncodeAppoint(settlement.CommitteeOf(first), settlement.CommitteeOf(other), votes)
+	input := vault.EncodeAppoint(vaultlist.CommitteeOf(first), vaultlist.CommitteeOf(other), votes)
 	require.True(t, s.done(s.send(s.payer, 1_000_000, tx76.Call{To: &s.vault, Input: input})))
 	require.ErrorIs(t, peer.CheckVault(s.ctx, s.chain, s.takeOffice(next), next.Start()), peer.ErrWrongVault)
 }
