@@ -53,6 +53,9 @@ func printBenchLoad(out io.Writer, n *bench.NetworkDocument) {
 		network += fmt.Sprintf(", %s on %s", plural(n.Accounts, "account"), plural(n.Clients, "client"))
 	}
 	say(out, "%s; %s, for %s\n", network, load, time.Duration(n.Seconds*float64(time.Second)))
+	if b := n.Block; b != nil {
+		say(out, "a block settles about %d payments to new payees or %d to known ones, however fast they are certified\n", b.NewPayees, b.KnownPayees)
+	}
 	if n.ChainDepth > 0 {
 		say(out, "%s after each, every one on the strength of the one before\n", plural(n.ChainDepth, "payment"))
 	}

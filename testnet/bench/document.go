@@ -41,7 +41,18 @@ type NetworkDocument struct {
 	InFlight    int     `json:"in_flight"`
 	ChainDepth  int     `json:"chain_depth"`
 	Seconds     float64 `json:"seconds"`
+	// Block is the chain's ceiling for a vault; nil in ordinary accounts.
+	Block *BlockCeiling `json:"block_ceiling,omitempty"`
 }
+
+// BlockCeiling is the number of vault payments that one block can settle, however fast they are certified.
+type BlockCeiling struct {
+	NewPayees   int `json:"new_payees"`
+	KnownPayees int `json:"known_payees"`
+}
+
+// vaultCeiling follows from the gas that Tempo gives all contract calls of a block; see docs/performance.md.
+var vaultCeiling = BlockCeiling{NewPayees: 100, KnownPayees: 1_100}
 
 // FloorDocument is a [Floor] in JSON.
 type FloorDocument struct {
@@ -129,7 +140,11 @@ type RowDocument struct {
 
 // document is a network and its load in JSON.
 func (c *Config) document(l Load) *NetworkDocument {
-	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds()}
+	doc := &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), nil}
+	if c.Vault {
+		doc.Block = new(vaultCeiling)
+	}
+	return doc
 }
 
 // newDocument is a document of this machine and moment.
