@@ -30,6 +30,11 @@ var verdicts = []struct {
 	{fastpay.MissingParentQC, pubsub.ValidationIgnore},
 	{fastpay.InvalidParentQC, pubsub.ValidationReject},
 	{fastpay.TemporaryUnavailable, pubsub.ValidationIgnore},
+	{fastpay.FeeTooLow, pubsub.ValidationIgnore},
+	{fastpay.SponsorUnfunded, pubsub.ValidationIgnore},
+	{fastpay.BudgetExhausted, pubsub.ValidationIgnore},
+	{fastpay.PayerLimit, pubsub.ValidationIgnore},
+	{fastpay.SettlementBacklog, pubsub.ValidationIgnore},
 	{errors.New("some fault of this peer"), pubsub.ValidationIgnore},
 }
 

@@ -44,10 +44,16 @@ func amount(units string, decimals *uint8, symbol *string) string {
 // heading names a payment.
 func (p payments) heading(doc *document.Payment) {
 	say(p.out, "%s → %s   %s   %s\n", p.name(doc.From), p.name(doc.To), amount(doc.Amount, doc.Decimals, doc.Symbol), doc.TxID)
+	if hasFee(doc) {
+		say(p.out, "  plus a fee of %s\n", amount(doc.Fee, doc.Decimals, doc.Symbol))
+	}
 	for _, parent := range doc.Parents {
 		say(p.out, "  relies on payment %s\n", parent)
 	}
 }
+
+// hasFee reports whether a payment carries a fee. A peer of an earlier release leaves the field out.
+func hasFee(doc *document.Payment) bool { return doc.Fee != "" && doc.Fee != "0" }
 
 // reached writes a line about a stage that a payment has reached.
 func (p payments) reached(doc *document.Payment, stage fastpay.Stage) {
@@ -129,11 +135,17 @@ func (p payments) whole(doc *document.Payment) error {
 	row("from", "%s", p.name(doc.From))
 	row("to", "%s", p.name(doc.To))
 	row("amount", "%s", amount(doc.Amount, doc.Decimals, doc.Symbol))
+	if hasFee(doc) {
+		row("fee", "%s", amount(doc.Fee, doc.Decimals, doc.Symbol))
+	}
 	for _, parent := range doc.Parents {
 		row("relies on", "%s", parent)
 	}
 	row("slot", "%s of its lane, generation %s", doc.Seq, doc.Restart)
 	row("valid before", "%s", dateOf(doc.ValidBefore))
+	if doc.Deadline != "" && doc.Deadline != doc.ValidBefore {
+		row("deadline", "%s", dateOf(doc.Deadline))
+	}
 	if doc.Home != nil {
 		row("home", "%s: settles only through the node of this validator, and waits while that is down", *doc.Home)
 	}

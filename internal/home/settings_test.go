@@ -31,6 +31,7 @@ var otherTexts = map[string]string{
 	"client.page":                  "https://pay.example",
 	"client.max_fee":               "0.02",
 	"client.all_accounts":          "true",
+	"validator.hourly_budget":      "12.50",
 	"self_settle.max_fee_per_hour": "0.50",
 	"delivery.webhook":             "https://shop.example/orders",
 	"delivery.secret_file":         "/run/secrets/webhook",

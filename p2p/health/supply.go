@@ -35,7 +35,7 @@ func Space(dir string, free uint64, was Severity) Finding {
 // Sponsor judges for how many payments a validator's sponsor can pay. It is held in units of the
 // fee token, as is the fee of a payment.
 func Sponsor(account string, held, fee *uint256.Int, was Severity) Finding {
-	const remedy = "give it fee tokens: until then other validators have to settle for this one"
+	const remedy = "give it fee tokens: a validator gives no votes for payments that it cannot pay for"
 	if fee.IsZero() {
 		return Good("payments cost nothing on this chain")
 	}

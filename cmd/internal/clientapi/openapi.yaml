@@ -416,7 +416,7 @@ components:
     Payment:
       type: object
       additionalProperties: false
-      required: [schema, tx_id, from, to, asset, symbol, decimals, amount, seq, parents, valid_before, restart, note, committee_id, raw, home, stage, guarantee, why, first_seen_unix_micros, certified_unix_micros, latency_micros, height_at_qc, lead_micros, queued_unix_micros, included_unix_micros, included_height, finalized_unix_micros, chain_tx_hash, stage_evidence, timeline, votes, weight, threshold, total, signers, waiting, heads]
+      required: [schema, tx_id, from, to, asset, symbol, decimals, amount, fee, seq, parents, valid_before, deadline, deadline_complete, restart, note, committee_id, raw, home, stage, guarantee, why, first_seen_unix_micros, certified_unix_micros, latency_micros, height_at_qc, lead_micros, queued_unix_micros, included_unix_micros, included_height, finalized_unix_micros, chain_tx_hash, stage_evidence, timeline, votes, weight, threshold, total, signers, waiting, heads]
       properties:
         schema: {const: allegro.tx/v1}
         tx_id: {$ref: '#/components/schemas/Hash'}
@@ -426,16 +426,19 @@ components:
         symbol: {$ref: '#/components/schemas/TextOrNull'}
         decimals: {type: [integer, 'null'], minimum: 0}
         amount: {$ref: '#/components/schemas/Decimal'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Paid by the payer in addition to the amount'}
         seq: {$ref: '#/components/schemas/Decimal'}
         parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
         valid_before: {$ref: '#/components/schemas/Decimal'}
+        deadline: {$ref: '#/components/schemas/Decimal', description: 'Chain seconds before which a block must execute it: the earliest valid_before in its pending closure, at most the end of its committee''s epoch'}
+        deadline_complete: {type: boolean, description: 'False if a part of the closure is unknown or not certified: the deadline may be earlier then'}
         restart: {$ref: '#/components/schemas/Decimal'}
         note: {$ref: '#/components/schemas/HashOrNull', description: 'SHA-256 of the payer''s text'}
         committee_id: {$ref: '#/components/schemas/Hash'}
         raw: {$ref: '#/components/schemas/Bytes', description: 'FastPayTx: what the payer signed, with the signature'}
         home: {$ref: '#/components/schemas/TextOrNull', description: 'Validator through whose node alone it settles, with sub-block lanes'}
         stage: {oneOf: [{$ref: '#/components/schemas/Stage'}, {type: 'null'}]}
-        guarantee: {type: string, description: 'none, conditional, secured (in a vault: no payer can take it back) or final'}
+        guarantee: {type: string, description: 'none, conditional, secured (in a vault: lost only if no block executes it before its deadline, or if the issuer freezes a payer in its closure) or final'}
         why: {type: string}
         first_seen_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         certified_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
@@ -496,7 +499,7 @@ components:
         block_time: {$ref: '#/components/schemas/Decimal'}
         chain_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: What used the slot}
         outflow_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'What moved the money away, of outflow'}
-        parent: {$ref: '#/components/schemas/HashOrNull', description: 'What was not executed before, of before_parent'}
+        parent: {$ref: '#/components/schemas/HashOrNull', description: 'The payment that was not executed before, of before_parent; the expired predecessor, of unused'}
         claimant: {$ref: '#/components/schemas/TextOrNull', description: 'Who alone can claim the money, of receive_policy'}
         receipt: {$ref: '#/components/schemas/TextOrNull', description: 'What the claim has to show, as 0x-hex, of receive_policy'}
     TimelineEvent:
@@ -546,6 +549,7 @@ components:
         payee: {$ref: '#/components/schemas/Address'}
         asset: {$ref: '#/components/schemas/Address'}
         amount: {$ref: '#/components/schemas/Decimal'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Left out if 0'}
         seq: {$ref: '#/components/schemas/Decimal'}
         parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
         valid_before: {$ref: '#/components/schemas/Decimal'}

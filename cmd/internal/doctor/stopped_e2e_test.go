@@ -76,6 +76,7 @@ func stoppedCauses() []cause {
 	return []cause{
 		{"config", red, "node.name", nil, setting(func(c *home.Config) { c.Node.Name = "" })},
 		{"network", red, "network.toml", nil, remove((*home.Home).NetworkPath)},
+		{"limits", yellow, "limits.min_settle_seconds is", nil, func(w *world) { w.edit(func() { w.file.Chain.ID = 7 }) }},
 
 		{"lock", yellow, "left from pid 9", nil, func(w *world) { require.NoError(w.t, w.home.SaveRunning(home.Running{PID: 9})) }},
 		{"lock", red, "its API does not answer", nil, func(w *world) {
