@@ -279,6 +279,16 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			require.NoError(t, errors.Join(h.SaveNetwork(w.file), in.ReadNetwork(h)))
 			return in.DailyLimit
 		}},
+		"client.max_fee": {"0.01", func(t *testing.T, h *home.Home) any {
+			var in home.Inputs
+			require.NoError(t, errors.Join(h.SaveNetwork(w.file), in.ReadNetwork(h)))
+			return in.MaxFee
+		}},
+		"self_settle.max_fee_per_hour": {"0.01", func(t *testing.T, h *home.Home) any {
+			var in home.Inputs
+			require.NoError(t, errors.Join(h.SaveNetwork(w.file), in.ReadNetwork(h)))
+			return in.SelfSettleFee
+		}},
 		"api.listen":                {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().ServesAPI() }},
 		"api.hosts":                 {"wallet.example", daemon(func(d *Daemon) any { return d.clientAPIConfig().Hosts })},
 		"aggregator.listen":         {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Aggregator.Listen }}, // see TestPortInUse
