@@ -285,8 +285,8 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			return in.MaxFee
 		}},
 		"self_settle.max_fee_per_hour": {"0.01", func(t *testing.T, h *home.Home) any {
-			var in home.Inputs
-			require.NoError(t, errors.Join(h.SaveNetwork(w.file), in.ReadNetwork(h)))
+			in, err := h.Inputs(time.Now)
+			require.NoError(t, err)
 			return in.SelfSettleFee
 		}},
 		"api.listen":                {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().ServesAPI() }},

@@ -224,6 +224,9 @@ func (d *Daemon) settlement(rec *replica.Record) *document.Settlement {
 	if at := rec.Timeline.QC; !over && !at.IsZero() {
 		// The turn moves on every two block times (section 4.7).
 		attempt := uint64(max(d.opts.Now().Sub(at), 0) / (2 * d.blockTime()))
+		if c, known := d.Rules.Committee(rec.Tx.CommitteeID()); known {
+			attempt = turnOffset(d.node.Members(c.ID()), rec.Tx.Lane().Home(c, 0), attempt)
+		}
 		if name, ok := d.describer.TurnOf(rec.Tx, attempt); ok {
 			doc.Turn = &name
 		}
