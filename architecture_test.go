@@ -69,6 +69,7 @@ func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 // Data flows one way: from p2p and tempo to the roles, which do not know each
 // other, and from there to what composes them.
 func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
+	leaves := []string{"internal/storekey", "internal/wake"} // import nothing of the module
 	mayImport := map[string][]string{
 		"tempo/tx76":        {},
 		"fastpay":           {"tempo/tx76"},
@@ -80,6 +81,8 @@ func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
 		"client":            {"client", "internal", "fastpay", "p2p", "tempo"},
 		"aggregator":        {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
 		"internal":          {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},
+		"internal/storekey": {},
+		"internal/wake":     {},
 		"testnet":           {"testnet", "internal", "aggregator", "client", "fastpay", "p2p", "tempo", "validator"},
 		"cmd":               {""},
 		"docs":              {"docs", "client", "fastpay", "p2p", "tempo"}, // examples: what integrators import
@@ -97,7 +100,7 @@ func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
 		}
 		for _, path := range imported {
 			other, ours := strings.CutPrefix(path, module+"/")
-			if !ours {
+			if !ours || slices.Contains(leaves, other) && folder != "fastpay" {
 				continue
 			}
 			if !slices.ContainsFunc(mayImport[folder], func(f string) bool { return f == "" || below(other, f) }) {
