@@ -105,6 +105,9 @@ func NewRules(cfg Config) (*Rules, error) {
 // ChainID is the chain of the network.
 func (r *Rules) ChainID() uint64 { return r.cfg.Committees[0].ChainID() }
 
+// LaneKind returns the lane kind of the first committee. If it is [VaultLane], it is the kind of every committee.
+func (r *Rules) LaneKind() LaneKind { return r.cfg.Committees[0].LaneKind() }
+
 // Assets returns the listed assets. Do not modify.
 func (r *Rules) Assets() []Asset { return r.cfg.Assets }
 
