@@ -10,13 +10,11 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
 )
-
-// prefixCharge is the key space of the allowance: the key that a payment is made once for → charge.
-const prefixCharge = 'L'
 
 const (
 	// chargeLife is how long a payment counts. A day of the calendar would allow twice the limit around midnight.
@@ -62,14 +60,16 @@ type charge struct {
 	final  bool // its money has moved for good
 }
 
-func chargeKey(once common.Hash) string { return string(append([]byte{prefixCharge}, once[:]...)) }
+func chargeKey(once common.Hash) string {
+	return string(append([]byte{storekey.ClientCharge}, once[:]...))
+}
 
 // Allowance is the way to pay within [Config.DailyLimit].
 func (c *Client) Allowance() *Allowance { return c.allowance }
 
 func loadAllowance(c *Client) (*Allowance, error) {
 	a := &Allowance{client: c, charges: make(map[common.Hash]*charge)}
-	err := c.cfg.Store.Each([]byte{prefixCharge}, func(key, value []byte) error {
+	err := c.cfg.Store.Each([]byte{storekey.ClientCharge}, func(key, value []byte) error {
 		ch := new(charge)
 		if err := rlp.DecodeBytes(value, ch); err != nil {
 			return fmt.Errorf("store is damaged: daily limit: %w", err)

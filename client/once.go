@@ -10,14 +10,9 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
-)
-
-// Key spaces of what is paid once in the client's store: SHA-256 of a caller's key → tx id.
-const (
-	prefixOnce     = 'q'
-	prefixIntended = 'Q' // until the payment's own sync
 )
 
 // PayOnce is [Client.Pay] for who may ask twice, after a crash or because somebody clicked
@@ -126,9 +121,9 @@ func (c *Client) storedID(key []byte) (id fastpay.ID, found bool, err error) {
 	return fastpay.ID(value), true, nil
 }
 
-func intendedKey(key common.Hash) []byte { return append([]byte{prefixIntended}, key[:]...) }
+func intendedKey(key common.Hash) []byte { return append([]byte{storekey.ClientIntended}, key[:]...) }
 
-func onceKey(key common.Hash) []byte { return append([]byte{prefixOnce}, key[:]...) }
+func onceKey(key common.Hash) []byte { return append([]byte{storekey.ClientOnce}, key[:]...) }
 
 // recordOnce adds to a write which payments were made for a key.
 func recordOnce(w *replica.Write, entries []entry) error {

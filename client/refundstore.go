@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -16,11 +17,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// prefixRefund is the key space of refunds: note hash ‖ when the request was made ‖ place → refundRecord.
-const prefixRefund = 'F'
-
 func refundKey(note common.Hash, made time.Time, place uint32) []byte {
-	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{prefixRefund}, note[:]), uint64(made.UnixMicro()))
+	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{storekey.ClientRefund}, note[:]), uint64(made.UnixMicro()))
 	return binary.BigEndian.AppendUint32(key, place)
 }
 
@@ -58,7 +56,7 @@ type refundStore struct {
 // loadRefunds returns the refunds that a client's store holds.
 func loadRefunds(c *Client) (*refundStore, error) {
 	s := &refundStore{store: c.cfg.Store, record: c.replica.Record, paidOnce: c.paidOnce, open: make(map[string]Refund)}
-	err := s.store.Each([]byte{prefixRefund}, func(key, value []byte) error {
+	err := s.store.Each([]byte{storekey.ClientRefund}, func(key, value []byte) error {
 		r, over, err := s.parse(key, value)
 		if r.ID != (fastpay.ID{}) && !over {
 			s.open[string(key)] = r
@@ -167,7 +165,7 @@ func (s *refundStore) of(note common.Hash, made time.Time) ([]Refund, error) {
 
 // between returns the refunds from one time on and before another, the oldest first. Zero is no bound.
 func (s *refundStore) between(since, until time.Time) ([]Refund, error) {
-	list, err := s.list([]byte{prefixRefund}, []byte{prefixRefund + 1}, func(r *Refund) bool {
+	list, err := s.list([]byte{storekey.ClientRefund}, []byte{storekey.ClientRefund + 1}, func(r *Refund) bool {
 		return !r.Made.Before(since) && (until.IsZero() || r.Made.Before(until))
 	})
 	slices.SortStableFunc(list, func(a, b Refund) int { return a.Made.Compare(b.Made) })

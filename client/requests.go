@@ -12,18 +12,12 @@ import (
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
 	"github.com/prometheus/client_golang/prometheus"
-)
-
-// Key spaces of payment requests in the client's store.
-const (
-	prefixRequest = 'r' // note hash → requestRecord
-	prefixOld     = 'R' // when it was made ‖ note hash → requestRecord of one that made room for another
-	prefixRemoved = 'D' // the same of one that was removed
 )
 
 // MaxRequests bounds the payment requests that payments are tied to: all are in memory, less than a
@@ -118,7 +112,7 @@ func (k *KeptRequest) encode() ([]byte, error) {
 // loadRequests returns what the store holds.
 func loadRequests(store *replica.Store, dropped prometheus.Counter) (*Requests, error) {
 	l := &Requests{store: store, dropped: dropped, byNote: make(map[common.Hash]KeptRequest), moments: make(map[int64]bool)}
-	err := store.Each([]byte{prefixRequest}, func(_, value []byte) error {
+	err := store.Each([]byte{storekey.ClientRequest}, func(_, value []byte) error {
 		rec := new(requestRecord)
 		kept, err := rec.parse(value)
 		note := fastpay.NoteHash(kept.Note)
@@ -214,7 +208,7 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 		}
 	}
 	if known || full {
-		if err := l.putAside(w, gone, prefixOld); err != nil {
+		if err := l.putAside(w, gone, storekey.ClientOldRequest); err != nil {
 			return fmt.Errorf("an expired payment request makes no room: %w", err)
 		}
 	}
@@ -288,7 +282,7 @@ func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err erro
 			return nil
 		}
 		w := l.store.NewWrite()
-		err := l.putAside(w, note, prefixRemoved)
+		err := l.putAside(w, note, storekey.ClientRemovedRequest)
 		if err == nil {
 			err = l.store.Commit(w, true)
 		}
@@ -362,9 +356,9 @@ func (l *Requests) Page(f RequestFilter) (page []KeptRequest, next uint64, err e
 	page = slices.DeleteFunc(l.List(), func(k KeptRequest) bool {
 		return k.Made.Before(f.Since) || !until.IsZero() && !k.Made.Before(until)
 	})
-	aside := []byte{prefixOld}
+	aside := []byte{storekey.ClientOldRequest}
 	if f.Removed {
-		aside = append(aside, prefixRemoved)
+		aside = append(aside, storekey.ClientRemovedRequest)
 	}
 	for _, prefix := range aside {
 		upper := []byte{prefix + 1}
@@ -377,7 +371,7 @@ func (l *Requests) Page(f RequestFilter) (page []KeptRequest, next uint64, err e
 			if err != nil || kept.Made.Before(f.Since) || found > f.Limit {
 				return false, err
 			}
-			kept.Removed = prefix == prefixRemoved
+			kept.Removed = prefix == storekey.ClientRemovedRequest
 			page, found = append(page, kept), found+1
 			return true, nil
 		})
@@ -405,7 +399,7 @@ func (l *Requests) firstExpired(now time.Time) (note common.Hash, ok bool) {
 	return note, ok
 }
 
-func requestKey(note common.Hash) []byte { return append([]byte{prefixRequest}, note[:]...) }
+func requestKey(note common.Hash) []byte { return append([]byte{storekey.ClientRequest}, note[:]...) }
 
 func asideKey(prefix byte, made time.Time) []byte {
 	return binary.BigEndian.AppendUint64([]byte{prefix}, uint64(max(made.UnixMicro(), 0)))

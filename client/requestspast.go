@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -18,7 +19,7 @@ func (l *Requests) newest(text string, until time.Time) (newest KeptRequest, err
 	if kept, ok := l.ByNote(note); ok && (until.IsZero() || kept.Made.Before(until)) {
 		return kept, nil
 	}
-	for _, prefix := range []byte{prefixOld, prefixRemoved} {
+	for _, prefix := range []byte{storekey.ClientOldRequest, storekey.ClientRemovedRequest} {
 		upper := []byte{prefix + 1}
 		if !until.IsZero() {
 			upper = asideKey(prefix, until)
@@ -28,7 +29,7 @@ func (l *Requests) newest(text string, until time.Time) (newest KeptRequest, err
 				return true, nil
 			}
 			newest, err = new(requestRecord).parse(value)
-			newest.Removed = prefix == prefixRemoved
+			newest.Removed = prefix == storekey.ClientRemovedRequest
 			return false, err
 		})
 		if err != nil {
@@ -49,7 +50,7 @@ func (l *Requests) history() func(note common.Hash, at time.Time) (time.Time, er
 		for _, kept := range l.List() {
 			made[fastpay.NoteHash(kept.Note)] = []int64{kept.Made.UnixMicro()}
 		}
-		for _, prefix := range []byte{prefixOld, prefixRemoved} {
+		for _, prefix := range []byte{storekey.ClientOldRequest, storekey.ClientRemovedRequest} {
 			err := l.store.Each([]byte{prefix}, func(key, _ []byte) error {
 				note := common.BytesToHash(key[9:])
 				made[note] = append(made[note], int64(binary.BigEndian.Uint64(key[1:9])))

@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 )
-
-// prefixRival is the key space of accounts that somebody else pays from.
-const prefixRival = 'y' // account → tx id of a payment that is not this wallet's
 
 // ErrRival means that an account has signed a payment that this wallet did not make: another
 // program has its key, or a copy of this wallet runs. Two that sign for one slot lock the
@@ -45,7 +43,7 @@ type members interface {
 // newRivals returns them with those that an earlier run has found.
 func newRivals(c *Client) (*rivals, error) {
 	r := &rivals{client: c, members: c.replica, added: make(map[common.Address]bool), past: make(map[fastpay.ID]bool), found: make(map[common.Address]fastpay.ID)}
-	err := c.cfg.Store.Each([]byte{prefixRival}, func(key, value []byte) error {
+	err := c.cfg.Store.Each([]byte{storekey.ClientOtherSigner}, func(key, value []byte) error {
 		if len(key) != 1+common.AddressLength || len(value) != len(fastpay.ID{}) {
 			return errors.New("store is damaged: who else pays from an account cannot be read")
 		}
@@ -185,7 +183,9 @@ func (r *rivals) check(account common.Address) error {
 	return nil
 }
 
-func rivalKey(account common.Address) []byte { return append([]byte{prefixRival}, account[:]...) }
+func rivalKey(account common.Address) []byte {
+	return append([]byte{storekey.ClientOtherSigner}, account[:]...)
+}
 
 // Rival returns a payment of an account of the wallet that somebody else made, if one has
 // turned up since [Client.Resume].

@@ -10,14 +10,12 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/vault"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
 )
-
-// prefixFee is the key space of the feeLedger: a payment's id, or a random key for a call of the vault → feeRecord.
-const prefixFee = 'G'
 
 const (
 	// feeWindow is the period to which the fee cap applies.
@@ -48,11 +46,11 @@ type feeLedger struct {
 	standby uint256.Int // for accepted payments that no validator can pay for
 }
 
-func feeKey(key common.Hash) string { return string(append([]byte{prefixFee}, key[:]...)) }
+func feeKey(key common.Hash) string { return string(append([]byte{storekey.ClientFee}, key[:]...)) }
 
 func loadFeeLedger(c *Client) (*feeLedger, error) {
 	l := &feeLedger{c: c, records: make(map[common.Hash]feeRecord)}
-	return l, c.cfg.Store.Each([]byte{prefixFee}, func(key, value []byte) error {
+	return l, c.cfg.Store.Each([]byte{storekey.ClientFee}, func(key, value []byte) error {
 		var r feeRecord
 		if err := rlp.DecodeBytes(value, &r); err != nil {
 			return fmt.Errorf("store is damaged: fees of self-settlement: %w", err)

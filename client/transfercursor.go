@@ -6,15 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
-)
-
-// Keys that say how far transfers were read.
-const (
-	keyCursor   = "Xc" // → cursor
-	prefixPayee = "Xa" // account → the first block that was not read for it; 0 while the cursor says that
 )
 
 // maxSpans bounds a list of spans.
@@ -48,7 +43,7 @@ type cursor struct {
 
 // loadCursor reads the cursor, and gives one to a store that has none.
 func loadCursor(store *replica.Store, now time.Time) (c cursor, err error) {
-	value, err := store.Get([]byte(keyCursor))
+	value, err := store.Get([]byte(storekey.ClientTransferCursor))
 	if err != nil {
 		return c, err
 	}
@@ -62,16 +57,18 @@ func loadCursor(store *replica.Store, now time.Time) (c cursor, err error) {
 	if value, err = rlp.EncodeToBytes(&c); err != nil {
 		return c, err
 	}
-	return c, store.Put(map[string][]byte{keyCursor: value}, false) // it matters once there is a request, which is synced
+	return c, store.Put(map[string][]byte{storekey.ClientTransferCursor: value}, false) // it matters once there is a request, which is synced
 }
 
-func payeeKey(account common.Address) string { return prefixPayee + string(account[:]) }
+func payeeKey(account common.Address) string {
+	return storekey.ClientTransferPayee + string(account[:])
+}
 
 // loadPayees returns the accounts that the store knows, each with the first block that was not read for it,
 // or 0 if the cursor says that.
 func loadPayees(store *replica.Store) (map[common.Address]uint64, error) {
 	payees := make(map[common.Address]uint64)
-	return payees, store.Each([]byte(prefixPayee), func(key, value []byte) error {
+	return payees, store.Each([]byte(storekey.ClientTransferPayee), func(key, value []byte) error {
 		var first uint64
 		if err := rlp.DecodeBytes(value, &first); err != nil {
 			return fmt.Errorf("store is damaged: cursor of an account's transfers: %w", err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
@@ -220,7 +221,7 @@ func (r *transferReader) save(found []orders.Received) (err error) {
 	}
 	write, durable := r.write, len(found) > 0 || len(r.write) > 0
 	r.write, r.stored = make(map[string][]byte), r.Next
-	write[keyCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, joined(slices.Concat(r.Missed, r.failed, r.pruned)...)})
+	write[storekey.ClientTransferCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, joined(slices.Concat(r.Missed, r.failed, r.pruned)...)})
 	if err != nil {
 		return err
 	}

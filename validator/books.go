@@ -5,15 +5,13 @@ import (
 	"math"
 	"sync"
 
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
 
 const (
-	// prefixBudget is the key of the budgetRecord in the store.
-	prefixBudget = 'B'
-
 	secondsPerHour = 3600
 	// periods is the number of parts in which the last hour's fees and gas are kept.
 	periods = 12
@@ -61,7 +59,7 @@ type budgetRecord struct{ Used, Time uint64 }
 
 func newBooks(v *Validator) (*books, error) {
 	var rec budgetRecord
-	if _, err := v.journal.getRecord(prefixBudget, &rec); err != nil {
+	if _, err := v.journal.getRecord(storekey.ValidatorBudget, &rec); err != nil {
 		return nil, err
 	}
 	b := &books{v: v, budget: int64(min(v.cfg.Settlement.Budget, maxUnits)), payments: make(map[common.Hash]bool), used: float64(rec.Used), time: rec.Time}
@@ -143,7 +141,7 @@ func (b *books) save() {
 	b.mu.Lock()
 	rec := budgetRecord{uint64(b.used), b.time}
 	b.mu.Unlock()
-	if err := b.v.journal.setRecord(prefixBudget, &rec, false); err != nil {
+	if err := b.v.journal.setRecord(storekey.ValidatorBudget, &rec, false); err != nil {
 		logger.Errorw("the used budget was not stored", "error", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/succession"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -15,12 +16,6 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
-)
-
-// Key spaces of the election in the store.
-const (
-	prefixElection = 'E' // an electionRecord, one key
-	prefixProposal = 'A' // committee ‖ hash → a proposal for its successor that an operator stands by
 )
 
 // memoReader reads the approvals of operators. [tempo.Chain] is one.
@@ -89,7 +84,7 @@ func (e *election) begin() error {
 		return nil
 	}
 	var rec electionRecord
-	found, err := e.store.getRecord(prefixElection, &rec)
+	found, err := e.store.getRecord(storekey.ValidatorElection, &rec)
 	if err != nil {
 		return err
 	}
@@ -223,7 +218,7 @@ func (e *election) save(sync bool) error {
 			}
 		}
 	}
-	if err := e.store.setRecord(prefixElection, &electionRecord{e.committee, e.read, e.election.State()}, sync); err != nil {
+	if err := e.store.setRecord(storekey.ValidatorElection, &electionRecord{e.committee, e.read, e.election.State()}, sync); err != nil {
 		return fmt.Errorf("%w: %w", errStore, err)
 	}
 	e.saved = e.read

@@ -7,16 +7,10 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
-)
-
-// Key spaces of the validator in its store.
-const (
-	prefixSigned = 's' // root of a batch of votes → nothing
-	prefixVote1  = 'v' // tx id → nothing: votes given by stores of format 1
-	prefixGuard  = 'g' // the guard record, one key
 )
 
 // ErrOtherChain means that the node follows another chain than the one this
@@ -85,7 +79,7 @@ func (j *journal) append(promises []*fastpay.Promise, now time.Time) ([]ballot, 
 		}
 		j.rounds[ballots[i].committee], ballots[i].round = r, r
 		for _, root := range []common.Hash{root, r.root} {
-			if err := w.Set(append([]byte{prefixSigned}, root[:]...), nil); err != nil {
+			if err := w.Set(append([]byte{storekey.ValidatorSigned}, root[:]...), nil); err != nil {
 				return nil, fmt.Errorf("recording votes: %w", err)
 			}
 		}
@@ -95,7 +89,7 @@ func (j *journal) append(promises []*fastpay.Promise, now time.Time) ([]ballot, 
 
 // has reports whether the store knows of a vote of ours, given the root that it is under.
 func (j *journal) has(id fastpay.ID, root common.Hash) (bool, error) {
-	for _, key := range [][]byte{append([]byte{prefixSigned}, root[:]...), append([]byte{prefixVote1}, id[:]...)} {
+	for _, key := range [][]byte{append([]byte{storekey.ValidatorSigned}, root[:]...), append([]byte{storekey.ValidatorVote1}, id[:]...)} {
 		if value, err := j.store.Get(key); value != nil || err != nil {
 			return value != nil, err
 		}
@@ -106,7 +100,7 @@ func (j *journal) has(id fastpay.ID, root common.Hash) (bool, error) {
 // guard returns the guard record, or nil in a new store.
 func (j *journal) guard() (*guardRecord, error) {
 	rec := new(guardRecord)
-	if found, err := j.getRecord(prefixGuard, rec); !found || err != nil {
+	if found, err := j.getRecord(storekey.ValidatorGuard, rec); !found || err != nil {
 		return nil, err
 	}
 	return rec, nil
@@ -114,7 +108,7 @@ func (j *journal) guard() (*guardRecord, error) {
 
 // setGuard stores the guard record. The next synced commit makes it durable.
 func (j *journal) setGuard(rec guardRecord) error {
-	return j.setRecord(prefixGuard, &rec, false)
+	return j.setRecord(storekey.ValidatorGuard, &rec, false)
 }
 
 // getRecord reads a key space with one record.
@@ -145,7 +139,7 @@ func (j *journal) setRecord(prefix byte, record any, sync bool) error {
 // keepProposal makes a proposal durable.
 func (j *journal) keepProposal(p *fastpay.Proposal) error {
 	committee, hash := p.Predecessor(), p.Hash()
-	key := slices.Concat([]byte{prefixProposal}, committee[:], hash[:])
+	key := slices.Concat([]byte{storekey.ValidatorProposal}, committee[:], hash[:])
 	if value, err := j.store.Get(key); value != nil || err != nil {
 		return err
 	}
@@ -158,5 +152,5 @@ func (j *journal) keepProposal(p *fastpay.Proposal) error {
 
 // proposals visits the kept proposals for the successor of a committee.
 func (j *journal) proposals(committee common.Hash, visit func(raw []byte) error) error {
-	return j.store.Each(append([]byte{prefixProposal}, committee[:]...), func(_, value []byte) error { return visit(slices.Clone(value)) })
+	return j.store.Each(append([]byte{storekey.ValidatorProposal}, committee[:]...), func(_, value []byte) error { return visit(slices.Clone(value)) })
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	lru "github.com/hashicorp/golang-lru/v2"
 	log "github.com/ipfs/go-log/v2"
@@ -68,7 +69,7 @@ type Archive struct {
 	fresh   []fastpay.ID            // of the Board's first payments, those not archived
 	leading map[fastpay.ID]struct{} // certified, next height not seen
 	free    map[fastpay.ID]struct{} // archived, neither certified nor final
-	dropped int                     // payments under prefixDropped
+	dropped int                     // payments under storekey.AggregatorDropped
 
 	maxFree, maxDropped int // beyond which they are swept
 
@@ -232,7 +233,7 @@ func (c *commit) put(r replica.Record) error {
 	if _, twice := c.entries[id]; twice {
 		return nil
 	}
-	stored, err := c.a.cfg.Store.Get(keyOf(prefixEntry, id))
+	stored, err := c.a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))
 	if err != nil {
 		return err
 	}
@@ -241,7 +242,7 @@ func (c *commit) put(r replica.Record) error {
 		if old, err = c.a.load(id, stored); err != nil {
 			return err
 		}
-	} else if dropped, err := c.a.cfg.Store.Get(keyOf(prefixDropped, id)); err != nil || dropped != nil {
+	} else if dropped, err := c.a.cfg.Store.Get(keyOf(storekey.AggregatorDropped, id)); err != nil || dropped != nil {
 		return err
 	}
 	e := merge(old, r, c.at)
@@ -260,7 +261,7 @@ func (c *commit) put(r replica.Record) error {
 		c.state.Bytes -= entryBytes(len(stored))
 	}
 	c.state.Bytes += entryBytes(len(value))
-	return errors.Join(c.write.Set(keyOf(prefixEntry, id), value), c.index(old, e))
+	return errors.Join(c.write.Set(keyOf(storekey.AggregatorEntry, id), value), c.index(old, e))
 }
 
 // load returns the entry of a payment whose stored form is given.
@@ -290,10 +291,10 @@ func (c *commit) index(old, e *entry) error {
 			errs = append(errs, c.write.Set(key, id[:]))
 		}
 	} else if hash, had := chainTx(old.record.Stage, old.record.Outcome); had {
-		errs = append(errs, c.write.Delete(keyOf(prefixChain, hash)))
+		errs = append(errs, c.write.Delete(keyOf(storekey.AggregatorChainTx, hash)))
 	}
 	if hash, has := chainTx(e.record.Stage, e.record.Outcome); has {
-		errs = append(errs, c.write.Set(keyOf(prefixChain, hash), id[:]))
+		errs = append(errs, c.write.Set(keyOf(storekey.AggregatorChainTx, hash), id[:]))
 	}
 	if old == nil || !reflect.DeepEqual(old.record.Evidence, e.record.Evidence) {
 		if old != nil {
@@ -302,14 +303,14 @@ func (c *commit) index(old, e *entry) error {
 		errs = append(errs, (&found{entry: e}).eachTerm(e.place, func(key []byte) error { return c.write.Set(key, id[:]) }))
 	}
 	if e.record.Final {
-		errs = append(errs, c.write.Delete(keyOf(prefixOpen, id)), c.write.Set(keyFinal(e.finalAt, id), nil))
+		errs = append(errs, c.write.Delete(keyOf(storekey.AggregatorOpen, id)), c.write.Set(keyFinal(e.finalAt, id), nil))
 	} else {
-		errs = append(errs, c.write.Set(keyOf(prefixOpen, id), []byte{certifiedFlag(e)}))
+		errs = append(errs, c.write.Set(keyOf(storekey.AggregatorOpen, id), []byte{certifiedFlag(e)}))
 	}
 	return errors.Join(errs...)
 }
 
-// certifiedFlag is the value under prefixOpen.
+// certifiedFlag is the value under storekey.AggregatorOpen.
 func certifiedFlag(e *entry) byte {
 	if e.record.QC != nil {
 		return 1
@@ -330,7 +331,7 @@ func (c *commit) run() error {
 	}
 	value, err := c.state.encode()
 	if err == nil {
-		err = errors.Join(c.write.Set([]byte{prefixState}, value), saveIndexed(c.write, indexed))
+		err = errors.Join(c.write.Set([]byte{storekey.AggregatorState}, value), saveIndexed(c.write, indexed))
 	}
 	if err != nil {
 		return err

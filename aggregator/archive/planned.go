@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 )
@@ -93,7 +94,7 @@ func (a *Archive) Remember(key common.Hash, before, p *Planned) (kept bool, err 
 
 // countUnsent counts the planned payments that are not known to be submitted.
 func (a *Archive) countUnsent() error {
-	return a.cfg.Store.Each([]byte{prefixPlanned, planByAge}, func(_, _ []byte) error {
+	return a.cfg.Store.Each([]byte{storekey.AggregatorPlanned, planByAge}, func(_, _ []byte) error {
 		a.unsent++
 		return nil
 	})
@@ -107,7 +108,7 @@ func (a *Archive) retainPlans(until time.Time) (more bool, err error) {
 	defer a.visible.Unlock()
 	c := a.newCommit()
 	looked := 0
-	err = a.cfg.Store.Range([]byte{prefixPlanned, planByAge}, []byte{prefixPlanned, planByAge + 1}, false, func(key, _ []byte) (bool, error) {
+	err = a.cfg.Store.Range([]byte{storekey.AggregatorPlanned, planByAge}, []byte{storekey.AggregatorPlanned, planByAge + 1}, false, func(key, _ []byte) (bool, error) {
 		if more = looked == maxCommit; more {
 			return false, nil
 		}
@@ -122,7 +123,7 @@ func (a *Archive) retainPlans(until time.Time) (more bool, err error) {
 		}
 		looked++
 		id := fastpay.ID(key[10:])
-		stored, err := a.get(keyOf(prefixEntry, id))
+		stored, err := a.get(keyOf(storekey.AggregatorEntry, id))
 		if err == nil && stored == nil && !a.held(id) {
 			err = c.forgetPlan(id, why)
 		}
@@ -147,9 +148,9 @@ func (c *commit) forgetPlan(id fastpay.ID, why string) error {
 }
 
 func keyPlan(part byte, hash common.Hash) []byte {
-	return append([]byte{prefixPlanned, part}, hash[:]...)
+	return append([]byte{storekey.AggregatorPlanned, part}, hash[:]...)
 }
 
 func keyUnsent(at time.Time, id fastpay.ID) []byte {
-	return append(binary.BigEndian.AppendUint64([]byte{prefixPlanned, planByAge}, micros(at)), id[:]...)
+	return append(binary.BigEndian.AppendUint64([]byte{storekey.AggregatorPlanned, planByAge}, micros(at)), id[:]...)
 }

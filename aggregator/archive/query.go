@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -63,10 +64,10 @@ func (a *Archive) Record(id fastpay.ID) (replica.Record, bool, error) {
 func (a *Archive) Resolve(hash common.Hash) (fastpay.ID, bool, error) {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
-	if entry, err := a.get(keyOf(prefixEntry, hash)); entry != nil || err != nil {
+	if entry, err := a.get(keyOf(storekey.AggregatorEntry, hash)); entry != nil || err != nil {
 		return hash, entry != nil, err
 	}
-	id, err := a.get(keyOf(prefixChain, hash))
+	id, err := a.get(keyOf(storekey.AggregatorChainTx, hash))
 	if id == nil || err != nil {
 		return fastpay.ID{}, false, err
 	}
@@ -134,7 +135,7 @@ func (a *Archive) list(f Filter) (list []*found, next uint64, err error) {
 func (a *Archive) placeAt(t time.Time) (place uint64, err error) {
 	n := sort.Search(int(a.state.Places), func(n int) bool {
 		later := true // if there is none from here on
-		err = cmp.Or(err, a.cfg.Store.Range(keyPlace(uint64(n)+1), []byte{prefixPlace + 1}, false, func(_, id []byte) (bool, error) {
+		err = cmp.Or(err, a.cfg.Store.Range(keyPlace(uint64(n)+1), []byte{storekey.AggregatorPosition + 1}, false, func(_, id []byte) (bool, error) {
 			found, err := a.find(fastpay.ID(id))
 			if found != nil {
 				later = !found.seen().Before(t)
@@ -162,7 +163,7 @@ func (a *Archive) find(id fastpay.ID) (*found, error) {
 	if e, ok := a.cache.Get(id); ok {
 		return &found{entry: e}, nil
 	}
-	value, err := a.get(keyOf(prefixEntry, id))
+	value, err := a.get(keyOf(storekey.AggregatorEntry, id))
 	if value == nil || err != nil {
 		return nil, err
 	}

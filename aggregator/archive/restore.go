@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
 // restore gives the Board back what the archive has and it does not: final outcomes, so
@@ -27,7 +28,7 @@ func (a *Archive) restore() error {
 	a.cfg.Source.Read(func(b *fastpay.Board) { ids, _ = b.Since(0, b.Len()) })
 	known := make(map[fastpay.ID]*storedEntry)
 	for _, id := range ids {
-		value, err := a.cfg.Store.Get(keyOf(prefixEntry, id))
+		value, err := a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))
 		if err != nil {
 			return err
 		}
@@ -72,7 +73,7 @@ func restoreEntry(b *fastpay.Board, e *entry) {
 // and counts what is bounded.
 func (a *Archive) loadOpen() (missing []*entry, err error) {
 	skipped := 0
-	err = a.cfg.Store.Each([]byte{prefixOpen}, func(key, flag []byte) error {
+	err = a.cfg.Store.Each([]byte{storekey.AggregatorOpen}, func(key, flag []byte) error {
 		id := fastpay.ID(key[1:])
 		if flag[0] == 0 {
 			a.free[id] = struct{}{}
@@ -80,7 +81,7 @@ func (a *Archive) loadOpen() (missing []*entry, err error) {
 		if a.held(id) {
 			return nil
 		}
-		value, err := a.cfg.Store.Get(keyOf(prefixEntry, id))
+		value, err := a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))
 		if err != nil {
 			return err
 		}
@@ -102,7 +103,7 @@ func (a *Archive) loadOpen() (missing []*entry, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return missing, a.cfg.Store.Each([]byte{prefixDropped}, func(_, _ []byte) error {
+	return missing, a.cfg.Store.Each([]byte{storekey.AggregatorDropped}, func(_, _ []byte) error {
 		a.dropped++
 		return nil
 	})

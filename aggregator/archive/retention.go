@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -40,7 +41,7 @@ func (a *Archive) retain() (more bool, err error) {
 		return more, err
 	}
 	c := a.newCommit()
-	err = a.cfg.Store.Range([]byte{prefixFinal}, []byte{prefixFinal + 1}, false, func(key, _ []byte) (bool, error) {
+	err = a.cfg.Store.Range([]byte{storekey.AggregatorFinal}, []byte{storekey.AggregatorFinal + 1}, false, func(key, _ []byte) (bool, error) {
 		if more = len(c.order) == maxCommit; more {
 			return false, nil
 		}
@@ -64,7 +65,7 @@ func (a *Archive) retain() (more bool, err error) {
 // drop forgets a payment. If the Board has it, that it was dropped is remembered, so that
 // it does not come back as a new one.
 func (c *commit) drop(id fastpay.ID, why string) error {
-	stored, err := c.a.cfg.Store.Get(keyOf(prefixEntry, id))
+	stored, err := c.a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))
 	if err != nil {
 		return err
 	}
@@ -72,7 +73,7 @@ func (c *commit) drop(id fastpay.ID, why string) error {
 	if err != nil {
 		return err
 	}
-	errs := []error{c.write.Delete(keyOf(prefixEntry, id)), c.write.Delete(keyPlace(s.Place)), c.write.Delete(keyOf(prefixOpen, id))}
+	errs := []error{c.write.Delete(keyOf(storekey.AggregatorEntry, id)), c.write.Delete(keyPlace(s.Place)), c.write.Delete(keyOf(storekey.AggregatorOpen, id))}
 	for _, account := range []common.Address{s.Payer, s.Payee} {
 		errs = append(errs, c.write.Delete(keyAccount(account, s.Place)))
 	}
@@ -81,10 +82,10 @@ func (c *commit) drop(id fastpay.ID, why string) error {
 		errs = append(errs, c.write.Delete(keyFinal(moment(s.FinalAt), id)))
 	}
 	if hash, has := chainTx(fastpay.Stage(s.Stage), s.Outcome.outcome()); has {
-		errs = append(errs, c.write.Delete(keyOf(prefixChain, hash)))
+		errs = append(errs, c.write.Delete(keyOf(storekey.AggregatorChainTx, hash)))
 	}
 	if c.a.held(id) {
-		errs = append(errs, c.write.Set(keyOf(prefixDropped, id), nil))
+		errs = append(errs, c.write.Set(keyOf(storekey.AggregatorDropped, id), nil))
 		c.a.dropped++
 	}
 	c.entries[id], c.order = nil, append(c.order, id)
@@ -121,7 +122,7 @@ func (c *commit) sweep() error {
 	if a.dropped <= a.maxDropped {
 		return nil
 	}
-	err := a.cfg.Store.Each([]byte{prefixDropped}, func(key, _ []byte) error {
+	err := a.cfg.Store.Each([]byte{storekey.AggregatorDropped}, func(key, _ []byte) error {
 		if a.held(fastpay.ID(key[1:])) {
 			return nil
 		}

@@ -6,24 +6,10 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
-)
-
-// Key spaces of the archive in the peer's store.
-const (
-	prefixEntry   = 'a' // tx id → storedEntry
-	prefixPlace   = 'i' // place → tx id
-	prefixAccount = 'x' // account ‖ place → tx id
-	prefixChain   = 'h' // hash of the chain transaction → tx id
-	prefixOpen    = 'o' // tx id of one that is not final → 1 if it is certified
-	prefixFinal   = 'f' // when it became final ‖ tx id → nothing
-	prefixDropped = 'd' // tx id of one that the Board has and retention dropped → nothing
-	prefixState   = 'm' // state, one key
-	prefixPlanned = 'b' // payments that were planned for a key of their payer's, see planned.go
-	prefixTerm    = 'T' // term ‖ place → tx id, see terms.go
-	prefixIndexed = 'U' // the place up to which all payments have their terms, one key
 )
 
 // state is what the archive knows of itself. It is written with every commit.
@@ -38,7 +24,7 @@ type state struct {
 // loadState reads the state; a new store has the zero state.
 func loadState(store *replica.Store) (state, error) {
 	var s state
-	value, err := store.Get([]byte{prefixState})
+	value, err := store.Get([]byte{storekey.AggregatorState})
 	if value == nil || err != nil {
 		return s, err
 	}
@@ -59,13 +45,13 @@ func (s *state) encode() ([]byte, error) {
 func keyOf(prefix byte, hash common.Hash) []byte { return append([]byte{prefix}, hash[:]...) }
 
 func keyPlace(place uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{prefixPlace}, place)
+	return binary.BigEndian.AppendUint64([]byte{storekey.AggregatorPosition}, place)
 }
 
 func keyAccount(account common.Address, place uint64) []byte {
-	return binary.BigEndian.AppendUint64(append([]byte{prefixAccount}, account[:]...), place)
+	return binary.BigEndian.AppendUint64(append([]byte{storekey.AggregatorAccount}, account[:]...), place)
 }
 
 func keyFinal(at time.Time, id fastpay.ID) []byte {
-	return append(binary.BigEndian.AppendUint64([]byte{prefixFinal}, uint64(at.UnixMicro())), id[:]...)
+	return append(binary.BigEndian.AppendUint64([]byte{storekey.AggregatorFinal}, uint64(at.UnixMicro())), id[:]...)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -19,7 +20,7 @@ type term uint64
 func termOf(hash common.Hash) term { return term(binary.BigEndian.Uint64(hash[:])) }
 
 func keyTerm(t term, place uint64) []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte{prefixTerm}, uint64(t)), place)
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte{storekey.AggregatorTerm}, uint64(t)), place)
 }
 
 // mentions returns the hashes that [Filter.Hash] finds a payment by, and the height of its block, 0 if it has none.
@@ -98,7 +99,7 @@ func (a *Archive) keyIn(f *Filter, place uint64) []byte {
 
 // loadIndexed reads the place up to which the index has the terms of all payments.
 func loadIndexed(store *replica.Store) (uint64, error) {
-	value, err := store.Get([]byte{prefixIndexed})
+	value, err := store.Get([]byte{storekey.AggregatorIndexed})
 	if value == nil || err != nil {
 		return 0, err
 	}
@@ -109,7 +110,7 @@ func loadIndexed(store *replica.Store) (uint64, error) {
 }
 
 func saveIndexed(w *replica.Write, place uint64) error {
-	return w.Set([]byte{prefixIndexed}, binary.BigEndian.AppendUint64(nil, place))
+	return w.Set([]byte{storekey.AggregatorIndexed}, binary.BigEndian.AppendUint64(nil, place))
 }
 
 // indexOlder adds the terms of some payments that an earlier version archived, and reports whether there are more.

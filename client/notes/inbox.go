@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/hashicorp/golang-lru/v2/simplelru"
@@ -38,7 +39,7 @@ type expected struct {
 }
 
 func (p *Post) openInbox() error {
-	stored, err := load[expected](p.cfg.Store, prefixExpected)
+	stored, err := load[expected](p.cfg.Store, storekey.ClientNoteExpected)
 	if err != nil {
 		return err
 	}
@@ -65,7 +66,7 @@ func (p *Post) Expect(tx *fastpay.Tx) (soon bool, err error) {
 	if e, known := p.in.expected.Peek(id); known {
 		return time.Since(e.heard) < textPatience, nil
 	}
-	if text, err := p.cfg.Store.Get([]byte(storeKey(prefixText, id))); text != nil || err != nil {
+	if text, err := p.cfg.Store.Get([]byte(storeKey(storekey.ClientNoteText, id))); text != nil || err != nil {
 		return false, err
 	}
 	if p.in.expected.Len() == maxExpected {
@@ -80,12 +81,12 @@ func (p *Post) Expect(tx *fastpay.Tx) (soon bool, err error) {
 	for _, k := range p.keepers.list() {
 		k.expected.add(id, e)
 	}
-	return true, save(p.cfg.Store, prefixExpected, id, e)
+	return true, save(p.cfg.Store, storekey.ClientNoteExpected, id, e)
 }
 
 // Text returns what the payer of a payment has written; empty if that has not come. The error is the store's.
 func (p *Post) Text(id fastpay.ID) (string, error) {
-	text, err := p.cfg.Store.Get([]byte(storeKey(prefixText, id)))
+	text, err := p.cfg.Store.Get([]byte(storeKey(storekey.ClientNoteText, id)))
 	return string(text), err
 }
 
@@ -136,5 +137,5 @@ func (p *Post) keepText(id fastpay.ID, text string) error {
 	for _, k := range p.keepers.list() {
 		k.expected.remove(id)
 	}
-	return p.cfg.Store.Put(map[string][]byte{storeKey(prefixExpected, id): nil, storeKey(prefixText, id): []byte(text)}, false)
+	return p.cfg.Store.Put(map[string][]byte{storeKey(storekey.ClientNoteExpected, id): nil, storeKey(storekey.ClientNoteText, id): []byte(text)}, false)
 }

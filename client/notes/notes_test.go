@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/stretchr/testify/require"
 )
@@ -71,7 +72,7 @@ func TestWalletsGiveUp(t *testing.T) {
 		require.Less(w, payee.requests.Load(), int64(25))
 
 		stale := expected{Payee: address(bob), Since: uint64(time.Now().Add(-expectedLife).Unix())}
-		require.NoError(w, save(payee.store, prefixExpected, tx.ID(), &stale))
+		require.NoError(w, save(payee.store, storekey.ClientNoteExpected, tx.ID(), &stale))
 		payee = payee.restart(k)
 		require.Empty(w, payee.receive(tx))
 		require.Equal(w, 1, payee.drops("never_came"))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -56,7 +57,7 @@ type letter struct {
 
 func (p *Post) openOutbox() (err error) {
 	p.out.changed = newBell()
-	p.out.letters, err = load[letter](p.cfg.Store, prefixLetter)
+	p.out.letters, err = load[letter](p.cfg.Store, storekey.ClientNoteLetter)
 	for _, l := range p.out.letters {
 		l.done = make(chan struct{})
 	}
@@ -78,7 +79,7 @@ func (p *Post) Send(tx *fastpay.Tx, text string) error {
 		return p.finish(id, Failed)
 	}
 	l := &letter{Payer: tx.Sender(), Payee: tx.Recipient(), Text: text, done: make(chan struct{})}
-	if err := save(p.cfg.Store, prefixLetter, id, l); err != nil {
+	if err := save(p.cfg.Store, storekey.ClientNoteLetter, id, l); err != nil {
 		return err
 	}
 	p.out.letters[id] = l
@@ -99,7 +100,7 @@ func (p *Post) Delivery(ctx context.Context, id fastpay.ID) (Delivery, error) {
 			return Pending, nil
 		}
 	}
-	stored, err := p.cfg.Store.Get([]byte(storeKey(prefixDelivery, id)))
+	stored, err := p.cfg.Store.Get([]byte(storeKey(storekey.ClientNoteDelivery, id)))
 	return Delivery(stored), err
 }
 
@@ -179,7 +180,7 @@ func (l *letter) outlook(keepers []*keeper, allOlder bool, now time.Time) (Deliv
 
 // finish stores what became of a text. One that is sent still goes to the slower keepers. The caller holds mu.
 func (p *Post) finish(id fastpay.ID, d Delivery) error {
-	if err := p.cfg.Store.Put(map[string][]byte{storeKey(prefixLetter, id): nil, storeKey(prefixDelivery, id): []byte(d)}, false); err != nil {
+	if err := p.cfg.Store.Put(map[string][]byte{storeKey(storekey.ClientNoteLetter, id): nil, storeKey(storekey.ClientNoteDelivery, id): []byte(d)}, false); err != nil {
 		return err
 	}
 	if d != Sent {

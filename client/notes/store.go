@@ -17,17 +17,10 @@ type Store interface {
 	Each(prefix []byte, visit func(key, value []byte) error) error
 }
 
-// Key spaces, each by tx id. No write is synced by itself: a letter reaches the disk with its payment, and what
-// a crash loses of the rest is done again.
-const (
-	prefixLetter   = "Ol" // a letter that is pending
-	prefixDelivery = "Od" // what became of it
-	prefixExpected = "Oe" // a text that is expected
-	prefixText     = "Ot" // the text, or nothing if it was given up
-)
-
 func storeKey(prefix string, id fastpay.ID) string { return prefix + string(id[:]) }
 
+// save writes a record without a sync. A letter reaches the disk with its payment, and other records that a crash loses are
+// created again.
 func save(s Store, prefix string, id fastpay.ID, record any) error {
 	data, err := rlp.EncodeToBytes(record)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 	"github.com/prometheus/client_golang/prometheus"
@@ -176,7 +177,7 @@ func Open(cfg Config) (*Book, error) {
 
 // load reads what an earlier run has left.
 func (b *Book) load() error {
-	err := b.cfg.Store.Each([]byte{prefixPlace}, func(key, over []byte) error {
+	err := b.cfg.Store.Each([]byte{storekey.ClientOrderPosition}, func(key, over []byte) error {
 		number, id := binary.BigEndian.Uint64(key[1:9]), fastpay.ID(key[9:])
 		b.nextOrder = number + 1
 		b.kept++
@@ -202,7 +203,7 @@ func (b *Book) load() error {
 	if err != nil {
 		return err
 	}
-	return b.cfg.Store.Each([]byte{prefixUntold}, func(key, value []byte) error {
+	return b.cfg.Store.Each([]byte{storekey.ClientUndelivered}, func(key, value []byte) error {
 		number, id := binary.BigEndian.Uint64(key[1:9]), fastpay.ID(key[9:])
 		s, known, err := b.get(id)
 		if err != nil {

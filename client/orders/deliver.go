@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
 // Deliverer tells messages to the payee's programs.
@@ -348,7 +349,7 @@ func (b *Book) acknowledge(taken []result) error {
 				s.Messages[i].Delivered = b.cfg.Now().UnixMicro()
 			}
 		}
-		w.remove(numberKey(prefixUntold, m.number, m.id))
+		w.remove(numberKey(storekey.ClientUndelivered, m.number, m.id))
 		if err := w.put(m.id, s); err != nil {
 			return err
 		}

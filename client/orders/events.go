@@ -5,10 +5,8 @@ import (
 	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 )
-
-// prefixEvent is the key space of events: number ‖ tx id → the kind of the message.
-const prefixEvent = 'M'
 
 // Event is a message with its place among all messages of the book. Any number of readers can follow the
 // events, whether or not a [Deliverer] takes the messages. A message that is told again is no new event.
@@ -26,7 +24,7 @@ type eventLog struct {
 
 func (l *eventLog) load(store Store) error {
 	l.more = make(chan struct{})
-	return store.Range([]byte{prefixEvent}, []byte{prefixEvent + 1}, true, func(key, _ []byte) (bool, error) {
+	return store.Range([]byte{storekey.ClientEvent}, []byte{storekey.ClientEvent + 1}, true, func(key, _ []byte) (bool, error) {
 		l.made = binary.BigEndian.Uint64(key[1:9])
 		l.durable = l.made
 		return false, nil
@@ -36,7 +34,7 @@ func (l *eventLog) load(store Store) error {
 // add puts an event among the changes that have its message.
 func (l *eventLog) add(write changes, id fastpay.ID, kind Kind) {
 	l.made++
-	write.set(numberKey(prefixEvent, l.made, id), []byte(kind))
+	write.set(numberKey(storekey.ClientEvent, l.made, id), []byte(kind))
 }
 
 // publish lets readers have the events so far, which are on disk now.
@@ -62,7 +60,7 @@ func (b *Book) Events(after uint64, limit int) (events []Event, err error) {
 	if after >= last || limit < 1 {
 		return nil, nil
 	}
-	lower, upper := numberKey(prefixEvent, after+1, fastpay.ID{}), numberKey(prefixEvent, last+1, fastpay.ID{})
+	lower, upper := numberKey(storekey.ClientEvent, after+1, fastpay.ID{}), numberKey(storekey.ClientEvent, last+1, fastpay.ID{})
 	err = b.cfg.Store.Range(lower, upper, false, func(key, kind []byte) (bool, error) {
 		o, _, err := b.Show(fastpay.ID(key[9:]))
 		if at := slices.IndexFunc(o.Messages, func(m Message) bool { return m.Kind == Kind(kind) }); at >= 0 {

@@ -1,6 +1,9 @@
 package orders
 
-import "github.com/allegro-p2p/allegro/fastpay"
+import (
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
+)
 
 // forget lets go of the details of the oldest orders that are over and told, if more are
 // kept than should be. The caller holds mu.
@@ -19,7 +22,7 @@ func (b *Book) forget() error {
 		}
 	}
 	w, gone := make(changes), 0
-	err := b.cfg.Store.Range([]byte{prefixPlace}, []byte{prefixPlace + 1}, false, func(key, _ []byte) (bool, error) {
+	err := b.cfg.Store.Range([]byte{storekey.ClientOrderPosition}, []byte{storekey.ClientOrderPosition + 1}, false, func(key, _ []byte) (bool, error) {
 		id := fastpay.ID(key[9:])
 		if needed[id] {
 			return true, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
@@ -31,7 +32,7 @@ type laneTransfer struct {
 }
 
 func awaitingKey(r *Received) []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(prefixAwaiting), r.Block), r.LogIndex)
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(storekey.ClientAwaitingTransfer), r.Block), r.LogIndex)
 }
 
 // effect is all that a payment and its transfer have in common. The memo alone would not do: anybody can send
@@ -54,7 +55,7 @@ func (r *Received) effect() effect {
 
 func standInKey(e effect) []byte {
 	hash := crypto.Keccak256(e.id[:], e.payer[:], e.payee[:], e.asset[:], e.amount.PaddedBytes(32), binary.BigEndian.AppendUint64(nil, e.seq))
-	return slices.Concat([]byte(prefixStandIn), hash)
+	return slices.Concat([]byte(storekey.ClientTransferOrder), hash)
 }
 
 func parseReceived(value []byte) (r Received, err error) {
@@ -75,7 +76,7 @@ func (c changes) putReceived(key []byte, r *Received) error {
 
 // loadAwaiting reads the transfers that an earlier run has left waiting.
 func (b *Book) loadAwaiting() error {
-	return b.cfg.Store.Each([]byte(prefixAwaiting), func(_, value []byte) error {
+	return b.cfg.Store.Each([]byte(storekey.ClientAwaitingTransfer), func(_, value []byte) error {
 		r, err := parseReceived(value)
 		b.awaiting = append(b.awaiting, laneTransfer{r, b.cfg.Now()})
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -86,8 +87,8 @@ func (b *Book) Page(f Filter) (page Page, err error) {
 	if err != nil {
 		return page, err
 	}
-	upper := numberKey(prefixPlace, min(f.Before-1, last), fastpay.ID{})
-	err = b.cfg.Store.Range([]byte{prefixPlace}, upper, true, func(key, _ []byte) (bool, error) {
+	upper := numberKey(storekey.ClientOrderPosition, min(f.Before-1, last), fastpay.ID{})
+	err = b.cfg.Store.Range([]byte{storekey.ClientOrderPosition}, upper, true, func(key, _ []byte) (bool, error) {
 		o, known, err := b.Show(fastpay.ID(key[9:]))
 		if err != nil || !known {
 			return true, err
@@ -114,8 +115,8 @@ func (b *Book) acceptedBefore(until time.Time) (number uint64, err error) {
 	}
 	return uint64(sort.Search(int(next), func(n int) bool {
 		late := true // if there is none from here on
-		from := numberKey(prefixPlace, uint64(n), fastpay.ID{})
-		err = cmp.Or(err, b.cfg.Store.Range(from, []byte{prefixPlace + 1}, false, func(key, _ []byte) (bool, error) {
+		from := numberKey(storekey.ClientOrderPosition, uint64(n), fastpay.ID{})
+		err = cmp.Or(err, b.cfg.Store.Range(from, []byte{storekey.ClientOrderPosition + 1}, false, func(key, _ []byte) (bool, error) {
 			s, known, err := b.get(fastpay.ID(key[9:]))
 			if known && s != nil {
 				late = s.Messages[0].At >= until.UnixMicro()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
 // ErrUnknown means that there is no such order, or that its details were let go.
@@ -99,7 +100,7 @@ func (t *turn) retell(id fastpay.ID, r Redelivery) (messages int, err error) {
 	}
 	waits := make([]bool, len(s.Messages))
 	for i, m := range s.Messages {
-		kind, err := b.cfg.Store.Get(numberKey(prefixUntold, m.Number, id))
+		kind, err := b.cfg.Store.Get(numberKey(storekey.ClientUndelivered, m.Number, id))
 		if err != nil {
 			return 0, err
 		}

@@ -9,21 +9,9 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
-)
-
-// Key spaces of orders in a client's store.
-const (
-	prefixOrder  = 't' // tx id → storedOrder, or nothing once its details were let go
-	prefixPlace  = 'k' // number of the order ‖ tx id → placeOver, or nothing: orders by age
-	prefixUntold = 'u' // number of the message ‖ tx id → its kind
-	prefixPaid   = 'w' // note ‖ asset → amount: what was paid for a request
-	prefixTied   = 'T' // note ‖ when its request was made ‖ number of the order → tx id
-	keyTied      = 'K' // the number below which orders are in prefixTied, one key
-
-	prefixAwaiting = "Yw" // block ‖ log index → Received: a transfer in a lane that waits for its payment
-	prefixStandIn  = "Ys" // hash of a payment's effect → Received: its transfer, which is an order in its place
 )
 
 // placeOver says that nothing can happen to an order any more, so that a start need not read it.
@@ -59,14 +47,14 @@ type storedMessage struct {
 	Delivered int64           `json:"delivered,omitempty"` // the same; 0: not yet
 }
 
-func orderKey(id fastpay.ID) []byte { return append([]byte{prefixOrder}, id[:]...) }
+func orderKey(id fastpay.ID) []byte { return append([]byte{storekey.ClientOrder}, id[:]...) }
 
 func numberKey(prefix byte, number uint64, id fastpay.ID) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{prefix}, number), id[:]...)
 }
 
 func paidKey(note common.Hash, asset common.Address) []byte {
-	return append(append([]byte{prefixPaid}, note[:]...), asset[:]...)
+	return append(append([]byte{storekey.ClientPaid}, note[:]...), asset[:]...)
 }
 
 // changes are new values by key, which become durable together; nil removes the key.

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 )
 
 // tiedKey lists an order under its request. A note can be used again, so the key also says when the
 // request was made.
 func tiedKey(note common.Hash, made time.Time, number uint64) []byte {
-	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{prefixTied}, note[:]), uint64(made.UnixMicro()))
+	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{storekey.ClientRequestOrder}, note[:]), uint64(made.UnixMicro()))
 	return binary.BigEndian.AppendUint64(key, number)
 }
 
@@ -63,12 +64,12 @@ func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time
 // noteTied notes that all orders up to a number are listed under their requests. The caller holds mu.
 func (b *Book) noteTied(w changes, number uint64) {
 	b.tied = number + 1
-	w.set([]byte{keyTied}, binary.BigEndian.AppendUint64(nil, b.tied))
+	w.set([]byte{storekey.ClientRequestOrderEnd}, binary.BigEndian.AppendUint64(nil, b.tied))
 }
 
 // loadTied reads what noteTied has written.
 func (b *Book) loadTied() error {
-	value, err := b.cfg.Store.Get([]byte{keyTied})
+	value, err := b.cfg.Store.Get([]byte{storekey.ClientRequestOrderEnd})
 	if err != nil || value == nil {
 		return err
 	}

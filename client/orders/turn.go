@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -135,7 +136,7 @@ func (t *turn) accept(o *openOrder, f fact) error {
 	if err := t.tie(o, f); err != nil {
 		return err
 	}
-	t.write.set(numberKey(prefixPlace, o.Number, f.id), nil)
+	t.write.set(numberKey(storekey.ClientOrderPosition, o.Number, f.id), nil)
 	if b.tied >= o.Number { // else TieEarlier has yet to come here
 		b.noteTied(t.write, o.Number)
 	}
@@ -252,7 +253,7 @@ func (t *turn) follow(o *openOrder, f fact) error {
 	b.count(o, stage)
 	if o.Over {
 		delete(b.open, f.id)
-		t.write.set(numberKey(prefixPlace, o.Number, f.id), []byte{placeOver})
+		t.write.set(numberKey(storekey.ClientOrderPosition, o.Number, f.id), []byte{placeOver})
 	}
 	return err
 }
@@ -281,6 +282,6 @@ func (t *turn) tell(o *openOrder, f fact, kind Kind) error {
 func (t *turn) enqueue(l line, id fastpay.ID, m *storedMessage) {
 	m.Number = t.book.nextMessage
 	t.book.nextMessage++
-	t.write.set(numberKey(prefixUntold, m.Number, id), []byte(m.Kind))
+	t.write.set(numberKey(storekey.ClientUndelivered, m.Number, id), []byte(m.Kind))
 	t.made = append(t.made, madeMessage{l, untold{m.Number, told{id, m.Kind}}})
 }

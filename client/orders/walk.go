@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
 // batchSize is how many orders a walk through the book takes at once: new payments wait for no more.
@@ -39,7 +40,7 @@ func (b *Book) Each(since, until time.Time, visit func(Order) error) error {
 func (b *Book) inBatches(first, end uint64, visit func([]fastpay.ID) error) error {
 	for first < end {
 		var ids []fastpay.ID
-		lower, upper := numberKey(prefixPlace, first, fastpay.ID{}), numberKey(prefixPlace, end, fastpay.ID{})
+		lower, upper := numberKey(storekey.ClientOrderPosition, first, fastpay.ID{}), numberKey(storekey.ClientOrderPosition, end, fastpay.ID{})
 		err := b.cfg.Store.Range(lower, upper, false, func(key, _ []byte) (bool, error) {
 			ids, first = append(ids, fastpay.ID(key[9:])), binary.BigEndian.Uint64(key[1:9])+1
 			return len(ids) < batchSize, nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -18,9 +19,6 @@ import (
 // ErrWrongChain means that the node's chain is not the network's, or not the one that
 // the database has evidence of.
 var ErrWrongChain = errors.New("the chain node follows another chain: correct chain.rpc and chain.backups, or use a fresh home")
-
-// prefixChain is the peer's key space in the store: the genesis hash, one key.
-const prefixChain = 'n'
 
 // chainRetry is the pause before a node that does not answer is asked again.
 const chainRetry = time.Second
@@ -136,13 +134,13 @@ func (f *Follower) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	known, err := p.Store.Get([]byte{prefixChain})
+	known, err := p.Store.Get([]byte{storekey.PeerGenesis})
 	if err != nil {
 		return err
 	}
 	if known == nil {
 		w := p.Store.NewWrite()
-		if err := w.Set([]byte{prefixChain}, genesis.Hash[:]); err != nil {
+		if err := w.Set([]byte{storekey.PeerGenesis}, genesis.Hash[:]); err != nil {
 			return err
 		}
 		return p.Store.Commit(w, true)

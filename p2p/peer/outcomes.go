@@ -3,6 +3,7 @@ package peer
 import (
 	"fmt"
 
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -10,9 +11,6 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
 )
-
-// prefixOutcome is the key space of what used the last slot of a lane: account and nonce key → storedOutcome.
-const prefixOutcome = 'N'
 
 // outcomes keep in the peer's store what used each lane last. A node that prunes its receipts cannot tell that
 // after an hour, and nobody could vote for the lane's next payment.
@@ -49,7 +47,7 @@ type storedTransfer struct {
 
 func outcomeKey(l tx76.Lane) []byte {
 	key := l.NonceKey.Bytes32()
-	return append(append([]byte{prefixOutcome}, l.Owner[:]...), key[:]...)
+	return append(append([]byte{storekey.PeerOutcome}, l.Owner[:]...), key[:]...)
 }
 
 // Last implements [tempo.OutcomeStore].

@@ -9,15 +9,13 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/succession"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sync/errgroup"
 )
-
-// prefixSuccession is the key space of the committees that have followed: their epoch → the succession.
-const prefixSuccession = 'S'
 
 const (
 	// seamInterval is how often peers are asked who has followed while a successor takes office.
@@ -37,7 +35,7 @@ func (p *Peer) openSuccessions() (err error) {
 	p.Successions = succession.New(p.File, p.Rules, p.saveSuccession)
 	listed := len(p.Rules.Successions())
 	n := 0
-	return p.Store.Each([]byte{prefixSuccession}, func(_, raw []byte) error {
+	return p.Store.Each([]byte{storekey.PeerSuccession}, func(_, raw []byte) error {
 		if n++; n <= listed {
 			stored, err := fastpay.ProposalOf(raw)
 			if err == nil && stored.Hash() == p.Rules.Successions()[n-1].Proposal().Hash() {
@@ -59,7 +57,7 @@ func (p *Peer) openSuccessions() (err error) {
 // the network while nothing runs.
 func (p *Peer) saveSuccession(s *fastpay.Succession) error {
 	w := p.Store.NewWrite()
-	key := binary.BigEndian.AppendUint64([]byte{prefixSuccession}, s.Proposal().Committee().Epoch())
+	key := binary.BigEndian.AppendUint64([]byte{storekey.PeerSuccession}, s.Proposal().Committee().Epoch())
 	if err := w.Set(key, s.Encode()); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package replica
 import (
 	"sync"
 
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -122,7 +123,7 @@ func (c *cursors) save(w *Write) error {
 	}
 	value, err := rlp.EncodeToBytes(all)
 	if err == nil {
-		err = w.Set([]byte{prefixCursors}, value)
+		err = w.Set([]byte{storekey.PeerCursors}, value)
 	}
 	c.unsaved = err != nil
 	return err
@@ -131,7 +132,7 @@ func (c *cursors) save(w *Write) error {
 // load reads what save has written. Without it everything is asked for, so that what cannot
 // be read does no harm.
 func (c *cursors) load(s *Store) error {
-	value, err := s.Get([]byte{prefixCursors})
+	value, err := s.Get([]byte{storekey.PeerCursors})
 	if err != nil || value == nil {
 		return err
 	}

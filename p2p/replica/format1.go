@@ -6,6 +6,7 @@ import (
 	"runtime"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/rlp"
 	"golang.org/x/sync/errgroup"
 )
@@ -155,7 +156,7 @@ func (p *pages) verified(prefix byte, verify func(value []byte) (take func(), er
 // for slots a second time. An empty page comes with them: a store that knows its format has a page.
 func (p *pages) format(w *Write) error {
 	unreadable := append([]byte{prefixPayment1}, make([]byte, 32)...)
-	if err := errors.Join(w.Set([]byte{prefixFormat}, []byte{2}), w.Set(unreadable, nil), p.add(w, nil)); err != nil {
+	if err := errors.Join(w.Set([]byte{storekey.PeerFormat}, []byte{2}), w.Set(unreadable, nil), p.add(w, nil)); err != nil {
 		return err
 	}
 	return p.store.Commit(w, true)

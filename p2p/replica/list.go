@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -53,7 +54,7 @@ func (r *Replica) Records(f Filter) (Page, error) {
 	if err := r.save(nil, false); err != nil { // what is new is in the list
 		return Page{}, err
 	}
-	lower, upper := pastKey(1), []byte{prefixPast + 1}
+	lower, upper := pastKey(1), []byte{storekey.PeerHistory + 1}
 	if !f.Since.IsZero() {
 		lower = pastKey(placeAt(f.Since))
 	}

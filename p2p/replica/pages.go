@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
 const (
@@ -33,7 +34,7 @@ type pages struct {
 }
 
 func pageKey(number uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{prefixPage}, number)
+	return binary.BigEndian.AppendUint64([]byte{storekey.PeerPage}, number)
 }
 
 // checksum guards a page: what is in it is not verified again.
@@ -60,13 +61,13 @@ func (p *pages) add(w *Write, log []byte) error {
 // open reads what the store holds into a Board, which keeps its log from then on.
 func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 	into := &fastpay.Restored{}
-	format, err := p.store.Get([]byte{prefixFormat})
+	format, err := p.store.Get([]byte{storekey.PeerFormat})
 	switch {
 	case err != nil:
 		return nil, err
 	case format == nil:
 		// A new store has nothing to take over, and is of this format then.
-		if err = p.store.Each([]byte{prefixPage}, func(_, _ []byte) error {
+		if err = p.store.Each([]byte{storekey.PeerPage}, func(_, _ []byte) error {
 			return fmt.Errorf("%w (it has pages of evidence and no format)", ErrStoreDamaged)
 		}); err == nil {
 			err = p.upgrade(b, into)
@@ -80,7 +81,7 @@ func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 		return nil, err
 	}
 	b.KeepLog()
-	return into, p.store.Each([]byte{prefixEvidence}, func(_, value []byte) error {
+	return into, p.store.Each([]byte{storekey.PeerEvidence}, func(_, value []byte) error {
 		e, err := b.Rules().ParseEvidence(value)
 		if err != nil {
 			into.Skipped++
@@ -93,7 +94,7 @@ func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 
 // load reads all pages into a Board.
 func (p *pages) load(b *fastpay.Board, into *fastpay.Restored) error {
-	err := p.store.Each([]byte{prefixPage}, func(key, value []byte) error {
+	err := p.store.Each([]byte{storekey.PeerPage}, func(key, value []byte) error {
 		if len(key) != 9 || len(value) < 4 || crc32.Checksum(value[4:], checksum) != binary.BigEndian.Uint32(value) {
 			return fmt.Errorf("%w (a page of evidence does not fit its checksum)", ErrStoreDamaged)
 		}
@@ -201,7 +202,7 @@ func (r *Replica) tidy() error {
 	}
 	// Only now: until then a crash finds the old pages whole.
 	w := p.store.NewWrite()
-	if err := w.DeleteRange([]byte{prefixPage}, pageKey(first)); err != nil {
+	if err := w.DeleteRange([]byte{storekey.PeerPage}, pageKey(first)); err != nil {
 		return err
 	}
 	if err := p.store.Commit(w, false); err != nil {

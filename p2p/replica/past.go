@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 )
@@ -47,14 +48,16 @@ type pastEvidence struct {
 	Parent fastpay.ID // or zeros
 }
 
-func pastKey(place uint64) []byte { return binary.BigEndian.AppendUint64([]byte{prefixPast}, place) }
+func pastKey(place uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{storekey.PeerHistory}, place)
+}
 
-func placeKey(id fastpay.ID) []byte { return append([]byte{prefixPlace}, id[:]...) }
+func placeKey(id fastpay.ID) []byte { return append([]byte{storekey.PeerHistoryIndex}, id[:]...) }
 
 // openPast returns the past in a store.
 func openPast(store *Store) (*past, error) {
 	p := &past{store: store, accounts: make(map[common.Address]struct{}), given: make(map[uint64]struct{}), searched: make(map[uint64]uint64)}
-	err := store.Range([]byte{prefixPast}, []byte{prefixPast + 1}, true, func(key, _ []byte) (bool, error) {
+	err := store.Range([]byte{storekey.PeerHistory}, []byte{storekey.PeerHistory + 1}, true, func(key, _ []byte) (bool, error) {
 		p.last = binary.BigEndian.Uint64(key[1:])
 		return false, nil
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
 	"github.com/ethereum/go-ethereum/common"
@@ -281,7 +282,7 @@ func (r *Replica) persist(proven []*fastpay.Evidence) error {
 	var errs []error
 	for _, e := range proven {
 		key := e.Key()
-		errs = append(errs, w.Set(append([]byte{prefixEvidence}, key[:]...), e.Encode()))
+		errs = append(errs, w.Set(append([]byte{storekey.PeerEvidence}, key[:]...), e.Encode()))
 	}
 	if err := errors.Join(append(errs, r.cfg.Store.Commit(w, false))...); err != nil {
 		r.failLocked(err)

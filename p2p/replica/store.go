@@ -16,16 +16,6 @@ import (
 
 var logger = log.Logger("allegro/replica")
 
-// Key spaces of a peer's database. A role adds its own.
-const (
-	prefixPage     = 'l' // number → checksum and log of evidence, see pages
-	prefixEvidence = 'e' // offence → evidence
-	prefixCursors  = 'c' // where catching up with other peers has ended, one key
-	prefixFormat   = 'z' // the store's format, one key
-	prefixPast     = 'P' // place → pastEntry, a wallet's
-	prefixPlace    = 'I' // tx id → place
-)
-
 // ErrStoreFailed means that the disk refused a write or a sync. The store stays
 // failed: what it would say afterwards cannot be relied on.
 var ErrStoreFailed = errors.New("store failed: check the disk, then start again")
