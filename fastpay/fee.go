@@ -85,7 +85,8 @@ func (l *Ledger) checkFee(tx *Tx, snap *Snapshot) error {
 		return err
 	}
 	if tx.env.Fee.Lt(&required) {
-		return refuse(FeeTooLow, "the fee is %s units, this payment requires %s at block %d", tx.env.Fee.Dec(), required.Dec(), snap.block.Number)
+		return Errorf("%w: the fee is %v, this payment requires %d at block %d",
+			FeeTooLow, Units("fee", tx.env.Fee.ToBig()), Units("required", required.ToBig()), snap.block.Number)
 	}
 	return nil
 }

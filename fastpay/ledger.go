@@ -182,7 +182,7 @@ func (l *Ledger) checkCommittee(tx *Tx, snap *Snapshot) error {
 	case tx.env.CommitteeID != c.ID():
 		return refuse(WrongCommittee, "payment is for committee %s, committee %s (epoch %d) decides here", short(tx.env.CommitteeID), short(c.ID()), c.Epoch())
 	case snap.block.Time < c.Start():
-		return refuse(TemporaryUnavailable, "epoch %d starts at chain time %d, it is %d", c.Epoch(), c.Start(), snap.block.Time)
+		return Errorf("%w: epoch %d starts at %v, it is %d", TemporaryUnavailable, c.Epoch(), ChainTime("start", c.Start()), ChainTime("now", snap.block.Time))
 	case tx.env.ValidBefore > l.board.rules.End(c):
 		return refuse(WrongCommittee, "valid_before %d outlives the committee, which ends at %d", tx.env.ValidBefore, l.board.rules.End(c))
 	case tx.env.Restart > snap.block.Time:
@@ -404,8 +404,7 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *standing, acco
 func (e *evaluation) tooLittle(s *standing, account Account, amount *uint256.Int) error {
 	rest := account.Balance.ToBig()
 	rest.Sub(rest.Add(rest, s.in.ToBig()), s.out.ToBig())
-	return refuse(InsufficientFunds, "%s units are spendable at block %d, the payment needs %s (%s confirmed, certified in %s, out %s)",
-		rest, e.snap.block.Number, amount.Dec(), account.Balance.Dec(), s.in.Dec(), s.out.Dec())
+	return e.shortfall(&Funds{Confirmed: account.Balance, CertifiedIn: s.in.ToBig(), CertifiedOut: s.out.ToBig(), Spendable: rest, SpendableInAll: rest}, amount)
 }
 
 // checkParent refuses a payment that cites what cannot fund it, or cannot yet.

@@ -2,7 +2,6 @@ package fastpay
 
 import (
 	"cmp"
-	"fmt"
 	"math/big"
 	"slices"
 
@@ -109,20 +108,23 @@ func (l *Ledger) plan(lane Lane, snap *Snapshot, amount *uint256.Int, until uint
 		plan.Expiry = s.credit.standing.expiry()
 	}
 	if !s.covers(&account.Balance, amount) {
-		return plan, e.notSpendable(&plan.Funds, amount)
+		return plan, e.shortfall(&plan.Funds, amount)
 	}
 	slices.SortFunc(plan.Parents, ID.Cmp)
 	return plan, nil
 }
 
-// notSpendable refuses an amount with all that was counted, and at which block.
-func (e *evaluation) notSpendable(f *Funds, amount *uint256.Int) error {
-	several := ""
+// shortfall returns the INSUFFICIENT_FUNDS refusal of an amount. It names the block and every sum that was counted, which
+// shows where the evaluations of two peers differ. Older peers parse this text, so it must not change.
+func (e *evaluation) shortfall(f *Funds, amount *uint256.Int) error {
+	format := "%w: %v are spendable at block %d, the payment needs %d (%d confirmed, certified in %d, out %d)"
+	args := []any{InsufficientFunds, Units("spendable", f.Spendable), e.snap.block.Number, Units("needed", amount.ToBig()),
+		Units("confirmed", f.Confirmed.ToBig()), Units("certified_in", f.CertifiedIn), Units("certified_out", f.CertifiedOut)}
 	if f.SpendableInAll.Cmp(amount.ToBig()) >= 0 {
-		several = fmt.Sprintf(": one payment can rely on %d incoming ones at most, several can move %s units", MaxParents, f.SpendableInAll)
+		format += ": one payment can rely on %d incoming ones at most, several can move %v"
+		args = append(args, MaxParents, Units("spendable_in_all", f.SpendableInAll))
 	}
-	return refuse(InsufficientFunds, "%s units are spendable at block %d, the payment needs %s (%s confirmed, certified in %s, out %s)%s",
-		f.Spendable, e.snap.block.Number, amount.Dec(), f.Confirmed.Dec(), f.CertifiedIn, f.CertifiedOut, several)
+	return Errorf(format, args...)
 }
 
 // nextSlot finds the first free slot of the lane's newest generation, and the payment below
@@ -139,8 +141,8 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 	for i := range view.generations {
 		// Nobody who votes now counts it, and anybody can have it executed.
 		if old := &view.generations[i]; old.committee != l.committee && old.last.tx.env.ValidBefore > now {
-			return plan, nil, refuse(TemporaryUnavailable, "payment %s was signed for another committee and can be executed until chain time %d: the lane waits for that, it is %d",
-				short(old.last.tx.id), old.last.tx.env.ValidBefore, now)
+			return plan, nil, Errorf("%w: payment %s was signed for another committee and can be executed until %v: the lane waits for that, it is %d",
+				TemporaryUnavailable, short(old.last.tx.id), ChainTime("until", old.last.tx.env.ValidBefore), ChainTime("now", now))
 		}
 	}
 	g := view.newest(l.committee)
@@ -158,7 +160,8 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 	}
 	plan.Seq, plan.Prev = top.tx.env.Seq+1, top.tx.id
 	if top.standing.expiry() <= now {
-		return plan, top, refuse(TemporaryUnavailable, "a payment of the lane expired unexecuted: the lane restarts when the last one expires at chain time %d, it is %d", last, now)
+		return plan, top, Errorf("%w: a payment of the lane expired unexecuted: the lane restarts when the last one expires at %v, it is %d",
+			TemporaryUnavailable, ChainTime("until", last), ChainTime("now", now))
 	}
 	return plan, top, nil
 }

@@ -166,8 +166,8 @@ func refusedBelow(b *fastpay.Board, prev fastpay.ID) error {
 			return nil // a quorum has voted for all that is below
 		}
 		if stage == fastpay.StageRejected {
-			return fmt.Errorf("%w: the validators refused payment %s below: the lane restarts when that expires at chain time %d",
-				fastpay.TemporaryUnavailable, prev, tx.Envelope().ValidBefore)
+			return fastpay.Errorf("%w: the validators refused payment %s below: the lane restarts when that expires at %v",
+				fastpay.TemporaryUnavailable, prev, fastpay.ChainTime("until", tx.Envelope().ValidBefore))
 		}
 		prev = tx.Envelope().Prev
 	}
@@ -217,10 +217,12 @@ func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 	end, least := rules.End(t.committee), t.leastExpiry(now)
 	if end < least {
 		if at, chosen := rules.Relieved(t.committee); chosen {
-			return 0, fmt.Errorf("%w: %w at chain time %d, it is %d", fastpay.TemporaryUnavailable, ErrRelieved, at, now)
+			return 0, fastpay.Errorf("%w: %w at %v, it is %d", fastpay.TemporaryUnavailable, ErrRelieved,
+				fastpay.ChainTime("start", at), fastpay.ChainTime("now", now))
 		}
-		return 0, fmt.Errorf("%w: the term of the last committee ends at chain time %d, it is %d, and no successor was chosen: "+
-			"nobody can pay until its operators have chosen one (allegro committee propose)", fastpay.TemporaryUnavailable, end, now)
+		return 0, fastpay.Errorf("%w: the term of the last committee ends at %v, it is %d, and no successor was chosen: "+
+			"nobody can pay until its operators have chosen one (allegro committee propose)",
+			fastpay.TemporaryUnavailable, fastpay.ChainTime("end", end), fastpay.ChainTime("now", now))
 	}
 	life := min(max(rules.DefaultLife(), rules.MinSettle()+clockSlack), rules.MaxLife()-clockSlack)
 	expiry := min(now+life, end, t.planner.snap.Block().Time+rules.MaxLife()-clockSlack)
@@ -228,7 +230,8 @@ func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 		expiry = min(expiry, plan.Expiry)
 	}
 	if expiry < least {
-		return 0, fmt.Errorf("%w: a cited payment ends at chain time %d, too soon for another payment on top: wait until it is executed", fastpay.TemporaryUnavailable, expiry)
+		return 0, fastpay.Errorf("%w: a cited payment ends at %v, too soon for another payment on top: wait until it is executed",
+			fastpay.TemporaryUnavailable, fastpay.ChainTime("until", expiry))
 	}
 	return expiry, nil
 }

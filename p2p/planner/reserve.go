@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"math/big"
 
@@ -78,8 +77,8 @@ func (t *Turn) checkReserve(tx *fastpay.Tx) error {
 		return nil
 	}
 	if _, left := t.project(tx.Lane(), tx); left.Cmp(reserved.ToBig()) < 0 {
-		return fmt.Errorf("%w: %s units are reserved for chain fees while this wallet settles incoming payments: pay less, or wait until they are final",
-			fastpay.TemporaryUnavailable, reserved.Dec())
+		return fastpay.Errorf("%w: %v are reserved for chain fees while this wallet settles incoming payments: pay less, or wait until they are final",
+			fastpay.TemporaryUnavailable, fastpay.Units("reserved", reserved.ToBig()))
 	}
 	return nil
 }
