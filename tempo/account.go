@@ -26,7 +26,7 @@ type Account struct {
 
 // errProtocolNonce answers a nonce key that the nonce precompile does not
 // know.
-var errProtocolNonce = errors.New("nonce key 0 is the account's transaction count, use the lane's key")
+var errProtocolNonce = errors.New("nonce key 0 is the account's protocol nonce: use the lane's nonce key")
 
 // pin is a block parameter that names a block by hash (EIP-1898), and only as
 // long as it is canonical.

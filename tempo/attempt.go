@@ -60,7 +60,7 @@ func (c *Chain) explain(ctx context.Context, outcomes []*tx76.Outcome) error {
 	for i, o := range reverted {
 		tx := wire[i]
 		if tx == nil || tx.Hash != o.TxHash {
-			return fmt.Errorf("transaction %s of block %d is not on this node: %w", o.TxHash, o.BlockNumber, ErrUnavailable)
+			return fmt.Errorf("transaction %s of block %d not found on this node: %w", o.TxHash, o.BlockNumber, ErrUnavailable)
 		}
 		memo, ok := paymentMemo(tx.Calls)
 		if !ok {
@@ -69,7 +69,7 @@ func (c *Chain) explain(ctx context.Context, outcomes []*tx76.Outcome) error {
 		var err error
 		o.Attempted, o.OutOfGas = memo, tx.Gas > 0 && o.GasUsed >= uint64(tx.Gas)
 		if o.Outflow, err = c.outflow(ctx, o, *tx.Calls[0].To); err != nil {
-			return fmt.Errorf("looking for what emptied account %s before transaction %s: %w", o.Sender, o.TxHash, err)
+			return fmt.Errorf("searching for the transfer that drained account %s before transaction %s: %w", o.Sender, o.TxHash, err)
 		}
 	}
 	return nil

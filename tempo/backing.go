@@ -66,7 +66,7 @@ func (c *Chain) Backing(ctx context.Context, block Header, token common.Address)
 // decode takes over the contract's answer.
 func (b *Backing) decode(answer []byte) (err error) {
 	if len(answer) != 5*32 {
-		return fmt.Errorf("the vault answers %d bytes, a backing has five words: %w", len(answer), ErrBadAnswer)
+		return fmt.Errorf("the vault returned %d bytes for its backing, expected five words: %w", len(answer), ErrBadAnswer)
 	}
 	if b.policy, err = DecodeUint64(answer[64:96]); err != nil {
 		return fmt.Errorf("policy: %w: %v", ErrBadAnswer, err)

@@ -100,7 +100,7 @@ func (c *Chain) connect(ctx context.Context) {
 	defer cancel()
 	n, _ := c.nodes.inUse()
 	if err := n.calls.connect(ctx); err != nil {
-		c.opts.Logger.Warnw("node is not up yet", "host", n.host, "error", err)
+		c.opts.Logger.Warnw("chain node is not reachable yet", "host", n.host, "error", err)
 	}
 }
 

@@ -217,7 +217,7 @@ func takeAnswers(questions []question) error {
 		logs := newLogCursor(q.text)
 		for logs.next() {
 			if logs.log.BlockHash != b.Hash {
-				return fmt.Errorf("logs of block %s hold one of block %s: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
+				return fmt.Errorf("logs of block %s include a log of block %s: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
 			}
 			if err := b.take(q.about, &logs.log, touched[b]); err != nil {
 				return err
@@ -241,10 +241,10 @@ func (b *block) take(about int, log *types.Log, touched *touches) error {
 	case usesOfNonces:
 		use, ok := useOf(log, b.Header)
 		if !ok {
-			return fmt.Errorf("block %s has a log of the nonce precompile that is no NonceIncremented: %w", b.Hash, ErrBadAnswer)
+			return fmt.Errorf("block %s has a nonce precompile log that is not a NonceIncremented event: %w", b.Hash, ErrBadAnswer)
 		}
 		if n := len(b.outcomes); n > 0 && b.outcomes[n-1].TxIndex >= use.TxIndex {
-			return fmt.Errorf("logs of block %s are in no order: %w", b.Hash, ErrBadAnswer)
+			return fmt.Errorf("logs of block %s are out of order: %w", b.Hash, ErrBadAnswer)
 		}
 		b.outcomes = append(b.outcomes, use)
 	case vaultMoves:
@@ -316,7 +316,7 @@ func (b *block) readEffects(text json.RawMessage) error {
 		tx, hash := logs.log.TxIndex, logs.log.TxHash
 		for did.reset(); more && logs.log.TxIndex == tx; more = logs.next() {
 			if logs.log.BlockHash != b.Hash || logs.log.TxHash != hash {
-				return fmt.Errorf("logs of block %s hold one of block %s or of two transactions in one place: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
+				return fmt.Errorf("logs of block %s include a log of block %s, or two transactions with the same index: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
 			}
 			did.add(&logs.log)
 		}
@@ -327,7 +327,7 @@ func (b *block) readEffects(text json.RawMessage) error {
 			continue // it used no nonce that is followed, or one that matters to nobody
 		}
 		if o := &b.outcomes[at]; o.TxHash != hash {
-			return fmt.Errorf("logs of block %s hold two transactions in one place: %w", b.Hash, ErrBadAnswer)
+			return fmt.Errorf("logs of block %s include two transactions with the same index: %w", b.Hash, ErrBadAnswer)
 		} else if did.moved(o.Sender) {
 			o.Success = true // a revert would have taken the logs back
 			did.describe(o)

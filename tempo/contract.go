@@ -55,9 +55,9 @@ const transactPoll = 200 * time.Millisecond
 
 var (
 	// ErrReverted means that a block has a transaction, which had no effect but its fee.
-	ErrReverted = errors.New("the chain executed the transaction without effect")
+	ErrReverted = errors.New("the transaction reverted")
 	// ErrNotIncluded means that a transaction has expired, and that no block has it: nothing has happened.
-	ErrNotIncluded = errors.New("no block took the transaction before it expired")
+	ErrNotIncluded = errors.New("the transaction expired before a block included it")
 )
 
 // Transact makes calls in an account's name, all or none, and returns when a block has them. They are made once at most:
@@ -160,7 +160,7 @@ func (c *Chain) await(ctx context.Context, hash common.Hash, expiry uint64) erro
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			return fmt.Errorf("transaction %s is on its way: %w", hash, ctx.Err())
+			return fmt.Errorf("transaction %s is still pending: %w", hash, ctx.Err())
 		}
 	}
 }

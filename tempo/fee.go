@@ -32,7 +32,7 @@ func (c *Chain) BaseFee(ctx context.Context) (uint64, error) {
 		return 0, fmt.Errorf("reading the base fee: %w", err)
 	}
 	if block.BaseFee == nil {
-		return 0, fmt.Errorf("the newest block has no base fee: %w", ErrBadAnswer)
+		return 0, fmt.Errorf("the latest block has no base fee: %w", ErrBadAnswer)
 	}
 	return uint64(*block.BaseFee), nil
 }
@@ -42,7 +42,7 @@ func (c *Chain) BaseFee(ctx context.Context) (uint64, error) {
 func (c *Chain) HasToken(ctx context.Context, token common.Address) (bool, error) {
 	var code hexutil.Bytes
 	if err := c.call(ctx, query{"eth_getCode", []any{token, Latest}, &code}); err != nil {
-		return false, fmt.Errorf("looking for token %s: %w", token, err)
+		return false, fmt.Errorf("checking token %s: %w", token, err)
 	}
 	return IsTIP20(token) && len(code) > 0, nil
 }

@@ -98,7 +98,7 @@ func (c FollowerConfig) withDefaults() (FollowerConfig, error) {
 		c.Finality = Finalized
 	case Finalized, Latest:
 	default:
-		return c, fmt.Errorf("finality %q is unknown, use %q or %q", c.Finality, Finalized, Latest)
+		return c, fmt.Errorf("unknown finality %q: use %q or %q", c.Finality, Finalized, Latest)
 	}
 	if c.PollInterval <= 0 {
 		c.PollInterval = defaultPollInterval
@@ -110,7 +110,7 @@ func (c FollowerConfig) withDefaults() (FollowerConfig, error) {
 		c.MaxBackoff = max(defaultMaxBackoff, c.MinBackoff)
 	}
 	if c.MaxBackoff < c.MinBackoff {
-		return c, fmt.Errorf("the largest backoff %v is below the smallest, %v", c.MaxBackoff, c.MinBackoff)
+		return c, fmt.Errorf("MaxBackoff %v must be at least MinBackoff %v", c.MaxBackoff, c.MinBackoff)
 	}
 	if c.MaxRange <= 0 {
 		c.MaxRange = defaultMaxRange
@@ -251,7 +251,7 @@ func (f *Follower) failed(err error) {
 	}
 	f.mu.Unlock()
 	if first {
-		f.chain.opts.Logger.Warnw("chain cannot be followed", "error", err)
+		f.chain.opts.Logger.Warnw("cannot follow the chain", "error", err)
 	}
 }
 
@@ -264,7 +264,7 @@ func (f *Follower) answered() {
 	f.mu.Unlock()
 	if !since.IsZero() {
 		f.chain.metrics.reconnects.Inc()
-		f.chain.opts.Logger.Infow("chain is followed again", "outage", f.chain.opts.Now().Sub(since))
+		f.chain.opts.Logger.Infow("following the chain again", "outage", f.chain.opts.Now().Sub(since))
 	}
 }
 

@@ -77,7 +77,7 @@ func (h *answeredHeader) read(c *wire.Cursor) {
 func (h *answeredHeader) check(what string) error {
 	switch {
 	case !h.found:
-		return fmt.Errorf("%s is not on this node: %w", what, ErrUnavailable)
+		return fmt.Errorf("%s not found on this node: %w", what, ErrUnavailable)
 	case !h.complete:
 		return fmt.Errorf("header of %s lacks number, hash, parentHash or timestamp: %w", what, ErrBadAnswer)
 	}
@@ -158,7 +158,7 @@ func (c *Chain) numbered(ctx context.Context, from, to uint64) ([]answeredHeader
 			return nil, err
 		}
 		if headers[i].Number != number {
-			return nil, fmt.Errorf("asked for block %d and got %d: %w", number, headers[i].Number, ErrBadAnswer)
+			return nil, fmt.Errorf("requested block %d but received block %d: %w", number, headers[i].Number, ErrBadAnswer)
 		}
 	}
 	return headers, nil
@@ -179,7 +179,7 @@ func (c *Chain) hashed(ctx context.Context, hashes []common.Hash) ([]answeredHea
 			return nil, err
 		}
 		if headers[i].Hash != hash {
-			return nil, fmt.Errorf("asked for block %s and got %s: %w", hash, headers[i].Hash, ErrBadAnswer)
+			return nil, fmt.Errorf("requested block %s but received block %s: %w", hash, headers[i].Hash, ErrBadAnswer)
 		}
 	}
 	return headers, nil

@@ -30,14 +30,14 @@ func (f *Follower) watchHeads(ctx context.Context, announced chan answeredHeader
 			renewal = true
 			pause.reset()
 			f.subscribed(true)
-			logger.Infow("heads are announced by the node")
+			logger.Infow("subscribed to new heads")
 		}, announced)
 		f.subscribed(false)
 		switch {
 		case ctx.Err() != nil:
 			return
 		case errors.Is(err, errUnsupported):
-			logger.Infow("node does not announce heads, polling", "interval", f.cfg.PollInterval)
+			logger.Infow("chain node does not support head subscriptions, polling instead", "interval", f.cfg.PollInterval)
 			select {
 			case <-ctx.Done():
 				return
@@ -46,7 +46,7 @@ func (f *Follower) watchHeads(ctx context.Context, announced chan answeredHeader
 			continue
 		}
 		wait := pause.next()
-		logger.Debugw("no head subscription", "error", err, "retry", wait)
+		logger.Debugw("head subscription failed", "error", err, "retry", wait)
 		select {
 		case <-ctx.Done():
 			return
@@ -83,7 +83,7 @@ func (c *Chain) watchHeads(ctx context.Context, began func(), announced chan ans
 		case lost := <-subscription.Err():
 			return fmt.Errorf("%w: the head subscription ended: %v", ErrUnreachable, lost)
 		case <-moved:
-			return fmt.Errorf("%w: another node is used", ErrUnreachable)
+			return fmt.Errorf("%w: switched to another node", ErrUnreachable)
 		case text := <-heads:
 			if decode(text, &head) != nil {
 				head = answeredHeader{} // there is one, whatever it is

@@ -110,7 +110,7 @@ func (c *Chain) kept(block Header, slot tx76.Slot) *tx76.Outcome {
 	}
 	o, err := c.opts.Outcomes.Last(slot.Lane)
 	if err != nil {
-		c.opts.Logger.Warnw("a stored outcome could not be read, it is searched for", "account", slot.Owner, "error", err)
+		c.opts.Logger.Warnw("cannot read a stored outcome, searching the chain's logs instead", "account", slot.Owner, "error", err)
 		return nil
 	}
 	if o == nil || o.Slot() != slot || o.BlockNumber > block.Number {
@@ -135,7 +135,7 @@ func (c *Chain) keep(outcomes []tx76.Outcome) {
 		return
 	}
 	if err := c.opts.Outcomes.Keep(whole); err != nil {
-		c.opts.Logger.Warnw("outcomes were not stored, they will be searched for", "error", err)
+		c.opts.Logger.Warnw("cannot store outcomes, later reads will search the chain's logs", "error", err)
 	}
 }
 
@@ -226,7 +226,7 @@ func (c *Chain) search(ctx context.Context, block Header, slots map[tx76.Slot][]
 			return found, err
 		}
 		if from == first {
-			return found, fmt.Errorf("the position is used but no block from %d on logs it: %w", first, ErrUnavailable)
+			return found, fmt.Errorf("the nonce has been used, but no block from %d on has a log of it: %w", first, ErrUnavailable)
 		}
 		to, window = from-1, window*windowGrowth
 	}

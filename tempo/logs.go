@@ -71,7 +71,7 @@ func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (fo
 	}
 	for i := range found {
 		if n := found[i].BlockNumber; n < from || n > to {
-			return nil, false, fmt.Errorf("logs of blocks %d to %d hold one of block %d: %w", from, to, n, ErrBadAnswer)
+			return nil, false, fmt.Errorf("logs of blocks %d to %d include a log of block %d: %w", from, to, n, ErrBadAnswer)
 		}
 	}
 	return found, false, nil

@@ -84,7 +84,7 @@ func (f *Follower) tips(ctx context.Context, announced answeredHeader) (latest, 
 func (f *Follower) begin(ctx context.Context, final Header, now time.Time) (*window, error) {
 	if anchor := f.cfg.Anchor; anchor != (Header{}) {
 		if final.Number < anchor.Number {
-			return nil, fmt.Errorf("the node has finalized block %d, block %d was final before, wait until it has caught up: %w", final.Number, anchor.Number, ErrUnavailable)
+			return nil, fmt.Errorf("the node has only finalized block %d, but block %d was already final: wait until it has caught up: %w", final.Number, anchor.Number, ErrUnavailable)
 		}
 		found, err := f.chain.HeaderByNumber(ctx, anchor.Number)
 		if err != nil {
@@ -115,7 +115,7 @@ func (f *Follower) checkFinal(h Header) error {
 
 // violation reports that a final block has another hash.
 func violation(number uint64, was, is common.Hash) error {
-	return fmt.Errorf("block %d was %s and is %s: %w", number, was, is, ErrFinalityViolated)
+	return fmt.Errorf("the hash of block %d changed from %s to %s: %w", number, was, is, ErrFinalityViolated)
 }
 
 // moved reports that the chain changed while it was read.
@@ -193,7 +193,7 @@ func (f *Follower) take(fork uint64, added []block, latest, final uint64) *Updat
 		update.Reverted = cut[0].Number
 		update.Replaced = outcomesIn(cut)
 		f.chain.metrics.reorgs.Inc()
-		f.chain.opts.Logger.Warnw("blocks were replaced", "first", cut[0].Number, "last", cut[len(cut)-1].Number)
+		f.chain.opts.Logger.Warnw("chain reorganisation replaced blocks", "first", cut[0].Number, "last", cut[len(cut)-1].Number)
 	}
 	update.Outcomes = outcomesIn(added)
 	update.FinalOutcomes = finalOutcomes(finalized)

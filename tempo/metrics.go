@@ -28,37 +28,37 @@ func newMetrics(registerer prometheus.Registerer, now func() time.Time) *metrics
 	m := &metrics{
 		height: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_chain_height",
-			Help: "Number of the newest block followed.",
+			Help: "Number of the latest block that the peer has processed.",
 		}),
 		finalized: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_chain_finalized_height",
-			Help: "Number of the newest finalized block followed.",
+			Help: "Number of the latest finalized block that the peer has processed.",
 		}),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_chain_rpc_requests_total",
-			Help: "Requests to the node by method and result; the queries of a batch count one by one.",
+			Help: "JSON-RPC calls to the chain node by method and result. Each call in a batch is counted.",
 		}, []string{"method", "result"}),
 		reconnects: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_chain_reconnects_total",
-			Help: "Times that the node answered again after an outage or the head subscription was renewed.",
+			Help: "Recoveries from a chain node outage, and renewals of the head subscription.",
 		}),
 		reorgs: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_chain_reorgs_total",
-			Help: "Times that blocks which were not final were replaced.",
+			Help: "Chain reorganisations that replaced unfinalized blocks.",
 		}),
 		node: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_chain_node",
-			Help: "The node in use: 0 the own one, 1 the first backup, and so on.",
+			Help: "Index of the active chain node: 0 is the primary node, 1 the first backup, and so on.",
 		}),
 		switches: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_chain_node_switches_total",
-			Help: "Times that another node was put in use: a backup, or the own one again.",
+			Help: "Switches to a backup chain node or back to the primary node.",
 		}),
 	}
 	if registerer != nil {
 		age := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "allegro_chain_head_age_seconds",
-			Help: "Seconds since a new head was first seen; 0 before the first one.",
+			Help: "Seconds since the latest chain head was first seen; 0 before the first head.",
 		}, func() float64 {
 			seen := m.headSeen.Load()
 			if seen == nil {

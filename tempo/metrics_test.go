@@ -38,16 +38,16 @@ func TestMetrics(t *testing.T) {
 		require.ErrorIs(t, err, ErrUnreachable)
 
 		require.NoError(t, testutil.GatherAndCompare(registry, strings.NewReader(`
-			# HELP allegro_chain_finalized_height Number of the newest finalized block followed.
+			# HELP allegro_chain_finalized_height Number of the latest finalized block that the peer has processed.
 			# TYPE allegro_chain_finalized_height gauge
 			allegro_chain_finalized_height 3
-			# HELP allegro_chain_height Number of the newest block followed.
+			# HELP allegro_chain_height Number of the latest block that the peer has processed.
 			# TYPE allegro_chain_height gauge
 			allegro_chain_height 6
-			# HELP allegro_chain_reconnects_total Times that the node answered again after an outage or the head subscription was renewed.
+			# HELP allegro_chain_reconnects_total Recoveries from a chain node outage, and renewals of the head subscription.
 			# TYPE allegro_chain_reconnects_total counter
 			allegro_chain_reconnects_total 1
-			# HELP allegro_chain_reorgs_total Times that blocks which were not final were replaced.
+			# HELP allegro_chain_reorgs_total Chain reorganisations that replaced unfinalized blocks.
 			# TYPE allegro_chain_reorgs_total counter
 			allegro_chain_reorgs_total 1
 		`), "allegro_chain_finalized_height", "allegro_chain_height", "allegro_chain_reconnects_total", "allegro_chain_reorgs_total"))

@@ -42,7 +42,7 @@ func newNode(rawURL, announceURL string) (*node, error) {
 	if err != nil || target.Host == "" {
 		// The parser's error is left out because it repeats the URL, which may
 		// hold a password or an access token.
-		return nil, errors.New("the node's URL cannot be read, write it like http://127.0.0.1:8545")
+		return nil, errors.New("the node's URL is invalid: use a URL like http://127.0.0.1:8545")
 	}
 	heads := *target
 	switch target.Scheme {
@@ -52,13 +52,13 @@ func newNode(rawURL, announceURL string) (*node, error) {
 		heads.Scheme = "wss"
 	case "ws", "wss":
 	default:
-		return nil, fmt.Errorf("the node's URL has the scheme %q, use http, https, ws or wss", target.Scheme)
+		return nil, fmt.Errorf("the node's URL has the unsupported scheme %q: use http, https, ws or wss", target.Scheme)
 	}
 	announced := heads.String()
 	if announceURL != "" {
 		elsewhere, err := url.Parse(announceURL)
 		if err != nil || elsewhere.Host == "" || elsewhere.Scheme != "ws" && elsewhere.Scheme != "wss" {
-			return nil, errors.New("the URL where the node announces heads cannot be used, write it like ws://127.0.0.1:8546")
+			return nil, errors.New("the URL for head subscriptions is invalid: use a URL like ws://127.0.0.1:8546")
 		}
 		announced = announceURL
 	}

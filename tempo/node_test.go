@@ -11,12 +11,12 @@ import (
 // TestANodesURLIsWrittenAsItsErrorsSay: the example is one, and so is each scheme.
 func TestANodesURLIsWrittenAsItsErrorsSay(t *testing.T) {
 	_, err := newNode("127.0.0.1:8545", "")
-	require.ErrorContains(t, err, "write it like ")
-	_, example, _ := strings.Cut(err.Error(), "write it like ")
+	require.ErrorContains(t, err, "use a URL like ")
+	_, example, _ := strings.Cut(err.Error(), "use a URL like ")
 	_, address, _ := strings.Cut(example, "://")
 
 	_, err = newNode("ftp://"+address, "")
-	require.ErrorContains(t, err, `has the scheme "ftp", use `)
+	require.ErrorContains(t, err, `has the unsupported scheme "ftp": use `)
 	_, schemes, _ := strings.Cut(err.Error(), ", use ")
 	right := []string{example}
 	for _, scheme := range regexp.MustCompile(", | or ").Split(schemes, -1) {

@@ -21,7 +21,7 @@ const (
 )
 
 // errOtherChain tells that a node is not used because it follows another chain.
-var errOtherChain = errors.New("this node follows another chain than the others, correct its URL")
+var errOtherChain = errors.New("this node is on a different chain than the other nodes: correct its URL")
 
 // nodes chooses between a peer's own node, which is the first, and its backups.
 // One is in use at a time, until it has given no answer for a while. Safe for
@@ -110,7 +110,7 @@ func (s *nodes) back() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current > 0 {
-		s.opts.Logger.Infow("own chain node answers and is used again", "node", s.all[0].host, "instead of", s.all[s.current].host)
+		s.opts.Logger.Infow("primary chain node has recovered, switching back to it", "node", s.all[0].host, "instead of", s.all[s.current].host)
 		s.told = false
 		s.moveLocked(0)
 	}
@@ -171,7 +171,7 @@ func (c *Chain) watchOwnNode(ctx context.Context) {
 		case <-moved:
 		case <-again:
 			if err := c.tryOwnNode(ctx); err != nil {
-				c.opts.Logger.Debugw("own chain node is not used yet", "error", err)
+				c.opts.Logger.Debugw("primary chain node has not recovered yet", "error", err)
 			} else {
 				c.nodes.back()
 			}
@@ -189,7 +189,7 @@ func (c *Chain) tryOwnNode(ctx context.Context) error {
 		return err
 	}
 	if seen := c.height.Load(); latest.Number+ownNodeLag < seen {
-		return fmt.Errorf("it is at block %d, block %d was seen: %w", latest.Number, seen, ErrUnavailable)
+		return fmt.Errorf("the node is at block %d, but the chain has reached block %d: %w", latest.Number, seen, ErrUnavailable)
 	}
 	return nil
 }

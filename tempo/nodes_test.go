@@ -97,7 +97,7 @@ func (c *cluster) requireNode(want string, switches int) {
 
 const (
 	switchText = "chain node gives no answer, the next one is used"
-	backText   = "own chain node answers and is used again"
+	backText   = "primary chain node has recovered, switching back to it"
 )
 
 // A backup takes the place of an own node that gives no answer: blocks are heard of,

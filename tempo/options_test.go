@@ -67,11 +67,11 @@ func TestOptionsTakeEffect(t *testing.T) {
 			done <- f.Run(t.Context(), func(u Update) error { require.Equal(t, epoch, u.LatestSeen); return errStop })
 		}()
 		settle()
-		require.Equal(t, 1, logs.FilterMessage("chain cannot be followed").Len(), "an outage is logged once")
+		require.Equal(t, 1, logs.FilterMessage("cannot follow the chain").Len(), "an outage is logged once")
 		require.Equal(t, epoch, f.Status().DownSince)
 		n.script(func() { n.fail = nil })
 		require.ErrorIs(t, <-done, errStop)
-		require.Equal(t, 1, logs.FilterMessage("chain is followed again").Len())
+		require.Equal(t, 1, logs.FilterMessage("following the chain again").Len())
 	})
 	require.Panics(t, func() { New(nil, opts) }, "one registerer takes one Chain")
 }

@@ -69,7 +69,7 @@ func (c *Chain) outcomesOf(ctx context.Context, logs []types.Log, settled uint64
 	for i := range logs {
 		var ok bool
 		if outcomes[i], ok = useOf(&logs[i], headers[logs[i].BlockHash]); !ok {
-			return nil, fmt.Errorf("log %d of block %d is no NonceIncremented log: %w", logs[i].Index, logs[i].BlockNumber, ErrBadAnswer)
+			return nil, fmt.Errorf("log %d of block %d is not a NonceIncremented log: %w", logs[i].Index, logs[i].BlockNumber, ErrBadAnswer)
 		}
 		unread[i] = &outcomes[i]
 	}

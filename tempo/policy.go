@@ -36,7 +36,7 @@ func (e *RevertError) Error() string {
 		}
 		return fmt.Sprintf("the token reverted with error 0x%x", e.Data[:4])
 	}
-	return fmt.Sprintf("the token reverted, the node says %q", e.Message)
+	return fmt.Sprintf("the token reverted with message %q", e.Message)
 }
 
 // CanTransfer tells whether from can pay to in token, at block. It calls transferWithMemo(to, 0,
@@ -122,7 +122,7 @@ func (r *receivePolicies) known(ctx context.Context, c *Chain, block Header) (bo
 		err, result = nil, nil // there is no such function
 	}
 	if err != nil {
-		return false, fmt.Errorf("asking whether payees can refuse transfers: %w", err)
+		return false, fmt.Errorf("checking whether the chain supports receive policies: %w", err)
 	}
 	if r.have = len(result) > 0; !r.have {
 		r.lacked = block.Time

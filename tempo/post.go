@@ -97,7 +97,7 @@ func readBody(response *http.Response) ([]byte, error) {
 		return whole.text, nil
 	}
 	if response.ContentLength > maxMessage {
-		return nil, fmt.Errorf("the answer has %d bytes, at most %d are read", response.ContentLength, maxMessage)
+		return nil, fmt.Errorf("the response has %d bytes, the limit is %d", response.ContentLength, maxMessage)
 	}
 	if response.ContentLength >= 0 {
 		text := make([]byte, response.ContentLength)
@@ -106,7 +106,7 @@ func readBody(response *http.Response) ([]byte, error) {
 	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxMessage+1))
 	if len(text) > maxMessage {
-		return nil, fmt.Errorf("the answer has more than %d bytes", maxMessage)
+		return nil, fmt.Errorf("the response has more than %d bytes", maxMessage)
 	}
 	return text, err
 }

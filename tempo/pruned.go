@@ -107,7 +107,7 @@ func (c *Chain) isLost(slot tx76.Slot) bool {
 func (c *Chain) lose(slot tx76.Slot) {
 	n, _ := c.nodes.inUse()
 	c.lost.Add(slot, lost{n, c.opts.Now().Add(lostFor)})
-	c.opts.Logger.Warnw("the last transaction of an account is not known: the node has pruned its receipt", "account", slot.Owner, "node", n.host)
+	c.opts.Logger.Warnw("cannot find an account's last transaction: the node has pruned its receipt", "account", slot.Owner, "node", n.host)
 }
 
 // Lost is how many outcomes were asked for lately that the node in use no longer has.

@@ -67,7 +67,7 @@ func (r *receipt) check(o *tx76.Outcome) error {
 	case !r.found:
 		return fmt.Errorf("transaction %s of block %d has no receipt: %w", o.TxHash, o.BlockNumber, ErrUnavailable)
 	case !r.complete || r.tx != o.TxHash:
-		return fmt.Errorf("receipt of transaction %s lacks something or names another one: %w", o.TxHash, ErrBadAnswer)
+		return fmt.Errorf("receipt of transaction %s is incomplete or belongs to another transaction: %w", o.TxHash, ErrBadAnswer)
 	case r.block != o.BlockHash:
 		return fmt.Errorf("transaction %s moved to another block while it was read: %w", o.TxHash, ErrUnavailable)
 	}
@@ -116,7 +116,7 @@ func (c *Chain) Receipts(ctx context.Context, txs []common.Hash) ([]TxResult, er
 	receipts := make([]TxResult, len(txs))
 	for i, r := range read {
 		if r.found && (!r.complete || r.tx != txs[i]) {
-			return nil, fmt.Errorf("receipt of transaction %s is incomplete or names another one: %w", txs[i], ErrBadAnswer)
+			return nil, fmt.Errorf("receipt of transaction %s is incomplete or belongs to another transaction: %w", txs[i], ErrBadAnswer)
 		}
 		receipts[i] = TxResult{Found: r.found, Success: r.success, BlockNumber: r.number}
 	}

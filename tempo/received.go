@@ -72,7 +72,7 @@ func (c *Chain) Received(ctx context.Context, f ReceivedFilter) ([]Received, err
 	slices.SortFunc(found, compareReceived)
 	for i := 1; i < len(found); i++ {
 		if compareReceived(found[i-1], found[i]) == 0 {
-			return nil, fmt.Errorf("block %d has two logs in one place: %w", found[i].Block.Number, ErrBadAnswer)
+			return nil, fmt.Errorf("block %d has two logs with the same index: %w", found[i].Block.Number, ErrBadAnswer)
 		}
 	}
 	if err := c.describeReceived(ctx, found); err != nil {

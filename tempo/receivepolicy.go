@@ -74,7 +74,7 @@ const (
 // DecodeValidateReceivePolicy reads the result of validateReceivePolicy.
 func DecodeValidateReceivePolicy(result []byte) (Refusal, error) {
 	if len(result) != 64 {
-		return 0, fmt.Errorf("call result of %d bytes, validateReceivePolicy has two words", len(result))
+		return 0, fmt.Errorf("validateReceivePolicy returned %d bytes, expected two words", len(result))
 	}
 	allowed, err := DecodeUint64(result[:32])
 	if err != nil {
@@ -85,7 +85,7 @@ func DecodeValidateReceivePolicy(result []byte) (Refusal, error) {
 		return 0, err
 	}
 	if allowed > 1 || reason > uint64(RefusesPayer) || (allowed == 1) != (reason == 0) {
-		return 0, fmt.Errorf("validateReceivePolicy answered %d with reason %d", allowed, reason)
+		return 0, fmt.Errorf("validateReceivePolicy returned %d with reason %d", allowed, reason)
 	}
 	return Refusal(reason), nil
 }
@@ -120,7 +120,7 @@ func (r *Receipt) Encode() []byte {
 // DecodeReceipt reads a receipt of a transfer. It accepts the exact form only.
 func DecodeReceipt(data []byte) (r Receipt, err error) {
 	if len(data) != receiptSize {
-		return r, fmt.Errorf("receipt of %d bytes, want %d", len(data), receiptSize)
+		return r, fmt.Errorf("receipt has %d bytes, expected %d", len(data), receiptSize)
 	}
 	at := func(i int) common.Hash { return common.Hash(data[32*i : 32*i+32]) }
 	for i, into := range map[int]*common.Address{1: &r.Token, 2: &r.Recovery, 3: &r.From, 4: &r.To} {
@@ -136,7 +136,7 @@ func DecodeReceipt(data []byte) (r Receipt, err error) {
 		}
 	}
 	if version != receiptVersion || refusal > uint64(RefusesPayer) || kind != 0 {
-		return r, fmt.Errorf("receipt of version %d, reason %d and kind %d is none of a transfer", version, refusal, kind)
+		return r, fmt.Errorf("receipt with version %d, reason %d and kind %d is not a transfer receipt", version, refusal, kind)
 	}
 	r.Refusal, r.Memo = Refusal(refusal), at(9)
 	return r, nil

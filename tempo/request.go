@@ -76,7 +76,7 @@ func (e *answerError) Is(target error) bool {
 }
 
 // errNoAnswer means that the node answered, but not to this query.
-var errNoAnswer = errors.New("the node left the query out of its answer")
+var errNoAnswer = errors.New("the node's response has no result for this call")
 
 // call makes one request. Its error wraps a sentinel and names the method.
 func (c *Chain) call(ctx context.Context, q query) error {
@@ -186,7 +186,7 @@ func refused(answers []answer) bool {
 }
 
 // errText answers a result that is not what the method returns.
-var errText = errors.New("the result has another form")
+var errText = errors.New("the result has an unexpected format")
 
 // decode fills into with a result.
 func decode(result json.RawMessage, into any) error {

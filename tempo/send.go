@@ -61,7 +61,7 @@ func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []er
 		if answer, ok := errors.AsType[*answerError](err); ok && answer.kind() != ErrUnreachable {
 			errs[i] = fmt.Errorf("transaction %s: %w: node says %q", hashes[i], refusal(answer), answer.message)
 		} else if err == nil && got[i] != hashes[i] {
-			errs[i] = fmt.Errorf("transaction %s was answered with hash %s: %w", hashes[i], got[i], ErrBadAnswer)
+			errs[i] = fmt.Errorf("submitted transaction %s but the node returned hash %s: %w", hashes[i], got[i], ErrBadAnswer)
 		}
 	}
 	return hashes, errs

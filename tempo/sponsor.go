@@ -74,14 +74,14 @@ func ParseUnpaid(raw []byte, chainID uint64) (*Unpaid, error) {
 		return nil, err
 	}
 	if tx.ChainID != chainID {
-		return nil, fmt.Errorf("it is for chain %d, not for chain %d", tx.ChainID, chainID)
+		return nil, fmt.Errorf("the transaction is for chain %d, not for chain %d", tx.ChainID, chainID)
 	}
 	u := &Unpaid{Transaction: tx76.Transaction{
 		ChainID: chainID, MaxPriorityFeePerGas: tx.MaxPriorityFeePerGas, MaxFeePerGas: tx.MaxFeePerGas, Gas: tx.Gas, Calls: tx.Calls,
 		NonceKey: unpaidKey, Nonce: tx.Nonce, ValidBefore: tx.ValidBefore, Sponsored: true, Signature: tx.Signature,
 	}}
 	if !bytes.Equal(u.Encode(), raw) || u.ValidBefore == 0 {
-		return nil, errors.New("it was not made for a sponsor, or does more than its calls")
+		return nil, errors.New("the transaction was not signed for a sponsor, or has unexpected fields")
 	}
 	if u.Sender, _, err = tx.Sender(); err != nil {
 		return nil, err

@@ -181,7 +181,7 @@ func DecodeGetNonce(input []byte) (account common.Address, nonceKey uint256.Int,
 // DecodeUint256 reads the result of a call that returns one uint256.
 func DecodeUint256(result []byte) (x uint256.Int, err error) {
 	if len(result) != 32 {
-		return x, fmt.Errorf("call result of %d bytes, want one 32-byte word", len(result))
+		return x, fmt.Errorf("call result has %d bytes, expected one 32-byte word", len(result))
 	}
 	x.SetBytes32(result)
 	return x, nil
@@ -298,10 +298,10 @@ func encodeCall(s Selector, words ...common.Hash) []byte {
 // decodeCall splits calldata of a function into its argument words.
 func decodeCall(name string, s Selector, words int, input []byte) ([]common.Hash, error) {
 	if want := len(s) + 32*words; len(input) != want {
-		return nil, fmt.Errorf("calldata of %d bytes, %s has %d", len(input), name, want)
+		return nil, fmt.Errorf("calldata has %d bytes, but %s requires %d", len(input), name, want)
 	}
 	if Selector(input[:4]) != s {
-		return nil, fmt.Errorf("selector 0x%x is not that of %s, 0x%x", input[:4], name, s)
+		return nil, fmt.Errorf("selector 0x%x does not match %s (0x%x)", input[:4], name, s)
 	}
 	args := make([]common.Hash, words)
 	for i := range args {

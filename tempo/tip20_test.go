@@ -89,12 +89,12 @@ func TestCallsRefused(t *testing.T) {
 		input []byte
 		want  string
 	}{
-		"empty":            {nil, "calldata of 0 bytes"},
-		"short":            {transfer[:len(transfer)-1], "calldata of 67 bytes"},
-		"trailing":         {append(append([]byte(nil), transfer...), 0), "calldata of 69 bytes"},
-		"other function":   {append(append([]byte(nil), SelectorTransferWithMemo[:]...), transfer[4:]...), "is not that of transfer"},
+		"empty":            {nil, "calldata has 0 bytes"},
+		"short":            {transfer[:len(transfer)-1], "calldata has 67 bytes"},
+		"trailing":         {append(append([]byte(nil), transfer...), 0), "calldata has 69 bytes"},
+		"other function":   {append(append([]byte(nil), SelectorTransferWithMemo[:]...), transfer[4:]...), "does not match transfer"},
 		"dirty address":    {dirty, "is not an address"},
-		"another function": {EncodeGetNonce(bob, amount), "is not that of transfer"},
+		"another function": {EncodeGetNonce(bob, amount), "does not match transfer"},
 	} {
 		if _, _, err := DecodeTransfer(c.input); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: error is %v, want %q", name, err, c.want)

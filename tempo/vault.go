@@ -65,7 +65,7 @@ func (c *Chain) vaultQuery(block Header, token, owner common.Address, into *hexu
 // decodeVault takes over an account as the vault tells it: balance, next position, and when an exit is due.
 func (a *Account) decodeVault(answer []byte) error {
 	if len(answer) != 3*32 {
-		return fmt.Errorf("the vault answers %d bytes, an account has three words: %w", len(answer), ErrBadAnswer)
+		return fmt.Errorf("the vault returned %d bytes for an account, expected three words: %w", len(answer), ErrBadAnswer)
 	}
 	next, err := DecodeUint64(answer[32:64])
 	if err != nil {
@@ -142,7 +142,7 @@ func (b *block) takeMove(log *types.Log, touched *touches) error {
 	}
 	m, ok := parseVaultMove(log)
 	if !ok {
-		return fmt.Errorf("block %s has a log of the vault that is none: %w", b.Hash, ErrBadAnswer)
+		return fmt.Errorf("block %s has a malformed vault log: %w", b.Hash, ErrBadAnswer)
 	}
 	if m.id != (common.Hash{}) {
 		b.outcomes = append(b.outcomes, m.outcome(log, b.Header))
@@ -174,9 +174,9 @@ func (c *Chain) canPayInVault(ctx context.Context, block Header, token, from, to
 	})
 	switch {
 	case err != nil:
-		return fmt.Errorf("asking whether %s can pay %s: %w", from, to, err)
+		return fmt.Errorf("checking whether %s can pay %s: %w", from, to, err)
 	case bytes.Contains(code, vaultMark):
-		return vaultRefusal{tx76.ErrVaultPayee, fmt.Sprintf("what is paid to %s belongs to nobody; withdraw the money and deposit it there", to)}
+		return vaultRefusal{tx76.ErrVaultPayee, fmt.Sprintf("money paid to %s would have no owner; withdraw the money and deposit it there", to)}
 	case len(allowed) != 32 || allowed[31] != 1:
 		return fmt.Errorf("%w: %w", ErrPolicy, &RevertError{Data: SelectorPolicyForbids[:]})
 	}

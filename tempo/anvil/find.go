@@ -16,7 +16,7 @@ const Folder = "testnet/anvil"
 const environment = "ALLEGRO_ANVIL"
 
 // ErrNotFound tells that there is no anvil, and how to get one.
-var ErrNotFound = errors.New("anvil not found: npm ci --ignore-scripts in " + Folder + ", or name the program in " + environment)
+var ErrNotFound = errors.New("anvil not found: run npm ci --ignore-scripts in " + Folder + ", or set its path in " + environment)
 
 // Find returns the path of the program: the one that ALLEGRO_ANVIL names, else the
 // one that npm installed in [Folder] of the checkout that the working directory or
@@ -28,7 +28,7 @@ func Find() (string, error) {
 	if named := os.Getenv(environment); named != "" {
 		path, err := exec.LookPath(named)
 		if err != nil {
-			return "", fmt.Errorf("the program that %s names: %w", environment, err)
+			return "", fmt.Errorf("invalid program in %s: %w", environment, err)
 		}
 		return path, nil
 	}

@@ -48,7 +48,7 @@ func TestStartOfAProgramThatEnds(t *testing.T) {
 	require.ErrorContains(t, err, "exit status 2")
 	require.ErrorContains(t, err, "no such hardfork")
 	_, err = start(t, "exit 0", anvil.Options{})
-	require.ErrorContains(t, err, "ended by itself")
+	require.ErrorContains(t, err, "exited unexpectedly")
 	_, err = anvil.Start(t.Context(), anvil.Options{Path: filepath.Join(t.TempDir(), "nothing")})
 	require.ErrorContains(t, err, "starting anvil")
 }

@@ -40,9 +40,9 @@ func admit(cfg Config, head *block, w *world, s *signed) error {
 	case tx.Gas < intrinsicGas(s):
 		return fmt.Errorf("intrinsic gas too low: have %d, need %d before the first call", tx.Gas, intrinsicGas(s))
 	case tx.ValidBefore != 0 && tx.ValidBefore <= now+minTimeLeft:
-		return fmt.Errorf("transaction expires too soon: valid_before %d, chain time %d and at least %d s more needed", tx.ValidBefore, now, minTimeLeft)
+		return fmt.Errorf("transaction expires too soon: valid_before %d, chain time %d, must be more than %d s later", tx.ValidBefore, now, minTimeLeft)
 	case s.expiring() && tx.ValidBefore > now+expiringLife(cfg.Fork):
-		return fmt.Errorf("transaction without a nonce lives too long: valid_before %d, chain time %d and at most %d s more possible", tx.ValidBefore, now, expiringLife(cfg.Fork))
+		return fmt.Errorf("expiring-nonce transaction expires too late: valid_before %d, chain time %d, must be at most %d s later", tx.ValidBefore, now, expiringLife(cfg.Fork))
 	case tx.ValidAfter > now+maxValidAfter:
 		return fmt.Errorf("valid_after %d is more than %d s ahead of chain time %d", tx.ValidAfter, maxValidAfter, now)
 	}
@@ -75,7 +75,7 @@ func checkSupported(fork Fork, s *signed) error {
 	case len(tx.Authorizations) > 0:
 		return unsupported("authorization lists")
 	case s.expiring() && (tx.Nonce != 0 || tx.ValidBefore == 0):
-		return errors.New("nonce key 2^256-1 takes nonce 0 and wants valid_before")
+		return errors.New("nonce key 2^256-1 requires nonce 0 and valid_before")
 	case s.isSubBlock() && fork != T3:
 		return errNoSubBlocks
 	case tx.Nonce == 1<<64-1:
@@ -88,7 +88,7 @@ func checkSupported(fork Fork, s *signed) error {
 		case call.To == nil && !fork.since(T12):
 			return unsupported("contract creation before T12")
 		case call.To == nil && i > 0:
-			return errors.New("only the first call can make a contract")
+			return errors.New("only the first call can create a contract")
 		case !call.Value.IsZero():
 			return fmt.Errorf("native value transfer not allowed in Tempo mode: call %d has value %s", i, &call.Value)
 		case len(call.Input) > maxInput:

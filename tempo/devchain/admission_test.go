@@ -42,7 +42,7 @@ func TestAdmissionRefuses(t *testing.T) {
 		{"sub-block key", func(tx *tx76.Transaction) {
 			tx.NonceKey.SetBytes(append([]byte{0x5b}, make([]byte, 31)...))
 		}, "sub-block lanes ended with T4"},
-		{"expiring nonce without an end", func(tx *tx76.Transaction) { tx.NonceKey.SetAllOne() }, "takes nonce 0 and wants valid_before"},
+		{"expiring nonce without an end", func(tx *tx76.Transaction) { tx.NonceKey.SetAllOne() }, "requires nonce 0 and valid_before"},
 		{"last nonce", func(tx *tx76.Transaction) { tx.Nonce = 1<<64 - 1 }, "nonce has max value"},
 		{"authorizations", func(tx *tx76.Transaction) { tx.Authorizations = make([]tx76.Authorization, 1) }, "does not support authorization lists"},
 		{"key authorization", func(tx *tx76.Transaction) { tx.KeyAuthorization = []byte{0xc2, 0xc0, 0x80} }, "does not support key authorizations"},

@@ -67,17 +67,17 @@ func (l *oneOrMore[T]) UnmarshalJSON(data []byte) error {
 // ready for use.
 func (f *logFilter) check() error {
 	if f.BlockHash != nil && (f.FromBlock != nil || f.ToBlock != nil) {
-		return errors.New("filter names blockHash and a range: give one of them")
+		return errors.New("filter has both blockHash and a block range: use only one")
 	}
 	if len(f.Addresses) > maxFilterAddresses {
 		return fmt.Errorf("filter has %d addresses, at most %d", len(f.Addresses), maxFilterAddresses)
 	}
 	if len(f.Topics) > topicPlaces {
-		return fmt.Errorf("filter has %d topic places, logs have %d", len(f.Topics), topicPlaces)
+		return fmt.Errorf("filter has %d topic positions, at most %d", len(f.Topics), topicPlaces)
 	}
 	for i, topics := range f.Topics {
 		if len(topics) > maxFilterTopics {
-			return fmt.Errorf("filter has %d topics at place %d, at most %d", len(topics), i, maxFilterTopics)
+			return fmt.Errorf("filter has %d topics at position %d, at most %d", len(topics), i, maxFilterTopics)
 		}
 		if len(topics) > 8 {
 			f.sets[i] = make(map[common.Hash]bool, len(topics))
@@ -156,7 +156,7 @@ func (a *ethAPI) GetLogs(filter logFilter) (text, error) {
 		list, more = list.appendLogs(b, &filter)
 		found += more
 		if found > maxLogs && len(blocks) > 1 {
-			return nil, coded(codeLimit, fmt.Errorf("query returns more than %d logs: ask for fewer blocks", maxLogs))
+			return nil, coded(codeLimit, fmt.Errorf("query returns more than %d logs: request fewer blocks", maxLogs))
 		}
 	}
 	if last := len(list) - 1; found > 0 { // without the comma behind it

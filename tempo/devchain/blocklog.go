@@ -19,7 +19,7 @@ import (
 
 // ErrInUse is returned by New if another chain, of this process or another,
 // keeps its blocks in Config.Dir.
-var ErrInUse = errors.New("devchain: folder is in use by another chain")
+var ErrInUse = errors.New("devchain: directory is in use by another chain")
 
 // Files in Config.Dir.
 const (
@@ -89,7 +89,7 @@ type logBlock struct {
 // Nobody else can open it until it is closed: the error is ErrInUse then.
 func openLog(dir string) (_ *blockLog, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("devchain: making a folder for the blocks: %w", err)
+		return nil, fmt.Errorf("devchain: creating the block directory: %w", err)
 	}
 	l := &blockLog{
 		path: filepath.Join(dir, logName),
@@ -102,7 +102,7 @@ func openLog(dir string) (_ *blockLog, err error) {
 		return nil, fmt.Errorf("devchain: locking %s: %w", dir, err)
 	}
 	if !locked {
-		return nil, fmt.Errorf("%w: stop the one that runs in %s, or name another folder", ErrInUse, dir)
+		return nil, fmt.Errorf("%w: stop the chain that runs in %s, or use another directory", ErrInUse, dir)
 	}
 	defer func() {
 		if err != nil {
@@ -110,21 +110,21 @@ func openLog(dir string) (_ *blockLog, err error) {
 		}
 	}()
 	if l.file, err = os.OpenFile(l.path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return nil, fmt.Errorf("devchain: opening the blocks: %w", err)
+		return nil, fmt.Errorf("devchain: opening the block log: %w", err)
 	}
 	info, err := l.file.Stat()
 	if err != nil {
-		return nil, fmt.Errorf("devchain: opening the blocks: %w", err)
+		return nil, fmt.Errorf("devchain: opening the block log: %w", err)
 	}
 	l.end = info.Size()
 	l.reader = bufio.NewReader(l.file)
 	magic, err := io.ReadAll(io.LimitReader(l.reader, int64(len(logMagic))))
 	if err != nil {
-		return nil, fmt.Errorf("devchain: reading the blocks: %w", err)
+		return nil, fmt.Errorf("devchain: reading the block log: %w", err)
 	}
 	// A crash may have left less than all of it. Nothing comes after it then.
 	if !bytes.HasPrefix([]byte(logMagic), magic) {
-		return nil, fmt.Errorf("devchain: %s does not begin as a log of blocks that this version keeps: name another folder", l.path)
+		return nil, fmt.Errorf("devchain: %s is not a block log in a format that this version supports: use another directory", l.path)
 	}
 	l.size = int64(len(magic))
 	return l, nil
@@ -199,20 +199,20 @@ func (l *blockLog) readError(err error) error {
 // damaged is the error of a record whose bytes are not those that were written.
 func (l *blockLog) damaged(reason error) error {
 	if l.records == 0 {
-		return fmt.Errorf("devchain: %s is damaged in the record at byte %d, its header: %w; restore it from a copy, or name another folder", l.path, l.size, reason)
+		return fmt.Errorf("devchain: %s is damaged in the record at byte %d, its header: %w; restore it from a copy, or use another directory", l.path, l.size, reason)
 	}
-	return fmt.Errorf("devchain: %s is damaged in the record at byte %d, block %d: %w; restore it from a copy, or cut it to %[2]d bytes and lose this block and all after it",
+	return fmt.Errorf("devchain: %s is damaged in the record at byte %d, block %d: %w; restore it from a copy, or truncate it to %[2]d bytes, which discards this block and all later ones",
 		l.path, l.size, l.records, reason)
 }
 
 // cut removes what follows the records read so far, and returns io.EOF.
 func (l *blockLog) cut() error {
-	logger.Warnw("the last record was not written to its end and is cut off", "file", l.path, "offset", l.size, "block", l.records)
+	logger.Warnw("truncating an incomplete last record of the block log", "file", l.path, "offset", l.size, "block", l.records)
 	if err := l.file.Truncate(l.size); err != nil {
-		return fmt.Errorf("devchain: cutting %s at byte %d: %w", l.path, l.size, err)
+		return fmt.Errorf("devchain: truncating %s at byte %d: %w", l.path, l.size, err)
 	}
 	if err := l.file.Sync(); err != nil {
-		return fmt.Errorf("devchain: cutting %s at byte %d: %w", l.path, l.size, err)
+		return fmt.Errorf("devchain: truncating %s at byte %d: %w", l.path, l.size, err)
 	}
 	return io.EOF
 }
@@ -259,7 +259,7 @@ func (l *blockLog) write(prefix []byte, v any) error {
 		err = l.file.Sync()
 	}
 	if err != nil {
-		return fmt.Errorf("devchain: writing record %d of %s, the chain goes on from the one before once this is mended and it is started again: %w", l.records, l.path, err)
+		return fmt.Errorf("devchain: cannot write record %d of %s (fix the cause and restart to resume from the previous block): %w", l.records, l.path, err)
 	}
 	l.size += int64(len(data))
 	l.records++

@@ -59,7 +59,7 @@ func TestDamageIsNamed(t *testing.T) {
 		broken := bytes.Clone(log)
 		broken[at] ^= 0x10
 		if at < len(logMagic) {
-			refuses(t, broken, "does not begin as a log")
+			refuses(t, broken, "is not a block log")
 			continue
 		}
 		record := 0

@@ -109,7 +109,7 @@ func refuses(t testing.TB, log []byte, says ...string) {
 func TestFalseBlocksAreRefused(t *testing.T) {
 	log := threePayments(t)
 	offsets := records(t, log)
-	refuses(t, append(bytes.Clone(log[:offsets[2]]), log[offsets[3]:]...), "block 2", "comes out as", "another version of this program")
+	refuses(t, append(bytes.Clone(log[:offsets[2]]), log[offsets[3]:]...), "block 2", "replays to hash", "another version of this program")
 
 	type header struct {
 		ChainID, BaseFee, Seconds, Nanos uint64
@@ -119,7 +119,7 @@ func TestFalseBlocksAreRefused(t *testing.T) {
 	genesis := frame(t, header{ChainID: 31337, Seconds: uint64(genesisTime.Unix()), Genesis: common.Hash{1}})
 	dir := folderWith(t, append([]byte(logMagic), genesis...))
 	err := opening(t, keptIn(dir), func(cfg *devchain.Config) { cfg.Alloc = nil })
-	if err == nil || !strings.Contains(err.Error(), "block 0 of "+logFile(dir)+" comes out as") {
+	if err == nil || !strings.Contains(err.Error(), "block 0 of "+logFile(dir)+" replays to hash") {
 		t.Errorf("another genesis block: %v", err)
 	}
 
@@ -147,7 +147,7 @@ func TestFalseBlocksAreRefused(t *testing.T) {
 
 // What is not a log is not overwritten.
 func TestForeignFileIsRefused(t *testing.T) {
-	refuses(t, []byte("minutes of the meeting"), "name another folder")
+	refuses(t, []byte("minutes of the meeting"), "use another directory")
 	file := logFile(folderWith(t, nil))
 	if err := opening(t, keptIn(file)); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("a file as folder: %v", err)
@@ -183,7 +183,7 @@ func TestUnwritableBlockIsNotSpokenOf(t *testing.T) {
 	}
 	hash := c.send(c.sign(draft(0, pay(c.bob, usd(1))), c.alice))
 	for range 2 {
-		if _, err := c.Mine(); err == nil || !strings.Contains(err.Error(), "writing record 2 of") {
+		if _, err := c.Mine(); err == nil || !strings.Contains(err.Error(), "cannot write record 2 of") {
 			t.Fatalf("mining without a log: %v", err)
 		}
 	}

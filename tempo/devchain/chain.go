@@ -215,7 +215,7 @@ func (c *Chain) room(s *signed, at *subBlock) error {
 		return c.roomFor(s, at)
 	}
 	if len(c.pool.queue) >= c.cfg.PoolLimit && c.cfg.Fork != T12 {
-		return fmt.Errorf("txpool is full: %d transactions wait, try again after the next block", len(c.pool.queue))
+		return fmt.Errorf("txpool is full: %d transactions are pending, try again after the next block", len(c.pool.queue))
 	}
 	return nil
 }
@@ -351,7 +351,7 @@ func (c *Chain) forget() {
 			delete(c.byTx, tx.hash)
 		}
 		if err := c.db.TrieDB().Dereference(old.header.Root); err != nil {
-			logger.Warnw("state of a forgotten block stays in memory", "block", old.number(), "err", err)
+			logger.Warnw("cannot free the state of a pruned block", "block", old.number(), "err", err)
 		}
 		n++
 	}

@@ -66,7 +66,7 @@ func (o origins) Storage(contract common.Address, slot common.Hash) (common.Hash
 func (w *world) advance(db state.Database, root common.Hash) (*world, error) {
 	reader, err := db.Reader(root)
 	if err != nil {
-		return nil, fmt.Errorf("devchain: reading the state just written: %w", err)
+		return nil, fmt.Errorf("devchain: reading the committed state: %w", err)
 	}
 	if len(w.cells) > maxCells {
 		return newWorld(root, reader), nil

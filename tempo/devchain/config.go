@@ -110,26 +110,26 @@ func (c Config) Validate() error {
 	case !c.Manual && c.BlockTime <= 0:
 		return fmt.Errorf("devchain: block time is %s: set BlockTime to more than 0, or Manual", c.BlockTime)
 	case !slices.Contains(Forks(), c.Fork):
-		return fmt.Errorf("devchain: hardfork %q is unknown: set Fork to one of %q", c.Fork, Forks())
+		return fmt.Errorf("devchain: unknown hardfork %q: set Fork to one of %q", c.Fork, Forks())
 	case c.Fork == T12 && c.BaseFee != 0:
-		return fmt.Errorf("devchain: base fee is %d: from T7 on the chain sets it, leave BaseFee out", c.BaseFee)
+		return fmt.Errorf("devchain: base fee is %d: since T7 the chain sets the base fee, so BaseFee must be 0", c.BaseFee)
 	case c.Now == nil:
 		return errors.New("devchain: no clock: set Now, for example to time.Now")
 	case c.GenesisTime.Unix() < 0 && !c.GenesisTime.IsZero():
 		return fmt.Errorf("devchain: genesis time %s is before 1970", c.GenesisTime)
 	case uint64(c.RetainBlocks) <= c.FinalityLag || c.RetainBlocks < 0:
-		return fmt.Errorf("devchain: %d blocks are retained, finality needs more than its lag of %d: raise RetainBlocks", c.RetainBlocks, c.FinalityLag)
+		return fmt.Errorf("devchain: RetainBlocks is %d: it must be greater than the finality lag of %d", c.RetainBlocks, c.FinalityLag)
 	case c.RetainTransactions <= 0:
-		return fmt.Errorf("devchain: %d transactions are retained: set RetainTransactions to more than 0", c.RetainTransactions)
+		return fmt.Errorf("devchain: RetainTransactions is %d: it must be greater than 0", c.RetainTransactions)
 	case c.PoolLimit <= 0:
-		return fmt.Errorf("devchain: the pool holds %d transactions: set PoolLimit to more than 0", c.PoolLimit)
+		return fmt.Errorf("devchain: PoolLimit is %d: it must be greater than 0", c.PoolLimit)
 	}
 	if err := checkValidators(c.Fork, c.Validators); err != nil {
 		return err
 	}
 	for token, balances := range c.Alloc {
 		if _, ok := nameOf(token); !ok {
-			return fmt.Errorf("devchain: Alloc names token %s: this chain has pathUSD, AlphaUSD, BetaUSD and ThetaUSD only", token)
+			return fmt.Errorf("devchain: Alloc contains unknown token %s: this chain has only pathUSD, AlphaUSD, BetaUSD and ThetaUSD", token)
 		}
 		for account, amount := range balances {
 			if amount == nil || amount.BitLen() > maxBalanceBits {

@@ -25,21 +25,21 @@ func TestConfigRefused(t *testing.T) {
 		return map[common.Address]map[common.Address]*uint256.Int{token: {{1}: amount}}
 	}
 	for want, edit := range map[string]func(*devchain.Config){
-		"chain id is 0":                     func(c *devchain.Config) { c.ChainID = 0 },
-		"block time is 0s":                  func(c *devchain.Config) { c.BlockTime = 0 },
-		"no clock":                          func(c *devchain.Config) { c.Now = nil },
-		"is before 1970":                    func(c *devchain.Config) { c.GenesisTime = time.Unix(-1, 0) },
-		"raise RetainBlocks":                func(c *devchain.Config) { c.RetainBlocks, c.FinalityLag = 5, 5 },
-		"-1 blocks are retained":            func(c *devchain.Config) { c.RetainBlocks = -1 },
-		"0 transactions are retained":       func(c *devchain.Config) { c.RetainTransactions = 0 },
-		`hardfork "t2" is unknown`:          func(c *devchain.Config) { c.Fork = "t2" },
-		"1 validators are given, but":       func(c *devchain.Config) { c.Validators = make([][32]byte, 1) },
-		"51 validators are given: at most":  func(c *devchain.Config) { c.Fork, c.Validators = devchain.T3, make([][32]byte, 51) },
-		"cannot tell them apart":            func(c *devchain.Config) { c.Fork, c.Validators = devchain.T3, [][32]byte{{14: 1}, {14: 1, 15: 2}} },
-		"the pool holds 0":                  func(c *devchain.Config) { c.PoolLimit = 0 },
-		"Alloc names token 0xfeEC00":        func(c *devchain.Config) { c.Alloc = alloc(tempo.FeeManager, usd(1)) },
-		"is missing or above 128 bits":      func(c *devchain.Config) { c.Alloc = alloc(tempo.PathUSD, tooMuch) },
-		"0x0100000000000000000000000000000": func(c *devchain.Config) { c.Alloc = alloc(tempo.PathUSD, nil) },
+		"chain id is 0":                       func(c *devchain.Config) { c.ChainID = 0 },
+		"block time is 0s":                    func(c *devchain.Config) { c.BlockTime = 0 },
+		"no clock":                            func(c *devchain.Config) { c.Now = nil },
+		"is before 1970":                      func(c *devchain.Config) { c.GenesisTime = time.Unix(-1, 0) },
+		"greater than the finality lag of 5":  func(c *devchain.Config) { c.RetainBlocks, c.FinalityLag = 5, 5 },
+		"RetainBlocks is -1":                  func(c *devchain.Config) { c.RetainBlocks = -1 },
+		"RetainTransactions is 0":             func(c *devchain.Config) { c.RetainTransactions = 0 },
+		`unknown hardfork "t2"`:               func(c *devchain.Config) { c.Fork = "t2" },
+		"1 validators are given, but":         func(c *devchain.Config) { c.Validators = make([][32]byte, 1) },
+		"51 validators are given: there must": func(c *devchain.Config) { c.Fork, c.Validators = devchain.T3, make([][32]byte, 51) },
+		"cannot distinguish them":             func(c *devchain.Config) { c.Fork, c.Validators = devchain.T3, [][32]byte{{14: 1}, {14: 1, 15: 2}} },
+		"PoolLimit is 0":                      func(c *devchain.Config) { c.PoolLimit = 0 },
+		"unknown token 0xfeEC00":              func(c *devchain.Config) { c.Alloc = alloc(tempo.FeeManager, usd(1)) },
+		"is missing or above 128 bits":        func(c *devchain.Config) { c.Alloc = alloc(tempo.PathUSD, tooMuch) },
+		"0x0100000000000000000000000000000":   func(c *devchain.Config) { c.Alloc = alloc(tempo.PathUSD, nil) },
 	} {
 		cfg := devchain.DefaultConfig()
 		edit(&cfg)

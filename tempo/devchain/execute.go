@@ -39,12 +39,12 @@ type executor struct {
 // reasons for a transaction to be dropped, for the log.
 var (
 	errExpired     = errors.New("valid_before has passed")
-	errNonceOrder  = errors.New("its nonce is not the next one of its key")
-	errFeeTooPoor  = errors.New("its payer cannot afford the fee")
-	errRepeated    = errors.New("it was executed before")
-	errUnderpriced = errors.New("it offers less than the base fee")
-	errNotYet      = errors.New("valid_after is still ahead")
-	errOverBudget  = errors.New("its gas limit is above what is left of the sub-block's share")
+	errNonceOrder  = errors.New("nonce is not the next one for its nonce key")
+	errFeeTooPoor  = errors.New("fee payer cannot afford the fee")
+	errRepeated    = errors.New("already executed")
+	errUnderpriced = errors.New("max fee is below the base fee")
+	errNotYet      = errors.New("valid_after is in the future")
+	errOverBudget  = errors.New("gas limit exceeds the sub-block's remaining gas")
 )
 
 // run executes one transaction on top of those before it. The error says why a

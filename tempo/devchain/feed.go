@@ -36,7 +36,7 @@ func (f *feed) follow(worker func(<-chan *block), cut func()) error {
 	case f.closed:
 		return ErrClosed
 	case len(f.subs) >= maxSubscribers:
-		return fmt.Errorf("too many subscriptions: %d are open, end some first", len(f.subs))
+		return fmt.Errorf("too many subscriptions: %d are open, close some first", len(f.subs))
 	}
 	if f.subs == nil {
 		f.subs = make(map[chan *block]func())
@@ -65,7 +65,7 @@ func (f *feed) publish(b *block) {
 		select {
 		case ch <- b:
 		default:
-			logger.Warnw("subscriber dropped, it did not keep up", "behind", subscriberBuffer)
+			logger.Warnw("dropped a slow subscriber", "behind", subscriberBuffer)
 			delete(f.subs, ch)
 			close(ch)
 			cut()

@@ -92,7 +92,7 @@ func (p *pool) offer(s *signed, limit int, baseFee uint64) error {
 			least = other
 		}
 	}
-	logger.Debugw("transaction pushed out by others that offer more", "hash", least.hash, "sender", least.sender, "nonce", least.tx.Nonce)
+	logger.Debugw("evicted the lowest-priced transaction from the full pool", "hash", least.hash, "sender", least.sender, "nonce", least.tx.Nonce)
 	p.remove(map[common.Hash]bool{least.hash: true})
 	if least == s {
 		return errPoolFull

@@ -170,7 +170,7 @@ func (c *Chain) execute(w *world, header *types.Header, waiting batch) ([]*inclu
 			x.settle(settled, s, verdict, reason)
 		}
 		if thrown > 0 {
-			logger.Warnw("transactions thrown away, the sub-block had no gas left for them", "block", header.Number,
+			logger.Warnw("dropped transactions that exceed the sub-block's gas", "block", header.Number,
 				"validator", common.Hash(c.subBlocks[i].validator), "transactions", thrown)
 		}
 	}

@@ -26,9 +26,9 @@ type MismatchError struct {
 // Error says which field differs and what to do.
 func (e *MismatchError) Error() string {
 	if e.Field == "Alloc" {
-		return fmt.Sprintf("devchain: the chain in %s began with other balances: Alloc only applies to a new chain, leave it out or name another folder", e.Path)
+		return fmt.Sprintf("devchain: the chain in %s was created with different balances: Alloc applies only to a new chain, omit it or use another directory", e.Path)
 	}
-	return fmt.Sprintf("devchain: %s of the chain in %s is %s, not %s: set it to %[3]s or name another folder", e.Field, e.Path, e.Kept, e.Given)
+	return fmt.Sprintf("devchain: %s of the chain in %s is %s, not %s: set it to %[3]s or use another directory", e.Field, e.Path, e.Kept, e.Given)
 }
 
 // logBalance is one entry of Config.Alloc.
@@ -172,7 +172,7 @@ func (c *Chain) replay() error {
 	for {
 		record, err := c.log.readBlock()
 		if errors.Is(err, io.EOF) {
-			logger.Infow("the chain goes on", "file", c.log.path, "height", c.Height())
+			logger.Infow("resumed the stored chain", "file", c.log.path, "height", c.Height())
 			return nil
 		}
 		if err != nil {
@@ -206,6 +206,6 @@ func (c *Chain) replay() error {
 // otherHash is the error of a block that does not come out as the log says. Its
 // bytes are as they were written, so it was another program that wrote them.
 func (c *Chain) otherHash(b *block, kept common.Hash) error {
-	return fmt.Errorf("devchain: block %d of %s comes out as %s, not %s: another version of this program wrote it, go on with that one or name another folder",
+	return fmt.Errorf("devchain: block %d of %s replays to hash %s, not %s: another version of this program wrote it, use that version or use another directory",
 		b.number(), c.log.path, b.hash, kept)
 }

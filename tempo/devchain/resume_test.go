@@ -192,7 +192,7 @@ func TestOtherChainIsRefused(t *testing.T) {
 	if err := opening(t, keptIn(dir), func(cfg *devchain.Config) { clear(cfg.Alloc) }); !errors.As(err, &none) || none.Field != "Alloc" {
 		t.Errorf("no balances at all: %v", err)
 	}
-	if err := opening(t, keptIn(dir), withBaseFee(9)); err == nil || err.Error() != "devchain: BaseFee of the chain in "+logFile(dir)+" is 0, not 9: set it to 0 or name another folder" {
+	if err := opening(t, keptIn(dir), withBaseFee(9)); err == nil || err.Error() != "devchain: BaseFee of the chain in "+logFile(dir)+" is 0, not 9: set it to 0 or use another directory" {
 		t.Error(err)
 	}
 }

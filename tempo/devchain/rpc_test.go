@@ -501,7 +501,7 @@ func TestMineAtATime(t *testing.T) {
 		t.Errorf("block %d at %d, want 3 at %d", head.Number, head.Time, at+1)
 	}
 	for seconds, want := range map[any]string{
-		at:     "is before that of the latest block",
+		at:     "is before the latest block's timestamp",
 		"soon": "invalid argument",
 	} {
 		var out any

@@ -87,7 +87,7 @@ func (c *Chain) Handler() http.Handler {
 		if digits, ok := strings.CutPrefix(r.URL.Path, validatorPath); ok {
 			lane := c.laneOf(digits)
 			if lane == nil {
-				http.Error(w, fmt.Sprintf("%q is no validator of this chain", digits), http.StatusNotFound)
+				http.Error(w, fmt.Sprintf("%q is not a validator of this chain", digits), http.StatusNotFound)
 				return
 			}
 			s = lane.server

@@ -37,7 +37,7 @@ const (
 var errTargetMismatch = errors.New("subblock transaction rejected: target validator mismatch")
 
 // errNoSubBlocks says what a current node does not: why it refuses.
-var errNoSubBlocks = errors.New("subblock transaction rejected: sub-block lanes ended with T4, a nonce key may not begin with 0x5b: use another one")
+var errNoSubBlocks = errors.New("subblock transaction rejected: sub-block lanes ended with T4, a nonce key must not begin with 0x5b: use another key")
 
 // subBlock is the lane of one validator.
 type subBlock struct {
@@ -67,16 +67,16 @@ func compareKeys(a, b [32]byte) int { return bytes.Compare(a[:], b[:]) }
 // checkValidators refuses validators that nonce keys cannot tell apart.
 func checkValidators(fork Fork, keys [][32]byte) error {
 	if fork != T3 && len(keys) > 0 {
-		return fmt.Errorf("devchain: %d validators are given, but sub-block lanes ended with T4: leave them out, or set Fork to T3", len(keys))
+		return fmt.Errorf("devchain: %d validators are given, but sub-block lanes ended with T4: omit them, or set Fork to T3", len(keys))
 	}
 	if len(keys) > maxValidators {
-		return fmt.Errorf("devchain: %d validators are given: at most %d have a sub-block that holds a payment", len(keys), maxValidators)
+		return fmt.Errorf("devchain: %d validators are given: there must be at most %d, so that each sub-block fits a payment", len(keys), maxValidators)
 	}
 	seen := make(map[[validatorBytes]byte]bool)
 	for _, key := range keys {
 		short := [validatorBytes]byte(key[:])
 		if seen[short] {
-			return fmt.Errorf("devchain: two validators have keys that begin with 0x%x: nonce keys cannot tell them apart", short)
+			return fmt.Errorf("devchain: two validators have keys that begin with 0x%x: nonce keys cannot distinguish them", short)
 		}
 		seen[short] = true
 	}
@@ -124,7 +124,7 @@ func (c *Chain) DialValidator(key [32]byte, opts tempo.Options) (*tempo.Chain, e
 func (c *Chain) mustHaveLane(key [32]byte) (*subBlock, error) {
 	lane := c.validatorLane(key)
 	if lane == nil {
-		return nil, fmt.Errorf("devchain: 0x%x is no validator of this chain: put it into Validators", key)
+		return nil, fmt.Errorf("devchain: 0x%x is not a validator of this chain: add it to Validators", key)
 	}
 	return lane, nil
 }
@@ -154,7 +154,7 @@ func (c *Chain) roomFor(s *signed, at *subBlock) error {
 		stored += len(lane.pool.queue)
 	}
 	if len(at.pool.queue) >= maxSubBlock || stored >= maxSubBlocks {
-		return fmt.Errorf("sub-block is full: %d transactions wait at this validator and %d at all of them, try again after the next block", len(at.pool.queue), stored)
+		return fmt.Errorf("sub-block is full: %d transactions are pending at this validator and %d at all validators, try again after the next block", len(at.pool.queue), stored)
 	}
 	return nil
 }

@@ -126,7 +126,7 @@ func TestSubBlockRouting(t *testing.T) {
 	refusedWith(t, err, mismatch)
 	_, err = submitTo(c.node(second), tx)
 	refusedWith(t, err, mismatch)
-	if _, err := c.ValidatorClient([32]byte{1}); err == nil || !strings.Contains(err.Error(), "no validator of this chain") {
+	if _, err := c.ValidatorClient([32]byte{1}); err == nil || !strings.Contains(err.Error(), "not a validator of this chain") {
 		t.Errorf("error is %v", err)
 	}
 	unknown := c.sign(draftFor([32]byte{0x33}, 0, pay(c.bob, usd(1))), c.alice)
@@ -376,13 +376,13 @@ func TestSubBlockIsBounded(t *testing.T) {
 	c.StuffSubBlock(keys[0], 9_999)
 	c.sendTo(keys[0], c.sign(draftFor(keys[0], 0, pay(c.bob, usd(1))), c.alice))
 	_, err := submitTo(c.node(keys[0]), c.sign(draftFor(keys[0], 1, pay(c.bob, usd(1))), c.alice))
-	refusedWith(t, err, "sub-block is full: 10000 transactions wait at this validator and 10000 at all")
+	refusedWith(t, err, "sub-block is full: 10000 transactions are pending at this validator and 10000 at all")
 	c.sendTo(keys[1], c.sign(draftFor(keys[1], 0, pay(c.bob, usd(1))), c.alice))
 	for _, key := range keys[2:] {
 		c.StuffSubBlock(key, 10_000)
 	}
 	_, err = submitTo(c.node(keys[1]), c.sign(draftFor(keys[1], 1, pay(c.bob, usd(1))), c.alice))
-	refusedWith(t, err, "sub-block is full: 1 transactions wait at this validator and 100001 at all")
+	refusedWith(t, err, "sub-block is full: 1 transactions are pending at this validator and 100001 at all")
 }
 
 // A chain that goes on has its sub-blocks as they were, and stays at its hardfork.

@@ -32,7 +32,7 @@ const ChainID = 1337
 const environment = "ALLEGRO_TEMPO"
 
 // ErrNotFound tells that there is no program, and how to get one.
-var ErrNotFound = errors.New("no node of Tempo found: install tempo from Tempo's releases, or name the program in " + environment)
+var ErrNotFound = errors.New("the Tempo node was not found: install tempo from Tempo's releases, or set its path in " + environment)
 
 // Find returns the path of the program: the one that ALLEGRO_TEMPO names, else tempo in PATH. The error is
 // ErrNotFound, or tells that ALLEGRO_TEMPO names no program.
@@ -40,7 +40,7 @@ func Find() (string, error) {
 	if named := os.Getenv(environment); named != "" {
 		path, err := exec.LookPath(named)
 		if err != nil {
-			return "", fmt.Errorf("the program that %s names: %w", environment, err)
+			return "", fmt.Errorf("invalid program in %s: %w", environment, err)
 		}
 		return path, nil
 	}
@@ -81,7 +81,7 @@ type Options struct {
 func (o *Options) args(ports []string) ([]string, error) {
 	host, port, err := net.SplitHostPort(o.Listen)
 	if err != nil {
-		return nil, fmt.Errorf("where Tempo's node is to listen: %w", err)
+		return nil, fmt.Errorf("invalid listen address for Tempo's node: %w", err)
 	}
 	return []string{
 		"node", "--dev", "--dev.block-time", o.BlockTime.String(), "--dev.finality-depth", "1", "--datadir", o.Dir,
@@ -98,7 +98,7 @@ func freePorts(count int) (ports []string, err error) {
 	for range count {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
-			return nil, fmt.Errorf("looking for a free port: %w", err)
+			return nil, fmt.Errorf("finding a free port: %w", err)
 		}
 		defer listener.Close() // all at once, so that none is found twice
 		ports = append(ports, strconv.Itoa(listener.Addr().(*net.TCPAddr).Port))
@@ -133,7 +133,7 @@ func Start(ctx context.Context, opts Options) (_ *Process, err error) {
 	p := &Process{url: "http://" + opts.Listen}
 	if opts.Dir == "" {
 		if opts.Dir, err = os.MkdirTemp("", "allegro-tempo-"); err != nil {
-			return nil, fmt.Errorf("making a folder for Tempo's node: %w", err)
+			return nil, fmt.Errorf("creating a data directory for Tempo's node: %w", err)
 		}
 		p.remove = opts.Dir
 	}

@@ -40,7 +40,7 @@ func TestFind(t *testing.T) {
 func TestTheNodeIsAlone(t *testing.T) {
 	var printed bytes.Buffer
 	_, err := devnode.Start(t.Context(), devnode.Options{Path: program(t, `echo "$*"; exit 3`), BlockTime: 500 * time.Millisecond, Output: &printed})
-	require.ErrorContains(t, err, "Tempo's node ended by itself (exit status 3): node --dev --dev.block-time 500ms")
+	require.ErrorContains(t, err, "Tempo's node exited unexpectedly (exit status 3): node --dev --dev.block-time 500ms")
 	for _, flag := range []string{
 		"--addr 127.0.0.1 ", "--http.addr 127.0.0.1 ", "--ws.addr 127.0.0.1 ", "--authrpc.addr 127.0.0.1 ",
 		"--disable-discovery ", "--nat none ", "--no-persist-peers ", "--tempo.bootnodes-endpoint none ", "--ipcdisable ",

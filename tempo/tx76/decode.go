@@ -27,7 +27,7 @@ func Decode(wire []byte) (*Transaction, error) {
 		return nil, fmt.Errorf("%w: no bytes", ErrMalformed)
 	}
 	if wire[0] != Type {
-		return nil, fmt.Errorf("%w: type byte 0x%02x, want 0x%02x", ErrMalformed, wire[0], Type)
+		return nil, fmt.Errorf("%w: type byte 0x%02x, expected 0x%02x", ErrMalformed, wire[0], Type)
 	}
 	var err error
 	outer := &reader{rest: wire[1:], offset: 1, err: &err}
@@ -117,7 +117,7 @@ func (t *Transaction) readFeePayer(r *reader) {
 		item := r.list(field)
 		parity := item.uint64(field + ".y_parity")
 		if parity > 1 {
-			item.fault(at, field+".y_parity", "%d, want 0 or 1", parity)
+			item.fault(at, field+".y_parity", "%d, expected 0 or 1", parity)
 		}
 		var sig [secp256k1Length]byte
 		rr := item.uint256(field+".r", 32)
@@ -137,7 +137,7 @@ func (t *Transaction) readFeePayer(r *reader) {
 			r.fault(at, field, "the half-signed form leaves fee_token empty")
 		}
 	default:
-		r.fault(at, field, "want empty, the placeholder 0x00 or [y_parity, r, s]")
+		r.fault(at, field, "expected empty, the placeholder 0x00 or [y_parity, r, s]")
 	}
 }
 
@@ -176,7 +176,7 @@ func readKeyAuthorization(r *reader) []byte {
 // state is.
 func (t *Transaction) checkShape() error {
 	if len(t.Calls) == 0 {
-		return errors.New("calls: empty, want at least one")
+		return errors.New("calls: empty, expected at least one")
 	}
 	for i := range t.Calls {
 		if t.Calls[i].To != nil {

@@ -20,7 +20,7 @@ var (
 
 	// ErrReceivePolicy marks a transfer that the payee's receive policy refuses (TIP-1028):
 	// it would succeed, and the payee would have nothing.
-	ErrReceivePolicy = errors.New("the payee's receive policy refuses it")
+	ErrReceivePolicy = errors.New("the payee's receive policy refuses the transfer")
 
 	// ErrUnbacked marks a payment in a vault that could not pay out what it owes: it is short
 	// of the token, or the issuer lets none of it leave.

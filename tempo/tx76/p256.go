@@ -29,7 +29,7 @@ func verifyP256(hash common.Hash, sig []byte) (common.Address, error) {
 		sum := sha256.Sum256(hash[:])
 		digest = sum[:]
 	default:
-		return common.Address{}, fmt.Errorf("pre-hash flag is %d, want 0 or 1", flag)
+		return common.Address{}, fmt.Errorf("pre-hash flag is %d, expected 0 or 1", flag)
 	}
 	return verifyRSXY(digest, sig[1:p256Length-1])
 }

@@ -51,10 +51,10 @@ func (r *reader) item(field string, want rlp.Kind) (content []byte, start int) {
 		r.fault(at, field, "%v", err)
 		return nil, 0
 	case want == rlp.List && kind != rlp.List:
-		r.fault(at, field, "want a list, have a byte string")
+		r.fault(at, field, "expected a list, got a byte string")
 		return nil, 0
 	case want == rlp.String && kind == rlp.List:
-		r.fault(at, field, "want a byte string, have a list")
+		r.fault(at, field, "expected a byte string, got a list")
 		return nil, 0
 	}
 	r.offset += len(r.rest) - len(rest)
@@ -105,7 +105,7 @@ func (r *reader) fixed(field string, dst []byte) {
 		return
 	}
 	if len(b) != len(dst) {
-		r.fault(at, field, "%d bytes, want %d", len(b), len(dst))
+		r.fault(at, field, "%d bytes, expected %d", len(b), len(dst))
 		return
 	}
 	copy(dst, b)
@@ -118,7 +118,7 @@ func (r *reader) optionalAddress(field string) *common.Address {
 	case r.failed() || len(b) == 0:
 		return nil
 	case len(b) != common.AddressLength:
-		r.fault(at, field, "%d bytes, want %d or none", len(b), common.AddressLength)
+		r.fault(at, field, "%d bytes, expected %d or none", len(b), common.AddressLength)
 		return nil
 	}
 	a := common.BytesToAddress(b)

@@ -41,14 +41,14 @@ func recoverSecp256k1(hash common.Hash, sig []byte) (common.Address, error) {
 	case 27, 28:
 		plain[64] = v - 27
 	default:
-		return common.Address{}, fmt.Errorf("recovery value v is %d, want 27 or 28", v)
+		return common.Address{}, fmt.Errorf("recovery value v is %d, expected 27 or 28", v)
 	}
 	if !lowS(sig) {
 		return common.Address{}, errHighS
 	}
 	pub, err := crypto.Ecrecover(hash[:], plain[:])
 	if err != nil {
-		return common.Address{}, fmt.Errorf("no key made this signature: %w", err)
+		return common.Address{}, fmt.Errorf("cannot recover the public key: %w", err)
 	}
 	return addressOf(pub[1:]), nil
 }

@@ -66,12 +66,12 @@ func kindOf(sig []byte) (Kind, error) {
 		return Secp256k1, nil
 	case sig[0] == markP256:
 		if len(sig) != p256Length {
-			return 0, fmt.Errorf("p256 signature of %d bytes, want %d", len(sig), p256Length)
+			return 0, fmt.Errorf("p256 signature of %d bytes, expected %d", len(sig), p256Length)
 		}
 		return P256, nil
 	case sig[0] == markWebAuthn:
 		if n := len(sig) - 1; n < webAuthnMin || n > webAuthnMax {
-			return 0, fmt.Errorf("webauthn signature of %d bytes after its mark, want %d to %d", n, webAuthnMin, webAuthnMax)
+			return 0, fmt.Errorf("webauthn signature of %d bytes after its type byte, expected %d to %d", n, webAuthnMin, webAuthnMax)
 		}
 		return WebAuthn, nil
 	case sig[0] == markKeychainV1:

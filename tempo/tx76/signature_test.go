@@ -72,7 +72,7 @@ func TestSecp256k1(t *testing.T) {
 		"zero s": append(append(bytes.Clone(good[:32]), make([]byte, 32)...), good[64]),
 		"big r":  append(bytes.Repeat([]byte{0xff}, 32), good[32:]...),
 	} {
-		t.Run(name, func(t *testing.T) { mustRefuse(t, sig, "no key made this signature") })
+		t.Run(name, func(t *testing.T) { mustRefuse(t, sig, "cannot recover the public key") })
 	}
 	equal(t, "short canonical", tx76.IsCanonicalSecp256k1(good[:64]), false)
 }
@@ -191,7 +191,7 @@ func TestWebAuthn(t *testing.T) {
 		{"array", "[" + good + "]", "not a JSON object"},
 		{"deep", strings.Replace(good, `"https://pay.example"`, strings.Repeat("[", 17)+strings.Repeat("]", 17), 1), "nested deeper than 16"},
 		{"not UTF-8", strings.Replace(good, "pay", "\xff", 1), "not UTF-8"},
-		{"empty", "", "hold no authenticator data"},
+		{"empty", "", "are too few for 37 bytes of authenticator data"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			mustRefuse(t, key.assertion(t, authData(1), c.clientData), c.want)

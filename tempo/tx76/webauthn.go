@@ -40,7 +40,7 @@ func verifyWebAuthn(hash common.Hash, sig []byte) (common.Address, error) {
 	body := sig[1:]
 	data, rsxy := body[:len(body)-webAuthnMin], body[len(body)-webAuthnMin:]
 	if len(data) <= authDataLength {
-		return common.Address{}, fmt.Errorf("%d bytes before the signature hold no authenticator data of %d bytes with client data", len(data), authDataLength)
+		return common.Address{}, fmt.Errorf("%d bytes before the signature are too few for %d bytes of authenticator data and the client data", len(data), authDataLength)
 	}
 	authData, clientData := data[:authDataLength], data[authDataLength:]
 	if err := checkAuthenticatorFlags(authData[32]); err != nil {
@@ -58,7 +58,7 @@ func verifyWebAuthn(hash common.Hash, sig []byte) (common.Address, error) {
 func checkAuthenticatorFlags(flags byte) error {
 	switch {
 	case flags&(flagUserPresent|flagUserVerified) == 0:
-		return errors.New("authenticator flags tell neither user presence nor verification")
+		return errors.New("authenticator flags indicate neither user presence nor verification")
 	case flags&flagAttested != 0:
 		return errors.New("authenticator data carries attested credentials")
 	case flags&flagExtensions != 0:

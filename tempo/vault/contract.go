@@ -156,7 +156,7 @@ func DecodeDelay(result []byte) (delay uint64, err error) {
 
 func decode(method string, result []byte, into any) error {
 	if err := v1.ABI.UnpackIntoInterface(into, method, result); err != nil {
-		return fmt.Errorf("vault: answer of %s: %w", method, err)
+		return fmt.Errorf("vault: decoding the result of %s: %w", method, err)
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ var (
 	TopicAppointed = v1.ABI.Events["Appointed"].ID
 )
 
-var errForeignLog = errors.New("vault: not such a log")
+var errForeignLog = errors.New("vault: not a Moved log")
 
 // ParseMoved reads a Moved log of any version.
 func ParseMoved(log *types.Log) (m Moved, err error) {

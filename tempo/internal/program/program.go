@@ -47,7 +47,7 @@ func Start(ctx context.Context, name, path string, args []string, out io.Writer)
 			if err == nil {
 				err = errors.New("exit status 0")
 			}
-			p.err = fmt.Errorf("%s ended by itself (%w): %s", name, err, p.out.end())
+			p.err = fmt.Errorf("%s exited unexpectedly (%w): %s", name, err, p.out.end())
 		}
 		cancel()
 		close(p.done)
@@ -75,7 +75,7 @@ func (p *Process) Await(ctx context.Context, ready <-chan string, limit time.Dur
 		return "", fmt.Errorf("starting %s: %w", p.name, context.Cause(ctx))
 	case <-timer.C:
 		_ = p.Stop() // the limit is the error
-		return "", fmt.Errorf("%s does not listen %s after it was started: %s", p.name, limit, p.out.end())
+		return "", fmt.Errorf("%s did not start listening within %s: %s", p.name, limit, p.out.end())
 	}
 }
 

@@ -8,5 +8,5 @@ import (
 
 // startApart refuses, since Windows has no signal that asks a node to end.
 func startApart(*exec.Cmd) error {
-	return fmt.Errorf("%w: a chain node is stopped by signals, which needs Unix", errors.ErrUnsupported)
+	return fmt.Errorf("%w: running a chain node requires Unix signals", errors.ErrUnsupported)
 }

@@ -71,7 +71,7 @@ func compile(compiler, contract string) ([]byte, error) {
 	}
 	// The command says first that it reads the standard input.
 	if err := json.Unmarshal(answer[max(bytes.IndexByte(answer, '{'), 0):], &output); err != nil {
-		return nil, fmt.Errorf("reading the compiler's answer: %w", err)
+		return nil, fmt.Errorf("reading the compiler's output: %w", err)
 	}
 	var faults []string
 	for _, e := range output.Errors {
