@@ -32,7 +32,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := c.read(); err != nil {
-		log.Errorw("the TLS certificate for browsers cannot be read: the one before goes on", "err", err)
+		log.Errorw("cannot reload the TLS certificate for browsers: keeping the previous one", "err", err)
 	}
 	return c.current, nil
 }

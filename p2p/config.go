@@ -97,7 +97,7 @@ func (c *Config) isWallet() bool {
 // Validate reports the first thing in c that a node cannot run with.
 func (c *Config) Validate() error {
 	if c.Identity.key == nil {
-		return errors.New("p2p: config has no identity: load keys/p2p.key or create one")
+		return errors.New("p2p: Identity is required: load keys/p2p.key or generate one")
 	}
 	if err := c.Role.check(); err != nil {
 		return fmt.Errorf("p2p: %w", err)
@@ -106,27 +106,27 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("p2p: %w", err)
 	}
 	if len(c.NetworkParts) >= maxParts {
-		return fmt.Errorf("p2p: the network file has %d parts, at most %d are possible: remove committees that have ended", len(c.NetworkParts), maxParts-1)
+		return fmt.Errorf("p2p: the network file has %d parts, must have at most %d: remove committees that have ended", len(c.NetworkParts), maxParts-1)
 	}
 	for name := range c.NetworkParts {
 		if err := checkWord("name of a network part", name, maxPartName); err != nil {
 			return fmt.Errorf("p2p: %w", err)
 		}
 		if name == wholeFile {
-			return fmt.Errorf("p2p: network part %q is what NetworkDigest is of", name)
+			return fmt.Errorf("p2p: network part name %q is reserved for NetworkDigest", name)
 		}
 	}
 	if c.Rules == nil {
-		return errors.New("p2p: config has no rules: load the network file")
+		return errors.New("p2p: Rules is required: load the network file")
 	}
 	if _, ok := c.Rules.Committee(c.Committee); !ok {
 		return fmt.Errorf("p2p: committee %s is not in the network file", c.Committee)
 	}
 	if c.Sink == nil || c.Responder == nil {
-		return errors.New("p2p: config needs a sink and a responder")
+		return errors.New("p2p: Sink and Responder are required")
 	}
 	if c.Jitter == nil {
-		return errors.New("p2p: config has no jitter: start from DefaultConfig")
+		return errors.New("p2p: Jitter is required: start from DefaultConfig")
 	}
 	if err := c.validateKey(); err != nil {
 		return err
@@ -141,9 +141,9 @@ func (c *Config) validateKey() error {
 	isValidator := c.Role == RoleValidator
 	switch {
 	case isValidator != (c.SignHello != nil), isValidator != (len(c.ValidatorKey) != 0):
-		return fmt.Errorf("p2p: a validator, and nobody else, has a validator key and signs hellos: role is %s", c.Role)
+		return fmt.Errorf("p2p: ValidatorKey and SignHello are required for validators and must be unset for other roles: role is %s", c.Role)
 	case isValidator && len(c.ValidatorKey) != ed25519.PublicKeySize:
-		return fmt.Errorf("p2p: validator key has %d bytes, want %d", len(c.ValidatorKey), ed25519.PublicKeySize)
+		return fmt.Errorf("p2p: validator key has %d bytes, must have %d", len(c.ValidatorKey), ed25519.PublicKeySize)
 	}
 	return nil
 }
@@ -155,10 +155,10 @@ func (c *Config) validateAddrs() error {
 		}
 	}
 	if c.Browser && c.Transport != nil {
-		return errors.New("p2p: browsers cannot reach a simulated network: Browser and Transport exclude each other")
+		return errors.New("p2p: browsers cannot reach a simulated network: Browser and Transport are mutually exclusive")
 	}
 	if (c.Certificate != "") != (c.CertificateKey != "") || c.Certificate != "" && !c.Browser {
-		return errors.New("p2p: a certificate needs its key and is for browsers: set p2p.browser to true")
+		return errors.New("p2p: a TLS certificate requires its key and browser support: set both files, and set p2p.browser to true")
 	}
 	for _, s := range c.Announce {
 		if _, err := ParseAnnounce(s); err != nil {
@@ -172,7 +172,7 @@ func (c *Config) validateAddrs() error {
 	}
 	for _, m := range c.Members {
 		if len(m.Key) != ed25519.PublicKeySize {
-			return fmt.Errorf("p2p: member %q: key has %d bytes, want %d", m.Name, len(m.Key), ed25519.PublicKeySize)
+			return fmt.Errorf("p2p: member %q: key has %d bytes, must have %d", m.Name, len(m.Key), ed25519.PublicKeySize)
 		}
 		for _, s := range m.Addrs {
 			if _, err := ParsePeer(s); err != nil {

@@ -28,7 +28,7 @@ const (
 var cosignRate = Rate{PerSecond: 50, Burst: 100}
 
 // errNoMember refuses a request that only members of a committee may make.
-var errNoMember = errors.New("the peer has proved no vote key of the committee")
+var errNoMember = errors.New("the peer is not an authenticated validator of the committee")
 
 type cosignRequest struct {
 	Committee common.Hash
@@ -45,7 +45,7 @@ type cosignResponse struct {
 func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, list []fastpay.ID) ([64]byte, error) {
 	member, connected := n.roster.speaker(c.Key(signer))
 	if !connected {
-		return [64]byte{}, fmt.Errorf("member %d: %w", signer, ErrNotConnected)
+		return [64]byte{}, fmt.Errorf("validator %d: %w", signer, ErrNotConnected)
 	}
 	ask := call{
 		protocol: cosignProtocol, request: encodeMessage(&cosignRequest{Committee: c.ID(), List: list}),
@@ -60,7 +60,7 @@ func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, lis
 		return [64]byte{}, fmt.Errorf("%s: %w: %w", member, ErrBadAnswer, err)
 	}
 	if !c.VerifyList(signer, list, answer.Signature) {
-		return [64]byte{}, fmt.Errorf("%s: %w: its signature of the list does not verify", member, ErrBadAnswer)
+		return [64]byte{}, fmt.Errorf("%s: %w: its signature of the settlement batch is invalid", member, ErrBadAnswer)
 	}
 	return answer.Signature, nil
 }
@@ -81,7 +81,7 @@ func (n *Node) acceptCosign(from PeerID, request []byte) (job, error) {
 		return job{}, err
 	}
 	if len(req.List) == 0 || len(req.List) > fastpay.MaxList {
-		return job{}, fmt.Errorf("%w: a list of %d payments, between 1 and %d are possible", errFrame, len(req.List), fastpay.MaxList)
+		return job{}, fmt.Errorf("%w: settlement batch has %d payments, must have 1 to %d", errFrame, len(req.List), fastpay.MaxList)
 	}
 	c, known := n.cfg.Rules.Committee(req.Committee)
 	if !known || !n.speaksFor(from, c) {

@@ -25,9 +25,9 @@ const (
 // dropTexts are what a warning says of a queue: its name, which metric goes on counting,
 // and what helps.
 var dropTexts = [dropQueues]struct{ name, metric, remedy string }{
-	dropValidate: {"validate", `allegro_gossip_drop_total{where="validate"}`, "give this peer CPU: it verifies more slowly than messages come"},
-	dropThrottle: {"throttle", `allegro_gossip_drop_total{where="throttle"}`, "give this peer CPU: it verifies more slowly than messages come"},
-	dropOutbound: {"outbound", "allegro_gossip_rpc_dropped_total", "look for a slow connection or peer: more is sent over it than it carries"},
+	dropValidate: {"validate", `allegro_gossip_drop_total{where="validate"}`, "give this peer more CPU: messages arrive faster than it verifies them"},
+	dropThrottle: {"throttle", `allegro_gossip_drop_total{where="throttle"}`, "give this peer more CPU: messages arrive faster than it verifies them"},
+	dropOutbound: {"outbound", "allegro_gossip_rpc_dropped_total", "look for a slow connection or peer: messages are queued faster than they can be sent"},
 }
 
 // drops warn of what is lost in full queues. Whoever loses it only counts: a log that
@@ -70,7 +70,7 @@ func (d *drops) watch(ctx context.Context, log *zap.SugaredLogger, start func(fu
 					continue // it was told with those before it
 				}
 				text := &dropTexts[q]
-				log.Warnw("a full queue of gossip drops what it has no room for, sync brings it later",
+				log.Warnw("gossip queue is full: dropping messages, sync will recover them",
 					"queue", text.name, "lost", n, "metric", text.metric, "remedy", text.remedy)
 				select {
 				case <-ctx.Done():

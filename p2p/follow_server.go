@@ -23,7 +23,7 @@ func (n *Node) serveFollow(ctx context.Context) {
 			_ = stream.ResetWithError(network.StreamShutdown)
 			return
 		}
-		log.Debugw("a peer does not follow any more", "peer", stream.Conn().RemotePeer(), "err", err)
+		log.Debugw("subscriber stream ended", "peer", stream.Conn().RemotePeer(), "err", err)
 		_ = stream.ResetWithError(resetCode(err))
 	})
 }

@@ -64,7 +64,7 @@ func (n *Node) Follow(accounts ...common.Address) {
 	many := len(f.list)
 	f.mu.Unlock()
 	if many > maxFollowed {
-		n.log.Errorw("this node follows too many accounts: peers tell it of the first ones", "accounts", many, "most", maxFollowed)
+		n.log.Errorw("too many subscribed accounts: peers send updates only for the first ones", "accounts", many, "most", maxFollowed)
 	}
 	f.changed.broadcast()
 	n.changes.broadcast() // if these are the first ones, there are streams to be opened
@@ -144,14 +144,14 @@ func (n *Node) keepFollowing(ctx context.Context, id PeerID, s *source) {
 		s.told = 0
 		f.mu.Unlock()
 		n.changes.broadcast()
-		n.log.Debugw("a peer does not tell of accounts any more", "peer", id, "err", err)
+		n.log.Debugw("account subscription ended", "peer", id, "err", err)
 		switch {
 		case errors.Is(err, ErrUnsupported): // it is no full peer
 			n.awaitLeaving(ctx, id)
 			continue
 		case errors.Is(err, errFrame):
 			n.metrics.newsDropped.Inc()
-			n.log.Warnw("a peer tells of accounts what no honest peer does", "peer", id, "err", err)
+			n.log.Warnw("peer sent an invalid account update", "peer", id, "err", err)
 			delay = refollowMax
 		case time.Since(began) > refollowMax:
 			delay = 0
@@ -238,7 +238,7 @@ func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
 func (n *Node) hand(from PeerInfo, news News) {
 	defer func() {
 		if p := recover(); p != nil {
-			log.Errorw("panic while taking news", "from", from.ID, "panic", p, "stack", string(debug.Stack()))
+			log.Errorw("panic while handling an account update", "from", from.ID, "panic", p, "stack", string(debug.Stack()))
 		}
 	}()
 	n.following.sink.News(from, news)

@@ -144,7 +144,7 @@ func TestPeerOfAnOlderVersion(t *testing.T) {
 			}
 		}
 		s.until("found out", 30*time.Second, func() bool { return v.peer(old.ID()).State == p2p.PeerOutdated })
-		if p := v.peer(old.ID()); p.Name != "v1" || p.Problem != "it speaks only version 1 of the protocol: upgrade allegro/v0.0.0-test/validator" {
+		if p := v.peer(old.ID()); p.Name != "v1" || p.Problem != "it supports only version 1 of the protocol: upgrade allegro/v0.0.0-test/validator" {
 			s.Errorf("an older peer is %+v", p)
 		}
 		s.until("disconnected", time.Second, func() bool { return v.ConnCount(old.ID()) == 0 })

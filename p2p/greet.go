@@ -38,9 +38,9 @@ const (
 
 // Hello failures that end a connection.
 var (
-	errWrongNetwork = errors.New("another network file")
+	errWrongNetwork = errors.New("different network file")
 	errForged       = errors.New("forged membership")
-	errOutdated     = errors.New("it speaks only version 1 of the protocol")
+	errOutdated     = errors.New("it supports only version 1 of the protocol")
 )
 
 // greet asks a new connection's peer who it is. It closes the connection if the peer

@@ -53,7 +53,7 @@ func TestAnotherNetwork(t *testing.T) {
 		client := s.start("c0", -1, func(c *p2p.Config) { c.NetworkDigest = common.Hash{0xaa} })
 		s.until("disconnected", 2*time.Second, func() bool { return client.peer(v.ID()).State == p2p.PeerRefused && client.ConnCount(v.ID()) == 0 })
 		for _, p := range []p2p.PeerInfo{client.peer(v.ID()), v.peer(client.ID())} {
-			if p.State != p2p.PeerRefused || !strings.Contains(p.Problem, "another network file") || !strings.Contains(p.Problem, "aa000000") {
+			if p.State != p2p.PeerRefused || !strings.Contains(p.Problem, "different network file") || !strings.Contains(p.Problem, "aa000000") {
 				s.Errorf("a peer of the other network is %s: %q", p.State, p.Problem)
 			}
 		}
@@ -61,7 +61,7 @@ func TestAnotherNetwork(t *testing.T) {
 			s.Error("no hello counts as of a wrong network")
 		}
 		r := client.Readiness(s.world.Now.ID())
-		if !r.Ready || r.QuorumReachable() || len(r.Missing) != 1 || !strings.Contains(r.Missing[0], "another network file") {
+		if !r.Ready || r.QuorumReachable() || len(r.Missing) != 1 || !strings.Contains(r.Missing[0], "different network file") {
 			s.Errorf("the client's readiness is %+v", r)
 		}
 		dials := client.count("allegro_dials_total")

@@ -96,9 +96,9 @@ func compareNetworks(own, theirs []networkPart) error {
 	case same || shared && len(differ) == 0:
 		return nil
 	case shared:
-		return fmt.Errorf("%w: it differs in %s: compare the two network.toml", errWrongNetwork, strings.Join(differ, ", "))
+		return fmt.Errorf("%w: it differs in %s: compare the two network.toml files", errWrongNetwork, strings.Join(differ, ", "))
 	default:
-		return fmt.Errorf("%w: its digest is %s, ours %s: compare the two network.toml", errWrongNetwork, fileDigest(theirs), fileDigest(own))
+		return fmt.Errorf("%w: its digest is %s, ours %s: compare the two network.toml files", errWrongNetwork, fileDigest(theirs), fileDigest(own))
 	}
 }
 
@@ -109,7 +109,7 @@ func fileDigest(parts []networkPart) string {
 			return fmt.Sprintf("%x…", p.Digest[:4])
 		}
 	}
-	return "not told"
+	return "missing"
 }
 
 func (m *helloRequest) encode() []byte { return encodeMessage(m) }
@@ -152,11 +152,11 @@ func checkHello(version string, role Role, parts []networkPart, addrs [][]byte) 
 		}
 	}
 	if len(addrs) > maxHelloAddrs {
-		return fmt.Errorf("%w: hello with %d addresses, at most %d are possible", errFrame, len(addrs), maxHelloAddrs)
+		return fmt.Errorf("%w: hello has %d addresses, must have at most %d", errFrame, len(addrs), maxHelloAddrs)
 	}
 	for _, a := range addrs {
 		if len(a) > maxAddrBytes {
-			return fmt.Errorf("%w: hello with an address of %d bytes, at most %d are possible", errFrame, len(a), maxAddrBytes)
+			return fmt.Errorf("%w: hello has an address of %d bytes, must be at most %d", errFrame, len(a), maxAddrBytes)
 		}
 	}
 	return nil
@@ -165,7 +165,7 @@ func checkHello(version string, role Role, parts []networkPart, addrs [][]byte) 
 // checkWord keeps what a peer calls itself fit for a log line and a table.
 func checkWord(what, s string, limit int) error {
 	if s == "" || len(s) > limit {
-		return fmt.Errorf("%s has %d bytes, between 1 and %d are possible", what, len(s), limit)
+		return fmt.Errorf("%s has %d bytes, must have 1 to %d", what, len(s), limit)
 	}
 	for _, c := range []byte(s) {
 		if c < 0x20 || c > 0x7e {
@@ -188,12 +188,12 @@ func (m *helloResponse) memberKey(rules *fastpay.Rules, requester, responder Pee
 		return nil, nil
 	}
 	if m.SignerPlusOne > uint64(c.Len()) {
-		return nil, fmt.Errorf("claims to be member %d of a committee of %d", m.SignerPlusOne-1, c.Len())
+		return nil, fmt.Errorf("claims to be validator %d of a committee of %d", m.SignerPlusOne-1, c.Len())
 	}
 	key := c.Key(int(m.SignerPlusOne - 1))
 	digest := fastpay.HelloDigest(m.CommitteeID, []byte(requester), []byte(responder), nonce)
 	if !ed25519.Verify(key, digest[:], m.Signature) {
-		return nil, fmt.Errorf("claims to be member %d of the committee without that member's signature", m.SignerPlusOne-1)
+		return nil, fmt.Errorf("claims to be validator %d of the committee without that validator's signature", m.SignerPlusOne-1)
 	}
 	return key, nil
 }

@@ -201,7 +201,7 @@ func TestComparedNetworks(t *testing.T) {
 		{"the same file, without parts", config(1, nil), config(1, parts{"fees": 1}), ""},
 		{"another file, without parts", config(1, nil), config(2, parts{"fees": 1}), "its digest is 02000000…, ours 01000000…"},
 		{"nothing in common", config(1, parts{"fees": 1}), config(2, parts{"assets": 1}), "its digest is 02000000…"},
-		{"nothing told", config(1, parts{"fees": 1}), nil, "its digest is not told"},
+		{"nothing told", config(1, parts{"fees": 1}), nil, "its digest is missing"},
 	} {
 		err := compareNetworks(c.own, c.theirs)
 		if c.problem == "" && err != nil || c.problem != "" && (!errors.Is(err, errWrongNetwork) || !strings.Contains(err.Error(), c.problem)) {

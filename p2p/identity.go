@@ -23,7 +23,7 @@ type PeerID = peer.ID
 func ParsePeerID(s string) (PeerID, error) {
 	id, err := peer.Decode(s)
 	if err != nil {
-		return "", fmt.Errorf("%q is not a peer id: want one like 12D3KooW…, as `allegro id` prints it", s)
+		return "", fmt.Errorf("%q is not a peer id: expected one like 12D3KooW…, as printed by `allegro id`", s)
 	}
 	return id, nil
 }
@@ -58,11 +58,11 @@ func IdentityFromSeed(seed string) Identity {
 	digest := sha256.Sum256([]byte("allegro/p2p/identity/" + seed))
 	key, _, err := crypto.GenerateEd25519Key(bytes.NewReader(digest[:]))
 	if err != nil {
-		panic("p2p: 32 bytes do not make an ed25519 key: " + err.Error())
+		panic("p2p: cannot derive an ed25519 key from 32 bytes: " + err.Error())
 	}
 	i, err := newIdentity(key)
 	if err != nil {
-		panic("p2p: ed25519 key without a peer id: " + err.Error())
+		panic("p2p: cannot derive a peer id from an ed25519 key: " + err.Error())
 	}
 	return i
 }
@@ -101,7 +101,7 @@ func LoadIdentity(path string) (Identity, error) {
 		return Identity{}, fmt.Errorf("transport key %s: not a libp2p private key (%w): restore it or create a new one", path, err)
 	}
 	if key.Type() != crypto.Ed25519 {
-		return Identity{}, fmt.Errorf("transport key %s is of type %s: only Ed25519 keys are used", path, key.Type())
+		return Identity{}, fmt.Errorf("transport key %s is of type %s: only Ed25519 keys are supported", path, key.Type())
 	}
 	return newIdentity(key)
 }

@@ -101,7 +101,7 @@ func (l *Limits) validate() error {
 		value Rate
 	}{{"hello rate", l.HelloRate}, {"submit rate", l.SubmitRate}, {"sync rate", l.SyncRate}} {
 		if r.value.PerSecond <= 0 || r.value.Burst < 1 {
-			return fmt.Errorf("p2p: %s of %g per second, burst %d, lets nobody through", r.name, float64(r.value.PerSecond), r.value.Burst)
+			return fmt.Errorf("p2p: %s of %g per second, burst %d, rejects every request: both must be positive", r.name, float64(r.value.PerSecond), r.value.Burst)
 		}
 	}
 	switch {
@@ -110,7 +110,7 @@ func (l *Limits) validate() error {
 	case l.RedialMax < l.RedialMin:
 		return fmt.Errorf("p2p: redial maximum %s is below the minimum %s", l.RedialMax, l.RedialMin)
 	case l.ConnLow < 1 || l.ConnHigh <= l.ConnLow:
-		return fmt.Errorf("p2p: connection marks %d and %d: the high one must be above the low one", l.ConnLow, l.ConnHigh)
+		return fmt.Errorf("p2p: connection watermarks are %d and %d: ConnLow must be positive and below ConnHigh", l.ConnLow, l.ConnHigh)
 	}
 	return nil
 }

@@ -90,50 +90,50 @@ func newMetrics(reg prometheus.Registerer, role Role, version string) (*metrics,
 		m.collectors = append(m.collectors, h)
 		return h
 	}
-	messages := counter("allegro_gossip_messages_total", "Gossip messages received, by what became of them.", "topic", "result")
-	drops := counter("allegro_gossip_drop_total", "Gossip messages lost in this node, by the full queue.", "where")
+	messages := counter("allegro_gossip_messages_total", "Gossip messages received, by validation result.", "topic", "result")
+	drops := counter("allegro_gossip_drop_total", "Gossip messages that this node dropped, by the queue that was full.", "where")
 	bytes := counter("allegro_gossip_bytes_total", "Bytes of gossip RPCs.", "dir")
 	mesh := gauge("allegro_gossip_mesh_peers", "Peers in the mesh.", "topic")
-	graft := counter("allegro_gossip_graft_total", "Peers put into the mesh.", "topic")
-	prune := counter("allegro_gossip_prune_total", "Peers taken out of the mesh.", "topic")
-	delay := histogram("allegro_gossip_duplicate_delay_seconds", "Time from the first copy of a message to a later one.",
+	graft := counter("allegro_gossip_graft_total", "Peers added to the mesh.", "topic")
+	prune := counter("allegro_gossip_prune_total", "Peers removed from the mesh.", "topic")
+	delay := histogram("allegro_gossip_duplicate_delay_seconds", "Time from the first copy of a message to a duplicate.",
 		prometheus.ExponentialBuckets(0.000_25, 2, 14), "topic")
-	validation := histogram("allegro_gossip_validation_seconds", "Time to decode, verify and hand over a message.",
+	validation := histogram("allegro_gossip_validation_seconds", "Time to decode, verify and store a message.",
 		prometheus.ExponentialBuckets(0.000_05, 2, 14), "topic")
 
-	m.rejected = counter("allegro_gossip_rejected_total", "Gossip messages not forwarded, by reject code, or by pubsub's own reason in lower case; known ones aside.", "topic", "code")
-	m.certInvalid = counter("allegro_cert_invalid_total", "Gossiped batches of votes that did not verify, by reject code.", "reason")
-	m.certVerify = histogram("allegro_cert_verify_seconds", "Time to decode and verify a gossiped batch of votes.",
+	m.rejected = counter("allegro_gossip_rejected_total", "Gossip messages not forwarded, by reject code or by pubsub's lower-case reason. Excludes already known messages.", "topic", "code")
+	m.certInvalid = counter("allegro_cert_invalid_total", "Gossiped vote batches that failed verification, by reject code.", "reason")
+	m.certVerify = histogram("allegro_cert_verify_seconds", "Time to decode and verify a gossiped vote batch.",
 		[]float64{.000_05, .000_1, .000_2, .000_5, .001, .002, .005, .01, .02, .05}).WithLabelValues()
-	m.rpcDropped = counter("allegro_gossip_rpc_dropped_total", "Gossip RPCs dropped before a full outbound queue.").WithLabelValues()
+	m.rpcDropped = counter("allegro_gossip_rpc_dropped_total", "Gossip RPCs dropped because an outbound queue was full.").WithLabelValues()
 	m.dropOutbound = drops.WithLabelValues("outbound")
 	m.dropThrottle = drops.WithLabelValues("throttle")
 	dropValidate := drops.WithLabelValues("validate")
 	m.bytesIn, m.bytesOut = bytes.WithLabelValues("in"), bytes.WithLabelValues("out")
-	m.hello = counter("allegro_hello_total", "Hellos asked, by result.", "result")
-	m.helloServed = counter("allegro_hello_served_total", "Hellos answered, by result.", "result")
-	m.submitAsked = counter("allegro_submit_requests_total", "Submits sent, by result.", "result")
-	m.submitServed = counter("allegro_submit_served_total", "Submits answered, by result.", "result")
-	m.submitItems = counter("allegro_submit_items_total", "Submitted payments answered, by reject code; \"\" is a certificate.", "code")
+	m.hello = counter("allegro_hello_total", "Hello requests sent, by result.", "result")
+	m.helloServed = counter("allegro_hello_served_total", "Hello requests served, by result.", "result")
+	m.submitAsked = counter("allegro_submit_requests_total", "Submit requests sent, by result.", "result")
+	m.submitServed = counter("allegro_submit_served_total", "Submit requests served, by result.", "result")
+	m.submitItems = counter("allegro_submit_items_total", "Submitted payments answered, by reject code. The code is empty for a vote.", "code")
 	m.syncAsked = counter("allegro_sync_requests_total", "Sync requests sent, by result.", "kind", "result")
-	m.syncServed = counter("allegro_sync_served_total", "Sync requests answered, by result.", "kind", "result")
+	m.syncServed = counter("allegro_sync_served_total", "Sync requests served, by result.", "kind", "result")
 	m.syncItems = counter("allegro_sync_items_total", "Verified payments received by sync.", "kind")
-	m.syncDropped = counter("allegro_sync_dropped_total", "Parts of sync answers that did not verify or were not asked for.").WithLabelValues()
-	m.followers = gauge("allegro_followers", "Wallets that this peer tells of their accounts.").WithLabelValues()
-	m.followed = gauge("allegro_follow_accounts", "Accounts that those wallets follow.").WithLabelValues()
-	untold := counter("allegro_follow_dropped_total", "What wallets were not told: of accounts beyond those that there is room for, and of payments, since they were too slow.", "what")
+	m.syncDropped = counter("allegro_sync_dropped_total", "Payments and votes in sync responses that were invalid or not requested.").WithLabelValues()
+	m.followers = gauge("allegro_followers", "Wallets subscribed to account updates from this peer.").WithLabelValues()
+	m.followed = gauge("allegro_follow_accounts", "Accounts that wallets have subscribed to at this peer.").WithLabelValues()
+	untold := counter("allegro_follow_dropped_total", "Account subscriptions refused at the limit, and payment updates dropped because a wallet read too slowly.", "what")
 	m.dropAccount, m.dropPayment = untold.WithLabelValues("account"), untold.WithLabelValues("payment")
-	m.newsDropped = counter("allegro_news_dropped_total", "Parts of what peers told of this wallet's accounts that did not verify or were not asked for.").WithLabelValues()
+	m.newsDropped = counter("allegro_news_dropped_total", "Items in account updates to this wallet that were invalid or not requested.").WithLabelValues()
 	m.peers = gauge("allegro_peers", "Connected peers whose hello succeeded.", "role")
-	m.dials = counter("allegro_dials_total", "Dials of configured peers and committee members, by result.", "result")
-	m.connsRefused = counter("allegro_connections_refused_total", "Connections of other peers that there was no room for.").WithLabelValues()
-	m.committee = gauge("allegro_committee_size", "Members of a joined committee.", "epoch")
-	m.threshold = gauge("allegro_committee_threshold", "Weight that a QC of a joined committee needs.", "epoch")
-	m.reachable = gauge("allegro_committee_reachable", "Weight of the members that are connected, subscribed, give votes and can pay the chain's fees, this node included.", "epoch")
+	m.dials = counter("allegro_dials_total", "Dials of configured peers and validators, by result.", "result")
+	m.connsRefused = counter("allegro_connections_refused_total", "Inbound connections refused at the connection limit.").WithLabelValues()
+	m.committee = gauge("allegro_committee_size", "Validators in a joined committee.", "epoch")
+	m.threshold = gauge("allegro_committee_threshold", "Weight that a QC of a joined committee requires.", "epoch")
+	m.reachable = gauge("allegro_committee_reachable", "Weight of the validators that are connected, subscribed, voting and able to pay chain fees, including this node.", "epoch")
 	m.streamSeconds = histogram("allegro_stream_seconds", "Time to answer a request.", prometheus.ExponentialBuckets(0.000_5, 2, 16), "protocol")
 
 	// The program's version and the peer's role: what other series are joined with.
-	gauge("allegro_build_info", "1, with what the peer is.", "version", "role", "go").
+	gauge("allegro_build_info", "Always 1. The labels give the peer's version, role and Go version.", "version", "role", "go").
 		WithLabelValues(version, string(role), runtime.Version()).Set(1)
 
 	for kind := range topicKind(topicKinds) {

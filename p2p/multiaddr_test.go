@@ -20,9 +20,9 @@ func TestParseListen(t *testing.T) {
 		}
 	}
 	for _, c := range []struct{ addr, want string }{
-		{"", "is empty: want one like /ip4/127.0.0.1/tcp/4001"},
-		{"/", "has nothing but slashes: want one like /ip4/127.0.0.1/tcp/4001"},
-		{"/ip4/127.0.0.1/udp", "udp has no port behind it"},
+		{"", "is empty: expected an address like /ip4/127.0.0.1/tcp/4001"},
+		{"/", "contains only slashes: expected an address like /ip4/127.0.0.1/tcp/4001"},
+		{"/ip4/127.0.0.1/udp", "udp requires a port"},
 		{"/ip4/127.0.0.1/tcp/4001/", "did you mean /ip4/127.0.0.1/tcp/4001?"},
 		{"127.0.0.1:4001", "did you mean /ip4/127.0.0.1/tcp/4001?"},
 		{"[::1]:4001", "did you mean /ip6/::1/tcp/4001?"},
@@ -30,28 +30,28 @@ func TestParseListen(t *testing.T) {
 		{":4001", "does not start with a slash"},
 		{"/ip4/127.0.0.1/4001", "4001 is not a protocol: did you mean /ip4/127.0.0.1/tcp/4001?"},
 		{"/ip4/127.0.0.1", "has no transport: did you mean /ip4/127.0.0.1/tcp/4001?"},
-		{"/ip4", "ip4 has no address behind it"},
+		{"/ip4", "ip4 requires an address"},
 		{"/127.0.0.1/tcp/4001", "127.0.0.1 is not a protocol: did you mean /ip4/127.0.0.1/tcp/4001?"},
 		{"/::1/tcp/4001", "did you mean /ip6/::1/tcp/4001?"},
-		{"/tcp/4001", `"tcp" is not a protocol it can start with`},
+		{"/tcp/4001", `"tcp" is not a valid first protocol`},
 		{"/ip4/::1/tcp/4001", "::1 is an ip6 address: did you mean /ip6/::1/tcp/4001?"},
 		{"/ip6/127.0.0.1/tcp/4001", "127.0.0.1 is an ip4 address: did you mean /ip4/127.0.0.1/tcp/4001?"},
 		{"/ip4/127.0.0.256/tcp/4001", "127.0.0.256 is not an ip4 address"},
 		{"/ip6/fe80::1%eth0/tcp/4001", "is not an ip6 address"},
-		{"/ip4/127.0.0.1/tcp", "tcp has no port behind it: did you mean /ip4/127.0.0.1/tcp/4001?"},
-		{"/ip4/127.0.0.1/tcp/http", "http is not a port: want a number from 1 to 65535"},
+		{"/ip4/127.0.0.1/tcp", "tcp requires a port: did you mean /ip4/127.0.0.1/tcp/4001?"},
+		{"/ip4/127.0.0.1/tcp/http", "http is not a port: expected a number from 1 to 65535"},
 		{"/ip4/127.0.0.1/tcp/-1", "-1 is not a port"},
 		{"/ip4/127.0.0.1/tcp/65536", "port 65536 is above 65535"},
 		{"/ip4/127.0.0.1/tcp/99999999999999999999", "is not a port"},
-		{"/ip4/127.0.0.1/udp/4001", "udp alone carries no connection: did you mean /ip4/127.0.0.1/udp/4001/quic-v1?"},
+		{"/ip4/127.0.0.1/udp/4001", "udp requires a transport on top: did you mean /ip4/127.0.0.1/udp/4001/quic-v1?"},
 		{"/ip4/127.0.0.1/udp/4001/quic", "did you mean /ip4/127.0.0.1/udp/4001/quic-v1?"},
 		{"/ip4/127.0.0.1/udp/4001/webrtc-direct", "transport webrtc-direct is for browsers"},
 		{"/ip4/127.0.0.1/udp/4001/quic-v1/webtransport", "transport webtransport is not supported"},
 		{"/ip4/127.0.0.1/tcp/4001/ws", "transport ws is for browsers"},
 		{"/ip4/127.0.0.1/sctp/4001", `transport "sctp" is not supported`},
-		{"/dns4/example.org/tcp/4001", "a name cannot be listened on"},
-		{"/ip4/127.0.0.1/tcp/4001/p2p/" + somePeer, "the peer id follows from the key file"},
-		{"/unix/run/api.sock", "is not a protocol it can start with"},
+		{"/dns4/example.org/tcp/4001", "cannot listen on a host name"},
+		{"/ip4/127.0.0.1/tcp/4001/p2p/" + somePeer, "the peer id is derived from the key file"},
+		{"/unix/run/api.sock", "is not a valid first protocol"},
 	} {
 		checkAddrError(t, c.addr, c.want, func(s string) error { _, err := ParseListen(s); return err })
 	}
@@ -66,7 +66,7 @@ func TestParseAnnounce(t *testing.T) {
 	for _, c := range []struct{ addr, want string }{
 		{"/dns4/example.org/tcp/443/ws", "transport ws is for browsers"},
 		{"/dns4/example.org/tcp/443/tls", "transport tls is not supported"},
-		{"/dns4/example.org/tcp/443/tls/ws/tls", "/tls at its end does not belong there"},
+		{"/dns4/example.org/tcp/443/tls/ws/tls", "unexpected /tls at the end"},
 	} {
 		checkAddrError(t, c.addr, c.want, func(s string) error { _, err := ParseAnnounce(s); return err })
 	}
@@ -86,17 +86,17 @@ func TestParsePeer(t *testing.T) {
 		{"/ip4/127.0.0.1/tcp/4001", "has no peer id: append /p2p/"},
 		{"/ip4/127.0.0.1/4001/p2p/" + somePeer, "did you mean /ip4/127.0.0.1/tcp/4001/p2p/" + somePeer + "?"},
 		{"/ip4/127.0.0.1/udp/4001/p2p/" + somePeer, "did you mean /ip4/127.0.0.1/udp/4001/quic-v1/p2p/" + somePeer + "?"},
-		{"/ip4/127.0.0.1/tcp/4001/p2p", "p2p has no peer id behind it"},
-		{"/ip4/127.0.0.1/tcp/4001/p2p/alice", "alice is not a peer id: want one like 12D3KooW…"},
+		{"/ip4/127.0.0.1/tcp/4001/p2p", "p2p requires a peer id"},
+		{"/ip4/127.0.0.1/tcp/4001/p2p/alice", "alice is not a peer id: expected one like 12D3KooW…"},
 		{"/ip4/127.0.0.1/tcp/4001/ipfs/" + somePeer, "did you mean /ip4/127.0.0.1/tcp/4001/p2p/" + somePeer + "?"},
-		{"/ip4/127.0.0.1/tcp/4001/" + somePeer, "stands where the peer id should"},
+		{"/ip4/127.0.0.1/tcp/4001/" + somePeer, "is in place of the peer id"},
 		{"/ip4/127.0.0.1/tcp/0/p2p/" + somePeer, "port 0 cannot be dialed"},
-		{"/ip4/0.0.0.0/tcp/4001/p2p/" + somePeer, "0.0.0.0 stands for every address"},
+		{"/ip4/0.0.0.0/tcp/4001/p2p/" + somePeer, "0.0.0.0 is a wildcard"},
 		{"/ip4/localhost/tcp/4001/p2p/" + somePeer, "did you mean /dns4/localhost/tcp/4001/p2p/" + somePeer + "?"},
-		{"/dns4//tcp/4001/p2p/" + somePeer, "dns4 has no host name behind it"},
+		{"/dns4//tcp/4001/p2p/" + somePeer, "dns4 requires a host name"},
 		{"/dnsaddr/example.org/p2p/" + somePeer, "dnsaddr is not supported"},
 		{"/ip4/127.0.0.1/tcp/4001/p2p/" + somePeer + "/p2p-circuit/p2p/" + somePeer, "relays are not supported"},
-		{"/ip4/127.0.0.1/tcp/4001/p2p/" + somePeer + "/tcp/1", "/tcp/1 at its end does not belong there"},
+		{"/ip4/127.0.0.1/tcp/4001/p2p/" + somePeer + "/tcp/1", "unexpected /tcp/1 at the end"},
 	} {
 		checkAddrError(t, c.addr, c.want, func(s string) error { _, err := ParsePeer(s); return err })
 	}

@@ -134,9 +134,9 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 			_, _, rest, err = rlp.Split(fields)
 		}
 		if err != nil {
-			return News{}, 0, 0, fmt.Errorf("%w: news: %w", errFrame, err)
+			return News{}, 0, 0, fmt.Errorf("%w: account update: %w", errFrame, err)
 		}
-		if lists[i], err = splitList("part of news", fields[:len(fields)-len(rest)], len(fields)); err != nil {
+		if lists[i], err = splitList("list in an account update", fields[:len(fields)-len(rest)], len(fields)); err != nil {
 			return News{}, 0, 0, err
 		}
 		fields = rest
@@ -145,7 +145,7 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 		accounts, _, err = rlp.SplitUint64(fields)
 	}
 	if err != nil {
-		return News{}, 0, 0, fmt.Errorf("%w: news: %w", errFrame, err)
+		return News{}, 0, 0, fmt.Errorf("%w: account update: %w", errFrame, err)
 	}
 	payments, votes, refusals := lists[0], lists[1], lists[2]
 	txs, excerpts := make([]*fastpay.Tx, len(payments)), make([]*fastpay.Excerpt, len(votes))
@@ -160,7 +160,7 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 	for i, err := range errs {
 		switch {
 		case fastpay.Classify(err).Verdict == fastpay.VerdictReject:
-			return News{}, 0, 0, fmt.Errorf("%w: news: %w", errFrame, err)
+			return News{}, 0, 0, fmt.Errorf("%w: account update: %w", errFrame, err)
 		case err != nil: // of a committee, say, that only the peer knows
 			dropped++
 		case i >= len(payments):

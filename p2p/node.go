@@ -51,7 +51,7 @@ type Node struct {
 const linger = 250 * time.Millisecond
 
 // ErrRunning says that a node was run twice, or used after it stopped.
-var ErrRunning = errors.New("node runs already or has stopped")
+var ErrRunning = errors.New("node is already running or has stopped")
 
 // New builds a node that neither listens nor dials yet. It has joined the topics of
 // Config.Committee, so that no peer meets it without them. The caller runs it, or
@@ -227,7 +227,7 @@ func (n *Node) listen() error {
 	}
 	for _, a := range addrs {
 		if err := n.host.Network().Listen(a); err != nil {
-			return fmt.Errorf("p2p: listening on %s: %w: stop what uses it or choose another port", a, err)
+			return fmt.Errorf("p2p: listening on %s: %w: stop the program that uses the port, or choose another port", a, err)
 		}
 	}
 	if n.cfg.Browser {

@@ -140,7 +140,7 @@ func parseNotesResponse(data []byte) (r NotesResponse, err error) {
 
 func checkNoteItems(longest int) error {
 	if longest > MaxNoteItems {
-		return fmt.Errorf("%w: a list of %d items, at most %d are possible", errFrame, longest, MaxNoteItems)
+		return fmt.Errorf("%w: list has %d items, must have at most %d", errFrame, longest, MaxNoteItems)
 	}
 	return nil
 }

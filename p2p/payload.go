@@ -39,7 +39,7 @@ func encodePayload(value []byte, reached int, lacks ...Lack) []byte {
 // what stands behind the number.
 func splitPayload(data []byte) (value []byte, reached uint64, beside []byte, err error) {
 	if len(data) > maxPayload {
-		return nil, 0, nil, fmt.Errorf("%w: message of %d bytes, at most %d are possible", fastpay.InvalidFormat, len(data), maxPayload)
+		return nil, 0, nil, fmt.Errorf("%w: message has %d bytes, must have at most %d", fastpay.InvalidFormat, len(data), maxPayload)
 	}
 	fields, rest, err := rlp.SplitList(data)
 	if err == nil && len(rest) > 0 {
@@ -49,11 +49,11 @@ func splitPayload(data []byte) (value []byte, reached uint64, beside []byte, err
 		return nil, 0, nil, fmt.Errorf("%w: message is not a list: %w", fastpay.InvalidFormat, err)
 	}
 	if _, _, rest, err = rlp.Split(fields); err != nil {
-		return nil, 0, nil, fmt.Errorf("%w: message without a value: %w", fastpay.InvalidFormat, err)
+		return nil, 0, nil, fmt.Errorf("%w: message has no value: %w", fastpay.InvalidFormat, err)
 	}
 	value = fields[:len(fields)-len(rest)]
 	if reached, beside, err = rlp.SplitUint64(rest); err != nil {
-		return nil, 0, nil, fmt.Errorf("%w: message without the number of members that it reached: %w", fastpay.InvalidFormat, err)
+		return nil, 0, nil, fmt.Errorf("%w: message has no count of reached validators: %w", fastpay.InvalidFormat, err)
 	}
 	return value, reached, beside, nil
 }

@@ -61,7 +61,7 @@ var errFrame = errors.New("malformed")
 // writeFrame sends payload as one frame in one write.
 func writeFrame(w io.Writer, payload []byte, limit int) error {
 	if len(payload) == 0 || len(payload) > limit {
-		return fmt.Errorf("frame of %d bytes: between 1 and %d are possible", len(payload), limit)
+		return fmt.Errorf("frame has %d bytes, must have 1 to %d", len(payload), limit)
 	}
 	frame := make([]byte, frameHeader+len(payload))
 	binary.BigEndian.PutUint32(frame, uint32(len(payload)))
@@ -80,7 +80,7 @@ func readFrame(r io.Reader, limit int, reserve func(size int) error) ([]byte, er
 	}
 	n := binary.BigEndian.Uint32(header[:])
 	if n == 0 || uint64(n) > uint64(limit) {
-		return nil, fmt.Errorf("%w: length %d, between 1 and %d are possible", errFrame, n, limit)
+		return nil, fmt.Errorf("%w: frame length is %d, must be 1 to %d", errFrame, n, limit)
 	}
 	if err := reserve(int(n)); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func readFrame(r io.Reader, limit int, reserve func(size int) error) ([]byte, er
 func encodeMessage(v any) []byte {
 	b, err := rlp.EncodeToBytes(v)
 	if err != nil {
-		panic("p2p: message without an RLP form: " + err.Error())
+		panic("p2p: cannot encode message as RLP: " + err.Error())
 	}
 	return b
 }
@@ -135,7 +135,7 @@ func splitList(what string, list []byte, limit int) ([]rlp.RawValue, error) {
 		return nil, fmt.Errorf("%w: %s is not a list: %w", errFrame, what, err)
 	}
 	if len(rest) != 0 {
-		return nil, fmt.Errorf("%w: %s has bytes behind its end", errFrame, what)
+		return nil, fmt.Errorf("%w: %s has trailing bytes", errFrame, what)
 	}
 	var values []rlp.RawValue
 	for len(content) > 0 {

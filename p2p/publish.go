@@ -57,7 +57,7 @@ func (g *gossip) publish(ctx context.Context, committeeID common.Hash, kind topi
 		return fmt.Errorf("publishing to topic %s of committee %s: %w: join it first", kind, committeeID, ErrNotJoined)
 	}
 	if len(data) > fastpay.MaxMessageSize {
-		return fmt.Errorf("publishing %d bytes to topic %s: %w, at most %d", len(data), kind, ErrTooLarge, fastpay.MaxMessageSize)
+		return fmt.Errorf("publishing %d bytes to topic %s: %w: the limit is %d", len(data), kind, ErrTooLarge, fastpay.MaxMessageSize)
 	}
 	data = encodePayload(data, int(r.reach.members.Load()), lacks...)
 	if err := r.topics[kind].Publish(ctx, data, pubsub.WithValidatorData(ownMessage{})); err != nil {
@@ -77,7 +77,7 @@ func splitPayments(payments []fastpay.Payment) ([][]fastpay.Payment, error) {
 	for i, p := range payments {
 		n := len(p.Encode())
 		if n+listHeader > fastpay.MaxMessageSize {
-			return nil, fmt.Errorf("payment %s with %d parents has %d bytes: %w, at most %d: leave out parents",
+			return nil, fmt.Errorf("payment %s with %d parents has %d bytes: %w: the limit is %d, omit the parents' QCs",
 				p.Tx.ID(), len(p.Parents), n, ErrTooLarge, fastpay.MaxMessageSize-listHeader)
 		}
 		if i-begin == fastpay.MaxPayments || size+n > fastpay.MaxMessageSize {

@@ -82,13 +82,13 @@ func (n *Node) look(m *MemberInfo, room *room, targets []*target) {
 		return
 	}
 	if len(targets) == 0 {
-		m.Problem = "the network file has no address of it, and it has not connected"
+		m.Problem = "it has no address in the network file and has not connected"
 		return
 	}
 	var problems []string
 	for _, t := range targets {
 		if n.roster.isGreeted(t.id) {
-			problems = append(problems, fmt.Sprintf("peer %s at its address did not prove the member's key", t.id))
+			problems = append(problems, fmt.Sprintf("peer %s at its address did not prove the validator's vote key", t.id))
 			continue
 		}
 		problem := t.problem()
@@ -133,14 +133,14 @@ func (n *Node) Readiness(committeeID common.Hash) Readiness {
 	select {
 	case <-n.listening:
 	default:
-		r.Waiting = append(r.Waiting, "the node does not listen yet")
+		r.Waiting = append(r.Waiting, "the node is not listening yet")
 	}
 	for _, m := range n.Members(committeeID) {
 		switch {
 		case m.Votes():
 			r.Weight += m.Weight
 		case m.Reached():
-			r.Missing = append(r.Missing, m.label()+": it gives no votes, as it says")
+			r.Missing = append(r.Missing, m.label()+": it reports that it is not voting")
 		case m.pending:
 			r.Waiting = append(r.Waiting, "connecting to "+m.label())
 		default:

@@ -21,18 +21,18 @@ var (
 	ErrNotConnected = errors.New("peer is not connected")
 	// ErrUnsupported: the peer does not speak the protocol: it is no Allegro peer of
 	// this version.
-	ErrUnsupported = errors.New("peer does not speak the protocol")
+	ErrUnsupported = errors.New("peer does not support the protocol")
 	// ErrUnknownKind: the peer speaks the protocol, but is of a version that does not know
 	// this kind of request. Ask in another way, or another peer.
-	ErrUnknownKind = errors.New("peer does not know this kind of request")
+	ErrUnknownKind = errors.New("peer does not support this kind of request")
 	// ErrRateLimited: the peer refused the request as one too many. Try again in a
 	// second.
-	ErrRateLimited = errors.New("peer limits the rate of requests")
+	ErrRateLimited = errors.New("peer rate-limited the request")
 	// ErrOverloaded: the peer has no room for the request. Try again later or ask
 	// another peer.
-	ErrOverloaded = errors.New("peer has no room for the request")
+	ErrOverloaded = errors.New("peer is overloaded")
 	// ErrBadAnswer: the peer's answer breaks the protocol. Ask another peer.
-	ErrBadAnswer = errors.New("peer's answer is invalid")
+	ErrBadAnswer = errors.New("peer sent an invalid response")
 )
 
 // call is one request to a peer.

@@ -56,7 +56,7 @@ func (s *server) serve(ctx context.Context, svc *service) {
 		svc.count(kind, resultOf(err))
 		s.metrics.streamSeconds.WithLabelValues(string(svc.protocol)).Observe(time.Since(began).Seconds())
 		if err != nil {
-			log.Debugw("request not answered", "protocol", svc.protocol, "from", stream.Conn().RemotePeer(), "err", err)
+			log.Debugw("request failed", "protocol", svc.protocol, "from", stream.Conn().RemotePeer(), "err", err)
 			_ = stream.ResetWithError(resetCode(err))
 			return
 		}
@@ -67,7 +67,7 @@ func (s *server) serve(ctx context.Context, svc *service) {
 // Errors of serving that are neither the peer's words nor the role's fault.
 var (
 	errRateLimited = errors.New("too many requests")
-	errOverload    = errors.New("no room for another request")
+	errOverload    = errors.New("resource limit exceeded")
 	// errUnknownKind: a kind of request that a later version has added.
 	errUnknownKind = errors.New("unknown kind of request")
 )
@@ -81,7 +81,7 @@ func (s *server) handle(ctx context.Context, svc *service, stream network.Stream
 	kind = "unknown"
 	defer func() {
 		if p := recover(); p != nil {
-			log.Errorw("panic while answering", "protocol", svc.protocol, "panic", p, "stack", string(debug.Stack()))
+			log.Errorw("panic while serving a request", "protocol", svc.protocol, "panic", p, "stack", string(debug.Stack()))
 			err = fmt.Errorf("panic: %v", p)
 		}
 	}()

@@ -21,7 +21,7 @@ type SubmitResult struct {
 // check reports a result that says nothing or both.
 func (r *SubmitResult) check() error {
 	if (r.Certificate == nil) == (r.Reject == nil) {
-		return fmt.Errorf("submit result of %s has not exactly one of certificate and reject", r.ID)
+		return fmt.Errorf("submit result of %s must have exactly one of Certificate and Reject", r.ID)
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func newRejectBody(r *fastpay.Reject) rejectBody {
 // that the text cannot steer a terminal.
 func (b *rejectBody) reject() (*fastpay.Reject, error) {
 	if b.Code == "" || len(b.Code) > maxRejectCode || len(b.Text) > maxRejectText {
-		return nil, fmt.Errorf("%w: refusal with a code of %d bytes and a text of %d", errFrame, len(b.Code), len(b.Text))
+		return nil, fmt.Errorf("%w: rejection has a code of %d bytes and a text of %d bytes", errFrame, len(b.Code), len(b.Text))
 	}
 	return &fastpay.Reject{Code: fastpay.Code(printable(b.Code)), Text: printable(b.Text), Retryable: b.Retryable}, nil
 }
@@ -121,9 +121,9 @@ func decodeSubmitResult(v *verifier, raw []byte, tx *fastpay.Tx) (SubmitResult, 
 	r := SubmitResult{ID: tx.ID()}
 	switch {
 	case len(body.Certificates)+len(body.Rejects) != 1:
-		return SubmitResult{}, fmt.Errorf("%w: %d certificates and %d refusals, want one of the two", errFrame, len(body.Certificates), len(body.Rejects))
+		return SubmitResult{}, fmt.Errorf("%w: %d certificates and %d rejections, expected one in total", errFrame, len(body.Certificates), len(body.Rejects))
 	case body.ID != tx.ID() && (len(body.Certificates) != 0 || body.ID != fastpay.ID{}):
-		return SubmitResult{}, fmt.Errorf("%w: it is of payment %s", errFrame, body.ID)
+		return SubmitResult{}, fmt.Errorf("%w: the result is for payment %s", errFrame, body.ID)
 	case len(body.Certificates) == 1:
 		c, err := v.ParseCertificate(tx.CommitteeID(), tx.ID(), body.Certificates[0])
 		if err != nil {

@@ -23,7 +23,7 @@ func (n *Node) Submit(ctx context.Context, to PeerID, items []fastpay.Payment) (
 func (n *Node) submit(ctx context.Context, to PeerID, items []fastpay.Payment) ([]SubmitResult, error) {
 	request := fastpay.EncodePayments(items)
 	if len(items) == 0 || len(items) > fastpay.MaxPayments || len(request) > maxSubmitRequest {
-		return nil, fmt.Errorf("%d bytes: %w: between 1 and %d payments and at most %d bytes", len(request), ErrTooLarge, fastpay.MaxPayments, maxSubmitRequest)
+		return nil, fmt.Errorf("%d bytes: %w: a request must have 1 to %d payments and at most %d bytes", len(request), ErrTooLarge, fastpay.MaxPayments, maxSubmitRequest)
 	}
 	c := call{
 		protocol: submitProtocol, request: request,
@@ -97,7 +97,7 @@ func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([
 func (n *Node) decide(ctx context.Context, from PeerID, payments []fastpay.Payment, places []int, results []SubmitResult) error {
 	decided := n.cfg.Responder.Submit(ctx, from, payments)
 	if len(decided) != len(payments) {
-		return fmt.Errorf("submit responder gave %d results for %d payments", len(decided), len(payments))
+		return fmt.Errorf("submit responder returned %d results for %d payments", len(decided), len(payments))
 	}
 	for i, r := range decided {
 		if err := r.check(); err != nil {
@@ -111,5 +111,5 @@ func (n *Node) decide(ctx context.Context, from PeerID, payments []fastpay.Payme
 
 // notValidator is what a peer that does not vote answers to a valid payment.
 func notValidator() *fastpay.Reject {
-	return fastpay.RejectOf(fmt.Errorf("%w: this peer is not a validator: submit to a member of the committee", fastpay.TemporaryUnavailable))
+	return fastpay.RejectOf(fmt.Errorf("%w: this peer is not a validator: submit to a validator of the committee", fastpay.TemporaryUnavailable))
 }

@@ -126,17 +126,17 @@ func (r *SyncRequest) check() error {
 	}
 	switch {
 	case r.Kind == SyncIDs && (len(r.IDs) == 0 || len(r.IDs) > MaxSyncItems):
-		return fmt.Errorf("sync request for %d tx ids: between 1 and %d are possible", len(r.IDs), MaxSyncItems)
+		return fmt.Errorf("sync request has %d tx ids, must have 1 to %d", len(r.IDs), MaxSyncItems)
 	case paged && (r.Limit < 1 || r.Limit > most):
-		return fmt.Errorf("sync request for at most %d items: between 1 and %d are possible", r.Limit, most)
+		return fmt.Errorf("sync request has a limit of %d, must be 1 to %d", r.Limit, most)
 	case len(r.Accounts) > MaxSyncAccounts:
-		return fmt.Errorf("sync request for %d accounts: at most %d are possible", len(r.Accounts), MaxSyncAccounts)
+		return fmt.Errorf("sync request has %d accounts, must have at most %d", len(r.Accounts), MaxSyncAccounts)
 	case r.Kind == SyncBucketNames && !ascend(r.Buckets):
-		return fmt.Errorf("sync request for buckets %d: they must ascend strictly, and there must be one", r.Buckets)
+		return fmt.Errorf("sync request has buckets %d: the list must be non-empty and strictly ascending", r.Buckets)
 	case len(r.Cursor) > MaxSyncCursor:
-		return fmt.Errorf("sync cursor has %d bytes: at most %d are possible", len(r.Cursor), MaxSyncCursor)
+		return fmt.Errorf("sync cursor has %d bytes, must have at most %d", len(r.Cursor), MaxSyncCursor)
 	case r.Wait < 0 || r.Wait > MaxSyncWait || r.Wait%time.Second != 0:
-		return fmt.Errorf("sync request may wait %s: want whole seconds, at most %s", r.Wait, MaxSyncWait)
+		return fmt.Errorf("sync request has a wait of %s, must be whole seconds and at most %s", r.Wait, MaxSyncWait)
 	}
 	return r.checkUnused()
 }
@@ -167,11 +167,11 @@ func (r *SyncRequest) checkUnused() error {
 		{"limit", r.Limit != 0, cursor || r.Kind == SyncLane},
 		{"wait_seconds", r.Wait != 0, r.Kind == SyncSince},
 		{"bucket", r.Bucket != 0, r.Kind == SyncBucket},
-		{"list of accounts", len(r.Accounts) != 0, r.Kind == SyncNames},
-		{"list of buckets", len(r.Buckets) != 0, r.Kind == SyncBucketNames},
+		{"accounts", len(r.Accounts) != 0, r.Kind == SyncNames},
+		{"buckets", len(r.Buckets) != 0, r.Kind == SyncBucketNames},
 	} {
 		if f.set && !f.used {
-			return fmt.Errorf("sync request of kind %d has a %s: it must be zero", r.Kind, f.name)
+			return fmt.Errorf("sync request of kind %d must not set %s", r.Kind, f.name)
 		}
 	}
 	return nil

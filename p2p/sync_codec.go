@@ -95,7 +95,7 @@ func encodeNames(names []SyncName) []byte {
 // decodeNames reads at most limit names.
 func decodeNames(b []byte, limit int) ([]SyncName, error) {
 	if len(b)%nameBytes != 0 || len(b) > nameBytes*limit {
-		return nil, fmt.Errorf("%w: sync response with %d bytes of names, at most %d names are possible", errFrame, len(b), limit)
+		return nil, fmt.Errorf("%w: sync response has %d bytes of names, must have at most %d whole names", errFrame, len(b), limit)
 	}
 	names := make([]SyncName, len(b)/nameBytes)
 	for i := range names {
@@ -152,19 +152,19 @@ func FitSync(items []SyncItem) int {
 // of the role that made it.
 func (r *SyncResponse) encode() ([]byte, error) {
 	if len(r.Items) > MaxSyncItems || len(r.Next) > MaxSyncCursor || len(r.Names) > MaxSyncNames {
-		return nil, fmt.Errorf("sync response with %d items, %d names and a cursor of %d bytes: at most %d, %d and %d are possible",
+		return nil, fmt.Errorf("sync response has %d items, %d names and a cursor of %d bytes: the limits are %d, %d and %d",
 			len(r.Items), len(r.Names), len(r.Next), MaxSyncItems, MaxSyncNames, MaxSyncCursor)
 	}
 	items := make([]rlp.RawValue, len(r.Items))
 	for n := range r.Items {
 		if len(r.Items[n].Rejects) > maxSyncRejects || len(r.Items[n].Stage) > maxStage {
-			return nil, fmt.Errorf("sync response: payment %s has %d refusals and stage %q", r.Items[n].Tx.ID(), len(r.Items[n].Rejects), r.Items[n].Stage)
+			return nil, fmt.Errorf("sync response: payment %s has %d rejections and stage %q", r.Items[n].Tx.ID(), len(r.Items[n].Rejects), r.Items[n].Stage)
 		}
 		items[n] = r.Items[n].encode()
 	}
 	data := encodeMessage(&syncResponseBody{Items: encodeMessage(items), Next: r.Next, More: r.More, Digests: r.Digests, Names: encodeNames(r.Names)})
 	if len(data) > maxSyncResponse {
-		return nil, fmt.Errorf("sync response has %d bytes, at most %d are possible: cut it with FitSync", len(data), maxSyncResponse)
+		return nil, fmt.Errorf("sync response has %d bytes, must have at most %d: trim it with FitSync", len(data), maxSyncResponse)
 	}
 	return data, nil
 }
@@ -221,7 +221,7 @@ func decodeSyncItem(v *verifier, raw []byte, req *SyncRequest) (item SyncItem, d
 	if err != nil {
 		return SyncItem{}, 0, err
 	}
-	rejects, err := splitList("refusals of a sync item", b.Rejects, maxSyncRejects)
+	rejects, err := splitList("rejections of a sync item", b.Rejects, maxSyncRejects)
 	if err != nil {
 		return SyncItem{}, 0, err
 	}

@@ -80,7 +80,7 @@ func (n *Node) answerSync(ctx context.Context, from PeerID, req SyncRequest) ([]
 		return nil, err
 	}
 	if req.Kind == SyncDigests && len(resp.Digests) != SyncBuckets {
-		return nil, fmt.Errorf("sync responder gave %d digests, want %d", len(resp.Digests), SyncBuckets)
+		return nil, fmt.Errorf("sync responder returned %d digests, expected %d", len(resp.Digests), SyncBuckets)
 	}
 	return resp.encode()
 }

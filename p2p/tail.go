@@ -39,7 +39,7 @@ const (
 )
 
 // ErrTooManyTails says that a node's gossip is read by as many as it allows.
-var ErrTooManyTails = errors.New("too many readers of gossip")
+var ErrTooManyTails = errors.New("too many gossip readers")
 
 // Tail is one reader's queue of what a node hears. Safe for concurrent use.
 type Tail struct {
@@ -65,7 +65,7 @@ type tails struct {
 func (n *Node) Tail() (*Tail, error) {
 	t := &Tail{gossip: n.gossip}
 	if !n.gossip.tails.add(t) {
-		return nil, fmt.Errorf("%w: %d are possible, end one of them", ErrTooManyTails, maxTails)
+		return nil, fmt.Errorf("%w: the limit is %d, close one of them", ErrTooManyTails, maxTails)
 	}
 	if err := n.gossip.tune(); err != nil {
 		t.Close()
@@ -78,7 +78,7 @@ func (n *Node) Tail() (*Tail, error) {
 func (t *Tail) Close() {
 	t.gossip.tails.remove(t)
 	if err := t.gossip.tune(); err != nil {
-		log.Warnw("leaving topics that nobody reads", "err", err)
+		log.Warnw("leaving topics without readers", "err", err)
 	}
 }
 

@@ -141,7 +141,7 @@ func (g *gossip) take(from PeerID, payments []fastpay.Payment) []error {
 	if all, ok := g.sink.(PaymentsSink); ok && len(payments) > 0 {
 		errs := all.GossipPayments(from, payments)
 		if len(errs) != len(payments) {
-			panic(fmt.Sprintf("sink gave %d errors for %d payments", len(errs), len(payments)))
+			panic(fmt.Sprintf("sink returned %d errors for %d payments", len(errs), len(payments)))
 		}
 		return errs
 	}

@@ -117,10 +117,10 @@ func (p *addrParser) parse() (Peer, error) {
 		return Peer{}, err
 	}
 	if rest := p.rest(); rest != "" {
-		return Peer{}, fmt.Errorf("%s at its end does not belong there: remove it", rest)
+		return Peer{}, fmt.Errorf("unexpected %s at the end: remove it", rest)
 	}
 	if _, err := ma.NewMultiaddr(addr); err != nil {
-		return Peer{}, fmt.Errorf("%w: want one like %s", err, p.form.example())
+		return Peer{}, fmt.Errorf("%w: expected an address like %s", err, p.form.example())
 	}
 	return Peer{id, addr, name}, nil
 }
@@ -129,14 +129,14 @@ func (p *addrParser) parse() (Peer, error) {
 func (p *addrParser) split() error {
 	switch {
 	case p.text == "":
-		return fmt.Errorf("is empty: want one like %s", p.form.example())
+		return fmt.Errorf("is empty: expected an address like %s", p.form.example())
 	case !strings.HasPrefix(p.text, "/"):
 		if ap, err := netip.ParseAddrPort(p.text); err == nil {
-			return fmt.Errorf("is no multiaddr: did you mean /%s/%s/tcp/%d?", family(ap.Addr()), ap.Addr(), ap.Port())
+			return fmt.Errorf("is not a multiaddr: did you mean /%s/%s/tcp/%d?", family(ap.Addr()), ap.Addr(), ap.Port())
 		}
-		return fmt.Errorf("does not start with a slash: want one like %s", p.form.example())
+		return fmt.Errorf("does not start with a slash: expected an address like %s", p.form.example())
 	case strings.Trim(p.text, "/") == "":
-		return fmt.Errorf("has nothing but slashes: want one like %s", p.form.example())
+		return fmt.Errorf("contains only slashes: expected an address like %s", p.form.example())
 	case strings.HasSuffix(p.text, "/"):
 		return fmt.Errorf("ends in a slash: did you mean %s?", strings.TrimRight(p.text, "/"))
 	}
@@ -192,9 +192,9 @@ func (p *addrParser) host() error {
 		name := p.next()
 		switch {
 		case !p.form.dial:
-			return fmt.Errorf("a name cannot be listened on: use /ip4/0.0.0.0 or one of this host's addresses")
+			return fmt.Errorf("cannot listen on a host name: use /ip4/0.0.0.0 or one of this host's addresses")
 		case name == "":
-			return fmt.Errorf("%s has no host name behind it: want /%s/example.org/tcp/4001", proto, proto)
+			return fmt.Errorf("%s requires a host name: expected /%s/example.org/tcp/4001", proto, proto)
 		}
 		return nil
 	case "dnsaddr":
@@ -203,7 +203,7 @@ func (p *addrParser) host() error {
 		if a, err := netip.ParseAddr(proto); err == nil {
 			return fmt.Errorf("%s is not a protocol: did you mean %s?", proto, p.with(1, family(a)))
 		}
-		return fmt.Errorf("%q is not a protocol it can start with: want one like %s", proto, p.form.example())
+		return fmt.Errorf("%q is not a valid first protocol: expected an address like %s", proto, p.form.example())
 	}
 }
 
@@ -213,7 +213,7 @@ func (p *addrParser) ip(proto string) error {
 	a, err := netip.ParseAddr(text)
 	switch {
 	case text == "":
-		return fmt.Errorf("%s has no address behind it: want one like %s", proto, p.form.example())
+		return fmt.Errorf("%s requires an address: expected an address like %s", proto, p.form.example())
 	case err != nil && p.form.dial && looksLikeName(text):
 		return fmt.Errorf("%s is not an %s address: did you mean %s?", text, proto, p.replaced(2, "dns4"))
 	case err != nil || a.Zone() != "":
@@ -221,7 +221,7 @@ func (p *addrParser) ip(proto string) error {
 	case family(a) != proto:
 		return fmt.Errorf("%s is an %s address: did you mean %s?", text, family(a), p.replaced(2, family(a)))
 	case p.form.dial && a.IsUnspecified():
-		return fmt.Errorf("%s stands for every address and cannot be dialed: name one of the peer's addresses", text)
+		return fmt.Errorf("%s is a wildcard and cannot be dialed: use one of the peer's addresses", text)
 	}
 	return nil
 }
@@ -248,11 +248,11 @@ func (p *addrParser) transport() error {
 			p.next()
 		case "quic":
 			p.next()
-			return fmt.Errorf("quic is a draft that nobody speaks any more: did you mean %s?", p.replaced(1, "quic-v1"))
+			return fmt.Errorf("quic is an obsolete draft version: did you mean %s?", p.replaced(1, "quic-v1"))
 		case "webrtc-direct":
 			return errForBrowsers(next)
 		default:
-			return fmt.Errorf("udp alone carries no connection: did you mean %s?", p.with(0, "quic-v1"))
+			return fmt.Errorf("udp requires a transport on top: did you mean %s?", p.with(0, "quic-v1"))
 		}
 	}
 	switch next := p.peek(); next {
@@ -272,7 +272,7 @@ func (p *addrParser) transport() error {
 
 // errForBrowsers is about a transport that only browsers dial.
 func errForBrowsers(transport string) error {
-	return fmt.Errorf("transport %s is for browsers and needs no address of its own: with p2p.browser = true a peer listens for them on its tcp and quic-v1 ports", transport)
+	return fmt.Errorf("transport %s is for browsers and needs no address of its own: with p2p.browser = true a peer listens for browsers on its tcp and quic-v1 ports", transport)
 }
 
 // port reads the number behind tcp or udp.
@@ -281,13 +281,13 @@ func (p *addrParser) port(proto string) error {
 	n, err := strconv.ParseUint(text, 10, 64)
 	switch {
 	case text == "":
-		return fmt.Errorf("%s has no port behind it: did you mean %s/4001?", proto, p.text)
+		return fmt.Errorf("%s requires a port: did you mean %s/4001?", proto, p.text)
 	case err != nil:
-		return fmt.Errorf("%s is not a port: want a number from 1 to 65535", text)
+		return fmt.Errorf("%s is not a port: expected a number from 1 to 65535", text)
 	case n > 65535:
 		return fmt.Errorf("port %s is above 65535", text)
 	case n == 0 && p.form.dial:
-		return fmt.Errorf("port 0 cannot be dialed: name the port the peer listens on")
+		return fmt.Errorf("port 0 cannot be dialed: use the port that the peer listens on")
 	}
 	return nil
 }
@@ -301,25 +301,25 @@ func (p *addrParser) peer() (id, name string, err error) {
 		return "", "", fmt.Errorf("ipfs is the old name of p2p: did you mean %s?", p.replaced(1, "p2p"))
 	case p.form.peer && proto != "p2p":
 		if proto != "" {
-			return "", "", fmt.Errorf("%s stands where the peer id should: want /p2p/12D3KooW… behind the transport", p.rest())
+			return "", "", fmt.Errorf("%s is in place of the peer id: expected /p2p/12D3KooW… after the transport", p.rest())
 		}
-		return "", "", fmt.Errorf("has no peer id: append /p2p/ and the id that `allegro id` prints there")
+		return "", "", fmt.Errorf("has no peer id: append /p2p/ and the id that `allegro id` prints on that peer")
 	case !p.form.peer && proto == "p2p":
-		return "", "", fmt.Errorf("%s does not belong there: the peer id follows from the key file", p.rest())
+		return "", "", fmt.Errorf("unexpected %s: the peer id is derived from the key file", p.rest())
 	case !p.form.peer:
 		return "", "", nil
 	}
 	p.next()
 	text := p.next()
 	if text == "" {
-		return "", "", fmt.Errorf("p2p has no peer id behind it: append the id that `allegro id` prints there")
+		return "", "", fmt.Errorf("p2p requires a peer id: append the id that `allegro id` prints on that peer")
 	}
 	read, err := ma.NewComponent("p2p", text)
 	if err != nil {
-		return "", "", fmt.Errorf("%s is not a peer id: want one like 12D3KooW…, as `allegro id` prints it", text)
+		return "", "", fmt.Errorf("%s is not a peer id: expected one like 12D3KooW…, as printed by `allegro id`", text)
 	}
 	if p.peek() == "p2p-circuit" {
-		return "", "", fmt.Errorf("relays are not supported: dial the peer itself")
+		return "", "", fmt.Errorf("relays are not supported: dial the peer directly")
 	}
 	return string(read.RawValue()), read.Value(), nil
 }

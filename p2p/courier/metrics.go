@@ -21,10 +21,10 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "allegro_client_submits_total", Help: "Submit requests to validators, by result.",
 		}, []string{"result"}),
 		answers: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_client_answers_total", Help: "Validators' answers to payments: certificate, the reject code, or other for a code that the protocol does not have.",
+			Name: "allegro_client_answers_total", Help: "Validators' responses to submitted payments: certificate, a reject code, or other for an unknown code.",
 		}, []string{"answer"}),
 		open: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_client_open_payments", Help: "Own payments without a QC.",
+			Name: "allegro_client_open_payments", Help: "This wallet's payments that have no QC yet.",
 		}),
 	}
 	if reg != nil {

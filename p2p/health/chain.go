@@ -20,7 +20,7 @@ const (
 )
 
 // lookAtNode is the remedy for a chain node that does not do its work.
-const lookAtNode = "look at the chain node, and whether chain.rpc in config.toml names it"
+const lookAtNode = "check that the chain node is running and that chain.rpc in config.toml points to it"
 
 // StaleAfter is how long a chain node may show no new block.
 func StaleAfter(blockTime time.Duration) time.Duration {
@@ -36,9 +36,9 @@ func (b Block) moment() time.Time { return time.Unix(int64(min(b.Time, 1<<40)), 
 // Head judges how long ago a node has shown its newest block.
 func Head(node string, newest Block, age, blockTime time.Duration) Finding {
 	if age = max(age, 0); age > StaleAfter(blockTime) {
-		return Bad(Down, lookAtNode, "%s has shown no new block for %s, since height %d", nodeAt(node), age.Round(time.Second), newest.Number)
+		return Bad(Down, lookAtNode, "%s has reported no new block for %s, since height %d", nodeAt(node), age.Round(time.Second), newest.Number)
 	}
-	return Good("%s is at height %d, whose block came %s ago", nodeAt(node), newest.Number, age.Round(100*time.Millisecond))
+	return Good("%s is at height %d; that block arrived %s ago", nodeAt(node), newest.Number, age.Round(100*time.Millisecond))
 }
 
 // NoBlock is the finding about a node that has shown nothing.
@@ -61,26 +61,26 @@ const HistoryBlocks = 20_000
 // History judges whether a node tells what accounts did before. lost are those whose last transaction was
 // asked for in vain.
 func History(node string, prunes bool, lost int) Finding {
-	const remedy = "run the node without --full and --minimal, or let chain.rpc name one that keeps its receipts"
+	const remedy = "run the node without --full and --minimal, or point chain.rpc to a node that keeps its receipts"
 	switch {
 	case lost > 0:
-		return Bad(Degraded, remedy, "%s has pruned its receipts: it cannot tell the last transaction of %d accounts, on whose next payment this peer cannot decide", nodeAt(node), lost)
+		return Bad(Degraded, remedy, "%s has pruned its receipts: the last transaction of %d accounts is unavailable, so this peer cannot validate their next payments", nodeAt(node), lost)
 	case prunes:
-		return Bad(Degraded, remedy, "%s has pruned the receipts of %d blocks ago: this peer cannot decide on payments of accounts that it has not seen pay since then", nodeAt(node), HistoryBlocks)
+		return Bad(Degraded, remedy, "%s has pruned its receipts from %d blocks ago: this peer cannot validate payments from accounts whose last payment it did not see", nodeAt(node), HistoryBlocks)
 	}
-	return Good("%s has the receipts that were asked for", nodeAt(node))
+	return Good("%s has all requested receipts", nodeAt(node))
 }
 
 // Finality judges how far finality is behind. Validators decide on finalized blocks, and a
 // payment needs minSettle to get into one.
 func Finality(newest, final Block, minSettle time.Duration, was Severity) Finding {
-	const remedy = "look at the chain's validators: Allegro's decide on finalized blocks only"
+	const remedy = "check the chain's own validators: Allegro's validators use only finalized blocks"
 	blocks := max(newest.Number, final.Number) - final.Number
 	behind := max(newest.moment().Sub(final.moment()), 0)
-	measured := Good("finalized block %d is behind the newest by %d in height and %s in time", final.Number, blocks, behind)
+	measured := Good("finalized block %d is behind the latest block by %d in height and %s in time", final.Number, blocks, behind)
 	switch {
 	case behind >= minSettle:
-		return Bad(Down, remedy, "%s: nothing that is certified now can be counted on to settle", measured.Text)
+		return Bad(Down, remedy, "%s: payments certified now may not settle in time", measured.Text)
 	case blocks > slowFinality, blocks == slowFinality && was != OK:
 		return Bad(Degraded, remedy, "%s", measured.Text)
 	}
@@ -89,14 +89,14 @@ func Finality(newest, final Block, minSettle time.Duration, was Severity) Findin
 
 // Uncertified is the finding about a node that calls final what another one says.
 func Uncertified(node string) Finding {
-	return Bad(Degraded, "start it without --follow.nocertify, and not in a release before 1.9.1; or name another one as chain.rpc",
-		"%s does not check the certificates of the chain's validators: what it calls final is the word of the node that it follows", nodeAt(node))
+	return Bad(Degraded, "run release 1.9.1 or later without --follow.nocertify, or point chain.rpc to another node",
+		"%s does not check the certificates of the chain's validators: it trusts its upstream node for finality", nodeAt(node))
 }
 
 // Clock judges this machine's clock by when it saw a block come, which is up to a block time
 // after the time that the block bears.
 func Clock(block Block, seen time.Time, blockTime time.Duration, was Severity) Finding {
-	const remedy = "set it, for example with a time server"
+	const remedy = "set the clock, for example with NTP"
 	skew := seen.Sub(block.moment())
 	word := "ahead of"
 	if skew < 0 {
@@ -110,7 +110,7 @@ func Clock(block Block, seen time.Time, blockTime time.Duration, was Severity) F
 	case skew.Abs() > wrongTime+blockTime:
 		severity = Down
 	case skew <= allowed+blockTime && skew >= -allowed:
-		return Good("this machine's clock agrees with the chain's: block %d came %s after the time it bears", block.Number, skew.Round(10*time.Millisecond))
+		return Good("this machine's clock agrees with the chain's: block %d arrived %s after its timestamp", block.Number, skew.Round(10*time.Millisecond))
 	}
 	return Bad(severity, remedy, "this machine's clock is %s %s the chain's", skew.Abs().Round(time.Second), word)
 }
@@ -129,10 +129,10 @@ const (
 // newest ones bear. They ascend, and heights may be missing.
 func BlockTime(newest []Block, named time.Duration, was Severity) Finding {
 	if len(newest) < BlocksOfPace {
-		return Good("too few blocks were seen yet to tell how often they come")
+		return Good("too few blocks so far to measure the block time")
 	}
 	usual := pace(newest)
-	measured := Good("a block comes every %s, network.toml says every %s", usual.Round(100*time.Millisecond), named)
+	measured := Good("the block time is %s, network.toml specifies %s", usual.Round(100*time.Millisecond), named)
 	limit := otherPace
 	if was != OK {
 		limit -= 0.1
@@ -141,7 +141,7 @@ func BlockTime(newest []Block, named time.Duration, was Severity) Finding {
 	if longer.Seconds() <= limit*shorter.Seconds() || usual < named && named == leastBlockTime {
 		return measured
 	}
-	remedy := fmt.Sprintf("give all peers a network.toml with chain.block_time_seconds = %.0f at the same time, or let the chain make blocks as the file says",
+	remedy := fmt.Sprintf("give all peers a network.toml with chain.block_time_seconds = %.0f at the same time, or change the chain's block time to match the file",
 		max(usual, leastBlockTime).Seconds())
 	return Bad(Degraded, remedy, "%s", measured.Text)
 }

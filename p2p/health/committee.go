@@ -19,20 +19,20 @@ const (
 // Term judges how long the committee in office stays. next is when the one after it begins;
 // zero if none is known.
 func Term(epoch uint64, start, end, next, now time.Time) Finding {
-	const remedy = "have the operators of its validators choose the next one (allegro committee propose)"
+	const remedy = "have the validators' operators choose the next committee (allegro committee propose)"
 	left, soon := end.Sub(now), min(lastDays, end.Sub(start)/4)
 	if start.Unix() == 0 {
 		soon = lastHour
 	}
 	switch {
 	case left <= 0 && next.IsZero():
-		return Bad(Down, remedy, "the last committee, epoch %d, has ended at %s: nothing is certified any more", epoch, end.Format(time.RFC3339))
+		return Bad(Down, remedy, "the last committee, epoch %d, ended at %s: no more payments can be certified", epoch, end.Format(time.RFC3339))
 	case left <= 0:
-		return Bad(Down, "wait for the next epoch", "epoch %d has ended and the next one begins at %s: nothing is certified until then", epoch, next.Format(time.RFC3339))
+		return Bad(Down, "wait for the next epoch", "epoch %d has ended and the next one begins at %s: no payments can be certified until then", epoch, next.Format(time.RFC3339))
 	case next.IsZero() && left < soon:
 		return Bad(Degraded, remedy, "the last committee, epoch %d, ends at %s, in %s", epoch, end.Format(time.RFC3339), left.Round(time.Minute))
 	}
-	return Good("the committee of epoch %d is in office until %s", epoch, end.Format(time.RFC3339))
+	return Good("the committee of epoch %d is active until %s", epoch, end.Format(time.RFC3339))
 }
 
 // Member is a member of the committee in office as a peer sees it.
@@ -56,15 +56,15 @@ func Members(epoch uint64, members []Member) Finding {
 		switch {
 		case m.Self: // which knows why itself
 		case m.Reached && m.Mute:
-			missing = append(missing, fmt.Sprintf("%s (weight %d) gives no votes, as it says", m.Name, m.Weight))
+			missing = append(missing, fmt.Sprintf("%s (weight %d) reports that it is not voting", m.Name, m.Weight))
 		case !m.Reached && m.Problem != "":
-			missing = append(missing, fmt.Sprintf("%s (weight %d) is not reached: %s", m.Name, m.Weight, m.Problem))
+			missing = append(missing, fmt.Sprintf("%s (weight %d) is unreachable: %s", m.Name, m.Weight, m.Problem))
 		}
 	}
 	if len(missing) > 0 {
-		return Bad(Degraded, "ask their operators whether they run, and compare their addresses in network.toml: allegro committee show", "%s", listed(missing, "; "))
+		return Bad(Degraded, "ask their operators whether the validators are running, and check their addresses in network.toml: allegro committee show", "%s", listed(missing, "; "))
 	}
-	return Good("all others of the %d validators of epoch %d are reached", len(members), epoch)
+	return Good("all other validators are reachable (%d in epoch %d)", len(members), epoch)
 }
 
 // Quorum judges how much weight may be lost before nothing is certified. Who cannot pay the chain's fees
@@ -88,21 +88,21 @@ func Quorum(members []Member, threshold uint64) Finding {
 			least = m.Weight
 		}
 	}
-	measured := fmt.Sprintf("weight %d of %d is reached, %d is needed", votes, total, threshold)
+	measured := fmt.Sprintf("weight %d of %d is reachable, %d is required", votes, total, threshold)
 	if votes < threshold {
-		return Bad(Down, fmt.Sprintf("bring validators of weight %d more back: until then nothing is certified", threshold-votes), "%s: no votes come from %s", measured, listed(silent, ", "))
+		return Bad(Down, fmt.Sprintf("restore validators with a total weight of %d: until then no payments can be certified", threshold-votes), "%s: no votes from %s", measured, listed(silent, ", "))
 	}
 	margin := int64(votes-threshold) - int64(dry)
 	if len(silent)+len(broke) == 0 || margin >= int64(least) {
 		return Good("%s: margin %d", measured, margin)
 	}
-	remedy := "bring the missing validators back"
+	remedy := "restore the missing validators"
 	if len(broke) > 0 {
-		remedy = "bring back who is missing, and fill up the sponsors that cannot pay"
+		remedy = "restore any missing validators, and fund the sponsors that cannot pay"
 	}
 	next := ""
 	if votes-threshold < least {
-		next = ", and the next one that is lost stops certifying"
+		next = ", and losing one more validator stops certification"
 	}
 	return Bad(Degraded, remedy, "%s: without %s the margin is %d%s", measured, listed(slices.Concat(silent, broke), ", "), margin, next)
 }
@@ -117,14 +117,14 @@ func Settling(members []Member) Finding {
 			broke = append(broke, m.Name)
 		}
 	}
-	const remedy = "have the accounts filled up that are their sponsors in network.toml"
+	const remedy = "fund their sponsor accounts, which network.toml lists"
 	switch {
 	case len(broke) == 0:
-		return Good("no validator is known to be unable to pay the chain's fees")
+		return Good("no validator reports that it cannot pay chain fees")
 	case !able:
-		return Bad(Down, remedy, "no validator that is reached can pay the chain's fees, and what is certified gets into no block: %s", listed(broke, ", "))
+		return Bad(Down, remedy, "no reachable validator can pay chain fees, so certified payments cannot settle: %s", listed(broke, ", "))
 	}
-	return Bad(Degraded, remedy, "others have to pay the chain's fees for %s", listed(broke, ", "))
+	return Bad(Degraded, remedy, "other validators have to pay the chain fees for %s", listed(broke, ", "))
 }
 
 // maxListed bounds who is named in a sentence.

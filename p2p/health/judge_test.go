@@ -42,7 +42,7 @@ func TestChainIsJudged(t *testing.T) {
 		"a slow chain":           {head(2*time.Minute, time.Minute), OK, ""},
 		"a slow chain stands":    {head(181*time.Second, time.Minute), Down, "no new block for 3m1s"},
 		"a fast chain pauses":    {head(10*time.Second, time.Second), OK, ""},
-		"no block":               {NoBlock("node:8545", "has shown no block yet"), Down, "the chain node at node:8545 has shown"},
+		"no block":               {NoBlock("node:8545", "has not reported a block yet"), Down, "the chain node at node:8545 has shown"},
 		"final":                  {final(47, 15, OK), OK, "by 3 in height and 15s in time"},
 		"finality is slow":       {final(46, 20, OK), Degraded, "by 4 in height"},
 		"it is nearly as it was": {final(47, 15, Degraded), Degraded, "by 3 in height"},
@@ -134,7 +134,7 @@ func TestCommitteeIsJudged(t *testing.T) {
 	verify(t, map[string]judged{
 		"all":                         {Quorum(of("orrr"), 3), OK, "weight 4 of 4 is reached, 3 is needed: margin 1"},
 		"all of two":                  {Quorum(of("or"), 2), OK, "margin 0"},
-		"no margin is left":           {Quorum(of("orrx"), 3), Degraded, "without d the margin is 0, and the next one that is lost stops certifying"},
+		"no margin is left":           {Quorum(of("orrx"), 3), Degraded, "without d the margin is 0, and losing one more validator stops certification"},
 		"who abstains does not count": {Quorum(of("orra"), 3), Degraded, "without d the margin is 0"},
 		"nobody can pay":              {Quorum(of("oraa"), 3), Down, "weight 2 of 4 is reached, 3 is needed: no votes come from c, d"},
 		"one of seven is away":        {Quorum(of("orrrrrx"), 5), OK, "margin 1"},

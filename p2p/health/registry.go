@@ -158,9 +158,9 @@ func (r *Registry) log() {
 		}
 		fields := []any{"condition", w.Name, "severity", w.Severity, "since", w.Since, "text", w.Text}
 		if w.logged = w.Severity; w.Severity == OK {
-			logger.Infow("a condition has ended", fields...)
+			logger.Infow("health check recovered", fields...)
 		} else {
-			logger.Warnw("a condition stands", append(fields, "remedy", w.Remedy)...)
+			logger.Warnw("health check failing", append(fields, "remedy", w.Remedy)...)
 		}
 	}
 }
@@ -168,7 +168,7 @@ func (r *Registry) log() {
 // metric tells Prometheus which conditions stand.
 type metric struct{ registry *Registry }
 
-var description = prometheus.NewDesc("allegro_health_condition", "1 while the condition stands with that severity, else 0: alert on it.", []string{"name", "severity"}, nil)
+var description = prometheus.NewDesc("allegro_health_condition", "1 while the health condition is failing with this severity, otherwise 0. Use it for alerts.", []string{"name", "severity"}, nil)
 
 // Describe implements [prometheus.Collector].
 func (m metric) Describe(out chan<- *prometheus.Desc) { out <- description }

@@ -34,7 +34,7 @@ func TestConditionsAreThoseOfTheirOwners(t *testing.T) {
 	require.Equal(t, want, Standing(r.Conditions()), "it stands since then")
 	require.Equal(t, Down, Worst(r.Conditions()))
 	require.Equal(t, "it broke: mend it", want[0].String())
-	require.NoError(t, testutil.GatherAndCompare(metrics, strings.NewReader(`# HELP allegro_health_condition 1 while the condition stands with that severity, else 0: alert on it.
+	require.NoError(t, testutil.GatherAndCompare(metrics, strings.NewReader(`# HELP allegro_health_condition 1 while the health condition is failing with this severity, otherwise 0. Use it for alerts.
 # TYPE allegro_health_condition gauge
 allegro_health_condition{name="chain",severity="degraded"} 0
 allegro_health_condition{name="chain",severity="down"} 1
@@ -73,5 +73,5 @@ func TestConditionsAreLogged(t *testing.T) {
 	for _, line := range lines.All() {
 		told = append(told, line.Message+" "+line.ContextMap()["condition"].(string))
 	}
-	require.Equal(t, []string{"a condition stands gossip", "a condition has ended gossip"}, told)
+	require.Equal(t, []string{"health check failing gossip", "health check recovered gossip"}, told)
 }

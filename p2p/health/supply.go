@@ -25,9 +25,9 @@ func Space(dir string, free uint64, was Severity) Finding {
 	measured := Good("%.1f GiB are free for %s", float64(free)/(1<<30), dir)
 	switch {
 	case free < refilled(noSpace, was == Down):
-		return Bad(Down, "make room: a validator whose votes cannot be stored stops for good", "%s", measured.Text)
+		return Bad(Down, "free up disk space: a validator that cannot store its votes stops permanently", "%s", measured.Text)
 	case free < refilled(littleSpace, was != OK):
-		return Bad(Degraded, "make room before it is full", "%s", measured.Text)
+		return Bad(Degraded, "free up space before the disk is full", "%s", measured.Text)
 	}
 	return measured
 }
@@ -35,7 +35,7 @@ func Space(dir string, free uint64, was Severity) Finding {
 // Sponsor judges for how many payments a validator's sponsor can pay. It is held in units of the
 // fee token, as is the fee of a payment.
 func Sponsor(account string, held, fee *uint256.Int, was Severity) Finding {
-	const remedy = "give it fee tokens: a validator gives no votes for payments that it cannot pay for"
+	const remedy = "send it fee tokens: a validator does not vote for payments whose chain fees it cannot pay"
 	if fee.IsZero() {
 		return Good("payments cost nothing on this chain")
 	}
@@ -51,6 +51,6 @@ func Sponsor(account string, held, fee *uint256.Int, was Severity) Finding {
 
 // NoFeeToken is the finding that the chain does not have the token that network.toml calls fee_token.
 func NoFeeToken(token string) Finding {
-	return Bad(Down, "give all peers a network.toml with a fee_token that the chain has, at the same time: every Tempo has pathUSD, 0x20C0000000000000000000000000000000000000",
-		"the chain has no token %s, which network.toml calls fee_token: nothing settles", token)
+	return Bad(Down, "give all peers a network.toml with a fee_token that the chain has, at the same time: every Tempo chain has pathUSD, 0x20C0000000000000000000000000000000000000",
+		"the chain has no token %s, which is the fee_token in network.toml: no payments can settle", token)
 }

@@ -17,7 +17,7 @@ type Alarm struct{ timer *os.File }
 func NewAlarm() (*Alarm, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("making a timer: %w", err)
+		return nil, fmt.Errorf("creating a timer: %w", err)
 	}
 	return &Alarm{os.NewFile(uintptr(fd), "timer")}, nil
 }

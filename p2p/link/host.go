@@ -36,7 +36,7 @@ func NewHost(roundTrip time.Duration, answer func(request []byte) ([]byte, error
 		libp2p.DisableRelay(), libp2p.ForceReachabilityPublic(), libp2p.DisableIdentifyAddressDiscovery(), libp2p.DisableMetrics(),
 	)
 	if err != nil {
-		return nil, fmt.Errorf("making a host: %w", err)
+		return nil, fmt.Errorf("creating a host: %w", err)
 	}
 	h.SetStreamHandler(frames, func(s network.Stream) {
 		stream := newStream(s)
@@ -94,7 +94,7 @@ func (s *Stream) Receive() ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxFrame {
-		return nil, fmt.Errorf("a frame of %d bytes: at most %d are possible", n, maxFrame)
+		return nil, fmt.Errorf("frame has %d bytes, must have at most %d", n, maxFrame)
 	}
 	payload := make([]byte, n)
 	_, err := io.ReadFull(s.reader, payload)

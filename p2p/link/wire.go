@@ -64,7 +64,7 @@ func (u upgrader) Upgrade(ctx context.Context, t transport.Transport, c manet.Co
 	if u.wire.RoundTrip > 0 {
 		d, err := newDistant(c, u.wire.RoundTrip/2)
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("a connection with a distance: %w", err), c.Close())
+			return nil, errors.Join(fmt.Errorf("adding latency to a connection: %w", err), c.Close())
 		}
 		c = d
 	}

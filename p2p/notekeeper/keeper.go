@@ -25,8 +25,8 @@ const (
 )
 
 var (
-	errForged = errors.New("the signature of a note or a note key does not verify")
-	errBusy   = errors.New("too many note keys at once")
+	errForged = errors.New("invalid signature on a note or a note key")
+	errBusy   = errors.New("rate limit for note keys exceeded")
 )
 
 // Payments are those that the peer holds. A *replica.Replica has them.
@@ -48,7 +48,7 @@ type Keeper struct {
 // New returns a keeper with what a store holds. reg may be nil.
 func New(chainID uint64, payments Payments, store Store, reg prometheus.Registerer) *Keeper {
 	dropped := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
-		Name: "allegro_notes_dropped_total", Help: "Note keys and sealed notes that were refused, or made room for newer ones.",
+		Name: "allegro_notes_dropped_total", Help: "Note keys and sealed notes that were refused or evicted.",
 	}, []string{"reason"})
 	return &Keeper{
 		chainID: chainID, payments: payments, dropped: dropped, newKeys: rate.NewLimiter(keysPerSecond, keysPerSecond),

@@ -90,7 +90,7 @@ func (n *Net) HostBehind(other *Host, name string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if _, taken := n.hosts[name]; taken {
-		panic("p2ptest: there is a host " + name)
+		panic("p2ptest: duplicate host " + name)
 	}
 	h := &Host{net: n, name: name, identity: p2p.IdentityFromSeed("p2ptest/" + name), ip: other.ip, port: firstPort}
 	for n.byAddr[h.addrLocked().String()] != nil {

@@ -181,7 +181,7 @@ func (r *Raw) RequestBytes(ctx context.Context, to p2p.PeerID, id string, data [
 		return nil, fmt.Errorf("raw peer: %w", err)
 	}
 	if len(answer) < 4 || binary.BigEndian.Uint32(answer) != uint32(len(answer)-4) {
-		return nil, fmt.Errorf("raw peer: %d bytes came back, which are no frame", len(answer))
+		return nil, fmt.Errorf("raw peer: the response of %d bytes is not a frame", len(answer))
 	}
 	return answer[4:], nil
 }

@@ -18,7 +18,7 @@ import (
 
 // ErrWrongChain means that the node's chain is not the network's, or not the one that
 // the database has evidence of.
-var ErrWrongChain = errors.New("the chain node follows another chain: correct chain.rpc and chain.backups, or use a fresh home")
+var ErrWrongChain = errors.New("the chain node follows another chain: correct chain.rpc and chain.backups, or use a new home directory")
 
 // chainRetry is the pause before a node that does not answer is asked again.
 const chainRetry = time.Second
@@ -67,7 +67,7 @@ func (f *Follower) Run(ctx context.Context, handle func(tempo.Update) error) err
 			return errors.Join(err, ctx.Err())
 		}
 		if first {
-			logger.Errorw("the chain node does not answer, this peer waits for it", "node", f.where(), "error", err)
+			logger.Errorw("waiting for the chain node, which is not responding", "node", f.where(), "error", err)
 		}
 		timer := time.NewTimer(chainRetry)
 		select {
@@ -78,7 +78,7 @@ func (f *Follower) Run(ctx context.Context, handle func(tempo.Update) error) err
 		}
 	}
 	if prunes, err := Prunes(ctx, f.peer.Chain); err != nil {
-		logger.Warnw("whether the chain node prunes its receipts is not known", "node", f.where(), "error", err)
+		logger.Warnw("cannot determine whether the chain node prunes its receipts", "node", f.where(), "error", err)
 	} else {
 		f.prunes.Store(prunes)
 	}
@@ -146,7 +146,7 @@ func (f *Follower) check(ctx context.Context) error {
 		return p.Store.Commit(w, true)
 	}
 	if common.BytesToHash(known) != genesis.Hash {
-		return fmt.Errorf("%w: genesis at %s is %s, this home is of %s", ErrWrongChain, f.where(), genesis.Hash, common.BytesToHash(known))
+		return fmt.Errorf("%w: genesis at %s is %s, this home directory belongs to genesis %s", ErrWrongChain, f.where(), genesis.Hash, common.BytesToHash(known))
 	}
 	return nil
 }

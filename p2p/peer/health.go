@@ -64,12 +64,12 @@ func (w *watched) chain(health.Severity) health.Finding {
 	node, _ := w.Chain.Node()
 	newest, _, _, seen := w.blocks()
 	if !seen {
-		return health.NoBlock(node, "has shown no block yet")
+		return health.NoBlock(node, "has not reported a block yet")
 	}
 	now := w.Now()
 	age := now.Sub(newest.Seen)
 	if since := w.Chain.Silent(); !since.IsZero() && now.Sub(since) > health.StaleAfter(0) {
-		return health.NoBlock(node, fmt.Sprintf("has shown no new block for %s, and gives no answer", age.Round(time.Second)))
+		return health.NoBlock(node, fmt.Sprintf("has reported no new block for %s and is not responding", age.Round(time.Second)))
 	}
 	return health.Head(node, blockOf(newest.Block), age, w.blockTime())
 }
@@ -78,16 +78,16 @@ func (w *watched) chain(health.Severity) health.Finding {
 func (w *watched) backup(health.Severity) health.Finding {
 	node, backup := w.Chain.Node()
 	if backup {
-		return health.Bad(health.Degraded, "look at the own node", "this peer's own chain node gives no answer or is behind, the backup at %s is used", node)
+		return health.Bad(health.Degraded, "check the primary chain node (chain.rpc)", "the primary chain node is not responding or is behind; using the backup at %s", node)
 	}
-	return health.Good("the peer's own chain node at %s is used", node)
+	return health.Good("using the primary chain node at %s", node)
 }
 
 // finality judges how far finality is behind.
 func (w *watched) finality(was health.Severity) health.Finding {
 	newest, final, _, seen := w.blocks()
 	if !seen {
-		return health.Good("no block was seen yet")
+		return health.Good("no block received yet")
 	}
 	found := health.Finality(blockOf(newest.Block), blockOf(final), time.Duration(w.Rules.MinSettle())*time.Second, was)
 	if found.Severity == health.OK && w.Follower.uncertified.Load() {
@@ -109,7 +109,7 @@ func (w *watched) fork(health.Severity) health.Finding {
 	c, members := w.members()
 	forks := w.role.Replica().Forks(c.ID())
 	if len(forks) == 0 {
-		return health.Good("no validator is known to have another final block")
+		return health.Good("no validator reports a different finalized block")
 	}
 	var weight uint64
 	for _, f := range forks {
@@ -119,15 +119,15 @@ func (w *watched) fork(health.Severity) health.Finding {
 	if weight > (c.Total()-1)/3 {
 		severity = health.Down
 	}
-	return health.Bad(severity, "compare both with a third node: one of them follows a fork, or the validator lies; do not accept payments before you know",
-		"%s has %s at height %d, this peer's node has %s: validators of weight %d say so", members[first.Signer].Name, first.Theirs, first.Height, first.Own, weight)
+	return health.Bad(severity, "compare both with a third node: one of them follows a fork, or the validator is lying; do not accept payments until this is resolved",
+		"%s has %s at height %d, this peer's node has %s: validators with a total weight of %d disagree with this node", members[first.Signer].Name, first.Theirs, first.Height, first.Own, weight)
 }
 
 // clock judges this machine's clock.
 func (w *watched) clock(was health.Severity) health.Finding {
 	newest, _, first, seen := w.blocks()
 	if !seen || first {
-		return health.Good("no block was seen to come yet, by which the clock can be compared")
+		return health.Good("no new block has arrived yet to compare the clock with")
 	}
 	return health.Clock(blockOf(newest.Block), newest.Seen, w.blockTime(), was)
 }
@@ -218,17 +218,17 @@ func (w *watched) backing(health.Severity) health.Finding {
 		if fault := backing.Fault(); fault != "" {
 			faults = append(faults, fmt.Sprintf("the vault cannot pay out the %s that it owes: %s", asset.Symbol, fault))
 		} else if err != nil {
-			faults = append(faults, fmt.Sprintf("whether the vault has its %s is not known: %v", asset.Symbol, err))
+			faults = append(faults, fmt.Sprintf("cannot check the vault's balance of %s: %v", asset.Symbol, err))
 		}
 	}
 	if len(faults) == 0 {
-		return health.Good("nothing is known to keep the vault from paying out what it owes")
+		return health.Good("no known problem prevents the vault from paying out its balances")
 	}
 	severity := health.Degraded
 	if len(faults) == len(w.File.Assets) {
 		severity = health.Down
 	}
-	return health.Bad(severity, "accept no payments in that token; if another chain node says the same, ask the token's issuer", "%s", strings.Join(faults, "; "))
+	return health.Bad(severity, "accept no payments in that token; if another chain node confirms this, contact the token's issuer", "%s", strings.Join(faults, "; "))
 }
 
 // quiet is how long a member may tell no Head: it does so with each final block of its node, and
@@ -265,13 +265,13 @@ func (w *watched) gossip(health.Severity) health.Finding {
 	}
 	switch {
 	case len(silent) > 0:
-		return health.Bad(health.Degraded, "look there whether it works (allegro doctor); what does not come by gossip comes late, by sync",
-			"connected, but for more than %s nothing was heard from %s", w.quiet(), strings.Join(silent, ", "))
+		return health.Bad(health.Degraded, "run allegro doctor on those validators; messages that gossip misses arrive later by sync",
+			"connected, but no message for more than %s from %s", w.quiet(), strings.Join(silent, ", "))
 	case len(alone) > 0 && len(missing) > 0:
-		return health.Bad(health.Degraded, "if they run, dial one more peer that is connected to them: allegro peers connect MULTIADDR",
-			"nobody forwards %s to this peer, so that it hears late what others hear from %s", strings.Join(alone, ", "), strings.Join(missing, ", "))
+		return health.Bad(health.Degraded, "if those validators are running, dial another peer that is connected to them: allegro peers connect MULTIADDR",
+			"no peer forwards %s to this peer, so messages from %s arrive late", strings.Join(alone, ", "), strings.Join(missing, ", "))
 	}
-	return health.Good("what is gossiped gets to this peer")
+	return health.Good("this peer receives gossip")
 }
 
 // silent reports whether a connected member has told no Head for too long. told is the chain
@@ -287,19 +287,19 @@ func (w *watched) store(health.Severity) health.Finding {
 		err = w.Store.Failed() // before evidence comes that it does not take
 	}
 	if err != nil {
-		return health.Bad(health.Down, "mend the disk and start the peer again", "%v", err)
+		return health.Bad(health.Down, "fix the disk and restart the peer", "%v", err)
 	}
-	return health.Good("what this peer learns is stored")
+	return health.Good("the store is working")
 }
 
 // space judges the disk.
 func (w *watched) space(was health.Severity) health.Finding {
 	usage, err := w.FS.GetDiskUsage(w.Dir)
 	if errors.Is(err, vfs.ErrUnsupported) {
-		return health.Good("the folder %s is on no disk", w.Dir)
+		return health.Good("the directory %s is not on a disk", w.Dir)
 	}
 	if err != nil {
-		return health.Bad(health.Down, "look at the disk that has the data folder", "looking at %s: %v", w.Dir, err)
+		return health.Bad(health.Down, "check the disk that holds the data directory", "reading the disk usage of %s: %v", w.Dir, err)
 	}
 	return health.Space(w.Dir, usage.AvailBytes, was)
 }

@@ -81,7 +81,7 @@ const walletOutcomes = 1024
 // Open opens the database and connects to the chain. Nothing runs yet, and no node need answer.
 func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 	if cfg.File == nil || cfg.Dial == nil || cfg.Dir == "" {
-		return nil, errors.New("peer: config has no network file, no chain node or no folder")
+		return nil, errors.New("peer: File, Dial and Dir are required")
 	}
 	p := &Peer{Config: cfg}
 	p.complete()
@@ -189,7 +189,7 @@ func (p *Peer) Run(ctx context.Context, r Role) error {
 			return err
 		}
 		if ctx.Err() == nil {
-			return errors.New("the peer ended by itself")
+			return errors.New("the peer stopped unexpectedly")
 		}
 		return nil
 	})

@@ -47,7 +47,7 @@ func (p *Peer) openSuccessions() (err error) {
 			err = p.Rules.Succeed(s)
 		}
 		if err != nil {
-			return fmt.Errorf("the network file contradicts what this peer knows of the committees that have followed, use the file that it had: %w", err)
+			return fmt.Errorf("the network file contradicts the committee changes that this peer has stored; restore the previous file: %w", err)
 		}
 		return nil
 	})
@@ -65,7 +65,7 @@ func (p *Peer) saveSuccession(s *fastpay.Succession) error {
 		return err
 	}
 	if err := p.tellCommands(append(p.Rules.Successions(), s)); err != nil {
-		logger.Warnw("commands that look at this home while nothing runs will not know the new committee", "error", err)
+		logger.Warnw("cannot write the successions file: offline commands will not see the new committee", "error", err)
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (p *Peer) askSuccessors(ctx context.Context, r Role) (some bool, err error)
 				return err
 			}
 			if err != nil && ctx.Err() == nil && !errors.Is(err, p2p.ErrUnsupported) {
-				logger.Debugw("asking who has followed the committee", "peer", peer.ID, "error", err)
+				logger.Debugw("requesting the next committee", "peer", peer.ID, "error", err)
 			}
 			return nil
 		})

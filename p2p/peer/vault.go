@@ -14,14 +14,14 @@ import (
 
 // ErrWrongVault means that the contract which the network file names cannot hold the network's money: certificates would
 // not be safe, or worth nothing.
-var ErrWrongVault = errors.New("the vault of the network file is not one for this network: correct chain.vault")
+var ErrWrongVault = errors.New("the vault in the network file is not valid for this network: correct chain.vault")
 
 // ErrVaultUnverified means that the node cannot show how a version 1 vault was created. Its creator may have given
 // itself a balance, and could then withdraw the deposits of others.
 var ErrVaultUnverified = errors.New("the creation of this version 1 vault cannot be verified, so its deposits are only as safe as its creator is honest")
 
 // errNoVault tells that the node has not come to the block with the vault yet.
-var errNoVault = errors.New("the node's newest block has no contract at chain.vault: it was not made yet (allegro vault deploy), or the node still has to catch up")
+var errNoVault = errors.New("the node's newest block has no contract at chain.vault: it has not been deployed yet (allegro vault deploy), or the node still has to catch up")
 
 // CheckVault compares the contract that a network file names with the rules: its code, its exit delay, how it was
 // created, and its committees (section 11). It accepts a version 1 vault whose creation cannot be verified, and logs a
@@ -56,7 +56,7 @@ func VerifyVaultCreation(ctx context.Context, chain *tempo.Chain, rules *fastpay
 	case code == [32]byte{}:
 		return errNoVault
 	case code != version.CodeHash():
-		return fmt.Errorf("%w: the contract at %s has other code than a version %d vault", ErrWrongVault, contract, version)
+		return fmt.Errorf("%w: the contract at %s does not have the code of a version %d vault", ErrWrongVault, contract, version)
 	}
 	delay, err := exitDelay(ctx, chain, rules)
 	if err != nil {

@@ -253,7 +253,7 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 		}
 		req.Cursor = resp.Next
 	}
-	return nil, fmt.Errorf("peer %s does not come to an end", peer.ID)
+	return nil, fmt.Errorf("peer %s exceeded the limit on sync pages", peer.ID)
 }
 
 // lacking returns the payments of which the peer that named them holds more than this one. A
@@ -385,7 +385,7 @@ func (r *Replica) runWanted(ctx context.Context, network Node) error {
 			g.Go(func() error {
 				found, err := r.fetchWanted(ctx, network, e)
 				if err != nil && ctx.Err() == nil {
-					logger.Debugw("asking for voted payments", "payments", len(e.ids), "error", err)
+					logger.Debugw("fetching payments that votes refer to", "payments", len(e.ids), "error", err)
 				}
 				r.mu.Lock()
 				more := r.wanted.done(e, found, r.cfg.Now())

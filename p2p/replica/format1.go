@@ -98,7 +98,7 @@ func (p *pages) promises(w *Write, verifier *fastpay.Verifier, b *fastpay.Board,
 			return func() {}, nil // no rule asks for it any more
 		}
 		if err != nil {
-			return nil, fmt.Errorf("store holds a promise that does not verify: %w", err)
+			return nil, fmt.Errorf("store holds an invalid promise: %w", err)
 		}
 		return func() {
 			for _, qc := range promise.QCs {

@@ -58,7 +58,7 @@ func (r *Replica) runLacking(ctx context.Context, network Network) error {
 			return err
 		}
 		if err := r.complete(ctx, network, id); err != nil && ctx.Err() == nil {
-			logger.Debugw("asking for what a payment stands on", "tx", id, "error", err)
+			logger.Debugw("fetching a payment's dependencies", "tx", id, "error", err)
 		}
 	}
 }

@@ -51,7 +51,7 @@ func openMark(dir string, fs vfs.FS, fail func(error)) (*mark, error) {
 	case n == len(text) && crc32.Checksum(text[:8], checksum) == binary.BigEndian.Uint32(text[8:]):
 		m.at = binary.BigEndian.Uint64(text[:8])
 	case n > 0:
-		logger.Warnw("the mark of what was synced is damaged: whether the store has lost anything is not known", "file", path)
+		logger.Warnw("the sync marker is damaged: cannot check whether the store has lost data", "file", path)
 	}
 	return m, nil
 }

@@ -39,47 +39,47 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "allegro_tx_stage_total", Help: "Payments that reached a stage, as this peer derives it.",
 		}, []string{"stage"}),
 		votes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_cert_received_total", Help: "Valid votes for known payments, each member's once, by the member's index.",
+			Name: "allegro_cert_received_total", Help: "Valid votes for known payments, counted once per validator and payment, by validator index.",
 		}, []string{"validator"}),
 		qcFormed: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_qc_formed_total", Help: "Payments whose QC this peer holds.",
 		}),
 		qcLatency: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "allegro_qc_latency_seconds", Help: "Time from a payment's first sight at this peer to its QC.",
+			Name: "allegro_qc_latency_seconds", Help: "Time from when this peer first saw a payment until it had the QC.",
 			Buckets:                     []float64{.001, .002, .003, .005, .0075, .01, .015, .02, .03, .05, .1, .25, .5, 1, 2.5, 5},
 			NativeHistogramBucketFactor: 1.1,
 		}),
 		lead: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "allegro_qc_lead_seconds", Help: "Time from a QC to the next height at this peer; not above 0 if the payment's block came first.",
+			Name: "allegro_qc_lead_seconds", Help: "Time from a QC until this peer saw the next block. At most 0 if the payment's block came first.",
 			// Up to the bound 0 are the QCs that came too late: the share of the others
 			// is exact.
 			Buckets:                     []float64{-1, -.5, -.25, -.1, 0, .05, .1, .25, .5, 1, 1.5, 2, 2.5, 3, 3.5, 4, 4.5, 5, 6},
 			NativeHistogramBucketFactor: 1.1,
 		}),
 		depth: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "allegro_qc_depth", Help: "Certified payments without a block that a new QC's payment stands on.",
+			Name: "allegro_qc_depth", Help: "Certified but unexecuted payments that a newly certified payment depends on.",
 			Buckets: []float64{0, 1, 2, 3, 4, 6, 8, 12, 16, 24, 32},
 		}),
 		recovered: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_sync_recovered_items_total", Help: "Payments that sync brought or completed, by why it was asked.",
+			Name: "allegro_sync_recovered_items_total", Help: "Payments that sync fetched or added votes to, by the reason for the request.",
 		}, []string{"kind"}),
 		fetches: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_sync_fetches_total", Help: "Sync requests this peer made, by why and by result.",
+			Name: "allegro_sync_fetches_total", Help: "Sync requests that this peer sent, by reason and result.",
 		}, []string{"kind", "result"}),
 		turnedAway: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_sync_turned_away_total", Help: "Unknown payments not asked for by id, since the members that voted for them named too many.",
+			Name: "allegro_sync_turned_away_total", Help: "Unknown payments that were not fetched because the validators that voted for them exceeded their fetch quota.",
 		}),
 		evidence: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_equivocation_total", Help: "Equivocations proven, by who is convicted; of a validator with its index.",
+			Name: "allegro_equivocation_total", Help: "Proven equivocations, by kind of offender and, for a validator, by index.",
 		}, []string{"kind", "validator"}),
 		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_board_dropped_total", Help: "What the Board's limits refused or evicted.",
+			Name: "allegro_board_dropped_total", Help: "Payments and votes that the Board refused or evicted at its limits.",
 		}, []string{"what"}),
 		conflicts: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_head_conflicts_total", Help: "Members' nodes with another final block than this peer's, once per member and height.",
+			Name: "allegro_head_conflicts_total", Help: "Finalized blocks reported by validators that differ from this peer's, counted once per validator and height.",
 		}),
 		payments: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_board_payments", Help: "Payments held.",
+			Name: "allegro_board_payments", Help: "Payments on the Board.",
 		}),
 		expired: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_certified_expired_total", Help: "Certified payments that expired without being executed.",

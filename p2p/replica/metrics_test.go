@@ -174,21 +174,21 @@ func TestVotesAndConvictionsNameTheMember(t *testing.T) {
 		require.ErrorIs(t, m.GossipBatch("peer", votes), fastpay.ErrKnown)
 	}
 	m.requireSeries("allegro_cert_received_total", `
-		# HELP allegro_cert_received_total Valid votes for known payments, each member's once, by the member's index.
+		# HELP allegro_cert_received_total Valid votes for known payments, counted once per validator and payment, by validator index.
 		# TYPE allegro_cert_received_total counter
 		allegro_cert_received_total{validator="2"} 1
 		allegro_cert_received_total{validator="3"} 1
 	`)
 	add(t, m.Replica, b, later)
 	m.requireSeries("allegro_cert_received_total", `
-		# HELP allegro_cert_received_total Valid votes for known payments, each member's once, by the member's index.
+		# HELP allegro_cert_received_total Valid votes for known payments, counted once per validator and payment, by validator index.
 		# TYPE allegro_cert_received_total counter
 		allegro_cert_received_total{validator="0"} 1
 		allegro_cert_received_total{validator="2"} 2
 		allegro_cert_received_total{validator="3"} 1
 	`)
 	m.requireSeries("allegro_equivocation_total", `
-		# HELP allegro_equivocation_total Equivocations proven, by who is convicted; of a validator with its index.
+		# HELP allegro_equivocation_total Proven equivocations, by kind of offender and, for a validator, by index.
 		# TYPE allegro_equivocation_total counter
 		allegro_equivocation_total{kind="payer",validator=""} 1
 		allegro_equivocation_total{kind="validator",validator="2"} 1

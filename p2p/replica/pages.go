@@ -68,14 +68,14 @@ func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 	case format == nil:
 		// A new store has nothing to take over, and is of this format then.
 		if err = p.store.Each([]byte{storekey.PeerPage}, func(_, _ []byte) error {
-			return fmt.Errorf("%w (it has pages of evidence and no format)", ErrStoreDamaged)
+			return fmt.Errorf("%w (it has log pages but no format number)", ErrStoreDamaged)
 		}); err == nil {
 			err = p.upgrade(b, into)
 		}
 	case len(format) == 1 && format[0] == 2:
 		err = p.load(b, into)
 	default:
-		return nil, fmt.Errorf("the store has format %x, which this version does not know: use the version that wrote it, or a later one", format)
+		return nil, fmt.Errorf("the store has format %x, which this version does not support: use the version that wrote it, or a later one", format)
 	}
 	if err != nil {
 		return nil, err
@@ -96,11 +96,11 @@ func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 func (p *pages) load(b *fastpay.Board, into *fastpay.Restored) error {
 	err := p.store.Each([]byte{storekey.PeerPage}, func(key, value []byte) error {
 		if len(key) != 9 || len(value) < 4 || crc32.Checksum(value[4:], checksum) != binary.BigEndian.Uint32(value) {
-			return fmt.Errorf("%w (a page of evidence does not fit its checksum)", ErrStoreDamaged)
+			return fmt.Errorf("%w (a log page does not match its checksum)", ErrStoreDamaged)
 		}
 		number := binary.BigEndian.Uint64(key[1:])
 		if p.bytes > 0 && number != p.next {
-			return fmt.Errorf("%w (page %d of evidence comes where page %d should)", ErrStoreDamaged, number, p.next)
+			return fmt.Errorf("%w (found log page %d, expected page %d)", ErrStoreDamaged, number, p.next)
 		}
 		if err := b.Restore(value[4:], into); err != nil {
 			return fmt.Errorf("%w (%w)", ErrStoreDamaged, err)

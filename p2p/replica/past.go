@@ -166,7 +166,7 @@ func (p *past) placeOf(id fastpay.ID) (uint64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, fmt.Errorf("store is damaged: payment %s has a place of %d bytes", id, len(value))
+		return 0, fmt.Errorf("store is damaged: payment %s has a history position of %d bytes", id, len(value))
 	}
 	return binary.BigEndian.Uint64(value), nil
 }
@@ -192,7 +192,7 @@ func (p *past) entryAt(place uint64) (*pastEntry, error) {
 func decodePast(value []byte) (*pastEntry, error) {
 	e := new(pastEntry)
 	if err := rlp.DecodeBytes(value, e); err != nil {
-		return nil, fmt.Errorf("store is damaged: past payment: %w", err)
+		return nil, fmt.Errorf("store is damaged: history entry: %w", err)
 	}
 	return e, nil
 }
@@ -212,7 +212,7 @@ func (p *past) entryOf(id fastpay.ID) (*pastEntry, uint64, error) {
 func (p *past) recall(r *Replica, i fastpay.Item, t *trail) {
 	e, place, err := p.entryOf(i.ID())
 	if err != nil {
-		logger.Errorw("the times of a payment could not be read", "tx", i.ID(), "error", err)
+		logger.Errorw("cannot read a payment's timeline", "tx", i.ID(), "error", err)
 	}
 	switch {
 	case e == nil:
@@ -306,7 +306,7 @@ func (p *past) save(r *Replica, w *Write) (left []leaving, err error) {
 func (p *past) put(w *Write, place uint64, e *pastEntry) error {
 	value, err := rlp.EncodeToBytes(e)
 	if err != nil {
-		return fmt.Errorf("encoding past payment %s: %w", e.ID, err)
+		return fmt.Errorf("encoding the history entry of payment %s: %w", e.ID, err)
 	}
 	return errors.Join(w.Set(pastKey(place), value), w.Set(placeKey(e.ID), binary.BigEndian.AppendUint64(nil, place)))
 }
@@ -327,7 +327,7 @@ func (p *past) keep(w *Write, left []leaving) error {
 				return err
 			}
 			if l.entry == nil {
-				return fmt.Errorf("store is damaged: payment %s has no past", l.Tx().ID())
+				return fmt.Errorf("store is damaged: payment %s has no history entry", l.Tx().ID())
 			}
 		}
 		stage, evidence := l.Stage()
@@ -343,7 +343,7 @@ func (p *past) keep(w *Write, left []leaving) error {
 func (p *past) record(r *Replica, id fastpay.ID) (Record, bool) {
 	e, _, err := p.entryOf(id)
 	if err != nil {
-		logger.Errorw("a past payment could not be read", "tx", id, "error", err)
+		logger.Errorw("cannot read a payment from the history", "tx", id, "error", err)
 	}
 	if e == nil {
 		return Record{}, false
@@ -359,7 +359,7 @@ func (e *pastEntry) record(r *Replica) (Record, bool) {
 	}
 	b := fastpay.NewBoard(r.cfg.Rules, fastpay.BoardLimits{Open: 1, PerSlot: 1, Settled: 1})
 	if err := b.Restore(e.Left.Log, new(fastpay.Restored)); err != nil {
-		logger.Errorw("a past payment could not be read", "tx", e.ID, "error", err)
+		logger.Errorw("cannot read a payment from the history", "tx", e.ID, "error", err)
 		return Record{}, false
 	}
 	rec, ok := recordOf(b, e.ID)

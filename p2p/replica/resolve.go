@@ -133,7 +133,7 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 			most = maxHurried
 		}
 		if err := r.answerQuestions(ctx, most); err != nil && ctx.Err() == nil {
-			logger.Warnw("lanes could not be read at the node, the next block tries again", "error", err)
+			logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
 		}
 		if most == maxHurried {
 			select {

@@ -20,7 +20,7 @@ const cursorSize = 16
 func (r *Replica) Submit(_ context.Context, _ p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
 	results := make([]p2p.SubmitResult, len(items))
 	for i, item := range items {
-		err := fmt.Errorf("%w: this peer is no validator", fastpay.TemporaryUnavailable)
+		err := fmt.Errorf("%w: this peer is not a validator", fastpay.TemporaryUnavailable)
 		results[i] = p2p.SubmitResult{ID: item.Tx.ID(), Reject: fastpay.RejectOf(err)}
 	}
 	return results

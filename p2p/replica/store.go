@@ -18,11 +18,11 @@ var logger = log.Logger("allegro/replica")
 
 // ErrStoreFailed means that the disk refused a write or a sync. The store stays
 // failed: what it would say afterwards cannot be relied on.
-var ErrStoreFailed = errors.New("store failed: check the disk, then start again")
+var ErrStoreFailed = errors.New("store failed: check the disk, then restart")
 
 // ErrStoreDamaged means that a store lacks what was synced. What this peer has promised may be
 // among it: it must not promise anything else.
-var ErrStoreDamaged = errors.New("store is damaged: it may lack what this peer has signed, so do not run with it")
+var ErrStoreDamaged = errors.New("store is damaged: it may be missing votes or payments that this peer has signed, so do not use it")
 
 const (
 	// closeTimeout bounds how long a failed store is given to close: Pebble may wait
@@ -129,7 +129,7 @@ func (s *Store) complete(db *pebble.DB) error {
 		return err
 	}
 	if next := uint64(b.SeqNum()); next < s.mark.at {
-		return fmt.Errorf("%w (it ends before change %d, and those before %d were on disk)", ErrStoreDamaged, next, s.mark.at)
+		return fmt.Errorf("%w (it ends before change %d, but all changes before %d were synced)", ErrStoreDamaged, next, s.mark.at)
 	}
 	return b.Close()
 }
@@ -315,7 +315,7 @@ func (s *Store) fault(err error) {
 	}
 	switch faults := s.faults.Add(1); {
 	case faults == 1:
-		logger.Warnw("the disk refuses what the store writes, it is tried again", "error", err)
+		logger.Warnw("store write failed, retrying", "error", err)
 	case faults >= maxFaults:
 		s.fail(err)
 	}

@@ -51,7 +51,7 @@ func (t *Timeline) span(e Event) tracing.Span {
 	}
 	// Where a payment ends, the kind is that of its stage.
 	if fastpay.Stage(strings.ToUpper(string(e.Kind))).BadEnd() {
-		s.Failed = "the payment is over without effect"
+		s.Failed = "the payment ended without effect"
 	}
 	return s
 }
