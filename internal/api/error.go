@@ -14,6 +14,8 @@ type Error struct {
 	Code    string `json:"code"` // a reject code of the protocol in lower case, or one of the constants here
 	Message string `json:"message"`
 	Hint    string `json:"hint,omitempty"`
+	// Fields holds the amounts and chain times that Message mentions. It is set for some reject codes only.
+	Fields *fastpay.Fields `json:"fields,omitempty"`
 }
 
 // Codes beside the protocol's reject codes.
@@ -52,7 +54,7 @@ func ErrorOf(err error) *Error {
 	}
 	var code fastpay.Code
 	if errors.As(err, &code) {
-		return &Error{Status: fastpay.Classify(err).HTTP, Code: strings.ToLower(string(code)), Message: err.Error()}
+		return &Error{Status: fastpay.Classify(err).HTTP, Code: strings.ToLower(string(code)), Message: err.Error(), Fields: fastpay.FieldsOf(err)}
 	}
 	return &Error{Status: http.StatusInternalServerError, Code: CodeInternal, Message: err.Error()}
 }

@@ -16,6 +16,8 @@ type Error struct {
 	Code    string         `json:"code"`  // a reject code of the protocol or a code of the API
 	Hint    string         `json:"hint,omitempty"`
 	Details map[string]any `json:"details,omitempty"`
+	// Fields holds the amounts and chain times that Message mentions. It is set for some reject codes only.
+	Fields *fastpay.Fields `json:"fields,omitempty"`
 
 	allow string // the Allow header of MethodNotAllowed
 }
@@ -60,7 +62,7 @@ func (k *Kit) errorOf(err error) *Error {
 	}
 	var code fastpay.Code
 	if errors.As(err, &code) {
-		return &Error{Status: fastpay.Classify(code).HTTP, Code: string(code), Message: err.Error()}
+		return &Error{Status: fastpay.Classify(code).HTTP, Code: string(code), Message: err.Error(), Fields: fastpay.FieldsOf(err)}
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return &Error{Status: http.StatusGatewayTimeout, Code: Deadline, Message: err.Error(), Hint: k.cfg.Hints.Deadline}

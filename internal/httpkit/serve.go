@@ -55,6 +55,14 @@ func Run(ctx context.Context, listener net.Listener, server *http.Server) error 
 	return g.Wait()
 }
 
+// URL returns the URL under which programs on this machine reach a listener.
+func URL(addr net.Addr) string {
+	if tcp, ok := addr.(*net.TCPAddr); ok && tcp.IP.IsUnspecified() {
+		return fmt.Sprintf("http://127.0.0.1:%d", tcp.Port)
+	}
+	return fmt.Sprintf("http://%s", addr)
+}
+
 // guarded is what happens to every request before and after its route.
 func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

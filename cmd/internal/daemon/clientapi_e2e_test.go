@@ -45,7 +45,8 @@ func TestClientAPIAnswersAsDescribed(t *testing.T) {
 	require.Equal(t, number, page.Invoices[0].Number)
 	require.Nil(t, page.NextCursor)
 	office.key("r").refused(path+"/refunds", `{}`, 409, "NOT_REFUNDABLE")
-	office.key("p").refused("/payments", `{"to":"`+aliceHome.Config().Client.Account.String()+`","amount":"5"}`, 402, "INSUFFICIENT_FUNDS")
+	short := office.key("p").refused("/payments", `{"to":"`+aliceHome.Config().Client.Account.String()+`","amount":"5"}`, 402, "INSUFFICIENT_FUNDS")
+	require.Equal(t, []string{"0", "5"}, []string{short.Fields.Amounts["spendable"], short.Fields.Amounts["needed"]})
 
 	repeated := func(c caller, path, body string, first api.Paid) {
 		t.Helper()

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -143,6 +144,9 @@ func TestErrorsOfTheAPI(t *testing.T) {
 			require.ErrorAs(t, err, &told)
 			require.Equal(t, c.code, told.Code, told.Message)
 			require.Contains(t, told.Message, c.says)
+			if errors.Is(err, fastpay.InsufficientFunds) {
+				require.Equal(t, "1000000", told.Fields.Amounts["needed"])
+			}
 		})
 	}
 }
