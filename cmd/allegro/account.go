@@ -19,7 +19,7 @@ import (
 // accountCommand works on the accounts of a home.
 func accountCommand() *cli.Command {
 	use := func() cli.Flag {
-		return &cli.BoolFlag{Name: "use", Usage: "let the peer use it: a client pays with it, a validator sponsors with it", Local: true}
+		return &cli.BoolFlag{Name: "use", Usage: "let the peer use it: a client pays with it, a validator sponsors with it"}
 	}
 	password := func() cli.Flag {
 		return passwordFileFlag("`FILE` with the password of this home's accounts; without: the one that the config names, or the terminal")
@@ -32,15 +32,15 @@ func accountCommand() *cli.Command {
 			"Exit code 3 means that the password does not open a file.",
 		Commands: []*cli.Command{
 			{
-				Name:  "new",
-				Usage: "make an account",
-				Flags: []cli.Flag{use(), password(), lightKDFFlag(), homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Name:   "new",
+				Usage:  "make an account",
+				Flags:  homeFlags(use(), password(), lightKDFFlag()),
 				Action: withOutput(newAccount),
 			},
 			{
-				Name:  "show",
-				Usage: "list the accounts and which one the peer uses",
-				Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Name:   "show",
+				Usage:  "list the accounts and which one the peer uses",
+				Flags:  homeFlags(),
 				Action: withOutput(showAccounts),
 			},
 			{
@@ -49,11 +49,10 @@ func accountCommand() *cli.Command {
 				ArgsUsage: "FILE",
 				Description: "FILE has the private key as 64 hex digits, with or without 0x, or is a keystore v3 file, which opens with a\n" +
 					"password of its own. Nobody else may be able to read it.",
-				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "keystore-password-file", Usage: "another `FILE` with the password of a keystore v3 file; without: the terminal", Local: true},
-					use(), password(), lightKDFFlag(), homeFlag(), outputFlag(),
-				},
-				HideHelpCommand: true, OnUsageError: usageError,
+				Flags: homeFlags(
+					&cli.StringFlag{Name: "keystore-password-file", Usage: "another `FILE` with the password of a keystore v3 file; without: the terminal"},
+					use(), password(), lightKDFFlag(),
+				),
 				Action: withOutput(importAccount),
 			},
 			{
@@ -62,17 +61,14 @@ func accountCommand() *cli.Command {
 				ArgsUsage: "ADDRESS",
 				Description: "The file stays encrypted and opens with the password of this home's accounts, which is checked\n" +
 					"before it is written. The private key is never shown.",
-				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist", Local: true},
-					password(), homeFlag(), outputFlag(),
-				},
-				HideHelpCommand: true, OnUsageError: usageError,
+				Flags: homeFlags(
+					&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist"},
+					password(),
+				),
 				Action: withOutput(exportAccount),
 			},
 			accountResumeCommand(),
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -125,7 +121,7 @@ func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, done string,
 	setting, _ := h.Config().AccountSetting()
 	use := cmd.Bool("use")
 	if use && setting == "" {
-		return fail(exitUsage, "a peer with role %s uses no account: leave out --use", h.Config().Node.Role)
+		return usagef("a peer with role %s uses no account: leave out --use", h.Config().Node.Role)
 	}
 	private, err := key()
 	if err != nil {
@@ -187,7 +183,7 @@ func readAccount(ctx context.Context, cmd *cli.Command, path string) (*ecdsa.Pri
 		return nil, fmt.Errorf("account file: %w", err)
 	}
 	if data, err = strict.Text(data); err != nil {
-		return nil, fail(exitUsage, "account file %s %w", path, err)
+		return nil, usagef("account file %s %w", path, err)
 	}
 	text := bytes.TrimSpace(data)
 	if bytes.HasPrefix(text, []byte("{")) {
@@ -196,14 +192,14 @@ func readAccount(ctx context.Context, cmd *cli.Command, path string) (*ecdsa.Pri
 	// What is wrong with it is not told further: that would tell the key.
 	raw, err := hex.DecodeString(string(bytes.TrimPrefix(text, []byte("0x"))))
 	if err != nil || len(raw) != 32 {
-		return nil, fail(exitUsage, "account file %s has neither a key, 64 hex digits, nor a keystore v3 document", path)
+		return nil, usagef("account file %s has neither a key, 64 hex digits, nor a keystore v3 document", path)
 	}
 	if cmd.IsSet("keystore-password-file") {
-		return nil, fail(exitUsage, "account file %s is not encrypted: leave out --keystore-password-file", path)
+		return nil, usagef("account file %s is not encrypted: leave out --keystore-password-file", path)
 	}
 	key, err := crypto.ToECDSA(raw)
 	if err != nil {
-		return nil, fail(exitUsage, "account file %s has a number that is no secp256k1 key", path)
+		return nil, usagef("account file %s has a number that is no secp256k1 key", path)
 	}
 	return key, nil
 }
@@ -284,11 +280,11 @@ func exportAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	var address netfile.Address
 	if err := address.UnmarshalText([]byte(args[0])); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	out := cmd.String("out")
 	if out == "" {
-		return fail(exitUsage, "account export wants to know where to: name a new file with --out")
+		return usagef("account export wants to know where to: name a new file with --out")
 	}
 	h, err := openHome(cmd)
 	if err != nil {

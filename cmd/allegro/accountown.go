@@ -19,11 +19,11 @@ func ownAccount(ctx context.Context, s *session, text string) (string, error) {
 	}
 	contacts, err := s.home.Contacts()
 	if err != nil {
-		return "", fail(exitUsage, "%w", err)
+		return "", usage(err)
 	}
 	account, err := contacts.Resolve(text)
 	if err != nil {
-		return "", fail(exitUsage, "%w", err)
+		return "", usage(err)
 	}
 	// A peer of an earlier version would take the first account, whatever it is asked for.
 	var own api.Accounts
@@ -31,7 +31,7 @@ func ownAccount(ctx context.Context, s *session, text string) (string, error) {
 		return "", err
 	}
 	if !slices.Contains(own.Accounts, netfile.Address(account)) {
-		return "", withHint(fail(exitUsage, "this peer does not use the account %s", account),
+		return "", withHint(usagef("this peer does not use the account %s", account),
 			"allegro account show"+inHome(s.home.Dir())+" lists those of the home, and client.all_accounts = true lets the peer use all of them")
 	}
 	return account.Hex(), nil

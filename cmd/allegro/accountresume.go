@@ -15,7 +15,7 @@ func accountResumeCommand() *cli.Command {
 		Description: "A client stops paying when its account has signed a payment that the client did not make: another program has\n" +
 			"the key, or a copy of the home runs. Two that sign at the same moment lock the account, for an hour at worst.\n" +
 			"Stop the other one for good before you say this. ACCOUNT is one that the client uses, by default the first.",
-		Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+		Flags:  homeFlags(),
 		Action: inSession(resumeAccount),
 	}
 }
@@ -23,7 +23,7 @@ func accountResumeCommand() *cli.Command {
 // resumeAccount is the action of account resume.
 func resumeAccount(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) error {
 	if cmd.Args().Len() > 1 {
-		return fail(exitUsage, "account resume wants one ACCOUNT or none: it got %d arguments", cmd.Args().Len())
+		return usagef("account resume wants one ACCOUNT or none: it got %d arguments", cmd.Args().Len())
 	}
 	account, err := ownAccount(ctx, s, cmd.Args().First())
 	if err != nil {

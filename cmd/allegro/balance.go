@@ -18,12 +18,10 @@ func balanceCommand() *cli.Command {
 		Name: "balance", Usage: "show what an account holds and may spend", ArgsUsage: "[ACCOUNT]",
 		Description: "ACCOUNT is an address or a name of contacts.toml, by default the home's own account. What is certified is\n" +
 			"conditional until the chain has it, so there are several numbers and never one.",
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "asset", Usage: "in `ASSET`, a symbol or address; by default the network's first", Local: true},
-			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait for the chain no longer than this `DURATION`", Local: true},
-			homeFlag(), outputFlag(),
-		},
-		HideHelpCommand: true, OnUsageError: usageError,
+		Flags: homeFlags(
+			&cli.StringFlag{Name: "asset", Usage: "in `ASSET`, a symbol or address; by default the network's first"},
+			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait for the chain no longer than this `DURATION`"},
+		),
 		Action: inSession(showBalance),
 	}
 }
@@ -39,11 +37,11 @@ func showBalance(ctx context.Context, cmd *cli.Command, s *session, asJSON bool)
 	case 1:
 		a, err := p.contacts.Resolve(cmd.Args().First())
 		if err != nil {
-			return fail(exitUsage, "%w", err)
+			return usage(err)
 		}
 		account = a.Hex()
 	default:
-		return fail(exitUsage, "balance wants one ACCOUNT or none: it got %d arguments", cmd.Args().Len())
+		return usagef("balance wants one ACCOUNT or none: it got %d arguments", cmd.Args().Len())
 	}
 	query := url.Values{"timeout": {cmd.Duration("timeout").String()}}
 	if asset := cmd.String("asset"); asset != "" {
@@ -56,11 +54,11 @@ func showBalance(ctx context.Context, cmd *cli.Command, s *session, asJSON bool)
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, &doc)
 	}
-	return p.balance(&doc)
+	return printBalance(p, &doc)
 }
 
-// balance writes what an account holds and may spend.
-func (p payments) balance(doc *document.Balance) error {
+// printBalance writes what an account holds and may spend.
+func printBalance(p payments, doc *document.Balance) error {
 	type row struct{ label, units, says string }
 	place, pending := "on the chain", "incoming, conditional until the chain has it"
 	if doc.Outside != "" {
@@ -85,10 +83,10 @@ func (p payments) balance(doc *document.Balance) error {
 	if doc.Outside != "" {
 		rows = append(rows, row{"outside", doc.Outside, "of the vault: allegro vault deposit puts it in"})
 	}
-	say(p.out, "%s in finalized block %s\n", p.name(doc.Account), doc.Height)
+	fmt.Fprintf(p.out, "%s in finalized block %s\n", p.name(doc.Account), doc.Height)
 	t := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	for _, r := range rows {
-		say(t, "  %s\t%s\t  %s\n", r.label, amount(r.units, &doc.Decimals, &doc.Symbol), r.says)
+		fmt.Fprintf(t, "  %s\t%s\t  %s\n", r.label, amount(r.units, &doc.Decimals, &doc.Symbol), r.says)
 	}
 	return t.Flush()
 }

@@ -16,7 +16,7 @@ func TestBalanceAddsUp(t *testing.T) {
 	}
 	printed := func() string {
 		var out strings.Builder
-		if err := (payments{out: &out}).balance(&doc); err != nil {
+		if err := printBalance(payments{out: &out}, &doc); err != nil {
 			t.Fatal(err)
 		}
 		return strings.Join(strings.Fields(out.String()), " ")

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"strconv"
@@ -25,31 +26,30 @@ func benchCommand() *cli.Command {
 			"validators with the same checks and syncs and nothing else.",
 		Before: unixOnly,
 		Flags: []cli.Flag{
-			&cli.IntFlag{Name: "validators", Value: defaults.Validators, Usage: "`N` validators", Local: true},
-			&cli.IntFlag{Name: "clients", Value: defaults.Clients, Usage: "`N` client peers", Local: true},
-			&cli.IntFlag{Name: "accounts", Usage: "`N` accounts that pay each other, as many on each client", Value: defaults.Accounts, Local: true},
-			&cli.StringFlag{Name: "rate", Value: rateMax, Usage: "begin `R` payments a second, whatever becomes of them, or max: as many as there is room for", Local: true},
-			&cli.IntFlag{Name: "in-flight", Value: 1, Usage: "with --rate max: `N` payments of each account at a time", Local: true},
-			&cli.IntFlag{Name: "chain-depth", Usage: "let `N` payments follow each, every one on the strength of the one before as soon as it is certified", Local: true},
-			&cli.DurationFlag{Name: "rtt", Usage: "let a round trip between any two peers take `DURATION` more", Local: true},
-			&cli.DurationFlag{Name: "for", Value: 10 * time.Second, Usage: "measure for `DURATION`", Local: true},
-			&cli.BoolFlag{Name: "tell", Value: defaults.Tell, Usage: "let the payees' programs be told of certified payments", Local: true},
+			&cli.IntFlag{Name: "validators", Value: defaults.Validators, Usage: "`N` validators"},
+			&cli.IntFlag{Name: "clients", Value: defaults.Clients, Usage: "`N` client peers"},
+			&cli.IntFlag{Name: "accounts", Usage: "`N` accounts that pay each other, as many on each client", Value: defaults.Accounts},
+			&cli.StringFlag{Name: "rate", Value: rateMax, Usage: "begin `R` payments a second, whatever becomes of them, or max: as many as there is room for"},
+			&cli.IntFlag{Name: "in-flight", Value: 1, Usage: "with --rate max: `N` payments of each account at a time"},
+			&cli.IntFlag{Name: "chain-depth", Usage: "let `N` payments follow each, every one on the strength of the one before as soon as it is certified"},
+			&cli.DurationFlag{Name: "rtt", Usage: "let a round trip between any two peers take `DURATION` more"},
+			&cli.DurationFlag{Name: "for", Value: 10 * time.Second, Usage: "measure for `DURATION`"},
+			&cli.BoolFlag{Name: "tell", Value: defaults.Tell, Usage: "let the payees' programs be told of certified payments"},
 			vaultFlag(),
-			&cli.BoolFlag{Name: "processes", Usage: "run each validator and the chain as a process of its own", Local: true},
-			&cli.IntFlag{Name: "wallets", Usage: "connect `N` further wallets to validators that are processes, and measure what they cost and hear", Local: true},
-			&cli.BoolFlag{Name: "floor", Usage: "measure the floor alone", Local: true},
-			&cli.BoolFlag{Name: "table", Usage: "measure the table of targets, which takes long", Local: true},
-			&cli.IntFlag{Name: "runs", Value: 5, Usage: "with --table: measure each row `N` times, whose median counts", Local: true},
-			&cli.StringSliceFlag{Name: "part", Usage: "with --table: measure only `PART`: " + strings.Join(bench.Parts(), ", ") + "; can be repeated", Local: true},
-			&cli.IntFlag{Name: "payments", Value: 100_000, Usage: "with --table: let `N` payments settle where a row is about a network with a past", Local: true},
-			&cli.StringFlag{Name: "fastpay", Usage: "with --table: compare with FastPay's own benchmark, whose sources are in `DIR`; they are built with cargo", Local: true},
-			&cli.StringFlag{Name: "to", Usage: "start no network: pay `ACCOUNT`, an address or a name of contacts.toml, from the account of --home in the one that runs", Local: true},
-			&cli.StringFlag{Name: "spend", Value: "1", Usage: "with --to: pay no more than `AMOUNT` tokens in all", Local: true},
+			&cli.BoolFlag{Name: "processes", Usage: "run each validator and the chain as a process of its own"},
+			&cli.IntFlag{Name: "wallets", Usage: "connect `N` further wallets to validators that are processes, and measure what they cost and hear"},
+			&cli.BoolFlag{Name: "floor", Usage: "measure the floor alone"},
+			&cli.BoolFlag{Name: "table", Usage: "measure the table of targets, which takes long"},
+			&cli.IntFlag{Name: "runs", Value: 5, Usage: "with --table: measure each row `N` times, whose median counts"},
+			&cli.StringSliceFlag{Name: "part", Usage: "with --table: measure only `PART`: " + strings.Join(bench.Parts(), ", ") + "; can be repeated"},
+			&cli.IntFlag{Name: "payments", Value: 100_000, Usage: "with --table: let `N` payments settle where a row is about a network with a past"},
+			&cli.StringFlag{Name: "fastpay", Usage: "with --table: compare with FastPay's own benchmark, whose sources are in `DIR`; they are built with cargo"},
+			&cli.StringFlag{Name: "to", Usage: "start no network: pay `ACCOUNT`, an address or a name of contacts.toml, from the account of --home in the one that runs"},
+			&cli.StringFlag{Name: "spend", Value: "1", Usage: "with --to: pay no more than `AMOUNT` tokens in all"},
 			homeFlag(),
-			&cli.StringFlag{Name: "dir", Usage: "let the peers have their files in `DIR`, on the disk that counts; nothing stays there", Local: true},
-			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: outputText, Usage: "print the result as `FORMAT`: text, json, or html, a page of its own", Local: true},
+			&cli.StringFlag{Name: "dir", Usage: "let the peers have their files in `DIR`, on the disk that counts; nothing stays there"},
+			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: outputText, Usage: "print the result as `FORMAT`: text, json, or html, a page of its own"},
 		},
-		HideHelpCommand: true, OnUsageError: usageError,
 		Action: func(ctx context.Context, cmd *cli.Command) error {
 			if cmd.String("output") == outputHTML {
 				return runBench(ctx, cmd, (*bench.Document).WritePage)
@@ -81,7 +81,7 @@ func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document,
 	}
 	if cfg.Dir != "" {
 		if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-			return fail(exitUsage, "--dir: %w", err)
+			return usagef("--dir: %w", err)
 		}
 	}
 	if cmd.IsSet("wallets") {
@@ -100,7 +100,7 @@ func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document,
 			Config: cfg, For: load.For, Runs: cmd.Int("runs"), Payments: cmd.Int("payments"), FastPay: cmd.String("fastpay"), Parts: cmd.StringSlice("part"),
 			Sample: func(run int, row string, value float64, figures string) {
 				bar.clear()
-				say(cmd.Root().ErrWriter, "run %d   %s   %.3g   %s\n", run, row, value, figures)
+				fmt.Fprintf(cmd.Root().ErrWriter, "run %d   %s   %.3g   %s\n", run, row, value, figures)
 			},
 		})
 	case cmd.IsSet("to"):
@@ -108,7 +108,7 @@ func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document,
 	default:
 		doc, err = bench.Measure(ctx, cfg, load)
 	}
-	if coded := new(exitError); err != nil && !errors.As(err, &coded) {
+	if err != nil && !hasCode(err) {
 		return fail(exitInternal, "%w", err)
 	} else if err != nil {
 		return err
@@ -126,11 +126,11 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 	load := bench.Load{InFlight: cmd.Int("in-flight"), Depth: cmd.Int("chain-depth"), For: cmd.Duration("for")}
 	if rate := cmd.String("rate"); rate != rateMax {
 		if cmd.IsSet("in-flight") {
-			return cfg, load, fail(exitUsage, "--in-flight is for --rate %s: at a rate, payments begin whatever is on its way", rateMax)
+			return cfg, load, usagef("--in-flight is for --rate %s: at a rate, payments begin whatever is on its way", rateMax)
 		}
 		perSecond, err := strconv.ParseFloat(rate, 64)
 		if err != nil || !(perSecond > 0) || perSecond > 1e6 {
-			return cfg, load, fail(exitUsage, "--rate %s: want payments a second, or %s", rate, rateMax)
+			return cfg, load, usagef("--rate %s: want payments a second, or %s", rate, rateMax)
 		}
 		load.Rate = perSecond
 	}
@@ -141,7 +141,7 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 		}
 	}
 	if err := errors.Join(cfg.Validate(), load.Validate(cfg.Accounts)); err != nil {
-		return cfg, load, fail(exitUsage, "%w", err)
+		return cfg, load, usage(err)
 	}
 	return cfg, load, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -38,7 +39,7 @@ func (b *benchBar) show(p bench.Progress) {
 	line := strings.Repeat("█", done) + strings.Repeat("░", barWidth-done) + "  " + p.What
 	if b.out != nil && line != b.said {
 		b.said = line
-		say(b.out, "%s%s", eraseLine, line)
+		fmt.Fprintf(b.out, "%s%s", eraseLine, line)
 	}
 }
 
@@ -48,6 +49,6 @@ func (b *benchBar) clear() {
 	defer b.mu.Unlock()
 	if b.said != "" {
 		b.said = ""
-		say(b.out, eraseLine)
+		fmt.Fprintf(b.out, eraseLine)
 	}
 }

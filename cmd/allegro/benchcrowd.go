@@ -12,10 +12,10 @@ import (
 func benchCrowd(ctx context.Context, cmd *cli.Command, cfg bench.Config, load bench.Load) error {
 	wallets := cmd.Int("wallets")
 	if wallets < 1 {
-		return fail(exitUsage, "--wallets %d: at least one is needed", wallets)
+		return usagef("--wallets %d: at least one is needed", wallets)
 	}
 	if cmd.String("output") == outputHTML {
-		return fail(exitUsage, "--wallets has no page: want -o text or json")
+		return usagef("--wallets has no page: want -o text or json")
 	}
 	var err error
 	if cfg.Program, err = testnetProgram(); err != nil {

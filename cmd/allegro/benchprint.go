@@ -13,7 +13,7 @@ import (
 // printBench writes a benchmark for people.
 func printBench(out io.Writer, doc *bench.Document) error {
 	m := &doc.Machine
-	say(out, "allegro bench   on %s, %s\n", plural(m.Cores, "core"), cmp.Or(m.Processor, m.System))
+	fmt.Fprintf(out, "allegro bench   on %s, %s\n", plural(m.Cores, "core"), cmp.Or(m.Processor, m.System))
 	if n := doc.Network; n != nil {
 		printBenchLoad(out, n)
 	}
@@ -22,22 +22,22 @@ func printBench(out io.Writer, doc *bench.Document) error {
 		printBenchRows(t, doc.Rows)
 	}
 	if len(doc.Runs) > 0 {
-		say(t, "\n")
+		fmt.Fprintf(t, "\n")
 		for i := range doc.Runs {
-			say(t, "\t%s", doc.Runs[i].Name())
+			fmt.Fprintf(t, "\t%s", doc.Runs[i].Name())
 		}
 		for i, fact := range doc.Runs[0].Facts() {
-			say(t, "\n%s", fact.Name)
+			fmt.Fprintf(t, "\n%s", fact.Name)
 			for j := range doc.Runs {
-				say(t, "\t%s", printable(doc.Runs[j].Facts()[i].Value))
+				fmt.Fprintf(t, "\t%s", printable(doc.Runs[j].Facts()[i].Value))
 			}
 		}
-		say(t, "\n")
+		fmt.Fprintf(t, "\n")
 	}
 	if doc.Floor != nil {
-		say(t, "\nThe floor, %s\n", plural(doc.Floor.Validators, "validator"))
+		fmt.Fprintf(t, "\nThe floor, %s\n", plural(doc.Floor.Validators, "validator"))
 		for _, fact := range doc.Floor.Facts() {
-			say(t, "%s\t%s\n", fact.Name, fact.Value)
+			fmt.Fprintf(t, "%s\t%s\n", fact.Name, fact.Value)
 		}
 	}
 	return t.Flush()
@@ -52,27 +52,27 @@ func printBenchLoad(out io.Writer, n *bench.NetworkDocument) {
 	if n.Accounts > 0 {
 		network += fmt.Sprintf(", %s on %s", plural(n.Accounts, "account"), plural(n.Clients, "client"))
 	}
-	say(out, "%s; %s, for %s\n", network, load, time.Duration(n.Seconds*float64(time.Second)))
+	fmt.Fprintf(out, "%s; %s, for %s\n", network, load, time.Duration(n.Seconds*float64(time.Second)))
 	if b := n.Block; b != nil {
-		say(out, "a block settles about %d payments to new payees or %d to known ones, however fast they are certified\n", b.NewPayees, b.KnownPayees)
+		fmt.Fprintf(out, "a block settles about %d payments to new payees or %d to known ones, however fast they are certified\n", b.NewPayees, b.KnownPayees)
 	}
 	if n.ChainDepth > 0 {
-		say(out, "%s after each, every one on the strength of the one before\n", plural(n.ChainDepth, "payment"))
+		fmt.Fprintf(out, "%s after each, every one on the strength of the one before\n", plural(n.ChainDepth, "payment"))
 	}
 	if n.RoundTripMs > 0 {
-		say(out, "%s ms between any two peers\n", numberText(n.RoundTripMs))
+		fmt.Fprintf(out, "%s ms between any two peers\n", numberText(n.RoundTripMs))
 	}
 }
 
 // printBenchRows writes the table of targets.
 func printBenchRows(out io.Writer, rows []bench.RowDocument) {
-	say(out, "\n\tMEASURED\t\tTARGET\tALL RUNS\tFIGURES OF THE MEDIAN\n")
+	fmt.Fprintf(out, "\n\tMEASURED\t\tTARGET\tALL RUNS\tFIGURES OF THE MEDIAN\n")
 	for i := range rows {
 		r := &rows[i]
 		met := "missed"
 		if r.Met {
 			met = "met"
 		}
-		say(out, "%s\t%s\t%s\t%s\t%.3g to %.3g\t%s\n", r.Name, r.Text(), met, r.Target, r.Values[0], r.Values[len(r.Values)-1], r.Figures)
+		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%.3g to %.3g\t%s\n", r.Name, r.Text(), met, r.Target, r.Values[0], r.Values[len(r.Values)-1], r.Figures)
 	}
 }

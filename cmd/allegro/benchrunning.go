@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/url"
 
 	"github.com/allegro-p2p/allegro/client"
@@ -24,29 +25,29 @@ func benchRunning(ctx context.Context, cmd *cli.Command, cfg bench.Config, load 
 	}
 	contacts, err := h.Contacts()
 	if err != nil {
-		return nil, fail(exitUsage, "%w", err)
+		return nil, usage(err)
 	}
 	to, err := contacts.Resolve(cmd.String("to"))
 	if err != nil {
-		return nil, fail(exitUsage, "--to: %w", err)
+		return nil, usagef("--to: %w", err)
 	}
 	file, err := h.Network()
 	if err != nil {
-		return nil, fail(exitUsage, "%w", err)
+		return nil, usage(err)
 	}
 	rules, err := file.Rules()
 	if err != nil {
-		return nil, fail(exitUsage, "%w", err)
+		return nil, usage(err)
 	}
 	asset := file.Assets[0]
 	spend, err := netfile.ParseAmount(cmd.String("spend"), asset.Decimals)
 	if err != nil {
-		return nil, fail(exitUsage, "--spend: %w", err)
+		return nil, usagef("--spend: %w", err)
 	}
 	each := uint256.Int(asset.MinAmount)
 	most := new(uint256.Int).Div(&spend, &each)
 	if most.IsZero() {
-		return nil, fail(exitUsage, "--spend %s: no payment of %s is below %s", cmd.String("spend"), asset.Symbol, netfile.FormatAmount(each, asset.Decimals))
+		return nil, usagef("--spend %s: no payment of %s is below %s", cmd.String("spend"), asset.Symbol, netfile.FormatAmount(each, asset.Decimals))
 	}
 	load.Most = 1 << 30
 	if most.IsUint64() {
@@ -54,7 +55,7 @@ func benchRunning(ctx context.Context, cmd *cli.Command, cfg bench.Config, load 
 	}
 	cfg.Validators, cfg.Clients, cfg.Accounts = len(file.Committees[0].Members), 0, 0
 	err = inOpenSession(ctx, cmd, func(s *session) error {
-		say(cmd.Root().ErrWriter, "pays %s at most %s %s, in payments of %s\n", cmd.String("to"), cmd.String("spend"), asset.Symbol, netfile.FormatAmount(each, asset.Decimals))
+		fmt.Fprintf(cmd.Root().ErrWriter, "pays %s at most %s %s, in payments of %s\n", cmd.String("to"), cmd.String("spend"), asset.Symbol, netfile.FormatAmount(each, asset.Decimals))
 		w := &peerWallet{s.Client, rules, asset.Decimals}
 		order := client.Order{To: to, Asset: common.Address(asset.Address), Amount: each}
 		var merr error

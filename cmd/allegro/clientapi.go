@@ -19,12 +19,10 @@ func clientAPICommand() *cli.Command {
 		Description: "The invoice token makes and reads invoices. The pay token also reads orders, and pays and refunds up to the\n" +
 			"daily limit, which is 0 until it is set. Tokens and settings that exist stay, so the command can be repeated.\n" +
 			"A peer that runs takes up a change when it is started again. An empty api.listen switches the API off.",
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "listen", Usage: "serve it on `HOST:PORT`", DefaultText: "api.listen, or " + defaultAPIAddress, Local: true},
-			&cli.StringFlag{Name: "daily-limit", Usage: "pay and refund at most `AMOUNT` of each asset in any 24 hours", Local: true},
-			homeFlag(), outputFlag(),
-		},
-		HideHelpCommand: true, OnUsageError: usageError,
+		Flags: homeFlags(
+			&cli.StringFlag{Name: "listen", Usage: "serve it on `HOST:PORT`", DefaultText: "api.listen, or " + defaultAPIAddress},
+			&cli.StringFlag{Name: "daily-limit", Usage: "pay and refund at most `AMOUNT` of each asset in any 24 hours"},
+		),
 		Action: withOutput(switchOnAPI),
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -33,16 +32,10 @@ func commandWithin(t *testing.T, ctx context.Context, input io.Reader, args ...s
 	var stdout, stderr, printed bytes.Buffer
 	root := newApp()
 	root.Reader, root.Writer, root.ErrWriter = input, &stdout, &stderr
-	err := ended(ctx, args, root.Run(ctx, append([]string{"allegro"}, args...)))
-	r := result{exit: exitOK}
+	err := execute(ctx, root, append([]string{"allegro"}, args...))
+	r := result{exit: exitCode(err)}
 	if err != nil {
 		printError(&printed, err)
-		exit := &exitError{code: exitUsage}
-		if errors.Is(err, context.Canceled) {
-			exit.code = exitInterrupted
-		}
-		errors.As(err, &exit)
-		r.exit = exit.code
 	}
 	r.stdout, r.stderr, r.errors = stdout.String(), stderr.String(), printed.String()
 	return r

@@ -5,10 +5,8 @@ import "github.com/urfave/cli/v3"
 // committeeCommand works on the committees of a network.
 func committeeCommand() *cli.Command {
 	return &cli.Command{
-		Name:         "committee",
-		Usage:        "work on the committees of a network",
-		Commands:     []*cli.Command{showCommitteeCommand(), proposeCommitteeCommand(), approveCommitteeCommand(), exportCommitteeCommand(), newCommitteeCommand()},
-		OnUsageError: usageError,
-		Action:       needsCommand,
+		Name:     "committee",
+		Usage:    "work on the committees of a network",
+		Commands: []*cli.Command{showCommitteeCommand(), proposeCommitteeCommand(), approveCommitteeCommand(), exportCommitteeCommand(), newCommitteeCommand()},
 	}
 }

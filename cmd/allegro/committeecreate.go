@@ -15,28 +15,28 @@ import (
 // createFlags describe a new network.
 func createFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "create", Usage: "make a new file for a network called `NAME`", Local: true},
-		&cli.Uint64Flag{Name: "chain-id", Usage: "with --create: the chain's `ID`", Value: devchain.DefaultConfig().ChainID, Local: true},
-		&cli.DurationFlag{Name: "block-time", Usage: "with --create: the chain's time between blocks", Value: devchain.DefaultConfig().BlockTime, Local: true},
-		&cli.DurationFlag{Name: "max-life", Usage: "with --create: the longest that a payment may wait for its block, in whole seconds: a new committee can take over that long after it was chosen", Value: 12 * time.Hour, Local: true},
-		&cli.DurationFlag{Name: "min-settle", Usage: "with --create: the least time that a payment must have left when validators vote, in whole seconds", DefaultText: "10m; ten blocks on a development chain", Local: true},
-		&cli.StringFlag{Name: "min-amount", Usage: "with --create: the least `AMOUNT` of a payment, in tokens", DefaultText: "0.01; one unit on a development chain", Local: true},
-		&cli.StringFlag{Name: "lane", Usage: "with --create: keep the money in ordinary accounts (`KIND` payment) or in a vault (vault), which allegro vault deploy creates", Value: string(netfile.PaymentLane), Local: true},
-		&cli.StringFlag{Name: "vault", Usage: "with --create: the same as --lane vault; `ADDRESS` has no effect, since any account can deploy the vault", Local: true},
+		&cli.StringFlag{Name: "create", Usage: "make a new file for a network called `NAME`"},
+		&cli.Uint64Flag{Name: "chain-id", Usage: "with --create: the chain's `ID`", Value: devchain.DefaultConfig().ChainID},
+		&cli.DurationFlag{Name: "block-time", Usage: "with --create: the chain's time between blocks", Value: devchain.DefaultConfig().BlockTime},
+		&cli.DurationFlag{Name: "max-life", Usage: "with --create: the longest that a payment may wait for its block, in whole seconds: a new committee can take over that long after it was chosen", Value: 12 * time.Hour},
+		&cli.DurationFlag{Name: "min-settle", Usage: "with --create: the least time that a payment must have left when validators vote, in whole seconds", DefaultText: "10m; ten blocks on a development chain"},
+		&cli.StringFlag{Name: "min-amount", Usage: "with --create: the least `AMOUNT` of a payment, in tokens", DefaultText: "0.01; one unit on a development chain"},
+		&cli.StringFlag{Name: "lane", Usage: "with --create: keep the money in ordinary accounts (`KIND` payment) or in a vault (vault), which allegro vault deploy creates", Value: string(netfile.PaymentLane)},
+		&cli.StringFlag{Name: "vault", Usage: "with --create: the same as --lane vault; `ADDRESS` has no effect, since any account can deploy the vault"},
 	}
 }
 
 // createNetwork returns the network that --create describes, without a committee.
 func createNetwork(cmd *cli.Command, path string) (*netfile.File, error) {
 	if _, err := os.Stat(path); err == nil {
-		return nil, fail(exitUsage, "--create: %s exists: name a new file with --network", path)
+		return nil, usagef("--create: %s exists: name a new file with --network", path)
 	}
 	if err := testnet.CheckBlockTime(cmd.Duration("block-time")); err != nil {
-		return nil, fail(exitUsage, "--block-time: %w", err)
+		return nil, usagef("--block-time: %w", err)
 	}
 	for _, flag := range []string{"max-life", "min-settle"} {
 		if d := cmd.Duration(flag); cmd.IsSet(flag) && (d < time.Second || d%time.Second != 0) {
-			return nil, fail(exitUsage, "--%s %s: use whole seconds, at least 1s", flag, d)
+			return nil, usagef("--%s %s: use whole seconds, at least 1s", flag, d)
 		}
 	}
 	lane, err := createLane(cmd)
@@ -62,14 +62,14 @@ func createNetwork(cmd *cli.Command, path string) (*netfile.File, error) {
 func createLane(cmd *cli.Command) (netfile.Lane, error) {
 	lane := netfile.Lane(cmd.String("lane"))
 	if lane != netfile.PaymentLane && lane != netfile.VaultLane {
-		return "", fail(exitUsage, "--lane %q: use %s or %s", lane, netfile.PaymentLane, netfile.VaultLane)
+		return "", usagef("--lane %q: use %s or %s", lane, netfile.PaymentLane, netfile.VaultLane)
 	}
 	text := cmd.String("vault")
 	if text == "" {
 		return lane, nil
 	}
 	if err := new(netfile.Address).UnmarshalText([]byte(text)); err != nil {
-		return "", fail(exitUsage, "--vault: %w", err)
+		return "", usagef("--vault: %w", err)
 	}
 	return netfile.VaultLane, nil
 }

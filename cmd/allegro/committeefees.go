@@ -11,8 +11,8 @@ import (
 // feeFlags set the fees of a committee.
 func feeFlags(defaultText string) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "fee", Usage: "require a fee of `AMOUNT` tokens, such as 0.007, of every payment", DefaultText: defaultText, Local: true},
-		&cli.StringFlag{Name: "surcharge", Usage: "require `AMOUNT` tokens more of a payment that creates an account on the chain", DefaultText: defaultText, Local: true},
+		&cli.StringFlag{Name: "fee", Usage: "require a fee of `AMOUNT` tokens, such as 0.007, of every payment", DefaultText: defaultText},
+		&cli.StringFlag{Name: "surcharge", Usage: "require `AMOUNT` tokens more of a payment that creates an account on the chain", DefaultText: defaultText},
 	}
 }
 
@@ -35,7 +35,7 @@ func readTokens(cmd *cli.Command, flag string, asset netfile.Asset, units *uint2
 		return nil
 	}
 	if *units, err = netfile.ParseAmount(cmd.String(flag), asset.Decimals); err != nil {
-		return fail(exitUsage, "--%s: %w", flag, err)
+		return usagef("--%s: %w", flag, err)
 	}
 	return nil
 }

@@ -41,16 +41,14 @@ func newCommitteeCommand() *cli.Command {
 			"begins at once. Unless --chain-id is that of a development chain, 31337 or 1337, the defaults are safe for\n" +
 			"real money: payments carry a fee that covers their gas, and have at least ten minutes to settle.",
 		Flags: slices.Concat(createFlags(), memberFlags(), []cli.Flag{
-			&cli.StringFlag{Name: "network", Usage: "the network `FILE` to read", Value: "network.toml", Sources: cli.EnvVars("ALLEGRO_NETWORK"), Local: true},
-			&cli.StringFlag{Name: "start", Usage: "begin at `TIME`: RFC 3339, Unix seconds, now or now+DURATION", DefaultText: "the end of the last epoch", Local: true},
-			&cli.DurationFlag{Name: "length", Usage: "end after `DURATION`", Value: 30 * 24 * time.Hour, Local: true},
-			&cli.StringFlag{Name: "chain", Usage: "have a node of the chain at `URL` say whether that has the network's tokens", Local: true},
-			&cli.StringFlag{Name: "out", Usage: "write to `FILE`", DefaultText: "the file that was read", Local: true},
+			&cli.StringFlag{Name: "network", Usage: "the network `FILE` to read", Value: "network.toml", Sources: cli.EnvVars("ALLEGRO_NETWORK")},
+			&cli.StringFlag{Name: "start", Usage: "begin at `TIME`: RFC 3339, Unix seconds, now or now+DURATION", DefaultText: "the end of the last epoch"},
+			&cli.DurationFlag{Name: "length", Usage: "end after `DURATION`", Value: 30 * 24 * time.Hour},
+			&cli.StringFlag{Name: "chain", Usage: "have a node of the chain at `URL` say whether that has the network's tokens"},
+			&cli.StringFlag{Name: "out", Usage: "write to `FILE`", DefaultText: "the file that was read"},
 			outputFlag(),
 		}, feeFlags("as before; with --create, enough to cover the gas, or none on a development chain"), gasFlags()),
 		DisableSliceFlagSeparator: true, // a file's name may have a comma
-		HideHelpCommand:           true,
-		OnUsageError:              usageError,
 		Action:                    withOutput(newCommittee),
 	}
 }
@@ -74,7 +72,7 @@ func newCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	start, end, err := nextEpoch(network.Limits, last, cmd.String("start"), cmd.Duration("length"), time.Now())
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	members, _, err := nextMembers(cmd, last.Members, network.Chain.Lane)
 	if err != nil {
@@ -98,7 +96,7 @@ func newCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		if len(members) == 0 {
 			hint = "--add ID.json adds a member; allegro id -o json prints that file on the member's machine"
 		}
-		return withHint(fail(exitUsage, "%w", err), hint)
+		return withHint(usage(err), hint)
 	}
 	out := path
 	if cmd.IsSet("out") {
@@ -106,7 +104,7 @@ func newCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	d, err := newCommitteeNewDocument(network, out)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if err := home.WriteFile(out, data, 0o644); err != nil {
 		return homeError(err)
@@ -135,15 +133,15 @@ func networkToExtend(cmd *cli.Command, path string) (*netfile.File, error) {
 	}
 	for _, flag := range []string{"min-settle", "min-amount", "lane"} {
 		if cmd.IsSet(flag) {
-			return nil, fail(exitUsage, "--%s requires --create: it cannot change in an existing network", flag)
+			return nil, usagef("--%s requires --create: it cannot change in an existing network", flag)
 		}
 	}
 	network, err := netfile.Load(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, withHint(fail(exitUsage, "%w", err), "name the network file with --network, or make one with --create NAME")
+		return nil, withHint(usage(err), "name the network file with --network, or make one with --create NAME")
 	}
 	if err != nil {
-		return nil, fail(exitUsage, "%w", err)
+		return nil, usage(err)
 	}
 	return network, nil
 }
@@ -155,7 +153,7 @@ func checkTokens(ctx context.Context, url string, network *netfile.File) error {
 	}
 	node, err := tempo.Dial(ctx, url, tempo.Options{})
 	if err != nil {
-		return fail(exitUsage, "--chain: %w", err)
+		return usagef("--chain: %w", err)
 	}
 	defer node.Close()
 	id, err := node.ChainID(ctx)
@@ -163,7 +161,7 @@ func checkTokens(ctx context.Context, url string, network *netfile.File) error {
 		return fail(exitUnreachable, "--chain: %w", err)
 	}
 	if id != network.Chain.ID {
-		return fail(exitUsage, "--chain: the node is of chain %d, the network of chain %d", id, network.Chain.ID)
+		return usagef("--chain: the node is of chain %d, the network of chain %d", id, network.Chain.ID)
 	}
 	tokens := map[string]netfile.Address{"fee_token": network.Fees.FeeToken}
 	for _, a := range network.Assets {
@@ -175,7 +173,7 @@ func checkTokens(ctx context.Context, url string, network *netfile.File) error {
 			return fail(exitUnreachable, "--chain: %w", err)
 		}
 		if !has {
-			return fail(exitUsage, "chain %d has no token %s, which is %s: every Tempo has pathUSD, %s", id, tokens[what], what, tempo.PathUSD)
+			return usagef("chain %d has no token %s, which is %s: every Tempo has pathUSD, %s", id, tokens[what], what, tempo.PathUSD)
 		}
 	}
 	return nil
@@ -248,7 +246,7 @@ func nextMembers(cmd *cli.Command, last []netfile.Member, lane netfile.Lane) (me
 	for _, text := range cmd.StringSlice("replace") {
 		name, file, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, nil, fail(exitUsage, "--replace %q: want NAME=ID.json", text)
+			return nil, nil, usagef("--replace %q: want NAME=ID.json", text)
 		}
 		i, err := findMember(members, "--replace", name)
 		if err != nil {
@@ -256,7 +254,7 @@ func nextMembers(cmd *cli.Command, last []netfile.Member, lane netfile.Lane) (me
 		}
 		weight := members[i].Weight
 		if members[i], err = readMember(file, proofs, lane); err != nil {
-			return nil, nil, fail(exitUsage, "--replace %s: %w", name, err)
+			return nil, nil, usagef("--replace %s: %w", name, err)
 		}
 		members[i].Weight = weight
 	}
@@ -270,7 +268,7 @@ func nextMembers(cmd *cli.Command, last []netfile.Member, lane netfile.Lane) (me
 	for _, file := range cmd.StringSlice("add") {
 		m, err := readMember(file, proofs, lane)
 		if err != nil {
-			return nil, nil, fail(exitUsage, "--add: %w", err)
+			return nil, nil, usagef("--add: %w", err)
 		}
 		members = append(members, m)
 	}
@@ -281,7 +279,7 @@ func nextMembers(cmd *cli.Command, last []netfile.Member, lane netfile.Lane) (me
 			return nil, nil, err
 		}
 		if members[i].Weight, err = strconv.ParseUint(number, 10, 64); err != nil {
-			return nil, nil, fail(exitUsage, "--weight %q: want NAME=W with a whole number", text)
+			return nil, nil, usagef("--weight %q: want NAME=W with a whole number", text)
 		}
 	}
 	return members, proofs, nil
@@ -297,9 +295,9 @@ func findMember(members []netfile.Member, flag, name string) (int, error) {
 		names = append(names, m.Name)
 	}
 	if near := strict.Nearest(name, names); near != "" {
-		return 0, fail(exitUsage, "%s: no member is called %q: did you mean %s?", flag, name, near)
+		return 0, usagef("%s: no member is called %q: did you mean %s?", flag, name, near)
 	}
-	return 0, fail(exitUsage, "%s: no member is called %q: there are %s", flag, name, strings.Join(names, ", "))
+	return 0, usagef("%s: no member is called %q: there are %s", flag, name, strings.Join(names, ", "))
 }
 
 // maxIDFile bounds what is read of the description of a peer, in bytes.

@@ -27,18 +27,18 @@ const termLength = 365 * 24 * time.Hour
 // memberFlags change the members of a committee.
 func memberFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "add", Usage: "add the validator that `ID.json` describes; can be repeated", Local: true},
-		&cli.StringSliceFlag{Name: "remove", Usage: "remove the member `NAME`; can be repeated", Local: true},
-		&cli.StringSliceFlag{Name: "replace", Usage: "replace a member by another, with its weight: `NAME=ID.json`; can be repeated", Local: true},
-		&cli.StringSliceFlag{Name: "weight", Usage: "give a member a weight: `NAME=W`; can be repeated", Local: true},
+		&cli.StringSliceFlag{Name: "add", Usage: "add the validator that `ID.json` describes; can be repeated"},
+		&cli.StringSliceFlag{Name: "remove", Usage: "remove the member `NAME`; can be repeated"},
+		&cli.StringSliceFlag{Name: "replace", Usage: "replace a member by another, with its weight: `NAME=ID.json`; can be repeated"},
+		&cli.StringSliceFlag{Name: "weight", Usage: "give a member a weight: `NAME=W`; can be repeated"},
 	}
 }
 
 // gasFlags change what the payments of a committee offer for their place on the chain.
 func gasFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "tip", Usage: "let payments offer `ATTODOLLARS` per gas above the base fee: those that offer less come later", DefaultText: "as before", Local: true},
-		&cli.Uint64Flag{Name: "gas-limit", Usage: "let payments use `GAS` at most", DefaultText: "as before", Local: true},
+		&cli.StringFlag{Name: "tip", Usage: "let payments offer `ATTODOLLARS` per gas above the base fee: those that offer less come later", DefaultText: "as before"},
+		&cli.Uint64Flag{Name: "gas-limit", Usage: "let payments use `GAS` at most", DefaultText: "as before"},
 	}
 }
 
@@ -49,7 +49,7 @@ func setTerms(cmd *cli.Command, network *netfile.File, c *netfile.Committee) err
 	}
 	if cmd.IsSet("tip") {
 		if err := c.TipPerGas.UnmarshalText([]byte(cmd.String("tip"))); err != nil {
-			return fail(exitUsage, "--tip: %w", err)
+			return usagef("--tip: %w", err)
 		}
 	}
 	if cmd.IsSet("gas-limit") {
@@ -61,8 +61,8 @@ func setTerms(cmd *cli.Command, network *netfile.File, c *netfile.Committee) err
 // termFlags say when a proposed committee is in office.
 func termFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "start", Usage: "take office at `TIME`: RFC 3339, Unix seconds or now+DURATION", DefaultText: "the network's max_life and an hour from now", Local: true},
-		&cli.DurationFlag{Name: "length", Usage: "end after `DURATION` if no other committee was chosen by then", Value: termLength, Local: true},
+		&cli.StringFlag{Name: "start", Usage: "take office at `TIME`: RFC 3339, Unix seconds or now+DURATION", DefaultText: "the network's max_life and an hour from now"},
+		&cli.DurationFlag{Name: "length", Usage: "end after `DURATION` if no other committee was chosen by then", Value: termLength},
 	}
 }
 
@@ -76,10 +76,9 @@ func proposeCommitteeCommand() *cli.Command {
 			"run. Each operator looks at it with allegro committee show and approves it with allegro committee approve.\n\n" +
 			"Members that weigh a quorum have to approve it the network's max_life before --start at the latest. Nobody\n" +
 			"is restarted, and payments go on.",
-		Flags:                     slices.Concat(memberFlags(), feeFlags("as before"), gasFlags(), termFlags(), []cli.Flag{homeFlag(), outputFlag()}),
+		Flags:                     slices.Concat(memberFlags(), feeFlags("as before"), gasFlags(), termFlags(), homeFlags()),
 		DisableSliceFlagSeparator: true, // a file's name may have a comma
-		HideHelpCommand:           true, OnUsageError: usageError,
-		Action: withOutput(proposeCommittee),
+		Action:                    withOutput(proposeCommittee),
 	}
 }
 
@@ -93,10 +92,10 @@ func proposeCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error 
 	}
 	network, err := h.Network()
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if network.Chain.Lane == netfile.VaultLane && (cmd.IsSet("tip") || cmd.IsSet("gas-limit")) {
-		return fail(exitUsage, "payments in a vault have no gas of their own, since whoever settles them names it: leave out --tip and --gas-limit")
+		return usagef("payments in a vault have no gas of their own, since whoever settles them names it: leave out --tip and --gas-limit")
 	}
 	next, kept, err := chosenCommittee(ctx, h)
 	if err != nil {
@@ -121,7 +120,7 @@ func proposeCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error 
 func chosenCommittee(ctx context.Context, h *home.Home) (netfile.Committee, map[netfile.Key]string, error) {
 	network, err := h.Network()
 	if err != nil {
-		return netfile.Committee{}, nil, fail(exitUsage, "%w", err)
+		return netfile.Committee{}, nil, usage(err)
 	}
 	committees, proofs := network.AllCommittees(), make(map[netfile.Key]string)
 	newest := committees[len(committees)-1]
@@ -161,23 +160,23 @@ func chosenCommittee(ctx context.Context, h *home.Home) (netfile.Committee, map[
 func propose(ctx context.Context, cmd *cli.Command, h *home.Home, next netfile.Committee, proofs map[netfile.Key]string, asJSON bool) error {
 	network, err := h.Network()
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	now, life := time.Now(), time.Duration(network.Limits.MaxLifeSeconds)*time.Second
 	start := uint64(now.Add(life + gathering).Unix())
 	if text := cmd.String("start"); text != "" {
 		if start, err = parseTime(text, now); err != nil {
-			return fail(exitUsage, "--start: %w", err)
+			return usagef("--start: %w", err)
 		}
 	}
 	if soonest := uint64(now.Add(life).Unix()); start <= soonest {
-		return fail(exitUsage, "--start is %s, but a committee is chosen the network's max_life, %s, before it takes office: "+
+		return usagef("--start is %s, but a committee is chosen the network's max_life, %s, before it takes office: "+
 			"leave --start out, or let it start so long after %s that its operators can approve it before",
 			timeText(start), life, timeText(soonest))
 	}
 	length := cmd.Duration("length")
 	if length <= life || length > maxEpoch {
-		return fail(exitUsage, "--length %s: want more than the network's max_life, %s, and at most %s", length, life, maxEpoch)
+		return usagef("--length %s: want more than the network's max_life, %s, and at most %s", length, life, maxEpoch)
 	}
 	req := api.ProposeRequest{Start: start, End: start + uint64(length/time.Second), GasLimit: next.GasLimit, TipPerGas: next.TipPerGas, Fee: next.Fee, Surcharge: next.Surcharge}
 	for _, m := range next.Members {
@@ -202,14 +201,14 @@ func propose(ctx context.Context, cmd *cli.Command, h *home.Home, next netfile.C
 	committees := network.AllCommittees()
 	printProposal(cmd.Root().Writer, &doc, committees[len(committees)-1])
 	// Not by note, which would name this home.
-	say(cmd.Root().ErrWriter, "note: each operator approves it on his own host until %s: allegro committee approve %s\n", timeText(start-network.Limits.MaxLifeSeconds), doc.Hash)
+	fmt.Fprintf(cmd.Root().ErrWriter, "note: each operator approves it on his own host until %s: allegro committee approve %s\n", timeText(start-network.Limits.MaxLifeSeconds), doc.Hash)
 	return nil
 }
 
 // validatorThatRuns is the running validator of a home, which a command needs.
 func validatorThatRuns(ctx context.Context, h *home.Home) (*api.Client, error) {
 	if role := h.Config().Node.Role; role != p2p.RoleValidator {
-		return nil, fail(exitUsage, "home %s is that of a peer with role %s, and only validators choose the next committee: name the home of one with --home", h.Dir(), role)
+		return nil, usagef("home %s is that of a peer with role %s, and only validators choose the next committee: name the home of one with --home", h.Dir(), role)
 	}
 	client, err := dialRunning(ctx, h)
 	if err == nil && client == nil {
@@ -224,12 +223,12 @@ func printProposal(w io.Writer, p *api.Proposal, before netfile.Committee) {
 	if p.Chosen {
 		state = "chosen"
 	}
-	say(w, "proposal %s\n  by %s: epoch %s, in office from %s\n", p.Hash, printable(p.Proposer), p.Epoch, dateOf(p.Start))
-	say(w, "  %s\n", printable(state))
+	fmt.Fprintf(w, "proposal %s\n  by %s: epoch %s, in office from %s\n", p.Hash, printable(p.Proposer), p.Epoch, dateOf(p.Start))
+	fmt.Fprintf(w, "  %s\n", printable(state))
 	for _, text := range changesOf(p, before) {
-		say(w, "  %s\n", printable(text))
+		fmt.Fprintf(w, "  %s\n", printable(text))
 	}
-	say(w, "  %s\n", needs(p))
+	fmt.Fprintf(w, "  %s\n", needs(p))
 }
 
 // needs says how much of a proposed committee a payment needs.
@@ -298,7 +297,7 @@ func approveCommitteeCommand() *cli.Command {
 		Description: "Look at it first: allegro committee show. The running validator of this home sends a payment of the least\n" +
 			"amount from its sponsor's account, with the proposal as memo: the chain settles what is chosen. The last approval\n" +
 			"counts, so that you can change your mind until another committee was chosen.",
-		Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+		Flags: homeFlags(),
 		Action: withOutput(func(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			hash, err := takesOne(cmd, "PROPOSAL")
 			if err != nil {
@@ -320,7 +319,7 @@ func approveCommitteeCommand() *cli.Command {
 			if asJSON {
 				return writeJSON(cmd.Root().Writer, &doc)
 			}
-			say(cmd.Root().Writer, "approved %s\n  by transaction %s, which counts once it is final: allegro committee show%s\n", doc.Proposal, doc.Transaction, inHome(h.Dir()))
+			fmt.Fprintf(cmd.Root().Writer, "approved %s\n  by transaction %s, which counts once it is final: allegro committee show%s\n", doc.Proposal, doc.Transaction, inHome(h.Dir()))
 			return nil
 		}),
 	}
@@ -333,11 +332,9 @@ func exportCommitteeCommand() *cli.Command {
 		Usage: "write the network file with all committees that have followed, for somebody who begins with it",
 		Description: "Peers learn by themselves who has followed. Who verifies without a peer, or begins years later, takes this\n" +
 			"file: it has the signatures that lead from one committee to the next.",
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist", Local: true},
-			homeFlag(), outputFlag(),
-		},
-		HideHelpCommand: true, OnUsageError: usageError,
+		Flags: homeFlags(
+			&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist"},
+		),
 		Action: withOutput(func(_ context.Context, cmd *cli.Command, asJSON bool) error {
 			if err := takesNothing(cmd); err != nil {
 				return err
@@ -348,15 +345,15 @@ func exportCommitteeCommand() *cli.Command {
 			}
 			network, err := h.Network()
 			if err != nil {
-				return fail(exitUsage, "%w", err)
+				return usage(err)
 			}
 			data, err := network.Encode()
 			if err != nil {
-				return fail(exitUsage, "%w", err)
+				return usage(err)
 			}
 			out := cmd.String("out")
 			if out == "" {
-				return fail(exitUsage, "committee export wants to know where to: name a new file with --out")
+				return usagef("committee export wants to know where to: name a new file with --out")
 			}
 			if err := writeNew(out, data); err != nil {
 				return err
@@ -366,7 +363,7 @@ func exportCommitteeCommand() *cli.Command {
 			if asJSON {
 				return writeJSON(cmd.Root().Writer, exportDocument{"allegro.committee_export/v1", out, network.Digest().Hex(), last})
 			}
-			say(cmd.Root().Writer, "wrote %s, with committees up to epoch %s\n", printable(out), last)
+			fmt.Fprintf(cmd.Root().Writer, "wrote %s, with committees up to epoch %s\n", printable(out), last)
 			return nil
 		}),
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"text/tabwriter"
 	"time"
@@ -14,9 +15,9 @@ import (
 
 func showCommitteeCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "show",
-		Usage: "show the committee in office, and whom the running peer reaches",
-		Flags: []cli.Flag{homeFlag(), outputFlag()}, OnUsageError: usageError,
+		Name:   "show",
+		Usage:  "show the committee in office, and whom the running peer reaches",
+		Flags:  homeFlags(),
 		Action: withOutput(showCommittee),
 	}
 }
@@ -37,10 +38,10 @@ func showCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return writeJSON(cmd.Root().Writer, doc)
 	}
 	w := cmd.Root().Writer
-	say(w, "committee %s\n  epoch %s, in office from %s until %s of chain time\n  a payment needs %d of %d\n",
+	fmt.Fprintf(w, "committee %s\n  epoch %s, in office from %s until %s of chain time\n  a payment needs %d of %d\n",
 		doc.ID, doc.Epoch, dateOf(doc.Start), dateOf(doc.End), doc.Threshold, doc.Total)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	say(t, "  #\tNAME\tWEIGHT\tREACHED\tHEIGHT\tVOTE KEY\tPROBLEM\n")
+	fmt.Fprintf(t, "  #\tNAME\tWEIGHT\tREACHED\tHEIGHT\tVOTE KEY\tPROBLEM\n")
 	for _, m := range doc.Members {
 		reached, height := "–", "–"
 		if m.Reached != nil {
@@ -49,7 +50,7 @@ func showCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		if m.Head != nil {
 			height = m.Head.Height
 		}
-		say(t, "  %d\t%s\t%d\t%s\t%s\t%s…\t%s\n", m.Index, m.Name, m.Weight, reached, height, m.Key[:10], printable(or(m.Problem, "")))
+		fmt.Fprintf(t, "  %d\t%s\t%d\t%s\t%s\t%s…\t%s\n", m.Index, m.Name, m.Weight, reached, height, m.Key[:10], printable(or(m.Problem, "")))
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -69,14 +70,14 @@ func showSuccession(ctx context.Context, w io.Writer, h *home.Home) error {
 		return apiError(err)
 	}
 	if doc.Start != nil {
-		say(w, "another committee takes office at %s\n", dateOf(*doc.Start))
+		fmt.Fprintf(w, "another committee takes office at %s\n", dateOf(*doc.Start))
 	}
 	if len(doc.Proposals) == 0 {
 		return nil
 	}
 	network, err := h.Network()
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	committees := network.AllCommittees()
 	for i := range doc.Proposals {
@@ -101,11 +102,11 @@ func committeeOf(ctx context.Context, h *home.Home) (*document.Committee, error)
 	}
 	file, err := h.Network()
 	if err != nil {
-		return nil, fail(exitUsage, "%w", err)
+		return nil, usage(err)
 	}
 	rules, err := file.Rules()
 	if err != nil {
-		return nil, fail(exitUsage, "%w", err)
+		return nil, usage(err)
 	}
 	doc := document.CommitteeOf(file, rules.CommitteeAt(uint64(time.Now().Unix())))
 	return &doc, nil

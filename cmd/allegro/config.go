@@ -22,19 +22,17 @@ func configCommand() *cli.Command {
 			{
 				Name:  "show",
 				Usage: "print every key of the peer's role with its value",
-				Flags: []cli.Flag{
-					&cli.BoolFlag{Name: "origin", Usage: "print also where each value comes from", Local: true},
-					homeFlag(), outputFlag(),
-				},
-				HideHelpCommand: true, OnUsageError: usageError,
+				Flags: homeFlags(
+					&cli.BoolFlag{Name: "origin", Usage: "print also where each value comes from"},
+				),
 				Action: withOutput(showConfig),
 			},
 			{
 				Name:      "get",
 				Usage:     "print the value of a key",
 				ArgsUsage: "KEY",
-				Flags:     []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
-				Action: withOutput(getConfig),
+				Flags:     homeFlags(),
+				Action:    withOutput(getConfig),
 			},
 			{
 				Name:      "set",
@@ -43,7 +41,7 @@ func configCommand() *cli.Command {
 				Description: "A VALUE that would make the file invalid is refused, and everything else in it stays as it is. A peer that\n" +
 					"runs takes the value up when it is started again. Write -- in front of a VALUE that starts with a dash.\n\n" +
 					"Setting delivery.webhook also makes the secret that signs its messages and prints it, unless there is one.",
-				Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(),
 				Action: withOutput(setConfig),
 			},
 			{
@@ -51,12 +49,10 @@ func configCommand() *cli.Command {
 				Usage: "check whether the peer can run with this home",
 				Description: "What run looks at before it begins is looked at: config.toml with the environment over it, the keys and\n" +
 					"files that belong to it, and network.toml, which may still be missing.",
-				Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(),
 				Action: withOutput(validateConfig),
 			},
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -130,7 +126,7 @@ func getConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	if err := h.Config().CheckUse(args[0]); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	s := settingOf(h, args[0])
 	if asJSON {

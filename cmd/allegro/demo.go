@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,32 +37,31 @@ func demoCommand() *cli.Command {
 			"Exit codes with --once: 0 both QCs came first and the balances are exact, 4 a block came first,\n" +
 			"1 anything else.",
 		Flags: []cli.Flag{
-			&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks", Local: true},
-			&cli.IntFlag{Name: "validators", Value: 2, Usage: "number of validators", Local: true},
-			&cli.IntFlag{Name: "hops", Value: 2, Usage: "number of chained payments, through one client more", Local: true},
+			&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks"},
+			&cli.IntFlag{Name: "validators", Value: 2, Usage: "number of validators"},
+			&cli.IntFlag{Name: "hops", Value: 2, Usage: "number of chained payments, through one client more"},
 			laneFlag(), vaultFlag(), feeSwitch(),
-			&cli.StringFlag{Name: "home", Usage: "keep everything in `DIR`: network file, QC files and the peers' data", Local: true},
-			&cli.BoolFlag{Name: "once", Usage: "end after the verdict, and serve no page", Local: true},
-			&cli.BoolFlag{Name: "open", Usage: "open the page in a browser", Local: true},
-			&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of an own one: anvil or tempo, which is started, or the URL of a node of a Tempo chain with blocks of --block-time whose development accounts hold money; can be repeated, the peers take the nodes in turn", Local: true},
+			&cli.StringFlag{Name: "home", Usage: "keep everything in `DIR`: network file, QC files and the peers' data"},
+			&cli.BoolFlag{Name: "once", Usage: "end after the verdict, and serve no page"},
+			&cli.BoolFlag{Name: "open", Usage: "open the page in a browser"},
+			&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of an own one: anvil or tempo, which is started, or the URL of a node of a Tempo chain with blocks of --block-time whose development accounts hold money; can be repeated, the peers take the nodes in turn"},
 			finalityFlag(),
-			&cli.StringFlag{Name: "anvil", Usage: "with --chain anvil: the program is `PATH`", Local: true},
+			&cli.StringFlag{Name: "anvil", Usage: "with --chain anvil: the program is `PATH`"},
 			tempoFlag(),
-			&cli.StringFlag{Name: "hardfork", Usage: "with --chain anvil: the chain's `FORK`, t0 to t4", Value: "t4", Local: true},
-			&cli.BoolFlag{Name: "processes", Usage: "run each peer and the chain as a process of its own, as allegro testnet does", Local: true},
+			&cli.StringFlag{Name: "hardfork", Usage: "with --chain anvil: the chain's `FORK`, t0 to t4", Value: "t4"},
+			&cli.BoolFlag{Name: "processes", Usage: "run each peer and the chain as a process of its own, as allegro testnet does"},
 			outputFlag(),
 		},
-		Action:       withOutput(runDemo),
-		OnUsageError: usageError,
+		Action: withOutput(runDemo),
 	}
 }
 
 func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	if cmd.Args().Present() {
-		return fail(exitUsage, "demo takes no argument, it got %q", cmd.Args().First())
+		return usagef("demo takes no argument, it got %q", cmd.Args().First())
 	}
 	if cmd.Bool("once") && cmd.Bool("open") {
-		return fail(exitUsage, "--once serves no page that --open could open: leave out one of them")
+		return usagef("--once serves no page that --open could open: leave out one of them")
 	}
 	if cmd.Bool("processes") {
 		if err := needsUnix("--processes"); err != nil {
@@ -102,7 +100,7 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	cfg.Tracer = spans.tracer
 	network, err := testnet.Start(ctx, cfg)
 	if errors.Is(err, validator.ErrNoSubBlocks) || errors.Is(err, testnet.ErrNoNode) {
-		return fail(exitUsage, "--lane %s: %w", cfg.Lane, err)
+		return usagef("--lane %s: %w", cfg.Lane, err)
 	}
 	if err != nil {
 		return fail(exitInternal, "%w", err)
@@ -152,7 +150,7 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	}
 	if !cmd.Bool("once") {
 		if err := network.Rewind(ctx); err != nil && ctx.Err() == nil {
-			say(cmd.Root().ErrWriter, "allegro: the next scene is not set up yet: %v\n", err) // it tries again
+			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: the next scene is not set up yet: %v\n", err) // it tries again
 		}
 		printer.running(network.Peers, urls)
 		<-ctx.Done()
@@ -164,19 +162,19 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 // laneFlag names the kind of a network's lanes.
 func laneFlag() cli.Flag {
 	return &cli.StringFlag{
-		Name: "lane", Value: string(netfile.PaymentLane), Local: true,
+		Name: "lane", Value: string(netfile.PaymentLane),
 		Usage: "settle by `LANE`: payment, vault, or subblock, which Tempo had before T4 and no Tempo has now",
 	}
 }
 
 // vaultFlag is the short form of --lane vault; laneOf reads both.
 func vaultFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "vault", Local: true, Usage: "have the money in a vault, so that no payer can take back what was certified"}
+	return &cli.BoolFlag{Name: "vault", Usage: "have the money in a vault, so that no payer can take back what was certified"}
 }
 
 // feeSwitch turns on the default fees in a demo or a testnet.
 func feeSwitch() cli.Flag {
-	return &cli.BoolFlag{Name: "fee", Local: true, Usage: "require the default fee of a real network for each payment"}
+	return &cli.BoolFlag{Name: "fee", Usage: "require the default fee of a real network for each payment"}
 }
 
 func laneOf(cmd *cli.Command) (netfile.Lane, error) {
@@ -185,7 +183,7 @@ func laneOf(cmd *cli.Command) (netfile.Lane, error) {
 		return lane, nil
 	}
 	if cmd.IsSet("lane") && lane != netfile.VaultLane {
-		return "", fail(exitUsage, "--vault means --lane %s: leave out one of them", netfile.VaultLane)
+		return "", usagef("--vault means --lane %s: leave out one of them", netfile.VaultLane)
 	}
 	return netfile.VaultLane, nil
 }
@@ -201,7 +199,7 @@ func demoConfig(cmd *cli.Command) (cfg testnet.Config, end func() error, err err
 	}
 	if cmd.Bool("fee") {
 		if cfg.Fees = netfile.DefaultFees(cfg.Lane); cfg.Fees.IsZero() {
-			return cfg, nil, fail(exitUsage, "--fee requires --lane %s or %s", netfile.PaymentLane, netfile.VaultLane)
+			return cfg, nil, usagef("--fee requires --lane %s or %s", netfile.PaymentLane, netfile.VaultLane)
 		}
 	}
 	cfg.TakeBack = cfg.Lane == netfile.VaultLane
@@ -216,13 +214,13 @@ func demoConfig(cmd *cli.Command) (cfg testnet.Config, end func() error, err err
 		cfg.ChainURLs, cfg.Salt = cmd.StringSlice("chain"), rand.Text()
 		for _, started := range []string{chainAnvil, chainTempo} {
 			if len(cfg.ChainURLs) > 1 && slices.Contains(cfg.ChainURLs, started) {
-				return cfg, nil, fail(exitUsage, "--chain %s is one node that is started: name it alone, or the URLs of nodes", started)
+				return cfg, nil, usagef("--chain %s is one node that is started: name it alone, or the URLs of nodes", started)
 			}
 		}
 	}
 	hops := cmd.Int("hops")
 	if hops < 1 || hops > fastpay.MaxDepth {
-		return cfg, nil, fail(exitUsage, "--hops %d: between 1 and %d chained payments are possible", hops, fastpay.MaxDepth)
+		return cfg, nil, usagef("--hops %d: between 1 and %d chained payments are possible", hops, fastpay.MaxDepth)
 	}
 	cfg.Clients = testnet.SceneAccounts(hops)
 	cfg.Dir = cmd.String("home")
@@ -236,7 +234,7 @@ func demoConfig(cmd *cli.Command) (cfg testnet.Config, end func() error, err err
 		return cfg, nil, err
 	}
 	if err := cfg.Validate(); err != nil {
-		return cfg, nil, errors.Join(fail(exitUsage, "%w", err), end())
+		return cfg, nil, errors.Join(usage(err), end())
 	}
 	return cfg, end, nil
 }
@@ -262,7 +260,7 @@ func startNode(ctx context.Context, cmd *cli.Command, chain string) (startedNode
 		}
 		node, err := devnode.Start(ctx, devnode.Options{Path: path, BlockTime: cmd.Duration("block-time")})
 		if err != nil {
-			return nil, fail(exitUsage, "--chain tempo: %w", err)
+			return nil, usagef("--chain tempo: %w", err)
 		}
 		return node, nil
 	}
@@ -271,14 +269,14 @@ func startNode(ctx context.Context, cmd *cli.Command, chain string) (startedNode
 		OwnFees: cmd.Bool("vault"), // what offers more comes first, as on a real node
 	})
 	if err != nil {
-		return nil, fail(exitUsage, "--chain anvil: %w", err)
+		return nil, usagef("--chain anvil: %w", err)
 	}
 	return node, nil
 }
 
 // finalityFlag says which blocks of a chain count as final; finalityOf reads it.
 func finalityFlag() cli.Flag {
-	return &cli.StringFlag{Name: "finality", Usage: "`BLOCKS` that count as final: finalized, or latest for a development chain that finalizes nothing", Value: string(netfile.Finalized), Local: true}
+	return &cli.StringFlag{Name: "finality", Usage: "`BLOCKS` that count as final: finalized, or latest for a development chain that finalizes nothing", Value: string(netfile.Finalized)}
 }
 
 func finalityOf(cmd *cli.Command) (netfile.Finality, error) {
@@ -286,21 +284,21 @@ func finalityOf(cmd *cli.Command) (netfile.Finality, error) {
 	case netfile.Finalized, netfile.Latest:
 		return f, nil
 	default:
-		return "", fail(exitUsage, "--finality %q: want %s or %s", f, netfile.Finalized, netfile.Latest)
+		return "", usagef("--finality %q: want %s or %s", f, netfile.Finalized, netfile.Latest)
 	}
 }
 
 // emptyFolder makes a folder, or accepts one in which nothing is.
 func emptyFolder(dir string) error {
 	if err := home.MakeFolder(dir); err != nil {
-		return fail(exitUsage, "--home: %w", err)
+		return usagef("--home: %w", err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return fail(exitUsage, "--home: %w", err)
+		return usagef("--home: %w", err)
 	}
 	if len(entries) > 0 {
-		return fail(exitUsage, "--home %s is not empty: the demo starts a fresh chain, name a new folder", dir)
+		return usagef("--home %s is not empty: the demo starts a fresh chain, name a new folder", dir)
 	}
 	return nil
 }
@@ -348,9 +346,4 @@ func demoExit(result *testnet.Result) error {
 	default:
 		return fail(exitInternal, "%s", result.Reason)
 	}
-}
-
-// say prints prose. A terminal that is gone does not stop the demo.
-func say(w io.Writer, format string, args ...any) {
-	_, _ = fmt.Fprintf(w, format, args...)
 }

@@ -39,30 +39,30 @@ func (p *demoPrinter) header(home string) {
 		}
 		chain = "chain at " + strings.Join(hosts, ", ")
 	}
-	say(p.out, "allegro demo   %s · %s · %s · %s, %s blocks   (%s)\n",
+	fmt.Fprintf(p.out, "allegro demo   %s · %s · %s · %s, %s blocks   (%s)\n",
 		plural(p.cfg.Validators, "validator"), plural(len(p.cfg.Clients), "client"), plural(p.cfg.Aggregators, "aggregator"), chain, p.cfg.BlockTime, p.how)
 	if p.cfg.Lane == netfile.SubBlockLane {
-		say(p.out, "  lane      %s, as Tempo had it before T4: historical, no Tempo has it now\n", p.cfg.Lane)
+		fmt.Fprintf(p.out, "  lane      %s, as Tempo had it before T4: historical, no Tempo has it now\n", p.cfg.Lane)
 	}
 	if p.cfg.Lane == netfile.VaultLane {
-		say(p.out, "  vault     the money is in a contract that certified payments alone move\n")
+		fmt.Fprintf(p.out, "  vault     the money is in a contract that certified payments alone move\n")
 	}
 	if fees := p.cfg.Fees; !fees.IsZero() {
-		say(p.out, "  fee       %s for each payment, and %s more if it creates state on the chain\n", dollars(fees.Base), dollars(fees.Surcharge))
+		fmt.Fprintf(p.out, "  fee       %s for each payment, and %s more if it creates state on the chain\n", dollars(fees.Base), dollars(fees.Surcharge))
 	}
 	if home != "" {
-		say(p.out, "  home      %s\n", home)
+		fmt.Fprintf(p.out, "  home      %s\n", home)
 	}
 	var holds []string
 	for _, a := range p.cfg.Clients {
 		holds = append(holds, fmt.Sprintf("%s %s", title(a.Name), dollars(*uint256.NewInt(a.Balance))))
 	}
-	say(p.out, "  balances  %s\n", strings.Join(holds, " · "))
+	fmt.Fprintf(p.out, "  balances  %s\n", strings.Join(holds, " · "))
 }
 
 func (p *demoPrinter) ready(c *fastpay.Committee, took time.Duration) {
 	peers := p.cfg.Validators + len(p.cfg.Clients) + p.cfg.Aggregators
-	say(p.out, "  peers     %d of %d up and meshed in %.1f s · committee 0x%x… needs %d of %d\n",
+	fmt.Fprintf(p.out, "  peers     %d of %d up and meshed in %.1f s · committee 0x%x… needs %d of %d\n",
 		peers, peers, took.Seconds(), c.ID().Bytes()[:4], c.Quorum(), c.Total())
 }
 
@@ -70,20 +70,20 @@ func (p *demoPrinter) ready(c *fastpay.Committee, took time.Duration) {
 func (p *demoPrinter) pages(ctx context.Context, cmd *cli.Command, urls map[string]string) {
 	opened := !cmd.Bool("open")
 	for _, name := range slices.Sorted(maps.Keys(urls)) {
-		say(p.out, "  UI        %s\n", urls[name])
+		fmt.Fprintf(p.out, "  UI        %s\n", urls[name])
 		if opened {
 			continue
 		}
 		opened = true
 		if err := openBrowser(ctx, urls[name]); err != nil {
-			say(cmd.Root().ErrWriter, "allegro: note: no browser was opened: %s\n", printable(err.Error()))
+			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: note: no browser was opened: %s\n", printable(err.Error()))
 		}
 	}
 }
 
 // waiting tells what the scene waits for.
 func (p *demoPrinter) waiting() {
-	say(p.out, "  waiting for the next block, to start right after its edge …\n")
+	fmt.Fprintf(p.out, "  waiting for the next block, to start right after its edge …\n")
 }
 
 func (p *demoPrinter) event(e testnet.Event) {
@@ -118,7 +118,7 @@ func (p *demoPrinter) event(e testnet.Event) {
 
 // line writes an event behind its moment in the scene.
 func (p *demoPrinter) line(e testnet.Event, format string, args ...any) {
-	say(p.out, "  %11s  %s\n", "+"+millis(e.At.Sub(p.start))+" ms", fmt.Sprintf(format, args...))
+	fmt.Fprintf(p.out, "  %11s  %s\n", "+"+millis(e.At.Sub(p.start))+" ms", fmt.Sprintf(format, args...))
 }
 
 // hopText names a payment.
@@ -134,14 +134,14 @@ func (p *demoPrinter) verdict(r *testnet.Result) {
 			lead, _ := hop.Lead()
 			leads = append(leads, fmt.Sprintf("QC%d %s ms", i+1, millis(lead)))
 		}
-		say(p.out, "  VERDICT   %s before block %d\n\n", strings.Join(leads, ", "), r.Edge+1)
+		fmt.Fprintf(p.out, "  VERDICT   %s before block %d\n\n", strings.Join(leads, ", "), r.Edge+1)
 	case testnet.BlockFirst:
-		say(p.out, "  VERDICT   %s\n\n", r.Reason)
+		fmt.Fprintf(p.out, "  VERDICT   %s\n\n", r.Reason)
 	default:
-		say(p.out, "  VERDICT   failed: %s\n\n", r.Reason)
+		fmt.Fprintf(p.out, "  VERDICT   failed: %s\n\n", r.Reason)
 	}
 	table := tabwriter.NewWriter(p.out, 0, 0, 3, ' ', 0)
-	say(table, "  payment\tfrom → to\tamount\tstage\tQC after\tbefore block\theight at QC\tincluded in\n")
+	fmt.Fprintf(table, "  payment\tfrom → to\tamount\tstage\tQC after\tbefore block\theight at QC\tincluded in\n")
 	for _, hop := range r.Hops {
 		lead := "–"
 		if d, ok := hop.Lead(); ok {
@@ -154,18 +154,18 @@ func (p *demoPrinter) verdict(r *testnet.Result) {
 		if hop.Included > 0 {
 			included = fmt.Sprint(hop.Included)
 		}
-		say(table, "  %s\t%s → %s\t%s\t%s\t%s\t%s\t%s\t%s\n", hop.Name, title(hop.From), title(hop.To), dollars(hop.Amount), hop.Stage, after, lead, at, included)
+		fmt.Fprintf(table, "  %s\t%s → %s\t%s\t%s\t%s\t%s\t%s\t%s\n", hop.Name, title(hop.From), title(hop.To), dollars(hop.Amount), hop.Stage, after, lead, at, included)
 	}
 	_ = table.Flush() // prose, as what say prints
 	if len(r.Attempts) > 0 {
-		say(p.out, "\n  %s tried to take it back:\n", title(r.Hops[0].From))
+		fmt.Fprintf(p.out, "\n  %s tried to take it back:\n", title(r.Hops[0].From))
 	}
 	for _, a := range r.Attempts {
 		late := ""
 		if a.Included > 0 && !a.Ahead {
 			late = " (not ahead of the payment)"
 		}
-		say(p.out, "    %s: %s%s\n", a.How, a.Became, late)
+		fmt.Fprintf(p.out, "    %s: %s%s\n", a.How, a.Became, late)
 	}
 	var ends []string
 	for _, b := range r.Balances {
@@ -175,7 +175,7 @@ func (p *demoPrinter) verdict(r *testnet.Result) {
 		}
 		ends = append(ends, text)
 	}
-	say(p.out, "\n  balances  %s\n", strings.Join(ends, " · "))
+	fmt.Fprintf(p.out, "\n  balances  %s\n", strings.Join(ends, " · "))
 	var fees []string
 	for _, hop := range r.Hops {
 		if !hop.Fee.IsZero() {
@@ -183,14 +183,14 @@ func (p *demoPrinter) verdict(r *testnet.Result) {
 		}
 	}
 	if len(fees) > 0 {
-		say(p.out, "  fees      %s\n", strings.Join(fees, " · "))
+		fmt.Fprintf(p.out, "  fees      %s\n", strings.Join(fees, " · "))
 	}
 }
 
 func (p *demoPrinter) kept(home string, r *testnet.Result) {
 	for _, hop := range r.Hops {
 		if !hop.Certified.IsZero() {
-			say(p.out, "  check     allegro qc verify %s --network %s\n",
+			fmt.Fprintf(p.out, "  check     allegro qc verify %s --network %s\n",
 				shell.Word(filepath.Join(home, qcFileName(hop))), shell.Word(filepath.Join(home, networkFileName)))
 		}
 	}
@@ -198,14 +198,14 @@ func (p *demoPrinter) kept(home string, r *testnet.Result) {
 
 func (p *demoPrinter) running(peers []*testnet.Peer, urls map[string]string) {
 	if p.cfg.TakeBack {
-		say(p.out, "\n  An account that has asked for an exit cannot pay: the demo gives %s a new one with the same balance.\n", title(p.cfg.Clients[0].Name))
+		fmt.Fprintf(p.out, "\n  An account that has asked for an exit cannot pay: the demo gives %s a new one with the same balance.\n", title(p.cfg.Clients[0].Name))
 	}
-	say(p.out, "\n  The money goes back after each scene, so that the page can play it again.\n")
-	say(p.out, "  The network keeps running. Metrics of each peer:\n")
+	fmt.Fprintf(p.out, "\n  The money goes back after each scene, so that the page can play it again.\n")
+	fmt.Fprintf(p.out, "  The network keeps running. Metrics of each peer:\n")
 	for _, peer := range peers {
-		say(p.out, "    allegro metrics %s   # %s %s\n", urls[peer.Name], peer.Role, peer.Name)
+		fmt.Fprintf(p.out, "    allegro metrics %s   # %s %s\n", urls[peer.Name], peer.Role, peer.Name)
 	}
-	say(p.out, "  Ctrl-C stops it.\n")
+	fmt.Fprintf(p.out, "  Ctrl-C stops it.\n")
 }
 
 // millis writes a duration in milliseconds with thousands separators, with one

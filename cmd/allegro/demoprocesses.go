@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"time"
 
@@ -27,7 +28,7 @@ func demoOfProcesses(ctx context.Context, cmd *cli.Command, cfg testnet.Config, 
 		ChainURLs: cfg.ChainURLs, Finality: cfg.Finality, Fee: cmd.Bool("fee"),
 	}
 	if err := spec.Validate(); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	printer.header(cmd.String("home"))
 	started := time.Now()
@@ -86,12 +87,12 @@ func demoOfProcesses(ctx context.Context, cmd *cli.Command, cfg testnet.Config, 
 func (p *demoPrinter) runningProcesses(net *processes.Net) {
 	clients, paying := p.cfg.Clients, 0
 	if p.cfg.TakeBack {
-		say(p.out, "\n  %s has asked for an exit, and cannot pay any more.\n", title(clients[0].Name))
+		fmt.Fprintf(p.out, "\n  %s has asked for an exit, and cannot pay any more.\n", title(clients[0].Name))
 		paying = 1
 	}
-	say(p.out, "\n  The network keeps running until Ctrl-C. In another terminal:\n")
+	fmt.Fprintf(p.out, "\n  The network keeps running until Ctrl-C. In another terminal:\n")
 	payer, payee := shell.Word(clients[paying].Name), shell.Word(clients[(paying+1)%len(clients)].Name)
 	for _, command := range []string{"status", "exec " + payer + " -- top", "exec " + payer + " -- balance", "exec " + payer + " -- pay --to " + payee + " --amount 1"} {
-		say(p.out, "    allegro testnet --dir %s %s\n", shell.Word(net.Dir()), command)
+		fmt.Fprintf(p.out, "    allegro testnet --dir %s %s\n", shell.Word(net.Dir()), command)
 	}
 }

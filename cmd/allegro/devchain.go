@@ -36,78 +36,66 @@ func devchainCommand() *cli.Command {
 				Name:    "data",
 				Usage:   "keep the blocks in `DIR` and go on with those that are there",
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_DATA"),
-				Local:   true,
 			},
 			&cli.StringFlag{
 				Name:    "alloc",
 				Usage:   "begin a new chain with the balances of `FILE`: {\"0xTOKEN\": {\"0xACCOUNT\": \"UNITS\"}}",
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_ALLOC"),
-				Local:   true,
 			},
 			&cli.StringSliceFlag{
 				Name:  "fund",
 				Usage: "begin a new chain with `ACCOUNT=TOKENS`, so many of each token; repeatable",
-				Local: true,
 			},
 			&cli.StringFlag{
 				Name:    "listen",
 				Usage:   "serve on `ADDRESS`",
 				Value:   "127.0.0.1:8545",
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_LISTEN"),
-				Local:   true,
 			},
 			&cli.DurationFlag{
 				Name:    "block-time",
 				Usage:   "produce a block every `DURATION`",
 				Value:   defaults.BlockTime,
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_BLOCK_TIME"),
-				Local:   true,
 			},
 			&cli.Uint64Flag{
 				Name:    "chain-id",
 				Usage:   "take transactions signed for chain `ID`",
 				Value:   defaults.ChainID,
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_CHAIN_ID"),
-				Local:   true,
 			},
 			&cli.Uint64Flag{
 				Name:    "finality-lag",
 				Usage:   "keep the finalized block `N` blocks behind the latest",
 				Value:   defaults.FinalityLag,
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_FINALITY_LAG"),
-				Local:   true,
 			},
 			&cli.Uint64Flag{
 				Name:    "base-fee",
 				Usage:   "before T7: charge `PRICE` per gas, in 10^-18 USD; Tempo's was 20000000000",
 				Value:   defaults.BaseFee,
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_BASE_FEE"),
-				Local:   true,
 			},
 			&cli.StringFlag{
 				Name:    "fork",
 				Usage:   "be at hardfork `FORK`: t12, whose base fee moves, t6, since which payees can refuse transfers, t4, or t3, which has the sub-block lanes of before",
 				Value:   string(defaults.Fork),
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_FORK"),
-				Local:   true,
 			},
 			&cli.StringSliceFlag{
 				Name:  "validator",
 				Usage: "with --fork t3: have a sub-block lane for the validator with Ed25519 `KEY`, at /validator/KEY; repeatable",
-				Local: true,
 			},
 			&cli.BoolFlag{
 				Name:    "dev-rpc",
 				Usage:   "serve evm_mine and anvil_setStorageAt: whoever reaches the port can print tokens",
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_DEV_RPC"),
-				Local:   true,
 			},
-			&cli.StringFlag{Name: "tempo", Usage: "run Tempo's own node, the program `PATH`, instead of the embedded chain", Local: true},
+			&cli.StringFlag{Name: "tempo", Usage: "run Tempo's own node, the program `PATH`, instead of the embedded chain"},
 			outputFlag(),
 		},
 		Commands:        []*cli.Command{fundCommand()},
 		HideHelpCommand: true,
-		OnUsageError:    usageError,
 		Action:          withOutput(runDevchain),
 	}
 }
@@ -116,7 +104,7 @@ func devchainCommand() *cli.Command {
 // does.
 func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if cmd.Args().Present() {
-		return fail(exitUsage, "devchain takes no arguments, it got %q", cmd.Args().First())
+		return usagef("devchain takes no arguments, it got %q", cmd.Args().First())
 	}
 	if cmd.IsSet("tempo") {
 		return runTempo(ctx, cmd, asJSON)
@@ -130,7 +118,7 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	for _, text := range cmd.StringSlice("validator") {
 		var key netfile.Key
 		if err := key.UnmarshalText([]byte(text)); err != nil {
-			return fail(exitUsage, "--validator: %w", err)
+			return usagef("--validator: %w", err)
 		}
 		cfg.Validators = append(cfg.Validators, key)
 	}
@@ -139,7 +127,7 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if path := cmd.String("alloc"); path != "" {
 		var err error
 		if cfg.Alloc, err = readAlloc(path); err != nil {
-			return fail(exitUsage, "--alloc: %w", err)
+			return usagef("--alloc: %w", err)
 		}
 	}
 	for _, text := range cmd.StringSlice("fund") {
@@ -147,32 +135,32 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			cfg.Alloc = make(allocation)
 		}
 		if err := fund(cfg.Alloc, text); err != nil {
-			return fail(exitUsage, "--fund: %w", err)
+			return usagef("--fund: %w", err)
 		}
 	}
 	address := cmd.String("listen")
 	switch {
 	case cfg.BlockTime <= 0:
-		return fail(exitUsage, "block time is %s: give --block-time a time such as 5s", cfg.BlockTime)
+		return usagef("block time is %s: give --block-time a time such as 5s", cfg.BlockTime)
 	case cfg.ChainID == 0:
-		return fail(exitUsage, "chain id is 0: give --chain-id a number such as %d", devchain.DefaultConfig().ChainID)
+		return usagef("chain id is 0: give --chain-id a number such as %d", devchain.DefaultConfig().ChainID)
 	case !slices.Contains(devchain.Forks(), cfg.Fork):
-		return fail(exitUsage, "hardfork %q is unknown: want --fork %s, %s, %s or %s", cfg.Fork, devchain.T12, devchain.T6, devchain.T4, devchain.T3)
+		return usagef("hardfork %q is unknown: want --fork %s, %s, %s or %s", cfg.Fork, devchain.T12, devchain.T6, devchain.T4, devchain.T3)
 	case cfg.Fork == devchain.T12 && cfg.BaseFee != 0:
-		return fail(exitUsage, "--base-fee is for hardforks before T7: since then the chain sets it, leave it out")
+		return usagef("--base-fee is for hardforks before T7: since then the chain sets it, leave it out")
 	case len(cfg.Validators) > 0 && cfg.Fork != devchain.T3:
-		return fail(exitUsage, "--validator is for sub-block lanes, which ended with T4: leave it out, or add --fork %s", devchain.T3)
+		return usagef("--validator is for sub-block lanes, which ended with T4: leave it out, or add --fork %s", devchain.T3)
 	case cfg.FinalityLag >= uint64(cfg.RetainBlocks):
-		return fail(exitUsage, "--finality-lag %d is too long: want less than the %d blocks that the chain keeps", cfg.FinalityLag, cfg.RetainBlocks)
+		return usagef("--finality-lag %d is too long: want less than the %d blocks that the chain keeps", cfg.FinalityLag, cfg.RetainBlocks)
 	case strings.HasPrefix(address, "/"):
-		return fail(exitUsage, "--listen %s: the chain listens on HOST:PORT such as 127.0.0.1:8545, not on a multiaddr", address)
+		return usagef("--listen %s: the chain listens on HOST:PORT such as 127.0.0.1:8545, not on a multiaddr", address)
 	}
 	if err := cfg.Validate(); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 	if err != nil {
-		return fail(exitUsage, "devchain cannot listen on %s, choose another address with --listen: %w", address, err)
+		return usagef("devchain cannot listen on %s, choose another address with --listen: %w", address, err)
 	}
 	chain, err := newDevchain(cfg)
 	if err != nil {
@@ -218,7 +206,7 @@ func devchainRefused(cfg devchain.Config, err error) error {
 	// From here on it is about what the flags name: the folder and what is in it.
 	var mismatch *devchain.MismatchError
 	if !errors.As(err, &mismatch) {
-		return fail(exitUsage, "--data: %w", err)
+		return usagef("--data: %w", err)
 	}
 	flag := ""
 	kept, given := mismatch.Kept, mismatch.Given
@@ -230,11 +218,11 @@ func devchainRefused(cfg devchain.Config, err error) error {
 	case "Fork":
 		flag = "--fork"
 	case "Validators":
-		return fail(exitUsage, "the chain in %s runs with the validators %s, not %s: name those with --validator, or a new folder with --data", cfg.Dir, kept, given)
+		return usagef("the chain in %s runs with the validators %s, not %s: name those with --validator, or a new folder with --data", cfg.Dir, kept, given)
 	default:
-		return fail(exitUsage, "the chain in %s began with other balances than those of --alloc and --fund, which only apply to a new chain: leave them out, or name a new folder with --data", cfg.Dir)
+		return usagef("the chain in %s began with other balances than those of --alloc and --fund, which only apply to a new chain: leave them out, or name a new folder with --data", cfg.Dir)
 	}
-	return fail(exitUsage, "the chain in %s runs with %s %s, not %s: give it that, or name a new folder with --data", cfg.Dir, flag, kept, given)
+	return usagef("the chain in %s runs with %s %s, not %s: give it that, or name a new folder with --data", cfg.Dir, flag, kept, given)
 }
 
 // Time limits of the server: a development machine is never that slow.

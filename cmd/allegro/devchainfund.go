@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"strconv"
 	"time"
@@ -25,11 +26,10 @@ func fundCommand() *cli.Command {
 			"chain's first development account, whose key is public, so that this needs no right that others lack. The command\n" +
 			"returns when a final block has them, which is what validators look at.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "chain", Usage: "the chain's node `URL`", DefaultText: "chain.rpc of the home", Local: true},
-			&cli.StringFlag{Name: "note", Usage: "send `TEXT` as the memo, as a customer does who pays an invoice by an ordinary transfer", Local: true},
+			&cli.StringFlag{Name: "chain", Usage: "the chain's node `URL`", DefaultText: "chain.rpc of the home"},
+			&cli.StringFlag{Name: "note", Usage: "send `TEXT` as the memo, as a customer does who pays an invoice by an ordinary transfer"},
 			homeFlag(), timeoutFlag(time.Minute), outputFlag(),
 		},
-		HideHelpCommand: true, OnUsageError: usageError,
 		Action: withOutput(fundAccounts),
 	}
 }
@@ -49,17 +49,17 @@ type fundedAccount struct {
 
 func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if !cmd.Args().Present() {
-		return fail(exitUsage, "%s wants to know whom to give how much: ACCOUNT=TOKENS, such as 0x7099…79C8=15", cmd.FullName())
+		return usagef("%s wants to know whom to give how much: ACCOUNT=TOKENS, such as 0x7099…79C8=15", cmd.FullName())
 	}
 	doc := fundDocument{Schema: "allegro.devchain_fund/v1"}
 	var grants []testnet.Grant
 	for _, text := range cmd.Args().Slice() {
 		account, units, err := parseFunding(text)
 		if err != nil {
-			return fail(exitUsage, "%w", err)
+			return usage(err)
 		}
 		if units.IsZero() || !units.IsUint64() {
-			return fail(exitUsage, "%q: want more than 0 and at most %s tokens", text, netfile.FormatAmount(*uint256.NewInt(math.MaxUint64), tempo.Decimals))
+			return usagef("%q: want more than 0 and at most %s tokens", text, netfile.FormatAmount(*uint256.NewInt(math.MaxUint64), tempo.Decimals))
 		}
 		doc.Accounts = append(doc.Accounts, fundedAccount{netfile.Address(account), netfile.Amount(units)})
 		for _, token := range devchain.Tokens() {
@@ -94,7 +94,7 @@ func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return writeJSON(cmd.Root().Writer, doc)
 	}
 	for _, a := range doc.Accounts {
-		say(cmd.Root().Writer, "%s got %s of each token\n", a.Account, netfile.FormatAmount(uint256.Int(a.Units), tempo.Decimals))
+		fmt.Fprintf(cmd.Root().Writer, "%s got %s of each token\n", a.Account, netfile.FormatAmount(uint256.Int(a.Units), tempo.Decimals))
 	}
 	return nil
 }
@@ -109,5 +109,5 @@ func fundError(err error) error {
 	case errors.Is(err, tempo.ErrUnreachable):
 		return fail(exitUnreachable, "%w", err)
 	}
-	return fail(exitUsage, "%w", err)
+	return usage(err)
 }

@@ -20,7 +20,7 @@ const chainTempo = "tempo"
 
 // tempoFlag names the program of --chain tempo.
 func tempoFlag() cli.Flag {
-	return &cli.StringFlag{Name: "tempo", Usage: "with --chain tempo: the program is `PATH`", Local: true}
+	return &cli.StringFlag{Name: "tempo", Usage: "with --chain tempo: the program is `PATH`"}
 }
 
 // tempoProgram is the program of --chain tempo, as an absolute path: the testnet that keeps it may be used
@@ -30,11 +30,11 @@ func tempoProgram(cmd *cli.Command) (string, error) {
 	if path == "" {
 		var err error
 		if path, err = devnode.Find(); err != nil {
-			return "", fail(exitUsage, "--chain tempo: %w", err)
+			return "", usagef("--chain tempo: %w", err)
 		}
 	}
 	if _, err := os.Stat(path); err != nil {
-		return "", fail(exitUsage, "--tempo: %w", err)
+		return "", usagef("--tempo: %w", err)
 	}
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -53,24 +53,24 @@ func runTempo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	}
 	for _, name := range embeddedOnly {
 		if cmd.IsSet(name) {
-			return fail(exitUsage, "--%s is for the embedded chain: leave it out, or --tempo", name)
+			return usagef("--%s is for the embedded chain: leave it out, or --tempo", name)
 		}
 	}
 	opts := devnode.Options{Path: cmd.String("tempo"), Listen: cmd.String("listen"), BlockTime: cmd.Duration("block-time"), Output: cmd.Root().ErrWriter}
 	if dir := cmd.String("data"); dir != "" {
 		if err := home.MakeFolder(dir); err != nil {
-			return fail(exitUsage, "--data: %w", err)
+			return usagef("--data: %w", err)
 		}
 		lock, err := home.LockFolder(dir, home.CommandName(os.Args))
 		if err != nil {
-			return fail(exitUsage, "--data: %w", err)
+			return usagef("--data: %w", err)
 		}
 		defer func() { err = errors.Join(err, lock.Free()) }()
 		opts.Dir = filepath.Join(dir, "tempo")
 	}
 	node, err := devnode.Start(ctx, opts)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	defer func() {
 		if serr := node.Stop(); serr != nil {
@@ -81,7 +81,7 @@ func runTempo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	if err != nil {
 		return fail(exitInternal, "%w", err)
 	}
-	say(cmd.Root().ErrWriter, "Tempo's own node, a chain for development: it holds no real money. Listening on %s and %s\n", doc.HTTP, doc.WS)
+	fmt.Fprintf(cmd.Root().ErrWriter, "Tempo's own node, a chain for development: it holds no real money. Listening on %s and %s\n", doc.HTTP, doc.WS)
 	if asJSON {
 		if err := writeJSON(cmd.Root().Writer, doc); err != nil {
 			return fail(exitInternal, "writing where the chain listens: %w", err)

@@ -25,9 +25,8 @@ func doctorCommand() *cli.Command {
 			"which takes up to two block times, and validators are tried over TCP.\n" +
 			"green: as it should be. yellow: payments go on, and somebody should look. red: the peer does not do its\n" +
 			"work, or soon will not. Exit code 1 if anything is red.",
-		Flags:        []cli.Flag{homeFlag(), outputFlag()},
-		OnUsageError: usageError,
-		Action:       withOutput(examine),
+		Flags:  homeFlags(),
+		Action: withOutput(examine),
 	}
 }
 
@@ -106,9 +105,9 @@ func runningPeer(ctx context.Context, h *home.Home) (*doctor.Peer, error) {
 func (d *doctorDocument) print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, f := range d.Findings {
-		say(t, "%s\t%s\t%s\n", f.Level, f.Check, printable(f.Measured))
+		fmt.Fprintf(t, "%s\t%s\t%s\n", f.Level, f.Check, printable(f.Measured))
 		if f.Remedy != nil {
-			say(t, "\t\t→ %s\n", printable(*f.Remedy))
+			fmt.Fprintf(t, "\t\t→ %s\n", printable(*f.Remedy))
 		}
 	}
 	if err := t.Flush(); err != nil {
@@ -118,7 +117,7 @@ func (d *doctorDocument) print(w io.Writer) error {
 	if d.Running {
 		running = "runs"
 	}
-	say(w, "the peer in %s %s: %s red, %d yellow\n", d.Home, running, countLevel(d.Findings, doctor.Red), count(d.Findings, doctor.Yellow))
+	fmt.Fprintf(w, "the peer in %s %s: %s red, %d yellow\n", d.Home, running, countLevel(d.Findings, doctor.Red), count(d.Findings, doctor.Yellow))
 	return nil
 }
 

@@ -316,7 +316,7 @@ func TestAVoteKeyWithoutASeatIsReplacedAsItsErrorSays(t *testing.T) {
 func TestAConditionProposesCommandsForItsHome(t *testing.T) {
 	rival := health.Bad(health.Down, "pay on: allegro account resume 0x1d", "somebody else pays")
 	others := health.Term(1, time.Unix(0, 0), time.Unix(1, 0), time.Time{}, time.Unix(2, 0))
-	said := troubles(&api.Self{Home: "h", Running: &api.Running{Problems: []string{rival.String(), others.String()}}})
+	said := troubles(newApp(), &api.Self{Home: "h", Running: &api.Running{Problems: []string{rival.String(), others.String()}}})
 	require.Equal(t, "somebody else pays: pay on: allegro account resume --home h 0x1d", said[0])
 	require.Equal(t, others.String(), said[1], "operators have homes of their own")
 }

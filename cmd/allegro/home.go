@@ -21,9 +21,11 @@ func homeFlag() cli.Flag {
 		Usage:       "the peer's home `DIR`",
 		DefaultText: "allegro/default where the system keeps a user's data",
 		Sources:     cli.EnvVars("ALLEGRO_HOME"),
-		Local:       true,
 	}
 }
+
+// homeFlags returns flags followed by --home and --output.
+func homeFlags(flags ...cli.Flag) []cli.Flag { return append(flags, homeFlag(), outputFlag()) }
 
 // homeDir is the absolute path of the home that a command works on.
 func homeDir(cmd *cli.Command) (string, error) {
@@ -31,12 +33,12 @@ func homeDir(cmd *cli.Command) (string, error) {
 	if dir == "" {
 		var err error
 		if dir, err = home.DefaultDir(os.Getenv); err != nil {
-			return "", fail(exitUsage, "%w", err)
+			return "", usage(err)
 		}
 	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return "", fail(exitUsage, "home: %w", err)
+		return "", usagef("home: %w", err)
 	}
 	return dir, nil
 }
@@ -58,7 +60,7 @@ func openHome(cmd *cli.Command) (*home.Home, error) {
 		if !cmd.IsSet("home") {
 			hints = append(hints, "in the home of a testnet's peer: allegro testnet exec NAME -- COMMAND")
 		}
-		return nil, withHint(fail(exitUsage, "%w", err), strings.Join(hints, "; "))
+		return nil, withHint(usage(err), strings.Join(hints, "; "))
 	}
 	return h, homeError(err)
 }
@@ -67,10 +69,9 @@ func openHome(cmd *cli.Command) (*home.Home, error) {
 // user's fault, all else can be put right by a flag or in the home. nil and an
 // interrupt stay what they are.
 func homeError(err error) error {
-	exit := new(exitError)
 	machine := func(fault error) bool { return errors.Is(err, fault) }
 	switch {
-	case err == nil, errors.As(err, &exit), errors.Is(err, context.Canceled):
+	case err == nil, hasCode(err), errors.Is(err, context.Canceled):
 		return err
 	case errors.Is(err, home.ErrWrongPassword):
 		return fail(exitVerify, "%w", err)
@@ -81,7 +82,7 @@ func homeError(err error) error {
 	if path, owner := home.Stranger(err); path != "" {
 		hint = fmt.Sprintf("%s belongs to %s: run this as that user, or change its owner", path, owner)
 	}
-	return withHint(fail(exitUsage, "%w", err), hint)
+	return withHint(usage(err), hint)
 }
 
 // inHome is the --home flag for a command that is shown to be typed; empty if the
@@ -117,7 +118,7 @@ func note(cmd *cli.Command, format string, args ...any) {
 // takesNothing refuses arguments.
 func takesNothing(cmd *cli.Command) error {
 	if cmd.Args().Present() {
-		return fail(exitUsage, "%s takes no arguments, it got %q", cmd.FullName(), cmd.Args().First())
+		return usagef("%s takes no arguments, it got %q", cmd.FullName(), cmd.Args().First())
 	}
 	return nil
 }
@@ -125,7 +126,7 @@ func takesNothing(cmd *cli.Command) error {
 // takes returns a command's arguments, of which there must be one for each name.
 func takes(cmd *cli.Command, names ...string) ([]string, error) {
 	if n := cmd.Args().Len(); n != len(names) {
-		return nil, fail(exitUsage, "%s wants %s: it got %s", cmd.FullName(), strings.Join(names, " "), plural(n, "argument"))
+		return nil, usagef("%s wants %s: it got %s", cmd.FullName(), strings.Join(names, " "), plural(n, "argument"))
 	}
 	return cmd.Args().Slice(), nil
 }

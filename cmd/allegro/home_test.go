@@ -57,9 +57,8 @@ func TestHomeErrors(t *testing.T) {
 		{&os.LinkError{Op: "rename", Old: "a", New: "b", Err: syscall.EIO}, exitInternal},
 		{fail(exitVerify, "kept: %w", disk(syscall.EIO)), exitVerify},
 	} {
-		exit := new(exitError)
-		if err := homeError(fmt.Errorf("home: %w", c.err)); !errors.As(err, &exit) || exit.code != c.want {
-			t.Errorf("%v ends in %d, want %d", c.err, exit.code, c.want)
+		if err := homeError(fmt.Errorf("home: %w", c.err)); !hasCode(err) || exitCode(err) != c.want {
+			t.Errorf("%v ends in %d, want %d", c.err, exitCode(err), c.want)
 		}
 	}
 	if err := homeError(nil); err != nil {

@@ -2,7 +2,7 @@ package main
 
 import (
 	"context"
-	"io"
+	"fmt"
 	"slices"
 
 	"github.com/allegro-p2p/allegro/internal/api"
@@ -17,9 +17,8 @@ func idCommand() *cli.Command {
 		Description: "The document of -o json is what others need to put a validator into a committee: see\n" +
 			"allegro committee new. The digest is that of the home's network.toml: peers with another one are of\n" +
 			"another network.",
-		Flags:        []cli.Flag{homeFlag(), outputFlag()},
-		OnUsageError: usageError,
-		Action:       withOutput(showID),
+		Flags:  homeFlags(),
+		Action: withOutput(showID),
 	}
 }
 
@@ -38,7 +37,7 @@ func showID(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, self)
 	}
-	printSelf(cmd.Root().Writer, self)
+	printSelf(cmd, self)
 	return nil
 }
 
@@ -59,48 +58,49 @@ func selfOf(ctx context.Context, h *home.Home) (*api.Self, error) {
 	return &self, nil
 }
 
-func printSelf(w io.Writer, self *api.Self) {
-	say(w, "%s %q\n", self.Role, self.Name)
-	say(w, "  home      %s\n", self.Home)
-	say(w, "  peer id   %s\n", self.PeerID)
+func printSelf(cmd *cli.Command, self *api.Self) {
+	w := cmd.Root().Writer
+	fmt.Fprintf(w, "%s %q\n", self.Role, self.Name)
+	fmt.Fprintf(w, "  home      %s\n", self.Home)
+	fmt.Fprintf(w, "  peer id   %s\n", self.PeerID)
 	for _, a := range self.Addresses {
-		say(w, "  address   %s\n", a)
+		fmt.Fprintf(w, "  address   %s\n", a)
 	}
 	if self.ValidatorKey != nil {
-		say(w, "  vote key  %s\n", self.ValidatorKey)
+		fmt.Fprintf(w, "  vote key  %s\n", self.ValidatorKey)
 	}
 	if self.VaultKey != nil {
-		say(w, "  vault key %s\n", self.VaultKey)
+		fmt.Fprintf(w, "  vault key %s\n", self.VaultKey)
 	}
 	if self.Account != nil {
-		say(w, "  account   %s\n", self.Account)
+		fmt.Fprintf(w, "  account   %s\n", self.Account)
 	}
 	if self.NetworkDigest != nil {
-		say(w, "  digest    %s\n", *self.NetworkDigest)
+		fmt.Fprintf(w, "  digest    %s\n", *self.NetworkDigest)
 	}
 	r := self.Running
 	if r == nil {
-		say(w, "  running   no\n")
+		fmt.Fprintf(w, "  running   no\n")
 		return
 	}
-	say(w, "  running   pid %d since %s\n", r.PID, clock(&r.Since))
-	say(w, "  network   %s\n", r.Network)
-	say(w, "  chain     %s at %s%s, height %s, finalized %s\n", r.Chain.ID, r.Chain.Node, map[bool]string{true: " (a backup)"}[r.Chain.Backup], or(r.Chain.Height, "unknown"), or(r.Chain.FinalizedHeight, "unknown"))
-	say(w, "  quorum    reaches %d of %d, %d are needed\n", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
+	fmt.Fprintf(w, "  running   pid %d since %s\n", r.PID, clock(&r.Since))
+	fmt.Fprintf(w, "  network   %s\n", r.Network)
+	fmt.Fprintf(w, "  chain     %s at %s%s, height %s, finalized %s\n", r.Chain.ID, r.Chain.Node, map[bool]string{true: " (a backup)"}[r.Chain.Backup], or(r.Chain.Height, "unknown"), or(r.Chain.FinalizedHeight, "unknown"))
+	fmt.Fprintf(w, "  quorum    reaches %d of %d, %d are needed\n", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
 	if r.Signing != nil {
-		say(w, "  signing   %s\n", map[bool]string{true: "yes", false: "no: " + printable(or(r.WhyNot, ""))}[*r.Signing])
+		fmt.Fprintf(w, "  signing   %s\n", map[bool]string{true: "yes", false: "no: " + printable(or(r.WhyNot, ""))}[*r.Signing])
 	}
-	for _, text := range troubles(self) {
-		say(w, "  problem   %s\n", printable(text))
+	for _, text := range troubles(cmd, self) {
+		fmt.Fprintf(w, "  problem   %s\n", printable(text))
 	}
 }
 
 // troubles are a running peer's conditions, the worst first, and what it still waits for. The commands that they
 // propose are for its home.
-func troubles(self *api.Self) []string {
+func troubles(cmd *cli.Command, self *api.Self) []string {
 	all := slices.Concat(self.Running.Problems, self.Running.Ready.Waiting)
 	for i, text := range all {
-		all[i] = withHome(text, inHome(self.Home), "")
+		all[i] = withHome(cmd.Root(), text, inHome(self.Home), "")
 	}
 	return all
 }

@@ -25,22 +25,20 @@ func initCommand() *cli.Command {
 			"DIR/config.toml explains.",
 		Flags: []cli.Flag{
 			homeFlag(),
-			&cli.StringFlag{Name: "role", Usage: "what the peer is: `ROLE` validator, client or aggregator", Local: true},
-			&cli.StringFlag{Name: "name", Usage: "`NAME` of the peer, for people", DefaultText: "the role", Local: true},
-			&cli.StringFlag{Name: "network", Usage: "copy the network `FILE` into the home", Local: true},
-			&cli.StringFlag{Name: "chain", Usage: "`URL` of the peer's own chain node, if it has no secret: that would show in the list of processes", Local: true},
-			&cli.StringSliceFlag{Name: "listen", Usage: "listen on this `MULTIADDR`; can be repeated", Local: true},
-			&cli.BoolFlag{Name: "browser", Usage: "let browsers connect, on the ports listened on", Local: true},
-			&cli.StringSliceFlag{Name: "peer", Usage: "keep connected to this `MULTIADDR` that ends in /p2p/ID; can be repeated", Local: true},
-			&cli.StringFlag{Name: "http", Usage: "serve an aggregator's page and HTTP API on `HOST:PORT`", Local: true},
-			&cli.StringFlag{Name: "metrics", Usage: "serve metrics on `HOST:PORT`", DefaultText: "a free port of 127.0.0.1", Local: true},
+			&cli.StringFlag{Name: "role", Usage: "what the peer is: `ROLE` validator, client or aggregator"},
+			&cli.StringFlag{Name: "name", Usage: "`NAME` of the peer, for people", DefaultText: "the role"},
+			&cli.StringFlag{Name: "network", Usage: "copy the network `FILE` into the home"},
+			&cli.StringFlag{Name: "chain", Usage: "`URL` of the peer's own chain node, if it has no secret: that would show in the list of processes"},
+			&cli.StringSliceFlag{Name: "listen", Usage: "listen on this `MULTIADDR`; can be repeated"},
+			&cli.BoolFlag{Name: "browser", Usage: "let browsers connect, on the ports listened on"},
+			&cli.StringSliceFlag{Name: "peer", Usage: "keep connected to this `MULTIADDR` that ends in /p2p/ID; can be repeated"},
+			&cli.StringFlag{Name: "http", Usage: "serve an aggregator's page and HTTP API on `HOST:PORT`"},
+			&cli.StringFlag{Name: "metrics", Usage: "serve metrics on `HOST:PORT`", DefaultText: "a free port of 127.0.0.1"},
 			passwordFileFlag("encrypt the account with the password in `FILE`, which stays where it is; without: with a random one"),
 			lightKDFFlag(),
 			outputFlag(),
 		},
-		HideHelpCommand: true,
-		OnUsageError:    usageError,
-		Action:          withOutput(initHome),
+		Action: withOutput(initHome),
 	}
 }
 
@@ -57,7 +55,7 @@ func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	var network *netfile.File
 	if path := cmd.String("network"); path != "" {
 		if network, err = netfile.Load(path); err != nil {
-			return fail(exitUsage, "--network: %w", err)
+			return usagef("--network: %w", err)
 		}
 	}
 	password, err := initPassword(cmd)
@@ -94,9 +92,9 @@ func initConfig(cmd *cli.Command) (home.Config, error) {
 	switch role {
 	case p2p.RoleValidator, p2p.RoleClient, p2p.RoleAggregator:
 	case "":
-		return home.Config{}, fail(exitUsage, "init wants to know what the peer is: add --role validator, client or aggregator")
+		return home.Config{}, usagef("init wants to know what the peer is: add --role validator, client or aggregator")
 	default:
-		return home.Config{}, fail(exitUsage, "--role %q is unknown: use validator, client or aggregator", string(role))
+		return home.Config{}, usagef("--role %q is unknown: use validator, client or aggregator", string(role))
 	}
 	c := home.DefaultConfig(role)
 	if cmd.IsSet("name") {
@@ -114,7 +112,7 @@ func initConfig(cmd *cli.Command) (home.Config, error) {
 	}
 	if cmd.IsSet("http") {
 		if role != p2p.RoleAggregator {
-			return home.Config{}, fail(exitUsage, "%s has no page: leave out --http", withArticle(role))
+			return home.Config{}, usagef("%s has no page: leave out --http", withArticle(role))
 		}
 		c.Aggregator.Listen = cmd.String("http")
 	}
@@ -123,16 +121,16 @@ func initConfig(cmd *cli.Command) (home.Config, error) {
 	}
 	if path := cmd.String("password-file"); path != "" {
 		if role == p2p.RoleAggregator {
-			return home.Config{}, fail(exitUsage, "an aggregator has no account that a password could be for: leave out --password-file")
+			return home.Config{}, usagef("an aggregator has no account that a password could be for: leave out --password-file")
 		}
 		absolute, err := filepath.Abs(path)
 		if err != nil {
-			return home.Config{}, fail(exitUsage, "--password-file: %w", err)
+			return home.Config{}, usagef("--password-file: %w", err)
 		}
 		c.Keystore.PasswordFile = absolute
 	}
 	if err := c.Validate(); err != nil {
-		return home.Config{}, fail(exitUsage, "%w", err)
+		return home.Config{}, usage(err)
 	}
 	return c, nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"text/tabwriter"
 
 	"github.com/allegro-p2p/allegro/internal/api"
@@ -17,25 +18,22 @@ func invoicesCommand() *cli.Command {
 			{
 				Name: "list", Usage: "list invoices, the newest first",
 				Flags: listFlags(50,
-					&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: open, part_paid, paid, part_refunded, refunded, expired or removed", Local: true},
+					&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: open, part_paid, paid, part_refunded, refunded, expired or removed"},
 				),
-				HideHelpCommand: true, OnUsageError: usageError,
 				Action: inSession(listInvoices),
 			},
 			{
 				Name: "show", Usage: "show an invoice with its orders and refunds", ArgsUsage: "NUMBER",
-				Flags: []cli.Flag{earlierInvoiceFlag(), homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(earlierInvoiceFlag()),
 				Action: inSession(showInvoice),
 			},
 			invoicesRefundCommand(),
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
 func earlierInvoiceFlag() cli.Flag {
-	return &cli.StringFlag{Name: "until", Usage: "if NUMBER was used more than once: the last invoice made before `DATE`", Local: true}
+	return &cli.StringFlag{Name: "until", Usage: "if NUMBER was used more than once: the last invoice made before `DATE`"}
 }
 
 func listInvoices(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) error {
@@ -55,10 +53,10 @@ func listInvoices(ctx context.Context, cmd *cli.Command, s *session, asJSON bool
 	}
 	sayMore(cmd, doc.NextCursor)
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	say(t, "NUMBER\tSTATE\tAMOUNT\tPAID\tREFUNDED\tOPEN\tMADE\n")
+	fmt.Fprintf(t, "NUMBER\tSTATE\tAMOUNT\tPAID\tREFUNDED\tOPEN\tMADE\n")
 	for _, inv := range doc.Invoices {
 		tokens := func(units string) string { return amount(units, inv.Decimals, inv.Symbol) }
-		say(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", printable(inv.Number), inv.State, tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open), dateOfMicros(inv.Made))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", printable(inv.Number), inv.State, tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open), dateOfMicros(inv.Made))
 	}
 	return t.Flush()
 }
@@ -92,16 +90,16 @@ func showInvoice(ctx context.Context, cmd *cli.Command, s *session, asJSON bool)
 	}
 	tokens := func(units string) string { return amount(units, inv.Decimals, inv.Symbol) }
 	t := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
-	say(t, "invoice %s\n  state\t%s\n  to\t%s\n  made\t%s\n", printable(inv.Number), inv.State, p.name(inv.Payee), dateOfMicros(inv.Made))
+	fmt.Fprintf(t, "invoice %s\n  state\t%s\n  to\t%s\n  made\t%s\n", printable(inv.Number), inv.State, p.name(inv.Payee), dateOfMicros(inv.Made))
 	if inv.Expires != nil {
-		say(t, "  until\t%s\n", dateOf(*inv.Expires))
+		fmt.Fprintf(t, "  until\t%s\n", dateOf(*inv.Expires))
 	}
-	say(t, "  amount\t%s\n  paid\t%s\n  refunded\t%s\n  open\t%s\n", tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open))
+	fmt.Fprintf(t, "  amount\t%s\n  paid\t%s\n  refunded\t%s\n  open\t%s\n", tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open))
 	for _, o := range inv.Orders {
-		say(t, "  order\t%s\tfrom %s\t%s\t%s\t%s\n", amount(o.Amount, o.Decimals, o.Symbol), p.name(o.Payer), o.State, acceptedAt(&o), o.TxID)
+		fmt.Fprintf(t, "  order\t%s\tfrom %s\t%s\t%s\t%s\n", amount(o.Amount, o.Decimals, o.Symbol), p.name(o.Payer), o.State, acceptedAt(&o), o.TxID)
 	}
 	for _, r := range inv.Refunds {
-		say(t, "  refund\t%s\tto %s\t%s\t%s\t%s\n", amount(r.Amount, r.Decimals, r.Symbol), p.name(r.To), r.State, dateOfMicros(r.Made), r.TxID)
+		fmt.Fprintf(t, "  refund\t%s\tto %s\t%s\t%s\t%s\n", amount(r.Amount, r.Decimals, r.Symbol), p.name(r.To), r.State, dateOfMicros(r.Made), r.TxID)
 	}
 	return t.Flush()
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"time"
@@ -21,18 +22,16 @@ func invoicesRefundCommand() *cli.Command {
 		Description: "A payer never gets back more than finalized blocks have of its payments: the command waits for one that is not\n" +
 			"final yet. The same command again pays nothing and tells of the first refund, unless that came to nothing.\n" +
 			"A second refund of the same amount needs a --key. Output and exit codes are those of allegro pay.",
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "amount", Usage: "give back `AMOUNT` tokens; by default all that is left", Local: true},
-			&cli.StringFlag{Name: "payer", Usage: "give back what `ACCOUNT` has paid, if several have", Local: true},
-			&cli.StringFlag{Name: "to", Usage: "send it to `ACCOUNT` instead of the payer; asked for if the invoice was paid by an ordinary transfer", Local: true},
-			&cli.StringFlag{Name: "asset", Usage: "give back what was paid in `ASSET`; by default the invoice's", Local: true},
-			&cli.StringFlag{Name: "key", Usage: "name this refund `TEXT`: each name is paid once for an invoice", Local: true},
+		Flags: homeFlags(
+			&cli.StringFlag{Name: "amount", Usage: "give back `AMOUNT` tokens; by default all that is left"},
+			&cli.StringFlag{Name: "payer", Usage: "give back what `ACCOUNT` has paid, if several have"},
+			&cli.StringFlag{Name: "to", Usage: "send it to `ACCOUNT` instead of the payer; asked for if the invoice was paid by an ordinary transfer"},
+			&cli.StringFlag{Name: "asset", Usage: "give back what was paid in `ASSET`; by default the invoice's"},
+			&cli.StringFlag{Name: "key", Usage: "name this refund `TEXT`: each name is paid once for an invoice"},
 			earlierInvoiceFlag(),
-			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "wait for `STAGE`: accepted, certified, included or finalized", Local: true},
-			&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait no longer than this `DURATION`", Local: true},
-			homeFlag(), outputFlag(),
-		},
-		HideHelpCommand: true, OnUsageError: usageError,
+			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "wait for `STAGE`: accepted, certified, included or finalized"},
+			&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait no longer than this `DURATION`"},
+		),
 		Action: inSession(refundInvoice),
 	}
 }
@@ -44,7 +43,7 @@ func refundInvoice(ctx context.Context, cmd *cli.Command, s *session, asJSON boo
 	}
 	timeout := cmd.Duration("timeout")
 	if timeout <= 0 {
-		return fail(exitUsage, "--timeout %s is not positive", timeout)
+		return usagef("--timeout %s is not positive", timeout)
 	}
 	show, err := printerOf(cmd, s)
 	if err != nil {
@@ -75,7 +74,7 @@ func refundInvoice(ctx context.Context, cmd *cli.Command, s *session, asJSON boo
 
 // askRefundAddress asks at the terminal where the refund of an ordinary transfer goes.
 func askRefundAddress(ctx context.Context, cmd *cli.Command, names contacts.Book) (string, error) {
-	say(cmd.Root().ErrWriter, "This invoice was paid by an ordinary transfer, whose sender may be an exchange.\nThe customer's address for the refund: ")
+	fmt.Fprintf(cmd.Root().ErrWriter, "This invoice was paid by an ordinary transfer, whose sender may be an exchange.\nThe customer's address for the refund: ")
 	lines := bufio.NewScanner(cmd.Root().Reader)
 	read := make(chan bool, 1) // a read of a terminal cannot be broken off: it ends with the program
 	go func() { read <- lines.Scan() }()
@@ -89,11 +88,11 @@ func askRefundAddress(ctx context.Context, cmd *cli.Command, names contacts.Book
 	}
 	answer := strings.TrimSpace(lines.Text())
 	if answer == "" {
-		return "", fail(exitUsage, "nothing was refunded: type the address, or name it with --to")
+		return "", usagef("nothing was refunded: type the address, or name it with --to")
 	}
 	account, err := names.Resolve(answer)
 	if err != nil {
-		return "", fail(exitUsage, "nothing was refunded: %w", err)
+		return "", usagef("nothing was refunded: %w", err)
 	}
 	return account.Hex(), nil
 }
@@ -131,7 +130,7 @@ func refundRequest(cmd *cli.Command, inv *api.Invoice, names contacts.Book) (*ap
 		}
 		account, err := names.Resolve(flags.Get(name))
 		if err != nil {
-			return nil, fail(exitUsage, "--%s: %w", name, err)
+			return nil, usagef("--%s: %w", name, err)
 		}
 		flags.Set(name, account.Hex())
 	}

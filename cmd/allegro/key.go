@@ -46,16 +46,16 @@ var keyNotes = map[string]map[string]string{
 // keyCommand works on the keys of a home, not on its accounts.
 func keyCommand() *cli.Command {
 	kind := func() cli.Flag {
-		return &cli.StringFlag{Name: "kind", Usage: "`KIND` of the key: p2p, which makes the peer id, or validator, which votes", Local: true}
+		return &cli.StringFlag{Name: "kind", Usage: "`KIND` of the key: p2p, which makes the peer id, or validator, which votes"}
 	}
 	return &cli.Command{
 		Name:  "key",
 		Usage: "make, show and move a peer's transport key and vote key",
 		Commands: []*cli.Command{
 			{
-				Name:  "show",
-				Usage: "print the peer id, the public vote key and where the keys are",
-				Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Name:   "show",
+				Usage:  "print the peer id, the public vote key and where the keys are",
+				Flags:  homeFlags(),
 				Action: withOutput(showKeys),
 			},
 			{
@@ -64,18 +64,16 @@ func keyCommand() *cli.Command {
 				Description: "A key that is there is never overwritten: move it away first. With a new transport key the peer has\n" +
 					"a new peer id, which others have to be told; a new vote key votes in no committee until one with it\n" +
 					"begins.",
-				Flags: []cli.Flag{kind(), homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(kind()),
 				Action: withOutput(newKey),
 			},
 			{
 				Name:  "export",
 				Usage: "copy a private key to a new file that only its owner can read",
-				Flags: []cli.Flag{
+				Flags: homeFlags(
 					kind(),
-					&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist", Local: true},
-					homeFlag(), outputFlag(),
-				},
-				HideHelpCommand: true, OnUsageError: usageError,
+					&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist"},
+				),
 				Action: withOutput(exportKey),
 			},
 			{
@@ -84,13 +82,11 @@ func keyCommand() *cli.Command {
 				ArgsUsage: "FILE",
 				Description: "FILE is what key export writes: for a vote key an Ed25519 key in PEM (PKCS #8, as OpenSSL writes it),\n" +
 					"for a transport key libp2p's form. Nobody else may be able to read it.",
-				Flags: []cli.Flag{kind(), homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(kind()),
 				Action: withOutput(importKey),
 			},
 			rotateKeyCommand(),
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -198,7 +194,7 @@ func exportKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	out := cmd.String("out")
 	if out == "" {
-		return fail(exitUsage, "key export wants to know where to: name a new file with --out")
+		return usagef("key export wants to know where to: name a new file with --out")
 	}
 	h, kind, err := openForKey(cmd)
 	if err != nil {
@@ -231,10 +227,10 @@ func openForKey(cmd *cli.Command) (*home.Home, string, error) {
 		if role == p2p.RoleValidator {
 			kinds += " or --kind " + kindValidator
 		}
-		return nil, "", fail(exitUsage, "%s works on one kind of key, not %q: add %s", cmd.FullName(), kind, kinds)
+		return nil, "", usagef("%s works on one kind of key, not %q: add %s", cmd.FullName(), kind, kinds)
 	}
 	if kind == kindValidator && role != p2p.RoleValidator {
-		return nil, "", fail(exitUsage, "home %s is that of a peer with role %s: only a validator has a vote key", h.Dir(), role)
+		return nil, "", usagef("home %s is that of a peer with role %s: only a validator has a vote key", h.Dir(), role)
 	}
 	return h, kind, nil
 }
@@ -273,9 +269,9 @@ func writeNew(path string, data []byte) error {
 	err := home.WriteNew(path, data)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return fail(exitUsage, "%s is there already: name a new file with --out", path)
+		return usagef("%s is there already: name a new file with --out", path)
 	case errors.Is(err, os.ErrNotExist):
-		return fail(exitUsage, "%s cannot be written: make its folder first", path)
+		return usagef("%s cannot be written: make its folder first", path)
 	}
 	return homeError(err)
 }

@@ -20,8 +20,7 @@ func rotateKeyCommand() *cli.Command {
 		Description: "A new key is made beside the old one, and the next committee is proposed, in which this validator votes\n" +
 			"with it. Once the operators have approved it with allegro committee approve and it takes office, the validator\n" +
 			"changes keys by itself and deletes the old one. Typed again before that, it proposes the same key again.",
-		Flags:           slices.Concat(termFlags(), []cli.Flag{homeFlag(), outputFlag()}),
-		HideHelpCommand: true, OnUsageError: usageError,
+		Flags:  slices.Concat(termFlags(), homeFlags()),
 		Action: withOutput(rotateKey),
 	}
 }
@@ -35,11 +34,11 @@ func rotateKey(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	if role := h.Config().Node.Role; role != p2p.RoleValidator {
-		return fail(exitUsage, "home %s is that of a peer with role %s: only a validator has a vote key", h.Dir(), role)
+		return usagef("home %s is that of a peer with role %s: only a validator has a vote key", h.Dir(), role)
 	}
 	network, err := h.Network()
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	old, err := votePublicKey(h)
 	if err != nil {
@@ -55,7 +54,7 @@ func rotateKey(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	i := seatOf(members, *old)
 	if i < 0 && seatOf(committees[len(committees)-1].Members, *old) < 0 {
-		return withHint(fail(exitUsage, "this validator's key %s is not in the newest committee: nothing has to be rotated", old),
+		return withHint(usagef("this validator's key %s is not in the newest committee: nothing has to be rotated", old),
 			"allegro key new --kind validator makes another key once the old one was moved away")
 	}
 	client, err := validatorThatRuns(ctx, h) // before a key is made for nothing
@@ -70,7 +69,7 @@ func rotateKey(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	another := netfile.Key(key.Public().(ed25519.PublicKey))
 	if i < 0 { // the proposal that was chosen has the next key already, or no seat for this validator
 		if i = seatOf(members, another); i < 0 {
-			return fail(exitUsage, "the committee that was chosen to follow has no seat for this validator")
+			return usagef("the committee that was chosen to follow has no seat for this validator")
 		}
 	}
 	members[i].Key = another

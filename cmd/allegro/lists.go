@@ -11,8 +11,8 @@ import (
 // lines unless another one is given; 0: the peer knows.
 func listFlags(limit int, filters ...cli.Flag) []cli.Flag {
 	return append(append(filters, periodFlags()...),
-		&cli.IntFlag{Name: "limit", Value: limit, Usage: "at most `N`", HideDefault: limit == 0, Local: true},
-		&cli.StringFlag{Name: "cursor", Usage: "go on behind a list that ended with this `CURSOR`", Local: true},
+		&cli.IntFlag{Name: "limit", Value: limit, Usage: "at most `N`", HideDefault: limit == 0},
+		&cli.StringFlag{Name: "cursor", Usage: "go on behind a list that ended with this `CURSOR`"},
 		homeFlag(), outputFlag(),
 	)
 }
@@ -20,8 +20,8 @@ func listFlags(limit int, filters ...cli.Flag) []cli.Flag {
 // periodFlags select by date.
 func periodFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "since", Usage: "only those from `DATE` on, such as 2026-12-24, which is UTC, or 2026-12-24T18:30:00+01:00", Local: true},
-		&cli.StringFlag{Name: "until", Usage: "only those before `DATE`", Local: true},
+		&cli.StringFlag{Name: "since", Usage: "only those from `DATE` on, such as 2026-12-24, which is UTC, or 2026-12-24T18:30:00+01:00"},
+		&cli.StringFlag{Name: "until", Usage: "only those before `DATE`"},
 	}
 }
 
@@ -39,7 +39,7 @@ func flagValues(cmd *cli.Command, names ...string) (url.Values, error) {
 		}
 		value := fmt.Sprint(cmd.Value(name))
 		if value == "" {
-			return nil, fail(exitUsage, "--%s is empty: give it a value, or leave it out", name)
+			return nil, usagef("--%s is empty: give it a value, or leave it out", name)
 		}
 		query.Set(name, value)
 	}
@@ -49,6 +49,6 @@ func flagValues(cmd *cli.Command, names ...string) (url.Values, error) {
 // sayMore tells people how a list goes on.
 func sayMore(cmd *cli.Command, next *string) {
 	if next != nil {
-		say(cmd.Root().ErrWriter, "there are more: --cursor %s goes on\n", *next)
+		fmt.Fprintf(cmd.Root().ErrWriter, "there are more: --cursor %s goes on\n", *next)
 	}
 }

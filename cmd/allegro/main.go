@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"reflect"
 	"runtime"
 	"runtime/debug"
 	"strings"
@@ -41,9 +42,35 @@ type exitError struct {
 func (e *exitError) Error() string { return e.err.Error() }
 func (e *exitError) Unwrap() error { return e.err }
 
-// fail returns an error that ends the program with code.
+// withCode returns err with the exit code that it causes.
+func withCode(code int, err error) error { return &exitError{code, err} }
+
+// fail formats an error that causes the given exit code.
 func fail(code int, format string, args ...any) error {
-	return &exitError{code: code, err: fmt.Errorf(format, args...)}
+	return withCode(code, fmt.Errorf(format, args...))
+}
+
+// usage marks err as a fault in the flags, the configuration or the input.
+func usage(err error) error { return withCode(exitUsage, err) }
+
+// usagef formats an error about the flags, the configuration or the input.
+func usagef(format string, args ...any) error { return fail(exitUsage, format, args...) }
+
+// hasCode reports whether err already carries an exit code.
+func hasCode(err error) bool { return errors.As(err, new(*exitError)) }
+
+// exitCode returns the exit code for a command's error. An error without a code is a usage error.
+func exitCode(err error) int {
+	exit, ok := errors.AsType[*exitError](err)
+	switch {
+	case err == nil:
+		return exitOK
+	case ok:
+		return exit.code
+	case errors.Is(err, context.Canceled):
+		return exitInterrupted
+	}
+	return exitUsage
 }
 
 // collectAt is how far the heap grows, in percent of what is in use, before it is collected.
@@ -64,9 +91,12 @@ func main() {
 		runtime.GOMAXPROCS(atOnce * runtime.GOMAXPROCS(0))
 	}
 	ctx, cancel := interruptible()
-	code := run(ctx, os.Args)
+	err := execute(ctx, newApp(), os.Args)
 	cancel()
-	os.Exit(code)
+	if err != nil {
+		printError(os.Stderr, err)
+	}
+	os.Exit(exitCode(err))
 }
 
 // interruptible returns a context that ends with the first signal to stop, of which the
@@ -83,23 +113,43 @@ func interruptible() (context.Context, context.CancelFunc) {
 	return ctx, cancel
 }
 
-// run executes one command line and returns its exit code.
-func run(ctx context.Context, args []string) int {
-	app, out := newApp(), &results{File: os.Stdout}
-	app.Writer = out
-	err := ended(ctx, args, out.explain(app.Run(ctx, args)))
-	if err == nil {
-		return exitOK
+// execute runs one command line, whose first word is the program's name.
+func execute(ctx context.Context, app *cli.Command, args []string) error {
+	file, ok := app.Writer.(*os.File)
+	if !ok {
+		return ended(ctx, args, app.Run(ctx, args))
 	}
-	printError(os.Stderr, err)
-	var exit *exitError
-	switch {
-	case errors.As(err, &exit):
-		return exit.code
-	case errors.Is(err, context.Canceled):
-		return exitInterrupted
-	default:
-		return exitUsage
+	out := &results{File: file}
+	app.Writer = out
+	return ended(ctx, args, out.explain(app.Run(ctx, args)))
+}
+
+// prepare installs the handlers and settings that all commands share, and returns app.
+func prepare(app *cli.Command) *cli.Command {
+	app.Writer = os.Stdout
+	app.EnableShellCompletion, app.ConfigureShellCompletionCommand = true, showCompletion
+	app.ExitErrHandler = func(context.Context, *cli.Command, error) {} // the library must not call os.Exit
+	setDefaults(app)
+	return app
+}
+
+func setDefaults(cmd *cli.Command) {
+	if cmd.OnUsageError == nil {
+		cmd.OnUsageError = usageError
+	}
+	if cmd.ArgsUsage != "" {
+		cmd.HideHelpCommand = true // an argument may be the word "help"
+	}
+	if cmd.Action == nil {
+		cmd.Action = needsCommand
+	} else {
+		// Subcommands inherit flags only from a command that merely groups them. Flag has no setter for Local.
+		for _, flag := range cmd.Flags {
+			reflect.ValueOf(flag).Elem().FieldByName("Local").SetBool(true)
+		}
+	}
+	for _, sub := range cmd.Commands {
+		setDefaults(sub)
 	}
 }
 
@@ -107,7 +157,7 @@ func run(ctx context.Context, args []string) int {
 // met the command, and JSON is JSON.
 func ended(ctx context.Context, args []string, err error) error {
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		err = &exitError{exitInterrupted, &interruptedError{err}}
+		err = withCode(exitInterrupted, &interruptedError{err})
 	}
 	return asAsked(noHelpFor(err), args)
 }
@@ -135,20 +185,13 @@ func unixOnly(ctx context.Context, cmd *cli.Command) (context.Context, error) {
 
 // newApp builds the command tree.
 func newApp() *cli.Command {
-	return &cli.Command{
+	return prepare(&cli.Command{
 		Name:  "allegro",
 		Usage: "pay on Tempo and be sure of it in milliseconds",
 		Description: "Clients, validators and aggregators are peers of one network. Each has a home, a directory that allegro\n" +
 			"init makes, and runs in it until it is stopped. A command with --home asks the peer that runs there, or\n" +
 			"starts it for the moment, unless it is a validator. Every command explains itself with --help, and so does\n" +
 			"allegro man.",
-		EnableShellCompletion: true,
-		// Exit codes are decided in run, not inside the library.
-		ExitErrHandler: func(context.Context, *cli.Command, error) {},
-		Action:         needsCommand,
-		OnUsageError:   usageError,
-		// The library hides it.
-		ConfigureShellCompletionCommand: showCompletion,
 		Commands: []*cli.Command{
 			demoCommand(),
 			testnetCommand(),
@@ -183,5 +226,5 @@ func newApp() *cli.Command {
 			manCommand(),
 			versionCommand(),
 		},
-	}
+	})
 }

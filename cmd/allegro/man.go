@@ -20,10 +20,8 @@ func manCommand() *cli.Command {
 		Description: "A page is printed in roff: allegro man qc verify | man -l -\n" +
 			"Without COMMAND it is the page of the program. With --dir all pages are written, for example into\n" +
 			"/usr/local/share/man/man1, and man finds them: man allegro-qc-verify",
-		Flags:           []cli.Flag{&cli.StringFlag{Name: "dir", Usage: "write all pages into `DIR`, which is made if it does not exist", Local: true}},
-		HideHelpCommand: true,
-		OnUsageError:    usageError,
-		Action:          writeManual,
+		Flags:  []cli.Flag{&cli.StringFlag{Name: "dir", Usage: "write all pages into `DIR`, which is made if it does not exist"}},
+		Action: writeManual,
 	}
 }
 
@@ -84,12 +82,12 @@ func writeManual(_ context.Context, cmd *cli.Command) error {
 	if dir == "" {
 		page := strings.Join(append([]string{cmd.Root().Name}, cmd.Args().Slice()...), "-")
 		if err := manual.Write(cmd.Root().Writer, page); err != nil {
-			return withHint(fail(exitUsage, "%w", err), "allegro --help lists the commands")
+			return withHint(usage(err), "allegro --help lists the commands")
 		}
 		return nil
 	}
 	if cmd.Args().Present() {
-		return fail(exitUsage, "--dir writes the pages of all commands: leave out %q", cmd.Args().First())
+		return usagef("--dir writes the pages of all commands: leave out %q", cmd.Args().First())
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fail(exitInternal, "--dir: %w", err)
@@ -103,6 +101,6 @@ func writeManual(_ context.Context, cmd *cli.Command) error {
 			return fail(exitInternal, "--dir: %w", err)
 		}
 	}
-	say(cmd.Root().Writer, "%d pages in %s\n", len(manual.Pages()), dir)
+	fmt.Fprintf(cmd.Root().Writer, "%d pages in %s\n", len(manual.Pages()), dir)
 	return nil
 }

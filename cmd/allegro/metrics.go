@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 	"sync"
@@ -28,18 +29,15 @@ func metricsCommand() *cli.Command {
 			"Each peer is read twice. Shown is what an operator looks at first, with rates between the two, the median\n" +
 			"and the 99th percentile (or the 1st, where little is bad) of what was observed between them, or since the\n" +
 			"start if nothing was, and a verdict with its threshold. – is what this peer has not, or not yet, told.",
-		Flags: []cli.Flag{
-			&cli.DurationFlag{Name: "interval", Usage: "read again after this `DURATION`", Value: time.Second, Local: true},
-			&cli.DurationFlag{Name: "watch", Usage: "go on, reading every `DURATION`, until it is interrupted; with -o json each line is one document", Local: true},
-			&cli.BoolFlag{Name: "all", Usage: "list all of Allegro's own series, read once: histograms as count and mean with the median and the 99th percentile", Local: true},
-			&cli.StringFlag{Name: "filter", Usage: "list the series whose `REGEXP` matches name{labels}, libp2p's and the runtime's too", Local: true},
-			&cli.BoolFlag{Name: "raw", Usage: "print what the peer answers, unchanged", Local: true},
-			&cli.DurationFlag{Name: "timeout", Usage: "give up on a peer after this `DURATION`", Value: 5 * time.Second, Local: true},
-			homeFlag(), outputFlag(),
-		},
-		HideHelpCommand: true,
-		OnUsageError:    usageError,
-		Action:          withOutput(showMetrics),
+		Flags: homeFlags(
+			&cli.DurationFlag{Name: "interval", Usage: "read again after this `DURATION`", Value: time.Second},
+			&cli.DurationFlag{Name: "watch", Usage: "go on, reading every `DURATION`, until it is interrupted; with -o json each line is one document"},
+			&cli.BoolFlag{Name: "all", Usage: "list all of Allegro's own series, read once: histograms as count and mean with the median and the 99th percentile"},
+			&cli.StringFlag{Name: "filter", Usage: "list the series whose `REGEXP` matches name{labels}, libp2p's and the runtime's too"},
+			&cli.BoolFlag{Name: "raw", Usage: "print what the peer answers, unchanged"},
+			&cli.DurationFlag{Name: "timeout", Usage: "give up on a peer after this `DURATION`", Value: 5 * time.Second},
+		),
+		Action: withOutput(showMetrics),
 	}
 }
 
@@ -47,11 +45,11 @@ func metricsCommand() *cli.Command {
 func showMetrics(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	raw, watch := cmd.Bool("raw"), cmd.IsSet("watch")
 	if raw && (asJSON || watch || cmd.Bool("all") || cmd.IsSet("filter") || cmd.Args().Len() > 1) {
-		return fail(exitUsage, "--raw prints everything of one peer as it is: leave out --filter, --all, --watch, --output and further peers")
+		return usagef("--raw prints everything of one peer as it is: leave out --filter, --all, --watch, --output and further peers")
 	}
 	for _, flag := range []string{"timeout", "interval", "watch"} {
 		if d := cmd.Duration(flag); d < 0 || d == 0 && (flag != "watch" || watch) {
-			return fail(exitUsage, "%s %s is not positive", flag, d)
+			return usagef("%s %s is not positive", flag, d)
 		}
 	}
 	wanted, err := seriesFilter(cmd.Bool("all"), cmd.String("filter"))
@@ -149,7 +147,7 @@ func (m *metricsReader) tell(cmd *cli.Command, doc *metricsDocument, asJSON bool
 	if asJSON {
 		return json.NewEncoder(cmd.Root().Writer).Encode(doc)
 	}
-	say(cmd.Root().Writer, "--- %s\n", clock(&doc.Micros))
+	fmt.Fprintf(cmd.Root().Writer, "--- %s\n", clock(&doc.Micros))
 	return printMetrics(cmd.Root().Writer, cmd.Root().ErrWriter, doc)
 }
 
@@ -218,11 +216,11 @@ func seriesFilter(all bool, expression string) (func(series) bool, error) {
 		return func(s series) bool { return strings.HasPrefix(s.Name, metricsPrefix) }, nil
 	}
 	if all {
-		return nil, fail(exitUsage, "--all and --filter exclude each other: --filter %s lists all", metricsPrefix)
+		return nil, usagef("--all and --filter exclude each other: --filter %s lists all", metricsPrefix)
 	}
 	re, err := regexp.Compile(expression)
 	if err != nil {
-		return nil, fail(exitUsage, "filter %q is not a regular expression: %w", expression, err)
+		return nil, usagef("filter %q is not a regular expression: %w", expression, err)
 	}
 	return func(s series) bool { return re.MatchString(s.Name + s.labelText()) }, nil
 }

@@ -57,7 +57,7 @@ func fetchMetrics(ctx context.Context, address string, timeout time.Duration) (*
 	defer cancel()
 	request, err := http.NewRequestWithContext(within, http.MethodGet, address, nil)
 	if err != nil {
-		return nil, fail(exitUsage, "address %q: %w", address, err)
+		return nil, usagef("address %q: %w", address, err)
 	}
 	request.Header.Set("Accept", string(expfmt.NewFormat(expfmt.TypeTextPlain)))
 	response, err := http.DefaultClient.Do(request)

@@ -38,23 +38,23 @@ func printMetrics(out, prose io.Writer, doc *metricsDocument) error {
 		p := &doc.Peers[i]
 		if len(doc.Peers) > 1 || p.Vitals != nil {
 			if i > 0 {
-				say(out, "\n")
+				fmt.Fprintf(out, "\n")
 			}
-			say(out, "%s", p.Source)
+			fmt.Fprintf(out, "%s", p.Source)
 			if p.Vitals != nil {
-				say(out, "   rates over %.2g s", p.Seconds)
+				fmt.Fprintf(out, "   rates over %.2g s", p.Seconds)
 			}
-			say(out, "\n")
+			fmt.Fprintf(out, "\n")
 		}
 		switch {
 		case p.Error != nil:
-			say(out, "  no metrics: %s\n", printable(*p.Error))
+			fmt.Fprintf(out, "  no metrics: %s\n", printable(*p.Error))
 		case p.Vitals != nil:
 			if err := printVitals(out, p.Vitals); err != nil {
 				return err
 			}
 			if len(p.Conditions) > 0 {
-				say(out, "  look at: %s (allegro doctor says why)\n", printable(strings.Join(p.Conditions, ", ")))
+				fmt.Fprintf(out, "  look at: %s (allegro doctor says why)\n", printable(strings.Join(p.Conditions, ", ")))
 			}
 		default:
 			if len(p.Series) == 0 {
@@ -75,7 +75,7 @@ func printVitals(w io.Writer, lines []vitalLine) error {
 	var table bytes.Buffer
 	var absent []string
 	t := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
-	say(t, "  \tNOW\tPER SECOND\tMEDIAN\tTAIL\tVERDICT\n")
+	fmt.Fprintf(t, "  \tNOW\tPER SECOND\tMEDIAN\tTAIL\tVERDICT\n")
 	for i := range lines {
 		l := &lines[i]
 		if !l.Present {
@@ -95,16 +95,16 @@ func printVitals(w io.Writer, lines []vitalLine) error {
 		if l.Verdict != nil {
 			row[5] = fmt.Sprintf("%-4s  (%s)", *l.Verdict, l.Threshold)
 		}
-		say(t, "  %s\n", strings.Join(row, "\t"))
+		fmt.Fprintf(t, "  %s\n", strings.Join(row, "\t"))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
 	if len(absent) > 0 {
-		say(&table, "  none: %s\n", strings.Join(absent, ", "))
+		fmt.Fprintf(&table, "  none: %s\n", strings.Join(absent, ", "))
 	}
 	for line := range strings.Lines(table.String()) {
-		say(w, "%s\n", strings.TrimRight(line, " \n"))
+		fmt.Fprintf(w, "%s\n", strings.TrimRight(line, " \n"))
 	}
 	return nil
 }

@@ -45,14 +45,14 @@ func metricsSources(cmd *cli.Command, timeout time.Duration) ([]metricsSource, e
 		}
 		address, err := metricsURL(peer)
 		if err != nil {
-			return nil, fail(exitUsage, "%w", err)
+			return nil, usage(err)
 		}
 		sources = append(sources, metricsSource{address, func(ctx context.Context) (*metricsPage, error) {
 			return fetchMetrics(ctx, address, timeout)
 		}})
 	}
 	if len(sources) == 0 {
-		return nil, fail(exitUsage, "none of the %s is a home of a peer", plural(cmd.Args().Len(), "folder"))
+		return nil, usagef("none of the %s is a home of a peer", plural(cmd.Args().Len(), "folder"))
 	}
 	return sources, nil
 }

@@ -15,13 +15,13 @@ func needsCommand(_ context.Context, cmd *cli.Command) error {
 	hint := fmt.Sprintf("%s --help lists them", cmd.FullName())
 	name := cmd.Args().First()
 	if name == "" {
-		return withHint(fail(exitUsage, "%s wants one of its commands", cmd.Name), hint)
+		return withHint(usagef("%s wants one of its commands", cmd.Name), hint)
 	}
 	var names []string
 	for _, c := range cmd.VisibleCommands() {
 		names = append(names, c.Names()...)
 	}
-	return withHint(fail(exitUsage, "%s has no command %q", cmd.Name, name), didYouMean(strict.Nearest(name, names), hint))
+	return withHint(usagef("%s has no command %q", cmd.Name, name), didYouMean(strict.Nearest(name, names), hint))
 }
 
 // usageError ends a command whose flags cannot be read, without the page of help
@@ -37,7 +37,7 @@ func usageError(ctx context.Context, cmd *cli.Command, err error, _ bool) error 
 	if strings.Contains(err.Error(), ": time: ") { // of Go's parser, which names no example
 		hint = "write a duration like 30s, 10m or 24h; " + hint
 	}
-	return withHint(fail(exitUsage, "%w", err), hint)
+	return withHint(usage(err), hint)
 }
 
 // meantFlag is what was probably meant by a flag that a command does not have; "" if
@@ -73,5 +73,5 @@ func noHelpFor(err error) error {
 		return err
 	}
 	text := strings.Replace(library.Error(), "No help topic for", "allegro help: there is no command", 1)
-	return withHint(fail(exitUsage, "%s", text), "allegro --help lists them")
+	return withHint(usagef("%s", text), "allegro --help lists them")
 }

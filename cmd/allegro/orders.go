@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"text/tabwriter"
 
@@ -21,15 +22,14 @@ func ordersCommand() *cli.Command {
 			{
 				Name: "list", Usage: "list orders: those that wait, then the others, the newest first",
 				Flags: listFlags(50,
-					&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: waiting, accepted, reversed or final", Local: true},
-					&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one that the peer uses", Local: true},
+					&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: waiting, accepted, reversed or final"},
+					&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one that the peer uses"},
 				),
-				OnUsageError: usageError,
-				Action:       inSession(listOrders),
+				Action: inSession(listOrders),
 			},
 			{
 				Name: "show", Usage: "show an order, why it is accepted or waits, and who was told", ArgsUsage: "TXID",
-				Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags: homeFlags(),
 				Action: onOrder(func(ctx context.Context, s *session, id string, doc *api.Order) error {
 					return s.Get(ctx, api.RouteOrder, id, nil, doc)
 				}),
@@ -37,8 +37,6 @@ func ordersCommand() *cli.Command {
 			ordersRedeliverCommand(),
 			ordersExportCommand(),
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -70,10 +68,10 @@ func listOrders(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) 
 	}
 	sayMore(cmd, doc.NextCursor)
 	t := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
-	say(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tTOLD\tACCEPTED\tTXID\n")
+	fmt.Fprintf(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tTOLD\tACCEPTED\tTXID\n")
 	for i := range doc.Orders {
 		o := &doc.Orders[i]
-		say(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.name(o.Payer), amount(o.Amount, o.Decimals, o.Symbol), requestOf(o), toldOf(o), acceptedAt(o), o.TxID)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.name(o.Payer), amount(o.Amount, o.Decimals, o.Symbol), requestOf(o), toldOf(o), acceptedAt(o), o.TxID)
 	}
 	return t.Flush()
 }
@@ -105,21 +103,21 @@ func onOrder(ask func(ctx context.Context, s *session, id string, doc *api.Order
 			return err
 		}
 		d := s.home.Config().Delivery
-		return p.order(&doc, d.Webhook != "" || len(d.Command) > 0)
+		return printOrder(p, &doc, d.Webhook != "" || len(d.Command) > 0)
 	})
 }
 
-// order writes all about an order. receiver says that the home names one of messages.
-func (p payments) order(o *api.Order, receiver bool) error {
+// printOrder writes all about an order. receiver says that the home names one of messages.
+func printOrder(p payments, o *api.Order, receiver bool) error {
 	t := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
-	say(t, "order %s\n", o.TxID)
-	say(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.name(o.Payer), p.name(o.Payee), amount(o.Amount, o.Decimals, o.Symbol), o.State)
-	say(t, "  stage\t%s, %s asked for (%s)\n  for\t%s\n", o.Stage, o.At, printable(o.Reason), requestOf(o))
+	fmt.Fprintf(t, "order %s\n", o.TxID)
+	fmt.Fprintf(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.name(o.Payer), p.name(o.Payee), amount(o.Amount, o.Decimals, o.Symbol), o.State)
+	fmt.Fprintf(t, "  stage\t%s, %s asked for (%s)\n  for\t%s\n", o.Stage, o.At, printable(o.Reason), requestOf(o))
 	if o.Transfer != nil {
-		say(t, "  transfer\ttransaction %s in block %d\n", o.Transfer.TxHash, o.Transfer.Block)
+		fmt.Fprintf(t, "  transfer\ttransaction %s in block %d\n", o.Transfer.TxHash, o.Transfer.Block)
 	}
 	for _, m := range o.Messages {
-		say(t, "  %s\t%s, %s\n", m.Kind, dateOfMicros(m.Made), deliveryOf(&m, receiver))
+		fmt.Fprintf(t, "  %s\t%s, %s\n", m.Kind, dateOfMicros(m.Made), deliveryOf(&m, receiver))
 	}
 	return t.Flush()
 }

@@ -14,11 +14,10 @@ func ordersExportCommand() *cli.Command {
 		Description: "Amounts are in tokens and times in UTC. The columns received and refunded leave out what came to nothing.\n" +
 			"Text that a spreadsheet would take for a formula, a date or another number has an apostrophe before it.",
 		Flags: append(periodFlags(),
-			&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one that the peer uses, and their refunds", Local: true},
-			&cli.BoolFlag{Name: "decimal-comma", Usage: "write 10,50 and semicolons, as spreadsheets in much of Europe expect", Local: true},
+			&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one that the peer uses, and their refunds"},
+			&cli.BoolFlag{Name: "decimal-comma", Usage: "write 10,50 and semicolons, as spreadsheets in much of Europe expect"},
 			homeFlag(),
 		),
-		HideHelpCommand: true, OnUsageError: usageError,
 		Action: func(ctx context.Context, cmd *cli.Command) error { return proposing(cmd, exportOrders(ctx, cmd)) },
 	}
 }

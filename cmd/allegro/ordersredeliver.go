@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/urfave/cli/v3"
@@ -15,20 +16,19 @@ func ordersRedeliverCommand() *cli.Command {
 		Name: "redeliver", Usage: "tell the messages of an order again, or all that were missed", ArgsUsage: "[TXID]",
 		Description: "Messages keep their ids and bodies. With --missed or --all, the dates bound when a message was made.",
 		Flags: append(periodFlags(),
-			&cli.BoolFlag{Name: "missed", Usage: "all messages that no receiver has taken", Local: true},
-			&cli.BoolFlag{Name: "all", Usage: "those that were taken too, for a receiver that has lost them", Local: true},
+			&cli.BoolFlag{Name: "missed", Usage: "all messages that no receiver has taken"},
+			&cli.BoolFlag{Name: "all", Usage: "those that were taken too, for a receiver that has lost them"},
 			homeFlag(), outputFlag(),
 		),
-		HideHelpCommand: true, OnUsageError: usageError,
 		Action: func(ctx context.Context, cmd *cli.Command) error {
 			missed, all := cmd.Bool("missed"), cmd.Bool("all")
 			switch {
 			case missed && all, cmd.Args().Present() == (missed || all):
-				return fail(exitUsage, "want one of TXID, --missed and --all")
+				return usagef("want one of TXID, --missed and --all")
 			case missed || all:
 				return inSession(redeliverAll)(ctx, cmd)
 			case cmd.IsSet("since") || cmd.IsSet("until"):
-				return fail(exitUsage, "--since and --until go with --missed or --all, not with a TXID")
+				return usagef("--since and --until go with --missed or --all, not with a TXID")
 			}
 			return one(ctx, cmd)
 		},
@@ -45,12 +45,12 @@ func redeliverAll(ctx context.Context, cmd *cli.Command, s *session, asJSON bool
 	if err := s.Post(ctx, api.RouteRedeliverAll, "", req, &doc); err != nil {
 		return err
 	}
-	if s.stop != nil && doc.Messages > 0 {
+	if s.temporary() && doc.Messages > 0 {
 		note(cmd, "no peer runs in this home: the messages wait for its next start")
 	}
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, &doc)
 	}
-	say(cmd.Root().Writer, "messages on their way: %d\n", doc.Messages)
+	fmt.Fprintf(cmd.Root().Writer, "messages on their way: %d\n", doc.Messages)
 	return nil
 }

@@ -27,7 +27,6 @@ func outputFlag() cli.Flag {
 		Aliases: []string{"o"},
 		Usage:   "print the result as `FORMAT`: text or json",
 		Value:   outputText,
-		Local:   true,
 	}
 }
 
@@ -45,7 +44,7 @@ func withOutput(run func(ctx context.Context, cmd *cli.Command, asJSON bool) err
 			}
 			return nil
 		default:
-			return fail(exitUsage, "output format %q is unknown: use text or json", format)
+			return usagef("output format %q is unknown: use text or json", format)
 		}
 	}
 }
@@ -150,9 +149,7 @@ func codeOf(err error) string {
 	if errors.Is(err, context.Canceled) {
 		return "interrupted"
 	}
-	exit := &exitError{code: exitUsage}
-	errors.As(err, &exit)
-	switch exit.code {
+	switch exitCode(err) {
 	case exitUsage:
 		return "usage"
 	case exitVerify:

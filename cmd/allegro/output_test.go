@@ -39,9 +39,8 @@ func TestInterrupted(t *testing.T) {
 	if want := "allegro: interrupted\n  stopping: disk full\n  hint: it goes on\n"; text.String() != want {
 		t.Errorf("printed %q, want %q", text.String(), want)
 	}
-	exit := new(exitError)
-	if errors.As(err, &exit); exit.code != exitInterrupted || codeOf(err) != "interrupted" {
-		t.Errorf("ends in %d, %s", exit.code, codeOf(err))
+	if exitCode(err) != exitInterrupted || codeOf(err) != "interrupted" {
+		t.Errorf("ends in %d, %s", exitCode(err), codeOf(err))
 	}
 }
 

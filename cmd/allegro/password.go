@@ -14,12 +14,12 @@ import (
 
 // passwordFileFlag names a file with the password of a home's accounts.
 func passwordFileFlag(usage string) cli.Flag {
-	return &cli.StringFlag{Name: "password-file", Usage: usage, Local: true}
+	return &cli.StringFlag{Name: "password-file", Usage: usage}
 }
 
 // lightKDFFlag makes the encryption of an account cheap.
 func lightKDFFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "light-kdf", Usage: "encrypt in a tenth of a second instead of one: a password of your own is then guessed faster too", Local: true}
+	return &cli.BoolFlag{Name: "light-kdf", Usage: "encrypt in a tenth of a second instead of one: a password of your own is then guessed faster too"}
 }
 
 // kdf is what lightKDFFlag asks for.
@@ -51,7 +51,7 @@ func accountPassword(ctx context.Context, cmd *cli.Command, h *home.Home, isNew 
 		return "", err
 	}
 	if again != password {
-		return "", fail(exitUsage, "the two passwords differ: nothing was changed, try again")
+		return "", usagef("the two passwords differ: nothing was changed, try again")
 	}
 	return password, nil
 }
@@ -61,18 +61,18 @@ func accountPassword(ctx context.Context, cmd *cli.Command, h *home.Home, isNew 
 func askPassword(ctx context.Context, cmd *cli.Command, question, flag string) (string, error) {
 	in, isFile := cmd.Root().Reader.(*os.File)
 	if !isFile || !term.IsTerminal(int(in.Fd())) {
-		return "", fail(exitUsage, "there is no terminal to ask for a password (%s): name a file with it by %s", question, flag)
+		return "", usagef("there is no terminal to ask for a password (%s): name a file with it by %s", question, flag)
 	}
 	password, err := readHidden(ctx, in, cmd.Root().ErrWriter, question)
 	switch {
 	case errors.Is(err, context.Canceled):
 		return "", err
 	case errors.Is(err, io.EOF):
-		return "", fail(exitUsage, "no password was given: type it, or name a file with it by %s", flag)
+		return "", usagef("no password was given: type it, or name a file with it by %s", flag)
 	case err != nil:
 		return "", fail(exitInternal, "asking for a password: %w", err)
 	case password == "":
-		return "", fail(exitUsage, "the password is empty: whoever has the files has the account then, choose one")
+		return "", usagef("the password is empty: whoever has the files has the account then, choose one")
 	}
 	return password, nil
 }

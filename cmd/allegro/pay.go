@@ -28,20 +28,18 @@ func payCommand() *cli.Command {
 			"command pays, unless the same order still waits for its quorum: then it was most likely typed again.\n\n" +
 			"Exit codes: 0 the stage was reached, 4 it was not in time or the payment expired, 5 refused or\n" +
 			"failed, 7 something conflicting took its place, 8 it may be signed or is: look before you pay again.",
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "to", Usage: "pay `ACCOUNT`: an address, or a name of contacts.toml", Local: true},
-			&cli.StringFlag{Name: "from", Usage: "pay from `ACCOUNT`, another one that the peer uses", Local: true},
-			&cli.StringFlag{Name: "amount", Usage: "pay `AMOUNT` tokens, such as 10 or 10.50", Local: true},
-			&cli.StringFlag{Name: "asset", Usage: "pay in `ASSET`, a symbol or address; by default the network's first", Local: true},
-			&cli.StringFlag{Name: "parents", Value: "auto", Usage: "cite incoming payments as funds: auto, none, or `TXID`s with commas between", Local: true},
-			&cli.StringFlag{Name: "note", Usage: "send `TEXT` to the payee, encrypted, if its key is known; all see its SHA-256, and can guess a short one", Local: true},
-			&cli.BoolFlag{Name: "payout", Usage: "where money is in a vault: pay it out to ACCOUNT itself, outside", Local: true},
-			&cli.BoolFlag{Name: "again", Usage: "pay once more what was paid already, or is on its way", Local: true},
-			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "wait for `STAGE`: accepted, certified, included or finalized", Local: true},
-			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`", Local: true},
-			homeFlag(), outputFlag(),
-		},
-		HideHelpCommand: true, OnUsageError: usageError,
+		Flags: homeFlags(
+			&cli.StringFlag{Name: "to", Usage: "pay `ACCOUNT`: an address, or a name of contacts.toml"},
+			&cli.StringFlag{Name: "from", Usage: "pay from `ACCOUNT`, another one that the peer uses"},
+			&cli.StringFlag{Name: "amount", Usage: "pay `AMOUNT` tokens, such as 10 or 10.50"},
+			&cli.StringFlag{Name: "asset", Usage: "pay in `ASSET`, a symbol or address; by default the network's first"},
+			&cli.StringFlag{Name: "parents", Value: "auto", Usage: "cite incoming payments as funds: auto, none, or `TXID`s with commas between"},
+			&cli.StringFlag{Name: "note", Usage: "send `TEXT` to the payee, encrypted, if its key is known; all see its SHA-256, and can guess a short one"},
+			&cli.BoolFlag{Name: "payout", Usage: "where money is in a vault: pay it out to ACCOUNT itself, outside"},
+			&cli.BoolFlag{Name: "again", Usage: "pay once more what was paid already, or is on its way"},
+			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "wait for `STAGE`: accepted, certified, included or finalized"},
+			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`"},
+		),
 		Action: withOutput(pay),
 	}
 }
@@ -53,7 +51,7 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	if cmd.Duration("timeout") <= 0 {
-		return fail(exitUsage, "--timeout %s is not positive", cmd.Duration("timeout"))
+		return usagef("--timeout %s is not positive", cmd.Duration("timeout"))
 	}
 	h, err := openHome(cmd)
 	if err != nil {
@@ -61,7 +59,7 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	contacts, err := h.Contacts()
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	req, peers, err := payRequest(cmd, h, contacts)
 	if err != nil {
@@ -76,7 +74,7 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			return err
 		}
 		asked = true
-		p := paying{cmd: cmd, s: s, want: want, asJSON: asJSON, show: payments{cmd.Root().Writer, contacts}, met: meet(ctx, s.Client, peers)}
+		p := paying{cmd: cmd, s: s, want: want, asJSON: asJSON, show: payments{out: cmd.Root().Writer, contacts: contacts}, met: meet(ctx, s.Client, peers)}
 		defer p.met.end()
 		return p.run(ctx, req)
 	})
@@ -103,15 +101,15 @@ func payRequest(cmd *cli.Command, h *home.Home, contacts contacts.Book) (*api.Pa
 	} else {
 		for _, name := range []string{"to", "amount"} {
 			if cmd.String(name) == "" {
-				return nil, nil, fail(exitUsage, "--%s is missing: want --to ACCOUNT --amount AMOUNT, or the URI of a payment request", name)
+				return nil, nil, usagef("--%s is missing: want --to ACCOUNT --amount AMOUNT, or the URI of a payment request", name)
 			}
 		}
 		if strings.Contains(strings.ToLower(cmd.String("to")), "allegro:") {
-			return nil, nil, fail(exitUsage, "--to is an account, not a payment request: leave out --to and --amount, and give the request in quotes")
+			return nil, nil, usagef("--to is an account, not a payment request: leave out --to and --amount, and give the request in quotes")
 		}
 		to, err := contacts.Resolve(cmd.String("to"))
 		if err != nil {
-			return nil, nil, fail(exitUsage, "--to: %w", err)
+			return nil, nil, usagef("--to: %w", err)
 		}
 		req.To, req.Asset, req.Amount, req.Note = to.Hex(), cmd.String("asset"), cmd.String("amount"), cmd.String("note")
 	}
@@ -131,7 +129,7 @@ func payRequest(cmd *cli.Command, h *home.Home, contacts contacts.Book) (*api.Pa
 func parseStage(text string) (fastpay.Stage, error) {
 	stage := fastpay.Stage(strings.ToUpper(text))
 	if stage.Rank() == 0 || stage == fastpay.StageQueuedOnchain {
-		return "", fail(exitUsage, "--wait %q: want accepted, certified, included or finalized", text)
+		return "", usagef("--wait %q: want accepted, certified, included or finalized", text)
 	}
 	return stage, nil
 }
@@ -213,7 +211,7 @@ func unpaid(err error, interrupted bool, inHome string) error {
 	case interrupted:
 		return withHint(err, look)
 	case errors.Is(err, api.ErrUnreachable) && !errors.Is(err, api.ErrNotSent):
-		return withHint(&exitError{exitUntold, err}, look)
+		return withHint(withCode(exitUntold, err), look)
 	case errors.As(err, &told) && told.Code == strings.ToLower(string(fastpay.InsufficientFunds)):
 		return withHint(apiError(err), "allegro balance"+inHome+" shows what can be spent")
 	}

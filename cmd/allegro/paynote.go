@@ -37,7 +37,7 @@ func (p *paying) tellNote(ctx context.Context, doc *document.Payment, deadline t
 		note(p.cmd, "the peer did not say whether the text of the note travels: %s", printable(err.Error()))
 	}
 	if told.Delivery != "" && !p.asJSON {
-		say(p.show.out, "  %-10s  %s\n", "note", noteDeliveries[told.Delivery])
+		fmt.Fprintf(p.show.out, "  %-10s  %s\n", "note", noteDeliveries[told.Delivery])
 	}
 	return told
 }

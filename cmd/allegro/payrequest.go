@@ -24,12 +24,12 @@ import (
 func readRequest(cmd *cli.Command, h *home.Home, uri string) (*request.Request, error) {
 	for _, name := range []string{"to", "asset", "note"} {
 		if cmd.IsSet(name) {
-			return nil, fail(exitUsage, "--%s and a payment request: the request says that by itself, leave out --%s", name, name)
+			return nil, usagef("--%s and a payment request: the request says that by itself, leave out --%s", name, name)
 		}
 	}
 	r, err := request.Parse(uri)
 	if err != nil {
-		return nil, withHint(fail(exitUsage, "%w", err), requestHint(uri))
+		return nil, withHint(usage(err), requestHint(uri))
 	}
 	file, err := h.Network()
 	if err != nil {
@@ -40,9 +40,9 @@ func readRequest(cmd *cli.Command, h *home.Home, uri string) (*request.Request, 
 		payer.Assets = append(payer.Assets, common.Address(a.Address))
 	}
 	if err := payer.Check(&r); errors.Is(err, request.ErrOtherNetwork) {
-		return nil, withHint(fail(exitUsage, "%w (%s)", err, h.NetworkPath()), "pay it from a home of its network, or get the network file from the payee")
+		return nil, withHint(usagef("%w (%s)", err, h.NetworkPath()), "pay it from a home of its network, or get the network file from the payee")
 	} else if err != nil {
-		return nil, fail(exitUsage, "%w", err)
+		return nil, usage(err)
 	}
 	if cmd.IsSet("amount") {
 		return &r, sameAmount(file, &r, cmd.String("amount"))
@@ -64,10 +64,10 @@ func sameAmount(file *netfile.File, r *request.Request, text string) error {
 	asset, _ := file.AssetByAddress(r.Asset) // it was found before
 	units, err := netfile.ParseAmount(text, asset.Decimals)
 	if err != nil {
-		return fail(exitUsage, "--amount: %w", err)
+		return usagef("--amount: %w", err)
 	}
 	if units != r.Amount {
-		return fail(exitUsage, "the payment request asks for %s %s, --amount says %s: leave out --amount to pay what is asked",
+		return usagef("the payment request asks for %s %s, --amount says %s: leave out --amount to pay what is asked",
 			netfile.FormatAmount(r.Amount, asset.Decimals), asset.Symbol, text)
 	}
 	return nil

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 
@@ -46,7 +47,7 @@ func pingPeer(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) er
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, &doc)
 	}
-	say(cmd.Root().Writer, "%s answered in %s\n", doc.PeerID, millisOf(&doc.LatencyMicros))
+	fmt.Fprintf(cmd.Root().Writer, "%s answered in %s\n", doc.PeerID, millisOf(&doc.LatencyMicros))
 	return nil
 }
 
@@ -79,15 +80,15 @@ func askedPeer(ctx context.Context, cmd *cli.Command, s *session) (document.Peer
 	}
 	at := slices.IndexFunc(doc.Peers, func(p document.Peer) bool { return p.PeerID == asked || or(p.Name, "") == asked })
 	if at < 0 {
-		return document.Peer{}, withHint(fail(exitUsage, "this peer knows no peer with the id or name %q", asked),
+		return document.Peer{}, withHint(usagef("this peer knows no peer with the id or name %q", asked),
 			"allegro peers ls"+inHome(s.home.Dir())+" lists those that it knows")
 	}
 	return doc.Peers[at], nil
 }
 
 func printPeer(w io.Writer, p *document.Peer, topics string) {
-	say(w, "%s\n", p.PeerID)
-	line := func(what, text string) { say(w, "  %-10s  %s\n", what, printable(text)) }
+	fmt.Fprintf(w, "%s\n", p.PeerID)
+	line := func(what, text string) { fmt.Fprintf(w, "  %-10s  %s\n", what, printable(text)) }
 	line("name", or(p.Name, "–"))
 	line("role", or(p.Role, "–"))
 	line("version", or(p.Version, "–"))

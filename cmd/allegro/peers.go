@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,11 +17,11 @@ import (
 func peersCommand() *cli.Command {
 	leaf := func(name, usage, args string, action func(context.Context, *cli.Command, *session, bool) error, flags ...cli.Flag) *cli.Command {
 		return &cli.Command{
-			Name: name, Usage: usage, ArgsUsage: args, Flags: append(flags, homeFlag(), outputFlag()),
-			HideHelpCommand: true, OnUsageError: usageError, Action: inSession(action),
+			Name: name, Usage: usage, ArgsUsage: args, Flags: homeFlags(flags...),
+			Action: inSession(action),
 		}
 	}
-	column := func(name, usage string) cli.Flag { return &cli.BoolFlag{Name: name, Usage: usage, Local: true} }
+	column := func(name, usage string) cli.Flag { return &cli.BoolFlag{Name: name, Usage: usage} }
 	return &cli.Command{
 		Name:        "peers",
 		Usage:       "look at the peers that this one knows",
@@ -35,8 +36,6 @@ func peersCommand() *cli.Command {
 			leaf("disconnect", "close the connections to a peer; a member, and who is in p2p.peers, is dialed again", "PEER", disconnectPeer),
 			leaf("ping", "measure one round trip to a connected peer", "PEER", pingPeer),
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -94,7 +93,7 @@ func printPeers(cmd *cli.Command, doc *document.Peers, topics []document.Topic, 
 	add("ADDRESS OR PROBLEM", func(p *document.Peer) string { return printable(or(p.Problem, or(p.Address, ""))) })
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
-		say(t, "%s\n", strings.Join(row, "\t"))
+		fmt.Fprintf(t, "%s\n", strings.Join(row, "\t"))
 	}
 	return t.Flush()
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -29,12 +30,10 @@ func profileCommand() *cli.Command {
 		Name: "profile", Usage: "see what a running peer spends time and memory on", ArgsUsage: "KIND",
 		Description: "KIND is " + profileKinds + ". The file is for go tool pprof, that of trace for go tool trace.\n" +
 			"Profiles are served on the peer's own socket in its home, to its owner alone.",
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "out", Usage: "write it to `FILE`", Required: true, Local: true},
-			&cli.DurationFlag{Name: "for", Usage: "watch a cpu or trace profile for `DURATION`, whole seconds", Value: 10 * time.Second, Local: true},
-			homeFlag(), outputFlag(),
-		},
-		HideHelpCommand: true, OnUsageError: usageError,
+		Flags: homeFlags(
+			&cli.StringFlag{Name: "out", Usage: "write it to `FILE`", Required: true},
+			&cli.DurationFlag{Name: "for", Usage: "watch a cpu or trace profile for `DURATION`, whole seconds", Value: 10 * time.Second},
+		),
 		Action: withOutput(runProfile),
 	}
 }
@@ -54,11 +53,11 @@ func runProfile(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	wait, timed, moment := cmd.Duration("for"), slices.Contains(timedProfiles, kind), slices.Contains(momentProfiles, kind)
 	switch {
 	case !timed && !moment:
-		return fail(exitUsage, "there is no profile %q: want one of %s", kind, profileKinds)
+		return usagef("there is no profile %q: want one of %s", kind, profileKinds)
 	case moment && cmd.IsSet("for"):
-		return fail(exitUsage, "a %s profile is of one moment: leave out --for", kind)
+		return usagef("a %s profile is of one moment: leave out --for", kind)
 	case wait < time.Second || wait > maxProfile || wait%time.Second != 0:
-		return fail(exitUsage, "--for %s: want whole seconds, at least 1s and at most %s", wait, maxProfile)
+		return usagef("--for %s: want whole seconds, at least 1s and at most %s", wait, maxProfile)
 	}
 	h, err := openHome(cmd)
 	if err != nil {
@@ -82,7 +81,7 @@ func runProfile(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	out := cmd.String("out")
 	if err := home.WriteFile(out, data, 0o600); err != nil {
-		return fail(exitUsage, "--out: %w", err)
+		return usagef("--out: %w", err)
 	}
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, profileDocument{"allegro.profile/v1", kind, out})
@@ -91,6 +90,6 @@ func runProfile(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if kind == "trace" {
 		tool = "trace"
 	}
-	say(cmd.Root().ErrWriter, "%s profile written to %s\n  hint: go tool %s %s\n", kind, out, tool, shell.Word(out))
+	fmt.Fprintf(cmd.Root().ErrWriter, "%s profile written to %s\n  hint: go tool %s %s\n", kind, out, tool, shell.Word(out))
 	return nil
 }

@@ -41,7 +41,7 @@ func inItsHome(cmd *cli.Command, text string) string {
 	if err != nil {
 		return text // which is about that
 	}
-	return withHome(text, inHome(dir), cmd.FullName())
+	return withHome(cmd.Root(), text, inHome(dir), cmd.FullName())
 }
 
 // hasHome reports whether a command works on a home.
@@ -51,9 +51,9 @@ func hasHome(cmd *cli.Command) bool {
 
 // withHome puts a --home flag behind each command of a text that takes one and has none, but for
 // the one that the text is about, and for those in brackets, which say what runs.
-func withHome(text, flag, about string) string {
+func withHome(root *cli.Command, text, flag, about string) string {
 	const program = "allegro "
-	root, parts := newApp(), strings.Split(text, program)
+	parts := strings.Split(text, program)
 	for i, part := range parts {
 		if i == 0 || strings.Contains(part, "--home") || strings.HasSuffix(parts[i-1], "(") {
 			continue

@@ -169,7 +169,7 @@ func TestProposedCommandsNameTheHome(t *testing.T) {
 		"allegro id wants nothing, allegro knows no allegro command": "allegro id wants nothing, allegro knows no allegro command",
 		"": "",
 	} {
-		require.Equal(t, want, withHome(text, " --home h", "allegro id"))
+		require.Equal(t, want, withHome(newApp(), text, " --home h", "allegro id"))
 	}
 }
 

@@ -15,43 +15,40 @@ import (
 )
 
 func pubsubCommand() *cli.Command {
-	flags := func(more ...cli.Flag) []cli.Flag { return append(more, homeFlag(), outputFlag()) }
 	return &cli.Command{
 		Name:  "pubsub",
 		Usage: "look at gossip",
 		Commands: []*cli.Command{
 			{
-				Name: "topics", Usage: "list the joined topics with their peers and mesh", Flags: flags(),
-				OnUsageError: usageError, Action: inSession(listTopics),
+				Name: "topics", Usage: "list the joined topics with their peers and mesh", Flags: homeFlags(),
+				Action: inSession(listTopics),
 			},
 			{
-				Name: "peers", Usage: "list the peers of a topic", ArgsUsage: "TOPIC", Flags: flags(),
-				Description:     "TOPIC is a topic's name, or its kind: tx, cert, head or evidence.",
-				HideHelpCommand: true, OnUsageError: usageError, Action: inSession(listTopicPeers),
+				Name: "peers", Usage: "list the peers of a topic", ArgsUsage: "TOPIC", Flags: homeFlags(),
+				Description: "TOPIC is a topic's name, or its kind: tx, cert, head or evidence.",
+				Action:      inSession(listTopicPeers),
 			},
 			{
-				Name: "mesh", Usage: "show who gets the messages of which topic at once", Flags: flags(),
+				Name: "mesh", Usage: "show who gets the messages of which topic at once", Flags: homeFlags(),
 				Description: "One line a peer, one column a topic: mesh gets each message at once, yes subscribes and hears of\n" +
 					"messages, – does not subscribe.",
-				OnUsageError: usageError, Action: inSession(showMesh),
+				Action: inSession(showMesh),
 			},
 			{
-				Name: "scores", Usage: "show what gossip thinks of each neighbour, and why", Flags: flags(),
+				Name: "scores", Usage: "show what gossip thinks of each neighbour, and why", Flags: homeFlags(),
 				Description: "Scores are taken every ten seconds. Below -500 a neighbour hears nothing of older messages, below\n" +
 					"-1000 nothing that this peer publishes, below -2500 it is not listened to.",
-				OnUsageError: usageError, Action: inSession(listScores),
+				Action: inSession(listScores),
 			},
 			{
 				Name: "tail", Usage: "print gossip as it comes in at this peer", ArgsUsage: "[TOPIC]",
 				Description: "Each message once, with what became of it; what this peer publishes too. TOPIC is a topic's name, or\n" +
 					"its kind: tx, cert, head or evidence. Runs until it is interrupted. With -o json each line is one\n" +
 					"document of schema allegro.message/v1. What comes faster than it is read is dropped and counted.",
-				Flags:           flags(&cli.BoolFlag{Name: "decode", Usage: "show what is inside: payments, votes, a head or evidence", Local: true}),
-				HideHelpCommand: true, OnUsageError: usageError, Action: inSession(tailGossip),
+				Flags:  homeFlags(&cli.BoolFlag{Name: "decode", Usage: "show what is inside: payments, votes, a head or evidence"}),
+				Action: inSession(tailGossip),
 			},
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -67,13 +64,13 @@ func listTopics(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) 
 		return writeJSON(cmd.Root().Writer, &doc)
 	}
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	say(t, "TOPIC\tPEERS\tMESH\tIN THE MESH\n")
+	fmt.Fprintf(t, "TOPIC\tPEERS\tMESH\tIN THE MESH\n")
 	for _, topic := range doc.Topics {
 		var mesh []string
 		for _, p := range topic.Mesh {
 			mesh = append(mesh, or(p.Name, shortPeer(p.PeerID)))
 		}
-		say(t, "%s\t%d\t%d\t%s\n", topic.Name, len(topic.Peers), len(topic.Mesh), strings.Join(mesh, ", "))
+		fmt.Fprintf(t, "%s\t%d\t%d\t%s\n", topic.Name, len(topic.Peers), len(topic.Mesh), strings.Join(mesh, ", "))
 	}
 	return t.Flush()
 }
@@ -91,17 +88,17 @@ func listTopicPeers(ctx context.Context, cmd *cli.Command, s *session, asJSON bo
 		return err
 	}
 	if doc.Topics, err = doc.Named(name); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, &doc)
 	}
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	say(t, "TOPIC\tNAME\tPEER ID\tMESH\n")
+	fmt.Fprintf(t, "TOPIC\tNAME\tPEER ID\tMESH\n")
 	for _, topic := range doc.Topics {
 		for _, p := range topic.Peers {
 			inMesh := slices.ContainsFunc(topic.Mesh, func(m document.PeerName) bool { return m.PeerID == p.PeerID })
-			say(t, "%s\t%s\t%s\t%s\n", topic.Kind, or(p.Name, "–"), p.PeerID, map[bool]string{true: "yes", false: "no"}[inMesh])
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", topic.Kind, or(p.Name, "–"), p.PeerID, map[bool]string{true: "yes", false: "no"}[inMesh])
 		}
 	}
 	if err := t.Flush(); err != nil {
@@ -132,13 +129,13 @@ func showMesh(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) er
 		return cmp.Or(strings.Compare(or(names[a], "~"), or(names[b], "~")), strings.Compare(a, b)) // those without a name are the last
 	})
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	say(t, "NAME\tPEER ID")
+	fmt.Fprintf(t, "NAME\tPEER ID")
 	for _, topic := range doc.Topics {
-		say(t, "\t%s", strings.TrimPrefix(topic.Name, "/allegro/2/"))
+		fmt.Fprintf(t, "\t%s", strings.TrimPrefix(topic.Name, "/allegro/2/"))
 	}
-	say(t, "\n")
+	fmt.Fprintf(t, "\n")
 	for _, id := range ids {
-		say(t, "%s\t%s", or(names[id], "–"), id)
+		fmt.Fprintf(t, "%s\t%s", or(names[id], "–"), id)
 		is := func(p document.PeerName) bool { return p.PeerID == id }
 		for _, topic := range doc.Topics {
 			state := "–"
@@ -148,9 +145,9 @@ func showMesh(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) er
 			case slices.ContainsFunc(topic.Peers, is):
 				state = "yes"
 			}
-			say(t, "\t%s", state)
+			fmt.Fprintf(t, "\t%s", state)
 		}
-		say(t, "\n")
+		fmt.Fprintf(t, "\n")
 	}
 	return t.Flush()
 }
@@ -167,16 +164,16 @@ func listScores(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) 
 		return writeJSON(cmd.Root().Writer, &doc)
 	}
 	if len(doc.Scores) == 0 {
-		say(cmd.Root().ErrWriter, "no scores yet: those of connected peers are taken every ten seconds\n")
+		fmt.Fprintf(cmd.Root().ErrWriter, "no scores yet: those of connected peers are taken every ten seconds\n")
 	}
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	say(t, "NAME\tSCORE\tSTANDING\tREJECTED\tBEHAVIOUR\tPEER ID\n")
+	fmt.Fprintf(t, "NAME\tSCORE\tSTANDING\tREJECTED\tBEHAVIOUR\tPEER ID\n")
 	for _, p := range doc.Scores {
 		var rejected []string
 		for _, kind := range slices.Sorted(maps.Keys(p.Invalid)) {
 			rejected = append(rejected, kind+" "+numberText(p.Invalid[kind]))
 		}
-		say(t, "%s\t%s\t%s\t%s\t%s\t%s\n", or(p.Name, "–"), numberText(p.Score), numberText(p.Standing),
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\n", or(p.Name, "–"), numberText(p.Score), numberText(p.Standing),
 			cmp.Or(strings.Join(rejected, ", "), "0"), numberText(p.Behaviour), p.PeerID)
 	}
 	return t.Flush()

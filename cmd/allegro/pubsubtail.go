@@ -21,7 +21,7 @@ func tailGossip(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) 
 	case 1:
 		query.Set("topic", cmd.Args().First())
 	default:
-		return fail(exitUsage, "pubsub tail wants one TOPIC or none: it got %d arguments", cmd.Args().Len())
+		return usagef("pubsub tail wants one TOPIC or none: it got %d arguments", cmd.Args().Len())
 	}
 	if cmd.Bool("decode") {
 		query.Set("decode", "true")
@@ -39,7 +39,7 @@ func tailGossip(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) 
 		if err := json.Unmarshal(line, &doc); err != nil {
 			return fmt.Errorf("reading the peer's answer: %w", err)
 		}
-		p.message(&doc)
+		printMessage(p, &doc)
 		return nil
 	})
 	if ctx.Err() != nil {
@@ -48,10 +48,10 @@ func tailGossip(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) 
 	return err
 }
 
-// message writes a gossip message, and under it what is inside.
-func (p payments) message(doc *document.Message) {
+// printMessage writes a gossip message, and under it what is inside.
+func printMessage(p payments, doc *document.Message) {
 	if doc.Dropped != "0" {
-		say(p.out, "… %s messages were lost here: they came faster than they were read\n", doc.Dropped)
+		fmt.Fprintf(p.out, "… %s messages were lost here: they came faster than they were read\n", doc.Dropped)
 	}
 	from := "from " + or(doc.From.Name, shortPeer(doc.From.PeerID))
 	if doc.Own {
@@ -61,7 +61,7 @@ func (p payments) message(doc *document.Message) {
 	if doc.Problem != nil {
 		text += ": " + *doc.Problem
 	}
-	say(p.out, "%s\n", printable(text))
+	fmt.Fprintf(p.out, "%s\n", printable(text))
 	if doc.Content == nil {
 		return
 	}
@@ -70,21 +70,21 @@ func (p payments) message(doc *document.Message) {
 		if len(tx.Parents) > 0 {
 			text += fmt.Sprintf("  relies on %s, %s came along", strings.Join(tx.Parents, ", "), plural(tx.QCs, "QC"))
 		}
-		say(p.out, "    %s\n", text)
+		fmt.Fprintf(p.out, "    %s\n", text)
 	}
 	if v := doc.Content.Votes; v != nil {
 		for _, id := range v.TxIDs {
-			say(p.out, "    vote of %s for %s\n", v.Validator, id)
+			fmt.Fprintf(p.out, "    vote of %s for %s\n", v.Validator, id)
 		}
 	}
 	if h := doc.Content.Head; h != nil {
-		say(p.out, "    %s is at height %s, finalized %s\n", h.Validator, h.Height, h.FinalizedHeight)
+		fmt.Fprintf(p.out, "    %s is at height %s, finalized %s\n", h.Validator, h.Height, h.FinalizedHeight)
 	}
 	if e := doc.Content.Evidence; e != nil {
 		who := "validator " + or(e.Validator, "")
 		if e.Payer != nil {
 			who = "payer " + p.name(*e.Payer)
 		}
-		say(p.out, "    evidence: %s signed for two payments of one slot, %s\n", who, strings.Join(e.TxIDs, " and "))
+		fmt.Fprintf(p.out, "    evidence: %s signed for two payments of one slot, %s\n", who, strings.Join(e.TxIDs, " and "))
 	}
 }

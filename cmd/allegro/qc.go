@@ -35,13 +35,10 @@ func qcCommand() *cli.Command {
 						Usage:   "the network `FILE` that says who the validators are",
 						Value:   "network.toml",
 						Sources: cli.EnvVars("ALLEGRO_NETWORK"),
-						Local:   true,
 					},
 					outputFlag(),
 				},
-				HideHelpCommand: true, // FILE may be called help
-				OnUsageError:    usageError,
-				Action:          withOutput(verifyQC),
+				Action: withOutput(verifyQC),
 			},
 			{
 				Name:      "inspect",
@@ -49,14 +46,10 @@ func qcCommand() *cli.Command {
 				ArgsUsage: "FILE",
 				Description: "FILE is a QC file, or - for standard input. Nothing is verified: anybody can write such a file.\n" +
 					"Rely on allegro qc verify only.",
-				Flags:           []cli.Flag{outputFlag()},
-				HideHelpCommand: true,
-				OnUsageError:    usageError,
-				Action:          withOutput(inspectQC),
+				Flags:  []cli.Flag{outputFlag()},
+				Action: withOutput(inspectQC),
 			},
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -64,7 +57,7 @@ func qcCommand() *cli.Command {
 // it with a name for messages.
 func readQCFile(cmd *cli.Command) (data []byte, name string, err error) {
 	if n := cmd.Args().Len(); n != 1 {
-		return nil, "", fail(exitUsage, "qc %s wants one FILE, or - for standard input: it got %d arguments", cmd.Name, n)
+		return nil, "", usagef("qc %s wants one FILE, or - for standard input: it got %d arguments", cmd.Name, n)
 	}
 	return readQCNamed(cmd, cmd.Args().First())
 }
@@ -72,7 +65,7 @@ func readQCFile(cmd *cli.Command) (data []byte, name string, err error) {
 // readQCNamed reads a QC file, or standard input for -, and returns it with a name for messages.
 func readQCNamed(cmd *cli.Command, name string) (data []byte, called string, err error) {
 	if data, called, err = readNamed(cmd, name, maxQCFile); err != nil {
-		return nil, "", fail(exitUsage, "QC file: %w", err)
+		return nil, "", usagef("QC file: %w", err)
 	}
 	return data, called, nil
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
@@ -14,11 +15,9 @@ func getQCCommand() *cli.Command {
 	return &cli.Command{
 		Name: "get", Usage: "get the QC of a payment as a file", ArgsUsage: "TXID",
 		Description: "The file is proof by itself: allegro qc verify checks it on a machine that never met the network.",
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "out", Usage: "write it to `FILE` instead of standard output", Local: true},
-			homeFlag(), outputFlag(),
-		},
-		HideHelpCommand: true, OnUsageError: usageError,
+		Flags: homeFlags(
+			&cli.StringFlag{Name: "out", Usage: "write it to `FILE` instead of standard output"},
+		),
 		Action: inSession(getQC),
 	}
 }
@@ -49,11 +48,11 @@ func getQC(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) error
 		return fail(exitInternal, "encoding the QC: %w", err)
 	}
 	if err := home.WriteFile(out, data.Bytes(), 0o644); err != nil {
-		return fail(exitUsage, "--out: %w", err)
+		return usagef("--out: %w", err)
 	}
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, qcGetDocument{"allegro.qc_get/v1", file.TxID, out})
 	}
-	say(cmd.Root().ErrWriter, "QC of payment %s written to %s\n", file.TxID, out)
+	fmt.Fprintf(cmd.Root().ErrWriter, "QC of payment %s written to %s\n", file.TxID, out)
 	return nil
 }

@@ -39,14 +39,14 @@ func inspectQC(_ context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	if data, err = strict.Text(data); err != nil {
-		return fail(exitUsage, "%s cannot be decoded: it %w", name, err)
+		return usagef("%s cannot be decoded: it %w", name, err)
 	}
 	var f fastpay.QCFile
 	if err := json.Unmarshal(data, &f); err != nil {
-		return fail(exitUsage, "%s cannot be decoded, it is not the JSON of a QC file: %w", name, err)
+		return usagef("%s cannot be decoded, it is not the JSON of a QC file: %w", name, err)
 	}
 	if f.Schema != fastpay.QCFileSchema {
-		return fail(exitUsage, "%s has schema %q: a QC file has %q", name, f.Schema, fastpay.QCFileSchema)
+		return usagef("%s has schema %q: a QC file has %q", name, f.Schema, fastpay.QCFileSchema)
 	}
 	d := qcInspectDocument{Schema: "allegro.qc_inspect/v1", Warning: inspectWarning, TxID: f.TxID, View: f.View, Deadline: f.View.ValidBefore}
 	d.Bytes, d.Fault = outline(f.QC)

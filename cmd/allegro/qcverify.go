@@ -38,14 +38,14 @@ func verifyQC(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	network, err := netfile.Load(cmd.String("network"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return withHint(fail(exitUsage, "%w", err), "name the network file with --network")
+		return withHint(usage(err), "name the network file with --network")
 	}
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	rules, err := network.Rules()
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	qc, err := verifiedQC(rules, data, name)
 	if err != nil {

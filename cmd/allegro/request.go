@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strconv"
 	"text/tabwriter"
 	"time"
@@ -24,22 +25,21 @@ func requestCommand() *cli.Command {
 			"Anybody who sees the payment can guess a short note from that hash: keep names and secrets out of it.",
 		UsageText: "allegro request --amount AMOUNT --note TEXT [options]\nallegro request [command [command options]]",
 		Flags: show(
-			&cli.StringFlag{Name: "amount", Usage: "ask for `AMOUNT` tokens, such as 10 or 10.50", Local: true},
-			&cli.StringFlag{Name: "note", Usage: "know the payment by `TEXT`, such as INV-7: up to 140 bytes, of one open request only", Local: true},
-			&cli.StringFlag{Name: "asset", Usage: "be paid in `ASSET`, a symbol or address; by default the network's first", Local: true},
-			&cli.StringFlag{Name: "to", Usage: "be paid on `ACCOUNT`, another one that the peer uses", Local: true},
-			&cli.DurationFlag{Name: "expires", Usage: "be void after `DURATION`, such as 10m", DefaultText: "never", Local: true},
+			&cli.StringFlag{Name: "amount", Usage: "ask for `AMOUNT` tokens, such as 10 or 10.50"},
+			&cli.StringFlag{Name: "note", Usage: "know the payment by `TEXT`, such as INV-7: up to 140 bytes, of one open request only"},
+			&cli.StringFlag{Name: "asset", Usage: "be paid in `ASSET`, a symbol or address; by default the network's first"},
+			&cli.StringFlag{Name: "to", Usage: "be paid on `ACCOUNT`, another one that the peer uses"},
+			&cli.DurationFlag{Name: "expires", Usage: "be void after `DURATION`, such as 10m", DefaultText: "never"},
 		),
 		Commands: []*cli.Command{
 			{
 				Name: "list", Usage: "list the requests that were made, the newest first, and what was paid of them",
-				Flags:        listFlags(0, &cli.BoolFlag{Name: "all", Usage: "those that were removed too", Local: true}),
-				OnUsageError: usageError,
-				Action:       inSession(listRequests),
+				Flags:  listFlags(0, &cli.BoolFlag{Name: "all", Usage: "those that were removed too"}),
+				Action: inSession(listRequests),
 			},
 			{
 				Name: "show", Usage: "show a request again", ArgsUsage: "NOTE",
-				Flags: show(), HideHelpCommand: true, OnUsageError: usageError,
+				Flags: show(),
 				Action: onRequest(func(ctx context.Context, cmd *cli.Command, s *session, id string, asJSON bool) error {
 					var doc api.PaymentRequest
 					if err := s.Get(ctx, api.RouteRequest, id, nil, &doc); err != nil {
@@ -50,12 +50,12 @@ func requestCommand() *cli.Command {
 			},
 			{
 				Name: "remove", Usage: "take a request back; whoever has its URI can still pay it", ArgsUsage: "NOTE",
-				Flags: []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(),
 				Action: onRequest(removeRequest),
 			},
 		},
-		HideHelpCommand: true, OnUsageError: usageError,
-		Action: withOutput(makeRequest),
+		HideHelpCommand: true,
+		Action:          withOutput(makeRequest),
 	}
 }
 
@@ -77,15 +77,15 @@ func makeRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	for _, name := range []string{"amount", "note"} {
 		if cmd.String(name) == "" {
-			return fail(exitUsage, "--%s is missing", name)
+			return usagef("--%s is missing", name)
 		}
 	}
 	life := cmd.Duration("expires")
 	if cmd.IsSet("expires") && life < time.Second || life%time.Second != 0 {
-		return fail(exitUsage, "--expires %s: want whole seconds, such as 10m", life)
+		return usagef("--expires %s: want whole seconds, such as 10m", life)
 	}
 	if asJSON && cmd.Bool("qr") {
-		return fail(exitUsage, "--qr draws for people: leave it out with -o json")
+		return usagef("--qr draws for people: leave it out with -o json")
 	}
 	return inOpenSession(ctx, cmd, func(s *session) error {
 		payee, err := ownAccount(ctx, s, cmd.String("to"))
@@ -117,7 +117,7 @@ func printRequest(cmd *cli.Command, s *session, doc *api.PaymentRequest, asJSON 
 	}
 	if path := cmd.String("png"); err == nil && path != "" {
 		if err := code.writePNG(path); err != nil {
-			return withHint(fail(exitUsage, "the request is kept, but not as a picture: --png: %w", err),
+			return withHint(usagef("the request is kept, but not as a picture: --png: %w", err),
 				"allegro request show --png FILE"+inHome(s.home.Dir())+" "+argument(doc.Note)+" draws it again")
 		}
 	}
@@ -129,9 +129,9 @@ func printRequestText(cmd *cli.Command, s *session, doc *api.PaymentRequest, cod
 	if err != nil {
 		return err
 	}
-	say(p.out, "%s to %s, note %s, %s\n%s\n", amount(doc.Amount, doc.Decimals, doc.Symbol), p.name(doc.Payee), doc.Note, stateOf(doc), doc.URI)
+	fmt.Fprintf(p.out, "%s to %s, note %s, %s\n%s\n", amount(doc.Amount, doc.Decimals, doc.Symbol), p.name(doc.Payee), doc.Note, stateOf(doc), doc.URI)
 	if doc.Link != nil {
-		say(p.out, "%s\n", *doc.Link)
+		fmt.Fprintf(p.out, "%s\n", *doc.Link)
 	}
 	return code.print(cmd)
 }
@@ -179,9 +179,9 @@ func listRequests(ctx context.Context, cmd *cli.Command, s *session, asJSON bool
 	}
 	sayMore(cmd, doc.NextCursor)
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	say(t, "NOTE\tAMOUNT\tMADE\tSTATE\n")
+	fmt.Fprintf(t, "NOTE\tAMOUNT\tMADE\tSTATE\n")
 	for _, r := range doc.Requests {
-		say(t, "%s\t%s\t%s\t%s\n", r.Note, amount(r.Amount, r.Decimals, r.Symbol), dateOfMicros(r.Made), stateOf(&r))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.Note, amount(r.Amount, r.Decimals, r.Symbol), dateOfMicros(r.Made), stateOf(&r))
 	}
 	return t.Flush()
 }
@@ -194,6 +194,6 @@ func removeRequest(ctx context.Context, cmd *cli.Command, s *session, id string,
 	if asJSON {
 		return writeJSON(cmd.Root().Writer, &doc)
 	}
-	say(cmd.Root().Writer, "removed the request for %s with note %s\n", amount(doc.Amount, doc.Decimals, doc.Symbol), doc.Note)
+	fmt.Fprintf(cmd.Root().Writer, "removed the request for %s with note %s\n", amount(doc.Amount, doc.Decimals, doc.Symbol), doc.Note)
 	return nil
 }

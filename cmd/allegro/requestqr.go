@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"image"
 	"image/color"
 	"image/png"
@@ -15,12 +16,12 @@ import (
 
 // qrFlag asks for the QR code.
 func qrFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "qr", Usage: "draw the QR code; by default on a terminal that is wide enough", Local: true}
+	return &cli.BoolFlag{Name: "qr", Usage: "draw the QR code; by default on a terminal that is wide enough"}
 }
 
 // pngFlag asks for the QR code as a picture.
 func pngFlag() cli.Flag {
-	return &cli.StringFlag{Name: "png", Usage: "write the QR code to `FILE` as a PNG picture", Local: true}
+	return &cli.StringFlag{Name: "png", Usage: "write the QR code to `FILE` as a PNG picture"}
 }
 
 // qrCode is a QR code, true where it is dark, with the light edge that readers need.
@@ -78,7 +79,7 @@ func (q qrCode) print(cmd *cli.Command) error {
 			return nil
 		}
 	}
-	say(cmd.Root().Writer, "%s", q.blocks(onTerminal && enableColours(fd)))
+	fmt.Fprintf(cmd.Root().Writer, "%s", q.blocks(onTerminal && enableColours(fd)))
 	return nil
 }
 

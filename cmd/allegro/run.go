@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/url"
 	"strings"
 	"time"
@@ -32,15 +31,12 @@ func roleCommand(role p2p.Role, usage, does string) *cli.Command {
 			Flags: append([]cli.Flag{
 				homeFlag(), outputFlag(),
 				passwordFileFlag("open the account with the password in `FILE`"),
-				&cli.BoolFlag{Name: "quiet", Usage: "do not print the banner", Local: true},
+				&cli.BoolFlag{Name: "quiet", Usage: "do not print the banner"},
 			}, overrideFlags(role)...),
-			OnUsageError: usageError,
 			Action: withOutput(func(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 				return runRole(ctx, cmd, role, asJSON)
 			}),
 		}},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -81,9 +77,9 @@ func overrideFlags(role p2p.Role) []cli.Flag {
 			continue
 		}
 		if strings.Contains(o.usage, "repeatable") {
-			flags = append(flags, &cli.StringSliceFlag{Name: o.flag, Usage: o.usage, Local: true})
+			flags = append(flags, &cli.StringSliceFlag{Name: o.flag, Usage: o.usage})
 		} else {
-			flags = append(flags, &cli.StringFlag{Name: o.flag, Usage: o.usage, Local: true})
+			flags = append(flags, &cli.StringFlag{Name: o.flag, Usage: o.usage})
 		}
 	}
 	return flags
@@ -115,25 +111,25 @@ func runRole(ctx context.Context, cmd *cli.Command, role p2p.Role, asJSON bool) 
 		return err
 	}
 	if err := override(cmd, h); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if err := h.Validate(); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if is := h.Config().Node.Role; is != role {
-		return withHint(fail(exitUsage, "home %s is %s's, not %s's", h.Dir(), withArticle(is), withArticle(role)), fmt.Sprintf("allegro %s run%s", is, inHome(h.Dir())))
+		return withHint(usagef("home %s is %s's, not %s's", h.Dir(), withArticle(is), withArticle(role)), fmt.Sprintf("allegro %s run%s", is, inHome(h.Dir())))
 	}
 	setupLog(h.Config().Log, cmd.Root().ErrWriter)
 	closeLog, err := setupLogFile(h, cmd.Root().ErrWriter)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	defer func() { err = errors.Join(err, closeLog()) }()
 	for {
 		if err = runOnce(ctx, cmd, h, asJSON); !errors.Is(err, daemon.ErrNewVoteKey) {
 			return err
 		}
-		say(cmd.Root().ErrWriter, "allegro: %s\n", daemon.ErrNewVoteKey)
+		fmt.Fprintf(cmd.Root().ErrWriter, "allegro: %s\n", daemon.ErrNewVoteKey)
 	}
 }
 
@@ -141,7 +137,7 @@ func runRole(ctx context.Context, cmd *cli.Command, role p2p.Role, asJSON bool) 
 func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	d, err := newDaemon(ctx, cmd, h, false)
 	if errors.Is(err, home.ErrInUse) && !errors.Is(err, home.ErrOneVoter) {
-		return &exitError{exitInUse, err}
+		return withCode(exitInUse, err)
 	}
 	if err != nil {
 		return err
@@ -152,12 +148,12 @@ func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) e
 	go func() {
 		defer close(told)
 		if err := tellRunning(ctx, cmd, d, h, asJSON, started); err != nil && ctx.Err() == nil {
-			say(cmd.Root().ErrWriter, "allegro: %s\n", printable(err.Error()))
+			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: %s\n", printable(err.Error()))
 		}
 	}()
 	context.AfterFunc(ctx, func() {
 		if !cmd.Bool("quiet") {
-			say(cmd.Root().ErrWriter, "allegro: stopping, a second interrupt ends it at once\n")
+			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: stopping, a second interrupt ends it at once\n")
 		}
 	})
 	err = d.Run(ctx)
@@ -203,55 +199,55 @@ func tellRunning(ctx context.Context, cmd *cli.Command, d *daemon.Daemon, h *hom
 		if err := client.Get(ctx, api.RouteCommittee, "", nil, &c); err != nil {
 			return err
 		}
-		banner(cmd.Root().ErrWriter, h, &self, &c, ready, time.Since(started))
+		banner(cmd, h, &self, &c, ready, time.Since(started))
 	}
 	return nil
 }
 
 // banner says what runs, where, and whether it can do its work.
-func banner(w io.Writer, h *home.Home, self *api.Self, c *document.Committee, ready bool, took time.Duration) {
-	r := self.Running
+func banner(cmd *cli.Command, h *home.Home, self *api.Self, c *document.Committee, ready bool, took time.Duration) {
+	w, r := cmd.Root().ErrWriter, self.Running
 	place := ""
 	for _, m := range c.Members {
 		if self.ValidatorKey != nil && m.Key == self.ValidatorKey.String() {
 			place = fmt.Sprintf(" (you are member %d)", m.Index)
 		}
 	}
-	say(w, "allegro %s  %s %q   committee epoch %s, %d of %d%s\n", self.Version, self.Role, self.Name, c.Epoch, c.Threshold, c.Total, place)
-	say(w, "  network   %s\n", r.Network)
-	say(w, "  peer id   %s\n", self.PeerID)
+	fmt.Fprintf(w, "allegro %s  %s %q   committee epoch %s, %d of %d%s\n", self.Version, self.Role, self.Name, c.Epoch, c.Threshold, c.Total, place)
+	fmt.Fprintf(w, "  network   %s\n", r.Network)
+	fmt.Fprintf(w, "  peer id   %s\n", self.PeerID)
 	if len(self.Addresses) == 0 {
-		say(w, "  listening nowhere: this peer only dials\n")
+		fmt.Fprintf(w, "  listening nowhere: this peer only dials\n")
 	}
 	for i, a := range self.Addresses {
-		say(w, "  %-9s %s\n", map[bool]string{true: "listening"}[i == 0], a)
+		fmt.Fprintf(w, "  %-9s %s\n", map[bool]string{true: "listening"}[i == 0], a)
 	}
 	if self.Account != nil {
-		say(w, "  account   %s%s\n", self.Account, map[bool]string{true: "  (sponsor)"}[self.ValidatorKey != nil])
+		fmt.Fprintf(w, "  account   %s%s\n", self.Account, map[bool]string{true: "  (sponsor)"}[self.ValidatorKey != nil])
 	}
 	chain := "no block seen yet"
 	if r.Chain.Height != nil {
 		chain = fmt.Sprintf("height %s, finalized %s", *r.Chain.Height, *r.Chain.FinalizedHeight)
 	}
-	say(w, "  chain     %s at %s, %s\n", r.Chain.ID, r.Chain.Node, chain)
-	say(w, "  home      %s\n", self.Home)
+	fmt.Fprintf(w, "  chain     %s at %s, %s\n", r.Chain.ID, r.Chain.Node, chain)
+	fmt.Fprintf(w, "  home      %s\n", self.Home)
 	if r.HTTP != nil {
-		say(w, "  page      %s\n", *r.HTTP)
+		fmt.Fprintf(w, "  page      %s\n", *r.HTTP)
 	}
 	if r.APIURL != "" {
-		say(w, "  api       %s\n", r.APIURL)
+		fmt.Fprintf(w, "  api       %s\n", r.APIURL)
 	}
 	if r.Metrics != nil {
-		say(w, "  metrics   %s\n", *r.Metrics)
+		fmt.Fprintf(w, "  metrics   %s\n", *r.Metrics)
 	}
 	state := fmt.Sprintf("reaches %d of %d, %d are needed", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
 	if ready {
-		say(w, "  quorum    %s                        ready in %d ms\n", state, took.Milliseconds())
+		fmt.Fprintf(w, "  quorum    %s                        ready in %d ms\n", state, took.Milliseconds())
 	} else {
-		say(w, "  quorum    %s                        NOT READY\n", state)
+		fmt.Fprintf(w, "  quorum    %s                        NOT READY\n", state)
 	}
-	for _, text := range troubles(self) {
-		say(w, "            %s\n", printable(text))
+	for _, text := range troubles(cmd, self) {
+		fmt.Fprintf(w, "            %s\n", printable(text))
 	}
-	say(w, "  next      allegro peers ls%[1]s · allegro top%[1]s · Ctrl-C stops, twice forces\n", inHome(h.Dir()))
+	fmt.Fprintf(w, "  next      allegro peers ls%[1]s · allegro top%[1]s · Ctrl-C stops, twice forces\n", inHome(h.Dir()))
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"os"
 	"time"
@@ -114,7 +115,7 @@ func (s *session) Lines(ctx context.Context, route string, query url.Values, eac
 	first := true
 	return s.look(ctx, func(ctx context.Context) error {
 		if !first {
-			say(s.cmd.Root().ErrWriter, "allegro: another peer has taken over this home: what came in meanwhile is not shown\n")
+			fmt.Fprintf(s.cmd.Root().ErrWriter, "allegro: another peer has taken over this home: what came in meanwhile is not shown\n")
 		}
 		first = false
 		err := s.Client.Lines(ctx, route, query, each)
@@ -270,7 +271,7 @@ func (s *session) start(ctx context.Context) error {
 	s.Client = api.Dial(path)
 	err = s.Get(ctx, api.RouteWait, "", url.Values{"for": {"mesh"}, "timeout": {s.meshTimeout().String()}}, new(api.Self))
 	if err != nil && ctx.Err() == nil {
-		say(cmd.Root().ErrWriter, "allegro: this peer goes on without everybody: %s\n", printable(err.Error()))
+		fmt.Fprintf(cmd.Root().ErrWriter, "allegro: this peer goes on without everybody: %s\n", printable(err.Error()))
 	}
 	return nil
 }
@@ -325,12 +326,12 @@ func inOpenSession(ctx context.Context, cmd *cli.Command, run func(s *session) e
 func apiError(err error) error {
 	var told *api.Error
 	switch {
-	case errors.As(err, new(*exitError)):
+	case hasCode(err):
 		return err
 	case errors.As(err, &told):
-		return withHint(&exitError{exitOf(told), err}, told.Hint)
+		return withHint(withCode(exitOf(told), err), told.Hint)
 	case errors.Is(err, api.ErrUnreachable):
-		return &exitError{exitUnreachable, err}
+		return withCode(exitUnreachable, err)
 	}
 	return err
 }
@@ -366,3 +367,6 @@ func newDaemon(ctx context.Context, cmd *cli.Command, h *home.Home, momentary bo
 	}
 	return d, nil
 }
+
+// temporary reports whether the peer was started for this command and stops with it.
+func (s *session) temporary() bool { return s.stop != nil }

@@ -12,7 +12,7 @@ var machineFaults = []error{
 
 // needsUnix refuses what Windows cannot do.
 func needsUnix(what string) error {
-	return fail(exitUsage, "%s needs Unix, whose signals stop the processes that it starts: run it on Linux, on macOS or in WSL", what)
+	return usagef("%s needs Unix, whose signals stop the processes that it starts: run it on Linux, on macOS or in WSL", what)
 }
 
 // enableColours makes a terminal follow escape sequences, and reports whether it does.

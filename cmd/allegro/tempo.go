@@ -33,13 +33,10 @@ func tempoCommand() *cli.Command {
 				Description: "The argument is the transaction in hex, or - to read it from standard input. Signatures are\n" +
 					"verified: exit code 3 means that the sender's or the sponsor's is wrong, 2 that the bytes are\n" +
 					"not a transaction. Any 0x76 transaction is decoded, be it a payment of Allegro or not.",
-				Flags:        []cli.Flag{outputFlag()},
-				OnUsageError: usageError,
-				Action:       withOutput(decodeTempo),
+				Flags:  []cli.Flag{outputFlag()},
+				Action: withOutput(decodeTempo),
 			},
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -77,7 +74,7 @@ func decodeTempo(_ context.Context, cmd *cli.Command, _ bool) error {
 	}
 	tx, err := tx76.Decode(raw)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	d, err := newTempoTxDocument(tx)
 	if err != nil {
@@ -90,7 +87,7 @@ func decodeTempo(_ context.Context, cmd *cli.Command, _ bool) error {
 // gives in hex.
 func readTx(cmd *cli.Command) ([]byte, error) {
 	if n := cmd.Args().Len(); n != 1 {
-		return nil, fail(exitUsage, "%s wants one transaction in hex, or - for standard input: it got %d arguments", cmd.FullName(), n)
+		return nil, usagef("%s wants one transaction in hex, or - for standard input: it got %d arguments", cmd.FullName(), n)
 	}
 	text := cmd.Args().First()
 	if text == "-" {
@@ -99,21 +96,21 @@ func readTx(cmd *cli.Command) ([]byte, error) {
 			in, err = strict.Text(in)
 		}
 		if err != nil {
-			return nil, fail(exitUsage, "reading the transaction from standard input: %w", err)
+			return nil, usagef("reading the transaction from standard input: %w", err)
 		}
 		text = string(in)
 	}
 	if len(text) > maxTxHex {
-		return nil, fail(exitUsage, "the transaction is longer than %d hex digits, no chain takes that", maxTxHex)
+		return nil, usagef("the transaction is longer than %d hex digits, no chain takes that", maxTxHex)
 	}
 	digits := strings.TrimPrefix(strings.TrimSpace(text), "0x")
 	raw, err := hex.DecodeString(digits)
 	if errors.Is(err, hex.ErrLength) {
-		return nil, fail(exitUsage, "the transaction has %d hex digits, an odd number: one is missing or too many", len(digits))
+		return nil, usagef("the transaction has %d hex digits, an odd number: one is missing or too many", len(digits))
 	}
 	if err != nil {
 		at := strings.IndexFunc(digits, func(r rune) bool { return !strings.ContainsRune("0123456789abcdefABCDEF", r) })
-		return nil, fail(exitUsage, "the transaction is not hex: digit %d of %d is none", at+1, len(digits))
+		return nil, usagef("the transaction is not hex: digit %d of %d is none", at+1, len(digits))
 	}
 	return raw, nil
 }

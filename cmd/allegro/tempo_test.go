@@ -27,21 +27,12 @@ func runOne(ctx context.Context, c *cli.Command, stderr io.Writer, input io.Read
 // runOneTo is runOne for a command whose standard output is read while it runs.
 func runOneTo(ctx context.Context, stdout io.Writer, c *cli.Command, stderr io.Writer, input io.Reader, args ...string) result {
 	var printed bytes.Buffer
-	root := &cli.Command{
-		Name:           "allegro",
-		Reader:         input,
-		Writer:         stdout,
-		ErrWriter:      stderr,
-		ExitErrHandler: func(context.Context, *cli.Command, error) {},
-		Commands:       []*cli.Command{c},
-	}
+	root := prepare(&cli.Command{Name: "allegro", Commands: []*cli.Command{c}})
+	root.Reader, root.Writer, root.ErrWriter = input, stdout, stderr
 	err := root.Run(ctx, append([]string{"allegro", c.Name}, args...))
-	r := result{exit: exitOK}
+	r := result{exit: exitCode(err)}
 	if err != nil {
 		printError(&printed, err)
-		exit := &exitError{code: exitUsage}
-		errors.As(err, &exit)
-		r.exit = exit.code
 	}
 	r.errors = printed.String()
 	return r

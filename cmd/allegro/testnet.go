@@ -37,64 +37,62 @@ func testnetCommand() *cli.Command {
 			{
 				Name: "init", Usage: "make a testnet: keys, homes, network file and genesis",
 				Flags: []cli.Flag{
-					&cli.IntFlag{Name: "validators", Value: 2, Usage: "`N` validators", Local: true},
-					&cli.StringFlag{Name: "clients", Value: "alice,bob,carol", Usage: "clients called `NAMES`: the first gets $15, the others $5", Local: true},
-					&cli.IntFlag{Name: "aggregators", Value: 1, Usage: "`N` aggregators", Local: true},
-					&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks", Local: true},
+					&cli.IntFlag{Name: "validators", Value: 2, Usage: "`N` validators"},
+					&cli.StringFlag{Name: "clients", Value: "alice,bob,carol", Usage: "clients called `NAMES`: the first gets $15, the others $5"},
+					&cli.IntFlag{Name: "aggregators", Value: 1, Usage: "`N` aggregators"},
+					&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks"},
 					laneFlag(), vaultFlag(), feeSwitch(),
-					&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of the embedded one: tempo, Tempo's own node, which up starts, or the URL of a node of a Tempo chain with blocks of --block-time whose development accounts hold money; can be repeated, the peers take the nodes in turn", Local: true},
+					&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of the embedded one: tempo, Tempo's own node, which up starts, or the URL of a node of a Tempo chain with blocks of --block-time whose development accounts hold money; can be repeated, the peers take the nodes in turn"},
 					tempoFlag(),
 					finalityFlag(),
-					&cli.DurationFlag{Name: "max-life", Value: 12 * time.Hour, Usage: "the longest that a payment may wait for its block, in whole seconds: a new committee can take over that long after it was chosen", Local: true},
-					&cli.DurationFlag{Name: "epoch-length", Value: 30 * 24 * time.Hour, Usage: "how long the first committee is in office", Local: true},
+					&cli.DurationFlag{Name: "max-life", Value: 12 * time.Hour, Usage: "the longest that a payment may wait for its block, in whole seconds: a new committee can take over that long after it was chosen"},
+					&cli.DurationFlag{Name: "epoch-length", Value: 30 * 24 * time.Hour, Usage: "how long the first committee is in office"},
 					outputFlag(),
 				},
-				OnUsageError: usageError, Action: withOutput(initTestnet),
+				Action: withOutput(initTestnet),
 			},
 			{
 				Name: "up", Usage: "start what does not run, and wait until every peer reaches a quorum",
-				Flags:        []cli.Flag{timeoutFlag(time.Minute), outputFlag()},
-				OnUsageError: usageError, Action: withOutput(upTestnet),
+				Flags:  []cli.Flag{timeoutFlag(time.Minute), outputFlag()},
+				Action: withOutput(upTestnet),
 			},
 			{
 				Name: "down", Usage: "stop everything that runs of it", Flags: []cli.Flag{timeoutFlag(time.Minute), outputFlag()},
-				OnUsageError: usageError, Action: withOutput(downTestnet),
+				Action: withOutput(downTestnet),
 			},
 			{
 				Name: "reset", Usage: "stop it and start over with new keys, a new committee and a fresh chain",
-				Flags: []cli.Flag{timeoutFlag(time.Minute), outputFlag()}, OnUsageError: usageError, Action: withOutput(resetTestnet),
+				Flags: []cli.Flag{timeoutFlag(time.Minute), outputFlag()}, Action: withOutput(resetTestnet),
 			},
 			{
 				Name: "status", Usage: "show every process: role, peer id, address, API, log, and what it lacks",
-				Flags: []cli.Flag{outputFlag()}, OnUsageError: usageError, Action: withOutput(statusTestnet),
+				Flags: []cli.Flag{outputFlag()}, Action: withOutput(statusTestnet),
 			},
 			{
 				Name: "start", Usage: "start one peer, or the chain", ArgsUsage: "NAME",
-				Flags: []cli.Flag{outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  []cli.Flag{outputFlag()},
 				Action: onePeer(func(ctx context.Context, n *processes.Net, name string) error { return n.Start(ctx, name) }),
 			},
 			{
 				Name: "stop", Usage: "stop one peer, or the chain", ArgsUsage: "NAME",
-				Flags: []cli.Flag{outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  []cli.Flag{outputFlag()},
 				Action: onePeer(func(ctx context.Context, n *processes.Net, name string) error { return n.Stop(ctx, name) }),
 			},
 			{
 				Name: "logs", Usage: "print the log of a peer, or of the chain", ArgsUsage: "NAME",
-				HideHelpCommand: true, OnUsageError: usageError, Action: logsTestnet,
+				Action: logsTestnet,
 			},
 			{
 				Name: "exec", Usage: "run an allegro command in the home of a peer", ArgsUsage: "NAME -- COMMAND…",
-				Description:     "allegro testnet exec alice -- pay --to bob --amount 10",
-				HideHelpCommand: true, OnUsageError: execUsage, Action: execTestnet,
+				Description:  "allegro testnet exec alice -- pay --to bob --amount 10",
+				OnUsageError: execUsage, Action: execTestnet,
 			},
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
 func timeoutFlag(value time.Duration) cli.Flag {
-	return &cli.DurationFlag{Name: "timeout", Value: value, Usage: "give up after this `DURATION`", Local: true}
+	return &cli.DurationFlag{Name: "timeout", Value: value, Usage: "give up after this `DURATION`"}
 }
 
 // testnetProgram is the program that a testnet runs: this one.
@@ -114,7 +112,7 @@ func openTestnet(cmd *cli.Command) (*processes.Net, error) {
 	}
 	n, err := processes.Open(cmd.String("dir"), program)
 	if err != nil {
-		return nil, fail(exitUsage, "%w", err)
+		return nil, usage(err)
 	}
 	return n, nil
 }
@@ -127,7 +125,7 @@ func testnetError(err error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &command) && command.Code > 0:
-		return &exitError{command.Code, err}
+		return withCode(command.Code, err)
 	}
 	return fail(exitInternal, "%w", err)
 }
@@ -155,7 +153,7 @@ func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	if slices.Contains(spec.ChainURLs, chainTempo) {
 		if len(spec.ChainURLs) > 1 {
-			return fail(exitUsage, "--chain tempo is one node that is started: name it alone, or the URLs of nodes")
+			return usagef("--chain tempo is one node that is started: name it alone, or the URLs of nodes")
 		}
 		if spec.Tempo, err = tempoProgram(cmd); err != nil {
 			return err
@@ -170,19 +168,19 @@ func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		spec.Clients = append(spec.Clients, account)
 	}
 	if err := spec.Validate(); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if err := compareBlockTime(ctx, cmd, &spec); err != nil {
 		return err
 	}
 	n, err := processes.Init(ctx, cmd.String("dir"), program, spec)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if asJSON {
 		return printTestnet(ctx, cmd, n, true)
 	}
-	say(cmd.Root().Writer, "testnet in %s: %s\n  next  allegro testnet%s up\n", n.Dir(), strings.Join(n.Names(), ", "), dirFlagText(cmd))
+	fmt.Fprintf(cmd.Root().Writer, "testnet in %s: %s\n  next  allegro testnet%s up\n", n.Dir(), strings.Join(n.Names(), ", "), dirFlagText(cmd))
 	return nil
 }
 
@@ -194,12 +192,12 @@ func compareBlockTime(ctx context.Context, cmd *cli.Command, spec *processes.Spe
 	}
 	nodes, err := testnet.DialNodes(ctx, spec.ChainURLs)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	defer nodes.Close()
 	found, err := nodes.JudgeBlockTime(ctx, spec.BlockTime)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if found.Severity != health.OK {
 		note(cmd, "%s: make the testnet anew with the --block-time of the chain", found.Text)
@@ -267,7 +265,7 @@ func onePeer(do func(ctx context.Context, n *processes.Net, name string) error) 
 			return err
 		}
 		if _, err := n.Log(name); err != nil {
-			return fail(exitUsage, "%w", err)
+			return usage(err)
 		}
 		if err := do(ctx, n, name); err != nil || !asJSON {
 			return testnetError(err)
@@ -287,11 +285,11 @@ func logsTestnet(_ context.Context, cmd *cli.Command) error {
 	}
 	path, err := n.Log(name)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return fail(exitUsage, "%s has not run yet: %w", name, err)
+		return usagef("%s has not run yet: %w", name, err)
 	}
 	defer file.Close()
 	if _, err := io.Copy(cmd.Root().Writer, file); err != nil {
@@ -303,7 +301,7 @@ func logsTestnet(_ context.Context, cmd *cli.Command) error {
 // execUsage is usageError for exec: what it does not know is most likely a flag of COMMAND.
 func execUsage(_ context.Context, cmd *cli.Command, err error, _ bool) error {
 	hint := "put -- before the command: allegro testnet exec alice -- pay --to bob --amount 10; %s --help lists the flags of exec"
-	return withHint(fail(exitUsage, "%w", err), fmt.Sprintf(hint, cmd.FullName()))
+	return withHint(usage(err), fmt.Sprintf(hint, cmd.FullName()))
 }
 
 // wantBlocks are the commands for which a peer that has seen no block would wait in vain.
@@ -312,7 +310,7 @@ var wantBlocks = []string{"pay", "balance", "bench"}
 func execTestnet(ctx context.Context, cmd *cli.Command) error {
 	args := cmd.Args().Slice()
 	if len(args) < 2 {
-		return withHint(fail(exitUsage, "testnet exec wants a NAME and a command"), "allegro testnet exec alice -- balance")
+		return withHint(usagef("testnet exec wants a NAME and a command"), "allegro testnet exec alice -- balance")
 	}
 	n, err := openTestnet(cmd)
 	if err != nil {
@@ -324,7 +322,7 @@ func execTestnet(ctx context.Context, cmd *cli.Command) error {
 	}
 	home, err := n.Home(name)
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	program, err := testnetProgram()
 	if err != nil {
@@ -343,7 +341,7 @@ func execTestnet(ctx context.Context, cmd *cli.Command) error {
 	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) }
 	var exit *exec.ExitError
 	if err := child.Run(); errors.As(err, &exit) {
-		return &exitError{exitCodeOf(exit), errSaid}
+		return withCode(exitCodeOf(exit), errSaid)
 	} else if err != nil {
 		return fail(exitInternal, "running allegro %s: %w", strings.Join(words, " "), err)
 	}
@@ -388,7 +386,7 @@ func printTestnet(ctx context.Context, cmd *cli.Command, n *processes.Net, asJSO
 		return writeJSON(cmd.Root().Writer, testnetDocument{"allegro.testnet/v1", n.Dir(), rows})
 	}
 	var table bytes.Buffer
-	say(&table, "testnet in %s, where API and LOG are\n", n.Dir())
+	fmt.Fprintf(&table, "testnet in %s, where API and LOG are\n", n.Dir())
 	t := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
 	within := func(path string) string {
 		if rel, err := filepath.Rel(n.Dir(), path); err == nil && filepath.IsLocal(rel) {
@@ -396,7 +394,7 @@ func printTestnet(ctx context.Context, cmd *cli.Command, n *processes.Net, asJSO
 		}
 		return path
 	}
-	say(t, "NAME\tROLE\tPID\tHEIGHT\tQUORUM\tADDRESS\tPEER ID\tAPI\tLOG\n")
+	fmt.Fprintf(t, "NAME\tROLE\tPID\tHEIGHT\tQUORUM\tADDRESS\tPEER ID\tAPI\tLOG\n")
 	for _, r := range rows {
 		pid := "–"
 		if r.PID != nil {
@@ -404,19 +402,19 @@ func printTestnet(ctx context.Context, cmd *cli.Command, n *processes.Net, asJSO
 		} else if !r.Running {
 			pid = "down"
 		}
-		say(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, r.Role, pid, or(r.Height, "–"), or(r.Quorum, "–"), or(r.Address, "–"), or(r.PeerID, "–"), within(or(r.API, "–")), within(r.Log))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, r.Role, pid, or(r.Height, "–"), or(r.Quorum, "–"), or(r.Address, "–"), or(r.PeerID, "–"), within(or(r.API, "–")), within(r.Log))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
 	for _, r := range rows {
 		if r.HTTP != nil {
-			say(&table, "page of %s: %s\n", r.Name, *r.HTTP)
+			fmt.Fprintf(&table, "page of %s: %s\n", r.Name, *r.HTTP)
 		}
 	}
 	for _, r := range rows {
 		for _, problem := range r.Problem {
-			say(&table, "  %s: %s\n", r.Name, printable(problem))
+			fmt.Fprintf(&table, "  %s: %s\n", r.Name, printable(problem))
 		}
 	}
 	_, err = table.WriteTo(cmd.Root().Writer)

@@ -22,13 +22,12 @@ func topCommand() *cli.Command {
 			"If standard output is no terminal, or with --plain, each line is one document of schema\n" +
 			"allegro.snapshot/v1.",
 		Flags: []cli.Flag{
-			&cli.DurationFlag{Name: "interval", Value: time.Second, Usage: "look at the peer every `DURATION`", Local: true},
-			&cli.BoolFlag{Name: "plain", Usage: "print one document a line", Local: true},
-			&cli.DurationFlag{Name: "timeout", Value: 5 * time.Second, Usage: "wait for the peer no longer than this `DURATION`", Local: true},
+			&cli.DurationFlag{Name: "interval", Value: time.Second, Usage: "look at the peer every `DURATION`"},
+			&cli.BoolFlag{Name: "plain", Usage: "print one document a line"},
+			&cli.DurationFlag{Name: "timeout", Value: 5 * time.Second, Usage: "wait for the peer no longer than this `DURATION`"},
 			homeFlag(),
 		},
-		OnUsageError: usageError,
-		Action:       runTop,
+		Action: runTop,
 	}
 }
 
@@ -44,7 +43,7 @@ func runTop(ctx context.Context, cmd *cli.Command) error {
 	}
 	interval, timeout := cmd.Duration("interval"), cmd.Duration("timeout")
 	if interval <= 0 || timeout <= 0 {
-		return fail(exitUsage, "interval %s and timeout %s must be positive", interval, timeout)
+		return usagef("interval %s and timeout %s must be positive", interval, timeout)
 	}
 	h, err := openHome(cmd)
 	if err != nil {
@@ -52,7 +51,7 @@ func runTop(ctx context.Context, cmd *cli.Command) error {
 	}
 	contacts, err := h.Contacts()
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	client, err := awaitRunning(waiting, h)
@@ -68,7 +67,7 @@ func runTop(ctx context.Context, cmd *cli.Command) error {
 	if _, terminal := terminalOf(cmd.Root().Writer); cmd.Bool("plain") || !terminal {
 		return printSnapshots(ctx, cmd, snapshots)
 	}
-	return showSnapshots(ctx, cmd, snapshots, newTopModel(contacts))
+	return showSnapshots(ctx, cmd, snapshots, newTopModel(cmd.Root(), contacts))
 }
 
 // snapshotReader asks a peer for its snapshot again and again.

@@ -12,11 +12,13 @@ import (
 	"github.com/allegro-p2p/allegro/client/contacts"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/urfave/cli/v3"
 )
 
 // topModel is what top shows: it changes with keys, with the size of the terminal and
 // with what the peer tells. It has no clock; times are those of the snapshot.
 type topModel struct {
+	root          *cli.Command // the command tree, for the commands that problems suggest
 	contacts      contacts.Book
 	width, height int // of the terminal, in cells; 0 before it is known
 
@@ -67,14 +69,14 @@ var topKeys = struct {
 	down:    key.NewBinding(key.WithKeys("down", "j"), key.WithHelp("↑↓", "move")),
 }
 
-func newTopModel(contacts contacts.Book) topModel {
+func newTopModel(root *cli.Command, contacts contacts.Book) topModel {
 	filter := textinput.New()
 	filter.Prompt = "/"
 	filter.CharLimit = 80
 	filter.SetVirtualCursor(false)
 	detail := viewport.New()
 	detail.SoftWrap = true
-	return topModel{contacts: contacts, filter: filter, detail: detail}
+	return topModel{root: root, contacts: contacts, filter: filter, detail: detail}
 }
 
 // Init starts nothing: snapshots are sent.
@@ -215,7 +217,7 @@ func (m *topModel) describeInspected() {
 		return
 	}
 	var text bytes.Buffer
-	if err := (payments{&text, m.contacts}).whole(&m.inspected); err != nil {
+	if err := (payments{out: &text, contacts: m.contacts}).whole(&m.inspected); err != nil {
 		text.WriteString(err.Error()) // a buffer takes everything
 	}
 	m.detail.SetContent(strings.TrimRight(text.String(), "\n"))

@@ -17,6 +17,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/charmbracelet/x/ansi"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/urfave/cli/v3"
 )
 
 var update = flag.Bool("update", false, "write testdata/top anew")
@@ -90,7 +91,7 @@ func topWorld() *api.Snapshot {
 // shownTop is a model of a size that has got a snapshot and keys.
 func shownTop(t *testing.T, width, height int, s *api.Snapshot, keys ...string) topModel {
 	t.Helper()
-	m := topAfter(t, newTopModel(contacts.New(map[string]common.Address{"alice": topAlice, "bob": topBob})), tea.WindowSizeMsg{Width: width, Height: height}, topSnapshot{s})
+	m := topAfter(t, newTopModel(new(cli.Command), contacts.New(map[string]common.Address{"alice": topAlice, "bob": topBob})), tea.WindowSizeMsg{Width: width, Height: height}, topSnapshot{s})
 	return pressTop(t, m, keys...)
 }
 
@@ -199,10 +200,10 @@ func TestTopFitsTheTerminal(t *testing.T) {
 			}
 		}
 	}
-	if got := drawn(topAfter(t, newTopModel(contacts.Book{}), topSnapshot{topWorld()})); got != "" {
+	if got := drawn(topAfter(t, newTopModel(new(cli.Command), contacts.Book{}), topSnapshot{topWorld()})); got != "" {
 		t.Errorf("before its size is known it shows %q", got)
 	}
-	m := topAfter(t, newTopModel(contacts.Book{}), tea.WindowSizeMsg{Width: 80, Height: 24})
+	m := topAfter(t, newTopModel(new(cli.Command), contacts.Book{}), tea.WindowSizeMsg{Width: 80, Height: 24})
 	if got := drawn(m); !strings.Contains(got, "waiting for the peer's answer") {
 		t.Errorf("before the first snapshot it shows %q", got)
 	}

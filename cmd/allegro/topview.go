@@ -95,7 +95,7 @@ func (m *topModel) header() []string {
 		quorum = topBad.Render("NO QUORUM: " + quorum)
 	}
 	lines := []string{title, quorum + "   lead p50 " + m.leadText(), m.countsText(), ""}
-	switch wrong := troubles(&s.Self); {
+	switch wrong := troubles(m.root, &s.Self); {
 	case m.failed != nil:
 		lines[3] = m.failure()
 	case len(wrong) > 0:

@@ -21,12 +21,10 @@ func txCommand() *cli.Command {
 		Commands: []*cli.Command{
 			{
 				Name: "show", Usage: "show all that this peer knows of a payment", ArgsUsage: "TXID",
-				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "wait", Usage: "wait for `STAGE` first: accepted, certified, included or finalized", Local: true},
-					&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`", Local: true},
-					homeFlag(), outputFlag(),
-				},
-				HideHelpCommand: true, OnUsageError: usageError,
+				Flags: homeFlags(
+					&cli.StringFlag{Name: "wait", Usage: "wait for `STAGE` first: accepted, certified, included or finalized"},
+					&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`"},
+				),
 				Action: inSession(showTx),
 			},
 			{
@@ -34,21 +32,18 @@ func txCommand() *cli.Command {
 				Description: "A client has all payments that its accounts ever made or got, an aggregator those that it keeps, and a\n" +
 					"validator the last ones, the latest change first.",
 				Flags: listFlags(50,
-					&cli.StringFlag{Name: "account", Usage: "only those from or to `ACCOUNT`, an address or a name of contacts.toml", Local: true},
-					&cli.StringFlag{Name: "stage", Usage: "only those that are in `STAGE`, such as certified or failed", Local: true},
+					&cli.StringFlag{Name: "account", Usage: "only those from or to `ACCOUNT`, an address or a name of contacts.toml"},
+					&cli.StringFlag{Name: "stage", Usage: "only those that are in `STAGE`, such as certified or failed"},
 				),
-				OnUsageError: usageError,
-				Action:       inSession(listTxs),
+				Action: inSession(listTxs),
 			},
 			{
 				Name: "watch", Usage: "print payments as they change, with each validator's height", ArgsUsage: "[TXID]",
 				Description: "Runs until it is interrupted. With -o json each line is one document of schema allegro.tx/v1.",
-				Flags:       []cli.Flag{homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
-				Action: inSession(watchTxs),
+				Flags:       homeFlags(),
+				Action:      inSession(watchTxs),
 			},
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }
 
@@ -56,9 +51,9 @@ func txCommand() *cli.Command {
 func printerOf(cmd *cli.Command, s *session) (payments, error) {
 	contacts, err := s.home.Contacts()
 	if err != nil {
-		return payments{}, fail(exitUsage, "%w", err)
+		return payments{}, usage(err)
 	}
-	return payments{cmd.Root().Writer, contacts}, nil
+	return payments{out: cmd.Root().Writer, contacts: contacts}, nil
 }
 
 func showTx(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) error {
@@ -119,7 +114,7 @@ func listTxs(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) err
 	if text := cmd.String("account"); text != "" {
 		account, err := p.contacts.Resolve(text)
 		if err != nil {
-			return fail(exitUsage, "--account: %w", err)
+			return usagef("--account: %w", err)
 		}
 		query.Set("account", account.Hex())
 	}
@@ -141,7 +136,7 @@ func watchTxs(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) er
 	case 1:
 		query.Set("id", cmd.Args().First())
 	default:
-		return fail(exitUsage, "tx watch wants one TXID or none: it got %d arguments", cmd.Args().Len())
+		return usagef("tx watch wants one TXID or none: it got %d arguments", cmd.Args().Len())
 	}
 	p, err := printerOf(cmd, s)
 	if err != nil {

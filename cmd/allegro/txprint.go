@@ -43,12 +43,12 @@ func amount(units string, decimals *uint8, symbol *string) string {
 
 // heading names a payment.
 func (p payments) heading(doc *document.Payment) {
-	say(p.out, "%s → %s   %s   %s\n", p.name(doc.From), p.name(doc.To), amount(doc.Amount, doc.Decimals, doc.Symbol), doc.TxID)
+	fmt.Fprintf(p.out, "%s → %s   %s   %s\n", p.name(doc.From), p.name(doc.To), amount(doc.Amount, doc.Decimals, doc.Symbol), doc.TxID)
 	if hasFee(doc) {
-		say(p.out, "  plus a fee of %s\n", amount(doc.Fee, doc.Decimals, doc.Symbol))
+		fmt.Fprintf(p.out, "  plus a fee of %s\n", amount(doc.Fee, doc.Decimals, doc.Symbol))
 	}
 	for _, parent := range doc.Parents {
-		say(p.out, "  relies on payment %s\n", parent)
+		fmt.Fprintf(p.out, "  relies on payment %s\n", parent)
 	}
 }
 
@@ -86,7 +86,7 @@ func (p payments) reached(doc *document.Payment, stage fastpay.Stage) {
 			line += fmt.Sprintf("   the QC formed %s before the next block", millisOf(doc.LeadMicros))
 		}
 	}
-	say(p.out, "%s\n", line)
+	fmt.Fprintf(p.out, "%s\n", line)
 }
 
 // millisOf writes microseconds as milliseconds.
@@ -130,8 +130,10 @@ func or(s *string, unknown string) string {
 // whole writes all that is known of a payment.
 func (p payments) whole(doc *document.Payment) error {
 	t := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
-	row := func(label, format string, args ...any) { say(t, "  %s\t%s\n", label, fmt.Sprintf(format, args...)) }
-	say(p.out, "payment %s\n", doc.TxID)
+	row := func(label, format string, args ...any) {
+		fmt.Fprintf(t, "  %s\t%s\n", label, fmt.Sprintf(format, args...))
+	}
+	fmt.Fprintf(p.out, "payment %s\n", doc.TxID)
 	row("from", "%s", p.name(doc.From))
 	row("to", "%s", p.name(doc.To))
 	row("amount", "%s", amount(doc.Amount, doc.Decimals, doc.Symbol))
@@ -244,10 +246,10 @@ func seenAt(d *document.Payment) string {
 // table writes one line a payment.
 func (p payments) table(docs []document.Payment) error {
 	t := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
-	say(t, "SEEN\tFROM\tTO\tAMOUNT\tSTAGE\tVOTES\tHEIGHT AT QC\tIN BLOCK\tTX ID\n")
+	fmt.Fprintf(t, "SEEN\tFROM\tTO\tAMOUNT\tSTAGE\tVOTES\tHEIGHT AT QC\tIN BLOCK\tTX ID\n")
 	for i := range docs {
 		d := &docs[i]
-		say(t, "%s\t%s\t%s\t%s\t%s\t%d/%d\t%s\t%s\t%s\n", seenAt(d), p.name(d.From), p.name(d.To),
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%d/%d\t%s\t%s\t%s\n", seenAt(d), p.name(d.From), p.name(d.To),
 			amount(d.Amount, d.Decimals, d.Symbol), or(d.Stage, "–"), d.Weight, d.Total, or(d.HeightAtQC, "–"), or(d.IncludedHeight, "–"), d.TxID)
 	}
 	return t.Flush()
@@ -275,5 +277,5 @@ func (p payments) line(doc *document.Payment) {
 	if len(heads) > 0 {
 		text += "  heights: " + strings.Join(heads, ", ")
 	}
-	say(p.out, "%s\n", text)
+	fmt.Fprintf(p.out, "%s\n", text)
 }

@@ -51,7 +51,7 @@ func (r *results) explain(err error) error {
 	if r.failed == nil {
 		return err
 	}
-	told := &exitError{exitUntold, &untoldError{r.failed, r.untold.String(), r.secret}}
+	told := withCode(exitUntold, &untoldError{r.failed, r.untold.String(), r.secret})
 	if err == nil || errors.Is(err, r.failed) {
 		return told
 	}

@@ -19,9 +19,9 @@ func TestConfigStaysOutOfErrors(t *testing.T) {
 	defer full.Close()
 	const url = "https://node.example/token"
 	for _, args := range [][]string{{"set", "chain.rpc", url}, {"get", "chain.rpc"}, {"show"}, {"show", "-o", "json"}} {
-		app, out := newApp(), &results{File: full}
-		app.Writer, app.ErrWriter = out, new(strings.Builder)
-		err := out.explain(app.Run(t.Context(), append([]string{"allegro", "config", args[0], "--home", h.Dir()}, args[1:]...)))
+		app := newApp()
+		app.Writer, app.ErrWriter = full, new(strings.Builder)
+		err := execute(t.Context(), app, append([]string{"allegro", "config", args[0], "--home", h.Dir()}, args[1:]...))
 		if err == nil || !strings.Contains(err.Error(), "could not be written") || strings.Contains(err.Error(), url) {
 			t.Errorf("%s: %v", args, err)
 		}

@@ -13,10 +13,10 @@ func vaultCommand() *cli.Command {
 		return passwordFileFlag("`FILE` with the password of this home's accounts; without: the one that the config names, or the terminal")
 	}
 	asset := func() cli.Flag {
-		return &cli.StringFlag{Name: "asset", Usage: "in `ASSET`, a symbol or address; by default the network's first", Local: true}
+		return &cli.StringFlag{Name: "asset", Usage: "in `ASSET`, a symbol or address; by default the network's first"}
 	}
 	out := func() cli.Flag {
-		return &cli.StringFlag{Name: "out", Usage: "send nothing, and write `FILE` for somebody who pays the fee with allegro vault sponsor", Local: true}
+		return &cli.StringFlag{Name: "out", Usage: "send nothing, and write `FILE` for somebody who pays the fee with allegro vault sponsor"}
 	}
 	return &cli.Command{
 		Name:  "vault",
@@ -29,25 +29,25 @@ func vaultCommand() *cli.Command {
 				Name: "deposit", Usage: "put money of the home's account into the vault", ArgsUsage: "AMOUNT|all",
 				Description: "A cent stays outside for the fees of an exit, also with all. While gas is so dear that a cent would not do,\n" +
 					"more stays, and the command says how much.",
-				Flags: []cli.Flag{asset(), out(), password(), homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(asset(), out(), password()),
 				Action: withOutput(depositVault),
 			},
 			{
 				Name: "withdraw", Usage: "pay money of the home's account out of the vault, by the validators", ArgsUsage: "AMOUNT|all",
 				Description: "The network's fee is charged in addition to AMOUNT. With all, the amount is the spendable balance less that fee.",
-				Flags: []cli.Flag{
-					asset(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait for a block no longer than this `DURATION`", Local: true}, homeFlag(), outputFlag(),
-				}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags: homeFlags(
+					asset(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait for a block no longer than this `DURATION`"},
+				),
 				Action: withOutput(withdrawVault),
 			},
 			{
 				Name: "exit", Usage: "take all money of the home's account out, without the validators",
 				Description: "The first call asks for it, and says when the money can leave. Until then nobody certifies a payment of the\n" +
 					"account. The second call, from that time on, pays it out. Exit code 4: it is too early.",
-				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "account", Usage: "do it for the contract `ACCOUNT`, which gets the money: anybody may", Local: true},
-					asset(), out(), password(), homeFlag(), outputFlag(),
-				}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags: homeFlags(
+					&cli.StringFlag{Name: "account", Usage: "do it for the contract `ACCOUNT`, which gets the money: anybody may"},
+					asset(), out(), password(),
+				),
 				Action: withOutput(exitVault),
 			},
 			{
@@ -57,7 +57,7 @@ func vaultCommand() *cli.Command {
 					"passed over. If no block takes a batch, the next one is half as large and has a higher tip. A running wallet does\n" +
 					"all this by itself for the payments that it has accepted. Exit code 0: the chain has the payments of all files,\n" +
 					"3: a file does not verify, 5: the vault refuses one.",
-				Flags: []cli.Flag{out(), password(), homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(out(), password()),
 				Action: withOutput(settleVault),
 			},
 			{
@@ -65,21 +65,19 @@ func vaultCommand() *cli.Command {
 				Description: "FILE is what deposit, exit or settle has written with --out, or - for standard input. The command checks that it\n" +
 					"does nothing else, and sends it. The home's account pays the fee and no more. Exit code 3: the file does not verify,\n" +
 					"4: it has expired, 5: it was used, or can cost more than --at-most.",
-				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "at-most", Value: "0.25", Usage: "pay no more than `AMOUNT` of the fee token in all", Local: true},
-					password(), homeFlag(), outputFlag(),
-				}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags: homeFlags(
+					&cli.StringFlag{Name: "at-most", Value: "0.25", Usage: "pay no more than `AMOUNT` of the fee token in all"},
+					password(),
+				),
 				Action: withOutput(sponsorVault),
 			},
 			{
 				Name: "deploy", Usage: "make the vault that the home's network file names",
 				Description: "The home's account makes it, and nobody has rights in it afterwards. allegro committee new --vault ACCOUNT writes\n" +
 					"such a network file.",
-				Flags: []cli.Flag{password(), homeFlag(), outputFlag()}, HideHelpCommand: true, OnUsageError: usageError,
+				Flags:  homeFlags(password()),
 				Action: withOutput(deployVault),
 			},
 		},
-		OnUsageError: usageError,
-		Action:       needsCommand,
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/ecdsa"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -38,26 +39,26 @@ func inVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, action 
 		return homeError(err)
 	}
 	if v.file.Chain.Lane != netfile.VaultLane {
-		return fail(exitUsage, "the money of network %s is in ordinary accounts: %s has no vault", v.file.Name, v.home.NetworkPath())
+		return usagef("the money of network %s is in ordinary accounts: %s has no vault", v.file.Name, v.home.NetworkPath())
 	}
 	if v.rules, err = v.file.Rules(); err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	setting, account := v.home.Config().AccountSetting()
 	if account == nil || *account == (netfile.Address{}) {
-		return fail(exitUsage, "this home has no account: allegro account new --use makes one (%s)", setting)
+		return usagef("this home has no account: allegro account new --use makes one (%s)", setting)
 	}
 	v.owner = common.Address(*account)
 	config := v.home.Config().Chain
 	chain, err := tempo.Dial(ctx, config.RPC, tempo.Options{Backups: config.Backups, Vault: common.Address(v.file.Chain.Vault)})
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	defer chain.Close()
 	v.Client, err = vault.New(vault.Config{
 		Network: v.file, Rules: v.rules, Chain: chain, Account: v.owner, Budget: budget,
 		Key:    sync.OnceValues(func() (*ecdsa.PrivateKey, error) { return v.unlock(ctx) }),
-		Notify: func(message string) { say(cmd.Root().ErrWriter, "allegro: %s\n", printable(message)) },
+		Notify: func(message string) { fmt.Fprintf(cmd.Root().ErrWriter, "allegro: %s\n", printable(message)) },
 	})
 	if err == nil {
 		err = action(v)
@@ -77,7 +78,7 @@ func (v *vaultClient) unlock(ctx context.Context) (*ecdsa.PrivateKey, error) {
 
 // exitError adds the exit code and the hint to an error of the vault client.
 func (v *vaultClient) exitError(err error) error {
-	if _, has := errors.AsType[*exitError](err); has || err == nil || errors.Is(err, context.Canceled) {
+	if hasCode(err) || err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
 	if e, ok := errors.AsType[*vault.FeeError](err); ok {
@@ -85,13 +86,13 @@ func (v *vaultClient) exitError(err error) error {
 		if slices.ContainsFunc(v.cmd.Flags, func(f cli.Flag) bool { return f.Names()[0] == "out" }) {
 			hint += ", or add --out FILE and let somebody else pay with vault sponsor FILE"
 		}
-		return withHint(fail(exitUsage, "%w", err), hint)
+		return withHint(usage(err), hint)
 	}
 	if e, ok := errors.AsType[*vault.BudgetError](err); ok {
 		return fail(exitRejected, "the fee can be %s, and --at-most leaves %s", netfile.FormatAmount(e.Fee, tempo.Decimals), netfile.FormatAmount(e.Remaining, tempo.Decimals))
 	}
 	if e, ok := errors.AsType[*vault.WrongChainError](err); ok {
-		return withHint(fail(exitUsage, "the home's node is on chain %d, and its network on chain %d", e.Node, e.Network), "set chain.rpc to a node of that chain")
+		return withHint(usagef("the home's node is on chain %d, and its network on chain %d", e.Node, e.Network), "set chain.rpc to a node of that chain")
 	}
 	if e, ok := errors.AsType[*vault.TooEarlyError](err); ok {
 		return fail(exitDeadline, "the money can leave from %s on: call this again then", timeText(e.ExitTime))
@@ -153,7 +154,7 @@ func (v *vaultClient) print(asJSON bool, doc vaultDocument, format string, args 
 	if asJSON {
 		return writeJSON(v.cmd.Root().Writer, doc)
 	}
-	say(v.cmd.Root().Writer, format+"\n", args...)
+	fmt.Fprintf(v.cmd.Root().Writer, format+"\n", args...)
 	return nil
 }
 
@@ -165,7 +166,7 @@ func (v *vaultClient) writeRequest(r *vault.Request, doc vaultDocument, advice s
 	}
 	doc.File = v.cmd.String("out")
 	if err := home.WriteFile(doc.File, data.Bytes(), 0o644); err != nil {
-		return fail(exitUsage, "--out: %w", err)
+		return usagef("--out: %w", err)
 	}
 	return v.print(asJSON, doc, "%s has %s\nnothing was sent: before %s anybody can send it and pay its fee, with allegro vault sponsor%s", doc.File, r.Description, timeText(r.Expiry), advice)
 }
@@ -174,7 +175,7 @@ func (v *vaultClient) writeRequest(r *vault.Request, doc vaultDocument, advice s
 func (v *vaultClient) asset() (netfile.Asset, error) {
 	asset, err := v.file.AssetNamed(v.cmd.String("asset"))
 	if err != nil {
-		return asset, fail(exitUsage, "%w", err)
+		return asset, usage(err)
 	}
 	return asset, nil
 }

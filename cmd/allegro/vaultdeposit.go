@@ -25,7 +25,7 @@ func depositVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		if !strings.EqualFold(text, "all") {
 			units, err := netfile.ParseAmount(text, asset.Decimals)
 			if err != nil {
-				return fail(exitUsage, "%w", err)
+				return usage(err)
 			}
 			amount = &units
 		}

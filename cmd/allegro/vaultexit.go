@@ -23,10 +23,10 @@ func exitVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		if cmd.IsSet("account") {
 			contacts, err := v.home.Contacts()
 			if err != nil {
-				return fail(exitUsage, "%w", err)
+				return usage(err)
 			}
 			if owner, err = contacts.Resolve(cmd.String("account")); err != nil {
-				return fail(exitUsage, "--account: %w", err)
+				return usagef("--account: %w", err)
 			}
 		}
 		if cmd.IsSet("out") {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/url"
 	"os"
 
@@ -67,6 +68,6 @@ func (h *homeQCs) close() {
 		h.err = errors.Join(h.err, h.stored.Close())
 	}
 	if h.err != nil {
-		say(h.client.cmd.Root().ErrWriter, "allegro: not all QCs of home %s could be read: %s\n", h.client.home.Dir(), printable(h.err.Error()))
+		fmt.Fprintf(h.client.cmd.Root().ErrWriter, "allegro: not all QCs of home %s could be read: %s\n", h.client.home.Dir(), printable(h.err.Error()))
 	}
 }

@@ -31,7 +31,7 @@ func (p settledPayment) String() string {
 
 func settleVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if !cmd.Args().Present() {
-		return fail(exitUsage, "vault settle wants at least one FILE, as allegro qc get writes it")
+		return usagef("vault settle wants at least one FILE, as allegro qc get writes it")
 	}
 	return inVault(ctx, cmd, nil, func(v *vaultClient) error {
 		var qcs []*fastpay.QC

@@ -16,11 +16,11 @@ func sponsorVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	budget, err := netfile.ParseAmount(cmd.String("at-most"), tempo.Decimals)
 	if err != nil {
-		return fail(exitUsage, "--at-most: %w", err)
+		return usagef("--at-most: %w", err)
 	}
 	data, name, err := readNamed(cmd, path, vault.MaxRequestSize)
 	if err != nil {
-		return fail(exitUsage, "sponsor file: %w", err)
+		return usagef("sponsor file: %w", err)
 	}
 	request, err := vault.ParseRequest(data)
 	if err != nil {

@@ -20,14 +20,14 @@ func withdrawVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	contacts, err := h.Contacts()
 	if err != nil {
-		return fail(exitUsage, "%w", err)
+		return usage(err)
 	}
 	if h.Config().Node.Role != p2p.RoleClient {
-		return fail(exitUsage, "%s has no money in the vault: name the home of a client", withArticle(h.Config().Node.Role))
+		return usagef("%s has no money in the vault: name the home of a client", withArticle(h.Config().Node.Role))
 	}
 	req := &api.PayRequest{To: h.Config().Client.Account.String(), Amount: amount, Asset: cmd.String("asset"), Auto: true, Payout: true}
 	return inOpenSession(ctx, cmd, func(s *session) error {
-		p := paying{cmd: cmd, s: s, want: fastpay.StageIncluded, asJSON: asJSON, show: payments{cmd.Root().Writer, contacts}, met: meet(ctx, s.Client, nil)}
+		p := paying{cmd: cmd, s: s, want: fastpay.StageIncluded, asJSON: asJSON, show: payments{out: cmd.Root().Writer, contacts: contacts}, met: meet(ctx, s.Client, nil)}
 		defer p.met.end()
 		return p.run(ctx, req)
 	})

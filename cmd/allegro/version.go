@@ -12,14 +12,12 @@ import (
 // versionCommand prints which build this is.
 func versionCommand() *cli.Command {
 	return &cli.Command{
-		Name:            "version",
-		Usage:           "print the version of this program",
-		Flags:           []cli.Flag{outputFlag()},
-		HideHelpCommand: true,
-		OnUsageError:    usageError,
+		Name:  "version",
+		Usage: "print the version of this program",
+		Flags: []cli.Flag{outputFlag()},
 		Action: withOutput(func(_ context.Context, cmd *cli.Command, asJSON bool) error {
 			if cmd.Args().Present() {
-				return fail(exitUsage, "version takes no arguments, it got %q", cmd.Args().First())
+				return usagef("version takes no arguments, it got %q", cmd.Args().First())
 			}
 			v := thisVersion()
 			if asJSON {

@@ -19,13 +19,11 @@ func waitCommand() *cli.Command {
 			"flows. quorum: the reached validators can certify a payment; a validator also signs itself.\n" +
 			"block: the height moves.\n" +
 			"Exit code 4, with what is missing, if that does not come in time; 6 if no peer runs in the home.",
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "for", Value: "quorum", Usage: "wait for `WHAT`: api, mesh, quorum or block", Local: true},
-			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`", Local: true},
-			homeFlag(), outputFlag(),
-		},
-		OnUsageError: usageError,
-		Action:       withOutput(waitFor),
+		Flags: homeFlags(
+			&cli.StringFlag{Name: "for", Value: "quorum", Usage: "wait for `WHAT`: api, mesh, quorum or block"},
+			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`"},
+		),
+		Action: withOutput(waitFor),
 	}
 }
 
@@ -37,7 +35,7 @@ func waitFor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	timeout := cmd.Duration("timeout")
 	if timeout <= 0 {
-		return fail(exitUsage, "--timeout %s is not positive", timeout)
+		return usagef("--timeout %s is not positive", timeout)
 	}
 	h, err := openHome(cmd)
 	if err != nil {
@@ -63,10 +61,10 @@ func waitFor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return writeJSON(cmd.Root().Writer, &self)
 	}
 	if cmd.String("for") == "block" {
-		say(cmd.Root().Writer, "height %s\n", or(self.Running.Chain.Height, "unknown"))
+		fmt.Fprintf(cmd.Root().Writer, "height %s\n", or(self.Running.Chain.Height, "unknown"))
 		return nil
 	}
-	say(cmd.Root().Writer, "%s %q is ready for %s: reaches %d of %d, %d are needed\n",
+	fmt.Fprintf(cmd.Root().Writer, "%s %q is ready for %s: reaches %d of %d, %d are needed\n",
 		self.Role, self.Name, cmd.String("for"), self.Running.Ready.Weight, self.Running.Ready.Total, self.Running.Ready.Threshold)
 	return nil
 }

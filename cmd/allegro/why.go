@@ -20,10 +20,8 @@ func whyCommand() *cli.Command {
 			"not known here is asked for. It is signed: nothing is paid twice.\n" +
 			"Exit code 2, after telling who was asked and who could not be, if nobody who could be asked has the\n" +
 			"payment: one of the others may.",
-		Flags:           []cli.Flag{homeFlag(), outputFlag()},
-		HideHelpCommand: true,
-		OnUsageError:    usageError,
-		Action:          inSession(explain),
+		Flags:  homeFlags(),
+		Action: inSession(explain),
 	}
 }
 
@@ -49,15 +47,15 @@ func explain(ctx context.Context, cmd *cli.Command, s *session, asJSON bool) err
 	if err != nil {
 		return err
 	}
-	found := adviser{p, inHome(s.home.Dir()), common.Address(s.home.Config().Client.Account)}.on(&doc.Why)
+	found := adviser{payments: p, home: inHome(s.home.Dir()), account: common.Address(s.home.Config().Client.Account)}.on(&doc.Why)
 	doc.Because, doc.Next, doc.Command = found.because, found.next, document.OrNull(found.command)
 	if asJSON {
 		err = writeJSON(cmd.Root().Writer, &doc)
 	} else {
-		err = p.why(&doc)
+		err = printWhy(p, &doc)
 	}
 	if err == nil && doc.Steps[0].Payment == nil {
-		return fail(exitUsage, "payment %s is not known: %s", id, found.because)
+		return usagef("payment %s is not known: %s", id, found.because)
 	}
 	return err
 }

@@ -10,58 +10,58 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// why writes an explanation: each payment on the way to the root, what surrounds that,
+// printWhy writes an explanation: each payment on the way to the root, what surrounds that,
 // and what it comes down to.
-func (p payments) why(doc *whyDocument) error {
+func printWhy(p payments, doc *whyDocument) error {
 	for i := range doc.Steps {
 		if i > 0 {
-			say(p.out, "\nwhich waits for\n")
+			fmt.Fprintf(p.out, "\nwhich waits for\n")
 		}
-		if err := p.whyStep(&doc.Why, &doc.Steps[i]); err != nil {
+		if err := printWhyStep(p, &doc.Why, &doc.Steps[i]); err != nil {
 			return err
 		}
 	}
-	if err := p.surroundings(&doc.Why); err != nil {
+	if err := printSurroundings(p, &doc.Why); err != nil {
 		return err
 	}
-	say(p.out, "\nbecause  %s\nnext     %s\n", doc.Because, doc.Next)
+	fmt.Fprintf(p.out, "\nbecause  %s\nnext     %s\n", doc.Because, doc.Next)
 	if doc.Command != nil {
-		say(p.out, "         %s\n", *doc.Command)
+		fmt.Fprintf(p.out, "         %s\n", *doc.Command)
 	}
 	return nil
 }
 
-// whyStep writes one payment with each validator's part in it.
-func (p payments) whyStep(doc *document.Why, s *document.WhyStep) error {
-	say(p.out, "payment %s\n", s.TxID)
+// printWhyStep writes one payment with each validator's part in it.
+func printWhyStep(p payments, doc *document.Why, s *document.WhyStep) error {
+	fmt.Fprintf(p.out, "payment %s\n", s.TxID)
 	d := s.Payment
 	if d == nil {
-		say(p.out, "  not known here\n")
+		fmt.Fprintf(p.out, "  not known here\n")
 		return nil
 	}
-	say(p.out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.name(d.From), p.name(d.To), amount(d.Amount, d.Decimals, d.Symbol),
+	fmt.Fprintf(p.out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.name(d.From), p.name(d.To), amount(d.Amount, d.Decimals, d.Symbol),
 		or(d.Stage, "no vote seen"), d.Weight, d.Total, d.Threshold)
-	say(p.out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, dateOf(d.ValidBefore), p.left(doc, d, d.ValidBefore))
+	fmt.Fprintf(p.out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, dateOf(d.ValidBefore), timeLeft(p, doc, d, d.ValidBefore))
 	if s.DeadlineOf != "" {
-		say(p.out, "  deadline %s%s: payment %s expires then\n", deadlineOf(d), p.left(doc, d, d.Deadline), s.DeadlineOf)
+		fmt.Fprintf(p.out, "  deadline %s%s: payment %s expires then\n", deadlineOf(d), timeLeft(p, doc, d, d.Deadline), s.DeadlineOf)
 	}
 	for _, parent := range d.Parents {
-		say(p.out, "  relies on payment %s\n", parent)
+		fmt.Fprintf(p.out, "  relies on payment %s\n", parent)
 	}
 	for _, r := range s.Rivals {
-		say(p.out, "  another payment for its slot is %s: %s, votes of %s\n", r.TxID, or(r.Stage, "no vote seen"), listOr(r.Validators, "nobody"))
+		fmt.Fprintf(p.out, "  another payment for its slot is %s: %s, votes of %s\n", r.TxID, or(r.Stage, "no vote seen"), listOr(r.Validators, "nobody"))
 	}
 	t := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
-	say(t, "  VALIDATOR\tWEIGHT\tVOTE\tREACHED\tITS NODE\tLAST ANSWER\n")
+	fmt.Fprintf(t, "  VALIDATOR\tWEIGHT\tVOTE\tREACHED\tITS NODE\tLAST ANSWER\n")
 	for i := range s.Validators {
 		v := &s.Validators[i]
-		say(t, "  %s\t%d\t%s\t%s\t%s\t%s\n", v.Validator, v.Weight, voteText(v), reachedText(v), headText(v), shortfallIn(answerText(v), d.Decimals, d.Symbol))
+		fmt.Fprintf(t, "  %s\t%d\t%s\t%s\t%s\t%s\n", v.Validator, v.Weight, voteText(v), reachedText(v), headText(v), shortfallIn(answerText(v), d.Decimals, d.Symbol))
 	}
 	return t.Flush()
 }
 
-// left says how much of the chain's time a payment has left until a limit.
-func (p payments) left(doc *document.Why, d *document.Payment, limit string) string {
+// timeLeft says how much of the chain's time a payment has left until a limit.
+func timeLeft(p payments, doc *document.Why, d *document.Payment, limit string) string {
 	if doc.FinalizedTime == nil || stageOf(d).Terminal() {
 		return ""
 	}
@@ -137,11 +137,13 @@ func listOr(names []string, none string) string {
 	return strings.Join(names, ", ")
 }
 
-// surroundings writes what bears on the last payment beside its votes.
-func (p payments) surroundings(doc *document.Why) error {
+// printSurroundings writes what bears on the last payment beside its votes.
+func printSurroundings(p payments, doc *document.Why) error {
 	t := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
-	row := func(label, format string, args ...any) { say(t, "%s\t%s\n", label, fmt.Sprintf(format, args...)) }
-	say(t, "\n")
+	row := func(label, format string, args ...any) {
+		fmt.Fprintf(t, "%s\t%s\n", label, fmt.Sprintf(format, args...))
+	}
+	fmt.Fprintf(t, "\n")
 	for _, a := range doc.Asked {
 		row("asked", "%s (%s): %s", or(a.Name, shortPeer(a.PeerID)), or(a.Role, "role unknown"), askedText(&a))
 	}
@@ -155,7 +157,7 @@ func (p payments) surroundings(doc *document.Why) error {
 			units(f.Confirmed), f.Height, units(f.CertifiedIn), units(f.CertifiedOut), spendable)
 	}
 	if s := doc.Settlement; s != nil {
-		p.settlement(row, s)
+		printSettlement(p, row, s)
 	}
 	root := &doc.Steps[len(doc.Steps)-1]
 	if root.Payment != nil && root.Payment.StageEvidence != nil {
@@ -172,8 +174,8 @@ func (p payments) surroundings(doc *document.Why) error {
 	return t.Flush()
 }
 
-// settlement writes how a payment gets to the chain, or was tried to get there.
-func (p payments) settlement(row func(label, format string, args ...any), s *document.Settlement) {
+// printSettlement writes how a payment gets to the chain, or was tried to get there.
+func printSettlement(p payments, row func(label, format string, args ...any), s *document.Settlement) {
 	if s.Turn != nil {
 		row("turn", "%s is to hand it to its node now", *s.Turn)
 	}

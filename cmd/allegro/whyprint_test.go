@@ -33,7 +33,7 @@ func TestWhyPrintsTheEvidence(t *testing.T) {
 	}
 	printed := func() string {
 		var out strings.Builder
-		if err := (payments{out: &out}).why(&doc); err != nil {
+		if err := printWhy(payments{out: &out}, &doc); err != nil {
 			t.Fatal(err)
 		}
 		if strings.ContainsRune(out.String(), '\x1b') {
