@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/inspect"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
@@ -68,26 +69,26 @@ func TestNobodyPaysAgainWhatSomebodyCanClaim(t *testing.T) {
 		other: "Do not pay again: " + other.Hex() + ", whom " + payee.Hex() + " named for it, can still claim the money",
 	} {
 		root := stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseReceivePolicy), claimant(who))
-		if got := adviceOn(true, document.Why{Steps: []document.WhyStep{root}}); !strings.HasPrefix(got.next, next) {
-			t.Errorf("next %q, want %q", got.next, next)
+		if got := adviceOn(true, document.Why{Steps: []document.WhyStep{root}}); !strings.HasPrefix(got.Next, next) {
+			t.Errorf("next %q, want %q", got.Next, next)
 		}
 		// Who was paid with that money is paid again by its own payer.
 		child := stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseBeforeParent))
 		child.TxID = "0x2e"
 		got := adviceOn(false, document.Why{Steps: []document.WhyStep{child, root}})
-		if !strings.HasPrefix(got.because, "it is FAILED, since it relied on payment 0x1d: it is CONFLICTED: ") || !strings.HasPrefix(got.next, "The money is still ") {
-			t.Errorf("because %q\nnext %q", got.because, got.next)
+		if !strings.HasPrefix(got.Because, "it is FAILED, since it relied on payment 0x1d: it is CONFLICTED: ") || !strings.HasPrefix(got.Next, "The money is still ") {
+			t.Errorf("because %q\nnext %q", got.Because, got.Next)
 		}
 	}
 }
 
 // adviceOn words an explanation of some steps, for the payer's home or another one.
-func adviceOn(payer bool, doc document.Why) advice {
-	a := adviser{home: " --home h"}
+func adviceOn(payer bool, doc document.Why) inspect.Advice {
+	a := inspect.Adviser{Home: " --home h"}
 	if payer {
-		a.account = payerAddress
+		a.Account = payerAddress
 	}
-	return a.on(&doc)
+	return a.On(&doc)
 }
 
 // Each reason, each reject code and each cause of the chain has a sentence of its own
@@ -156,27 +157,27 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 			Funds: &document.Balance{Account: payerAddress.Hex(), Symbol: "pathUSD", Decimals: 6, Spendable: "4000000", Height: "8"},
 		}
 		got := adviceOn(true, doc)
-		if !strings.Contains(got.because, tt.because) || !strings.Contains(got.next, tt.next) || !strings.HasPrefix(got.command, tt.command) || (tt.command == "") != (got.command == "") {
-			t.Errorf("%s: because %q\nnext %q\ncommand %q\nwant %q, %q, %q", tt.name, got.because, got.next, got.command, tt.because, tt.next, tt.command)
+		if !strings.Contains(got.Because, tt.because) || !strings.Contains(got.Next, tt.next) || !strings.HasPrefix(got.Command, tt.command) || (tt.command == "") != (got.Command == "") {
+			t.Errorf("%s: because %q\nnext %q\ncommand %q\nwant %q, %q, %q", tt.name, got.Because, got.Next, got.Command, tt.because, tt.next, tt.command)
 		}
-		if got.command != "" {
-			if err := understood(got.command); err != nil {
-				t.Errorf("%s: who types %q is told: %v", tt.name, got.command, err)
+		if got.Command != "" {
+			if err := understood(got.Command); err != nil {
+				t.Errorf("%s: who types %q is told: %v", tt.name, got.Command, err)
 			}
 		}
-		if other, double := advised[got.because]; double {
+		if other, double := advised[got.Because]; double {
 			t.Errorf("%s has the reason of %s", tt.name, other)
 		}
-		advised[got.because], met[tt.step.Reason] = tt.name, true
+		advised[got.Because], met[tt.step.Reason] = tt.name, true
 
 		// Who cannot pay again is not told to.
-		if got := adviceOn(false, doc); strings.HasPrefix(got.command, "allegro pay") {
-			t.Errorf("%s: a home that is not the payer's is told %q", tt.name, got.command)
+		if got := adviceOn(false, doc); strings.HasPrefix(got.Command, "allegro pay") {
+			t.Errorf("%s: a home that is not the payer's is told %q", tt.name, got.Command)
 		}
 		// As the root of another payment's trouble it is named.
 		doc.Steps = []document.WhyStep{stepOf(fastpay.ReasonParent, voted), tt.step}
-		if got := adviceOn(true, doc); !strings.HasPrefix(got.because, "it waits for payment 0x1d: ") {
-			t.Errorf("%s as a root: %q", tt.name, got.because)
+		if got := adviceOn(true, doc); !strings.HasPrefix(got.Because, "it waits for payment 0x1d: ") {
+			t.Errorf("%s as a root: %q", tt.name, got.Because)
 		}
 	}
 	for _, reason := range fastpay.Reasons() {
@@ -198,20 +199,20 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 // A payment that nobody has is told with who was asked.
 func TestAdviceOnAnUnknownPayment(t *testing.T) {
 	doc := document.Why{Steps: []document.WhyStep{{TxID: "0x1d", Reason: fastpay.ReasonUnknown}}}
-	if got := adviceOn(true, doc); !strings.Contains(got.because, "connected to nobody") || got.command != "allegro doctor --home h" {
+	if got := adviceOn(true, doc); !strings.Contains(got.Because, "connected to nobody") || got.Command != "allegro doctor --home h" {
 		t.Errorf("alone: %+v", got)
 	}
 	mute := document.AskedPeer{PeerID: "12D3KooWabcdef", Problem: new("timeout")}
 	doc.Asked = []document.AskedPeer{mute, {Name: new("edgar"), Problem: new("it is not connected")}}
-	if got := adviceOn(true, doc); got.because != "this peer does not have it, and …abcdef, edgar could not be asked" || got.command != "allegro doctor --home h" {
+	if got := adviceOn(true, doc); got.Because != "this peer does not have it, and …abcdef, edgar could not be asked" || got.Command != "allegro doctor --home h" {
 		t.Errorf("not answered: %+v", got)
 	}
 	doc.Asked = []document.AskedPeer{{Name: new("dave")}, mute}
-	if got := adviceOn(true, doc); got.because != "this peer does not have it, nor has dave; …abcdef could not be asked" || !strings.HasPrefix(got.next, "Ask again when") || got.command != "allegro tx list --home h" {
+	if got := adviceOn(true, doc); got.Because != "this peer does not have it, nor has dave; …abcdef could not be asked" || !strings.HasPrefix(got.Next, "Ask again when") || got.Command != "allegro tx list --home h" {
 		t.Errorf("asked, one in vain: %+v", got)
 	}
 	doc.Asked = doc.Asked[:1]
-	if got := adviceOn(true, doc); got.because != "this peer does not have it, nor has dave" || !strings.HasPrefix(got.next, "Compare") {
+	if got := adviceOn(true, doc); got.Because != "this peer does not have it, nor has dave" || !strings.HasPrefix(got.Next, "Compare") {
 		t.Errorf("asked: %+v", got)
 	}
 }
@@ -226,7 +227,7 @@ func TestAdviceOnAFailedAttempt(t *testing.T) {
 	for _, step := range []document.WhyStep{doc.Steps[0], stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused), signed)} {
 		doc.Steps[0] = step
 		got := adviceOn(false, doc)
-		if !strings.Contains(got.because, "last attempt failed: the sponsor is dry") || !strings.Contains(got.next, "Mend what failed") || got.command != "allegro doctor --home h" {
+		if !strings.Contains(got.Because, "last attempt failed: the sponsor is dry") || !strings.Contains(got.Next, "Mend what failed") || got.Command != "allegro doctor --home h" {
 			t.Errorf("%s: %+v", step.Reason, got)
 		}
 	}
@@ -236,8 +237,8 @@ func TestAdviceOnAFailedAttempt(t *testing.T) {
 func TestAPaymentWithANoteIsPaidAgainWithIt(t *testing.T) {
 	noted := func(s *document.WhyStep) { s.Payment.Note = new("0x98e3") }
 	got := adviceOn(true, document.Why{Steps: []document.WhyStep{stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseBeforeParent), noted)}})
-	if !strings.Contains(got.next, "pay again, with the --note or the payment request") || got.command != "" {
-		t.Errorf("next %q, command %q", got.next, got.command)
+	if !strings.Contains(got.Next, "pay again, with the --note or the payment request") || got.Command != "" {
+		t.Errorf("next %q, command %q", got.Next, got.Command)
 	}
 }
 
@@ -272,8 +273,8 @@ func TestAdviceNamesTheObstacleOfACertifiedPayment(t *testing.T) {
 		"blocks pass": {[]document.WhyStep{late}, "none of the 45 blocks since then has executed it", "allegro why in their homes"},
 	} {
 		got := adviceOn(true, document.Why{Steps: c.steps, FinalizedHeight: new("50")})
-		if !strings.Contains(got.because, c.because) || !strings.Contains(got.next, c.next) {
-			t.Errorf("%s: because %q\nnext %q\nwant %q, %q", name, got.because, got.next, c.because, c.next)
+		if !strings.Contains(got.Because, c.because) || !strings.Contains(got.Next, c.next) {
+			t.Errorf("%s: because %q\nnext %q\nwant %q, %q", name, got.Because, got.Next, c.because, c.next)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
@@ -16,7 +18,7 @@ func TestBalanceAddsUp(t *testing.T) {
 	}
 	printed := func() string {
 		var out strings.Builder
-		if err := printBalance(payments{out: &out}, &doc); err != nil {
+		if err := wallet.PrintBalance(cli.Printer{Out: &out}, &doc); err != nil {
 			t.Fatal(err)
 		}
 		return strings.Join(strings.Fields(out.String()), " ")

@@ -5,6 +5,8 @@ package main
 import (
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/allegro-p2p/allegro/testnet/bench"
 	"github.com/stretchr/testify/require"
 )
@@ -13,7 +15,7 @@ import (
 func TestBench(t *testing.T) {
 	t.Parallel()
 	r := command(t, nil, "bench", "--validators", "1", "--clients", "2", "--accounts", "2", "--for", "200ms", "--dir", t.TempDir(), "-o", "json")
-	r.expect(t, exitOK)
+	r.expect(t, cli.ExitOK)
 	var doc bench.Document
 	decodeOne(t, r.stdout, &doc)
 	require.Equal(t, bench.Schema, doc.Schema)
@@ -24,10 +26,10 @@ func TestBench(t *testing.T) {
 		require.Zero(t, run.Lost+run.Refused, run.Refusal)
 		require.Equal(t, run.QC.Payments, run.Told.Payments)
 	}
-	require.NoError(t, printBench(t.Output(), &doc))
+	require.NoError(t, dev.PrintBench(t.Output(), &doc))
 }
 
 // TestBenchFloor measures the floor for a moment.
 func TestBenchFloor(t *testing.T) {
-	command(t, nil, "bench", "--floor", "--for", "40ms").expect(t, exitOK, "4 validators", "Ceiling", "Skeleton")
+	command(t, nil, "bench", "--floor", "--for", "40ms").expect(t, cli.ExitOK, "4 validators", "Ceiling", "Skeleton")
 }

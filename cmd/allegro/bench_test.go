@@ -2,6 +2,8 @@ package main
 
 import (
 	"testing"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
 func TestBenchRefuses(t *testing.T) {
@@ -9,6 +11,6 @@ func TestBenchRefuses(t *testing.T) {
 		{"x"}, {"--validators", "0"}, {"--rtt", "-1s"}, {"--for", "0s"}, {"--rate", "0"}, {"--rate", "much"}, {"--rate", "NaN"},
 		{"--rate", "5", "--in-flight", "2"}, {"--in-flight", "0"}, {"--chain-depth", "4", "--accounts", "4"}, {"--chain-depth", "32"}, {"--accounts", "5"},
 	} {
-		command(t, nil, append([]string{"bench"}, args...)...).expect(t, exitUsage)
+		command(t, nil, append([]string{"bench"}, args...)...).expect(t, cli.ExitUsage)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/stretchr/testify/require"
 )
 
@@ -12,13 +13,13 @@ import (
 func TestOpenBrowser(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
-	require.ErrorContains(t, openBrowser(t.Context(), "http://127.0.0.1:8080"), "xdg-open")
+	require.ErrorContains(t, dev.OpenBrowser(t.Context(), "http://127.0.0.1:8080"), "xdg-open")
 	program := filepath.Join(dir, "xdg-open")
 	require.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\necho \"$@\" >\""+dir+"/opened\"\n"), 0o700))
-	require.NoError(t, openBrowser(t.Context(), "http://127.0.0.1:8080"))
+	require.NoError(t, dev.OpenBrowser(t.Context(), "http://127.0.0.1:8080"))
 	opened, err := os.ReadFile(filepath.Join(dir, "opened"))
 	require.NoError(t, err)
 	require.Equal(t, "http://127.0.0.1:8080\n", string(opened))
 	require.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\nexit 3\n"), 0o700))
-	require.ErrorContains(t, openBrowser(t.Context(), "http://127.0.0.1:8080"), "exit status 3")
+	require.ErrorContains(t, dev.OpenBrowser(t.Context(), "http://127.0.0.1:8080"), "exit status 3")
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
 // result is what a command line led to. exit is the code that the program would
@@ -32,10 +34,10 @@ func commandWithin(t *testing.T, ctx context.Context, input io.Reader, args ...s
 	var stdout, stderr, printed bytes.Buffer
 	root := newApp()
 	root.Reader, root.Writer, root.ErrWriter = input, &stdout, &stderr
-	err := execute(ctx, root, append([]string{"allegro"}, args...))
-	r := result{exit: exitCode(err)}
+	err := cli.Execute(ctx, root, append([]string{"allegro"}, args...))
+	r := result{exit: cli.ExitCode(err)}
 	if err != nil {
-		printError(&printed, err)
+		cli.PrintError(&printed, err)
 	}
 	r.stdout, r.stderr, r.errors = stdout.String(), stderr.String(), printed.String()
 	return r
@@ -49,7 +51,7 @@ func (r result) expect(t *testing.T, exit int, says ...string) {
 		t.Errorf("exit code %d, want %d: %s", r.exit, exit, r.errors)
 	}
 	where := r.stdout
-	if exit != exitOK {
+	if exit != cli.ExitOK {
 		where = r.errors
 		if r.stdout != "" {
 			t.Errorf("a command that fails wrote to standard output: %s", r.stdout)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/committee"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
@@ -47,7 +48,7 @@ func TestNextEpoch(t *testing.T) {
 			Limits:     netfile.Limits{MinSettleSeconds: 50},
 			Committees: []netfile.Committee{{Epoch: 7, End: c.lastEnd}},
 		}
-		start, end, err := nextEpoch(network.Limits, network.Committees[len(network.Committees)-1], c.start, c.length, now)
+		start, end, err := committee.NextEpoch(network.Limits, network.Committees[len(network.Committees)-1], c.start, c.length, now)
 		if c.wantsError != "" {
 			if err == nil || !strings.Contains(err.Error(), c.wantsError) {
 				t.Errorf("%s: %v, want %q", c.name, err, c.wantsError)
@@ -78,7 +79,7 @@ func TestMayMiss(t *testing.T) {
 			total += w
 		}
 		quorum := 2*total/3 + 1
-		if got := mayMiss(c.weights, total-quorum); got != c.want {
+		if got := committee.MayMiss(c.weights, total-quorum); got != c.want {
 			t.Errorf("of %v may miss %d, want %d", c.weights, got, c.want)
 		}
 	}

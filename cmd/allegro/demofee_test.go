@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/stretchr/testify/require"
 )
 
@@ -23,8 +25,8 @@ func TestDemoWithFees(t *testing.T) {
 		cmd.Stderr = &prose
 		out, err := cmd.Output()
 		// On a busy machine a block comes before a QC, which is no failure.
-		require.Contains(t, []int{exitOK, exitDeadline}, cmd.ProcessState.ExitCode(), "%s: %v\n%s", flags, err, &prose)
-		var doc demoDocument
+		require.Contains(t, []int{cli.ExitOK, cli.ExitDeadline}, cmd.ProcessState.ExitCode(), "%s: %v\n%s", flags, err, &prose)
+		var doc dev.DemoDocument
 		decodeOne(t, string(out), &doc)
 		require.Equal(t, map[string]string{"alice": want.balance, "bob": want.balance, "carol": "15000000"}, doc.Balances, flags)
 		require.Equal(t, []string{want.fee, want.fee}, []string{doc.Payments[0].Fee, doc.Payments[1].Fee}, flags)

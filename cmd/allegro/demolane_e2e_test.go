@@ -5,6 +5,9 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 )
 
 // The demo plays its scene in sub-block lanes on a chain of its own, says what they are,
@@ -12,8 +15,8 @@ import (
 func TestDemoInSubBlocks(t *testing.T) {
 	t.Parallel()
 	r := command(t, nil, "demo", "--once", "--lane", "subblock", "--block-time", "4s", "-o", "json")
-	r.expect(t, exitOK)
-	var doc demoDocument
+	r.expect(t, cli.ExitOK)
+	var doc dev.DemoDocument
 	decodeOne(t, r.stdout, &doc)
 	if doc.Lane != "subblock" || !strings.Contains(r.stderr, "historical, no Tempo has it now") {
 		t.Errorf("lane %q, and it says\n%s", doc.Lane, r.stderr)

@@ -3,17 +3,19 @@ package main
 import (
 	"io"
 	"testing"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
 // Others' chains must have the lane, and a node for each validator.
 func TestDemoRefusesChainsWithoutSubBlocks(t *testing.T) {
-	command(t, nil, "demo", "--lane", "sideways").expect(t, exitUsage, `lane "sideways" is unknown`)
+	command(t, nil, "demo", "--lane", "sideways").expect(t, cli.ExitUsage, `lane "sideways" is unknown`)
 	for want, args := range map[string][]string{
 		"the chain has no sub-block lanes, which ended with T4":                                  nil,
 		"the chain has no node of dave: start it with allegro devchain --fork t3 --validator 0x": {"--fork", "t3"},
 	} {
 		d := startDevchain(t, io.Discard, args...)
-		command(t, nil, "demo", "--once", "--lane", "subblock", "--chain", d.HTTP).expect(t, exitUsage, want)
+		command(t, nil, "demo", "--once", "--lane", "subblock", "--chain", d.HTTP).expect(t, cli.ExitUsage, want)
 		d.end()
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/stretchr/testify/require"
 )
 
@@ -23,8 +25,8 @@ func TestDemoInAVault(t *testing.T) {
 		out, err := cmd.Output()
 		told := prose.String()
 		// On a busy machine a block comes before a QC, which is no failure.
-		require.Contains(t, []int{exitOK, exitDeadline}, cmd.ProcessState.ExitCode(), "%v\n%s", err, told)
-		var doc demoDocument
+		require.Contains(t, []int{cli.ExitOK, cli.ExitDeadline}, cmd.ProcessState.ExitCode(), "%v\n%s", err, told)
+		var doc dev.DemoDocument
 		decodeOne(t, string(out), &doc)
 		require.Equal(t, map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"}, doc.Balances, told)
 		require.Contains(t, told, "Alice tries to take back the money")

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/stretchr/testify/require"
 )
@@ -22,7 +23,7 @@ func TestRootLeavesAChainToTheOwnerOfItsFolder(t *testing.T) {
 	require.NoError(t, os.Chown(users, another, another))
 	cfg := devchain.DefaultConfig()
 	cfg.Dir = filepath.Join(users, "chain")
-	chain, err := newDevchain(cfg)
+	chain, err := dev.NewDevchain(cfg)
 	require.NoError(t, err)
 	require.NoError(t, chain.Close())
 	for _, path := range append(devchain.Files(cfg.Dir), cfg.Dir) {

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -33,7 +35,7 @@ func TestDevchain(t *testing.T) {
 	banner, stderr := io.Pipe()
 	ended := make(chan result, 1)
 	go func() {
-		ended <- runOne(ctx, devchainCommand(), stderr, nil,
+		ended <- runOne(ctx, dev.DevchainCommand(), stderr, nil,
 			"--listen", "127.0.0.1:0", "--block-time", "50ms", "--chain-id", "4242", "--finality-lag", "3", "--base-fee", "9", "--dev-rpc")
 	}()
 
@@ -90,7 +92,7 @@ func TestDevchain(t *testing.T) {
 	cancel()
 	select {
 	case r := <-ended:
-		r.expect(t, exitOK)
+		r.expect(t, cli.ExitOK)
 	case <-time.After(20 * time.Second):
 		t.Fatal("devchain does not end")
 	}
@@ -117,7 +119,7 @@ func TestDevchainRefuses(t *testing.T) {
 		"\"0x11\" is not a key":     {"--fork", "t3", "--validator", "0x11"},
 		"no such file":              {"--alloc", filepath.Join(t.TempDir(), "none.json")},
 	} {
-		runOne(t.Context(), devchainCommand(), io.Discard, nil, args...).expect(t, exitUsage, want)
+		runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil, args...).expect(t, cli.ExitUsage, want)
 	}
 }
 
@@ -132,7 +134,7 @@ func (w written) Write(p []byte) (int, error) {
 
 // runningDevchain is a devchain command that runs.
 type runningDevchain struct {
-	devchainDocument
+	dev.DevchainDocument
 	*ethclient.Client
 	t      *testing.T
 	stdout written
@@ -146,12 +148,12 @@ func startDevchain(t *testing.T, stderr io.Writer, args ...string) *runningDevch
 	ctx, stop := context.WithCancel(t.Context())
 	d := &runningDevchain{t: t, stdout: make(written, 10), stop: stop, ended: make(chan result, 1)}
 	go func() {
-		d.ended <- runOneTo(ctx, d.stdout, devchainCommand(), stderr, nil,
+		d.ended <- runOneTo(ctx, d.stdout, dev.DevchainCommand(), stderr, nil,
 			append([]string{"--listen", "127.0.0.1:0", "-o", "json"}, args...)...)
 	}()
 	select {
 	case document := <-d.stdout:
-		decodeOne(t, document, &d.devchainDocument)
+		decodeOne(t, document, &d.DevchainDocument)
 	case r := <-d.ended:
 		t.Fatalf("devchain ends with exit code %d: %s", r.exit, r.errors)
 	}
@@ -168,7 +170,7 @@ func (d *runningDevchain) end() {
 	d.Close()
 	d.stop()
 	r := <-d.ended
-	r.expect(d.t, exitOK)
+	r.expect(d.t, cli.ExitOK)
 	if len(d.stdout) > 0 {
 		d.t.Errorf("more than one document: %s", <-d.stdout)
 	}
@@ -233,12 +235,12 @@ func TestDevchainData(t *testing.T) {
 		t.Fatal(err)
 	}
 	first.end()
-	if want := (devchainDocument{
+	if want := (dev.DevchainDocument{
 		Schema: "allegro.devchain/v1", ChainID: "31337", HTTP: first.HTTP, WS: "ws" + strings.TrimPrefix(first.HTTP, "http"),
 		GenesisHash: genesis.Hash(), Height: "0", BlockTimeSeconds: 7200, FinalityLag: 0, Fork: "t4", PID: os.Getpid(),
-		Validators: []devchainValidator{},
-	}); !reflect.DeepEqual(first.devchainDocument, want) {
-		t.Errorf("document %+v, want %+v", first.devchainDocument, want)
+		Validators: []dev.DevchainValidator{},
+	}); !reflect.DeepEqual(first.DevchainDocument, want) {
+		t.Errorf("document %+v, want %+v", first.DevchainDocument, want)
 	}
 	for _, says := range []string{"keeps its blocks in " + dir, genesis.Hash().Hex(), "height        0"} {
 		if !strings.Contains(banner.String(), says) {
@@ -248,7 +250,7 @@ func TestDevchainData(t *testing.T) {
 
 	second := startDevchain(t, io.Discard, args...)
 	if second.Height != "1" || second.GenesisHash != first.GenesisHash {
-		t.Errorf("document %+v", second.devchainDocument)
+		t.Errorf("document %+v", second.DevchainDocument)
 	}
 	again, err := second.HeaderByHash(t.Context(), mined.Hash())
 	if err != nil || again.Number.Uint64() != 1 || again.Hash() != mined.Hash() {
@@ -264,8 +266,8 @@ func TestDevchainData(t *testing.T) {
 	if got := second.units(tempo.BetaUSD, funded); got != 12345 {
 		t.Errorf("the account of the alloc holds %d", got)
 	}
-	runOne(t.Context(), devchainCommand(), io.Discard, nil, append(args, "--listen", "127.0.0.1:0")...).
-		expect(t, exitUsage, "in use by another chain", dir, "--data")
+	runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil, append(args, "--listen", "127.0.0.1:0")...).
+		expect(t, cli.ExitUsage, "in use by another chain", dir, "--data")
 	if err := second.Client.Client().Call(new(string), "evm_mine"); err != nil {
 		t.Fatal(err)
 	}
@@ -288,8 +290,8 @@ func TestDevchainData(t *testing.T) {
 		{[]string{"--alloc", other}, "those of --alloc and --fund, which only apply to a new chain: leave them out"},
 		{[]string{"--data", other}, "--data: devchain: making a folder"},
 	} {
-		runOne(t.Context(), devchainCommand(), io.Discard, nil, append(append(args, "--listen", "127.0.0.1:0"), refused.args...)...).
-			expect(t, exitUsage, refused.says)
+		runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil, append(append(args, "--listen", "127.0.0.1:0"), refused.args...)...).
+			expect(t, cli.ExitUsage, refused.says)
 	}
 }
 
@@ -302,7 +304,7 @@ func TestDevchainBeforeT4(t *testing.T) {
 	var banner bytes.Buffer
 	d := startDevchain(t, &banner, append(args, "--validator", key("22"), "--validator", key("11"))...)
 	if d.Fork != "t3" || len(d.Validators) != 2 {
-		t.Fatalf("document %+v", d.devchainDocument)
+		t.Fatalf("document %+v", d.DevchainDocument)
 	}
 	for i, digits := range []string{"22", "11"} {
 		v := d.Validators[i]
@@ -324,30 +326,30 @@ func TestDevchainBeforeT4(t *testing.T) {
 		t.Errorf("banner:\n%s", &banner)
 	}
 	d.end()
-	runOne(t.Context(), devchainCommand(), io.Discard, nil, append(args, "--listen", "127.0.0.1:0", "--validator", key("11"))...).
-		expect(t, exitUsage, "the chain in "+dir+" runs with the validators ["+key("11")+" "+key("22")+"], not ["+key("11")+"]: ")
+	runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil, append(args, "--listen", "127.0.0.1:0", "--validator", key("11"))...).
+		expect(t, cli.ExitUsage, "the chain in "+dir+" runs with the validators ["+key("11")+" "+key("22")+"], not ["+key("11")+"]: ")
 }
 
 // A standard output that takes nothing ends the command.
 func TestDevchainOutputClosed(t *testing.T) {
 	closed, w := io.Pipe()
 	closed.Close()
-	runOneTo(t.Context(), w, devchainCommand(), io.Discard, nil, "--listen", "127.0.0.1:0", "-o", "json").
-		expect(t, exitInternal, "closed pipe")
+	runOneTo(t.Context(), w, dev.DevchainCommand(), io.Discard, nil, "--listen", "127.0.0.1:0", "-o", "json").
+		expect(t, cli.ExitInternal, "closed pipe")
 }
 
 // Every flag has its environment variable.
 func TestDevchainEnvironment(t *testing.T) {
 	none := filepath.Join(t.TempDir(), "none")
 	t.Setenv("ALLEGRO_DEVCHAIN_ALLOC", none)
-	runOne(t.Context(), devchainCommand(), io.Discard, nil).expect(t, exitUsage, none)
+	runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil).expect(t, cli.ExitUsage, none)
 	t.Setenv("ALLEGRO_DEVCHAIN_ALLOC", "")
 	t.Setenv("ALLEGRO_DEVCHAIN_LISTEN", "127.0.0.1:0")
 	file := write(t, "file", nil)
 	t.Setenv("ALLEGRO_DEVCHAIN_DATA", file)
-	runOne(t.Context(), devchainCommand(), io.Discard, nil).expect(t, exitUsage, file)
+	runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil).expect(t, cli.ExitUsage, file)
 	t.Setenv("ALLEGRO_DEVCHAIN_FORK", "t9")
-	runOne(t.Context(), devchainCommand(), io.Discard, nil).expect(t, exitUsage, `hardfork "t9"`)
+	runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil).expect(t, cli.ExitUsage, `hardfork "t9"`)
 	t.Setenv("ALLEGRO_DEVCHAIN_CHAIN_ID", "0")
-	runOne(t.Context(), devchainCommand(), io.Discard, nil).expect(t, exitUsage, "chain id is 0")
+	runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil).expect(t, cli.ExitUsage, "chain id is 0")
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/ethereum/go-ethereum/common"
@@ -22,7 +24,7 @@ func TestReadAlloc(t *testing.T) {
   %q: {%q: "15000000", %q: "340282366920938463463374607431768211455"},
   %q: {}
 }`, tempo.PathUSD.Hex(), aliceText, strings.ToLower(bobText), strings.ToLower(tempo.AlphaUSD.Hex()))
-	alloc, err := readAlloc(write(t, "alloc.json", []byte(text)))
+	alloc, err := dev.ReadAlloc(write(t, "alloc.json", []byte(text)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +35,7 @@ func TestReadAlloc(t *testing.T) {
 	if a, b := pathUSD[common.HexToAddress(aliceText)], pathUSD[common.HexToAddress(bobText)]; a.Dec() != "15000000" || b.BitLen() != 128 {
 		t.Errorf("balances %s and %s", a, b)
 	}
-	if alloc, err := readAlloc(write(t, "none.json", []byte(" {}\n"))); err != nil || alloc == nil || len(alloc) != 0 {
+	if alloc, err := dev.ReadAlloc(write(t, "none.json", []byte(" {}\n"))); err != nil || alloc == nil || len(alloc) != 0 {
 		t.Errorf("no balances: %v, %v", alloc, err)
 	}
 }
@@ -67,15 +69,15 @@ func TestAllocRefused(t *testing.T) {
 		{account + "\"1\",}}", ":3: invalid character '}'"},
 	} {
 		path := write(t, "alloc.json", []byte(test.text))
-		runOne(t.Context(), devchainCommand(), io.Discard, nil, "--listen", "127.0.0.1:0", "--alloc", path).
-			expect(t, exitUsage, "--alloc: "+path+":", test.says)
+		runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil, "--listen", "127.0.0.1:0", "--alloc", path).
+			expect(t, cli.ExitUsage, "--alloc: "+path+":", test.says)
 	}
 }
 
 func TestFund(t *testing.T) {
 	account := devchain.DevAccounts()[1]
-	alloc := make(allocation)
-	if err := fund(alloc, account.Hex()+"=10.50"); err != nil {
+	alloc := make(dev.Allocation)
+	if err := dev.Fund(alloc, account.Hex()+"=10.50"); err != nil {
 		t.Fatal(err)
 	}
 	for _, token := range devchain.Tokens() {
@@ -90,7 +92,7 @@ func TestFund(t *testing.T) {
 		account.Hex() + "=1":               "name it once",
 		strings.ToUpper("0x12") + "=12345": "is not an address",
 	} {
-		if err := fund(alloc, text); err == nil || !strings.Contains(err.Error(), want) {
+		if err := dev.Fund(alloc, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"io"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
@@ -15,16 +16,16 @@ func TestDevchainFund(t *testing.T) {
 	dave, edgar := common.Address{0xd}, common.Address{0xe}
 	for range 2 {
 		command(t, nil, "devchain", "fund", "--chain", chain.HTTP, dave.Hex()+"=1.5", edgar.Hex()+"=2").
-			expect(t, exitOK, dave.Hex()+" got 1.50 of each token\n", edgar.Hex()+" got 2.00 of each token\n")
+			expect(t, cli.ExitOK, dave.Hex()+" got 1.50 of each token\n", edgar.Hex()+" got 2.00 of each token\n")
 	}
 	for _, token := range devchain.Tokens() {
 		require.EqualValues(t, 3_000_000, chain.units(token, dave))
 		require.EqualValues(t, 4_000_000, chain.units(token, edgar))
 	}
 	command(t, nil, "devchain", "fund", "--chain", chain.HTTP, dave.Hex()+"=18446744073709").
-		expect(t, exitUsage, "the development account "+devchain.DevAccounts()[0].Hex()+" holds")
+		expect(t, cli.ExitUsage, "the development account "+devchain.DevAccounts()[0].Hex()+" holds")
 	chain.end()
-	command(t, nil, "devchain", "fund", "--chain", chain.HTTP, dave.Hex()+"=1").expect(t, exitUnreachable, "gave no answer")
+	command(t, nil, "devchain", "fund", "--chain", chain.HTTP, dave.Hex()+"=1").expect(t, cli.ExitUnreachable, "gave no answer")
 }
 
 func TestDevchainFundRefuses(t *testing.T) {
@@ -35,7 +36,7 @@ func TestDevchainFundRefuses(t *testing.T) {
 		account + "=20000000000000.0": "at most 18446744073709.551615 tokens",
 		"0x12=1":                      "account",
 	} {
-		command(t, nil, "devchain", "fund", "--chain", "http://127.0.0.1:1", arg).expect(t, exitUsage, want)
+		command(t, nil, "devchain", "fund", "--chain", "http://127.0.0.1:1", arg).expect(t, cli.ExitUsage, want)
 	}
-	command(t, nil, "devchain", "fund").expect(t, exitUsage, "whom to give how much")
+	command(t, nil, "devchain", "fund").expect(t, cli.ExitUsage, "whom to give how much")
 }

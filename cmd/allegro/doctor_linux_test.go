@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/stretchr/testify/require"
 )
 
@@ -23,7 +24,7 @@ func TestDoctorFindsLittleSpace(t *testing.T) {
 	program, err := exec.LookPath("allegro")
 	require.NoError(t, err)
 	dir := filepath.Join(t.TempDir(), "alice")
-	command(t, nil, "init", "--role", "client", "--home", dir).expect(t, exitOK)
+	command(t, nil, "init", "--role", "client", "--home", dir).expect(t, cli.ExitOK)
 	for size, want := range map[string]string{
 		"100m": "red space 0.1 GiB are free",
 		"2g":   "yellow space 2.0 GiB are free",
@@ -31,7 +32,7 @@ func TestDoctorFindsLittleSpace(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), unshare, append(spaces, "sh", "-c", `mount -t tmpfs -o "size=$1" none "$2/data" && exec "$3" doctor --home "$2"`, "sh", size, dir, program)...)
 		out, err := cmd.Output()
 		var exit *exec.ExitError
-		require.True(t, errors.As(err, &exit) && exit.ExitCode() == exitInternal, "%v: a home without a network file is red", err)
+		require.True(t, errors.As(err, &exit) && exit.ExitCode() == cli.ExitInternal, "%v: a home without a network file is red", err)
 		require.Contains(t, strings.Join(strings.Fields(string(out)), " "), want, "%s", out)
 	}
 }

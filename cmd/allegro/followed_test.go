@@ -11,13 +11,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/committee"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/inspect"
+	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/stretchr/testify/require"
-	"github.com/urfave/cli/v3"
 )
 
 // refused runs a command line that must end with a proposal, and returns the first text that
@@ -25,7 +29,7 @@ import (
 func refused(t *testing.T, proposes string, args ...string) string {
 	t.Helper()
 	r := command(t, nil, args...)
-	require.NotEqual(t, exitOK, r.exit, "%q", args)
+	require.NotEqual(t, cli.ExitOK, r.exit, "%q", args)
 	found := regexp.MustCompile(proposes).FindStringSubmatch(r.errors)
 	require.NotNil(t, found, "%q is told %s", args, r.errors)
 	return found[len(found)-1]
@@ -35,7 +39,7 @@ func refused(t *testing.T, proposes string, args ...string) string {
 func done(t *testing.T, args ...string) string {
 	t.Helper()
 	r := command(t, nil, args...)
-	require.Equal(t, exitOK, r.exit, "%q is told %s", args, r.errors)
+	require.Equal(t, cli.ExitOK, r.exit, "%q is told %s", args, r.errors)
 	return r.stdout + r.stderr
 }
 
@@ -44,7 +48,7 @@ func TestWhoNamesAWrongFolderFindsAHome(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "notes"), nil, 0o600))
 	r := command(t, nil, "id", "--home", folder)
-	r.expect(t, exitUsage, folder+" is no home of a peer, and is not empty: name another directory with --home")
+	r.expect(t, cli.ExitUsage, folder+" is no home of a peer, and is not empty: name another directory with --home")
 	require.NotContains(t, r.errors, "init")
 	refused(t, "name another directory with --home", "init", "--role", "client", "--home", folder)
 	done(t, "init", "--role", "client", "--home", filepath.Join(folder, "alice"))
@@ -115,7 +119,7 @@ func TestACommitteeIsMadeAsItsErrorsSay(t *testing.T) {
 	}
 	for wrong, asks := range map[string]string{"tomorrow": `want one like (\S+), Unix seconds`, "now-1h": `want now\+DURATION like (\S+)`} {
 		example := refused(t, asks, next("--start", wrong)...)
-		_, err := parseTime(example, time.Now())
+		_, err := committee.ParseTime(example, time.Now())
 		require.NoError(t, err)
 	}
 }
@@ -145,13 +149,13 @@ func TestABalanceIsWrittenAsItsErrorSays(t *testing.T) {
 		{`{"` + token + `": {}} {}`, "something follows the balances: remove it", `{"` + token + `": {}}`},
 		{`{"` + token + `": {}, "` + token + `": {}}`, "write its accounts together", `{"` + token + `": {}}`},
 	} {
-		_, err := readAlloc(write(t, "alloc.json", []byte(tt.wrong)))
+		_, err := dev.ReadAlloc(write(t, "alloc.json", []byte(tt.wrong)))
 		require.ErrorContains(t, err, tt.says)
-		_, err = readAlloc(write(t, "alloc.json", []byte(tt.right)))
+		_, err = dev.ReadAlloc(write(t, "alloc.json", []byte(tt.right)))
 		require.NoError(t, err)
 	}
-	require.ErrorContains(t, fund(make(allocation), aliceText), "want ACCOUNT=TOKENS")
-	require.NoError(t, fund(make(allocation), aliceText+"=15"))
+	require.ErrorContains(t, dev.Fund(make(dev.Allocation), aliceText), "want ACCOUNT=TOKENS")
+	require.NoError(t, dev.Fund(make(dev.Allocation), aliceText+"=15"))
 }
 
 // TestWhoMistypesACommandFindsIt by the guess and by the page of help that are named.
@@ -171,20 +175,20 @@ func TestWhoMistypesACommandFindsIt(t *testing.T) {
 // TestAMetricsPageIsNamedAsTheErrorsSay: each example is understood.
 func TestAMetricsPageIsNamedAsTheErrorsSay(t *testing.T) {
 	for _, wrong := range []string{"nowhere", "ftp://127.0.0.1:9460"} {
-		_, err := metricsURL(wrong)
+		_, err := inspect.MetricsURL(wrong)
 		require.ErrorContains(t, err, " like ")
 		_, example, _ := strings.Cut(err.Error(), " like ")
-		_, err = metricsURL(example)
+		_, err = inspect.MetricsURL(example)
 		require.NoError(t, err)
 	}
-	_, err := seriesFilter(true, "x")
-	require.ErrorContains(t, err, "--filter "+metricsPrefix+" lists all")
-	all, err := seriesFilter(true, "")
+	_, err := inspect.SeriesFilter(true, "x")
+	require.ErrorContains(t, err, "--filter "+inspect.MetricsPrefix+" lists all")
+	all, err := inspect.SeriesFilter(true, "")
 	require.NoError(t, err)
-	same, err := seriesFilter(false, metricsPrefix)
+	same, err := inspect.SeriesFilter(false, inspect.MetricsPrefix)
 	require.NoError(t, err)
-	for _, name := range []string{metricsPrefix + "height", "go_goroutines"} {
-		require.Equal(t, all(series{Name: name}), same(series{Name: name}))
+	for _, name := range []string{inspect.MetricsPrefix + "height", "go_goroutines"} {
+		require.Equal(t, all(vitals.Series{Name: name}), same(vitals.Series{Name: name}))
 	}
 }
 
@@ -210,7 +214,7 @@ func TestACommandForAFolderWithASpaceIsOneForAShell(t *testing.T) {
 // TestANoteThatStartsWithADashIsTypedAsItIsShown: it is no flag.
 func TestANoteThatStartsWithADashIsTypedAsItIsShown(t *testing.T) {
 	for _, note := range []string{"INV-7", "-x"} {
-		require.NoError(t, understood("allegro request show --png FILE --home h "+argument(note)))
+		require.NoError(t, understood("allegro request show --png FILE --home h "+cli.LastArg(note)))
 	}
 	require.Error(t, understood("allegro request show --png FILE --home h -x"))
 }
@@ -252,8 +256,8 @@ func TestAnEmptyListIsFilledAsItsNotesSay(t *testing.T) {
 	require.Regexp(t, `^0x\w+  in use`, done(t, show...))
 
 	ask := func(args ...string) error {
-		list := cli.Command{Flags: listFlags(1), Writer: io.Discard, Action: func(_ context.Context, cmd *cli.Command) error {
-			_, err := listQuery(cmd)
+		list := cli.Command{Flags: cli.ListFlags(1), Writer: io.Discard, Action: func(_ context.Context, cmd *cli.Command) error {
+			_, err := cli.ListQuery(cmd)
 			return err
 		}}
 		return list.Run(t.Context(), append([]string{"list"}, args...))
@@ -262,7 +266,7 @@ func TestAnEmptyListIsFilledAsItsNotesSay(t *testing.T) {
 	require.NoError(t, ask("--since", "2026-12-24"))
 	require.NoError(t, ask())
 	var goesOn strings.Builder
-	sayMore(&cli.Command{ErrWriter: &goesOn}, new("00ff"))
+	cli.PrintCursor(&cli.Command{ErrWriter: &goesOn}, new("00ff"))
 	flag := regexp.MustCompile("there are more: (.*) goes on").FindStringSubmatch(goesOn.String())
 	require.NotNil(t, flag)
 	require.NoError(t, ask(strings.Fields(flag[1])...))
@@ -316,7 +320,7 @@ func TestAVoteKeyWithoutASeatIsReplacedAsItsErrorSays(t *testing.T) {
 func TestAConditionProposesCommandsForItsHome(t *testing.T) {
 	rival := health.Bad(health.Down, "pay on: allegro account resume 0x1d", "somebody else pays")
 	others := health.Term(1, time.Unix(0, 0), time.Unix(1, 0), time.Time{}, time.Unix(2, 0))
-	said := troubles(newApp(), &api.Self{Home: "h", Running: &api.Running{Problems: []string{rival.String(), others.String()}}})
+	said := cli.Problems(newApp(), &api.Self{Home: "h", Running: &api.Running{Problems: []string{rival.String(), others.String()}}})
 	require.Equal(t, "somebody else pays: pay on: allegro account resume --home h 0x1d", said[0])
 	require.Equal(t, others.String(), said[1], "operators have homes of their own")
 }

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/node"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -41,46 +43,46 @@ func TestHomeErrors(t *testing.T) {
 		err  error
 		want int
 	}{
-		{home.ErrWrongPassword, exitVerify},
-		{home.ErrInUse, exitUsage},
-		{home.ErrTaken, exitUsage},
-		{home.ErrKeyExists, exitUsage},
-		{home.ErrNoKey, exitUsage},
-		{errors.New("log.level is loud"), exitUsage},
-		{disk(syscall.ENOENT), exitUsage},
-		{disk(syscall.EACCES), exitUsage},
-		{disk(syscall.EEXIST), exitUsage},
-		{disk(syscall.ENOTDIR), exitUsage},
-		{disk(syscall.ENOSPC), exitInternal},
-		{disk(syscall.EROFS), exitInternal},
-		{disk(syscall.EMFILE), exitInternal},
-		{&os.LinkError{Op: "rename", Old: "a", New: "b", Err: syscall.EIO}, exitInternal},
-		{fail(exitVerify, "kept: %w", disk(syscall.EIO)), exitVerify},
+		{home.ErrWrongPassword, cli.ExitVerify},
+		{home.ErrInUse, cli.ExitUsage},
+		{home.ErrTaken, cli.ExitUsage},
+		{home.ErrKeyExists, cli.ExitUsage},
+		{home.ErrNoKey, cli.ExitUsage},
+		{errors.New("log.level is loud"), cli.ExitUsage},
+		{disk(syscall.ENOENT), cli.ExitUsage},
+		{disk(syscall.EACCES), cli.ExitUsage},
+		{disk(syscall.EEXIST), cli.ExitUsage},
+		{disk(syscall.ENOTDIR), cli.ExitUsage},
+		{disk(syscall.ENOSPC), cli.ExitInternal},
+		{disk(syscall.EROFS), cli.ExitInternal},
+		{disk(syscall.EMFILE), cli.ExitInternal},
+		{&os.LinkError{Op: "rename", Old: "a", New: "b", Err: syscall.EIO}, cli.ExitInternal},
+		{cli.Fail(cli.ExitVerify, "kept: %w", disk(syscall.EIO)), cli.ExitVerify},
 	} {
-		if err := homeError(fmt.Errorf("home: %w", c.err)); !hasCode(err) || exitCode(err) != c.want {
-			t.Errorf("%v ends in %d, want %d", c.err, exitCode(err), c.want)
+		if err := cli.HomeError(fmt.Errorf("home: %w", c.err)); !cli.HasCode(err) || cli.ExitCode(err) != c.want {
+			t.Errorf("%v ends in %d, want %d", c.err, cli.ExitCode(err), c.want)
 		}
 	}
-	if err := homeError(nil); err != nil {
+	if err := cli.HomeError(nil); err != nil {
 		t.Errorf("no error became %v", err)
 	}
-	if err := homeError(context.Canceled); err != context.Canceled {
+	if err := cli.HomeError(context.Canceled); err != context.Canceled {
 		t.Errorf("an interrupt became %v", err)
 	}
 }
 
 func TestOpenHome(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
-	command(t, nil, "config", "get", "node.role", "--home", h.Dir()).expect(t, exitOK, "client")
+	command(t, nil, "config", "get", "node.role", "--home", h.Dir()).expect(t, cli.ExitOK, "client")
 	missing := filepath.Join(h.Dir(), "no one's")
-	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, exitUsage,
+	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, cli.ExitUsage,
 		missing+" is no home of a peer", "hint: allegro init --role ROLE --home '"+strings.ReplaceAll(missing, "'", `'\''`)+"' makes one there")
 	t.Setenv("ALLEGRO_HOME", h.Dir())
-	command(t, nil, "config", "get", "node.role").expect(t, exitOK, "client")
-	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, exitUsage, missing)
+	command(t, nil, "config", "get", "node.role").expect(t, cli.ExitOK, "client")
+	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, cli.ExitUsage, missing)
 	// A relative path is shown as what it is from everywhere.
 	t.Chdir(h.Dir())
-	command(t, nil, "config", "get", "node.role", "--home", "none").expect(t, exitUsage, filepath.Join(h.Dir(), "none"))
+	command(t, nil, "config", "get", "node.role", "--home", "none").expect(t, cli.ExitUsage, filepath.Join(h.Dir(), "none"))
 }
 
 // The document's fields and their order are what other programs read.
@@ -88,7 +90,7 @@ func TestIDDocument(t *testing.T) {
 	for _, role := range []p2p.Role{p2p.RoleValidator, p2p.RoleClient, p2p.RoleAggregator} {
 		h := newHome(t, role)
 		h.Config().P2P.Listen = []string{"/ip4/127.0.0.1/tcp/7101", "/ip4/127.0.0.1/tcp/0", "/ip4/0.0.0.0/tcp/7102"}
-		d, err := newSelf(h)
+		d, err := node.NewSelf(h)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -98,7 +100,7 @@ func TestIDDocument(t *testing.T) {
 		}
 		key, account := "null", "null"
 		if role == p2p.RoleValidator {
-			public, err := votePublicKey(h)
+			public, err := cli.VotePublicKey(h)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -135,9 +137,9 @@ func TestIDDocument(t *testing.T) {
   "version": %q,
   "running": null
 }
-`, role, role, identity.PeerID(), identity.PeerID(), key, account, h.Dir(), buildVersion())
+`, role, role, identity.PeerID(), identity.PeerID(), key, account, h.Dir(), cli.BuildVersion())
 		var got strings.Builder
-		if err := writeJSON(&got, d); err != nil {
+		if err := cli.WriteJSON(&got, d); err != nil {
 			t.Fatal(err)
 		}
 		if got.String() != want {
@@ -147,7 +149,7 @@ func TestIDDocument(t *testing.T) {
 	// Without addresses the list is empty, not null; without an account it is null.
 	h := newHome(t, p2p.RoleClient)
 	h.Config().Client.Account = netfile.Address{}
-	d, err := newSelf(h)
+	d, err := node.NewSelf(h)
 	if err != nil || d.Addresses == nil || d.Account != nil {
 		t.Errorf("document is %+v, %v", d, err)
 	}
@@ -161,24 +163,24 @@ func TestKeysOfARunningPeer(t *testing.T) {
 		t.Fatal(err)
 	}
 	copied := filepath.Join(t.TempDir(), "vote.pem")
-	command(t, nil, "key", "export", "--kind", "validator", "--out", copied, "--home", h.Dir()).expect(t, exitOK)
+	command(t, nil, "key", "export", "--kind", "validator", "--out", copied, "--home", h.Dir()).expect(t, cli.ExitOK)
 	if err := os.Remove(h.VoteKeyPath()); err != nil {
 		t.Fatal(err)
 	}
 	held := []string{"is in use by pid", "(allegro validator run, since", "stop it"}
-	command(t, nil, "key", "new", "--kind", "validator", "--home", h.Dir()).expect(t, exitUsage, held...)
-	command(t, nil, "key", "import", "--kind", "validator", "--home", h.Dir(), copied).expect(t, exitUsage, held...)
-	command(t, nil, "key", "new", "--kind", "p2p", "--home", h.Dir()).expect(t, exitUsage, held...)
+	command(t, nil, "key", "new", "--kind", "validator", "--home", h.Dir()).expect(t, cli.ExitUsage, held...)
+	command(t, nil, "key", "import", "--kind", "validator", "--home", h.Dir(), copied).expect(t, cli.ExitUsage, held...)
+	command(t, nil, "key", "new", "--kind", "p2p", "--home", h.Dir()).expect(t, cli.ExitUsage, held...)
 	r := command(t, nil, "config", "set", "log.level", "debug", "--home", h.Dir())
-	r.expect(t, exitOK, "log.level = debug")
+	r.expect(t, cli.ExitOK, "log.level = debug")
 	if !strings.Contains(r.stderr, "(allegro validator run, since") || !strings.Contains(r.stderr, "when it is started again") {
 		t.Errorf("standard error says %q", r.stderr)
 	}
 	if err := lock.Free(); err != nil {
 		t.Fatal(err)
 	}
-	command(t, nil, "key", "import", "--kind", "validator", "--home", h.Dir(), copied).expect(t, exitOK, "imported the validator key")
-	command(t, nil, "key", "show", "--home", h.Dir()).expect(t, exitOK, "vote key")
+	command(t, nil, "key", "import", "--kind", "validator", "--home", h.Dir(), copied).expect(t, cli.ExitOK, "imported the validator key")
+	command(t, nil, "key", "show", "--home", h.Dir()).expect(t, cli.ExitOK, "vote key")
 }
 
 // A peer in whose home another one runs has an exit code of its own, by which a service knows
@@ -189,8 +191,8 @@ func TestHomeOfARunningPeer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	command(t, nil, "client", "run", "--home", h.Dir()).expect(t, exitInUse, "is in use by pid", "(allegro client run, since")
-	command(t, nil, "client", "run", "--home", h.Dir(), "-o", "json").expect(t, exitInUse, `"code": "in_use"`)
+	command(t, nil, "client", "run", "--home", h.Dir()).expect(t, cli.ExitInUse, "is in use by pid", "(allegro client run, since")
+	command(t, nil, "client", "run", "--home", h.Dir(), "-o", "json").expect(t, cli.ExitInUse, `"code": "in_use"`)
 	if err := lock.Free(); err != nil {
 		t.Fatal(err)
 	}

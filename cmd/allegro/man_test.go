@@ -7,15 +7,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/stretchr/testify/require"
-	"github.com/urfave/cli/v3"
 )
 
 // manual writes all pages and returns where, and each as text by its name.
 func manual(t *testing.T) (dir string, pages map[string]string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "man1")
-	command(t, nil, "man", "--dir", dir).expect(t, exitOK, "pages in "+dir)
+	command(t, nil, "man", "--dir", dir).expect(t, cli.ExitOK, "pages in "+dir)
 	entries, err := os.ReadDir(dir)
 	require.NoError(t, err)
 	pages = make(map[string]string)
@@ -73,15 +73,15 @@ func TestManualPage(t *testing.T) {
 	dir, _ := manual(t)
 	for _, words := range []string{"", "qc verify"} {
 		r := command(t, nil, append([]string{"man"}, strings.Fields(words)...)...)
-		r.expect(t, exitOK)
+		r.expect(t, cli.ExitOK)
 		data, err := os.ReadFile(filepath.Join(dir, strings.Join(append([]string{"allegro"}, strings.Fields(words)...), "-")+".1"))
 		require.NoError(t, err)
 		require.Equal(t, string(data), r.stdout)
 	}
-	command(t, nil, "man", "qc", "forge").expect(t, exitUsage, "the manual has no page allegro-qc-forge", "allegro --help")
-	command(t, nil, "man", "qc", "--dir", dir).expect(t, exitUsage, `leave out "qc"`)
+	command(t, nil, "man", "qc", "forge").expect(t, cli.ExitUsage, "the manual has no page allegro-qc-forge", "allegro --help")
+	command(t, nil, "man", "qc", "--dir", dir).expect(t, cli.ExitUsage, `leave out "qc"`)
 	file := filepath.Join(dir, "allegro.1")
-	command(t, nil, "man", "--dir", file).expect(t, exitInternal, "--dir: ")
+	command(t, nil, "man", "--dir", file).expect(t, cli.ExitInternal, "--dir: ")
 }
 
 // The exit codes are explained as in docs/commands.md.
@@ -89,7 +89,7 @@ func TestManualExplainsExitCodesLikeTheDocuments(t *testing.T) {
 	data, err := os.ReadFile(filepath.Join("..", "..", "docs", "commands.md"))
 	require.NoError(t, err)
 	commands := strings.ReplaceAll(string(data), "`", "")
-	for _, e := range exitMeanings {
-		require.Contains(t, commands, fmt.Sprintf("| %d | %s |\n", e.code, e.meaning))
+	for _, e := range cli.ExitMeanings {
+		require.Contains(t, commands, fmt.Sprintf("| %d | %s |\n", e.Code, e.Meaning))
 	}
 }

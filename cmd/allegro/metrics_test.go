@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/inspect"
+	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
@@ -57,23 +60,23 @@ allegro_tx_stage_total          {stage="CERTIFIED"}  12
 `
 	for _, address := range []string{host, host + "/metrics", server.URL, server.URL + "/", server.URL + "/metrics"} {
 		r := command(t, nil, "metrics", "--all", address)
-		r.expect(t, exitOK)
+		r.expect(t, cli.ExitOK)
 		if got, want := strings.Fields(r.stdout), strings.Fields(want); strings.Join(got, " ") != strings.Join(want, " ") {
 			t.Errorf("%s: printed\n%s", address, r.stdout)
 		}
 	}
-	command(t, nil, "metrics", "--raw", host).expect(t, exitOK, "# HELP allegro_chain_height Height.\n", "libp2p_swarm_dials_total 0\n")
+	command(t, nil, "metrics", "--raw", host).expect(t, cli.ExitOK, "# HELP allegro_chain_height Height.\n", "libp2p_swarm_dials_total 0\n")
 }
 
 func TestMetricsFilter(t *testing.T) {
 	host := metricsServer(t).URL
 	r := command(t, nil, "metrics", "--filter", `stage="C|^libp2p_|^go_`, host)
-	r.expect(t, exitOK, "allegro_tx_stage_total", "libp2p_swarm_dials_total", "count 1  mean 2ms  p50 2ms  p99 2ms")
+	r.expect(t, cli.ExitOK, "allegro_tx_stage_total", "libp2p_swarm_dials_total", "count 1  mean 2ms  p50 2ms  p99 2ms")
 	if n := strings.Count(r.stdout, "\n"); n != 3 {
 		t.Errorf("%d lines:\n%s", n, r.stdout)
 	}
 	r = command(t, nil, "metrics", "--filter", "nothing", host)
-	r.expect(t, exitOK)
+	r.expect(t, cli.ExitOK)
 	if r.stdout != "" || !strings.Contains(r.stderr, "none of the ") {
 		t.Errorf("printed %q and %q", r.stdout, r.stderr)
 	}
@@ -82,8 +85,8 @@ func TestMetricsFilter(t *testing.T) {
 func TestMetricsJSON(t *testing.T) {
 	host := metricsServer(t).URL
 	r := command(t, nil, "metrics", "--all", "-o", "json", host)
-	r.expect(t, exitOK)
-	var d metricsDocument
+	r.expect(t, cli.ExitOK)
+	var d vitals.Document
 	decodeOne(t, r.stdout, &d)
 	if d.Schema != "allegro.metrics/v1" || len(d.Peers) != 1 || d.Peers[0].Source != host+"/metrics" || len(d.Peers[0].Series) != 7 || d.Peers[0].Vitals != nil {
 		t.Fatalf("document is %+v", d)
@@ -97,7 +100,7 @@ func TestMetricsJSON(t *testing.T) {
 		t.Errorf("fourth series is %+v with %+v", s, h)
 	}
 	r = command(t, nil, "metrics", "-o", "json", "--filter", "nothing", host)
-	r.expect(t, exitOK, `"series": []`)
+	r.expect(t, cli.ExitOK, `"series": []`)
 }
 
 // Whatever does not answer with metrics is reported with what was tried.
@@ -134,7 +137,7 @@ func TestMetricsUnreachable(t *testing.T) {
 		{"a page", answer(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("<html>hello</html>")) }), "not in Prometheus' text format"},
 		{"a flood", answer(func(w http.ResponseWriter, _ *http.Request) {
 			line := []byte("# " + strings.Repeat("x", 1<<16) + "\n")
-			for range maxMetricsPage>>16 + 1 {
+			for range inspect.MaxMetricsPage>>16 + 1 {
 				if _, err := w.Write(line); err != nil {
 					return
 				}
@@ -146,12 +149,12 @@ func TestMetricsUnreachable(t *testing.T) {
 			if strings.Contains(c.want, "200ms") {
 				timeout = "200ms"
 			}
-			command(t, nil, "metrics", "--timeout", timeout, c.address).expect(t, exitUnreachable, c.address+"/metrics", c.want, "  hint: ")
+			command(t, nil, "metrics", "--timeout", timeout, c.address).expect(t, cli.ExitUnreachable, c.address+"/metrics", c.want, "  hint: ")
 		})
 	}
 	r := command(t, nil, "metrics", "-o", "json", closed.URL)
-	r.expect(t, exitUnreachable)
-	var d errorDocument
+	r.expect(t, cli.ExitUnreachable)
+	var d cli.ErrorDocument
 	decodeOne(t, r.errors, &d)
 	if d.Error.Code != "unreachable" || d.Error.Hint == "" {
 		t.Errorf("error is %+v", d.Error)
@@ -170,7 +173,7 @@ func TestMetricsInterrupted(t *testing.T) {
 		<-arrived
 		cancel()
 	}()
-	commandWithin(t, ctx, nil, "metrics", "--timeout", "1m", server.URL).expect(t, exitInterrupted)
+	commandWithin(t, ctx, nil, "metrics", "--timeout", "1m", server.URL).expect(t, cli.ExitInterrupted)
 }
 
 func TestMetricsUsage(t *testing.T) {
@@ -194,7 +197,7 @@ func TestMetricsUsage(t *testing.T) {
 		{[]string{"--raw", "-o", "json", "127.0.0.1:1"}, "--raw prints everything of one peer as it is"},
 		{[]string{"--raw", "--filter", "a", "127.0.0.1:1"}, "--raw prints everything of one peer as it is"},
 	} {
-		command(t, nil, append([]string{"metrics"}, c.args...)...).expect(t, exitUsage, c.want)
+		command(t, nil, append([]string{"metrics"}, c.args...)...).expect(t, cli.ExitUsage, c.want)
 	}
 }
 
@@ -206,29 +209,9 @@ func TestMetricsURL(t *testing.T) {
 		"https://peer.example.org":         "https://peer.example.org/metrics",
 		"http://127.0.0.1:1/peers/metrics": "http://127.0.0.1:1/peers/metrics",
 	} {
-		if got, err := metricsURL(address); err != nil || got != want {
+		if got, err := inspect.MetricsURL(address); err != nil || got != want {
 			t.Errorf("%s: %s, %v, want %s", address, got, err, want)
 		}
-	}
-}
-
-func TestQuantityText(t *testing.T) {
-	for _, c := range []struct {
-		name  string
-		value float64
-		want  string
-	}{
-		{"allegro_a_seconds", 0, "0s"}, {"allegro_a_seconds", 1.23456, "1.23s"}, {"allegro_a_seconds", .0123456, "12.35ms"},
-		{"allegro_a_seconds", .0000123456, "12.35µs"}, {"allegro_a_seconds", .0000000123, "12ns"}, {"allegro_a_seconds", -1.5, "-1.5s"},
-		{"allegro_start_time_seconds", 1767225600, "1767225600"},
-		{"allegro_a_total", 1234567890, "1234567890"}, {"allegro_a_ratio", .98765432, "0.9877"}, {"allegro_a", 1e21, "1e+21"},
-	} {
-		if got := (series{Name: c.name}).quantityText(&c.value); got != c.want {
-			t.Errorf("%s of %v is written %s, want %s", c.name, c.value, got, c.want)
-		}
-	}
-	if got := (series{}).quantityText(nil); got != "–" {
-		t.Errorf("no value is written %s", got)
 	}
 }
 
@@ -243,5 +226,5 @@ func TestMetricsEscapes(t *testing.T) {
 	})}
 	go func() { _ = server.Serve(listener) }()
 	defer server.Close()
-	command(t, nil, "metrics", "--all", listener.Addr().String()).expect(t, exitOK, `allegro_x  {a="\x1b[2J"}  1`)
+	command(t, nil, "metrics", "--all", listener.Addr().String()).expect(t, cli.ExitOK, `allegro_x  {a="\x1b[2J"}  1`)
 }

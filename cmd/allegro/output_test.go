@@ -7,24 +7,26 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
 func TestPrintError(t *testing.T) {
-	err := withHint(fail(exitVerify, "qc.json does not verify: %w", fastpay.WrongCommittee), "get the network file")
+	err := cli.WithHint(cli.Fail(cli.ExitVerify, "qc.json does not verify: %w", fastpay.WrongCommittee), "get the network file")
 	var text, document strings.Builder
-	printError(&text, err)
+	cli.PrintError(&text, err)
 	if want := "allegro: qc.json does not verify: WRONG_COMMITTEE\n  hint: get the network file\n"; text.String() != want {
 		t.Errorf("printed %q, want %q", text.String(), want)
 	}
-	printError(&document, &jsonError{err})
-	var got errorDocument
+	cli.PrintError(&document, cli.FinalError(t.Context(), []string{"-o=json"}, err))
+	var got cli.ErrorDocument
 	decodeOne(t, document.String(), &got)
-	if want := (errorBody{"wrong_committee", "qc.json does not verify: WRONG_COMMITTEE", "get the network file"}); got.Error != want {
+	if want := (cli.ErrorBody{Code: "wrong_committee", Message: "qc.json does not verify: WRONG_COMMITTEE", Hint: "get the network file"}); got.Error != want {
 		t.Errorf("printed %+v, want %+v", got.Error, want)
 	}
 	text.Reset()
-	printError(&text, errors.New("the file says \x1b[2J\u009b1m\nallegro: ok\u202e"))
+	cli.PrintError(&text, errors.New("the file says \x1b[2J\u009b1m\nallegro: ok\u202e"))
 	if want := `allegro: the file says \x1b[2J\u009b1m` + "\n  " + `allegro: ok\u202e` + "\n"; text.String() != want {
 		t.Errorf("printed %q, want %q", text.String(), want)
 	}
@@ -33,42 +35,42 @@ func TestPrintError(t *testing.T) {
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	err := ended(ctx, nil, withHint(errors.Join(fail(exitInternal, "waiting: %w", context.Canceled), errors.New("stopping: disk full")), "it goes on"))
+	err := cli.FinalError(ctx, nil, cli.WithHint(errors.Join(cli.Fail(cli.ExitInternal, "waiting: %w", context.Canceled), errors.New("stopping: disk full")), "it goes on"))
 	var text strings.Builder
-	printError(&text, err)
+	cli.PrintError(&text, err)
 	if want := "allegro: interrupted\n  stopping: disk full\n  hint: it goes on\n"; text.String() != want {
 		t.Errorf("printed %q, want %q", text.String(), want)
 	}
-	if exitCode(err) != exitInterrupted || codeOf(err) != "interrupted" {
-		t.Errorf("ends in %d, %s", exitCode(err), codeOf(err))
+	if cli.ExitCode(err) != cli.ExitInterrupted || cli.ErrorName(err) != "interrupted" {
+		t.Errorf("ends in %d, %s", cli.ExitCode(err), cli.ErrorName(err))
 	}
 }
 
 func TestInterruptedPaymentMayBeSigned(t *testing.T) {
 	var text strings.Builder
-	printError(&text, unpaid(context.Canceled, true, " --home alice"))
+	cli.PrintError(&text, wallet.Unpaid(context.Canceled, true, " --home alice"))
 	if want := "hint: the payment may be signed: look with allegro tx list --home alice before you pay again\n"; !strings.HasSuffix(text.String(), want) {
 		t.Errorf("printed %q, want %q at its end", text.String(), want)
 	}
 }
 
 func TestDemoRefusesTooManyProcesses(t *testing.T) {
-	command(t, nil, "demo", "--processes", "--validators", "50").expect(t, exitUsage, "50 validators: between 1 and 20 processes")
+	command(t, nil, "demo", "--processes", "--validators", "50").expect(t, cli.ExitUsage, "50 validators: between 1 and 20 processes")
 }
 
 func TestErrorCodes(t *testing.T) {
 	for want, err := range map[string]error{
 		"usage":               errors.New("flag provided but not defined: -x"),
-		"internal":            fail(exitInternal, "disk full"),
-		"verification_failed": fail(exitVerify, "too large"),
-		"deadline":            fail(exitDeadline, "no quorum"),
-		"rejected":            fail(exitRejected, "refused"),
-		"unreachable":         &jsonError{fail(exitUnreachable, "no answer")},
-		"conflict":            fail(exitConflict, "two payments for one slot"),
+		"internal":            cli.Fail(cli.ExitInternal, "disk full"),
+		"verification_failed": cli.Fail(cli.ExitVerify, "too large"),
+		"deadline":            cli.Fail(cli.ExitDeadline, "no quorum"),
+		"rejected":            cli.Fail(cli.ExitRejected, "refused"),
+		"unreachable":         cli.FinalError(t.Context(), []string{"-o=json"}, cli.Fail(cli.ExitUnreachable, "no answer")),
+		"conflict":            cli.Fail(cli.ExitConflict, "two payments for one slot"),
 		"interrupted":         fmt.Errorf("waiting: %w", context.Canceled),
-		"insufficient_funds":  fail(exitRejected, "refused: %w", fastpay.InsufficientFunds),
+		"insufficient_funds":  cli.Fail(cli.ExitRejected, "refused: %w", fastpay.InsufficientFunds),
 	} {
-		if got := codeOf(err); got != want {
+		if got := cli.ErrorName(err); got != want {
 			t.Errorf("code of %q is %s, want %s", err, got, want)
 		}
 	}
@@ -78,15 +80,15 @@ func TestOutputFlag(t *testing.T) {
 	for _, args := range [][]string{
 		{"version", "-o", "json", "--colour"}, {"version", "--colour", "--output", "json"}, {"version", "--output=json", "--colour"},
 	} {
-		var got errorDocument
+		var got cli.ErrorDocument
 		r := command(t, nil, args...)
-		r.expect(t, exitUsage)
+		r.expect(t, cli.ExitUsage)
 		decodeOne(t, r.errors, &got)
 		if got.Error.Code != "usage" || got.Error.Hint == "" {
 			t.Errorf("%v ended in %+v", args, got)
 		}
 	}
-	command(t, nil, "version", "--colour", "--", "-o", "json").expect(t, exitUsage, "allegro: flag provided")
-	command(t, nil, "version", "-o", "yaml").expect(t, exitUsage, `output format "yaml" is unknown: use text or json`)
-	command(t, nil, "version", "--colour").expect(t, exitUsage, "flag provided but not defined", "allegro version --help lists the flags")
+	command(t, nil, "version", "--colour", "--", "-o", "json").expect(t, cli.ExitUsage, "allegro: flag provided")
+	command(t, nil, "version", "-o", "yaml").expect(t, cli.ExitUsage, `output format "yaml" is unknown: use text or json`)
+	command(t, nil, "version", "--colour").expect(t, cli.ExitUsage, "flag provided but not defined", "allegro version --help lists the flags")
 }

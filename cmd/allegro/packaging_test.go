@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/stretchr/testify/require"
 )
 
@@ -29,12 +30,12 @@ func TestSystemdUnit(t *testing.T) {
 		home := filepath.Join(t.TempDir(), "none")
 		require.Equal(t, []string{"--home", "/var/lib/allegro/" + role}, args[len(args)-2:])
 		args[len(args)-1] = home
-		command(t, nil, args...).expect(t, exitUsage, home+" is no home of a peer")
+		command(t, nil, args...).expect(t, cli.ExitUsage, home+" is no home of a peer")
 	}
 
 	// A peer that finds another one in its home is started again until that is gone.
-	require.Contains(t, string(data), fmt.Sprintf("\nRestartPreventExitStatus=%d\n", exitUsage))
-	require.NotEqual(t, exitUsage, exitInUse)
+	require.Contains(t, string(data), fmt.Sprintf("\nRestartPreventExitStatus=%d\n", cli.ExitUsage))
+	require.NotEqual(t, cli.ExitUsage, cli.ExitInUse)
 
 	analyze := debianTool(t, "systemd-analyze", "systemd")
 	program, err := os.Executable() // verify looks for the program

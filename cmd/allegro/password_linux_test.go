@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"golang.org/x/sys/unix"
 )
 
@@ -53,7 +54,7 @@ func TestReadHidden(t *testing.T) {
 		t.Fatal(err)
 	}
 	var prompt bytes.Buffer
-	text, err := readHidden(t.Context(), tty, &prompt, "password")
+	text, err := cli.ReadHidden(t.Context(), tty, &prompt, "password")
 	if text != "correct horse" || err != nil || prompt.String() != "password: \n" {
 		t.Errorf("read %q, %v, after %q", text, err, &prompt)
 	}
@@ -75,7 +76,7 @@ func TestReadHiddenInterrupted(t *testing.T) {
 		}
 		interrupt()
 	}()
-	text, err := readHidden(ctx, tty, prompted, "password")
+	text, err := cli.ReadHidden(ctx, tty, prompted, "password")
 	if text != "" || !errors.Is(err, context.Canceled) {
 		t.Errorf("read %q, %v", text, err)
 	}

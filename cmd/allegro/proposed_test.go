@@ -15,9 +15,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/stretchr/testify/require"
-	"github.com/urfave/cli/v3"
 )
 
 // understood reads a command line as the program does, without doing anything, and returns why
@@ -169,7 +169,7 @@ func TestProposedCommandsNameTheHome(t *testing.T) {
 		"allegro id wants nothing, allegro knows no allegro command": "allegro id wants nothing, allegro knows no allegro command",
 		"": "",
 	} {
-		require.Equal(t, want, withHome(newApp(), text, " --home h", "allegro id"))
+		require.Equal(t, want, cli.AddHomeFlag(newApp(), text, " --home h", "allegro id"))
 	}
 }
 
@@ -190,11 +190,11 @@ func TestProposedCommandsHelp(t *testing.T) {
 	follow := func(says string, args ...string) {
 		t.Helper()
 		r := command(t, nil, args...)
-		require.NotEqual(t, exitOK, r.exit)
+		require.NotEqual(t, cli.ExitOK, r.exit)
 		_, advice, found := strings.Cut(r.errors, says)
 		require.True(t, found, r.errors)
-		command(t, nil, proposed(advice)...).expect(t, exitOK)
-		command(t, nil, args...).expect(t, exitOK)
+		command(t, nil, proposed(advice)...).expect(t, cli.ExitOK)
+		command(t, nil, args...).expect(t, cli.ExitOK)
 	}
 	follow("hint: ", "key", "show", "--home", h)
 	require.NoError(t, os.Remove(filepath.Join(h, "keys", "p2p.key")))
@@ -203,6 +203,6 @@ func TestProposedCommandsHelp(t *testing.T) {
 	follow("make one with ", "key", "show", "--home", h)
 
 	made := command(t, nil, "account", "new", "--light-kdf", "--home", h)
-	command(t, nil, proposed(made.stderr)...).expect(t, exitOK)
-	command(t, nil, "account", "show", "--home", h).expect(t, exitOK, strings.TrimSpace(strings.TrimPrefix(made.stdout, "made account "))+"  in use")
+	command(t, nil, proposed(made.stderr)...).expect(t, cli.ExitOK)
+	command(t, nil, "account", "show", "--home", h).expect(t, cli.ExitOK, strings.TrimSpace(strings.TrimPrefix(made.stdout, "made account "))+"  in use")
 }

@@ -5,6 +5,8 @@ package main
 import (
 	"bytes"
 	"testing"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
 // One bit that differs anywhere in the file makes it invalid.
@@ -23,7 +25,7 @@ func TestQCVerifyFlippedBits(t *testing.T) {
 			t.Errorf("a flipped bit in byte %d is not noticed", i)
 		}
 		if i%97 == 0 {
-			command(t, nil, "qc", "verify", "--network", network, path(changed)).expect(t, exitVerify)
+			command(t, nil, "qc", "verify", "--network", network, path(changed)).expect(t, cli.ExitVerify)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
@@ -25,18 +27,18 @@ func TestQCVerify(t *testing.T) {
 		"1893456000 (2030-01-01T00:00:00Z)", " (1), ", "3 of 4, the threshold is 3",
 		"epoch 1 of network demo, " + s.qc.Committee().ID().Hex(), "conditional until the chain includes the payment",
 	}
-	command(t, nil, "qc", "verify", file, "--network", network).expect(t, exitOK, says...)
-	command(t, bytes.NewReader(s.file(t)), "qc", "verify", "--network", network, "-").expect(t, exitOK, says...)
+	command(t, nil, "qc", "verify", file, "--network", network).expect(t, cli.ExitOK, says...)
+	command(t, bytes.NewReader(s.file(t)), "qc", "verify", "--network", network, "-").expect(t, cli.ExitOK, says...)
 	t.Setenv("ALLEGRO_NETWORK", network)
-	command(t, nil, "qc", "verify", file).expect(t, exitOK, says...)
+	command(t, nil, "qc", "verify", file).expect(t, cli.ExitOK, says...)
 
 	r := command(t, nil, "qc", "verify", "-o", "json", file)
-	r.expect(t, exitOK)
-	var d qcVerifyDocument
+	r.expect(t, cli.ExitOK)
+	var d wallet.QCVerifyDocument
 	decodeOne(t, r.stdout, &d)
 	if d.Schema != "allegro.qc_verify/v1" || !d.Valid || d.Network != "demo" || d.TxID != s.tx.ID().Hex() ||
 		d.View.Amount != "10500000" || d.Tokens != "10.50" || d.Symbol != "pathUSD" || d.Guarantee != "conditional" ||
-		d.ValidBeforeTime != "2030-01-01T00:00:00Z" || d.Worth != qcWorth {
+		d.ValidBeforeTime != "2030-01-01T00:00:00Z" || d.Worth != wallet.QCWorth {
 		t.Errorf("document is %+v", d)
 	}
 	if len(d.Signers) != 3 {
@@ -71,10 +73,10 @@ func TestQCVerifyUnlisted(t *testing.T) {
 	file := write(t, "qc.json", encodeQCFile(t, s.certify(t, s.rules.Committees()[0], tx).File()))
 	s.network.Assets[0].Address = netfile.Address{0: 0x20, 1: 0xc0, 19: 9}
 	network := s.networkPath(t)
-	command(t, nil, "qc", "verify", "--network", network, file).expect(t, exitOK,
+	command(t, nil, "qc", "verify", "--network", network, file).expect(t, cli.ExitOK,
 		"10500000 units of a token that the network file does not list", e.Note.Hex()+" (SHA-256 of the payer's text)", "4611686018427387904\n", "payment "+e.Parents[0].Hex())
 	r := command(t, nil, "qc", "verify", "-o", "json", "--network", network, file)
-	var d qcVerifyDocument
+	var d wallet.QCVerifyDocument
 	decodeOne(t, r.stdout, &d)
 	if d.Symbol != "" || d.Tokens != "" || d.ValidBeforeTime != "" {
 		t.Errorf("document is %+v", d)
@@ -93,14 +95,14 @@ func TestQCVerifyStatesTheDeadlineAndWhatItCannotKnow(t *testing.T) {
 		file := write(t, "qc.json", encodeQCFile(t, s.certify(t, s.rules.Committees()[0], tx).File()))
 		return append(append([]string{"qc", "verify"}, args...), "--network", s.networkPath(t), file)
 	}
-	var d qcVerifyDocument
+	var d wallet.QCVerifyDocument
 	decodeOne(t, command(t, nil, verify(func(e *fastpay.Envelope) { e.Parents = []fastpay.ID{{7}} }, "-o", "json")...).stdout, &d)
 	if d.Deadline != d.View.ValidBefore || d.DeadlineComplete || len(d.Caveats) != 2 ||
 		len(d.Unknown) != 2 || d.Unknown[0] != fastpay.CaveatClosure || d.Unknown[1] != fastpay.CaveatCommitteeChange {
 		t.Errorf("document is %+v", d)
 	}
 	late := verify(func(e *fastpay.Envelope) { e.ValidBefore = s.rules.Committees()[0].End() + 1 })
-	command(t, nil, late...).expect(t, exitVerify)
+	command(t, nil, late...).expect(t, cli.ExitVerify)
 }
 
 // The file of the largest QC of the largest committee is read whole.
@@ -110,8 +112,8 @@ func TestLargestQCFileFits(t *testing.T) {
 		f.View.Signers = append(f.View.Signers, fastpay.QCSigner{Index: i, Key: common.Hash{}.Hex(), Weight: fastpay.MaxWeight})
 	}
 	const rest = 4 << 10 // what does not grow with the committee
-	if n := len(encodeQCFile(t, f)) + rest; n > maxQCFile {
-		t.Errorf("the largest file has %d bytes, %d are read", n, maxQCFile)
+	if n := len(encodeQCFile(t, f)) + rest; n > cli.MaxQCFile {
+		t.Errorf("the largest file has %d bytes, %d are read", n, cli.MaxQCFile)
 	}
 }
 
@@ -135,7 +137,7 @@ func TestQCVerifyFailures(t *testing.T) {
 		{"empty", nil, "QC file is not the JSON"},
 		{"cut", valid[:len(valid)/2], "QC file is not the JSON"},
 		{"two documents", append(bytes.Clone(valid), valid...), "QC file is not the JSON"},
-		{"too large", bytes.Repeat([]byte(" "), maxQCFile+1), "so is no QC file"},
+		{"too large", bytes.Repeat([]byte(" "), cli.MaxQCFile+1), "so is no QC file"},
 		{"schema", replace("allegro.qc/v1", "allegro.qc/v2"), `QC file has schema "allegro.qc/v2"`},
 		{"hex", replace(`"qc": "0x`, `"qc": "0xg`), "qc is not lower-case 0x-hex"},
 		{"bytes", replace(`"qc": "0xf`, `"qc": "0xe`), "QC is not canonical rlp"},
@@ -154,10 +156,10 @@ func TestQCVerifyFailures(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			file := path(c.data)
-			command(t, nil, "qc", "verify", "--network", network, file).expect(t, exitVerify, file+" does not verify: ", c.want)
+			command(t, nil, "qc", "verify", "--network", network, file).expect(t, cli.ExitVerify, file+" does not verify: ", c.want)
 			r := command(t, nil, "qc", "verify", "-o", "json", "--network", network, file)
-			r.expect(t, exitVerify)
-			var d errorDocument
+			r.expect(t, cli.ExitVerify)
+			var d cli.ErrorDocument
 			decodeOne(t, r.errors, &d)
 			if d.Error.Code == "" || !strings.Contains(d.Error.Message, c.want) {
 				t.Errorf("error is %+v", d.Error)
@@ -172,7 +174,7 @@ func TestQCVerifyOtherNetwork(t *testing.T) {
 	file := write(t, "qc.json", s.file(t))
 	s.network.Committees[0].End--
 	command(t, nil, "qc", "verify", "--network", s.networkPath(t), file).
-		expect(t, exitVerify, "WRONG_COMMITTEE", "hint: get the network file of the network that the payment was made in")
+		expect(t, cli.ExitVerify, "WRONG_COMMITTEE", "hint: get the network file of the network that the payment was made in")
 }
 
 // What is wrong before anything is verified ends with exit code 2.
@@ -199,7 +201,7 @@ func TestQCVerifyUsage(t *testing.T) {
 	} {
 		broken := iotest.ErrReader(errors.New("broken"))
 		t.Run(c.name, func(t *testing.T) {
-			command(t, broken, append([]string{"qc"}, c.args...)...).expect(t, exitUsage, c.want)
+			command(t, broken, append([]string{"qc"}, c.args...)...).expect(t, cli.ExitUsage, c.want)
 		})
 	}
 }
@@ -210,25 +212,25 @@ func TestQCInspect(t *testing.T) {
 	file := s.qc.File()
 	path := files(t)
 	command(t, nil, "qc", "inspect", path(encodeQCFile(t, file))).
-		expect(t, exitOK, "NOT VERIFIED: ", s.tx.ID().Hex(), file.View.Payer, "10500000 units", file.View.Signers[0].Key)
+		expect(t, cli.ExitOK, "NOT VERIFIED: ", s.tx.ID().Hex(), file.View.Payer, "10500000 units", file.View.Signers[0].Key)
 
 	file.View.Payee = "me\x1b[2J"
 	file.QC = "0xc0"
 	forged := path(encodeQCFile(t, file))
-	command(t, nil, "qc", "inspect", forged).expect(t, exitOK, "NOT VERIFIED: ", `me\x1b[2J`, "the bytes of the QC cannot be decoded")
+	command(t, nil, "qc", "inspect", forged).expect(t, cli.ExitOK, "NOT VERIFIED: ", `me\x1b[2J`, "the bytes of the QC cannot be decoded")
 	r := command(t, nil, "qc", "inspect", "-o", "json", forged)
-	r.expect(t, exitOK)
-	var d qcInspectDocument
+	r.expect(t, cli.ExitOK)
+	var d wallet.QCInspectDocument
 	decodeOne(t, r.stdout, &d)
-	if d.Schema != "allegro.qc_inspect/v1" || d.Verified || d.Warning != inspectWarning || d.View.Payee != "me\x1b[2J" || d.Bytes != 1 || d.Fault == "" {
+	if d.Schema != "allegro.qc_inspect/v1" || d.Verified || d.Warning != wallet.InspectWarning || d.View.Payee != "me\x1b[2J" || d.Bytes != 1 || d.Fault == "" {
 		t.Errorf("document is %+v", d)
 	}
 
 	file.QC = "zz"
-	command(t, nil, "qc", "inspect", path(encodeQCFile(t, file))).expect(t, exitOK, "NOT VERIFIED: ", "cannot be decoded: hex string without 0x prefix")
-	command(t, nil, "qc", "inspect", path([]byte("hello"))).expect(t, exitUsage, "cannot be decoded, it is not the JSON of a QC file")
-	command(t, nil, "qc", "inspect", path([]byte(`{"schema":"other/v1"}`))).expect(t, exitUsage, `has schema "other/v1": a QC file has "allegro.qc/v1"`)
-	command(t, nil, "qc", "inspect").expect(t, exitUsage, "allegro: qc inspect wants one FILE")
+	command(t, nil, "qc", "inspect", path(encodeQCFile(t, file))).expect(t, cli.ExitOK, "NOT VERIFIED: ", "cannot be decoded: hex string without 0x prefix")
+	command(t, nil, "qc", "inspect", path([]byte("hello"))).expect(t, cli.ExitUsage, "cannot be decoded, it is not the JSON of a QC file")
+	command(t, nil, "qc", "inspect", path([]byte(`{"schema":"other/v1"}`))).expect(t, cli.ExitUsage, `has schema "other/v1": a QC file has "allegro.qc/v1"`)
+	command(t, nil, "qc", "inspect").expect(t, cli.ExitUsage, "allegro: qc inspect wants one FILE")
 }
 
 // qcBytes is the RLP form of a QC, so that tests can forge one.

@@ -6,14 +6,15 @@ import (
 	"io"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 	"github.com/stretchr/testify/require"
-	"github.com/urfave/cli/v3"
 	"golang.org/x/sys/unix"
 )
 
 // TestAQRCodeFitsItsTerminal: it is drawn where it can be read, and where it is asked for.
 func TestAQRCodeFitsItsTerminal(t *testing.T) {
-	code, err := qrOf("allegro:")
+	code, err := wallet.NewQRCode("allegro:")
 	require.NoError(t, err)
 	for _, c := range []struct {
 		name    string
@@ -38,8 +39,8 @@ func TestAQRCodeFitsItsTerminal(t *testing.T) {
 			}()
 			var said bytes.Buffer
 			cmd := &cli.Command{
-				Writer: tty, ErrWriter: &said, Flags: []cli.Flag{qrFlag()},
-				Action: func(_ context.Context, cmd *cli.Command) error { return code.print(cmd) },
+				Writer: tty, ErrWriter: &said, Flags: []cli.Flag{wallet.QRFlag()},
+				Action: func(_ context.Context, cmd *cli.Command) error { return code.Print(cmd) },
 			}
 			require.NoError(t, cmd.Run(t.Context(), append([]string{"show"}, c.args...)))
 			require.NoError(t, tty.Close())

@@ -9,6 +9,10 @@ import (
 	"unicode/utf16"
 
 	"github.com/allegro-p2p/allegro/client/webhook"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/committee"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -34,36 +38,36 @@ func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 	network := s.networkPath(t)
 	for how, data := range savedAs(s.file(t)) {
 		path := write(t, "qc.json", data)
-		command(t, nil, "qc", "verify", "--network", network, path).expect(t, exitOK, "VALID")
-		command(t, nil, "qc", "inspect", path).expect(t, exitOK, s.tx.ID().Hex())
+		command(t, nil, "qc", "verify", "--network", network, path).expect(t, cli.ExitOK, "VALID")
+		command(t, nil, "qc", "inspect", path).expect(t, cli.ExitOK, s.tx.ID().Hex())
 		if t.Failed() {
 			t.Fatalf("QC %s", how)
 		}
 	}
 	damaged := write(t, "qc.json", []byte("{\"\xff\": 1}"))
-	command(t, nil, "qc", "verify", "--network", network, damaged).expect(t, exitVerify, "is not saved as UTF-8")
-	command(t, nil, "qc", "inspect", damaged).expect(t, exitUsage, "is not saved as UTF-8")
+	command(t, nil, "qc", "verify", "--network", network, damaged).expect(t, cli.ExitVerify, "is not saved as UTF-8")
+	command(t, nil, "qc", "inspect", damaged).expect(t, cli.ExitUsage, "is not saved as UTF-8")
 
 	key, sponsor := netfile.Key{1}, netfile.Address{2}
 	self, err := json.Marshal(api.Self{Schema: api.SelfSchema, Name: "dave", Role: p2p.RoleValidator, ValidatorKey: &key, Account: &sponsor})
 	require.NoError(t, err)
 	for how, data := range savedAs(self) {
-		m, err := readMember(write(t, "dave.json", data), make(map[netfile.Key]string), netfile.PaymentLane)
+		m, err := committee.ReadMember(write(t, "dave.json", data), make(map[netfile.Key]string), netfile.PaymentLane)
 		require.NoError(t, err, how)
 		require.Equal(t, key, m.Key)
 	}
 	for how, data := range savedAs(fmt.Appendf(nil, "{%q: {%q: \"5\"}}", tempo.PathUSD, aliceText)) {
-		alloc, err := readAlloc(write(t, "alloc.json", data))
+		alloc, err := dev.ReadAlloc(write(t, "alloc.json", data))
 		require.NoError(t, err, how)
 		require.Len(t, alloc[tempo.PathUSD], 1)
 	}
 
 	h := t.TempDir() + "/alice"
-	command(t, nil, "init", "--role", "client", "--home", h, "--light-kdf").expect(t, exitOK)
+	command(t, nil, "init", "--role", "client", "--home", h, "--light-kdf").expect(t, cli.ExitOK)
 	const digits = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 	for _, prefix := range []string{"", "0x"} {
 		for how, data := range savedAs([]byte(prefix + digits + "\r\n")) {
-			key, err := readAccount(t.Context(), accountCommand(), write(t, "key.txt", data))
+			key, err := wallet.ReadAccount(t.Context(), wallet.AccountCommand(), write(t, "key.txt", data))
 			require.NoError(t, err, "%s%s", prefix, how)
 			require.Equal(t, digits, fmt.Sprintf("%x", crypto.FromECDSA(key)))
 		}
@@ -98,5 +102,5 @@ func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 		require.Len(t, opened.Config().Accept, 1, how)
 	}
 	geth := write(t, "key.txt", []byte(digits))
-	command(t, nil, "account", "import", "--home", h, "--light-kdf", geth).expect(t, exitOK, "imported account 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266")
+	command(t, nil, "account", "import", "--home", h, "--light-kdf", geth).expect(t, cli.ExitOK, "imported account 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266")
 }

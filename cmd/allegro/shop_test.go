@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p/document"
@@ -143,7 +144,7 @@ func (s *shop) payShop(ctx context.Context, peer *api.Client, amount, note strin
 	if err := peer.Get(ctx, api.RoutePayment, p.TxID, url.Values{"wait": {want}, "timeout": {patience.String()}}, &p); err != nil {
 		return "", err
 	}
-	if at := stageOf(&p); at.Rank() < fastpay.StageCertified.Rank() {
+	if at := cli.StageOf(&p); at.Rank() < fastpay.StageCertified.Rank() {
 		return "", fmt.Errorf("payment %s is %s after %s", p.TxID, at, patience)
 	}
 	return p.TxID, nil

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p/document"
@@ -80,7 +82,7 @@ func TestAProposalKeepsWhatWasChosen(t *testing.T) {
 	l.command(0, "dave", "committee", "approve", second.Hash)
 	require.Eventually(t, func() bool {
 		shown, _ := l.command(0, "dave", "committee", "show")
-		return strings.Contains(shown, second.Hash+"\n  by dave: epoch 2, in office from "+dateOf(second.Start)+"\n  chosen\n")
+		return strings.Contains(shown, second.Hash+"\n  by dave: epoch 2, in office from "+format.Date(second.Start)+"\n  chosen\n")
 	}, patience, 200*time.Millisecond)
 	l.read("dave", &first, "key", "rotate", "--start", "now+12m")
 	require.Equal(t, second.Members, first.Members, "the key that was chosen")
@@ -96,7 +98,7 @@ func (l *lab) change(epoch string, operators []string, by string, args ...string
 	for _, name := range operators {
 		l.command(0, name, "committee", "approve", p.Hash)
 	}
-	_, unknown := l.command(exitUsage, by, "committee", "approve", common.Hash{1}.Hex())
+	_, unknown := l.command(cli.ExitUsage, by, "committee", "approve", common.Hash{1}.Hex())
 	require.Contains(l.t, unknown.Stderr, p.Hash, "the proposals that can be approved")
 	for c := (document.Committee{}); c.Epoch != epoch; l.wait("alice", "block") {
 		l.read("alice", &c, "committee", "show")

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -193,7 +194,7 @@ func TestClientKilledBeforeAnybodySawItsPayment(t *testing.T) {
 	l.up()
 	require.NoError(t, l.Stop(l.ctx, "dave"))
 	require.NoError(t, l.Stop(l.ctx, "edgar"))
-	_, failure := l.command(exitDeadline, "alice", "pay", "--to", "bob", "--amount", "10", "--timeout", "5s")
+	_, failure := l.command(cli.ExitDeadline, "alice", "pay", "--to", "bob", "--amount", "10", "--timeout", "5s")
 	require.Contains(t, failure.Stderr, "dave: not reached")
 	require.Contains(t, failure.Stderr, "edgar: not reached")
 	var before document.Payments
@@ -458,7 +459,7 @@ func TestChainNodeIsAwayForTwelveBlocks(t *testing.T) {
 
 	g.set(true)
 	height := l.chainHeight()
-	_, failure := l.command(exitRejected, "bob", "pay", "--to", "carol", "--amount", "10")
+	_, failure := l.command(cli.ExitRejected, "bob", "pay", "--to", "carol", "--amount", "10")
 	require.Contains(t, failure.Stderr, "TEMPORARY_UNAVAILABLE")
 	require.Contains(t, failure.Stderr, "check that it runs")
 	require.Eventually(t, func() bool { return l.chainHeight() >= height+12 }, patience, 200*time.Millisecond)
@@ -491,7 +492,7 @@ func TestCutOffValidatorComesBack(t *testing.T) {
 	l := newLab(t, 2, nil)
 	l.up()
 	l.signal("edgar", syscall.SIGSTOP)
-	_, failure := l.command(exitDeadline, "alice", "pay", "--to", "bob", "--amount", "10", "--timeout", "4s")
+	_, failure := l.command(cli.ExitDeadline, "alice", "pay", "--to", "bob", "--amount", "10", "--timeout", "4s")
 	require.Contains(t, failure.Stderr, "1 of 2 votes, 2 are needed")
 	require.Contains(t, failure.Stderr, "edgar")
 	require.NotContains(t, failure.Stderr, "dave:")
@@ -523,7 +524,7 @@ func TestFullDiskStopsTheSigner(t *testing.T) {
 	defer func() {
 		require.NoError(t, full.Process.Signal(syscall.SIGTERM))
 		require.Error(t, full.Wait())
-		require.Equal(t, exitInternal, full.ProcessState.ExitCode())
+		require.Equal(t, cli.ExitInternal, full.ProcessState.ExitCode())
 		said, err := os.ReadFile(log.Name())
 		require.NoError(t, err)
 		require.Contains(t, string(said), "this validator has stopped signing")
@@ -563,7 +564,7 @@ func TestSecondProcessRefuses(t *testing.T) {
 	copied := filepath.Join(t.TempDir(), "dave")
 	require.NoError(t, os.CopyFS(copied, os.DirFS(home)))
 	l.up()
-	_, failure := l.command(exitInUse, "dave", "validator", "run")
+	_, failure := l.command(cli.ExitInUse, "dave", "validator", "run")
 	pid, err := l.PID("dave")
 	require.NoError(t, err)
 	require.Contains(t, failure.Stderr, fmt.Sprintf("is in use by pid %d (allegro validator run, since", pid))
@@ -582,7 +583,7 @@ func TestSecondProcessRefuses(t *testing.T) {
 	second := exec.CommandContext(l.ctx, program, "validator", "run", "--home", copied, "--listen", "/ip4/127.0.0.1/tcp/0")
 	out, err := second.CombinedOutput()
 	require.Error(t, err)
-	require.Equal(t, exitUsage, second.ProcessState.ExitCode(), string(out))
+	require.Equal(t, cli.ExitUsage, second.ProcessState.ExitCode(), string(out))
 	require.Contains(t, string(out), "one key votes in one process only")
 	require.Contains(t, string(out), fmt.Sprintf("pid %d", pid))
 

@@ -11,9 +11,10 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
-	"github.com/urfave/cli/v3"
 )
 
 // runOne runs one top-level command with its arguments.
@@ -27,12 +28,12 @@ func runOne(ctx context.Context, c *cli.Command, stderr io.Writer, input io.Read
 // runOneTo is runOne for a command whose standard output is read while it runs.
 func runOneTo(ctx context.Context, stdout io.Writer, c *cli.Command, stderr io.Writer, input io.Reader, args ...string) result {
 	var printed bytes.Buffer
-	root := prepare(&cli.Command{Name: "allegro", Commands: []*cli.Command{c}})
+	root := cli.Prepare(&cli.Command{Name: "allegro", Commands: []*cli.Command{c}})
 	root.Reader, root.Writer, root.ErrWriter = input, stdout, stderr
 	err := root.Run(ctx, append([]string{"allegro", c.Name}, args...))
-	r := result{exit: exitCode(err)}
+	r := result{exit: cli.ExitCode(err)}
 	if err != nil {
-		printError(&printed, err)
+		cli.PrintError(&printed, err)
 	}
 	r.errors = printed.String()
 	return r
@@ -71,9 +72,9 @@ func tempoVectors(t *testing.T) []tempoVector {
 func TestTempoDecode(t *testing.T) {
 	for _, v := range tempoVectors(t) {
 		t.Run(v.Name, func(t *testing.T) {
-			r := runOne(t.Context(), tempoCommand(), io.Discard, nil, "decode", hexutil.Encode(v.Signed))
-			r.expect(t, exitOK)
-			var d tempoTxDocument
+			r := runOne(t.Context(), dev.TempoCommand(), io.Discard, nil, "decode", hexutil.Encode(v.Signed))
+			r.expect(t, cli.ExitOK)
+			var d dev.TempoTxDocument
 			decodeOne(t, r.stdout, &d)
 			var f struct {
 				NonceKeyHex common.Hash
@@ -139,8 +140,8 @@ func TestTempoDecodeText(t *testing.T) {
 		if v.Name != "fee-payer-placeholder" {
 			continue
 		}
-		r := runOne(t.Context(), tempoCommand(), io.Discard, strings.NewReader("\ufeff"+hexutil.Encode(v.Signed)+"\n"), "decode", "-")
-		r.expect(t, exitOK, `"tx_hash": null`, `"fee_payer": null`, `"valid_before": null`, `"fee_token": null`, `"sponsored": true`,
+		r := runOne(t.Context(), dev.TempoCommand(), io.Discard, strings.NewReader("\ufeff"+hexutil.Encode(v.Signed)+"\n"), "decode", "-")
+		r.expect(t, cli.ExitOK, `"tx_hash": null`, `"fee_payer": null`, `"valid_before": null`, `"fee_token": null`, `"sponsored": true`,
 			`"nonce_key": "0x000000000000000000000000000000000000000000000000000000000000000c"`,
 			`"sender": "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266"`, `"to": "0x20c0000000000000000000000000000000000000"`)
 		return
@@ -167,27 +168,27 @@ func TestTempoDecodeRefuses(t *testing.T) {
 		exit  int
 		says  string
 	}{
-		"no command":        {nil, nil, exitUsage, "wants one of its commands"},
-		"unknown command":   {[]string{"encode"}, nil, exitUsage, `has no command "encode"`},
-		"unknown flag":      {[]string{"decode", "--frobnicate"}, nil, exitUsage, "frobnicate"},
-		"no argument":       {[]string{"decode"}, nil, exitUsage, "it got 0 arguments"},
-		"two arguments":     {[]string{"decode", good, good}, nil, exitUsage, "it got 2 arguments"},
-		"odd hex":           {[]string{"decode", good[:len(good)-1]}, nil, exitUsage, "an odd number"},
-		"no hex":            {[]string{"decode", "0x76zz"}, nil, exitUsage, "digit 3 of 4 is none"},
-		"empty":             {[]string{"decode", "0x"}, nil, exitUsage, "no bytes"},
-		"another type":      {[]string{"decode", "0x02c0"}, nil, exitUsage, "type byte 0x02, want 0x76"},
-		"trailing byte":     {[]string{"decode", good + "00"}, nil, exitUsage, "after the transaction at byte"},
-		"truncated":         {[]string{"decode", good[:len(good)-2]}, nil, exitUsage, "transaction at byte 1"},
-		"missing fields":    {[]string{"decode", "0x76c20180"}, nil, exitUsage, "max_fee_per_gas at byte 4: missing"},
-		"sender's s broken": {[]string{"decode", broken(good, len(good)-1)}, nil, exitVerify, "the sender's signature is wrong"},
-		"empty input":       {[]string{"decode", "-"}, strings.NewReader(""), exitUsage, "no bytes"},
-		"input fails":       {[]string{"decode", "-"}, iotest.ErrReader(errors.New("gone")), exitUsage, "standard input: gone"},
-		"endless input":     {[]string{"decode", "-"}, endless{}, exitUsage, "longer than"},
+		"no command":        {nil, nil, cli.ExitUsage, "wants one of its commands"},
+		"unknown command":   {[]string{"encode"}, nil, cli.ExitUsage, `has no command "encode"`},
+		"unknown flag":      {[]string{"decode", "--frobnicate"}, nil, cli.ExitUsage, "frobnicate"},
+		"no argument":       {[]string{"decode"}, nil, cli.ExitUsage, "it got 0 arguments"},
+		"two arguments":     {[]string{"decode", good, good}, nil, cli.ExitUsage, "it got 2 arguments"},
+		"odd hex":           {[]string{"decode", good[:len(good)-1]}, nil, cli.ExitUsage, "an odd number"},
+		"no hex":            {[]string{"decode", "0x76zz"}, nil, cli.ExitUsage, "digit 3 of 4 is none"},
+		"empty":             {[]string{"decode", "0x"}, nil, cli.ExitUsage, "no bytes"},
+		"another type":      {[]string{"decode", "0x02c0"}, nil, cli.ExitUsage, "type byte 0x02, want 0x76"},
+		"trailing byte":     {[]string{"decode", good + "00"}, nil, cli.ExitUsage, "after the transaction at byte"},
+		"truncated":         {[]string{"decode", good[:len(good)-2]}, nil, cli.ExitUsage, "transaction at byte 1"},
+		"missing fields":    {[]string{"decode", "0x76c20180"}, nil, cli.ExitUsage, "max_fee_per_gas at byte 4: missing"},
+		"sender's s broken": {[]string{"decode", broken(good, len(good)-1)}, nil, cli.ExitVerify, "the sender's signature is wrong"},
+		"empty input":       {[]string{"decode", "-"}, strings.NewReader(""), cli.ExitUsage, "no bytes"},
+		"input fails":       {[]string{"decode", "-"}, iotest.ErrReader(errors.New("gone")), cli.ExitUsage, "standard input: gone"},
+		"endless input":     {[]string{"decode", "-"}, endless{}, cli.ExitUsage, "longer than"},
 		// The sponsor's parity: 0x80 becomes 0x01, so that another key signed.
-		"sponsor's list broken": {[]string{"decode", strings.Replace(sponsored, "f84380a0", "f84381a0", 1)}, nil, exitUsage, "fee_payer"},
+		"sponsor's list broken": {[]string{"decode", strings.Replace(sponsored, "f84380a0", "f84381a0", 1)}, nil, cli.ExitUsage, "fee_payer"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			runOne(t.Context(), tempoCommand(), io.Discard, c.input, c.args...).expect(t, c.exit, c.says)
+			runOne(t.Context(), dev.TempoCommand(), io.Discard, c.input, c.args...).expect(t, c.exit, c.says)
 		})
 	}
 }

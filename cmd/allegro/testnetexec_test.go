@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/stretchr/testify/require"
 )
 
@@ -25,7 +26,7 @@ func TestTestnetExecEndsAsItsCommand(t *testing.T) {
 		want  int
 	}{
 		{[]string{"version"}, 128 + 13}, // SIGPIPE
-		{[]string{"id", "--nonsense"}, exitUsage},
+		{[]string{"id", "--nonsense"}, cli.ExitUsage},
 	} {
 		r, w, err := os.Pipe()
 		require.NoError(t, err)
@@ -40,8 +41,8 @@ func TestTestnetExecEndsAsItsCommand(t *testing.T) {
 	out, err = exec.CommandContext(t.Context(), program, "testnet", "--dir", dir, "exec", "alice", "--", "pay", "--to", "bob", "--amount", "1").CombinedOutput()
 	var exit *exec.ExitError
 	require.True(t, errors.As(err, &exit))
-	require.Equal(t, exitUnreachable, exit.ExitCode())
+	require.Equal(t, cli.ExitUnreachable, exit.ExitCode())
 	require.Equal(t, "allegro: this testnet does not run\n  hint: allegro testnet --dir "+dir+" up starts it\n", string(out))
-	command(t, nil, "testnet", "--dir", dir, "exec", "alice", "pay", "--to", "bob").expect(t, exitUsage,
+	command(t, nil, "testnet", "--dir", dir, "exec", "alice", "pay", "--to", "bob").expect(t, cli.ExitUsage,
 		"flag provided but not defined: -to", "put -- before the command: allegro testnet exec alice -- pay", "allegro testnet exec --help")
 }

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/top/toptest"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -90,7 +92,7 @@ func TestTopOnATerminal(t *testing.T) {
 					w.WriteHeader(http.StatusServiceUnavailable)
 					return
 				}
-				_ = json.NewEncoder(w).Encode(topWorld())
+				_ = json.NewEncoder(w).Encode(toptest.Snapshot())
 			})
 			keyboard, tty := terminal(t)
 			size := func(rows, columns uint16) {
@@ -155,14 +157,14 @@ func TestTopPlain(t *testing.T) {
 		switch n := asked.Add(1); n {
 		case 1, 2:
 			queries[n] = r.URL.Query()
-			_ = json.NewEncoder(w).Encode(topWorld())
+			_ = json.NewEncoder(w).Encode(toptest.Snapshot())
 		default:
 			interrupt()
 			<-r.Context().Done()
 		}
 	})
 	r := commandWithin(t, ctx, nil, "top", "--home", h.Dir(), "--interval", "1ms")
-	r.expect(t, exitOK)
+	r.expect(t, cli.ExitOK)
 	lines := strings.Split(strings.TrimSpace(r.stdout), "\n")
 	if len(lines) != 2 {
 		t.Fatalf("%d lines: %s", len(lines), r.stdout)
@@ -179,11 +181,11 @@ func TestTopPlain(t *testing.T) {
 	}
 
 	h = peerWithSnapshots(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
-	command(t, nil, "top", "--plain", "--home", h.Dir()).expect(t, exitUnreachable, "the peer does not answer: it answered 503")
+	command(t, nil, "top", "--plain", "--home", h.Dir()).expect(t, cli.ExitUnreachable, "the peer does not answer: it answered 503")
 	release := make(chan struct{})
 	defer close(release)
 	h = peerWithSnapshots(t, func(w http.ResponseWriter, _ *http.Request) { <-release })
-	command(t, nil, "top", "--plain", "--timeout", "200ms", "--home", h.Dir()).expect(t, exitUnreachable, "does not answer within 200ms")
+	command(t, nil, "top", "--plain", "--timeout", "200ms", "--home", h.Dir()).expect(t, cli.ExitUnreachable, "does not answer within 200ms")
 }
 
 func TestTopUsage(t *testing.T) {
@@ -191,13 +193,13 @@ func TestTopUsage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	command(t, nil, "top", "--home", h.Dir(), "--timeout", "10ms").expect(t, exitUnreachable, "no peer answers in home", "allegro client run")
-	command(t, nil, "top", "--home", h.Dir(), "--interval", "0s").expect(t, exitUsage, "must be positive")
-	command(t, nil, "top", "alice").expect(t, exitUsage, "takes no arguments")
-	command(t, nil, "top", "--home", t.TempDir()).expect(t, exitUsage, "is no home of a peer")
+	command(t, nil, "top", "--home", h.Dir(), "--timeout", "10ms").expect(t, cli.ExitUnreachable, "no peer answers in home", "allegro client run")
+	command(t, nil, "top", "--home", h.Dir(), "--interval", "0s").expect(t, cli.ExitUsage, "must be positive")
+	command(t, nil, "top", "alice").expect(t, cli.ExitUsage, "takes no arguments")
+	command(t, nil, "top", "--home", t.TempDir()).expect(t, cli.ExitUsage, "is no home of a peer")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if r := commandWithin(t, ctx, nil, "top", "--home", h.Dir()); r.exit != exitInterrupted {
+	if r := commandWithin(t, ctx, nil, "top", "--home", h.Dir()); r.exit != cli.ExitInterrupted {
 		t.Errorf("an interrupt while it waits for the peer: exit code %d, %s", r.exit, r.errors)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
@@ -41,7 +42,7 @@ func TestShowTellsTheEvidence(t *testing.T) {
 				Stage: text(string(tt.stage)), Guarantee: "none", Why: "so it is", StageEvidence: &tt.evidence,
 			}
 			var out strings.Builder
-			if err := (payments{out: &out}).whole(&doc); err != nil {
+			if err := (cli.Printer{Out: &out}).Details(&doc); err != nil {
 				t.Fatal(err)
 			}
 			shown := strings.Join(strings.Fields(out.String()), " ")
@@ -60,7 +61,7 @@ func TestShowTellsTheEvidence(t *testing.T) {
 		})
 	}
 	var out strings.Builder
-	if err := (payments{out: &out}).whole(&document.Payment{TxID: "0x1d"}); err != nil || strings.Contains(out.String(), "evidence") {
+	if err := (cli.Printer{Out: &out}).Details(&document.Payment{TxID: "0x1d"}); err != nil || strings.Contains(out.String(), "evidence") {
 		t.Errorf("evidence without any: %v\n%s", err, out.String())
 	}
 }
@@ -71,11 +72,11 @@ func TestAmountsAreWrittenForPeople(t *testing.T) {
 	for units, want := range map[string]string{
 		"5000000": "5.00 pathUSD", "-6010996": "-6.010996 pathUSD", "0": "0.00 pathUSD", "-": "- units", "x": "x units",
 	} {
-		if got := amount(units, &decimals, &symbol); got != want {
+		if got := cli.Amount(units, &decimals, &symbol); got != want {
 			t.Errorf("%s is written %q, want %q", units, got, want)
 		}
 	}
-	if got := amount("-7", nil, nil); got != "-7 units" {
+	if got := cli.Amount("-7", nil, nil); got != "-7 units" {
 		t.Errorf("without a token it is written %q", got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -21,7 +22,7 @@ func TestConfigStaysOutOfErrors(t *testing.T) {
 	for _, args := range [][]string{{"set", "chain.rpc", url}, {"get", "chain.rpc"}, {"show"}, {"show", "-o", "json"}} {
 		app := newApp()
 		app.Writer, app.ErrWriter = full, new(strings.Builder)
-		err := execute(t.Context(), app, append([]string{"allegro", "config", args[0], "--home", h.Dir()}, args[1:]...))
+		err := cli.Execute(t.Context(), app, append([]string{"allegro", "config", args[0], "--home", h.Dir()}, args[1:]...))
 		if err == nil || !strings.Contains(err.Error(), "could not be written") || strings.Contains(err.Error(), url) {
 			t.Errorf("%s: %v", args, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
@@ -22,7 +23,7 @@ func TestCommitteeChangesInAVault(t *testing.T) {
 		s.Lane, s.MaxLife, s.Clients = netfile.VaultLane, 30*time.Second, s.Clients[:2]
 	})
 	l.up()
-	_, refused := l.command(exitUsage, "dave", "committee", "propose", "--tip", "1")
+	_, refused := l.command(cli.ExitUsage, "dave", "committee", "propose", "--tip", "1")
 	require.Contains(t, refused.Stderr, "leave out --tip")
 	dir := t.TempDir()
 	running, stopped, exported := filepath.Join(dir, "running.json"), filepath.Join(dir, "stopped.json"), filepath.Join(dir, "network.toml")
@@ -51,7 +52,7 @@ func TestCommitteeChangesInAVault(t *testing.T) {
 	var dave api.Self
 	l.read("dave", &dave, "id")
 	require.Equal(t, *dave.VaultKey, file.AllCommittees()[1].Members[0].NodeKey)
-	_, refused = l.command(exitUsage, "dave", "committee", "new", "--network", exported)
+	_, refused = l.command(cli.ExitUsage, "dave", "committee", "new", "--network", exported)
 	require.Contains(t, refused.Stderr, "let its running validators choose the next")
 
 	for _, id := range []string{running, stopped} { // the first key is new to this committee, so its proof has to hold

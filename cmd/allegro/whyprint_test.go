@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/inspect"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
@@ -23,7 +25,7 @@ func TestWhyPrintsTheEvidence(t *testing.T) {
 			document.Part{Validator: "grace", Weight: 1, Reached: true},
 			document.Part{Validator: "heidi", Weight: 1})
 	})
-	doc := whyDocument{Because: "the reason", Next: "the next step", Command: new("allegro balance alice")}
+	doc := inspect.WhyDocument{Because: "the reason", Next: "the next step", Command: new("allegro balance alice")}
 	doc.Why = document.Why{
 		TxID: "0x1d", Steps: []document.WhyStep{first, root}, FinalizedHeight: new("8"), FinalizedTime: new("1900000000"),
 		Asked:       []document.AskedPeer{{Name: new("dave"), Role: new("validator")}, {PeerID: "12D3KooWabcdef", Problem: new("timeout")}, {Name: new("olivia"), Held: true}},
@@ -33,7 +35,7 @@ func TestWhyPrintsTheEvidence(t *testing.T) {
 	}
 	printed := func() string {
 		var out strings.Builder
-		if err := printWhy(payments{out: &out}, &doc); err != nil {
+		if err := inspect.PrintWhy(cli.Printer{Out: &out}, &doc); err != nil {
 			t.Fatal(err)
 		}
 		if strings.ContainsRune(out.String(), '\x1b') {

@@ -1,0 +1,99 @@
+// Package cli holds what the commands of allegro share: flags, output, exit codes and the connection to a home's peer.
+// The commands themselves are in its subpackages, and package main assembles them into one tree.
+package cli
+
+import (
+	"context"
+	"errors"
+	"os"
+	"reflect"
+	"strings"
+
+	urfave "github.com/urfave/cli/v3"
+)
+
+// Aliases for the command-line library, whose package has the same name as this one.
+type (
+	Command         = urfave.Command
+	ActionFunc      = urfave.ActionFunc
+	Flag            = urfave.Flag
+	BoolFlag        = urfave.BoolFlag
+	DurationFlag    = urfave.DurationFlag
+	IntFlag         = urfave.IntFlag
+	StringFlag      = urfave.StringFlag
+	StringSliceFlag = urfave.StringSliceFlag
+	Uint64Flag      = urfave.Uint64Flag
+)
+
+// EnvVars makes a flag read its default from environment variables.
+var EnvVars = urfave.EnvVars
+
+// Execute runs one command line, whose first word is the program's name.
+func Execute(ctx context.Context, app *Command, args []string) error {
+	file, ok := app.Writer.(*os.File)
+	if !ok {
+		return FinalError(ctx, args, app.Run(ctx, args))
+	}
+	out := &results{File: file}
+	app.Writer = out
+	return FinalError(ctx, args, out.explain(app.Run(ctx, args)))
+}
+
+// Prepare installs the handlers and settings that all commands share, and returns app.
+func Prepare(app *Command) *Command {
+	app.Writer = os.Stdout
+	app.EnableShellCompletion, app.ConfigureShellCompletionCommand = true, showCompletion
+	app.ExitErrHandler = func(context.Context, *Command, error) {} // the library must not call os.Exit
+	setDefaults(app)
+	return app
+}
+
+func setDefaults(cmd *Command) {
+	if cmd.OnUsageError == nil {
+		cmd.OnUsageError = usageError
+	}
+	if cmd.ArgsUsage != "" {
+		cmd.HideHelpCommand = true // an argument may be the word "help"
+	}
+	if cmd.Action == nil {
+		cmd.Action = needsCommand
+	} else {
+		// Subcommands inherit flags only from a command that merely groups them. Flag has no setter for Local.
+		for _, flag := range cmd.Flags {
+			reflect.ValueOf(flag).Elem().FieldByName("Local").SetBool(true)
+		}
+	}
+	for _, sub := range cmd.Commands {
+		setDefaults(sub)
+	}
+}
+
+// FinalError is the error of a command line as it is told: an interrupt is one, wherever it
+// met the command, and JSON is JSON.
+func FinalError(ctx context.Context, args []string, err error) error {
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		err = WithCode(ExitInterrupted, &interruptedError{err})
+	}
+	return asAsked(noHelpFor(err), args)
+}
+
+// interruptedError is what an interrupted command ended in.
+type interruptedError struct{ err error }
+
+// Error says so, and what went wrong beside it.
+func (e *interruptedError) Error() string {
+	said := []string{"interrupted"}
+	for line := range strings.Lines(e.err.Error()) {
+		if line = strings.TrimSpace(line); !strings.Contains(line, context.Canceled.Error()) {
+			said = append(said, line)
+		}
+	}
+	return strings.Join(said, "\n")
+}
+
+func (e *interruptedError) Unwrap() error { return e.err }
+
+// UnixOnly refuses a command and those below it on Windows.
+func UnixOnly(ctx context.Context, cmd *Command) (context.Context, error) {
+	return ctx, NeedsUnix(cmd.FullName())
+}

@@ -1,0 +1,264 @@
+package committee
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+)
+
+// Kinds of keys in keys/.
+const (
+	kindP2P       = "p2p"
+	kindValidator = "validator"
+)
+
+// What was done with a key.
+const (
+	keyMade     = "made"
+	keyExported = "exported"
+	keyImported = "imported"
+)
+
+// twoVoters is what the owner of a second copy of a vote key must know.
+const twoVoters = "a vote key votes in one process only: two that vote with it can contradict each other, and the proof of that " +
+	"costs the validator its seat; stop the one before the other starts"
+
+// twoPeers is what the owner of a second copy of a transport key must know.
+const twoPeers = "two peers with one transport key get each other's connections: run one of them"
+
+// keyNotes has what the owner of a key must know, by what was done and its kind.
+var keyNotes = map[string]map[string]string{
+	keyMade: {
+		kindP2P:       "the peer id is new: addresses that others have of this peer end in the old one",
+		kindValidator: "the key votes from the first committee that has it: see allegro committee propose",
+	},
+	keyExported: {kindP2P: twoPeers, kindValidator: twoVoters},
+	keyImported: {kindP2P: twoPeers, kindValidator: twoVoters},
+}
+
+// KeyCommand works on the keys of a home, not on its accounts.
+func KeyCommand() *cli.Command {
+	kind := func() cli.Flag {
+		return &cli.StringFlag{Name: "kind", Usage: "`KIND` of the key: p2p, which makes the peer id, or validator, which votes"}
+	}
+	return &cli.Command{
+		Name:  "key",
+		Usage: "make, show and move a peer's transport key and vote key",
+		Commands: []*cli.Command{
+			{
+				Name:   "show",
+				Usage:  "print the peer id, the public vote key and where the keys are",
+				Flags:  cli.HomeFlags(),
+				Action: cli.WithOutput(showKeys),
+			},
+			{
+				Name:  "new",
+				Usage: "make a key that the home lacks",
+				Description: "A key that is there is never overwritten: move it away first. With a new transport key the peer has\n" +
+					"a new peer id, which others have to be told; a new vote key votes in no committee until one with it\n" +
+					"begins.",
+				Flags:  cli.HomeFlags(kind()),
+				Action: cli.WithOutput(newKey),
+			},
+			{
+				Name:  "export",
+				Usage: "copy a private key to a new file that only its owner can read",
+				Flags: cli.HomeFlags(
+					kind(),
+					&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist"},
+				),
+				Action: cli.WithOutput(exportKey),
+			},
+			{
+				Name:      "import",
+				Usage:     "take the private key in a file",
+				ArgsUsage: "FILE",
+				Description: "FILE is what key export writes: for a vote key an Ed25519 key in PEM (PKCS #8, as OpenSSL writes it),\n" +
+					"for a transport key libp2p's form. Nobody else may be able to read it.",
+				Flags:  cli.HomeFlags(kind()),
+				Action: cli.WithOutput(importKey),
+			},
+			rotateKeyCommand(),
+		},
+	}
+}
+
+// keysDocument says which keys a home has. It has no secrets.
+type keysDocument struct {
+	Schema        string       `json:"schema"`
+	PeerID        string       `json:"peer_id"`
+	PeerKeyFile   string       `json:"peer_key_file"`
+	ValidatorKey  *netfile.Key `json:"validator_key"`      // null unless the peer is a validator
+	ValidatorFile *string      `json:"validator_key_file"` // likewise
+}
+
+// keyDocument says what was done with one key. It has no secrets.
+type keyDocument struct {
+	Schema string `json:"schema"`
+	Kind   string `json:"kind"`
+	Public string `json:"public"` // peer id, or public vote key
+	File   string `json:"file"`   // with the private key
+}
+
+// showKeys is the action of key show.
+func showKeys(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return err
+	}
+	identity, err := h.Identity()
+	if err != nil {
+		return cli.HomeError(err)
+	}
+	d := keysDocument{Schema: "allegro.keys/v1", PeerID: identity.PeerID().String(), PeerKeyFile: h.IdentityPath()}
+	rows := []format.Row{{"peer id", d.PeerID}, {"file", d.PeerKeyFile}}
+	if h.Config().Node.Role == p2p.RoleValidator {
+		if d.ValidatorKey, err = cli.VotePublicKey(h); err != nil {
+			return err
+		}
+		path := h.VoteKeyPath()
+		d.ValidatorFile = &path
+		rows = append(rows, format.Row{"vote key", d.ValidatorKey.String()}, format.Row{"file", path})
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, d)
+	}
+	return format.PrintRows(cmd.Root().Writer, fmt.Sprintf("keys of %s %s", h.Config().Node.Role, format.Printable(h.Config().Node.Name)), rows)
+}
+
+// newKey is the action of key new.
+func newKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	return changeKey(cmd, asJSON, keyMade, func(h *home.Home, kind string) error {
+		if kind == kindValidator {
+			return h.NewVoteKey()
+		}
+		_, err := h.NewIdentity()
+		return err
+	})
+}
+
+// importKey is the action of key import.
+func importKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	args, err := cli.Args(cmd, "FILE")
+	if err != nil {
+		return err
+	}
+	return changeKey(cmd, asJSON, keyImported, func(h *home.Home, kind string) error {
+		if kind == kindValidator {
+			return h.ImportVoteKey(args[0])
+		}
+		_, err := h.ImportIdentity(args[0])
+		return err
+	})
+}
+
+// changeKey puts a key into a home in which nothing runs.
+func changeKey(cmd *cli.Command, asJSON bool, done string, change func(h *home.Home, kind string) error) (err error) {
+	h, kind, err := openForKey(cmd)
+	if err != nil {
+		return err
+	}
+	// A process that started in the middle would run with either key.
+	lock, err := h.Lock(cmd.FullName())
+	if err != nil {
+		return cli.HomeError(err)
+	}
+	defer func() { err = errors.Join(err, lock.Free()) }()
+	if err := change(h, kind); err != nil {
+		return cli.HomeError(err)
+	}
+	d, err := newKeyDocument(h, kind)
+	if err != nil {
+		return err
+	}
+	return d.print(cmd, asJSON, done)
+}
+
+// exportKey is the action of key export.
+func exportKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	out := cmd.String("out")
+	if out == "" {
+		return cli.Usagef("key export wants to know where to: name a new file with --out")
+	}
+	h, kind, err := openForKey(cmd)
+	if err != nil {
+		return err
+	}
+	d, err := newKeyDocument(h, kind) // also: what is exported can be read
+	if err != nil {
+		return err
+	}
+	data, err := home.ReadPrivate(d.File)
+	if err != nil {
+		return cli.HomeError(err)
+	}
+	if err := cli.WriteNew(out, data); err != nil {
+		return err
+	}
+	d.File = out
+	return d.print(cmd, asJSON, keyExported)
+}
+
+// openForKey opens the home of a command and reads the kind of key it is about.
+func openForKey(cmd *cli.Command) (*home.Home, string, error) {
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return nil, "", err
+	}
+	kind, role := cmd.String("kind"), h.Config().Node.Role
+	if kind != kindP2P && kind != kindValidator {
+		kinds := "--kind " + kindP2P
+		if role == p2p.RoleValidator {
+			kinds += " or --kind " + kindValidator
+		}
+		return nil, "", cli.Usagef("%s works on one kind of key, not %q: add %s", cmd.FullName(), kind, kinds)
+	}
+	if kind == kindValidator && role != p2p.RoleValidator {
+		return nil, "", cli.Usagef("home %s is that of a peer with role %s: only a validator has a vote key", h.Dir(), role)
+	}
+	return h, kind, nil
+}
+
+// newKeyDocument describes a key that a home has.
+func newKeyDocument(h *home.Home, kind string) (*keyDocument, error) {
+	d := &keyDocument{Schema: "allegro.key/v1", Kind: kind}
+	if kind == kindValidator {
+		public, err := cli.VotePublicKey(h)
+		if err != nil {
+			return nil, err
+		}
+		d.Public, d.File = public.String(), h.VoteKeyPath()
+		return d, nil
+	}
+	identity, err := h.Identity()
+	if err != nil {
+		return nil, cli.HomeError(err)
+	}
+	d.Public, d.File = identity.PeerID().String(), h.IdentityPath()
+	return d, nil
+}
+
+// print writes the document, and what the owner must know to standard error.
+func (d *keyDocument) print(cmd *cli.Command, asJSON bool, done string) error {
+	cli.Note(cmd, "%s", keyNotes[done][d.Kind])
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, d)
+	}
+	what := map[string]string{kindP2P: "peer id", kindValidator: "vote key"}[d.Kind]
+	return format.PrintRows(cmd.Root().Writer, fmt.Sprintf("%s the %s key", done, d.Kind), []format.Row{{what, d.Public}, {"file", d.File}})
+}

@@ -1,0 +1,45 @@
+package dev
+
+import (
+	"context"
+	"time"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/testnet/bench"
+)
+
+// benchCrowd measures a crowd of wallets.
+func benchCrowd(ctx context.Context, cmd *cli.Command, cfg bench.Config, load bench.Load) error {
+	wallets := cmd.Int("wallets")
+	if wallets < 1 {
+		return cli.Usagef("--wallets %d: at least one is needed", wallets)
+	}
+	if cmd.String("output") == outputHTML {
+		return cli.Usagef("--wallets has no page: want -o text or json")
+	}
+	var err error
+	if cfg.Program, err = testnetProgram(); err != nil {
+		return err
+	}
+	bar := newBenchBar(cmd.Root().ErrWriter)
+	defer bar.clear()
+	cfg.Report = bar.show
+	c, err := bench.MeasureCrowd(ctx, cfg, wallets, load)
+	if err != nil {
+		return cli.Fail(cli.ExitInternal, "%w", err)
+	}
+	bar.clear()
+	out := cmd.Root().Writer
+	if cmd.String("output") == cli.OutputJSON {
+		return cli.WriteJSON(out, c)
+	}
+	return format.PrintRows(out, "", []format.Row{
+		{"wallets", format.Plural(c.Wallets, "wallet") + " at " + format.Plural(c.Validators, "validator")},
+		{"joined within", c.Joined.Round(time.Second).String()},
+		{"memory", format.Number(float64(c.Memory/1024)) + " KiB a wallet and validator"},
+		{"reconnects", format.Number(c.Reconnects) + " a minute, of all wallets"},
+		{"traffic", format.Number(c.Idle) + " bytes/s a wallet while nobody pays, " + format.Number(c.Busy) + " while others make " + format.Number(c.Others) + " payments/s"},
+		{"told", format.Number(float64(c.Told)) + " of " + format.Number(float64(c.Paid)) + " paid wallets, p50 " + c.Median.Round(time.Millisecond).String() + ", p99 " + c.P99.Round(time.Millisecond).String()},
+	})
+}

@@ -1,0 +1,113 @@
+package dev
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client/request"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/holiman/uint256"
+)
+
+// fundCommand gives accounts tokens of a development chain that runs.
+func fundCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "fund",
+		Usage: "give accounts tokens of a development chain that runs", ArgsUsage: "ACCOUNT=TOKENS…",
+		Description: "Each account gets so many of each token, beside what it has: fees are paid with them too. They come from the\n" +
+			"chain's first development account, whose key is public, so that this needs no right that others lack. The command\n" +
+			"returns when a final block has them, which is what validators look at.",
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "chain", Usage: "the chain's node `URL`", DefaultText: "chain.rpc of the home"},
+			&cli.StringFlag{Name: "note", Usage: "send `TEXT` as the memo, as a customer does who pays an invoice by an ordinary transfer"},
+			cli.HomeFlag(), timeoutFlag(time.Minute), cli.OutputFlag(),
+		},
+		Action: cli.WithOutput(fundAccounts),
+	}
+}
+
+// fundDocument says who was given how much of each token.
+type fundDocument struct {
+	Schema   string          `json:"schema"`
+	ChainID  string          `json:"chain_id"`
+	Accounts []fundedAccount `json:"accounts"`
+}
+
+// fundedAccount is an account with what it was given of each token, in token units.
+type fundedAccount struct {
+	Account netfile.Address `json:"account"`
+	Units   netfile.Amount  `json:"units"`
+}
+
+func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+	if !cmd.Args().Present() {
+		return cli.Usagef("%s wants to know whom to give how much: ACCOUNT=TOKENS, such as 0x7099…79C8=15", cmd.FullName())
+	}
+	doc := fundDocument{Schema: "allegro.devchain_fund/v1"}
+	var grants []testnet.Grant
+	for _, text := range cmd.Args().Slice() {
+		account, units, err := parseFunding(text)
+		if err != nil {
+			return cli.Usage(err)
+		}
+		if units.IsZero() || !units.IsUint64() {
+			return cli.Usagef("%q: want more than 0 and at most %s tokens", text, netfile.FormatAmount(*uint256.NewInt(math.MaxUint64), tempo.Decimals))
+		}
+		doc.Accounts = append(doc.Accounts, fundedAccount{netfile.Address(account), netfile.Amount(units)})
+		for _, token := range devchain.Tokens() {
+			grants = append(grants, testnet.Grant{Token: token, To: account, Units: units.Uint64(), Memo: request.Memo(cmd.String("note"))})
+		}
+	}
+	url := cmd.String("chain")
+	if url == "" {
+		h, err := cli.OpenHome(cmd)
+		if err != nil {
+			return cli.WithHint(err, "--chain URL names the chain's node without a home")
+		}
+		url = h.Config().Chain.RPC
+	}
+	limited, cancel := context.WithTimeout(ctx, cmd.Duration("timeout"))
+	defer cancel()
+	nodes, err := testnet.DialNodes(limited, []string{url})
+	if err != nil {
+		return fundError(err)
+	}
+	defer nodes.Close()
+	file := testnet.NewFile(netfile.PaymentLane, devchain.DefaultConfig().BlockTime)
+	testnet.ForChain(file, nodes.ChainID, netfile.Finalized)
+	if err := nodes.FundAgain(limited, file, grants); err != nil {
+		if ctx.Err() != nil {
+			err = ctx.Err()
+		}
+		return fundError(err)
+	}
+	doc.ChainID = strconv.FormatUint(nodes.ChainID, 10)
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, doc)
+	}
+	for _, a := range doc.Accounts {
+		fmt.Fprintf(cmd.Root().Writer, "%s got %s of each token\n", a.Account, netfile.FormatAmount(uint256.Int(a.Units), tempo.Decimals))
+	}
+	return nil
+}
+
+// fundError gives an error about funding accounts its exit code.
+func fundError(err error) error {
+	switch {
+	case errors.Is(err, context.Canceled):
+		return err
+	case errors.Is(err, testnet.ErrNotFinal):
+		return cli.WithHint(cli.Fail(cli.ExitOutcomeUnknown, "%w", err), "the accounts may get the tokens all the same: look before you give more")
+	case errors.Is(err, tempo.ErrUnreachable):
+		return cli.Fail(cli.ExitUnreachable, "%w", err)
+	}
+	return cli.Usage(err)
+}

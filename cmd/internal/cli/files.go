@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"github.com/allegro-p2p/allegro/internal/home"
+)
+
+// WriteNew writes a private file of a command that never overwrites one.
+func WriteNew(path string, data []byte) error {
+	err := home.WriteNew(path, data)
+	switch {
+	case errors.Is(err, fs.ErrExist):
+		return Usagef("%s is there already: name a new file with --out", path)
+	case errors.Is(err, os.ErrNotExist):
+		return Usagef("%s cannot be written: make its folder first", path)
+	}
+	return HomeError(err)
+}
+
+// ReadInput does that for any file, and stops one byte behind a limit.
+func ReadInput(cmd *Command, name string, limit int64) (data []byte, called string, err error) {
+	in := cmd.Root().Reader
+	if name == "-" {
+		name = "standard input"
+	} else {
+		file, err := os.Open(name)
+		if err != nil {
+			return nil, "", err
+		}
+		defer file.Close()
+		in = file
+	}
+	data, err = io.ReadAll(io.LimitReader(in, limit+1))
+	if err != nil {
+		return nil, "", fmt.Errorf("reading %s: %w", name, err)
+	}
+	return data, name, nil
+}

@@ -1,0 +1,93 @@
+package inspect
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+// retried ends the advice on refusals that pass.
+const retried = " Do not pay again: the payment is resubmitted every second while the payer's peer runs."
+
+// refused is about members that refuse a payment, without which there is no quorum.
+func (a Adviser) refused(doc *document.Why, s *document.WhyStep) Advice {
+	code := fastpay.Code(format.Or(s.Code, ""))
+	out := Advice{Because: fmt.Sprintf("%s refuse it with %s: %s", strings.Join(s.About, " and "), code, said(s, code))}
+	if len(s.About) == 1 {
+		out.Because = fmt.Sprintf("%s refuses it with %s: %s", s.About[0], code, said(s, code))
+	}
+	again := a.payAgain(s)
+	wait := "allegro tx show " + s.TxID + " --wait certified" + a.Home
+	switch code {
+	case fastpay.InvalidFormat, fastpay.WrongChain, fastpay.NotPaymentTx:
+		out.Next, out.Command = "It can never be certified: compare this home's network.toml with the validators', then the payer pays anew.", "allegro committee show"+a.Home
+	case fastpay.ReceivePolicy:
+		out.Next = fmt.Sprintf("Ask %s to take your money, or for another account. If that changes its policy before %s, the payment is certified by itself; else it expires, and the money stays where it is.",
+			a.Name(s.Payment.To), format.Date(s.Payment.ValidBefore))
+		out.Command = wait
+	case fastpay.WrongCommittee:
+		out.Next, out.Command = "Its committee is not in office, or it would outlive it. "+again.Next, again.Command
+	case fastpay.Expired, fastpay.NonceSeqTooLow:
+		out.Next, out.Command = "It cannot be certified any more. "+again.Next, again.Command
+	case fastpay.NonceSeqTooHigh:
+		out.Next, out.Command = "The validators lack payments below it in the payer's lane: keep the payer's peer running, which hands them on.", "allegro tx list --account "+shell.Word(a.Name(s.Payment.From))+a.Home
+	case fastpay.Equivocation:
+		out.Next = fmt.Sprintf("The slot, or what it stands on, is promised to another payment of the payer's: this one expires at %s. The payer pays again after that.", format.Date(s.Payment.ValidBefore))
+		if slices.ContainsFunc(doc.Convictions, func(c document.Conviction) bool { return c.Kind == "payer" }) {
+			out.Next = "Two programs sign with the payer's key, or a copy of its home runs: stop all but one. " + out.Next
+		}
+		out.Command = "allegro tx list --account " + shell.Word(a.Name(s.Payment.From)) + a.Home
+	case fastpay.InsufficientFunds:
+		out.Next = fmt.Sprintf("Pay %s what is missing: the payment is then certified by itself, before %s.", a.Name(s.Payment.From), format.Date(s.Payment.ValidBefore))
+		if doc.Funds != nil {
+			f := doc.Funds
+			out.Next = fmt.Sprintf("By this peer's own node %s can spend %s at block %s. %s", a.Name(f.Account), cli.Amount(f.Spendable, &f.Decimals, &f.Symbol), f.Height, out.Next)
+		}
+		out.Command = "allegro balance " + shell.Word(a.Name(s.Payment.From)) + a.Home
+	case fastpay.MissingParentQC:
+		out.Next, out.Command = "The validators have no QC of a payment that it relies on: keep a peer running that holds it, which hands it on.", wait
+	case fastpay.InvalidParentQC:
+		out.Next, out.Command = "A payment that it cites can never fund it. "+again.Next, again.Command
+	case fastpay.TemporaryUnavailable:
+		out.Next, out.Command = "That passes, or the validators' operators mend it: the payment is offered again every second while the payer's peer runs.", wait
+	case fastpay.FeeTooLow:
+		out.Next = fmt.Sprintf("A signed fee cannot be raised. Unless the validators stop requiring the surcharge, the payment expires at %s and the payer pays again. "+
+			"Compare the payer's network.toml with the validators'.", format.Date(s.Payment.ValidBefore))
+		out.Command = "allegro committee show" + a.Home
+	case fastpay.SponsorUnfunded:
+		out.Next, out.Command = "The validators cannot pay for its gas: ask their operators to fund the sponsor accounts."+retried, wait
+	case fastpay.BudgetExhausted:
+		out.Next, out.Command = "The validators have used up their hourly gas budget: wait for it to refill, or ask their operators to raise it."+retried, wait
+	case fastpay.PayerLimit:
+		out.Next, out.Command = "The payer has made as many payments as the validators sponsor in an hour (sponsored_per_payer_per_hour): wait."+retried, wait
+	case fastpay.SettlementBacklog:
+		out.Next, out.Command = "More payments are certified than the chain can settle in time: wait for the backlog to shrink."+retried, wait
+	default:
+		out.Next, out.Command = "Ask the validators' operators.", "allegro committee show"+a.Home
+	}
+	return out
+}
+
+// said is what validators say with a refusal, each text once.
+func said(s *document.WhyStep, code fastpay.Code) string {
+	var texts []string
+	seen := make(map[string]bool)
+	for _, p := range s.Validators {
+		if p.Code == nil || fastpay.Code(*p.Code) != code || p.Text == nil || seen[*p.Text] {
+			continue
+		}
+		seen[*p.Text] = true
+		text := strings.TrimPrefix(*p.Text, string(code)+": ")
+		if s.Payment != nil {
+			text = cli.ShortfallInTokens(text, s.Payment.Decimals, s.Payment.Symbol)
+		}
+		texts = append(texts, format.Printable(text))
+	}
+	return strings.Join(texts, "; ")
+}

@@ -1,0 +1,178 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+func PubsubCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "pubsub",
+		Usage: "look at gossip",
+		Commands: []*cli.Command{
+			{
+				Name: "topics", Usage: "list the joined topics with their peers and mesh", Flags: cli.HomeFlags(),
+				Action: cli.WithSession(listTopics),
+			},
+			{
+				Name: "peers", Usage: "list the peers of a topic", ArgsUsage: "TOPIC", Flags: cli.HomeFlags(),
+				Description: "TOPIC is a topic's name, or its kind: tx, cert, head or evidence.",
+				Action:      cli.WithSession(listTopicPeers),
+			},
+			{
+				Name: "mesh", Usage: "show who gets the messages of which topic at once", Flags: cli.HomeFlags(),
+				Description: "One line a peer, one column a topic: mesh gets each message at once, yes subscribes and hears of\n" +
+					"messages, – does not subscribe.",
+				Action: cli.WithSession(showMesh),
+			},
+			{
+				Name: "scores", Usage: "show what gossip thinks of each neighbour, and why", Flags: cli.HomeFlags(),
+				Description: "Scores are taken every ten seconds. Below -500 a neighbour hears nothing of older messages, below\n" +
+					"-1000 nothing that this peer publishes, below -2500 it is not listened to.",
+				Action: cli.WithSession(listScores),
+			},
+			{
+				Name: "tail", Usage: "print gossip as it comes in at this peer", ArgsUsage: "[TOPIC]",
+				Description: "Each message once, with what became of it; what this peer publishes too. TOPIC is a topic's name, or\n" +
+					"its kind: tx, cert, head or evidence. Runs until it is interrupted. With -o json each line is one\n" +
+					"document of schema allegro.message/v1. What comes faster than it is read is dropped and counted.",
+				Flags:  cli.HomeFlags(&cli.BoolFlag{Name: "decode", Usage: "show what is inside: payments, votes, a head or evidence"}),
+				Action: cli.WithSession(tailGossip),
+			},
+		},
+	}
+}
+
+func listTopics(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	var doc document.Topics
+	if err := s.Get(ctx, api.RouteTopics, "", nil, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "TOPIC\tPEERS\tMESH\tIN THE MESH\n")
+	for _, topic := range doc.Topics {
+		var mesh []string
+		for _, p := range topic.Mesh {
+			mesh = append(mesh, format.Or(p.Name, format.ShortPeer(p.PeerID)))
+		}
+		fmt.Fprintf(t, "%s\t%d\t%d\t%s\n", topic.Name, len(topic.Peers), len(topic.Mesh), strings.Join(mesh, ", "))
+	}
+	return t.Flush()
+}
+
+func listTopicPeers(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	name, err := cli.OneArg(cmd, "TOPIC")
+	if err != nil {
+		return err
+	}
+	var doc document.Topics
+	if err := s.Get(ctx, api.RouteTopics, "", nil, &doc); err != nil {
+		return err
+	}
+	if doc.Topics, err = doc.Named(name); err != nil {
+		return cli.Usage(err)
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "TOPIC\tNAME\tPEER ID\tMESH\n")
+	for _, topic := range doc.Topics {
+		for _, p := range topic.Peers {
+			inMesh := slices.ContainsFunc(topic.Mesh, func(m document.PeerName) bool { return m.PeerID == p.PeerID })
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", topic.Kind, format.Or(p.Name, "–"), p.PeerID, map[bool]string{true: "yes", false: "no"}[inMesh])
+		}
+	}
+	if err := t.Flush(); err != nil {
+		return fmt.Errorf("printing: %w", err)
+	}
+	return nil
+}
+
+// showMesh writes one line a peer and one column a topic.
+func showMesh(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	var doc document.Topics
+	if err := s.Get(ctx, api.RouteTopics, "", nil, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	names := make(map[string]*string)
+	for _, topic := range doc.Topics {
+		for _, p := range append(topic.Peers, topic.Mesh...) {
+			names[p.PeerID] = p.Name
+		}
+	}
+	ids := slices.SortedFunc(maps.Keys(names), func(a, b string) int {
+		return cmp.Or(strings.Compare(format.Or(names[a], "~"), format.Or(names[b], "~")), strings.Compare(a, b)) // those without a name are the last
+	})
+	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "NAME\tPEER ID")
+	for _, topic := range doc.Topics {
+		fmt.Fprintf(t, "\t%s", strings.TrimPrefix(topic.Name, "/allegro/2/"))
+	}
+	fmt.Fprintf(t, "\n")
+	for _, id := range ids {
+		fmt.Fprintf(t, "%s\t%s", format.Or(names[id], "–"), id)
+		is := func(p document.PeerName) bool { return p.PeerID == id }
+		for _, topic := range doc.Topics {
+			state := "–"
+			switch {
+			case slices.ContainsFunc(topic.Mesh, is):
+				state = "mesh"
+			case slices.ContainsFunc(topic.Peers, is):
+				state = "yes"
+			}
+			fmt.Fprintf(t, "\t%s", state)
+		}
+		fmt.Fprintf(t, "\n")
+	}
+	return t.Flush()
+}
+
+func listScores(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	var doc document.Scores
+	if err := s.Get(ctx, api.RouteScores, "", nil, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	if len(doc.Scores) == 0 {
+		fmt.Fprintf(cmd.Root().ErrWriter, "no scores yet: those of connected peers are taken every ten seconds\n")
+	}
+	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "NAME\tSCORE\tSTANDING\tREJECTED\tBEHAVIOUR\tPEER ID\n")
+	for _, p := range doc.Scores {
+		var rejected []string
+		for _, kind := range slices.Sorted(maps.Keys(p.Invalid)) {
+			rejected = append(rejected, kind+" "+format.Number(p.Invalid[kind]))
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\n", format.Or(p.Name, "–"), format.Number(p.Score), format.Number(p.Standing),
+			cmp.Or(strings.Join(rejected, ", "), "0"), format.Number(p.Behaviour), p.PeerID)
+	}
+	return t.Flush()
+}

@@ -1,0 +1,91 @@
+package inspect
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+// tailGossip prints messages as they come in at the peer.
+func tailGossip(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	query := url.Values{}
+	switch cmd.Args().Len() {
+	case 0:
+	case 1:
+		query.Set("topic", cmd.Args().First())
+	default:
+		return cli.Usagef("pubsub tail wants one TOPIC or none: it got %d arguments", cmd.Args().Len())
+	}
+	if cmd.Bool("decode") {
+		query.Set("decode", "true")
+	}
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	err = s.Lines(ctx, api.RouteTail, query, func(line []byte) error {
+		if asJSON {
+			_, err := cmd.Root().Writer.Write(append(bytes.TrimSpace(line), '\n'))
+			return err
+		}
+		var doc document.Message
+		if err := json.Unmarshal(line, &doc); err != nil {
+			return fmt.Errorf("reading the peer's answer: %w", err)
+		}
+		printMessage(p, &doc)
+		return nil
+	})
+	if ctx.Err() != nil {
+		return nil // watching ends when it is interrupted
+	}
+	return err
+}
+
+// printMessage writes a gossip message, and under it what is inside.
+func printMessage(p cli.Printer, doc *document.Message) {
+	if doc.Dropped != "0" {
+		fmt.Fprintf(p.Out, "… %s messages were lost here: they came faster than they were read\n", doc.Dropped)
+	}
+	from := "from " + format.Or(doc.From.Name, format.ShortPeer(doc.From.PeerID))
+	if doc.Own {
+		from = "published here"
+	}
+	text := fmt.Sprintf("%s  %-8s  %-16s  %6d B  %s", cli.Clock(&doc.Micros), doc.Kind, from, doc.Bytes, doc.Verdict)
+	if doc.Problem != nil {
+		text += ": " + *doc.Problem
+	}
+	fmt.Fprintf(p.Out, "%s\n", format.Printable(text))
+	if doc.Content == nil {
+		return
+	}
+	for _, tx := range doc.Content.Payments {
+		text := fmt.Sprintf("payment %s  %s → %s  %s", tx.TxID, p.Name(tx.From), p.Name(tx.To), cli.Amount(tx.Amount, tx.Decimals, tx.Symbol))
+		if len(tx.Parents) > 0 {
+			text += fmt.Sprintf("  relies on %s, %s came along", strings.Join(tx.Parents, ", "), format.Plural(tx.QCs, "QC"))
+		}
+		fmt.Fprintf(p.Out, "    %s\n", text)
+	}
+	if v := doc.Content.Votes; v != nil {
+		for _, id := range v.TxIDs {
+			fmt.Fprintf(p.Out, "    vote of %s for %s\n", v.Validator, id)
+		}
+	}
+	if h := doc.Content.Head; h != nil {
+		fmt.Fprintf(p.Out, "    %s is at height %s, finalized %s\n", h.Validator, h.Height, h.FinalizedHeight)
+	}
+	if e := doc.Content.Evidence; e != nil {
+		who := "validator " + format.Or(e.Validator, "")
+		if e.Payer != nil {
+			who = "payer " + p.Name(*e.Payer)
+		}
+		fmt.Fprintf(p.Out, "    evidence: %s signed for two payments of one slot, %s\n", who, strings.Join(e.TxIDs, " and "))
+	}
+}

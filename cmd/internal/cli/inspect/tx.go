@@ -1,0 +1,152 @@
+package inspect
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+func TxCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "tx",
+		Usage: "look at payments",
+		Commands: []*cli.Command{
+			{
+				Name: "show", Usage: "show all that this peer knows of a payment", ArgsUsage: "TXID",
+				Flags: cli.HomeFlags(
+					&cli.StringFlag{Name: "wait", Usage: "wait for `STAGE` first: accepted, certified, included or finalized"},
+					&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`"},
+				),
+				Action: cli.WithSession(showTx),
+			},
+			{
+				Name: "list", Usage: "list payments, the newest first",
+				Description: "A client has all payments that its accounts ever made or got, an aggregator those that it keeps, and a\n" +
+					"validator the last ones, the latest change first.",
+				Flags: cli.ListFlags(50,
+					&cli.StringFlag{Name: "account", Usage: "only those from or to `ACCOUNT`, an address or a name of contacts.toml"},
+					&cli.StringFlag{Name: "stage", Usage: "only those that are in `STAGE`, such as certified or failed"},
+				),
+				Action: cli.WithSession(listTxs),
+			},
+			{
+				Name: "watch", Usage: "print payments as they change, with each validator's height", ArgsUsage: "[TXID]",
+				Description: "Runs until it is interrupted. With -o json each line is one document of schema allegro.tx/v1.",
+				Flags:       cli.HomeFlags(),
+				Action:      cli.WithSession(watchTxs),
+			},
+		},
+	}
+}
+
+func showTx(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	id, err := cli.OneArg(cmd, "TXID")
+	if err != nil {
+		return err
+	}
+	var query url.Values
+	var want fastpay.Stage
+	if cmd.IsSet("wait") {
+		if want, err = cli.ParseStage(cmd.String("wait")); err != nil {
+			return err
+		}
+		query = url.Values{"wait": {string(want)}}
+	}
+	var doc document.Payment
+	began, timeout := time.Now(), cmd.Duration("timeout")
+	err = s.Watch(ctx, func(ctx context.Context) error {
+		if want != "" {
+			left := timeout
+			if left > 0 {
+				left = max(timeout-time.Since(began), time.Millisecond)
+			}
+			query.Set("timeout", left.String())
+		}
+		return s.Get(ctx, api.RoutePayment, id, query, &doc)
+	})
+	if err != nil {
+		return err
+	}
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		err = cli.WriteJSON(cmd.Root().Writer, &doc)
+	} else {
+		err = p.Details(&doc)
+	}
+	if err != nil || want == "" {
+		return err
+	}
+	return cli.StageError(&doc, want, cmd.Duration("timeout"), cli.HomeArg(s.Home.Dir()))
+}
+
+func listTxs(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	query, err := cli.ListQuery(cmd, "account", "stage")
+	if err != nil {
+		return err
+	}
+	if text := cmd.String("account"); text != "" {
+		account, err := p.Contacts.Resolve(text)
+		if err != nil {
+			return cli.Usagef("--account: %w", err)
+		}
+		query.Set("account", account.Hex())
+	}
+	var doc document.Payments
+	if err := s.Get(ctx, api.RoutePayments, "", query, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	cli.PrintCursor(cmd, doc.NextCursor)
+	return p.Table(doc.Payments)
+}
+
+func watchTxs(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	query := url.Values{}
+	switch cmd.Args().Len() {
+	case 0:
+	case 1:
+		query.Set("id", cmd.Args().First())
+	default:
+		return cli.Usagef("tx watch wants one TXID or none: it got %d arguments", cmd.Args().Len())
+	}
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	err = s.Lines(ctx, api.RouteWatch, query, func(line []byte) error {
+		if asJSON {
+			_, err := cmd.Root().Writer.Write(append(bytes.TrimSpace(line), '\n'))
+			return err
+		}
+		var doc document.Payment
+		if err := json.Unmarshal(line, &doc); err != nil {
+			return fmt.Errorf("reading the peer's answer: %w", err)
+		}
+		p.Line(&doc)
+		return nil
+	})
+	if ctx.Err() != nil {
+		return nil // watching ends when it is interrupted
+	}
+	return err
+}

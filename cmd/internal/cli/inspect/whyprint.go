@@ -1,0 +1,206 @@
+package inspect
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+// PrintWhy writes an explanation: each payment on the way to the root, what surrounds that,
+// and what it comes down to.
+func PrintWhy(p cli.Printer, doc *WhyDocument) error {
+	for i := range doc.Steps {
+		if i > 0 {
+			fmt.Fprintf(p.Out, "\nwhich waits for\n")
+		}
+		if err := printWhyStep(p, &doc.Why, &doc.Steps[i]); err != nil {
+			return err
+		}
+	}
+	if err := printSurroundings(p, &doc.Why); err != nil {
+		return err
+	}
+	fmt.Fprintf(p.Out, "\nbecause  %s\nnext     %s\n", doc.Because, doc.Next)
+	if doc.Command != nil {
+		fmt.Fprintf(p.Out, "         %s\n", *doc.Command)
+	}
+	return nil
+}
+
+// printWhyStep writes one payment with each validator's part in it.
+func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
+	fmt.Fprintf(p.Out, "payment %s\n", s.TxID)
+	d := s.Payment
+	if d == nil {
+		fmt.Fprintf(p.Out, "  not known here\n")
+		return nil
+	}
+	fmt.Fprintf(p.Out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.Name(d.From), p.Name(d.To), cli.Amount(d.Amount, d.Decimals, d.Symbol),
+		format.Or(d.Stage, "no vote seen"), d.Weight, d.Total, d.Threshold)
+	fmt.Fprintf(p.Out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, format.Date(d.ValidBefore), timeLeft(p, doc, d, d.ValidBefore))
+	if s.DeadlineOf != "" {
+		fmt.Fprintf(p.Out, "  deadline %s%s: payment %s expires then\n", deadlineOf(d), timeLeft(p, doc, d, d.Deadline), s.DeadlineOf)
+	}
+	for _, parent := range d.Parents {
+		fmt.Fprintf(p.Out, "  relies on payment %s\n", parent)
+	}
+	for _, r := range s.Rivals {
+		fmt.Fprintf(p.Out, "  another payment for its slot is %s: %s, votes of %s\n", r.TxID, format.Or(r.Stage, "no vote seen"), listOr(r.Validators, "nobody"))
+	}
+	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "  VALIDATOR\tWEIGHT\tVOTE\tREACHED\tITS NODE\tLAST ANSWER\n")
+	for i := range s.Validators {
+		v := &s.Validators[i]
+		fmt.Fprintf(t, "  %s\t%d\t%s\t%s\t%s\t%s\n", v.Validator, v.Weight, voteText(v), reachedText(v), headText(v), cli.ShortfallInTokens(answerText(v), d.Decimals, d.Symbol))
+	}
+	return t.Flush()
+}
+
+// timeLeft says how much of the chain's time a payment has left until a limit.
+func timeLeft(p cli.Printer, doc *document.Why, d *document.Payment, limit string) string {
+	if doc.FinalizedTime == nil || cli.StageOf(d).Terminal() {
+		return ""
+	}
+	now, err := strconv.ParseInt(*doc.FinalizedTime, 10, 63)
+	until, err2 := strconv.ParseInt(limit, 10, 63)
+	if err != nil || err2 != nil {
+		return ""
+	}
+	left := time.Duration(until-now) * time.Second
+	if left <= 0 {
+		return fmt.Sprintf(", which block %s has reached", format.Or(doc.FinalizedHeight, "unknown"))
+	}
+	return fmt.Sprintf(", %s after block %s", left, format.Or(doc.FinalizedHeight, "unknown"))
+}
+
+// voteText says whether a validator has voted.
+func voteText(v *document.Part) string {
+	switch {
+	case !v.Voted:
+		return "no"
+	case v.VotedMicros == nil:
+		return "yes"
+	}
+	return cli.Clock(v.VotedMicros)
+}
+
+// reachedText says since when a validator is reached, or not.
+func reachedText(v *document.Part) string {
+	switch {
+	case v.Reached && v.SinceMicros == nil:
+		return "this peer"
+	case v.Reached:
+		return "since " + cli.Clock(v.SinceMicros)
+	case v.SinceMicros == nil:
+		return "not yet"
+	}
+	return "not since " + cli.Clock(v.SinceMicros)
+}
+
+// headText is a validator's view of its own node.
+func headText(v *document.Part) string {
+	if v.Head == nil {
+		return "–"
+	}
+	return fmt.Sprintf("%s, finalized %s", v.Head.Height, v.Head.FinalizedHeight)
+}
+
+// answerText is what is known of why a validator has not voted.
+func answerText(v *document.Part) string {
+	switch {
+	case v.Voted:
+		return "its vote"
+	case v.Text != nil:
+		text := *v.Text
+		if v.Code != nil && !strings.HasPrefix(text, *v.Code) {
+			text = *v.Code + ": " + text
+		}
+		if v.Retryable != nil && *v.Retryable {
+			text += " (for now)"
+		}
+		return fmt.Sprintf("%s  %s", cli.Clock(v.RefusedMicros), format.Printable(text))
+	case v.Problem != nil:
+		return "none: " + format.Printable(*v.Problem)
+	}
+	return "none"
+}
+
+// listOr joins names.
+func listOr(names []string, none string) string {
+	if len(names) == 0 {
+		return none
+	}
+	return strings.Join(names, ", ")
+}
+
+// printSurroundings writes what bears on the last payment beside its votes.
+func printSurroundings(p cli.Printer, doc *document.Why) error {
+	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
+	row := func(label, format string, args ...any) {
+		fmt.Fprintf(t, "%s\t%s\n", label, fmt.Sprintf(format, args...))
+	}
+	fmt.Fprintf(t, "\n")
+	for _, a := range doc.Asked {
+		row("asked", "%s (%s): %s", format.Or(a.Name, format.ShortPeer(a.PeerID)), format.Or(a.Role, "role unknown"), askedText(&a))
+	}
+	if f := doc.Funds; f != nil {
+		units := func(n string) string { return cli.Amount(n, &f.Decimals, &f.Symbol) }
+		spendable := units(f.Spendable)
+		if cli.SplitSpendsMore(f) {
+			spendable += " by one payment, " + units(f.SpendableInAll) + " by several"
+		}
+		row("funds", "%s has %s at block %s, certified in %s, out %s: spendable %s   (by this peer's own node)", p.Name(f.Account),
+			units(f.Confirmed), f.Height, units(f.CertifiedIn), units(f.CertifiedOut), spendable)
+	}
+	if s := doc.Settlement; s != nil {
+		printSettlement(p, row, s)
+	}
+	root := &doc.Steps[len(doc.Steps)-1]
+	if root.Payment != nil && root.Payment.StageEvidence != nil {
+		e := root.Payment.StageEvidence
+		row("evidence", "%s, block %s of %s", cli.EvidenceText(e), e.Block, format.Date(e.BlockTime))
+	}
+	for _, c := range doc.Convictions {
+		who := c.Offender
+		if c.Kind == "payer" {
+			who = p.Name(who)
+		}
+		row("equivocation", "%s %s signed both %s and %s", c.Kind, who, c.TxA, c.TxB)
+	}
+	return t.Flush()
+}
+
+// printSettlement writes how a payment gets to the chain, or was tried to get there.
+func printSettlement(p cli.Printer, row func(label, format string, args ...any), s *document.Settlement) {
+	if s.Turn != nil {
+		row("turn", "%s is to hand it to its node now", *s.Turn)
+	}
+	own := s.Own
+	switch {
+	case own == nil:
+		row("attempts", "only the validators know theirs: ask in their homes")
+	case own.LastMicros == nil:
+		row("attempts", "none that this validator remembers, which forgets them when it ends")
+	case own.Problem != nil:
+		row("attempts", "%d by this validator, the last at %s failed (%s): %s", own.Attempts, cli.Clock(own.LastMicros), format.Or(own.Result, "unknown"), format.Printable(*own.Problem))
+	default:
+		row("attempts", "%d by this validator, the last at %s: its node took the payment", own.Attempts, cli.Clock(own.LastMicros))
+	}
+}
+
+// askedText is what a peer answered that was asked for a payment.
+func askedText(a *document.AskedPeer) string {
+	switch {
+	case a.Problem != nil:
+		return "no answer: " + format.Printable(*a.Problem)
+	case a.Held:
+		return "has it"
+	}
+	return "does not have it"
+}

@@ -1,0 +1,219 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"text/tabwriter"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/daemon"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/home"
+)
+
+// ConfigCommand works on a home's config.toml.
+func ConfigCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "config",
+		Usage: "show and change the configuration of a peer",
+		Description: "A flag of a command wins over the environment (ALLEGRO_P2P_LISTEN for p2p.listen), that over\n" +
+			"config.toml, that over the default. Lists are separated by commas.",
+		Commands: []*cli.Command{
+			{
+				Name:  "show",
+				Usage: "print every key of the peer's role with its value",
+				Flags: cli.HomeFlags(
+					&cli.BoolFlag{Name: "origin", Usage: "print also where each value comes from"},
+				),
+				Action: cli.WithOutput(showConfig),
+			},
+			{
+				Name:      "get",
+				Usage:     "print the value of a key",
+				ArgsUsage: "KEY",
+				Flags:     cli.HomeFlags(),
+				Action:    cli.WithOutput(getConfig),
+			},
+			{
+				Name:      "set",
+				Usage:     "change a key in config.toml",
+				ArgsUsage: "KEY VALUE",
+				Description: "A VALUE that would make the file invalid is refused, and everything else in it stays as it is. A peer that\n" +
+					"runs takes the value up when it is started again. Write -- in front of a VALUE that starts with a dash.\n\n" +
+					"Setting delivery.webhook also makes the secret that signs its messages and prints it, unless there is one.",
+				Flags:  cli.HomeFlags(),
+				Action: cli.WithOutput(setConfig),
+			},
+			{
+				Name:  "validate",
+				Usage: "check whether the peer can run with this home",
+				Description: "What run looks at before it begins is looked at: config.toml with the environment over it, the keys and\n" +
+					"files that belong to it, and network.toml, which may still be missing.",
+				Flags:  cli.HomeFlags(),
+				Action: cli.WithOutput(validateConfig),
+			},
+		},
+	}
+}
+
+// configDocument lists settings.
+type configDocument struct {
+	Schema   string            `json:"schema"`
+	File     string            `json:"file"`
+	Settings []settingDocument `json:"settings"`
+	// WebhookSecret is there only when config set has just made it.
+	WebhookSecret string `json:"webhook_secret,omitempty"`
+}
+
+// settingDocument is one key of a config.
+type settingDocument struct {
+	Key    string `json:"key"`
+	Value  string `json:"value"`  // lists are separated by commas; no account is empty
+	Origin string `json:"origin"` // "default", "config.toml" or the variable that set it
+}
+
+// configCheckDocument says that a configuration is valid. One that is not ends in an
+// error.
+type configCheckDocument struct {
+	Schema  string  `json:"schema"`
+	File    string  `json:"file"`
+	Valid   bool    `json:"valid"`   // true
+	Network *string `json:"network"` // name of the network; null without network.toml
+}
+
+// newConfigDocument describes some settings of a home.
+func newConfigDocument(h *home.Home, settings ...home.Setting) configDocument {
+	d := configDocument{Schema: "allegro.config/v1", File: h.ConfigPath()}
+	for _, s := range settings {
+		d.Settings = append(d.Settings, settingDocument(s))
+	}
+	return d
+}
+
+// showConfig is the action of config show.
+func showConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	cli.KeepOutputOutOfErrors(cmd)
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, newConfigDocument(h, h.Settings()...))
+	}
+	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
+	for _, s := range h.Settings() {
+		origin := ""
+		if cmd.Bool("origin") {
+			origin = s.Origin + "\t"
+		}
+		fmt.Fprintf(t, "%s%s\t%s\n", origin, s.Key, format.Printable(s.Value))
+	}
+	return t.Flush()
+}
+
+// getConfig is the action of config get.
+func getConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	cli.KeepOutputOutOfErrors(cmd)
+	args, err := cli.Args(cmd, "KEY")
+	if err != nil {
+		return err
+	}
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return err
+	}
+	if err := h.Config().CheckUse(args[0]); err != nil {
+		return cli.Usage(err)
+	}
+	s := cli.SettingOf(h, args[0])
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, newConfigDocument(h, s))
+	}
+	_, err = fmt.Fprintln(cmd.Root().Writer, format.Printable(s.Value))
+	return err
+}
+
+// setConfig is the action of config set.
+func setConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	cli.KeepOutputOutOfErrors(cmd)
+	args, err := cli.Args(cmd, "KEY", "VALUE")
+	if err != nil {
+		return err
+	}
+	key, value := args[0], args[1]
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return err
+	}
+	s, err := h.Set(key, value)
+	if err != nil {
+		return cli.HomeError(err)
+	}
+	cli.NoteIfNotInEffect(cmd, h, key)
+	doc := newConfigDocument(h, s)
+	if key == "delivery.webhook" && s.Value != "" {
+		doc.WebhookSecret = makeSecret(cmd, h)
+	}
+	if key == "api.listen" && s.Value != "" {
+		makeTokens(cmd, h)
+	}
+	if changed, err := home.Open(h.Dir(), os.LookupEnv); err == nil {
+		if err := changed.Validate(); err != nil {
+			cli.Note(cmd, "the peer cannot run with this configuration yet: %v", err)
+		}
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, doc)
+	}
+	_, err = fmt.Fprintf(cmd.Root().Writer, "%s = %s\n", s.Key, format.Printable(s.Value))
+	if err == nil && doc.WebhookSecret != "" {
+		_, err = fmt.Fprintf(cmd.Root().Writer, "give the receiver this new secret, which is kept in %s:\n%s\n", h.SecretPath(), doc.WebhookSecret)
+	}
+	return err
+}
+
+// makeSecret gives a home the secret for its webhook, and returns it if it is new. A file that cannot be
+// written is no failure of the command: something else may put it there before the peer starts.
+func makeSecret(cmd *cli.Command, h *home.Home) string {
+	secret, err := h.MakeSecret()
+	switch {
+	case err != nil:
+		cli.Note(cmd, "the peer cannot run without a secret, and none was made: %v", err)
+	case secret == "":
+		cli.Note(cmd, "the receiver needs the secret in %s, which stays as it is", h.SecretPath())
+	}
+	return secret
+}
+
+// validateConfig is the action of config validate.
+func validateConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return err
+	}
+	network, err := daemon.Check(h)
+	if err != nil {
+		return cli.HomeError(err)
+	}
+	d := configCheckDocument{Schema: "allegro.config_check/v1", File: h.ConfigPath(), Valid: true}
+	if network != nil {
+		d.Network = &network.Name
+	} else {
+		cli.Note(cmd, "%s is missing, the peer cannot run without it: copy the network's file there", h.NetworkPath())
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, d)
+	}
+	fmt.Fprintf(cmd.Root().Writer, "%s is valid\n", d.File)
+	if d.Network != nil {
+		fmt.Fprintf(cmd.Root().Writer, "%s is valid: network %s\n", h.NetworkPath(), format.Printable(*d.Network))
+	}
+	return nil
+}

@@ -1,0 +1,142 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"text/tabwriter"
+	"time"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/doctor"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
+)
+
+func DoctorCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "doctor",
+		Usage: "examine a peer, and say what to mend",
+		Description: "Looks at the config, the network file, who has the home, a validator's seat, keys and who can read them,\n" +
+			"addresses, the time of a synced write, backup chain nodes and versions. A peer that runs says the rest\n" +
+			"itself, as allegro id, the metrics and the alerts have it: the chain, the committee, gossip, the disk, and\n" +
+			"whether it does its work. A peer that does not run is not started: its chain node is then asked from here,\n" +
+			"which takes up to two block times, and validators are tried over TCP.\n" +
+			"green: as it should be. yellow: payments go on, and somebody should look. red: the peer does not do its\n" +
+			"work, or soon will not. Exit code 1 if anything is red.",
+		Flags:  cli.HomeFlags(),
+		Action: cli.WithOutput(examine),
+	}
+}
+
+// doctorDocument is what an examination came to.
+type doctorDocument struct {
+	Schema   string           `json:"schema"`
+	Home     string           `json:"home"`
+	Running  bool             `json:"running"` // a peer runs in the home and answers
+	Level    doctor.Level     `json:"level"`   // the worst of the findings
+	Findings []doctor.Finding `json:"findings"`
+}
+
+// examine is the action of doctor.
+func examine(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	dir, err := cli.HomeDir(cmd)
+	if err != nil {
+		return err
+	}
+	doc := doctorDocument{Schema: "allegro.doctor/v1", Home: dir}
+	switch h, err := cli.OpenHome(cmd); {
+	case errors.Is(err, home.ErrNoHome):
+		return err
+	case err != nil:
+		// What a home cannot be opened for is a finding: nothing else can be looked at.
+		doc.Findings = []doctor.Finding{doctor.Config(err, cli.HomeArg(dir))}
+	default:
+		cli.SetupLog(home.Log{Level: "error", Format: h.Config().Log.Format}, cmd.Root().ErrWriter)
+		o := doctor.Options{Now: time.Now, Version: cli.BuildVersion(), Flag: cli.HomeArg(dir)}
+		o.Running, o.NoAnswer = runningPeer(ctx, h)
+		doc.Running = o.Running != nil
+		doc.Findings = doctor.Examine(ctx, h, o)
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	for _, f := range doc.Findings {
+		if f.Remedy != nil { // a running peer's has no home yet
+			*f.Remedy = cli.AddCommandHome(cmd, *f.Remedy)
+		}
+	}
+	doc.Level = doctor.Worst(doc.Findings)
+	if asJSON {
+		err = cli.WriteJSON(cmd.Root().Writer, &doc)
+	} else {
+		err = doc.print(cmd.Root().Writer)
+	}
+	if err == nil && doc.Level == doctor.Red {
+		return cli.Fail(cli.ExitInternal, "%s red", countLevel(doc.Findings, doctor.Red))
+	}
+	return err
+}
+
+// runningPeer asks the peer that runs in a home about itself; nil if none does.
+func runningPeer(ctx context.Context, h *home.Home) (*doctor.Peer, error) {
+	client, err := cli.DialRunning(ctx, h)
+	if client == nil {
+		return nil, err
+	}
+	defer client.Close()
+	var p doctor.Peer
+	err = errors.Join(client.Get(ctx, api.RouteSelf, "", nil, &p.Self), client.Get(ctx, api.RoutePeers, "", nil, &p.Peers),
+		client.Get(ctx, api.RouteHealth, "", nil, &p.Health))
+	if err == nil && p.Self.Running == nil {
+		err = errors.New("it does not say how it is: it may be of another version than this command")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &p, nil
+}
+
+// print writes the findings for people, each with its remedy.
+func (d *doctorDocument) print(w io.Writer) error {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, f := range d.Findings {
+		fmt.Fprintf(t, "%s\t%s\t%s\n", f.Level, f.Check, format.Printable(f.Measured))
+		if f.Remedy != nil {
+			fmt.Fprintf(t, "\t\t→ %s\n", format.Printable(*f.Remedy))
+		}
+	}
+	if err := t.Flush(); err != nil {
+		return fmt.Errorf("printing: %w", err)
+	}
+	running := "does not run"
+	if d.Running {
+		running = "runs"
+	}
+	fmt.Fprintf(w, "the peer in %s %s: %s red, %d yellow\n", d.Home, running, countLevel(d.Findings, doctor.Red), count(d.Findings, doctor.Yellow))
+	return nil
+}
+
+// countLevel says how many findings are of a level, up to the level.
+func countLevel(findings []doctor.Finding, level doctor.Level) string {
+	n := count(findings, level)
+	verb := "are"
+	if n == 1 {
+		verb = "is"
+	}
+	return fmt.Sprintf("%d of %s %s", n, format.Plural(len(findings), "finding"), verb)
+}
+
+func count(findings []doctor.Finding, level doctor.Level) (n int) {
+	for _, f := range findings {
+		if f.Level == level {
+			n++
+		}
+	}
+	return n
+}

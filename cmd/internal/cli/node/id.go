@@ -1,0 +1,96 @@
+package node
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
+)
+
+func IDCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "id",
+		Usage: "show who this peer is, and how it is if it runs",
+		Description: "The document of -o json is what others need to put a validator into a committee: see\n" +
+			"allegro committee new. The digest is that of the home's network.toml: peers with another one are of\n" +
+			"another network.",
+		Flags:  cli.HomeFlags(),
+		Action: cli.WithOutput(showID),
+	}
+}
+
+func showID(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return err
+	}
+	self, err := selfOf(ctx, h)
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, self)
+	}
+	printSelf(cmd, self)
+	return nil
+}
+
+// selfOf asks the running peer of a home who it is, or reads the home.
+func selfOf(ctx context.Context, h *home.Home) (*api.Self, error) {
+	client, err := cli.DialRunning(ctx, h)
+	if err != nil {
+		return nil, err
+	}
+	if client == nil {
+		return NewSelf(h)
+	}
+	defer client.Close()
+	var self api.Self
+	if err := client.Get(ctx, api.RouteSelf, "", nil, &self); err != nil {
+		return nil, cli.APIError(err)
+	}
+	return &self, nil
+}
+
+func printSelf(cmd *cli.Command, self *api.Self) {
+	w := cmd.Root().Writer
+	fmt.Fprintf(w, "%s %q\n", self.Role, self.Name)
+	fmt.Fprintf(w, "  home      %s\n", self.Home)
+	fmt.Fprintf(w, "  peer id   %s\n", self.PeerID)
+	for _, a := range self.Addresses {
+		fmt.Fprintf(w, "  address   %s\n", a)
+	}
+	if self.ValidatorKey != nil {
+		fmt.Fprintf(w, "  vote key  %s\n", self.ValidatorKey)
+	}
+	if self.VaultKey != nil {
+		fmt.Fprintf(w, "  vault key %s\n", self.VaultKey)
+	}
+	if self.Account != nil {
+		fmt.Fprintf(w, "  account   %s\n", self.Account)
+	}
+	if self.NetworkDigest != nil {
+		fmt.Fprintf(w, "  digest    %s\n", *self.NetworkDigest)
+	}
+	r := self.Running
+	if r == nil {
+		fmt.Fprintf(w, "  running   no\n")
+		return
+	}
+	fmt.Fprintf(w, "  running   pid %d since %s\n", r.PID, cli.Clock(&r.Since))
+	fmt.Fprintf(w, "  network   %s\n", r.Network)
+	fmt.Fprintf(w, "  chain     %s at %s%s, height %s, finalized %s\n", r.Chain.ID, r.Chain.Node, map[bool]string{true: " (a backup)"}[r.Chain.Backup], format.Or(r.Chain.Height, "unknown"), format.Or(r.Chain.FinalizedHeight, "unknown"))
+	fmt.Fprintf(w, "  quorum    reaches %d of %d, %d are needed\n", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
+	if r.Signing != nil {
+		fmt.Fprintf(w, "  signing   %s\n", map[bool]string{true: "yes", false: "no: " + format.Printable(format.Or(r.WhyNot, ""))}[*r.Signing])
+	}
+	for _, text := range cli.Problems(cmd, self) {
+		fmt.Fprintf(w, "  problem   %s\n", format.Printable(text))
+	}
+}

@@ -1,0 +1,190 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+)
+
+// InitCommand makes a home.
+func InitCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "init",
+		Usage: "make the home of a new peer: its configuration, keys and account",
+		Description: "DIR must be empty or not exist. A validator gets a vote key and an account that sponsors what it\n" +
+			"puts on the chain, a client an account to pay with. What is not given here has a default, which\n" +
+			"DIR/config.toml explains.",
+		Flags: []cli.Flag{
+			cli.HomeFlag(),
+			&cli.StringFlag{Name: "role", Usage: "what the peer is: `ROLE` validator, client or aggregator"},
+			&cli.StringFlag{Name: "name", Usage: "`NAME` of the peer, for people", DefaultText: "the role"},
+			&cli.StringFlag{Name: "network", Usage: "copy the network `FILE` into the home"},
+			&cli.StringFlag{Name: "chain", Usage: "`URL` of the peer's own chain node, if it has no secret: that would show in the list of processes"},
+			&cli.StringSliceFlag{Name: "listen", Usage: "listen on this `MULTIADDR`; can be repeated"},
+			&cli.BoolFlag{Name: "browser", Usage: "let browsers connect, on the ports listened on"},
+			&cli.StringSliceFlag{Name: "peer", Usage: "keep connected to this `MULTIADDR` that ends in /p2p/ID; can be repeated"},
+			&cli.StringFlag{Name: "http", Usage: "serve an aggregator's page and HTTP API on `HOST:PORT`"},
+			&cli.StringFlag{Name: "metrics", Usage: "serve metrics on `HOST:PORT`", DefaultText: "a free port of 127.0.0.1"},
+			cli.PasswordFileFlag("encrypt the account with the password in `FILE`, which stays where it is; without: with a random one"),
+			cli.LightKDFFlag(),
+			cli.OutputFlag(),
+		},
+		Action: cli.WithOutput(initHome),
+	}
+}
+
+// initHome is the action of init.
+func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	// All that may be wrong is looked at before anything is made.
+	config, err := initConfig(cmd)
+	if err != nil {
+		return err
+	}
+	var network *netfile.File
+	if path := cmd.String("network"); path != "" {
+		if network, err = netfile.Load(path); err != nil {
+			return cli.Usagef("--network: %w", err)
+		}
+	}
+	password, err := initPassword(cmd)
+	if err != nil {
+		return err
+	}
+	dir, err := cli.HomeDir(cmd)
+	if err != nil {
+		return err
+	}
+	h, err := home.Create(dir, config)
+	if err != nil {
+		return cli.HomeError(err)
+	}
+	if err := h.Furnish(network, password, cli.KDF(cmd)); err != nil {
+		return errors.Join(cli.HomeError(err), h.Discard())
+	}
+	d, err := NewSelf(h)
+	if err != nil {
+		return errors.Join(err, h.Discard())
+	}
+	if asJSON {
+		if d.Account != nil {
+			cli.Note(cmd, "%s", passwordMeaning(h))
+		}
+		return cli.WriteJSON(cmd.Root().Writer, d)
+	}
+	return printNewHome(cmd.Root().Writer, h, d, network)
+}
+
+// initConfig is the config that the flags of init ask for.
+func initConfig(cmd *cli.Command) (home.Config, error) {
+	role := p2p.Role(cmd.String("role"))
+	switch role {
+	case p2p.RoleValidator, p2p.RoleClient, p2p.RoleAggregator:
+	case "":
+		return home.Config{}, cli.Usagef("init wants to know what the peer is: add --role validator, client or aggregator")
+	default:
+		return home.Config{}, cli.Usagef("--role %q is unknown: use validator, client or aggregator", string(role))
+	}
+	c := home.DefaultConfig(role)
+	if cmd.IsSet("name") {
+		c.Node.Name = cmd.String("name")
+	}
+	if cmd.IsSet("chain") {
+		c.Chain.RPC = cmd.String("chain")
+	}
+	if cmd.IsSet("listen") {
+		c.P2P.Listen = cmd.StringSlice("listen")
+	}
+	c.P2P.Browser = cmd.Bool("browser")
+	if cmd.IsSet("peer") {
+		c.P2P.Peers = cmd.StringSlice("peer")
+	}
+	if cmd.IsSet("http") {
+		if role != p2p.RoleAggregator {
+			return home.Config{}, cli.Usagef("%s has no page: leave out --http", cli.WithArticle(role))
+		}
+		c.Aggregator.Listen = cmd.String("http")
+	}
+	if cmd.IsSet("metrics") {
+		c.Metrics.Listen = cmd.String("metrics")
+	}
+	if path := cmd.String("password-file"); path != "" {
+		if role == p2p.RoleAggregator {
+			return home.Config{}, cli.Usagef("an aggregator has no account that a password could be for: leave out --password-file")
+		}
+		absolute, err := filepath.Abs(path)
+		if err != nil {
+			return home.Config{}, cli.Usagef("--password-file: %w", err)
+		}
+		c.Keystore.PasswordFile = absolute
+	}
+	if err := c.Validate(); err != nil {
+		return home.Config{}, cli.Usage(err)
+	}
+	return c, nil
+}
+
+// initPassword reads the file of --password-file; "" without that flag.
+func initPassword(cmd *cli.Command) (string, error) {
+	path := cmd.String("password-file")
+	if path == "" {
+		return "", nil
+	}
+	password, err := home.ReadPassword(path)
+	return password, cli.HomeError(err)
+}
+
+// passwordMeaning says what the password of a new home is worth.
+func passwordMeaning(h *home.Home) string {
+	if filepath.Dir(h.PasswordPath()) == filepath.Dir(h.IdentityPath()) {
+		return fmt.Sprintf("the account's password is random and lies in %s: whoever can read this home can spend from the account, "+
+			"and without that file nobody can", h.PasswordPath())
+	}
+	return fmt.Sprintf("the account opens with the password in %s: whoever can read that file and this home can spend from the account, "+
+		"and without the password nobody can", h.PasswordPath())
+}
+
+// printNewHome says what was made, for people.
+func printNewHome(w io.Writer, h *home.Home, d *api.Self, network *netfile.File) error {
+	rows := []format.Row{{"home", d.Home}, {"peer id", d.PeerID}}
+	if d.ValidatorKey != nil {
+		rows = append(rows, format.Row{"vote key", d.ValidatorKey.String()})
+	}
+	if d.Account != nil {
+		what := "account"
+		if d.Role == p2p.RoleValidator {
+			what = "sponsor"
+		}
+		rows = append(rows, format.Row{what, d.Account.String()})
+	}
+	if network != nil {
+		rows = append(rows, format.Row{"network", network.String()})
+	}
+	whose := fmt.Sprintf("%s %s", d.Role, d.Name)
+	if d.Name == string(d.Role) {
+		whose = cli.WithArticle(d.Role)
+	}
+	if err := format.PrintRows(w, "made the home of "+whose, rows); err != nil {
+		return err
+	}
+	if d.Account != nil {
+		fmt.Fprintln(w, passwordMeaning(h))
+	}
+	if network == nil {
+		fmt.Fprintf(w, "first  copy the network's file to %s\n", shell.Word(h.NetworkPath()))
+	}
+	_, err := fmt.Fprintf(w, "next   allegro %s run%s\n", d.Role, cli.HomeArg(d.Home))
+	return err
+}

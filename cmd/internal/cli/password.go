@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"golang.org/x/term"
+)
+
+// PasswordFileFlag names a file with the password of a home's accounts.
+func PasswordFileFlag(usage string) Flag {
+	return &StringFlag{Name: "password-file", Usage: usage}
+}
+
+// LightKDFFlag makes the encryption of an account cheap.
+func LightKDFFlag() Flag {
+	return &BoolFlag{Name: "light-kdf", Usage: "encrypt in a tenth of a second instead of one: a password of your own is then guessed faster too"}
+}
+
+// KDF is what lightKDFFlag asks for.
+func KDF(cmd *Command) home.KDF {
+	if cmd.Bool("light-kdf") {
+		return home.LightKDF
+	}
+	return home.StandardKDF
+}
+
+// AccountPassword returns the password of a home's accounts: from --password-file,
+// else from the file that the config names, else from the terminal. isNew: it is to
+// encrypt something, so it is asked for twice.
+func AccountPassword(ctx context.Context, cmd *Command, h *home.Home, isNew bool) (string, error) {
+	if path := cmd.String("password-file"); path != "" {
+		password, err := home.ReadPassword(path)
+		return password, HomeError(err)
+	}
+	password, ok, err := h.Password()
+	if err != nil || ok {
+		return password, HomeError(err)
+	}
+	password, err = AskPassword(ctx, cmd, "password of the accounts in "+h.Dir(), "--password-file")
+	if err != nil || !isNew {
+		return password, err
+	}
+	again, err := AskPassword(ctx, cmd, "the same again", "--password-file")
+	if err != nil {
+		return "", err
+	}
+	if again != password {
+		return "", Usagef("the two passwords differ: nothing was changed, try again")
+	}
+	return password, nil
+}
+
+// AskPassword asks for a password at the terminal. flag is the one that names a file
+// instead, for whoever has no terminal.
+func AskPassword(ctx context.Context, cmd *Command, question, flag string) (string, error) {
+	in, isFile := cmd.Root().Reader.(*os.File)
+	if !isFile || !term.IsTerminal(int(in.Fd())) {
+		return "", Usagef("there is no terminal to ask for a password (%s): name a file with it by %s", question, flag)
+	}
+	password, err := ReadHidden(ctx, in, cmd.Root().ErrWriter, question)
+	switch {
+	case errors.Is(err, context.Canceled):
+		return "", err
+	case errors.Is(err, io.EOF):
+		return "", Usagef("no password was given: type it, or name a file with it by %s", flag)
+	case err != nil:
+		return "", Fail(ExitInternal, "asking for a password: %w", err)
+	case password == "":
+		return "", Usagef("the password is empty: whoever has the files has the account then, choose one")
+	}
+	return password, nil
+}
+
+// ReadHidden reads a line from a terminal without showing it.
+func ReadHidden(ctx context.Context, in *os.File, prompt io.Writer, question string) (string, error) {
+	fd := int(in.Fd())
+	state, err := term.GetState(fd)
+	if err != nil {
+		return "", err
+	}
+	fmt.Fprintf(prompt, "%s: ", format.Printable(question))
+	type line struct {
+		text []byte
+		err  error
+	}
+	read := make(chan line, 1) // so that nobody waits for an answer that came too late
+	go func() {
+		text, err := term.ReadPassword(fd)
+		read <- line{text, err}
+	}()
+	select {
+	case l := <-read:
+		fmt.Fprintln(prompt)
+		return string(l.text), l.err
+	case <-ctx.Done():
+		// A read of a terminal cannot be broken off: it ends with the program,
+		// which must leave a terminal that shows what is typed.
+		fmt.Fprintln(prompt)
+		return "", errors.Join(ctx.Err(), term.Restore(fd, state))
+	}
+}

@@ -1,0 +1,261 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client/contacts"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+// Printer writes payments for people.
+type Printer struct {
+	Out      io.Writer
+	Contacts contacts.Book
+}
+
+// Name is an account as its owner knows it.
+func (p Printer) Name(address string) string {
+	return p.Contacts.Name(common.HexToAddress(address))
+}
+
+// Amount writes token units as people do. What an account may spend is below zero if it
+// has promised more than it still holds.
+func Amount(units string, decimals *uint8, symbol *string) string {
+	digits, negative := strings.CutPrefix(units, "-")
+	n, err := uint256.FromDecimal(digits)
+	if err != nil || decimals == nil || symbol == nil {
+		return units + " units"
+	}
+	text := netfile.FormatAmount(*n, *decimals) + " " + *symbol
+	if negative {
+		return "-" + text
+	}
+	return text
+}
+
+// Heading names a payment.
+func (p Printer) Heading(doc *document.Payment) {
+	fmt.Fprintf(p.Out, "%s → %s   %s   %s\n", p.Name(doc.From), p.Name(doc.To), Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.TxID)
+	if hasFee(doc) {
+		fmt.Fprintf(p.Out, "  plus a fee of %s\n", Amount(doc.Fee, doc.Decimals, doc.Symbol))
+	}
+	for _, parent := range doc.Parents {
+		fmt.Fprintf(p.Out, "  relies on payment %s\n", parent)
+	}
+}
+
+// hasFee reports whether a payment carries a fee. A peer of an earlier release leaves the field out.
+func hasFee(doc *document.Payment) bool { return doc.Fee != "" && doc.Fee != "0" }
+
+// Reached writes a line about a stage that a payment has reached.
+func (p Printer) Reached(doc *document.Payment, stage fastpay.Stage) {
+	line := fmt.Sprintf("  %-10s", stage)
+	switch stage {
+	case fastpay.StageAccepted:
+		var voters []string
+		for _, v := range doc.Votes {
+			voters = append(voters, v.Validator)
+		}
+		line += "  votes of " + strings.Join(voters, ", ")
+	case fastpay.StageCertified:
+		line += fmt.Sprintf("  signed by %s", strings.Join(doc.Signers, ", "))
+		if doc.LatencyMicros != nil && doc.HeightAtQC != nil {
+			line += fmt.Sprintf("   after %s at height %s", format.MicrosAsMillis(doc.LatencyMicros), *doc.HeightAtQC)
+		}
+		if doc.Guarantee == "secured" {
+			line += "   the payer cannot take it back"
+		} else {
+			line += "   conditional until the chain has it"
+		}
+		if doc.Home != nil {
+			line += fmt.Sprintf("\n              settles only through the node of %s", *doc.Home)
+		}
+	case fastpay.StageIncluded, fastpay.StageFinalized:
+		if doc.IncludedHeight != nil {
+			line += "  in block " + *doc.IncludedHeight
+		}
+		if doc.LeadMicros != nil && stage == fastpay.StageIncluded {
+			line += fmt.Sprintf("   the QC formed %s before the next block", format.MicrosAsMillis(doc.LeadMicros))
+		}
+	}
+	fmt.Fprintf(p.Out, "%s\n", line)
+}
+
+// Clock writes a moment of a document as [home.Clock] does.
+func Clock(micros *string) string {
+	if micros == nil {
+		return "–"
+	}
+	n, err := strconv.ParseInt(*micros, 10, 64)
+	if err != nil {
+		return *micros
+	}
+	return home.Clock(time.UnixMicro(n))
+}
+
+// Details writes all that is known of a payment.
+func (p Printer) Details(doc *document.Payment) error {
+	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
+	row := func(label, format string, args ...any) {
+		fmt.Fprintf(t, "  %s\t%s\n", label, fmt.Sprintf(format, args...))
+	}
+	fmt.Fprintf(p.Out, "payment %s\n", doc.TxID)
+	row("from", "%s", p.Name(doc.From))
+	row("to", "%s", p.Name(doc.To))
+	row("amount", "%s", Amount(doc.Amount, doc.Decimals, doc.Symbol))
+	if hasFee(doc) {
+		row("fee", "%s", Amount(doc.Fee, doc.Decimals, doc.Symbol))
+	}
+	for _, parent := range doc.Parents {
+		row("relies on", "%s", parent)
+	}
+	row("slot", "%s of its lane, generation %s", doc.Seq, doc.Restart)
+	row("valid before", "%s", format.Date(doc.ValidBefore))
+	if doc.Deadline != "" && doc.Deadline != doc.ValidBefore {
+		row("deadline", "%s", format.Date(doc.Deadline))
+	}
+	if doc.Home != nil {
+		row("home", "%s: settles only through the node of this validator, and waits while that is down", *doc.Home)
+	}
+	row("stage", "%s   (%s: %s)", format.Or(doc.Stage, "no vote seen"), doc.Guarantee, doc.Why)
+	row("seen", "%s", Clock(doc.FirstSeenMicros))
+	for _, v := range doc.Votes {
+		row("vote", "%s  %s (weight %d)", Clock(v.SeenMicros), v.Validator, v.Weight)
+	}
+	row("weight", "%d of %d, %d are needed", doc.Weight, doc.Total, doc.Threshold)
+	if len(doc.Signers) > 0 {
+		text := "signed by " + strings.Join(doc.Signers, ", ")
+		if doc.HeightAtQC != nil {
+			text += " at height " + *doc.HeightAtQC
+		}
+		if doc.LatencyMicros != nil {
+			text += ", " + format.MicrosAsMillis(doc.LatencyMicros) + " after it was seen"
+		}
+		row("QC", "%s  %s", Clock(doc.CertifiedMicros), text)
+	}
+	if doc.LeadMicros != nil {
+		row("lead", "%s before the next block", format.MicrosAsMillis(doc.LeadMicros))
+	}
+	if doc.IncludedMicros != nil {
+		row("included", "%s", Clock(doc.IncludedMicros))
+	}
+	if doc.FinalizedMicros != nil {
+		row("finalized", "%s", Clock(doc.FinalizedMicros))
+	}
+	if e := doc.StageEvidence; e != nil {
+		row("evidence", "%s", EvidenceText(e))
+		row("block", "%s  %s of %s", e.Block, e.BlockHash, format.Date(e.BlockTime))
+		if e.ChainTxHash != nil {
+			row("transaction", "%s", *e.ChainTxHash)
+		}
+		if e.OutflowTxHash != nil {
+			row("money moved by", "%s", *e.OutflowTxHash)
+		}
+		if e.Parent != nil {
+			row("not executed before", "%s", *e.Parent)
+		}
+	}
+	for _, w := range doc.Waiting {
+		row("waiting for", "%s: %s", w.Validator, format.Printable(ShortfallInTokens(format.Or(w.Problem, "no vote yet"), doc.Decimals, doc.Symbol)))
+	}
+	for _, h := range doc.Heads {
+		row("head", "%s is at height %s, finalized %s", h.Validator, h.Height, h.FinalizedHeight)
+	}
+	return t.Flush()
+}
+
+// EvidenceText says in words what of the chain a stage rests on.
+func EvidenceText(e *document.StageEvidence) string {
+	switch fastpay.Cause(e.Cause) {
+	case fastpay.CauseSettled:
+		return "executed, with exactly this transfer"
+	case fastpay.CauseBeforeParent:
+		return "reverted: a payment that it relies on was not executed before"
+	case fastpay.CauseReverted:
+		return "reverted"
+	case fastpay.CauseOutOfGas:
+		return "reverted: it ran out of gas"
+	case fastpay.CauseReceivePolicy:
+		return "the payee's receive policy refused the money, which the chain's guard holds"
+	case fastpay.CauseOutflow:
+		return "reverted: the money had been moved by another transaction"
+	case fastpay.CauseSlotTaken:
+		return "another transaction took its slot"
+	case fastpay.CauseRedirected:
+		return "a transaction that names it is not this payment"
+	case fastpay.CauseUnused:
+		return "the slot was unused when the chain's time had reached valid_before"
+	}
+	return e.Cause
+}
+
+// seenAt is when a payment was first seen, or else the time of the block that has it.
+func seenAt(d *document.Payment) string {
+	if d.FirstSeenMicros == nil && d.StageEvidence != nil {
+		return format.Date(d.StageEvidence.BlockTime)
+	}
+	return Clock(d.FirstSeenMicros)
+}
+
+// Table writes one line a payment.
+func (p Printer) Table(docs []document.Payment) error {
+	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "SEEN\tFROM\tTO\tAMOUNT\tSTAGE\tVOTES\tHEIGHT AT QC\tIN BLOCK\tTX ID\n")
+	for i := range docs {
+		d := &docs[i]
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%d/%d\t%s\t%s\t%s\n", seenAt(d), p.Name(d.From), p.Name(d.To),
+			Amount(d.Amount, d.Decimals, d.Symbol), format.Or(d.Stage, "–"), d.Weight, d.Total, format.Or(d.HeightAtQC, "–"), format.Or(d.IncludedHeight, "–"), d.TxID)
+	}
+	return t.Flush()
+}
+
+// Line writes a payment with each validator's height, for watching.
+func (p Printer) Line(doc *document.Payment) {
+	var heads []string
+	for _, h := range doc.Heads {
+		heads = append(heads, h.Validator+" "+h.Height)
+	}
+	text := fmt.Sprintf("%s  %s…  %s → %s  %s  %-11s", Clock(new(document.Micros(time.Now()))), doc.TxID[:10], p.Name(doc.From), p.Name(doc.To),
+		Amount(doc.Amount, doc.Decimals, doc.Symbol), format.Or(doc.Stage, "–"))
+	if doc.HeightAtQC != nil {
+		text += "  QC at height " + *doc.HeightAtQC
+	} else {
+		text += fmt.Sprintf("  votes %d/%d", doc.Weight, doc.Threshold)
+	}
+	if doc.IncludedHeight != nil {
+		text += "  in block " + *doc.IncludedHeight
+	}
+	if doc.LeadMicros != nil {
+		text += "  lead " + format.MicrosAsMillis(doc.LeadMicros)
+	}
+	if len(heads) > 0 {
+		text += "  heights: " + strings.Join(heads, ", ")
+	}
+	fmt.Fprintf(p.Out, "%s\n", text)
+}
+
+// SplitSpendsMore reports whether an account can spend more by several payments than by its next
+// one. A peer of an older version does not tell.
+func SplitSpendsMore(b *document.Balance) bool {
+	return b.SpendableInAll != "" && b.SpendableInAll != b.Spendable
+}
+
+// NewPrinter writes payments with the names of the session's home.
+func NewPrinter(cmd *Command, s *Session) (Printer, error) {
+	contacts, err := s.Home.Contacts()
+	if err != nil {
+		return Printer{}, Usage(err)
+	}
+	return Printer{Out: cmd.Root().Writer, Contacts: contacts}, nil
+}

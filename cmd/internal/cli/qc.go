@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"errors"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
+)
+
+// MaxQCFile bounds what is read of a QC file, in bytes: the hex of the largest
+// QC takes 1 MiB and the view of 1,024 signers less than a fifth of that.
+const MaxQCFile = 2 << 20
+
+// ReadQC reads a QC file, or standard input for -, and returns it with a name for messages.
+func ReadQC(cmd *Command, name string) (data []byte, called string, err error) {
+	if data, called, err = ReadInput(cmd, name, MaxQCFile); err != nil {
+		return nil, "", Usagef("QC file: %w", err)
+	}
+	return data, called, nil
+}
+
+// VerifyQC verifies what a QC file has.
+func VerifyQC(rules *fastpay.Rules, data []byte, name string) (*fastpay.QC, error) {
+	if len(data) > MaxQCFile {
+		return nil, Fail(ExitVerify, "%s does not verify: it has more than %d bytes and so is no QC file", name, MaxQCFile)
+	}
+	data, err := strict.Text(data)
+	if err != nil {
+		return nil, Fail(ExitVerify, "%s does not verify: it %w", name, err)
+	}
+	qc, err := rules.ParseQCFile(data)
+	if err != nil {
+		return nil, WithHint(Fail(ExitVerify, "%s does not verify: %w", name, err), InvalidQCHint(err))
+	}
+	return qc, nil
+}
+
+// InvalidQCHint says what the holder of a QC that does not verify can do.
+func InvalidQCHint(err error) string {
+	switch {
+	case errors.Is(err, fastpay.ErrOutlivesEpoch):
+		return "deliver nothing for it: no honest validator votes for a payment that outlives its epoch"
+	case errors.Is(err, fastpay.WrongCommittee):
+		return "get the network file of the network that the payment was made in, or its newest version"
+	case errors.Is(err, fastpay.WrongChain):
+		return "the payment is for another chain than the network file's: get the file of its network"
+	default:
+		return "the file was altered or is incomplete: deliver nothing for it and ask the payer or a validator for the QC again"
+	}
+}

@@ -1,0 +1,372 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"time"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/daemon"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// Session is a command's connection to the peer of a home: the running one, or one
+// that was started for the moment.
+type Session struct {
+	*api.Client
+	cmd  *Command
+	Home *home.Home
+	stop func() error // ends the peer that was started; nil if it runs by itself
+	// passing: it is another command's peer, which ends with that command.
+	passing bool
+}
+
+const (
+	// startingTimeout is how long a peer may take from its lock to its API.
+	startingTimeout = 10 * time.Second
+	// meshTimeout is how long a peer that was started for the moment may look for
+	// the others before the command goes on with whom it has.
+	meshTimeout = 15 * time.Second
+	// drainTimeout is how long a peer that was started for the moment stays for other
+	// commands that have found it.
+	drainTimeout = 30 * time.Second
+)
+
+// openSession connects to the peer of the home that --home names, or starts it for
+// this command and waits until it has met the others. It starts no validator: who stopped
+// one does not expect it to vote and to settle because somebody looks at it.
+func openSession(ctx context.Context, cmd *Command) (*Session, error) {
+	h, err := OpenHome(cmd)
+	if err != nil {
+		return nil, err
+	}
+	s := &Session{cmd: cmd, Home: h}
+	return s, s.open(ctx)
+}
+
+// open connects to the peer that runs, or starts it. Another command may do the same at
+// that moment.
+func (s *Session) open(ctx context.Context) (err error) {
+	for range reopens {
+		client, derr := DialRunning(ctx, s.Home)
+		if derr != nil {
+			return derr
+		}
+		if client != nil {
+			holder, _, err := s.Home.Holder()
+			s.Client, s.stop, s.passing = client, nil, holder.Momentary
+			return err
+		}
+		if s.Home.Config().Node.Role == p2p.RoleValidator {
+			return WithHint(Fail(ExitUnreachable, "no peer runs in home %s, and no command starts a validator for the moment: it would vote", s.Home.Dir()), RunHint(s.Home))
+		}
+		if err = s.start(ctx); !errors.Is(err, home.ErrInUse) {
+			return err
+		}
+	}
+	return err
+}
+
+// reopens is how often a session looks for a peer again that is gone.
+const reopens = 5
+
+// Retry runs an exchange, and runs it again with another peer where the one that another
+// command had started is gone, as long as retry finds its error harmless.
+func (s *Session) Retry(ctx context.Context, retry error, exchange func() error) error {
+	for range reopens {
+		err := exchange()
+		if !errors.Is(err, retry) || s.stop != nil || ctx.Err() != nil {
+			return err
+		}
+		s.Client.Close()
+		if err := s.open(ctx); err != nil {
+			return err
+		}
+	}
+	return exchange()
+}
+
+// Get is [api.Client.Get] with whoever is the home's peer.
+func (s *Session) Get(ctx context.Context, route, id string, query url.Values, into any) error {
+	return s.Retry(ctx, api.ErrUnreachable, func() error { return s.Client.Get(ctx, route, id, query, into) })
+}
+
+// Post is [api.Client.Post] with whoever is the home's peer. What a peer may have seen is
+// not sent to another.
+func (s *Session) Post(ctx context.Context, route, id string, body, into any) error {
+	return s.Retry(ctx, api.ErrNotSent, func() error { return s.Client.Post(ctx, route, id, body, into) })
+}
+
+// Delete is [api.Client.Delete] with whoever is the home's peer.
+func (s *Session) Delete(ctx context.Context, route, id string, into any) error {
+	return s.Retry(ctx, api.ErrNotSent, func() error { return s.Client.Delete(ctx, route, id, into) })
+}
+
+// Lines is [api.Client.Lines] with whoever is the home's peer, see look.
+func (s *Session) Lines(ctx context.Context, route string, query url.Values, each func(line []byte) error) error {
+	first := true
+	return s.Watch(ctx, func(ctx context.Context) error {
+		if !first {
+			fmt.Fprintf(s.cmd.Root().ErrWriter, "allegro: another peer has taken over this home: what came in meanwhile is not shown\n")
+		}
+		first = false
+		err := s.Client.Lines(ctx, route, query, each)
+		if err == nil && s.passing {
+			err = api.ErrUnreachable
+		}
+		return err
+	})
+}
+
+// Watch runs what only looks at the home's peer, which people do for hours. A peer that was started
+// for that gives way to one that is to stay, and at is run again with that one. So it is where the
+// command has ended whose peer it was.
+func (s *Session) Watch(ctx context.Context, at func(ctx context.Context) error) error {
+	for {
+		looking, end := context.WithCancel(ctx)
+		own, wanted := s.stop != nil, make(chan bool, 1)
+		go func() {
+			givesWay := own && awaitWanted(looking, s.Home)
+			if givesWay {
+				end()
+			}
+			wanted <- givesWay
+		}()
+		err := at(looking)
+		end()
+		gaveWay := <-wanted && errors.Is(err, context.Canceled)
+		left := s.passing && errors.Is(err, api.ErrUnreachable)
+		if ctx.Err() != nil || !gaveWay && !left {
+			return err
+		}
+		if err := s.close(); err != nil {
+			return err
+		}
+		if err := s.open(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// awaitWanted returns true once a peer waits to have a home for good, or false at the end of ctx.
+func awaitWanted(ctx context.Context, h *home.Home) bool {
+	for {
+		if wanted, err := h.Wanted(); wanted && err == nil {
+			return true
+		}
+		select {
+		case <-time.After(filePause):
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// DialRunning connects to the peer that runs in a home, or is about to; nil if none does.
+func DialRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
+	ctx, cancel := context.WithTimeout(ctx, startingTimeout)
+	defer cancel()
+	for {
+		holder, running, err := h.Holder()
+		if err != nil {
+			return nil, Fail(ExitInternal, "%w", err)
+		}
+		wanted, err := h.Wanted()
+		if err != nil {
+			return nil, Fail(ExitInternal, "%w", err)
+		}
+		if !running && !wanted {
+			return nil, nil
+		}
+		if client := DialNow(ctx, h); client != nil {
+			return client, nil
+		}
+		select {
+		case <-time.After(filePause):
+		case <-ctx.Done():
+			if !running {
+				return nil, Fail(ExitUnreachable, "a peer that is about to run in home %s does not answer", h.Dir())
+			}
+			return nil, Fail(ExitUnreachable, "pid %d (%s) has home %s but its API does not answer", holder.PID, holder.Command, h.Dir())
+		}
+	}
+}
+
+// AwaitRunning waits until a peer runs in a home and answers.
+func AwaitRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
+	for {
+		if client := DialNow(ctx, h); client != nil {
+			return client, nil
+		}
+		select {
+		case <-time.After(filePause):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// filePause is how often the files of a home are looked at: nothing tells when another
+// process changes them.
+const filePause = 50 * time.Millisecond
+
+// DialNow connects to the API of the peer that runs in a home; nil if it does not answer.
+func DialNow(ctx context.Context, h *home.Home) *api.Client {
+	r, err := h.Running()
+	if err != nil {
+		return nil
+	}
+	c := api.Dial(r.API)
+	if err := c.Get(ctx, api.RouteWait, "", url.Values{"for": {"api"}}, new(api.Self)); err != nil {
+		c.Close()
+		return nil
+	}
+	return c
+}
+
+// start runs the peer in this process until the session ends.
+func (s *Session) start(ctx context.Context) error {
+	cmd := s.cmd
+	SetupLog(home.Log{Level: "error", Format: s.Home.Config().Log.Format}, cmd.Root().ErrWriter)
+	// Nobody reads them in a moment.
+	s.Home.Config().Metrics.Listen, s.Home.Config().Aggregator.Listen = "", ""
+	d, err := NewDaemon(ctx, cmd, s.Home, true)
+	if err != nil {
+		return err
+	}
+	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	done := make(chan error, 1)
+	go func() { done <- d.Run(running) }()
+	s.stop = func() error {
+		// Other commands may have found this peer.
+		drained, over := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+		defer over()
+		err := d.Drain(drained)
+		cancel()
+		return errors.Join(ignoreDeadline(err), <-done)
+	}
+	select {
+	case <-d.Serving():
+	case err := <-done:
+		cancel()
+		s.stop = nil
+		return Fail(ExitInternal, "%w", err)
+	case <-ctx.Done():
+		cancel()
+		s.stop = nil
+		return errors.Join(ctx.Err(), <-done)
+	}
+	path, err := s.Home.SocketPath()
+	if err != nil {
+		return errors.Join(Fail(ExitInternal, "%w", err), s.stop())
+	}
+	s.Client = api.Dial(path)
+	err = s.Get(ctx, api.RouteWait, "", url.Values{"for": {"mesh"}, "timeout": {s.meshTimeout().String()}}, new(api.Self))
+	if err != nil && ctx.Err() == nil {
+		fmt.Fprintf(cmd.Root().ErrWriter, "allegro: this peer goes on without everybody: %s\n", format.Printable(err.Error()))
+	}
+	return nil
+}
+
+// meshTimeout is how long the start of a peer may take: not longer than the command has.
+func (s *Session) meshTimeout() time.Duration {
+	if own := s.cmd.Duration("timeout"); own > 0 {
+		return min(own, meshTimeout)
+	}
+	return meshTimeout
+}
+
+// ignoreDeadline drops the error of a wait that was given up.
+func ignoreDeadline(err error) error {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil
+	}
+	return err
+}
+
+// close ends the session.
+func (s *Session) close() error {
+	s.Client.Close()
+	stop := s.stop
+	if s.stop = nil; stop == nil {
+		return nil
+	}
+	if err := stop(); err != nil {
+		return Fail(ExitInternal, "stopping the peer: %w", err)
+	}
+	return nil
+}
+
+// WithSession makes the action of a command that talks to the peer of a home.
+func WithSession(run func(ctx context.Context, cmd *Command, s *Session, asJSON bool) error) ActionFunc {
+	return WithOutput(func(ctx context.Context, cmd *Command, asJSON bool) error {
+		return RunSession(ctx, cmd, func(s *Session) error { return run(ctx, cmd, s, asJSON) })
+	})
+}
+
+// RunSession runs what talks to the peer of a home.
+func RunSession(ctx context.Context, cmd *Command, run func(s *Session) error) (err error) {
+	s, err := openSession(ctx, cmd)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.close()) }()
+	return APIError(run(s))
+}
+
+// APIError gives an error of the API its exit code and hint, unless it has a code.
+func APIError(err error) error {
+	var told *api.Error
+	switch {
+	case HasCode(err):
+		return err
+	case errors.As(err, &told):
+		return WithHint(WithCode(exitOf(told), err), told.Hint)
+	case errors.Is(err, api.ErrUnreachable):
+		return WithCode(ExitUnreachable, err)
+	}
+	return err
+}
+
+// exitOf is the exit code of an error of the API.
+func exitOf(e *api.Error) int {
+	switch e.Code {
+	case api.CodeUsage, api.CodeWrongRole, api.CodeNotFound, api.CodeNeedsAddress:
+		return ExitUsage
+	case api.CodeDeadline:
+		return ExitDeadline
+	case api.CodeUnreachable:
+		return ExitUnreachable
+	case api.CodeRival:
+		return ExitConflict
+	case api.CodeRepeated:
+		return ExitRejected
+	case api.CodeInternal:
+		return ExitInternal
+	}
+	return fastpay.Classify(e).Exit
+}
+
+// NewDaemon builds the peer of a home, for this command alone if it is momentary. A fault of
+// the home ends the command as a usage error.
+func NewDaemon(ctx context.Context, cmd *Command, h *home.Home, momentary bool) (*daemon.Daemon, error) {
+	d, err := daemon.New(ctx, h, daemon.Options{
+		Version: BuildVersion(), Command: home.CommandName(os.Args), Momentary: momentary, Now: time.Now, FS: vfs.Default,
+		Password: func(common.Address) (string, error) { return AccountPassword(ctx, cmd, h, false) },
+	})
+	if err != nil {
+		return nil, HomeError(err)
+	}
+	return d, nil
+}
+
+// Temporary reports whether the peer was started for this command and stops with it.
+func (s *Session) Temporary() bool { return s.stop != nil }

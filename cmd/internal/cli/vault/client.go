@@ -1,0 +1,182 @@
+package vault
+
+import (
+	"bytes"
+	"context"
+	"crypto/ecdsa"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/allegro-p2p/allegro/client/vault"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// vaultClient is the vault client of a home's account, with the command that uses it.
+type vaultClient struct {
+	*vault.Client
+	cmd   *cli.Command
+	home  *home.Home
+	file  *netfile.File
+	rules *fastpay.Rules
+	owner common.Address
+}
+
+// inVault runs an action on the vault of a home's network. budget may be nil.
+func inVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, action func(v *vaultClient) error) error {
+	v := &vaultClient{cmd: cmd}
+	var err error
+	if v.home, err = cli.OpenHome(cmd); err != nil {
+		return err
+	}
+	if v.file, err = v.home.Network(); err != nil {
+		return cli.HomeError(err)
+	}
+	if v.file.Chain.Lane != netfile.VaultLane {
+		return cli.Usagef("the money of network %s is in ordinary accounts: %s has no vault", v.file.Name, v.home.NetworkPath())
+	}
+	if v.rules, err = v.file.Rules(); err != nil {
+		return cli.Usage(err)
+	}
+	setting, account := v.home.Config().AccountSetting()
+	if account == nil || *account == (netfile.Address{}) {
+		return cli.Usagef("this home has no account: allegro account new --use makes one (%s)", setting)
+	}
+	v.owner = common.Address(*account)
+	config := v.home.Config().Chain
+	chain, err := tempo.Dial(ctx, config.RPC, tempo.Options{Backups: config.Backups, Vault: common.Address(v.file.Chain.Vault)})
+	if err != nil {
+		return cli.Usage(err)
+	}
+	defer chain.Close()
+	v.Client, err = vault.New(vault.Config{
+		Network: v.file, Rules: v.rules, Chain: chain, Account: v.owner, Budget: budget,
+		Key:    sync.OnceValues(func() (*ecdsa.PrivateKey, error) { return v.unlock(ctx) }),
+		Notify: func(message string) { fmt.Fprintf(cmd.Root().ErrWriter, "allegro: %s\n", format.Printable(message)) },
+	})
+	if err == nil {
+		err = action(v)
+	}
+	return v.exitError(err)
+}
+
+// unlock opens the key of the home's account.
+func (v *vaultClient) unlock(ctx context.Context) (*ecdsa.PrivateKey, error) {
+	password, err := cli.AccountPassword(ctx, v.cmd, v.home, false)
+	if err != nil {
+		return nil, err
+	}
+	key, err := v.home.AccountKey(v.owner, password)
+	return key, cli.HomeError(err)
+}
+
+// exitError adds the exit code and the hint to an error of the vault client.
+func (v *vaultClient) exitError(err error) error {
+	if cli.HasCode(err) || err == nil || errors.Is(err, context.Canceled) {
+		return err
+	}
+	if e, ok := errors.AsType[*vault.FeeError](err); ok {
+		hint := "give it that much of " + e.Token.Hex()
+		if slices.ContainsFunc(v.cmd.Flags, func(f cli.Flag) bool { return f.Names()[0] == "out" }) {
+			hint += ", or add --out FILE and let somebody else pay with vault sponsor FILE"
+		}
+		return cli.WithHint(cli.Usage(err), hint)
+	}
+	if e, ok := errors.AsType[*vault.BudgetError](err); ok {
+		return cli.Fail(cli.ExitRejected, "the fee can be %s, and --at-most leaves %s", netfile.FormatAmount(e.Fee, tempo.Decimals), netfile.FormatAmount(e.Remaining, tempo.Decimals))
+	}
+	if e, ok := errors.AsType[*vault.WrongChainError](err); ok {
+		return cli.WithHint(cli.Usagef("the home's node is on chain %d, and its network on chain %d", e.Node, e.Network), "set chain.rpc to a node of that chain")
+	}
+	if e, ok := errors.AsType[*vault.TooEarlyError](err); ok {
+		return cli.Fail(cli.ExitDeadline, "the money can leave from %s on: call this again then", format.Time(e.ExitTime))
+	}
+	if e, ok := errors.AsType[*vault.QCError](err); ok {
+		return cli.WithHint(cli.Fail(cli.ExitVerify, "%w", err), cli.InvalidQCHint(e.Err))
+	}
+	if _, ok := errors.AsType[*vault.UnreadError](err); ok {
+		return cli.Fail(cli.ExitOutcomeUnknown, "%w", err)
+	}
+	const renew = "its owner can write a new one"
+	for _, c := range []struct {
+		kind error
+		code int
+		hint string
+	}{
+		{vault.ErrInvalid, cli.ExitUsage, ""},
+		{vault.ErrNotDeployed, cli.ExitInternal, ""},
+		{vault.ErrNoExit, cli.ExitUsage, ""},
+		{vault.ErrNotOwner, cli.ExitUsage, "the owner runs vault exit --out FILE, and you pay with allegro vault sponsor FILE"},
+		{vault.ErrBadRequest, cli.ExitVerify, ""},
+		{vault.ErrRequestExpired, cli.ExitDeadline, renew},
+		{vault.ErrRequestStale, cli.ExitRejected, renew},
+		{vault.ErrWouldFail, cli.ExitRejected, ""},
+		{tempo.ErrReverted, cli.ExitRejected, ""},
+		{tempo.ErrRefused, cli.ExitRejected, ""},
+		{tempo.ErrUnreachable, cli.ExitUnreachable, ""},
+	} {
+		if errors.Is(err, c.kind) {
+			return cli.WithHint(cli.Fail(c.code, "%w", err), c.hint)
+		}
+	}
+	if errors.Is(err, tempo.ErrNotIncluded) {
+		return cli.Fail(cli.ExitDeadline, "%w: nothing has changed, try again", err)
+	}
+	return cli.Fail(cli.ExitOutcomeUnknown, "%w", err)
+}
+
+// vaultDocument describes the effect of a transaction on an account.
+type vaultDocument struct {
+	Schema  string          `json:"schema"`
+	Vault   netfile.Address `json:"vault"`
+	Account netfile.Address `json:"account"`
+	TxHash  *string         `json:"chain_tx_hash"` // null if there was nothing to do
+	Amount  *string         `json:"amount"`        // token units; null if it does not apply
+	Exit    *string         `json:"exit_time"`     // chain seconds from which an exit pays out; null if none was requested
+
+	Reserve  string           `json:"exit_reserve,omitempty"` // token units that a deposit left outside for the fees of an exit
+	File     string           `json:"file,omitempty"`         // written for a sponsor: nothing was sent
+	Payments []settledPayment `json:"payments,omitempty"`
+}
+
+func (v *vaultClient) document(account common.Address, hash common.Hash) vaultDocument {
+	return vaultDocument{Schema: "allegro.vault/v1", Vault: netfile.Address(v.Address()), Account: netfile.Address(account), TxHash: format.OptionalHash(hash)}
+}
+
+// print writes doc as JSON, or else the formatted text.
+func (v *vaultClient) print(asJSON bool, doc vaultDocument, format string, args ...any) error {
+	if asJSON {
+		return cli.WriteJSON(v.cmd.Root().Writer, doc)
+	}
+	fmt.Fprintf(v.cmd.Root().Writer, format+"\n", args...)
+	return nil
+}
+
+// writeRequest writes the file that --out names. advice is appended to the text output.
+func (v *vaultClient) writeRequest(r *vault.Request, doc vaultDocument, advice string, asJSON bool) error {
+	var data bytes.Buffer
+	if err := cli.WriteJSON(&data, r); err != nil {
+		return err
+	}
+	doc.File = v.cmd.String("out")
+	if err := home.WriteFile(doc.File, data.Bytes(), 0o644); err != nil {
+		return cli.Usagef("--out: %w", err)
+	}
+	return v.print(asJSON, doc, "%s has %s\nnothing was sent: before %s anybody can send it and pay its fee, with allegro vault sponsor%s", doc.File, r.Description, format.Time(r.Expiry), advice)
+}
+
+// asset returns the asset that --asset names.
+func (v *vaultClient) asset() (netfile.Asset, error) {
+	asset, err := v.file.AssetNamed(v.cmd.String("asset"))
+	if err != nil {
+		return asset, cli.Usage(err)
+	}
+	return asset, nil
+}

@@ -1,0 +1,20 @@
+package vault
+
+import (
+	"context"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+)
+
+func deployVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	return inVault(ctx, cmd, nil, func(v *vaultClient) error {
+		hash, err := v.Deploy(ctx)
+		if err != nil {
+			return err
+		}
+		return v.print(asJSON, v.document(v.owner, hash), "the vault is at %s, by transaction %s", v.Address(), hash)
+	})
+}

@@ -1,0 +1,50 @@
+package wallet
+
+import (
+	"context"
+	"slices"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// ownAccount returns which of the peer's accounts a text means, an address or a name of contacts.toml;
+// empty for empty, which is the first one.
+func ownAccount(ctx context.Context, s *cli.Session, text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	contacts, err := s.Home.Contacts()
+	if err != nil {
+		return "", cli.Usage(err)
+	}
+	account, err := contacts.Resolve(text)
+	if err != nil {
+		return "", cli.Usage(err)
+	}
+	// A peer of an earlier version would take the first account, whatever it is asked for.
+	var own api.Accounts
+	if err := s.Get(ctx, api.RouteAccounts, "", nil, &own); err != nil {
+		return "", err
+	}
+	if !slices.Contains(own.Accounts, netfile.Address(account)) {
+		return "", cli.WithHint(cli.Usagef("this peer does not use the account %s", account),
+			"allegro account show"+cli.HomeArg(s.Home.Dir())+" lists those of the home, and client.all_accounts = true lets the peer use all of them")
+	}
+	return account.Hex(), nil
+}
+
+// useNow lets the running peer of a home use an account that was just put there.
+func useNow(ctx context.Context, cmd *cli.Command, h *home.Home, account common.Address) {
+	peer := cli.DialNow(ctx, h)
+	if peer == nil {
+		return // the next one does
+	}
+	defer peer.Close()
+	if err := peer.Post(ctx, api.RouteAccounts, "", api.UseAccount{Account: netfile.Address(account)}, new(api.Accounts)); err != nil {
+		cli.Note(cmd, "the running peer uses the account once it is started again: %v", err)
+	}
+}

@@ -1,0 +1,92 @@
+package wallet
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"text/tabwriter"
+	"time"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+func BalanceCommand() *cli.Command {
+	return &cli.Command{
+		Name: "balance", Usage: "show what an account holds and may spend", ArgsUsage: "[ACCOUNT]",
+		Description: "ACCOUNT is an address or a name of contacts.toml, by default the home's own account. What is certified is\n" +
+			"conditional until the chain has it, so there are several numbers and never one.",
+		Flags: cli.HomeFlags(
+			&cli.StringFlag{Name: "asset", Usage: "in `ASSET`, a symbol or address; by default the network's first"},
+			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait for the chain no longer than this `DURATION`"},
+		),
+		Action: cli.WithSession(showBalance),
+	}
+}
+
+func showBalance(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	account := s.Home.Config().Client.Account.String()
+	switch cmd.Args().Len() {
+	case 0:
+	case 1:
+		a, err := p.Contacts.Resolve(cmd.Args().First())
+		if err != nil {
+			return cli.Usage(err)
+		}
+		account = a.Hex()
+	default:
+		return cli.Usagef("balance wants one ACCOUNT or none: it got %d arguments", cmd.Args().Len())
+	}
+	query := url.Values{"timeout": {cmd.Duration("timeout").String()}}
+	if asset := cmd.String("asset"); asset != "" {
+		query.Set("asset", asset)
+	}
+	var doc document.Balance
+	if err := s.Get(ctx, api.RouteBalance, account, query, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	return PrintBalance(p, &doc)
+}
+
+// PrintBalance writes what an account holds and may spend.
+func PrintBalance(p cli.Printer, doc *document.Balance) error {
+	type row struct{ label, units, says string }
+	place, pending := "on the chain", "incoming, conditional until the chain has it"
+	if doc.Outside != "" {
+		place, pending = "in the vault", "incoming, no payer can take it back"
+	}
+	spendable := "by the next payment"
+	if doc.Exiting {
+		spendable = "since an exit was asked for: allegro vault exit pays out, or says when it can"
+	}
+	rows := []row{
+		{"confirmed", doc.Confirmed, place},
+		{"certified in", doc.CertifiedIn, pending},
+		{"certified out", doc.CertifiedOut, "outgoing, signed and not on the chain yet"},
+		{"spendable", doc.Spendable, spendable},
+	}
+	if cli.SplitSpendsMore(doc) {
+		rows = append(rows, row{"in all", doc.SpendableInAll, fmt.Sprintf("by several payments: one can rely on %d incoming ones at most", fastpay.MaxParents)})
+	}
+	if doc.Fee != "" {
+		rows = append(rows, row{"fee", doc.Fee, "of each payment, in addition to its amount"}, row{"surcharge", doc.Surcharge, "more for a payment that creates an account on the chain"})
+	}
+	if doc.Outside != "" {
+		rows = append(rows, row{"outside", doc.Outside, "of the vault: allegro vault deposit puts it in"})
+	}
+	fmt.Fprintf(p.Out, "%s in finalized block %s\n", p.Name(doc.Account), doc.Height)
+	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
+	for _, r := range rows {
+		fmt.Fprintf(t, "  %s\t%s\t  %s\n", r.label, cli.Amount(r.units, &doc.Decimals, &doc.Symbol), r.says)
+	}
+	return t.Flush()
+}

@@ -1,0 +1,106 @@
+package wallet
+
+import (
+	"context"
+	"fmt"
+	"text/tabwriter"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/api"
+)
+
+func InvoicesCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "invoices",
+		Usage:       "see what is open, paid and refunded, and give money back",
+		Description: "An invoice is a payment request with its orders and refunds. allegro request makes one, and its note is the number.",
+		Commands: []*cli.Command{
+			{
+				Name: "list", Usage: "list invoices, the newest first",
+				Flags: cli.ListFlags(50,
+					&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: open, part_paid, paid, part_refunded, refunded, expired or removed"},
+				),
+				Action: cli.WithSession(listInvoices),
+			},
+			{
+				Name: "show", Usage: "show an invoice with its orders and refunds", ArgsUsage: "NUMBER",
+				Flags:  cli.HomeFlags(earlierInvoiceFlag()),
+				Action: cli.WithSession(showInvoice),
+			},
+			invoicesRefundCommand(),
+		},
+	}
+}
+
+func earlierInvoiceFlag() cli.Flag {
+	return &cli.StringFlag{Name: "until", Usage: "if NUMBER was used more than once: the last invoice made before `DATE`"}
+}
+
+func listInvoices(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	query, err := cli.ListQuery(cmd, "state")
+	if err != nil {
+		return err
+	}
+	var doc api.Invoices
+	if err := s.Get(ctx, api.RouteInvoices, "", query, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	cli.PrintCursor(cmd, doc.NextCursor)
+	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "NUMBER\tSTATE\tAMOUNT\tPAID\tREFUNDED\tOPEN\tMADE\n")
+	for _, inv := range doc.Invoices {
+		tokens := func(units string) string { return cli.Amount(units, inv.Decimals, inv.Symbol) }
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", format.Printable(inv.Number), inv.State, tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open), format.DateMicros(inv.Made))
+	}
+	return t.Flush()
+}
+
+// namedInvoice asks for the invoice that a command names.
+func namedInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session) (*api.Invoice, error) {
+	number, err := cli.OneArg(cmd, "NUMBER")
+	if err != nil {
+		return nil, err
+	}
+	query, err := cli.FlagValues(cmd, "until")
+	if err != nil {
+		return nil, err
+	}
+	query.Set("number", number)
+	inv := new(api.Invoice)
+	return inv, s.Get(ctx, api.RouteInvoice, "", query, inv)
+}
+
+func showInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	inv, err := namedInvoice(ctx, cmd, s)
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, inv)
+	}
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	tokens := func(units string) string { return cli.Amount(units, inv.Decimals, inv.Symbol) }
+	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "invoice %s\n  state\t%s\n  to\t%s\n  made\t%s\n", format.Printable(inv.Number), inv.State, p.Name(inv.Payee), format.DateMicros(inv.Made))
+	if inv.Expires != nil {
+		fmt.Fprintf(t, "  until\t%s\n", format.Date(*inv.Expires))
+	}
+	fmt.Fprintf(t, "  amount\t%s\n  paid\t%s\n  refunded\t%s\n  open\t%s\n", tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open))
+	for _, o := range inv.Orders {
+		fmt.Fprintf(t, "  order\t%s\tfrom %s\t%s\t%s\t%s\n", cli.Amount(o.Amount, o.Decimals, o.Symbol), p.Name(o.Payer), o.State, acceptedAt(&o), o.TxID)
+	}
+	for _, r := range inv.Refunds {
+		fmt.Fprintf(t, "  refund\t%s\tto %s\t%s\t%s\t%s\n", cli.Amount(r.Amount, r.Decimals, r.Symbol), p.Name(r.To), r.State, format.DateMicros(r.Made), r.TxID)
+	}
+	return t.Flush()
+}

@@ -1,0 +1,161 @@
+package wallet
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"text/tabwriter"
+
+	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/api"
+)
+
+func OrdersCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "orders",
+		Usage: "look at payments to the account, as config.toml accepts them",
+		Description: "A payment is accepted as the rules under [[accept]] have it. Who delivery.webhook or delivery.command\n" +
+			"names is told of it then, and once more when it is final or has come to nothing. An ordinary Tempo transfer\n" +
+			"is an order too, accepted when it is final.",
+		Commands: []*cli.Command{
+			{
+				Name: "list", Usage: "list orders: those that wait, then the others, the newest first",
+				Flags: cli.ListFlags(50,
+					&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: waiting, accepted, reversed or final"},
+					&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one that the peer uses"},
+				),
+				Action: cli.WithSession(listOrders),
+			},
+			{
+				Name: "show", Usage: "show an order, why it is accepted or waits, and who was told", ArgsUsage: "TXID",
+				Flags: cli.HomeFlags(),
+				Action: onOrder(func(ctx context.Context, s *cli.Session, id string, doc *api.Order) error {
+					return s.Get(ctx, api.RouteOrder, id, nil, doc)
+				}),
+			},
+			ordersRedeliverCommand(),
+			ordersExportCommand(),
+		},
+	}
+}
+
+func listOrders(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	query, err := cli.ListQuery(cmd, "state")
+	if err != nil {
+		return err
+	}
+	payee, err := ownAccount(ctx, s, cmd.String("to"))
+	if err != nil {
+		return err
+	}
+	if payee != "" {
+		query.Set("payee", payee)
+	}
+	var doc api.Orders
+	if err := s.Get(ctx, api.RouteOrders, "", query, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	cli.PrintCursor(cmd, doc.NextCursor)
+	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tTOLD\tACCEPTED\tTXID\n")
+	for i := range doc.Orders {
+		o := &doc.Orders[i]
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.Name(o.Payer), cli.Amount(o.Amount, o.Decimals, o.Symbol), requestOf(o), toldOf(o), acceptedAt(o), o.TxID)
+	}
+	return t.Flush()
+}
+
+// acceptedAt is when an order was accepted, which its first message tells.
+func acceptedAt(o *api.Order) string {
+	if len(o.Messages) == 0 {
+		return "–"
+	}
+	return format.DateMicros(o.Messages[0].Made)
+}
+
+// onOrder makes the action of a command about the order of a payment, which ask asks for.
+func onOrder(ask func(ctx context.Context, s *cli.Session, id string, doc *api.Order) error) cli.ActionFunc {
+	return cli.WithSession(func(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+		id, err := cli.OneArg(cmd, "TXID")
+		if err != nil {
+			return err
+		}
+		var doc api.Order
+		if err := ask(ctx, s, id, &doc); err != nil {
+			return err
+		}
+		if asJSON {
+			return cli.WriteJSON(cmd.Root().Writer, &doc)
+		}
+		p, err := cli.NewPrinter(cmd, s)
+		if err != nil {
+			return err
+		}
+		d := s.Home.Config().Delivery
+		return printOrder(p, &doc, d.Webhook != "" || len(d.Command) > 0)
+	})
+}
+
+// printOrder writes all about an order. receiver says that the home names one of messages.
+func printOrder(p cli.Printer, o *api.Order, receiver bool) error {
+	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "order %s\n", o.TxID)
+	fmt.Fprintf(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.Name(o.Payer), p.Name(o.Payee), cli.Amount(o.Amount, o.Decimals, o.Symbol), o.State)
+	fmt.Fprintf(t, "  stage\t%s, %s asked for (%s)\n  for\t%s\n", o.Stage, o.At, format.Printable(o.Reason), requestOf(o))
+	if o.Transfer != nil {
+		fmt.Fprintf(t, "  transfer\ttransaction %s in block %d\n", o.Transfer.TxHash, o.Transfer.Block)
+	}
+	for _, m := range o.Messages {
+		fmt.Fprintf(t, "  %s\t%s, %s\n", m.Kind, format.DateMicros(m.Made), DeliveryOf(&m, receiver))
+	}
+	return t.Flush()
+}
+
+// requestOf says what an order is for.
+func requestOf(o *api.Order) string {
+	switch {
+	case o.Request == nil && o.NoteText != nil:
+		return strconv.Quote(*o.NoteText) // in quotes, a payer's text cannot pass for a request that was paid
+	case o.Request == nil:
+		return "–"
+	case o.Request.Late:
+		return format.Printable(o.Request.Note) + " (" + string(o.Request.Verdict) + ", late)"
+	}
+	return format.Printable(o.Request.Note) + " (" + string(o.Request.Verdict) + ")"
+}
+
+// toldOf is the last message of an order that was taken.
+func toldOf(o *api.Order) string {
+	told := orders.Kind("–")
+	for _, m := range o.Messages {
+		if m.Delivered != nil {
+			told = m.Kind
+		}
+	}
+	return string(told)
+}
+
+// DeliveryOf says whether a message was taken, and if not, why.
+func DeliveryOf(m *api.OrderMessage, receiver bool) string {
+	switch {
+	case m.Delivered != nil:
+		return "taken at " + format.DateMicros(*m.Delivered)
+	case !receiver:
+		return "told nobody: config.toml has neither delivery.webhook nor delivery.command"
+	case m.Problem != nil:
+		return "not taken, tried " + m.Attempts + " times: " + format.Printable(*m.Problem)
+	}
+	return "not taken"
+}

@@ -1,0 +1,45 @@
+package wallet
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/internal/api"
+)
+
+func ordersExportCommand() *cli.Command {
+	return &cli.Command{
+		Name: "export", Usage: "print orders and refunds as CSV for a spreadsheet, the oldest first",
+		Description: "Amounts are in tokens and times in UTC. The columns received and refunded leave out what came to nothing.\n" +
+			"Text that a spreadsheet would take for a formula, a date or another number has an apostrophe before it.",
+		Flags: append(cli.PeriodFlags(),
+			&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one that the peer uses, and their refunds"},
+			&cli.BoolFlag{Name: "decimal-comma", Usage: "write 10,50 and semicolons, as spreadsheets in much of Europe expect"},
+			cli.HomeFlag(),
+		),
+		Action: func(ctx context.Context, cmd *cli.Command) error {
+			return cli.AddHomeToError(cmd, exportOrders(ctx, cmd))
+		},
+	}
+}
+
+func exportOrders(ctx context.Context, cmd *cli.Command) error {
+	cli.KeepOutputOutOfErrors(cmd) // nor a shop's books
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	query, err := cli.FlagValues(cmd, "since", "until")
+	if err != nil {
+		return err
+	}
+	query.Set("decimal_comma", strconv.FormatBool(cmd.Bool("decimal-comma")))
+	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
+		payee, err := ownAccount(ctx, s, cmd.String("to"))
+		if err != nil {
+			return err
+		}
+		query.Set("payee", payee)
+		return s.Retry(ctx, api.ErrNotSent, func() error { return s.Copy(ctx, api.RouteExport, query, cmd.Root().Writer) })
+	})
+}

@@ -1,0 +1,247 @@
+package wallet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client/contacts"
+	"github.com/allegro-p2p/allegro/client/request"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+func PayCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "pay",
+		Usage: "pay somebody, or what a payment request asks for, and wait until it is sure", ArgsUsage: "[URI]",
+		Description: "The payment is journaled before it leaves, and a running peer goes on with it whatever happens to\n" +
+			"this command. Without a running peer one is started for the moment.\n\n" +
+			"URI is a payment request, allegro:0x…, as allegro request prints it: put it in quotes. It says whom to pay what\n" +
+			"by itself; one that is of another network or has expired is refused, and so is an --amount that differs. One that was\n" +
+			"paid already is not paid twice: the command tells of the first payment, and ends as that stands. With --to each\n" +
+			"command pays, unless the same order still waits for its quorum: then it was most likely typed again.\n\n" +
+			"Exit codes: 0 the stage was reached, 4 it was not in time or the payment expired, 5 refused or\n" +
+			"failed, 7 something conflicting took its place, 8 it may be signed or is: look before you pay again.",
+		Flags: cli.HomeFlags(
+			&cli.StringFlag{Name: "to", Usage: "pay `ACCOUNT`: an address, or a name of contacts.toml"},
+			&cli.StringFlag{Name: "from", Usage: "pay from `ACCOUNT`, another one that the peer uses"},
+			&cli.StringFlag{Name: "amount", Usage: "pay `AMOUNT` tokens, such as 10 or 10.50"},
+			&cli.StringFlag{Name: "asset", Usage: "pay in `ASSET`, a symbol or address; by default the network's first"},
+			&cli.StringFlag{Name: "parents", Value: "auto", Usage: "cite incoming payments as funds: auto, none, or `TXID`s with commas between"},
+			&cli.StringFlag{Name: "note", Usage: "send `TEXT` to the payee, encrypted, if its key is known; all see its SHA-256, and can guess a short one"},
+			&cli.BoolFlag{Name: "payout", Usage: "where money is in a vault: pay it out to ACCOUNT itself, outside"},
+			&cli.BoolFlag{Name: "again", Usage: "pay once more what was paid already, or is on its way"},
+			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "wait for `STAGE`: accepted, certified, included or finalized"},
+			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`"},
+		),
+		Action: cli.WithOutput(pay),
+	}
+}
+
+// pay checks everything that can be checked before a peer is asked or started.
+func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+	want, err := cli.ParseStage(cmd.String("wait"))
+	if err != nil {
+		return err
+	}
+	if cmd.Duration("timeout") <= 0 {
+		return cli.Usagef("--timeout %s is not positive", cmd.Duration("timeout"))
+	}
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return err
+	}
+	contacts, err := h.Contacts()
+	if err != nil {
+		return cli.Usage(err)
+	}
+	req, peers, err := payRequest(cmd, h, contacts)
+	if err != nil {
+		return err
+	}
+	asked := false
+	err = cli.RunSession(ctx, cmd, func(s *cli.Session) error {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if req.From, err = ownAccount(ctx, s, cmd.String("from")); err != nil {
+			return err
+		}
+		asked = true
+		p := paying{cmd: cmd, s: s, want: want, asJSON: asJSON, show: cli.Printer{Out: cmd.Root().Writer, Contacts: contacts}, met: meet(ctx, s.Client, peers)}
+		defer p.met.end()
+		return p.run(ctx, req)
+	})
+	if ctx.Err() != nil && !asked {
+		return cli.WithHint(err, "nothing was signed")
+	}
+	return err
+}
+
+// payRequest is what the home's peer is asked to pay, and the peers to dial for it.
+func payRequest(cmd *cli.Command, h *home.Home, contacts contacts.Book) (*api.PayRequest, []string, error) {
+	req := &api.PayRequest{Again: cmd.Bool("again"), Payout: cmd.Bool("payout")}
+	var peers []string
+	if cmd.Args().Present() {
+		uri, err := cli.OneArg(cmd, "URI")
+		if err != nil {
+			return nil, nil, err
+		}
+		r, err := readRequest(cmd, h, uri)
+		if err != nil {
+			return nil, nil, err
+		}
+		req.Request, peers = r.String(), r.Peers
+	} else {
+		for _, name := range []string{"to", "amount"} {
+			if cmd.String(name) == "" {
+				return nil, nil, cli.Usagef("--%s is missing: want --to ACCOUNT --amount AMOUNT, or the URI of a payment request", name)
+			}
+		}
+		if strings.Contains(strings.ToLower(cmd.String("to")), "allegro:") {
+			return nil, nil, cli.Usagef("--to is an account, not a payment request: leave out --to and --amount, and give the request in quotes")
+		}
+		to, err := contacts.Resolve(cmd.String("to"))
+		if err != nil {
+			return nil, nil, cli.Usagef("--to: %w", err)
+		}
+		req.To, req.Asset, req.Amount, req.Note = to.Hex(), cmd.String("asset"), cmd.String("amount"), cmd.String("note")
+	}
+	switch parents := cmd.String("parents"); parents {
+	case "auto":
+		req.Auto = true
+	case "none":
+	default:
+		for _, id := range strings.Split(parents, ",") {
+			req.Parents = append(req.Parents, strings.TrimSpace(id))
+		}
+	}
+	return req, peers, nil
+}
+
+// paying is one payment on its way.
+type paying struct {
+	cmd    *cli.Command
+	s      *cli.Session
+	want   fastpay.Stage
+	asJSON bool
+	show   cli.Printer
+	met    *meeting
+}
+
+func (p *paying) run(ctx context.Context, req *api.PayRequest) error {
+	timeout := p.cmd.Duration("timeout")
+	deadline := time.Now().Add(timeout)
+	var paid api.Paid
+	asked, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	if err := p.s.Post(asked, api.RoutePayments, "", req, &paid); err != nil {
+		if ctx.Err() == nil && asked.Err() != nil {
+			return cli.Fail(cli.ExitDeadline, "nothing was signed within %s: the peer has not seen the chain yet, or reaches no validator", timeout)
+		}
+		return Unpaid(p.inTokens(err, req), ctx.Err() != nil, cli.HomeArg(p.s.Home.Dir()))
+	}
+	doc := paid.Payment
+	if paid.Before {
+		cli.Note(p.cmd, "%s", beforeText(&doc))
+	}
+	return p.follow(ctx, doc, deadline)
+}
+
+// follow tells the stages of a payment that is signed, up to the one that is wanted.
+func (p *paying) follow(ctx context.Context, doc document.Payment, deadline time.Time) error {
+	timeout := p.cmd.Duration("timeout")
+	if !p.asJSON {
+		p.show.Heading(&doc)
+	}
+	for _, stage := range []fastpay.Stage{fastpay.StageAccepted, fastpay.StageCertified, fastpay.StageIncluded, fastpay.StageFinalized} {
+		if stage.Rank() > p.want.Rank() {
+			break
+		}
+		left := max(time.Until(deadline), time.Millisecond)
+		query := url.Values{"wait": {string(stage)}, "timeout": {left.String()}}
+		if err := p.s.Get(ctx, api.RoutePayment, doc.TxID, query, &doc); err != nil {
+			look := "allegro tx show " + doc.TxID + cli.HomeArg(p.s.Home.Dir())
+			if ctx.Err() != nil {
+				return cli.WithHint(ctx.Err(), fmt.Sprintf("payment %s is signed and goes on while this home's peer runs, do not pay again: %s", doc.TxID, look))
+			}
+			return cli.WithHint(cli.Fail(cli.ExitOutcomeUnknown, "payment %s is signed and goes on while this home's peer runs, but its stage is not known: %w", doc.TxID, err),
+				"do not pay again: "+look)
+		}
+		if cli.StageOf(&doc).Rank() < stage.Rank() {
+			break
+		}
+		if !p.asJSON {
+			p.show.Reached(&doc, stage)
+		}
+	}
+	result := struct {
+		document.Payment
+		api.NoteDelivery
+	}{doc, p.tellNote(ctx, &doc, deadline)}
+	if p.asJSON {
+		if err := cli.WriteJSON(p.cmd.Root().Writer, &result); err != nil {
+			return err
+		}
+	}
+	return p.met.explain(cli.StageError(&doc, p.want, timeout, cli.HomeArg(p.s.Home.Dir())), cli.StageOf(&doc))
+}
+
+// Unpaid is how a command ends that has heard of no payment: there may be one all the same
+// if it was interrupted, or its peer was, before the answer came.
+func Unpaid(err error, interrupted bool, inHome string) error {
+	look := "the payment may be signed: look with allegro tx list" + inHome + " before you pay again"
+	told := new(api.Error)
+	switch {
+	case interrupted:
+		return cli.WithHint(err, look)
+	case errors.Is(err, api.ErrUnreachable) && !errors.Is(err, api.ErrNotSent):
+		return cli.WithHint(cli.WithCode(cli.ExitOutcomeUnknown, err), look)
+	case errors.As(err, &told) && told.Code == strings.ToLower(string(fastpay.InsufficientFunds)):
+		return cli.WithHint(cli.APIError(err), "allegro balance"+inHome+" shows what can be spent")
+	}
+	return err
+}
+
+// beforeText tells of the payment that a request has already. One that is on its way is not
+// to be made again.
+func beforeText(doc *document.Payment) string {
+	at := cli.StageOf(doc)
+	if at.Rank() >= fastpay.StageCertified.Rank() {
+		return fmt.Sprintf("this request was paid already, by payment %s: nothing was signed; --again pays it once more", doc.TxID)
+	}
+	state := "on its way"
+	if at.Terminal() {
+		state = string(at)
+	}
+	return fmt.Sprintf("this request has a payment already, %s, which is %s: nothing new was signed", doc.TxID, state)
+}
+
+// inTokens says the refusal to make a payment for want of money in tokens of what was to be paid.
+func (p *paying) inTokens(err error, req *api.PayRequest) error {
+	told := new(api.Error)
+	if !errors.As(err, &told) || !errors.Is(told, fastpay.InsufficientFunds) {
+		return err
+	}
+	name := req.Asset
+	if r, perr := request.Parse(req.Request); perr == nil {
+		name = r.Asset.Hex()
+	}
+	file, ferr := p.s.Home.Network()
+	if ferr != nil {
+		return err // the refusal matters more than its units
+	}
+	if asset, aerr := file.AssetNamed(name); aerr == nil {
+		said := *told
+		said.Message = cli.ShortfallInTokens(told.Message, &asset.Decimals, &asset.Symbol)
+		return &said
+	}
+	return err
+}

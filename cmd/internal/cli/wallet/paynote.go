@@ -1,0 +1,45 @@
+package wallet
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client/notes"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/document"
+)
+
+// noteTimeout bounds the wait for a note: its payment has succeeded already.
+const noteTimeout = 10 * time.Second
+
+var noteDeliveries = map[notes.Delivery]string{
+	notes.Sent:    "sent, encrypted for the payee",
+	notes.Pending: "not sent yet: this home's peer keeps trying while it runs",
+	notes.NoKey:   "only its hash travels: no note key of the payee is known",
+	notes.Unfit:   fmt.Sprintf("only its hash travels: the text has more than %d bytes or is not UTF-8", p2p.MaxNoteText),
+	notes.Failed:  "only its hash travels: no validator took the text",
+}
+
+// tellNote waits for the text of a payment's note to leave, since the peer may end with this command, and says what
+// became of it. It returns no error: a script must not pay again because of a note.
+func (p *paying) tellNote(ctx context.Context, doc *document.Payment, deadline time.Time) (told api.NoteDelivery) {
+	if doc.Note == nil {
+		return told
+	}
+	wait := time.Millisecond
+	if cli.StageOf(doc).Rank() >= p.want.Rank() {
+		wait = max(wait, min(time.Until(deadline), noteTimeout))
+	}
+	if err := p.s.Get(ctx, api.RouteNote, doc.TxID, url.Values{"timeout": {wait.String()}}, &told); err != nil {
+		cli.Note(p.cmd, "the peer did not say whether the text of the note travels: %s", format.Printable(err.Error()))
+	}
+	if told.Delivery != "" && !p.asJSON {
+		fmt.Fprintf(p.show.Out, "  %-10s  %s\n", "note", noteDeliveries[told.Delivery])
+	}
+	return told
+}

@@ -1,0 +1,202 @@
+package wallet
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"text/tabwriter"
+	"time"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+)
+
+func RequestCommand() *cli.Command {
+	show := func(more ...cli.Flag) []cli.Flag {
+		return append(more, QRFlag(), pngFlag(), cli.HomeFlag(), cli.OutputFlag())
+	}
+	return &cli.Command{
+		Name:  "request",
+		Usage: "ask to be paid, with a URI and a QR code that say how much and where",
+		Description: "The request is kept by the home's peer before it is shown, and found again by its note, whose SHA-256 the\n" +
+			"payment carries. It is paid with allegro pay URI, or under Pay on an aggregator's page.\n\n" +
+			"If the setting client.page names such a page, the request has a link too, and the QR code holds that. Any phone\n" +
+			"opens it, pays in the browser or by a Tempo transfer, and shows when it is paid.\n\n" +
+			"Anybody who sees the payment can guess a short note from that hash: keep names and secrets out of it.",
+		UsageText: "allegro request --amount AMOUNT --note TEXT [options]\nallegro request [command [command options]]",
+		Flags: show(
+			&cli.StringFlag{Name: "amount", Usage: "ask for `AMOUNT` tokens, such as 10 or 10.50"},
+			&cli.StringFlag{Name: "note", Usage: "know the payment by `TEXT`, such as INV-7: up to 140 bytes, of one open request only"},
+			&cli.StringFlag{Name: "asset", Usage: "be paid in `ASSET`, a symbol or address; by default the network's first"},
+			&cli.StringFlag{Name: "to", Usage: "be paid on `ACCOUNT`, another one that the peer uses"},
+			&cli.DurationFlag{Name: "expires", Usage: "be void after `DURATION`, such as 10m", DefaultText: "never"},
+		),
+		Commands: []*cli.Command{
+			{
+				Name: "list", Usage: "list the requests that were made, the newest first, and what was paid of them",
+				Flags:  cli.ListFlags(0, &cli.BoolFlag{Name: "all", Usage: "those that were removed too"}),
+				Action: cli.WithSession(listRequests),
+			},
+			{
+				Name: "show", Usage: "show a request again", ArgsUsage: "NOTE",
+				Flags: show(),
+				Action: onRequest(func(ctx context.Context, cmd *cli.Command, s *cli.Session, id string, asJSON bool) error {
+					var doc api.PaymentRequest
+					if err := s.Get(ctx, api.RouteRequest, id, nil, &doc); err != nil {
+						return err
+					}
+					return printRequest(cmd, s, &doc, asJSON)
+				}),
+			},
+			{
+				Name: "remove", Usage: "take a request back; whoever has its URI can still pay it", ArgsUsage: "NOTE",
+				Flags:  cli.HomeFlags(),
+				Action: onRequest(removeRequest),
+			},
+		},
+		HideHelpCommand: true,
+		Action:          cli.WithOutput(makeRequest),
+	}
+}
+
+// onRequest makes the action of a command about the request of a note.
+func onRequest(run func(ctx context.Context, cmd *cli.Command, s *cli.Session, id string, asJSON bool) error) cli.ActionFunc {
+	return cli.WithSession(func(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+		note, err := cli.OneArg(cmd, "NOTE")
+		if err != nil {
+			return err
+		}
+		return run(ctx, cmd, s, fastpay.NoteHash(note).Hex(), asJSON)
+	})
+}
+
+// makeRequest checks what can be checked before a peer is asked or started.
+func makeRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	for _, name := range []string{"amount", "note"} {
+		if cmd.String(name) == "" {
+			return cli.Usagef("--%s is missing", name)
+		}
+	}
+	life := cmd.Duration("expires")
+	if cmd.IsSet("expires") && life < time.Second || life%time.Second != 0 {
+		return cli.Usagef("--expires %s: want whole seconds, such as 10m", life)
+	}
+	if asJSON && cmd.Bool("qr") {
+		return cli.Usagef("--qr draws for people: leave it out with -o json")
+	}
+	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
+		payee, err := ownAccount(ctx, s, cmd.String("to"))
+		if err != nil {
+			return err
+		}
+		ask := api.AskRequest{
+			Payee: payee, Asset: cmd.String("asset"), Amount: cmd.String("amount"), Note: cmd.String("note"),
+			Seconds: strconv.FormatInt(int64(life/time.Second), 10),
+		}
+		var doc api.PaymentRequest
+		if err := s.Post(ctx, api.RouteRequests, "", ask, &doc); err != nil {
+			return err
+		}
+		return printRequest(cmd, s, &doc, asJSON)
+	})
+}
+
+// printRequest shows a request: what it asks for, the URI, the link, and a QR code of the link or else the URI.
+func printRequest(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, asJSON bool) error {
+	code, err := NewQRCode(*cmp.Or(doc.Link, &doc.URI))
+	if err != nil {
+		return cli.Fail(cli.ExitInternal, "drawing the QR code: %w", err)
+	}
+	if asJSON {
+		err = cli.WriteJSON(cmd.Root().Writer, doc)
+	} else {
+		err = printRequestText(cmd, s, doc, code)
+	}
+	if path := cmd.String("png"); err == nil && path != "" {
+		if err := code.WritePNG(path); err != nil {
+			return cli.WithHint(cli.Usagef("the request is kept, but not as a picture: --png: %w", err),
+				"allegro request show --png FILE"+cli.HomeArg(s.Home.Dir())+" "+cli.LastArg(doc.Note)+" draws it again")
+		}
+	}
+	return err
+}
+
+func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, code QRCode) error {
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(p.Out, "%s to %s, note %s, %s\n%s\n", cli.Amount(doc.Amount, doc.Decimals, doc.Symbol), p.Name(doc.Payee), doc.Note, stateOf(doc), doc.URI)
+	if doc.Link != nil {
+		fmt.Fprintf(p.Out, "%s\n", *doc.Link)
+	}
+	return code.Print(cmd)
+}
+
+// stateOf says what was paid of a request, and how long it is good unless that is all.
+func stateOf(doc *api.PaymentRequest) string {
+	switch {
+	case doc.InFull && doc.Removed:
+		return "paid, removed"
+	case doc.InFull:
+		return "paid"
+	case doc.Paid != "0":
+		return cli.Amount(doc.Paid, doc.Decimals, doc.Symbol) + " paid, " + untilOf(doc)
+	}
+	return untilOf(doc)
+}
+
+// untilOf says how long a request is good.
+func untilOf(doc *api.PaymentRequest) string {
+	switch {
+	case doc.Removed:
+		return "removed"
+	case doc.Expires == nil:
+		return "without an end"
+	case doc.Expired:
+		return "expired at " + format.Date(*doc.Expires)
+	}
+	return "until " + format.Date(*doc.Expires)
+}
+
+func listRequests(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	if err := cli.NoArgs(cmd); err != nil {
+		return err
+	}
+	query, err := cli.ListQuery(cmd, "all")
+	if err != nil {
+		return err
+	}
+	var doc api.Requests
+	if err := s.Get(ctx, api.RouteRequests, "", query, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	cli.PrintCursor(cmd, doc.NextCursor)
+	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "NOTE\tAMOUNT\tMADE\tSTATE\n")
+	for _, r := range doc.Requests {
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.Note, cli.Amount(r.Amount, r.Decimals, r.Symbol), format.DateMicros(r.Made), stateOf(&r))
+	}
+	return t.Flush()
+}
+
+func removeRequest(ctx context.Context, cmd *cli.Command, s *cli.Session, id string, asJSON bool) error {
+	var doc api.PaymentRequest
+	if err := s.Delete(ctx, api.RouteRequest, id, &doc); err != nil {
+		return err
+	}
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, &doc)
+	}
+	fmt.Fprintf(cmd.Root().Writer, "removed the request for %s with note %s\n", cli.Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.Note)
+	return nil
+}

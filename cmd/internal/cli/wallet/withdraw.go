@@ -1,0 +1,34 @@
+package wallet
+
+import (
+	"context"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/p2p"
+)
+
+func Withdraw(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+	amount, err := cli.OneArg(cmd, "AMOUNT")
+	if err != nil {
+		return err
+	}
+	h, err := cli.OpenHome(cmd)
+	if err != nil {
+		return err
+	}
+	contacts, err := h.Contacts()
+	if err != nil {
+		return cli.Usage(err)
+	}
+	if h.Config().Node.Role != p2p.RoleClient {
+		return cli.Usagef("%s has no money in the vault: name the home of a client", cli.WithArticle(h.Config().Node.Role))
+	}
+	req := &api.PayRequest{To: h.Config().Client.Account.String(), Amount: amount, Asset: cmd.String("asset"), Auto: true, Payout: true}
+	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
+		p := paying{cmd: cmd, s: s, want: fastpay.StageIncluded, asJSON: asJSON, show: cli.Printer{Out: cmd.Root().Writer, Contacts: contacts}, met: meet(ctx, s.Client, nil)}
+		defer p.met.end()
+		return p.run(ctx, req)
+	})
+}

@@ -1,0 +1,2 @@
+// Package top implements the terminal view of allegro top.
+package top

@@ -1,0 +1,250 @@
+package top
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+	"github.com/allegro-p2p/allegro/client/contacts"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/top/toptest"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/charmbracelet/x/ansi"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+var update = flag.Bool("update", false, "write testdata anew")
+
+// shownTop is a model of a size that has got a snapshot and keys.
+func shownTop(t *testing.T, width, height int, s *api.Snapshot, keys ...string) Model {
+	t.Helper()
+	m := topAfter(t, New(new(cli.Command), contacts.New(map[string]common.Address{"alice": toptest.Alice, "bob": toptest.Bob})), tea.WindowSizeMsg{Width: width, Height: height}, Snapshot{s})
+	return pressTop(t, m, keys...)
+}
+
+// topAfter is a model after events.
+func topAfter(t *testing.T, m Model, events ...tea.Msg) Model {
+	t.Helper()
+	for _, e := range events {
+		next, _ := m.Update(e)
+		m = next.(Model)
+	}
+	return m
+}
+
+// pressTop is a model after keys, as [tea.KeyPressMsg.String] names them.
+func pressTop(t *testing.T, m Model, keys ...string) Model {
+	t.Helper()
+	for _, k := range keys {
+		m = topAfter(t, m, topKey(k))
+	}
+	return m
+}
+
+func topKey(name string) tea.KeyPressMsg {
+	switch name {
+	case "enter":
+		return tea.KeyPressMsg{Code: tea.KeyEnter}
+	case "esc":
+		return tea.KeyPressMsg{Code: tea.KeyEscape}
+	case "up":
+		return tea.KeyPressMsg{Code: tea.KeyUp}
+	case "down":
+		return tea.KeyPressMsg{Code: tea.KeyDown}
+	case "ctrl+c":
+		return tea.KeyPressMsg{Code: 'c', Mod: tea.ModCtrl}
+	}
+	return tea.KeyPressMsg{Code: []rune(name)[0], Text: name}
+}
+
+// drawn is what a person sees, without colours.
+func drawn(m Model) string { return ansi.Strip(m.View().Content) }
+
+// TestTopViews compares what each screen shows with a file.
+func TestTopViews(t *testing.T) {
+	stuck := toptest.Snapshot()
+	stuck.Self.Running.Ready = document.Readiness{Weight: 1, Threshold: 2, Total: 2, Missing: []string{"edgar is not reached: connection refused"}}
+	stuck.Self.Running.Problems = []string{"the chain node at 127.0.0.1:8545 has shown no new block for 21s: look at the node", "edgar is not reached: connection refused"}
+	stuck.Self.Running.Chain.HeadSeen = toptest.Micros(-11_000)
+	empty := &api.Snapshot{Self: toptest.Snapshot().Self, Micros: *toptest.Micros(0)}
+	empty.Self.Running.Chain = api.Chain{}
+	for _, c := range []struct {
+		name     string
+		snapshot *api.Snapshot
+		keys     []string
+		events   []tea.Msg
+	}{
+		{"overview", toptest.Snapshot(), nil, nil},
+		{"topic", toptest.Snapshot(), []string{"t", "t"}, nil},
+		{"peers", toptest.Snapshot(), []string{"p"}, nil},
+		{"payment", toptest.Snapshot(), []string{"down", "down", "enter"}, nil},
+		{"waiting", toptest.Snapshot(), []string{"enter"}, nil},
+		{"filter", toptest.Snapshot(), []string{"/", "c", "e", "r", "t", "i"}, nil},
+		{"frozen", toptest.Snapshot(), []string{"f"}, nil},
+		{"stuck", stuck, nil, nil},
+		{"away", toptest.Snapshot(), nil, []tea.Msg{Failed{Err: errors.New("the peer does not answer")}}},
+		{"empty", empty, nil, nil},
+	} {
+		for _, size := range []struct{ width, height int }{{80, 24}, {120, 40}} {
+			t.Run(fmt.Sprintf("%s at %dx%d", c.name, size.width, size.height), func(t *testing.T) {
+				got := drawn(topAfter(t, shownTop(t, size.width, size.height, c.snapshot, c.keys...), c.events...)) + "\n"
+				path := filepath.Join("testdata", fmt.Sprintf("%s_%dx%d.txt", c.name, size.width, size.height))
+				if *update {
+					if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+						t.Fatal(err)
+					}
+				}
+				want, err := os.ReadFile(path)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if got != string(want) {
+					t.Errorf("it shows\n%s\nwant\n%s", got, want)
+				}
+			})
+		}
+	}
+}
+
+// Whatever the size, each screen has exactly the terminal's lines and none is too wide.
+func TestTopFitsTheTerminal(t *testing.T) {
+	crowd := toptest.Snapshot()
+	for i := range 60 {
+		crowd.Peers = append(crowd.Peers, document.Peer{PeerID: fmt.Sprintf("12D3KooWCrowd%04d", i), State: "ready"})
+		crowd.Payments = append(crowd.Payments, toptest.Payment(10+i, "CERTIFIED"))
+	}
+	for _, keys := range [][]string{nil, {"t"}, {"p"}, {"enter"}, {"/", "x"}} {
+		for _, size := range []struct{ width, height int }{{1, 1}, {3, 2}, {20, 5}, {39, 8}, {80, 24}, {81, 25}, {200, 60}} {
+			m := shownTop(t, size.width, size.height, crowd, keys...)
+			lines := strings.Split(drawn(m), "\n")
+			if len(lines) != size.height {
+				t.Errorf("%v at %dx%d has %d lines", keys, size.width, size.height, len(lines))
+			}
+			for _, line := range lines {
+				if ansi.StringWidth(line) > size.width {
+					t.Errorf("%v at %dx%d is too wide: %q", keys, size.width, size.height, line)
+				}
+			}
+		}
+	}
+	if got := drawn(topAfter(t, New(new(cli.Command), contacts.Book{}), Snapshot{toptest.Snapshot()})); got != "" {
+		t.Errorf("before its size is known it shows %q", got)
+	}
+	m := topAfter(t, New(new(cli.Command), contacts.Book{}), tea.WindowSizeMsg{Width: 80, Height: 24})
+	if got := drawn(m); !strings.Contains(got, "waiting for the peer's answer") {
+		t.Errorf("before the first snapshot it shows %q", got)
+	}
+	if got := drawn(topAfter(t, m, Failed{Err: errors.New("gone")})); !strings.Contains(got, "no answer, trying again: gone") {
+		t.Errorf("without a snapshot it shows %q", got)
+	}
+	// Resizing keeps what is shown.
+	m = topAfter(t, shownTop(t, 80, 24, crowd, "enter"), tea.WindowSizeMsg{Width: 100, Height: 30})
+	if got := drawn(m); !strings.Contains(got, "payment 0x") || strings.Count(got, "\n") != 29 {
+		t.Errorf("after a resize it shows\n%s", got)
+	}
+}
+
+func TestTopKeys(t *testing.T) {
+	says := func(m Model, what string, texts ...string) {
+		t.Helper()
+		got := drawn(m)
+		for _, text := range texts {
+			if !strings.Contains(got, text) {
+				t.Errorf("%s does not show %q:\n%s", what, text, got)
+			}
+		}
+	}
+	hides := func(m Model, what, text string) {
+		t.Helper()
+		if got := drawn(m); strings.Contains(got, text) {
+			t.Errorf("%s shows %q:\n%s", what, text, got)
+		}
+	}
+	show := func(keys ...string) Model { return shownTop(t, 100, 30, toptest.Snapshot(), keys...) }
+	for _, k := range []string{"q", "ctrl+c"} {
+		if _, cmd := show().Update(topKey(k)); cmd == nil || cmd() != tea.Quit() {
+			t.Errorf("%s does not end it", k)
+		}
+	}
+	says(show("t"), "t", "TOPIC /allegro/2/0011aabb/tx", "1 of 4")
+	says(show("t", "t", "t"), "t t t", "TOPIC /allegro/2/0011aabb/head", "3 of 4")
+	says(show("t", "t", "t", "t", "t"), "t five times", "1 of 4")
+	says(show("p"), "p", "ALL PEERS  3", "connection refused")
+	says(show("p", "t"), "p t", "TOPIC ", "1 of 4")
+	says(show("p", "esc"), "p esc", "PAYMENTS  5")
+	says(show("enter"), "enter", "payment "+toptest.Payment(5, "").TxID, "waiting for   edgar: too late to settle")
+	says(show("j", "j", "k", "enter"), "j j k enter", "payment "+toptest.Payment(4, "").TxID)
+	says(show("up", "enter"), "up above the first", "payment "+toptest.Payment(5, "").TxID)
+	says(show("down", "down", "down", "down", "down", "down", "enter"), "down below the last", "payment "+toptest.Payment(1, "").TxID, "vote          2027-01-15T08:00:01.006Z  edgar (weight 1)")
+	says(show("enter", "esc"), "enter esc", "PAYMENTS  5")
+	hides(show("p", "enter"), "enter among the peers", "payment 0x")
+	hides(shownTop(t, 80, 24, toptest.Snapshot(), "enter"), "the top of a payment", "head")
+
+	// A filter holds for payments and peers until it is dropped.
+	filtered := show("/", "F", "i", "n", "a")
+	says(filtered, "a filter", `filter "Fina"`, "/Fina", "08:00:02.000")
+	hides(filtered, "a filter", "08:00:03.000")
+	says(pressTop(t, filtered, "q"), "q in a filter", "/Finaq")
+	kept := pressTop(t, filtered, "enter")
+	says(kept, "a kept filter", `filter "Fina"`, "q quit")
+	says(pressTop(t, kept, "enter"), "enter behind a filter", "payment "+toptest.Payment(2, "").TxID)
+	hides(pressTop(t, kept, "esc"), "esc in the overview", `filter "Fina"`)
+	hides(pressTop(t, filtered, "esc"), "esc in a filter", `filter "Fina"`)
+	if _, cmd := filtered.Update(topKey("ctrl+c")); cmd == nil || cmd() != tea.Quit() {
+		t.Error("ctrl+c in a filter does not end it")
+	}
+	hides(show("/", "n", "o", "b", "o", "d", "y", "enter", "enter"), "enter without a payment", "payment 0x")
+	says(show("/", "n", "o", "b", "o", "d", "y", "enter", "down"), "down without a payment", "none")
+	hides(show("/", "e", "d", "g", "a", "r", "enter", "p"), "filtered peers", "dave")
+	says(show("/", "e", "d", "g", "a", "r", "enter", "p"), "filtered peers", "edgar")
+	says(show("/", "e", "d", "g", "a", "r", "enter", "t"), "filtered subscribers", "edgar")
+	hides(show("/", "e", "d", "g", "a", "r", "enter", "t"), "filtered subscribers", "dave")
+
+	// What is frozen stays, and a payment that is looked at follows the peer.
+	next := toptest.Snapshot()
+	next.Self.Running.Chain.Height = new("43")
+	next.Payments[0] = toptest.Payment(5, "CERTIFIED")
+	frozen := topAfter(t, show("f"), Snapshot{next})
+	says(frozen, "f", "height 42", "FROZEN at 08:00:10.000Z")
+	says(topAfter(t, pressTop(t, frozen, "f"), Snapshot{next}), "f f", "height 43")
+	says(topAfter(t, show("enter"), Snapshot{next}), "a payment that moves on", "stage         CERTIFIED")
+	next.Payments = next.Payments[1:]
+	says(topAfter(t, show("enter"), Snapshot{next}), "a payment that is no more among the latest", "payment "+toptest.Payment(5, "").TxID)
+	says(topAfter(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "height 43")
+	hides(topAfter(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "no answer")
+
+	// Lists that are longer than the screen move.
+	crowd := toptest.Snapshot()
+	for i := range 60 {
+		crowd.Peers = append(crowd.Peers, document.Peer{PeerID: fmt.Sprintf("12D3KooWCrowd%04d", i), State: "ready"})
+	}
+	hides(shownTop(t, 100, 30, crowd, "p", "down", "down"), "down among the peers", "dave")
+	says(shownTop(t, 100, 30, crowd, "p", "down", "up"), "down up among the peers", "dave")
+	long := pressTop(t, shownTop(t, 100, 12, toptest.Snapshot(), "enter"), "down", "down", "down")
+	hides(long, "down in a payment", "payment 0x")
+}
+
+func TestSparkline(t *testing.T) {
+	for _, c := range []struct {
+		millis []time.Duration
+		want   string
+	}{
+		{nil, ""}, {[]time.Duration{0}, "▁"}, {[]time.Duration{5}, "█"}, {[]time.Duration{1, 2, 4, 8, 7}, "▂▃▅██"},
+	} {
+		if got := sparkline(c.millis); got != c.want {
+			t.Errorf("%v is drawn %s, want %s", c.millis, got, c.want)
+		}
+	}
+}
+
+func TestMain(m *testing.M) {
+	time.Local = time.UTC // the golden files contain times of day
+	m.Run()
+}
