@@ -16,6 +16,9 @@ const (
 	PeerHistoryIndex = 'I' // tx id → position in that history
 	PeerOutcome      = 'N' // account ‖ nonce key → transaction that used the lane's last slot
 	PeerSuccession   = 'S' // epoch → succession
+
+	PeerNoteKeys    = "Ok" // ring of note keys, at validators and aggregators
+	PeerSealedNotes = "On" // ring of sealed notes, at validators and aggregators
 )
 
 // Prefixes of validators.
