@@ -11,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -34,25 +35,22 @@ var errUnappointed = errors.New("no final block shows that the vault has appoint
 // stored: the chain tells it again after a restart. Safe for concurrent use.
 type appointments struct {
 	mu       sync.Mutex
-	final    int           // so many successions, from the first on, are in a final block
-	obstacle error         // why this validator last failed to hand over the next one; nil if it did not
-	changed  chan struct{} // closed at the next change
+	final    int   // so many successions, from the first on, are in a final block
+	obstacle error // why this validator last failed to hand over the next one; nil if it did not
+	changed  wake.Broadcast
 }
-
-func newAppointments() *appointments { return &appointments{changed: make(chan struct{})} }
 
 func (a *appointments) get() (final int, changed <-chan struct{}, obstacle error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.final, a.changed, a.obstacle
+	return a.final, a.changed.Next(), a.obstacle
 }
 
 func (a *appointments) set(final int, obstacle error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.final, a.obstacle = final, obstacle
-	close(a.changed)
-	a.changed = make(chan struct{})
+	a.changed.Notify()
 }
 
 // awaitAppointment returns once the chain can settle what a committee certifies, and says until then why its seat is closed.
@@ -94,7 +92,7 @@ func (v *Validator) judgeAppointment(c *fastpay.Committee) health.Finding {
 
 // runAppointer hands the vault each succession in turn, until ctx ends. It needs no seat and no vote key for that.
 func (v *Validator) runAppointer(ctx context.Context) error {
-	if v.cfg.laneKind() != fastpay.VaultLane {
+	if v.cfg.Rules.LaneKind() != fastpay.VaultLane {
 		return nil
 	}
 	select {

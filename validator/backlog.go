@@ -33,7 +33,7 @@ type load struct {
 
 func newBacklog(cfg *Config) (b *backlog, err error) {
 	b = &backlog{blockTime: cfg.Settlement.BlockTime, rate: vaultlist.BlockGas}
-	if cfg.laneKind() == fastpay.VaultLane {
+	if cfg.Rules.LaneKind() == fastpay.VaultLane {
 		if b.payees, err = simplelru.NewLRU[fastpay.Lane, struct{}](maxPayees, nil); err != nil {
 			return nil, fmt.Errorf("backlog: %w", err)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -57,10 +58,8 @@ func (v *Validator) runCommitter(ctx context.Context) error {
 			}
 		}
 		if gather := min(time.Duration(len(batch))*votePace, maxGather) - took; len(batch) > 1 && gather > 0 {
-			select {
-			case <-time.After(gather):
-			case <-ctx.Done():
-				return ctx.Err()
+			if err := wake.Sleep(ctx, gather); err != nil {
+				return err
 			}
 		}
 	}
@@ -131,7 +130,7 @@ func (v *Validator) askSigner(ctx context.Context, seat seat, ids []fastpay.ID, 
 	}
 	var signature []byte
 	var err error
-	if own, ok := v.cfg.Signer.(VaultSigner); ok && v.cfg.laneKind() == fastpay.VaultLane {
+	if own, ok := v.cfg.Signer.(VaultSigner); ok && v.cfg.Rules.LaneKind() == fastpay.VaultLane {
 		signature, err = own.SignVaultVotes(ctx, seat.committee, len(ids), root)
 	} else {
 		signature, err = v.cfg.Signer.SignBatch(ctx, seat.committee.ID(), len(ids), root)

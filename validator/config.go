@@ -180,10 +180,10 @@ func (c *Config) Validate() error {
 	case c.Limits.Intake <= 0 || c.Limits.Pool <= 0 || c.Limits.Readers <= 0 || c.Limits.Waiting <= 0:
 		return errors.New("validator: limits must be positive: start from DefaultLimits")
 	}
-	if _, votes := c.Signer.(VaultSigner); !votes && c.laneKind() == fastpay.VaultLane {
+	if _, votes := c.Signer.(VaultSigner); !votes && c.Rules.LaneKind() == fastpay.VaultLane {
 		return errors.New("validator: the signer cannot vote for payments in a vault")
 	}
-	if _, asks := c.Chain.(vaultChain); !asks && c.laneKind() == fastpay.VaultLane {
+	if _, asks := c.Chain.(vaultChain); !asks && c.Rules.LaneKind() == fastpay.VaultLane {
 		return errors.New("validator: the chain cannot be asked about a vault: it needs Accounts, View and ViewAt of tempo.Chain")
 	}
 	if len(c.seats()) == 0 && c.Successions == nil {
@@ -209,9 +209,6 @@ func (c *Config) seats() []seat {
 	}
 	return out
 }
-
-// laneKind is that of the network's lanes, which all its committees have.
-func (c *Config) laneKind() fastpay.LaneKind { return c.Rules.Committees()[0].LaneKind() }
 
 // accountOf is the lane state that fastpay wants of what the chain says.
 func accountOf(l fastpay.Lane, a tempo.Account) (fastpay.Account, error) {

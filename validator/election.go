@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/succession"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -133,14 +133,8 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 			logger.Warnw("this validator does not know which successor the operators have chosen, and decides by an older block until it does",
 				"block", u.Finalized.Number, "error", err)
 		}
-		timer := time.NewTimer(chainRetry)
-		select {
-		case <-timer.C:
-		case <-e.book.Changed():
-			timer.Stop()
-		case <-ctx.Done():
-			timer.Stop()
-			return ctx.Err()
+		if err := wake.Wait(ctx, e.book.Changed(), chainRetry); err != nil {
+			return err
 		}
 	}
 }

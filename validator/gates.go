@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -17,11 +18,11 @@ var ErrNoSeat = errors.New("this validator is no member of the committee")
 type gates struct {
 	mu      sync.Mutex            // guards what follows
 	reasons map[common.Hash]error // why nothing is signed, by committee; nil: it is
-	changed chan struct{}         // closed at the next change
+	changed wake.Broadcast
 }
 
 func newGates() *gates {
-	return &gates{reasons: make(map[common.Hash]error), changed: make(chan struct{})}
+	return &gates{reasons: make(map[common.Hash]error)}
 }
 
 // errAbstain marks a committee for which this validator must not sign any more.
@@ -40,8 +41,7 @@ func (g *gates) set(committee common.Hash, reason error) {
 		return
 	}
 	g.reasons[committee] = reason
-	close(g.changed)
-	g.changed = make(chan struct{})
+	g.changed.Notify()
 }
 
 // MaySign returns nil if this validator signs for a committee, else why it does not: it
@@ -57,7 +57,7 @@ func (v *Validator) MaySign(committee common.Hash) (changed <-chan struct{}, rea
 	case !seated:
 		reason = ErrNoSeat
 	}
-	return v.gates.changed, reason
+	return v.gates.changed.Next(), reason
 }
 
 // AwaitSigning returns when this validator signs for a committee. The error says why it

@@ -28,7 +28,7 @@ func (v *Validator) watch() {
 	v.cfg.Health.Register("price", v.judgePrice)
 	v.cfg.Health.Register("budget", v.judgeBudget)
 	v.cfg.Health.Register("income", v.judgeIncome)
-	if v.cfg.laneKind() == fastpay.VaultLane {
+	if v.cfg.Rules.LaneKind() == fastpay.VaultLane {
 		v.cfg.Health.Register("backlog", v.judgeBacklog)
 	}
 }
@@ -145,7 +145,7 @@ func (v *Validator) judgePrice(health.Severity) health.Finding {
 	if n == 0 {
 		return health.Good("the chain's node refuses no payment for its price")
 	}
-	if v.cfg.laneKind() == fastpay.VaultLane {
+	if v.cfg.Rules.LaneKind() == fastpay.VaultLane {
 		return health.Bad(health.Degraded, "lists offer more with each turn: see that the sponsor's account can pay for that",
 			"the chain's node has refused the lists of %d certified payments for their price", n)
 	}

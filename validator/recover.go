@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -52,7 +53,7 @@ func (v *Validator) awaitChain(ctx context.Context) error {
 	for first := true; ; first = false {
 		err := v.checkChain(ctx, guard)
 		if err == nil {
-			err = CheckLane(ctx, v.cfg.laneKind(), v.cfg.Chain)
+			err = CheckLane(ctx, v.cfg.Rules.LaneKind(), v.cfg.Chain)
 		}
 		if err == nil || errors.Is(err, ErrOtherChain) || errors.Is(err, ErrNoSubBlocks) || ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
@@ -60,12 +61,8 @@ func (v *Validator) awaitChain(ctx context.Context) error {
 		if first {
 			logger.Warnw("the chain node does not answer, this validator waits for it", "error", err)
 		}
-		timer := time.NewTimer(chainRetry)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return ctx.Err()
+		if err := wake.Sleep(ctx, chainRetry); err != nil {
+			return err
 		}
 	}
 }

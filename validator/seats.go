@@ -1,6 +1,7 @@
 package validator
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"sync/atomic"
@@ -43,7 +44,8 @@ func newSeatState(b *fastpay.Board, s seat) *seatState {
 }
 
 // runSeats recovers in each committee that this member is in, and takes its seat in those that follow.
-func (v *Validator) runSeats(ctx context.Context, g *errgroup.Group) error {
+func (v *Validator) runSeats(ctx context.Context) error {
+	g, ctx := errgroup.WithContext(ctx)
 	recovering := make(map[common.Hash]bool)
 	for {
 		var changed <-chan struct{}
@@ -65,7 +67,7 @@ func (v *Validator) runSeats(ctx context.Context, g *errgroup.Group) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return ctx.Err()
+			return cmp.Or(g.Wait(), ctx.Err())
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -86,7 +87,7 @@ func newSettler(v *Validator) (s *settler, err error) {
 		sponsor: v.sponsor, told: make(map[string]bool), roster: make(map[common.Hash][]int),
 		outflows: make(map[common.Hash]*outflow),
 	}
-	switch v.cfg.laneKind() {
+	switch v.cfg.Rules.LaneKind() {
 	case fastpay.VaultLane:
 		s.lister, err = newLister(s)
 	case fastpay.SubBlockLane:
@@ -124,14 +125,7 @@ func (s *settler) pause(ctx context.Context) error {
 	if s.lister == nil { // a list is worth waiting for: the longer it is, the less each payment costs
 		wait = min(wait, maxSettlePause)
 	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return wake.Sleep(ctx, wait)
 }
 
 // sponsorLook is how often the sponsor's account is read while it holds enough and there is nothing

@@ -8,14 +8,13 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
-	"github.com/allegro-p2p/allegro/p2p/notekeeper"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 	log "github.com/ipfs/go-log/v2"
-	"golang.org/x/sync/errgroup"
 )
 
 var logger = log.Logger("allegro/validator")
@@ -24,6 +23,7 @@ var logger = log.Logger("allegro/validator")
 // it once.
 type Validator struct {
 	cfg       Config
+	assembly  *peer.Assembly
 	replica   *replica.Replica
 	node      *p2p.Node
 	journal   *journal
@@ -39,14 +39,14 @@ type Validator struct {
 	publisher *publisher
 	cosigner  cosigner // of a vault
 
-	appointments *appointments
+	appointments appointments
 
 	election *election // nil: this validator follows no successions; owned by followChain
 
 	genesis common.Hash
 	floor   *guardRecord // not reached again yet; owned by followChain
 
-	peerJoined chan struct{} // holds one: somebody new to recover from
+	peerJoined wake.Signal
 	chainKnown chan struct{} // closed once the node's chain is known to be ours
 	gates      *gates
 
@@ -81,20 +81,19 @@ func New(cfg Config) (*Validator, error) {
 		made:       cfg.Now(),
 		durable:    make(chan ballot, 4),
 		proven:     proven{make(chan *fastpay.Evidence, maxProven), make(chan *fastpay.Evidence, maxProven)},
-		peerJoined: make(chan struct{}, 1),
+		peerJoined: wake.NewSignal(),
 		chainKnown: make(chan struct{}),
 		gates:      newGates(),
 	}
 	v.halt.signing, v.halt.stopped = v.metrics.signing, make(chan struct{})
-	v.appointments = newAppointments()
 	v.sponsor = newSponsor(&v.cfg, v.metrics)
 	var err error
 	if v.submissions, err = newSubmissions(); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
 	key := cfg.Signer.Key()
-	v.replica, err = replica.New(replica.Config{
-		Rules: cfg.Rules, Limits: fastpay.DefaultBoardLimits(), Chain: cfg.Chain, Store: cfg.Store,
+	v.assembly, err = peer.Assemble(p2p.RoleValidator, replica.Config{
+		Rules: cfg.Rules, Chain: cfg.Chain, Store: cfg.Store,
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer, VoteKey: key[:],
 		OnPayment: func(ctx context.Context, tx *fastpay.Tx) {
 			select {
@@ -111,8 +110,9 @@ func New(cfg Config) (*Validator, error) {
 		},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("validator: %w", err)
+		return nil, err
 	}
+	v.replica = v.assembly.Replica
 	v.journal = newJournal(cfg.Store, v.replica, cfg.Rules)
 	if v.books, err = newBooks(v); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
@@ -127,29 +127,21 @@ func New(cfg Config) (*Validator, error) {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
 	node := cfg.Node
-	node.Role, node.Rules, node.Registerer = p2p.RoleValidator, cfg.Rules, cfg.Registerer
 	node.ValidatorKey, node.SignHello = key[:], cfg.Signer.SignHello
-	node.Sink, node.Responder, node.Held = v, v, v.replica
-	node.NoteKeeper = notekeeper.New(cfg.Rules.ChainID(), v.replica, cfg.Store, cfg.Registerer)
-	if cfg.laneKind() == fastpay.VaultLane {
+	if cfg.Rules.LaneKind() == fastpay.VaultLane {
 		v.cosigner = cosigner{v, cfg.Signer.(VaultSigner)}
 		node.Cosigner = v.cosigner
 	}
-	if v.node, err = p2p.New(node); err != nil {
-		return nil, fmt.Errorf("validator: %w", err)
+	if err := v.assembly.Connect(node, v, v); err != nil {
+		return nil, err
 	}
+	v.node = v.assembly.Node
 	v.engine.tellRefusals = v.node.TellRefusals
 	v.publisher = &publisher{
 		untold: make(chan told, maxUntold), now: cfg.Now,
 		sign: v.signBatch, failed: v.halt.set, gossip: v.node.PublishBatch,
 	}
-	v.node.OnPeer(func(e p2p.PeerEvent) {
-		v.replica.PeerEvent(e)
-		select {
-		case v.peerJoined <- struct{}{}:
-		default:
-		}
-	})
+	v.node.OnPeer(func(p2p.PeerEvent) { v.peerJoined.Notify() })
 	v.watch()
 	return v, nil
 }
@@ -215,34 +207,22 @@ func (v *Validator) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return v.node.Run(ctx) })
-	g.Go(func() error { return v.replica.Run(ctx, v.node) })
-	g.Go(func() error { return v.engine.run(ctx) })
-	g.Go(func() error { return v.runCommitter(ctx) })
-	g.Go(func() error { return v.runSigner(ctx) })
-	g.Go(func() error { return v.publisher.run(ctx) })
-	g.Go(func() error { return v.runHerald(ctx) })
-	g.Go(func() error { return v.runEvidence(ctx) })
-	g.Go(func() error { return v.followChain(ctx) })
-	g.Go(func() error {
+	runSettler := func(ctx context.Context) error {
 		select {
 		case <-v.chainKnown: // nothing is sent to a chain that is not ours
 			return settler.run(ctx)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-	})
-	g.Go(func() error { return v.runFetcher(ctx) })
+	}
+	tasks := []func(context.Context) error{
+		v.engine.run, v.runCommitter, v.runSigner, v.publisher.run, v.runHerald, v.runEvidence,
+		v.followChain, runSettler, v.runFetcher, v.runSeats, v.runAppointer,
+	}
 	for range v.cfg.Limits.Readers {
-		g.Go(func() error { return v.engine.runReader(ctx) })
+		tasks = append(tasks, v.engine.runReader)
 	}
-	g.Go(func() error { return v.runSeats(ctx, g) })
-	g.Go(func() error { return v.runAppointer(ctx) })
-	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {
-		return fmt.Errorf("validator: %w", err)
-	}
-	return nil
+	return v.assembly.Run(ctx, tasks...)
 }
 
 // runEvidence publishes what this peer proved.
