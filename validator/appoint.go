@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/bits"
 	"slices"
 	"sync"
@@ -26,6 +27,8 @@ const (
 	appointPatience = 2
 	// longAppointment is how many block times an appointment may take before an operator has to look.
 	longAppointment = 30
+	// allAppointed is the value of appointments.final in a network without a vault, where no committee waits.
+	allAppointed = math.MaxInt
 )
 
 // errUnappointed is why a member of a successor does not sign yet.
@@ -55,9 +58,6 @@ func (a *appointments) set(final int, obstacle error) {
 
 // awaitAppointment returns once the chain can settle what a committee certifies, and says until then why its seat is closed.
 func (v *Validator) awaitAppointment(ctx context.Context, c *fastpay.Committee) error {
-	if c.LaneKind() != fastpay.VaultLane {
-		return nil
-	}
 	// The committee of the network file has place -1: peers check at their start that the vault knows it.
 	place := slices.IndexFunc(v.cfg.Rules.Successions(), func(s *fastpay.Succession) bool { return s.Proposal().Committee().ID() == c.ID() })
 	tell := v.engine.gates
@@ -92,21 +92,18 @@ func (v *Validator) judgeAppointment(c *fastpay.Committee) health.Finding {
 
 // runAppointer hands the vault each succession in turn, until ctx ends. It needs no seat and no vote key for that.
 func (v *Validator) runAppointer(ctx context.Context) error {
-	if v.cfg.Rules.LaneKind() != fastpay.VaultLane {
-		return nil
-	}
 	select {
 	case <-v.chainKnown: // nothing is sent to a chain that is not ours
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	for place := 0; ; {
+	for place, _, _ := v.appointments.get(); ; {
 		var changed <-chan struct{}
 		if v.cfg.Successions != nil {
 			changed = v.cfg.Successions.Changed()
 		}
 		for all := v.cfg.Rules.Successions(); place < len(all); place++ {
-			a := appointment{v: v, chain: v.cfg.Chain.(vaultChain), succession: all[place], place: place}
+			a := appointment{v: v, succession: all[place], place: place}
 			if err := a.run(ctx); err != nil {
 				return err
 			}
@@ -122,7 +119,6 @@ func (v *Validator) runAppointer(ctx context.Context) error {
 // appointment is one succession on its way into the vault.
 type appointment struct {
 	v          *Validator
-	chain      vaultChain
 	succession *fastpay.Succession
 	place      int // among all successions
 
@@ -169,7 +165,7 @@ func (a *appointment) run(ctx context.Context) error {
 // shownBy reports whether the vault knows the successor at a block.
 func (a *appointment) shownBy(ctx context.Context, at fastpay.Block) (bool, error) {
 	c := a.succession.Proposal().Committee()
-	answer, err := a.chain.ViewAt(ctx, tempo.Header(at), c.Vault(), vault.EncodeOffice(c.ID()))
+	answer, err := a.v.caps.vault.ViewAt(ctx, tempo.Header(at), c.Vault(), vault.EncodeOffice(c.ID()))
 	if err != nil {
 		return false, fmt.Errorf("asking the vault at block %d: %w", at.Number, err)
 	}
@@ -210,12 +206,12 @@ func (a *appointment) call(ctx context.Context, latest fastpay.Block) error {
 	predecessor, _ := cfg.Rules.Committee(a.succession.Proposal().Predecessor()) // the rules have the succession from it
 	contract := predecessor.Vault()
 	input, gas := vaultlist.Appointment(predecessor, a.succession)
-	_, err := a.chain.ViewAt(ctx, tempo.Header(latest), contract, input)
+	_, err := a.v.caps.vault.ViewAt(ctx, tempo.Header(latest), contract, input)
 	if err != nil {
 		return fmt.Errorf("trying appoint at block %d: %w", latest.Number, err)
 	}
 	// The tip doubles with each call and then begins anew, since the sponsor may be unable to pay the highest.
-	payer := cfg.payer(a.calls % (tempo.MaxRaise + 1))
+	payer := a.v.settler.Payer(a.calls % (tempo.MaxRaise + 1))
 	a.calls++
 	tx, err := payer.Sign(cfg.Rules.ChainID(), latest.Time, gas, tx76.Call{To: &contract, Input: input})
 	if err != nil {

@@ -125,16 +125,10 @@ func (v *Validator) signBatch(ctx context.Context, committee common.Hash, ids []
 // askSigner returns signed votes. What comes from elsewhere than the key in this process is
 // verified.
 func (v *Validator) askSigner(ctx context.Context, seat seat, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error) {
-	if own, ok := v.cfg.Signer.(*KeySigner); ok {
+	if own := v.caps.localKey; own != nil {
 		return fastpay.SignBatch(seat.committee, seat.index, ids, own.key)
 	}
-	var signature []byte
-	var err error
-	if own, ok := v.cfg.Signer.(VaultSigner); ok && v.cfg.Rules.LaneKind() == fastpay.VaultLane {
-		signature, err = own.SignVaultVotes(ctx, seat.committee, len(ids), root)
-	} else {
-		signature, err = v.cfg.Signer.SignBatch(ctx, seat.committee.ID(), len(ids), root)
-	}
+	signature, err := v.caps.signVotes(ctx, seat.committee, len(ids), root)
 	if err != nil {
 		return nil, fmt.Errorf("signing votes: %w", err)
 	}

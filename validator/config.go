@@ -2,7 +2,6 @@ package validator
 
 import (
 	"context"
-	"crypto/ecdsa"
 	"errors"
 	"fmt"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
-	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/p2p/succession"
@@ -64,30 +62,6 @@ func ConfigOn(p *peer.Peer) Config {
 	}
 }
 
-// Settlement says how certified payments reach the chain (section 4.7).
-type Settlement struct {
-	Sponsor  *ecdsa.PrivateKey // pays the fees
-	FeeToken common.Address    // in which fees are paid
-	// InOrder says that the chain executes in the order of submission, so that a
-	// payment and its parents are handed over at once. Otherwise what needs
-	// the money of a payment in another lane waits for that one's receipt.
-	InOrder   bool
-	BlockTime time.Duration
-	// PerPayer is how many payments of one payer the validator votes for within an hour.
-	PerPayer int
-	// Budget is how much the sponsor may spend on gas within an hour, net of the fees that it earns, in units of the fee
-	// token. 0 means no limit. The budget limits votes: a certified payment is always sponsored.
-	Budget uint64
-}
-
-// DefaultBudget returns the default of [Settlement.Budget]: 20 dollars on Tempo's public chains, and no limit on others.
-func DefaultBudget(chain netfile.Chain) uint64 {
-	if chain.Public() {
-		return 20_000_000
-	}
-	return 0
-}
-
 // Limits bound what a validator holds. What does not fit is refused with
 // TEMPORARY_UNAVAILABLE and counted.
 type Limits struct {
@@ -132,7 +106,15 @@ type Follower interface {
 	Run(ctx context.Context, handle func(tempo.Update) error) error
 }
 
-var _ Chain = (*tempo.Chain)(nil)
+var _ interface {
+	Chain
+	BatchSender
+	TokenFinder
+	TransferReader
+	MemoReader
+	VaultChain
+	BlockInspector
+} = (*tempo.Chain)(nil)
 var _ Follower = (*tempo.Follower)(nil)
 
 // Signer holds a member's vote key. It may live in another process or in
@@ -148,17 +130,6 @@ type Signer interface {
 	// SignHello signs the proof of this key to a peer; see [fastpay.HelloDigest].
 	SignHello(ctx context.Context, committee common.Hash, requester, responder []byte, nonce [32]byte) ([]byte, error)
 }
-
-// VaultSigner is a [Signer] that votes where the money is in a vault (section 11), whose contract knows another kind of
-// key. In such a network SignBatch is not asked.
-type VaultSigner interface {
-	// SignVaultVotes signs a Merkle root over count tx ids; see [fastpay.Committee.SignRoot].
-	SignVaultVotes(ctx context.Context, committee *fastpay.Committee, count int, root common.Hash) ([]byte, error)
-	// SignList signs payments that are to be settled together; see [fastpay.Committee.SignList].
-	SignList(ctx context.Context, committee *fastpay.Committee, list []fastpay.ID) ([64]byte, error)
-}
-
-var _ VaultSigner = (*KeySigner)(nil)
 
 // Validate reports the first thing in c that a validator cannot run with.
 func (c *Config) Validate() error {
@@ -180,11 +151,8 @@ func (c *Config) Validate() error {
 	case c.Limits.Intake <= 0 || c.Limits.Pool <= 0 || c.Limits.Readers <= 0 || c.Limits.Waiting <= 0:
 		return errors.New("validator: limits must be positive: start from DefaultLimits")
 	}
-	if _, votes := c.Signer.(VaultSigner); !votes && c.Rules.LaneKind() == fastpay.VaultLane {
-		return errors.New("validator: the signer cannot vote for payments in a vault")
-	}
-	if _, asks := c.Chain.(vaultChain); !asks && c.Rules.LaneKind() == fastpay.VaultLane {
-		return errors.New("validator: the chain cannot be asked about a vault: it needs Accounts, View and ViewAt of tempo.Chain")
+	if _, err := resolveCapabilities(c); err != nil {
+		return err
 	}
 	if len(c.seats()) == 0 && c.Successions == nil {
 		return fmt.Errorf("validator: key 0x%x is in no committee of the network file", c.Signer.Key())

@@ -8,14 +8,12 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/validator/internal/settle"
 )
 
 // cosigner gives and collects the members' signatures of lists (section 11). It stores nothing: a signature only repeats
 // what is on disk already.
-type cosigner struct {
-	v      *Validator
-	signer VaultSigner
-}
+type cosigner struct{ v *Validator }
 
 var _ p2p.Cosigner = cosigner{}
 
@@ -38,24 +36,24 @@ func (s cosigner) Cosign(ctx context.Context, c *fastpay.Committee, list []fastp
 	if _, reason := s.v.MaySign(c.ID()); reason != nil {
 		return [64]byte{}, reason
 	}
-	return s.signer.SignList(ctx, c, list)
+	return s.v.caps.vaultSigner.SignList(ctx, c, list)
 }
 
 // collect asks all members to sign a list, and returns the first signatures that weigh a quorum.
-func (s cosigner) collect(ctx context.Context, own seat, list []fastpay.ID) (vaultlist.Signatures, error) {
+func (s cosigner) collect(ctx context.Context, own settle.Seat, list []fastpay.ID) (vaultlist.Signatures, error) {
 	type answer struct {
 		signer    int
 		signature [64]byte
 		err       error
 	}
-	c := own.committee
+	c := own.Committee
 	ctx, cancel := context.WithTimeout(ctx, s.v.cfg.Settlement.BlockTime)
 	defer cancel()
 	answers := make(chan answer, c.Len())
 	for i := range c.Len() {
 		go func() {
 			a := answer{signer: i}
-			if i != own.index {
+			if i != own.Index {
 				a.signature, a.err = s.v.node.Cosign(ctx, c, i, list)
 			} else if a.signature, a.err = s.Cosign(ctx, c, list); a.err == nil && !c.VerifyList(i, list, a.signature) {
 				a.err = errors.New("the signer's signature of a list does not verify")

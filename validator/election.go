@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
@@ -18,35 +17,12 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// memoReader reads the approvals of operators. [tempo.Chain] is one.
-type memoReader interface {
-	Memos(ctx context.Context, token, account common.Address, from, to uint64) ([]tempo.Memo, error)
-}
-
-// wordSigner is a [Signer] that also signs for the successor of a committee. A member whose signer does not
-// leaves that to the others.
-type wordSigner interface {
-	// SignSuccession signs [fastpay.SuccessionDigest], SignProposal [fastpay.ProposalDigest].
-	SignSuccession(ctx context.Context, committee, proposal common.Hash) ([]byte, error)
-	SignProposal(ctx context.Context, content []byte) ([]byte, error)
-}
-
-// vaultWordSigner is a wordSigner that also signs the part of a word which the contract of a vault reads.
-type vaultWordSigner interface {
-	// SignVaultSuccessor signs [fastpay.VaultSuccessorDigest].
-	SignVaultSuccessor(ctx context.Context, committee, successor common.Hash) ([]byte, error)
-}
-
-var _ vaultWordSigner = (*KeySigner)(nil)
-var _ memoReader = (*tempo.Chain)(nil)
-var _ wordSigner = (*KeySigner)(nil)
-
 // election reads in the chain which successor the operators of the last committee choose (section 4.8). The
 // goroutine that follows the chain owns it: no decision relies on a block whose approvals were not read.
 type election struct {
 	cfg   *Config
 	book  *succession.Book
-	chain memoReader
+	caps  *capabilities
 	store *journal
 
 	committee common.Hash       // whose successor is elected; zeros: this member is not asked
@@ -65,12 +41,11 @@ type electionRecord struct {
 }
 
 // newElection returns the election with what the store has of it; nil if this validator follows no successions.
-func newElection(cfg *Config, store *journal) (*election, error) {
-	chain, reads := cfg.Chain.(memoReader)
-	if cfg.Successions == nil || !reads {
+func newElection(cfg *Config, caps *capabilities, store *journal) (*election, error) {
+	if cfg.Successions == nil || caps.memos == nil {
 		return nil, nil
 	}
-	e := &election{cfg: cfg, book: cfg.Successions, chain: chain, store: store}
+	e := &election{cfg: cfg, book: cfg.Successions, caps: caps, store: store}
 	e.book.WantProposals()
 	return e, e.begin()
 }
@@ -165,7 +140,7 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 		}
 		from = first
 	}
-	memos, err := e.chain.Memos(ctx, token, address, from, u.Finalized.Number)
+	memos, err := e.caps.memos.Memos(ctx, token, address, from, u.Finalized.Number)
 	if err != nil {
 		return err
 	}
@@ -243,16 +218,12 @@ func (e *election) firstOf(ctx context.Context, time uint64, final tempo.Header)
 // giveWord signs for the committee whose office has begun.
 func (e *election) giveWord(ctx context.Context, final tempo.Header) error {
 	p := e.election.Chosen()
-	if p == nil || final.Time < p.Committee().Start() || e.said == p.Hash() {
-		return nil
-	}
-	signer, can := e.cfg.Signer.(wordSigner)
-	if !can {
+	if p == nil || e.caps.signSuccession == nil || final.Time < p.Committee().Start() || e.said == p.Hash() {
 		return nil
 	}
 	key := e.cfg.Signer.Key()
 	index, _ := e.book.Last().Index(key[:])
-	signature, err := signWord(ctx, signer, p)
+	signature, err := e.caps.signSuccession(ctx, p)
 	if err != nil {
 		logger.Errorw("this member could not sign for the new committee, the others do", "error", err)
 		return nil
@@ -261,29 +232,17 @@ func (e *election) giveWord(ctx context.Context, final tempo.Header) error {
 	return e.book.Say(p.Hash(), fastpay.Word{Signer: uint64(index), Signature: signature})
 }
 
-// signWord returns the signature of a member's [fastpay.Word] for a successor.
-func signWord(ctx context.Context, signer wordSigner, p *fastpay.Proposal) ([]byte, error) {
-	forPeers, err := signer.SignSuccession(ctx, p.Predecessor(), p.Hash())
-	if err != nil || p.Committee().LaneKind() != fastpay.VaultLane {
-		return forPeers, err
-	}
-	voter, can := signer.(vaultWordSigner)
-	if !can {
-		return nil, errors.New("the signer has no method SignVaultSuccessor")
-	}
-	forVault, err := voter.SignVaultSuccessor(ctx, p.Predecessor(), p.Committee().ID())
-	return slices.Concat(forPeers, forVault), err
-}
-
 // Successions are the committees that follow while this validator runs.
 func (v *Validator) Successions() *succession.Book { return v.cfg.Successions }
 
 // Propose proposes a successor of the last committee, for its operators to approve: see [Validator.Approve].
 // proofs are the signatures of new vote keys for their seats: see [fastpay.Seat].
 func (v *Validator) Propose(ctx context.Context, next netfile.Committee, proofs map[netfile.Key][]byte) (*fastpay.Proposal, error) {
-	signer, can := v.cfg.Signer.(wordSigner)
-	if v.cfg.Successions == nil || !can {
+	if v.cfg.Successions == nil {
 		return nil, errNoSuccessions
+	}
+	if v.caps.successions == nil {
+		return nil, errors.New("proposing a committee: Config.Signer is not a validator.SuccessionSigner (SignSuccession, SignProposal)")
 	}
 	last, key := v.cfg.Successions.Last(), v.cfg.Signer.Key()
 	index, member := last.Index(key[:])
@@ -295,7 +254,7 @@ func (v *Validator) Propose(ctx context.Context, next netfile.Committee, proofs 
 		return nil, err
 	}
 	content := fastpay.ProposalContent(last, committee, seats)
-	signature, err := signer.SignProposal(ctx, content)
+	signature, err := v.caps.successions.SignProposal(ctx, content)
 	if err != nil {
 		return nil, err
 	}

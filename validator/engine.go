@@ -12,6 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/allegro-p2p/allegro/validator/internal/settle"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -30,8 +31,8 @@ type engine struct {
 	journal *journal
 	metrics *metrics
 
-	sponsor   *sponsor
-	admission *admission
+	settler  *settle.Settler
+	accounts AccountsReader // nil if the chain lacks it
 
 	requests chan request            // from Submit and gossip; bounded, full = busy
 	updates  chan tempo.Update       // from the follower
@@ -217,8 +218,8 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 		e.refuse(req, err)
 		return false
 	}
-	switch err := e.admission.admit(seat.committee, req.tx, e.now()); {
-	case errors.Is(err, errBalanceUnknown):
+	switch err := e.settler.Admit(seat.committee, req.tx, e.now()); {
+	case errors.Is(err, settle.ErrBalanceUnknown):
 		e.park(req, seat.committee, []readKey{{block: e.header, sponsor: true}})
 		return false
 	case err != nil:
@@ -373,7 +374,7 @@ func (e *engine) pin(u tempo.Update) {
 	}
 	e.header, e.seen = u.Finalized, u.FinalizedSeen
 	e.metrics.pinned.Set(float64(e.header.Number))
-	e.replica.Read(e.admission.follow) // the block may have released reservations
+	e.replica.Read(e.settler.FollowBoard) // the block may have released reservations
 	e.retry(e.pool.all())
 }
 
@@ -426,7 +427,7 @@ func (e *engine) followBoard() {
 	var waiting []*fastpay.Tx
 	var suspects []*fastpay.Certificate
 	e.replica.Read(func(b *fastpay.Board) {
-		e.admission.follow(b)
+		e.settler.FollowBoard(b)
 		b.Changes(e.cursor, func(i fastpay.Item) {
 			if e.pool.len() > 0 && i.Proved() {
 				waiting = append(waiting, e.pool.waitingFor(i.Tx())...)

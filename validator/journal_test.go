@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -237,4 +238,9 @@ func TestSignerHashesItself(t *testing.T) {
 	require.NoError(t, err)
 	key, digest := w.signer.Key(), fastpay.HelloDigest(w.committee.ID(), requester, responder, nonce)
 	require.True(t, ed25519.Verify(key[:], digest[:], signature))
+}
+
+func TestPublicChainsHaveABudgetByDefault(t *testing.T) {
+	require.NotZero(t, DefaultBudget(netfile.Chain{ID: 4217}))
+	require.Zero(t, DefaultBudget(netfile.Chain{ID: 31337}))
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
-	"github.com/ethereum/go-ethereum/common"
 )
 
 // readKey names a piece of chain state at a block: a lane, a token's policy
@@ -131,12 +130,6 @@ func (e *engine) noteLanes(read []readResult) {
 // maxReads is the number of lanes that are asked for at once.
 const maxReads = 256
 
-// accountsReader is a [Chain] that reads many lanes at once.
-type accountsReader interface {
-	// Accounts returns an account and an error for each lane.
-	Accounts(ctx context.Context, block tempo.Header, token common.Address, lanes []tx76.Lane) ([]tempo.Account, []error)
-}
-
 // runReader reads chain state for the engine until ctx ends.
 func (e *engine) runReader(ctx context.Context) error {
 	for {
@@ -172,7 +165,7 @@ func (e *engine) runReader(ctx context.Context) error {
 // alike is the number of jobs that are read together with the first one.
 func (e *engine) alike(jobs []readJob) int {
 	first := jobs[0].key
-	if _, many := e.cfg.Chain.(accountsReader); !many || first.lane == (fastpay.Lane{}) {
+	if e.accounts == nil || first.lane == (fastpay.Lane{}) {
 		return 1
 	}
 	for n, job := range jobs {
@@ -191,7 +184,7 @@ func (e *engine) read(ctx context.Context, jobs ...readJob) []readResult {
 	}
 	switch first := jobs[0].key; {
 	case first.sponsor:
-		found[0].err = e.sponsor.readFirst(ctx, fastpay.Block(first.block))
+		found[0].err = e.settler.ReadBalance(ctx, fastpay.Block(first.block))
 		return found
 	case first.lane == (fastpay.Lane{}):
 		found[0].refusal, found[0].err = e.readPolicy(ctx, first)
@@ -202,15 +195,14 @@ func (e *engine) read(ctx context.Context, jobs ...readJob) []readResult {
 		if found[i].err = errs[i]; errs[i] == nil {
 			found[i].account, found[i].err = accountOf(jobs[i].key.lane, accounts[i])
 		}
-		e.metrics.reads.WithLabelValues("lane", result(found[i].err)).Inc()
+		e.metrics.countRead("lane", found[i].err)
 	}
 	return found
 }
 
 func (e *engine) readLanes(ctx context.Context, jobs []readJob) ([]tempo.Account, []error) {
 	first := jobs[0].key
-	chain, many := e.cfg.Chain.(accountsReader)
-	if !many {
+	if e.accounts == nil {
 		account, err := e.cfg.Chain.Account(ctx, first.block, first.lane.Asset, first.lane.Sender, first.lane.NonceKey(jobs[0].committee))
 		return []tempo.Account{account}, []error{err}
 	}
@@ -218,7 +210,7 @@ func (e *engine) readLanes(ctx context.Context, jobs []readJob) ([]tempo.Account
 	for i, job := range jobs {
 		lanes[i] = tx76.Lane{Owner: job.key.lane.Sender, NonceKey: job.key.lane.NonceKey(job.committee)}
 	}
-	return chain.Accounts(ctx, first.block, first.lane.Asset, lanes)
+	return e.accounts.Accounts(ctx, first.block, first.lane.Asset, lanes)
 }
 
 func (e *engine) readPolicy(ctx context.Context, key readKey) (refusal, err error) {
@@ -227,14 +219,6 @@ func (e *engine) readPolicy(ctx context.Context, key readKey) (refusal, err erro
 	if errors.Is(err, tempo.ErrPolicy) {
 		refusal, err = err, nil
 	}
-	e.metrics.reads.WithLabelValues("policy", result(err)).Inc()
+	e.metrics.countRead("policy", err)
 	return refusal, err
-}
-
-// result names an outcome in metrics.
-func result(err error) string {
-	if err != nil {
-		return "error"
-	}
-	return "ok"
 }

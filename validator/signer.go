@@ -13,6 +13,12 @@ type KeySigner struct {
 	key ed25519.PrivateKey
 }
 
+var _ interface {
+	Signer
+	VaultSigner
+	VaultSuccessionSigner
+} = (*KeySigner)(nil)
+
 // NewKeySigner returns a signer of a vote key.
 func NewKeySigner(key ed25519.PrivateKey) *KeySigner { return &KeySigner{key} }
 

@@ -38,14 +38,6 @@ func (v *Validator) traceBatch(name string, ids []fastpay.ID, start time.Time, e
 	}
 }
 
-// traceSettlement records one attempt to hand a payment to the node.
-func (v *Validator) traceSettlement(id fastpay.ID, start time.Time, result string, err error) {
-	v.cfg.Tracer.Record(id, tracing.Span{
-		Name: "validator.settle", Start: start, End: v.cfg.Now(), Failed: text(err),
-		Attributes: []attribute.KeyValue{attribute.String("allegro.result", result)},
-	})
-}
-
 // text is what an error says; nil says nothing.
 func text(err error) string {
 	if err == nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -13,6 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/validator/internal/settle"
 	"github.com/ethereum/go-ethereum/common"
 	log "github.com/ipfs/go-log/v2"
 )
@@ -23,6 +23,7 @@ var logger = log.Logger("allegro/validator")
 // it once.
 type Validator struct {
 	cfg       Config
+	caps      capabilities
 	assembly  *peer.Assembly
 	replica   *replica.Replica
 	node      *p2p.Node
@@ -30,14 +31,11 @@ type Validator struct {
 	metrics   *metrics
 	engine    *engine
 	halt      halt
-	sponsor   *sponsor
-	books     *books
-	admission *admission
+	settler   *settle.Settler
 	made      time.Time
 	durable   chan ballot // from the committer to the signer
 	proven    proven      // from the replica, to publish
 	publisher *publisher
-	cosigner  cosigner // of a vault
 
 	appointments appointments
 
@@ -49,9 +47,6 @@ type Validator struct {
 	peerJoined wake.Signal
 	chainKnown chan struct{} // closed once the node's chain is known to be ours
 	gates      *gates
-
-	submissions *submissions
-	raise       atomic.Int64 // how often the tip of batches is doubled; set by the settler
 }
 
 // proven is evidence waiting to be published, each offence once: sync does not
@@ -75,7 +70,12 @@ func New(cfg Config) (*Validator, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+	caps, err := resolveCapabilities(&cfg)
+	if err != nil {
+		return nil, err
+	}
 	v := &Validator{
+		caps:       caps,
 		cfg:        cfg,
 		metrics:    newMetrics(cfg.Registerer),
 		made:       cfg.Now(),
@@ -86,11 +86,6 @@ func New(cfg Config) (*Validator, error) {
 		gates:      newGates(),
 	}
 	v.halt.signing, v.halt.stopped = v.metrics.signing, make(chan struct{})
-	v.sponsor = newSponsor(&v.cfg, v.metrics)
-	var err error
-	if v.submissions, err = newSubmissions(); err != nil {
-		return nil, fmt.Errorf("validator: %w", err)
-	}
 	key := cfg.Signer.Key()
 	v.assembly, err = peer.Assemble(p2p.RoleValidator, replica.Config{
 		Rules: cfg.Rules, Chain: cfg.Chain, Store: cfg.Store,
@@ -114,23 +109,20 @@ func New(cfg Config) (*Validator, error) {
 	}
 	v.replica = v.assembly.Replica
 	v.journal = newJournal(cfg.Store, v.replica, cfg.Rules)
-	if v.books, err = newBooks(v); err != nil {
-		return nil, fmt.Errorf("validator: %w", err)
-	}
-	if v.admission, err = newAdmission(v); err != nil {
+	if v.settler, err = newSettler(v); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
 	if v.engine, err = newEngine(v); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
-	if v.election, err = newElection(&v.cfg, v.journal); err != nil {
+	if v.election, err = newElection(&v.cfg, &v.caps, v.journal); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
 	node := cfg.Node
 	node.ValidatorKey, node.SignHello = key[:], cfg.Signer.SignHello
+	v.appointments.final = allAppointed
 	if cfg.Rules.LaneKind() == fastpay.VaultLane {
-		v.cosigner = cosigner{v, cfg.Signer.(VaultSigner)}
-		node.Cosigner = v.cosigner
+		node.Cosigner, v.appointments.final = cosigner{v}, 0
 	}
 	if err := v.assembly.Connect(node, v, v); err != nil {
 		return nil, err
@@ -150,7 +142,7 @@ func New(cfg Config) (*Validator, error) {
 func newEngine(v *Validator) (*engine, error) {
 	e := &engine{
 		cfg: &v.cfg, replica: v.replica, journal: v.journal, metrics: v.metrics, halted: v.halt.get, stopped: v.halt.stopped, told: v.gates,
-		sponsor: v.sponsor, admission: v.admission,
+		settler: v.settler, accounts: v.caps.accounts,
 		requests: make(chan request, v.cfg.Limits.Intake),
 		updates:  make(chan tempo.Update),
 		commits:  make(chan []*fastpay.Promise),
@@ -176,7 +168,7 @@ func newEngine(v *Validator) (*engine, error) {
 			for _, p := range votes {
 				if p.Tx.CommitteeID() == s.committee.ID() {
 					state.ledger.Record(p)
-					v.admission.restore(s.committee, p.Tx)
+					v.settler.Restore(s.committee, p.Tx)
 					// A live vote that was never signed is signed when the seat opens.
 					signed := b.Voted(p.Tx.ID(), s.index)
 					if expiry := p.Tx.Envelope().ValidBefore; !signed && (guard == nil || expiry > guard.Time) {
@@ -203,21 +195,9 @@ func (v *Validator) Halted() error { return v.halt.get() }
 // Run takes part in the network until ctx ends, and returns why it ended. A
 // fault that only forbids signing does not end it: see [Validator.Halted].
 func (v *Validator) Run(ctx context.Context) error {
-	settler, err := newSettler(v)
-	if err != nil {
-		return err
-	}
-	runSettler := func(ctx context.Context) error {
-		select {
-		case <-v.chainKnown: // nothing is sent to a chain that is not ours
-			return settler.run(ctx)
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
 	tasks := []func(context.Context) error{
 		v.engine.run, v.runCommitter, v.runSigner, v.publisher.run, v.runHerald, v.runEvidence,
-		v.followChain, runSettler, v.runFetcher, v.runSeats, v.runAppointer,
+		v.followChain, v.runSettler, v.runFetcher, v.runSeats, v.runAppointer,
 	}
 	for range v.cfg.Limits.Readers {
 		tasks = append(tasks, v.engine.runReader)
@@ -265,10 +245,7 @@ func (v *Validator) followChain(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if u.MayName(v.sponsor.address) {
-			v.sponsor.stale.Store(true)
-		}
-		v.books.follow(ctx, &u)
+		v.settler.FollowChain(ctx, &u)
 		return nil
 	})
 	if errors.Is(err, tempo.ErrFinalityViolated) {

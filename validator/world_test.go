@@ -34,19 +34,13 @@ type world struct {
 	chain     *fakeChain
 }
 
-func newWorld(t *testing.T) *world { return newWorldOf(t, fastpay.PaymentLane) }
-
-// newWorldOf is a world with lanes of a kind.
-func newWorldOf(t *testing.T, kind fastpay.LaneKind) *world {
+func newWorld(t *testing.T) *world {
 	t.Helper()
 	seed := sha256.Sum256([]byte("member"))
-	w := &world{t: t, signer: NewKeySigner(ed25519.NewKeyFromSeed(seed[:])), chain: &fakeChain{headers: make(map[uint64]tempo.Header), fees: 1_000_000}}
+	w := &world{t: t, signer: NewKeySigner(ed25519.NewKeyFromSeed(seed[:])), chain: &fakeChain{headers: make(map[uint64]tempo.Header)}}
 	var err error
 	member := fastpay.Member{Key: w.signer.Key(), Weight: 1}
-	if kind == fastpay.SubBlockLane {
-		member.NodeKey = [32]byte{1}
-	}
-	w.committee, err = fastpay.NewCommittee(1337, 1, 0, 1<<40, kind, []fastpay.Member{member})
+	w.committee, err = fastpay.NewCommittee(1337, 1, 0, 1<<40, fastpay.PaymentLane, []fastpay.Member{member})
 	require.NoError(t, err)
 	w.rules, err = fastpay.NewRules(fastpay.Config{
 		Committees: []*fastpay.Committee{w.committee},
@@ -125,12 +119,9 @@ func (w *world) validator(store *replica.Store) *Validator {
 // fakeChain is a node with headers, whose follower reports what a test says.
 type fakeChain struct {
 	headers map[uint64]tempo.Header
-	sent    [][]byte
-	fees    uint64 // what every account holds of the fee token
-	err     error  // of every request
+	err     error // of every request
 
-	schedule     tempo.ForkSchedule // empty: the node cannot tell
-	balanceReads int                // that were answered
+	schedule tempo.ForkSchedule // empty: the node cannot tell
 }
 
 // block adds a block whose hash depends on a fork.
@@ -157,20 +148,14 @@ func (c *fakeChain) CanTransfer(context.Context, tempo.Header, common.Address, c
 }
 
 func (c *fakeChain) BalanceAt(context.Context, uint64, common.Hash, common.Address, common.Address) (uint256.Int, error) {
-	if c.err == nil {
-		c.balanceReads++
-	}
-	return *uint256.NewInt(c.fees), c.err
+	return *uint256.NewInt(1_000_000), c.err
 }
 
 func (c *fakeChain) ForkSchedule(context.Context) (tempo.ForkSchedule, bool, error) {
 	return c.schedule, c.schedule.Active != "", c.err
 }
 
-func (c *fakeChain) Send(_ context.Context, raw []byte) (common.Hash, error) {
-	if c.err == nil {
-		c.sent = append(c.sent, raw)
-	}
+func (c *fakeChain) Send(context.Context, []byte) (common.Hash, error) {
 	return common.Hash{}, c.err
 }
 
@@ -213,18 +198,4 @@ func counter(t *testing.T, registry *prometheus.Registry, name string) (sum floa
 		}
 	}
 	return sum
-}
-
-// gauge is the value of a gauge without labels.
-func gauge(t *testing.T, registry *prometheus.Registry, name string) float64 {
-	t.Helper()
-	families, err := registry.Gather()
-	require.NoError(t, err)
-	for _, f := range families {
-		if f.GetName() == name {
-			return f.GetMetric()[0].GetGauge().GetValue()
-		}
-	}
-	t.Fatalf("there is no metric %s", name)
-	return 0
 }

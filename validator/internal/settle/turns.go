@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"slices"
@@ -31,86 +31,82 @@ type progress struct {
 
 // urgency is the remaining lifetime at which every validator submits a payment, if there is no backlog.
 func (c *Config) urgency() time.Duration {
-	return max(time.Duration(c.Rules.MinSettle())*time.Second/2, 2*c.Settlement.BlockTime+poolMargin)
+	return max(time.Duration(c.Rules.MinSettle())*time.Second/2, 2*c.BlockTime+poolMargin)
 }
 
 // patience is the length of a turn, and how long a submission is given before it is made again.
-func (s *settler) patience() time.Duration { return 2 * s.v.cfg.Settlement.BlockTime }
+func (s *Settler) patience() time.Duration { return 2 * s.cfg.BlockTime }
 
-func (s *settler) mark() mark { return mark{s.v.cfg.Now(), s.head.Number} }
+func (s *Settler) mark() mark { return mark{s.cfg.Now(), s.head.Number} }
 
 // after returns the mark that lies a number of turns after m.
-func (s *settler) after(m mark, turns uint64) mark {
+func (s *Settler) after(m mark, turns uint64) mark {
 	return mark{m.time.Add(time.Duration(turns) * s.patience()), m.height + 2*turns}
 }
 
-// turnsSince counts the turns that have ended since m. In a vault a turn also takes two blocks: the chain executes a
-// payment's own transaction once, but charges for every batch, so a chain that is late must not be sent more of them.
-func (s *settler) turnsSince(m mark) uint64 {
-	turns := uint64(max(s.v.cfg.Now().Sub(m.time), 0) / s.patience())
-	if s.lister == nil {
-		return turns
-	}
-	return min(turns, (max(s.head.Number, m.height)-m.height)/2)
+// elapsedTurns counts the turns that have ended since m by the clock alone.
+func (s *Settler) elapsedTurns(m mark) uint64 {
+	return uint64(max(s.cfg.Now().Sub(m.time), 0) / s.patience())
 }
 
 // timeLeft returns the time until a payment's deadline.
-func (s *settler) timeLeft(u *unsettled) time.Duration {
-	seconds := min(max(u.deadline, s.head.Time)-s.head.Time, s.v.cfg.Rules.MaxLife())
-	return time.Duration(seconds)*time.Second - s.v.cfg.Now().Sub(s.headSeen)
+func (s *Settler) timeLeft(u *unsettled) time.Duration {
+	seconds := min(max(u.deadline, s.head.Time)-s.head.Time, s.cfg.Rules.MaxLife())
+	return time.Duration(seconds)*time.Second - s.cfg.Now().Sub(s.headSeen)
 }
 
 // slack returns the time until a payment is urgent: so close to its deadline that every validator submits it.
-func (s *settler) slack(u *unsettled) time.Duration {
-	return s.timeLeft(u) - s.v.cfg.urgency() - s.load.wait
+func (s *Settler) slack(u *unsettled) time.Duration {
+	return s.timeLeft(u) - s.cfg.urgency() - s.load.wait
 }
 
 // advanceTurn brings a payment's turn up to date. While blocks work through older payments, the member whose turn it is
 // is presumed to be waiting for space, and keeps the turn.
-func (s *settler) advanceTurn(u *unsettled) {
+func (s *Settler) advanceTurn(u *unsettled) {
 	for _, p := range s.progress {
 		if p.oldest < u.order && p.at.height >= u.turn.height {
 			u.turn = s.after(p.at, 1)
 		}
 	}
-	turns := s.turnsSince(u.turn)
+	turns := s.strategy.turnsSince(u.turn)
 	u.attempt, u.turn = u.attempt+turns, s.after(u.turn, turns)
 }
 
-// isTurn reports whether this member is to submit a payment now. Turns start at the lane's home and go round the members
-// that are available.
-func (s *settler) isTurn(u *unsettled) bool {
-	seat := s.v.engine.seats.of(u.tx.CommitteeID())
-	switch s.advanceTurn(u); {
-	case seat == nil:
-		return false
-	case s.subBlock != nil:
-		return u.home == seat.index // only the home's node can take it
-	case s.slack(u) <= 0:
+// isTurn reports whether this validator should submit a payment now.
+func (s *Settler) isTurn(u *unsettled) bool {
+	s.advanceTurn(u)
+	seat, seated := s.cfg.Seat(u.tx.CommitteeID())
+	return seated && s.strategy.hasTurn(u, seat)
+}
+
+// hasRotatingTurn reports whether it is a seat's turn. Turns start at the lane's home validator and rotate through the
+// available validators. Every validator submits an urgent payment.
+func (s *Settler) hasRotatingTurn(u *unsettled, seat Seat) bool {
+	if s.slack(u) <= 0 {
 		return true
 	}
-	available := s.available(seat.seat)
+	available := s.available(seat)
 	if s.sparing && u.attempt == 0 && len(available) > 1 {
 		return false
 	}
 	first, _ := slices.BinarySearch(available, u.home)
-	return available[(uint64(first)+u.attempt)%uint64(len(available))] == seat.index
+	return available[(uint64(first)+u.attempt)%uint64(len(available))] == seat.Index
 }
 
 // available returns the signer indexes of the members that take turns, in ascending order.
-func (s *settler) available(own seat) []int {
-	members, known := s.roster[own.committee.ID()]
+func (s *Settler) available(own Seat) []int {
+	members, known := s.roster[own.Committee.ID()]
 	if !known {
-		members = s.readRoster(own.committee.ID(), own.index)
-		s.roster[own.committee.ID()] = members
+		members = s.readRoster(own.Committee.ID(), own.Index)
+		s.roster[own.Committee.ID()] = members
 	}
 	return members
 }
 
 // readRoster returns the members that are connected and have not said that they cannot settle, or this member alone if
 // there are none.
-func (s *settler) readRoster(committee common.Hash, self int) (members []int) {
-	for _, m := range s.v.node.Members(committee) {
+func (s *Settler) readRoster(committee common.Hash, self int) (members []int) {
+	for _, m := range s.cfg.Members(committee) {
 		if m.Reached() && !slices.Contains(m.Lacks, p2p.LackFees) {
 			members = append(members, m.Index)
 		}
@@ -122,14 +118,15 @@ func (s *settler) readRoster(committee common.Hash, self int) (members []int) {
 }
 
 // refreshRoster updates the available members, and reports whether they have changed.
-func (s *settler) refreshRoster() (changed bool) {
-	now := s.v.cfg.Now()
+func (s *Settler) refreshRoster() (changed bool) {
+	now := s.cfg.Now()
 	if len(s.open) == 0 || now.Sub(s.rosterRead) < rosterLife {
 		return false
 	}
 	s.rosterRead = now
 	for committee, before := range s.roster {
-		s.roster[committee] = s.readRoster(committee, s.v.engine.seats.of(committee).index)
+		seat, _ := s.cfg.Seat(committee)
+		s.roster[committee] = s.readRoster(committee, seat.Index)
 		changed = changed || !slices.Equal(before, s.roster[committee])
 	}
 	return changed

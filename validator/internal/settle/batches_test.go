@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"testing"

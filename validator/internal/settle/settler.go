@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"cmp"
@@ -13,25 +13,27 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
 )
 
-const (
-	// settleInterval is how often payments are looked at that were not handed over yet, or
-	// not executed in time.
-	settleInterval = time.Second
-	// maxSettlePause is the longest pause after payments were handed over, for others to
-	// come together; it is a tenth of a block at most.
-	maxSettlePause = 100 * time.Millisecond
-)
+// settleInterval is how often the settler checks payments that are not submitted yet or were not executed in time.
+const settleInterval = time.Second
 
-// settler puts certified payments on the chain (section 4.7). A payment waits on a timer until it is this member's turn
-// (turns.go), then in a queue (queue.go) until it is submitted as a transaction of its own (handover.go) or in a batch
-// (lists.go). Its goroutine owns everything here.
-type settler struct {
-	v       *Validator
-	sponsor *sponsor
-	told    map[string]bool // troubles that were logged and last, by result
+// Settler settles the certified payments of one validator. Its exported methods are safe for concurrent use.
+type Settler struct {
+	cfg         Config
+	kind        kind
+	strategy    strategy
+	metrics     *metrics
+	sponsor     *sponsor
+	books       *books
+	admission   *admission
+	submissions *submissions
+
+	// The goroutine of Run owns the fields below.
+	told map[string]bool // failures that were logged and have not ended, by result
 
 	cursor   uint64        // the version of the Board that has been applied
 	head     fastpay.Block // the newest block at that version
@@ -43,7 +45,6 @@ type settler struct {
 	later          map[int64][]fastpay.ID // timers, by second
 	urgent, normal list.List              // of *unsettled
 	resumeAt       time.Time              // nothing is submitted before
-	probing        bool                   // the node accepted nothing of the last group
 
 	roster     map[common.Hash][]int // the available members, by committee
 	rosterRead time.Time
@@ -52,11 +53,6 @@ type settler struct {
 	sparing   bool
 	progress  []progress // of the newest blocks
 	lastBlock mark       // the last block that executed a payment
-
-	outflows map[common.Hash]*outflow // by lane, since the newest block
-
-	subBlock *subBlock // nil unless the network's lanes are sub-block lanes
-	lister   *lister   // nil unless its money is in a vault
 }
 
 // unsettled is a certified payment that no block has executed.
@@ -81,30 +77,57 @@ type unsettled struct {
 	obstacle *handover // the failed attempt that retry waits after
 }
 
-func newSettler(v *Validator) (s *settler, err error) {
-	s = &settler{
-		v: v, open: make(map[fastpay.ID]*unsettled), later: make(map[int64][]fastpay.ID),
-		sponsor: v.sponsor, told: make(map[string]bool), roster: make(map[common.Hash][]int),
-		outflows: make(map[common.Hash]*outflow),
+// New returns a Settler with the budget usage that the store holds. Nothing runs until [Settler.Run].
+func New(cfg Config) (s *Settler, err error) {
+	s = &Settler{
+		cfg: cfg, kind: kindOf(cfg.Rules.LaneKind()), metrics: newMetrics(cfg.Registerer),
+		open: make(map[fastpay.ID]*unsettled), later: make(map[int64][]fastpay.ID),
+		told: make(map[string]bool), roster: make(map[common.Hash][]int),
 	}
-	switch v.cfg.Rules.LaneKind() {
-	case fastpay.VaultLane:
-		s.lister, err = newLister(s)
-	case fastpay.SubBlockLane:
-		s.subBlock = newSubBlock()
+	s.sponsor = &sponsor{cfg: &s.cfg, metrics: s.metrics, address: crypto.PubkeyToAddress(cfg.Sponsor.PublicKey)}
+	if s.submissions, err = newSubmissions(); err != nil {
+		return nil, err
 	}
-	return s, err
+	if s.books, err = newBooks(s); err != nil {
+		return nil, err
+	}
+	if s.admission, err = newAdmission(s); err != nil {
+		return nil, err
+	}
+	if s.strategy, err = s.kind.newStrategy(s); err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
-// run settles until ctx ends.
-func (s *settler) run(ctx context.Context) error {
+// Admit reserves the cost and block space of a payment before a vote. It returns a retryable refusal that names the
+// cause, or [ErrBalanceUnknown]. now is the chain time.
+func (s *Settler) Admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) error {
+	return s.admission.admit(c, tx, now)
+}
+
+// Restore reserves for a vote of an earlier run.
+func (s *Settler) Restore(c *fastpay.Committee, tx *fastpay.Tx) { s.admission.restore(c, tx) }
+
+// FollowBoard updates the reservations. The caller holds the Board's lock.
+func (s *Settler) FollowBoard(b *fastpay.Board) { s.admission.follow(b) }
+
+// FollowChain books the fees and gas of newly finalized blocks. Only one goroutine may call it.
+func (s *Settler) FollowChain(ctx context.Context, u *tempo.Update) {
+	if u.MayName(s.sponsor.address) {
+		s.sponsor.stale.Store(true)
+	}
+	s.books.follow(ctx, u)
+}
+
+// Run settles until ctx ends.
+func (s *Settler) Run(ctx context.Context) error {
 	ticker := time.NewTicker(settleInterval)
 	defer ticker.Stop()
 	for {
-		changed := s.v.replica.Changed()
-		handed := s.settle(ctx, s.follow())
-		if handed {
-			if err := s.pause(ctx); err != nil {
+		changed := s.cfg.Replica.Changed()
+		if s.settle(ctx, s.follow()) {
+			if err := wake.Sleep(ctx, s.strategy.gatherTime()); err != nil {
 				return err
 			}
 		}
@@ -119,24 +142,16 @@ func (s *settler) run(ctx context.Context) error {
 	}
 }
 
-// pause lets payments gather.
-func (s *settler) pause(ctx context.Context) error {
-	wait := s.v.cfg.Settlement.BlockTime / 10
-	if s.lister == nil { // a list is worth waiting for: the longer it is, the less each payment costs
-		wait = min(wait, maxSettlePause)
-	}
-	return wake.Sleep(ctx, wait)
-}
-
 // sponsorLook is how often the sponsor's account is read while it holds enough and there is nothing
 // to pay for, in seconds of chain time.
 const sponsorLook = 600
 
 // watchSponsor keeps the balance current that votes are checked against. It reads the account at the newest block if a log
 // may have named it or if it is low.
-func (s *settler) watchSponsor(ctx context.Context) {
-	at := s.v.latest()
-	low := s.v.judgeSponsor(health.OK).Severity != health.OK
+func (s *Settler) watchSponsor(ctx context.Context) {
+	var at fastpay.Block
+	s.cfg.Replica.Read(func(b *fastpay.Board) { at = b.Latest() })
+	low := s.judgeSponsor(health.OK).Severity != health.OK
 	s.sparing = low && s.sponsor.balance() < s.sponsor.peak/2
 	if !low && !s.sponsor.stale.Load() && at.Time < s.sponsor.at.Time+sponsorLook {
 		return
@@ -147,14 +162,11 @@ func (s *settler) watchSponsor(ctx context.Context) {
 }
 
 // follow applies the Board's changes and returns the payments that are newly open.
-func (s *settler) follow() (fresh []fastpay.ID) {
-	s.v.replica.Read(func(b *fastpay.Board) {
-		if s.subBlock != nil {
-			s.subBlock.follow(b)
-		}
+func (s *Settler) follow() (fresh []fastpay.ID) {
+	s.cfg.Replica.Read(func(b *fastpay.Board) {
+		s.strategy.follow(b)
 		if latest := b.Latest(); latest != s.head {
-			s.head, s.headSeen = latest, s.v.cfg.Now()
-			clear(s.outflows)
+			s.head, s.headSeen = latest, s.cfg.Now()
 		}
 		var certified []*fastpay.Tx
 		oldest := uint64(math.MaxUint64)
@@ -175,7 +187,7 @@ func (s *settler) follow() (fresh []fastpay.ID) {
 					}
 				}
 				if stage.Terminal() {
-					s.v.submissions.end(i.ID(), stage)
+					s.submissions.end(i.ID(), stage)
 				}
 			}
 		})
@@ -188,14 +200,14 @@ func (s *settler) follow() (fresh []fastpay.ID) {
 		if oldest != math.MaxUint64 {
 			s.noteProgress(oldest)
 		}
-		s.v.admission.follow(b)
-		s.load = s.v.admission.status().load
+		s.admission.follow(b)
+		s.load = s.admission.status().load
 	})
 	return fresh
 }
 
 // noteProgress records that the newest block has executed payments, before the load is updated.
-func (s *settler) noteProgress(oldest uint64) {
+func (s *Settler) noteProgress(oldest uint64) {
 	s.lastBlock = s.mark()
 	if s.load.gas > vaultlist.DefaultMaxGas {
 		s.progress = append(s.progress[max(len(s.progress)+1-maxProgress, 0):], progress{oldest, s.lastBlock})
@@ -203,7 +215,7 @@ func (s *settler) noteProgress(oldest uint64) {
 }
 
 // track returns the open payment, which it adds if necessary. A payment in a closure may have no QC of its own.
-func (s *settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
+func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 	u := s.open[tx.ID()]
 	if u == nil {
 		s.count++
@@ -217,7 +229,7 @@ func (s *settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 }
 
 // settle schedules payments, submits the queue as far as the chain takes it, and reports whether the node accepted anything.
-func (s *settler) settle(ctx context.Context, ids []fastpay.ID) (handed bool) {
+func (s *Settler) settle(ctx context.Context, ids []fastpay.ID) (handed bool) {
 	if s.head == (fastpay.Block{}) {
 		for _, id := range ids {
 			s.lookAgain(s.open[id], time.Time{}) // the node has shown no block yet
@@ -236,41 +248,21 @@ func (s *settler) settle(ctx context.Context, ids []fastpay.ID) (handed bool) {
 	for _, u := range payments {
 		s.schedule(u)
 	}
-	if s.lister != nil {
-		return s.lister.submit(ctx)
-	}
-	return s.submitDirect(ctx)
+	return s.strategy.submit(ctx)
 }
 
 // refreshDeadlines updates the deadlines that make payments urgent and come from other payments, which a block may have
 // executed since.
-func (s *settler) refreshDeadlines(payments []*unsettled) {
+func (s *Settler) refreshDeadlines(payments []*unsettled) {
 	inherited := func(u *unsettled) bool { return s.slack(u) <= 0 && u.deadline < u.tx.Envelope().ValidBefore }
 	if !slices.ContainsFunc(payments, inherited) {
 		return
 	}
-	s.v.replica.Read(func(b *fastpay.Board) {
+	s.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, u := range payments {
 			if inherited(u) {
 				u.deadline, _ = b.Deadline(u.tx.ID())
 			}
 		}
 	})
-}
-
-// tell logs what keeps payments from the chain once while it lasts: they are tried
-// again every second.
-func (s *settler) tell(u *unsettled, result string, err error) {
-	switch {
-	case result == "next_block":
-		// It is short, and ends by itself.
-	case err != nil:
-		if !s.told[result] {
-			s.told[result] = true
-			logger.Warnw("payments are not handed to the node, they are tried again", "tx", u.tx.ID(), "error", err)
-		}
-	case len(s.told) > 0:
-		clear(s.told)
-		logger.Infow("payments are handed to the node again")
-	}
 }

@@ -1,12 +1,9 @@
-package validator
+package settle
 
 import (
-	"fmt"
 	"time"
 
-	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
-	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
 // minRate is the lowest estimate of the gas that a block gives to the network.
@@ -16,7 +13,6 @@ const minRate = vaultlist.BlockGas / 32
 // accounts use the payment lane, which is 14 times as large, and count nothing. The admission's lock guards it.
 type backlog struct {
 	blockTime time.Duration
-	payees    *simplelru.LRU[fastpay.Lane, struct{}] // that earlier payments have named; nil outside a vault
 
 	gas      int64  // expected of all waiting payments
 	rate     uint64 // the gas that a block is expected to give them
@@ -29,29 +25,6 @@ type load struct {
 	gas      uint64
 	wait     time.Duration // until the chain has executed all of it
 	included uint64        // the gas of the network's payments in the newest block
-}
-
-func newBacklog(cfg *Config) (b *backlog, err error) {
-	b = &backlog{blockTime: cfg.Settlement.BlockTime, rate: vaultlist.BlockGas}
-	if cfg.Rules.LaneKind() == fastpay.VaultLane {
-		if b.payees, err = simplelru.NewLRU[fastpay.Lane, struct{}](maxPayees, nil); err != nil {
-			return nil, fmt.Errorf("backlog: %w", err)
-		}
-	}
-	return b, nil
-}
-
-// estimate returns the gas that a payment is expected to use. A payee counts as new the first time that it is named.
-func (b *backlog) estimate(tx *fastpay.Tx) uint64 {
-	if b.payees == nil {
-		return 0
-	}
-	payee := payeeOf(tx)
-	_, named := b.payees.Get(payee)
-	if !named {
-		b.payees.Add(payee, struct{}{})
-	}
-	return vaultlist.ExpectedGas(tx, !named)
 }
 
 // observe updates the rate at a new height. waiting is the backlog before the new blocks, and included is their share of

@@ -1,40 +1,33 @@
-package validator
+package settle
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
+	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
-	"github.com/ethereum/go-ethereum/common"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+	"github.com/holiman/uint256"
 )
 
 // errNoProof tells that a payment is certified only by one that stands on it.
 var errNoProof = errors.New("it has no QC of its own, and no quorum of members signs for it")
 
-// vaultChain is a [Chain] that can be asked about a vault.
-type vaultChain interface {
-	accountsReader
-	// View returns what a contract answers at the newest block.
-	View(ctx context.Context, contract common.Address, input []byte) ([]byte, error)
-	// ViewAt does that at any block.
-	ViewAt(ctx context.Context, block tempo.Header, contract common.Address, input []byte) ([]byte, error)
-}
-
-var _ vaultChain = (*tempo.Chain)(nil)
-
 // lister is the part of the settler for a vault, where payments reach the chain in batches: this member's own transactions,
 // which call the contract (section 11). This file builds and sends batches, and batches.go follows them.
 type lister struct {
-	*settler
-	chain     vaultChain
-	inspector blockInspector // nil if the chain is none
-	payees    *payees
+	*Settler
+	payees *payees
+	named  *simplelru.LRU[fastpay.Lane, struct{}] // payees of earlier payments; guarded by the admission's lock
+	raise  atomic.Int64                           // number of times the tip is doubled; health checks read it
 
 	pending  []*batch // in the order of submission
 	reviewed uint64   // the height at which their receipts were last read
@@ -44,16 +37,53 @@ type lister struct {
 	priced   mark     // when the tip was set
 }
 
-func newLister(s *settler) (l *lister, err error) {
-	l = &lister{settler: s, chain: s.v.cfg.Chain.(vaultChain), maxGas: vaultlist.DefaultMaxGas}
-	l.inspector, _ = s.v.cfg.Chain.(blockInspector)
-	l.payees, err = newPayees(l.chain)
+func newLister(s *Settler) (_ strategy, err error) {
+	l := &lister{Settler: s, maxGas: vaultlist.DefaultMaxGas}
+	if l.named, err = simplelru.NewLRU[fastpay.Lane, struct{}](maxPayees, nil); err != nil {
+		return nil, fmt.Errorf("backlog: %w", err)
+	}
+	l.payees, err = newPayees(s.cfg.Vault)
 	return l, err
 }
 
+func batchCost(rules *fastpay.Rules, c *fastpay.Committee, e fastpay.Envelope, signatureSize int) *uint256.Int {
+	payer := tempo.Payer{MaxFee: rules.MaxFee()}
+	return payer.Fee(vaultlist.GasAlone(c, &e, signatureSize))
+}
+
+func (l *lister) follow(*fastpay.Board) {}
+
+func (l *lister) hasTurn(u *unsettled, seat Seat) bool { return l.hasRotatingTurn(u, seat) }
+
+// turnsSince also requires two blocks for each turn. The chain charges for every batch, even for a duplicate, so a chain
+// that is late must not be sent more batches.
+func (l *lister) turnsSince(m mark) uint64 {
+	return min(l.elapsedTurns(m), (max(l.head.Number, m.height)-m.height)/2)
+}
+
+// inFlight reports whether a payment is in a pending batch. Only the outcome of the batch ends that.
+func (l *lister) inFlight(u *unsettled) (until time.Time, ok bool) {
+	return time.Time{}, !u.sent.time.IsZero()
+}
+
+// gatherTime has no upper limit, because each payment costs less in a larger batch.
+func (l *lister) gatherTime() time.Duration { return l.cfg.BlockTime / 10 }
+
+// expectedGas counts a payee as new the first time that a payment names it.
+func (l *lister) expectedGas(tx *fastpay.Tx) uint64 {
+	payee := payeeOf(tx)
+	_, named := l.named.Get(payee)
+	if !named {
+		l.named.Add(payee, struct{}{})
+	}
+	return vaultlist.ExpectedGas(tx, !named)
+}
+
+func (l *lister) watch(r *health.Registry) { r.Register("backlog", l.judgeBacklog) }
+
 // draft is a batch that is being built.
 type draft struct {
-	seat     seat
+	seat     Seat
 	payments []*handover // in an order in which they can execute
 	isNew    func(*fastpay.Tx) bool
 	maxGas   uint64
@@ -72,10 +102,11 @@ func (l *lister) submit(ctx context.Context) (handed bool) {
 		}
 		l.reprice(ctx, first)
 		if err := l.sponsor.look(ctx, l.head); err != nil {
-			l.refused([]*handover{{u: first, start: l.v.cfg.Now()}}, "error", err)
+			l.refused([]*handover{{u: first, start: l.cfg.Now()}}, "error", err)
 			break
 		}
-		d := &draft{seat: l.v.engine.seats.of(first.tx.CommitteeID()).seat, maxGas: min(l.maxGas, l.affordableGas()), alone: alone}
+		seat, _ := l.cfg.Seat(first.tx.CommitteeID())
+		d := &draft{seat: seat, maxGas: min(l.maxGas, l.affordableGas()), alone: alone}
 		l.gather(d)
 		d.isNew = l.payees.read(ctx, d.payments, l.head)
 		if list := l.build(ctx, d); list != nil {
@@ -88,7 +119,7 @@ func (l *lister) submit(ctx context.Context) (handed bool) {
 
 // affordableGas returns the gas limit that the sponsor can pay for at the usual tip until the next block. It is at least 1.
 func (l *lister) affordableGas() uint64 {
-	payer := l.v.cfg.payer(0)
+	payer := l.Payer(0)
 	perBlock := max(units(payer.Fee(vaultlist.BlockGas)), 1)
 	return max(uint64(min(units(&l.sponsor.left), perBlock)*vaultlist.BlockGas/perBlock), 1)
 }
@@ -97,9 +128,9 @@ func (l *lister) affordableGas() uint64 {
 func (l *lister) gather(d *draft) {
 	taken, payees := make(map[fastpay.ID]bool), make(map[fastpay.Lane]bool)
 	gas := uint64(0)
-	l.v.replica.Read(func(b *fastpay.Board) {
+	l.cfg.Replica.Read(func(b *fastpay.Board) {
 		for u := range l.ready() {
-			if taken[u.tx.ID()] || u.tx.CommitteeID() != d.seat.committee.ID() {
+			if taken[u.tx.ID()] || u.tx.CommitteeID() != d.seat.Committee.ID() {
 				continue
 			}
 			order := l.closure(b, u, func(id fastpay.ID) bool { return taken[id] || l.lately(id) })
@@ -107,10 +138,10 @@ func (l *lister) gather(d *draft) {
 				l.dequeue(u) // postponed, or executed by a block that the settler has yet to see
 			}
 			for _, tx := range order {
-				if taken[tx.ID()] = true; tx.CommitteeID() != d.seat.committee.ID() {
+				if taken[tx.ID()] = true; tx.CommitteeID() != d.seat.Committee.ID() {
 					continue
 				}
-				d.payments = append(d.payments, &handover{u: l.track(b, tx), start: l.v.cfg.Now()})
+				d.payments = append(d.payments, &handover{u: l.track(b, tx), start: l.cfg.Now()})
 				gas += vaultlist.ExpectedGas(tx, !payees[payeeOf(tx)] && !l.payees.known(tx))
 				if payees[payeeOf(tx)] = true; gas >= d.maxGas || len(d.payments) == fastpay.MaxList {
 					return
@@ -131,7 +162,7 @@ func (l *lister) build(ctx context.Context, d *draft) *vaultlist.List {
 		}
 		d.payments = d.payments[:len(list.Payments)]
 		// The home's first attempt is known to be good: the members have just checked it.
-		if !slices.ContainsFunc(d.payments, func(h *handover) bool { return h.u.tried || h.u.attempt > 0 || h.u.home != d.seat.index }) {
+		if !slices.ContainsFunc(d.payments, func(h *handover) bool { return h.u.tried || h.u.attempt > 0 || h.u.home != d.seat.Index }) {
 			return list
 		}
 		switch skipped, err := l.try(ctx, d, list); {
@@ -152,13 +183,13 @@ func (l *lister) build(ctx context.Context, d *draft) *vaultlist.List {
 // prove returns a list of as many of a draft's first payments as fit, with the members' signatures or else with their QCs.
 func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
 	if !d.alone {
-		list := &vaultlist.List{Committee: d.seat.committee, MaxGas: d.maxGas}
+		list := &vaultlist.List{Committee: d.seat.Committee, MaxGas: d.maxGas}
 		for _, h := range d.payments {
 			if !list.AddPayment(h.u.tx, d.isNew(h.u.tx)) {
 				break
 			}
 		}
-		signatures, err := l.v.cosigner.collect(ctx, d.seat, list.IDs())
+		signatures, err := l.cfg.Cosign(ctx, d.seat, list.IDs())
 		if err == nil {
 			list.Cosign(signatures)
 			return list
@@ -167,7 +198,7 @@ func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
 		d.alone = true
 	}
 	list := &vaultlist.List{MaxGas: d.maxGas}
-	l.v.replica.Read(func(b *fastpay.Board) {
+	l.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, h := range d.payments {
 			if qc, held := b.QC(h.u.tx.ID()); !held || !list.Add(qc, d.isNew(h.u.tx)) {
 				break
@@ -180,7 +211,7 @@ func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
 // try simulates a list, postpones the payments that the vault would skip, and reports whether there are any. It returns an
 // error if the call reverts.
 func (l *lister) try(ctx context.Context, d *draft, list *vaultlist.List) (skipped bool, err error) {
-	answer, err := l.chain.View(ctx, list.Committee.Vault(), list.Input())
+	answer, err := l.cfg.Vault.View(ctx, list.Committee.Vault(), list.Input())
 	if revert := new(tempo.RevertError); errors.As(err, &revert) {
 		return false, fmt.Errorf("the vault fails at it: %w", err)
 	}
@@ -231,7 +262,7 @@ func (l *lister) send(ctx context.Context, d *draft, list *vaultlist.List) bool 
 		l.refused(d.payments, unpaid(err), err)
 		return false
 	}
-	hash, err := l.v.cfg.Chain.Send(ctx, tx.Encode())
+	hash, err := l.cfg.Chain.Send(ctx, tx.Encode())
 	if ctx.Err() != nil {
 		return false
 	}
@@ -251,8 +282,8 @@ func (l *lister) send(ctx context.Context, d *draft, list *vaultlist.List) bool 
 	if d.alone {
 		votes = "qcs"
 	}
-	l.v.metrics.lists.WithLabelValues(votes).Inc()
-	l.v.metrics.tip.Set(tx.MaxPriorityFeePerGas.Float64())
+	l.metrics.lists.WithLabelValues(votes).Inc()
+	l.metrics.tip.Set(tx.MaxPriorityFeePerGas.Float64())
 	l.markQueued(d.payments)
 	return true
 }
@@ -281,6 +312,6 @@ func (l *lister) refused(payments []*handover, result string, err error) {
 	case errors.Is(err, tempo.ErrRefused) && len(payments) > 1:
 		l.halve(l.maxGas)
 	case errors.Is(err, tempo.ErrRefused) || errors.Is(err, errDry):
-		l.postpone(payments[0].u, l.v.cfg.Now().Add(l.patience()), payments[0]) // others may cost less
+		l.postpone(payments[0].u, l.cfg.Now().Add(l.patience()), payments[0]) // others may cost less
 	}
 }

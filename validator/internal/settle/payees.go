@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"context"
@@ -16,12 +16,12 @@ const maxPayees = 65_536
 
 // payees finds out who has an account in the vault: paying somebody else takes ten times the gas. The settler owns it.
 type payees struct {
-	chain accountsReader
+	chain vaultChain
 	// lasting are accounts that were seen. The contract never frees their place in its storage.
 	lasting *simplelru.LRU[fastpay.Lane, struct{}]
 }
 
-func newPayees(chain accountsReader) (*payees, error) {
+func newPayees(chain vaultChain) (*payees, error) {
 	lasting, err := simplelru.NewLRU[fastpay.Lane, struct{}](maxPayees, nil)
 	if err != nil {
 		return nil, fmt.Errorf("payees: %w", err)

@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"context"
@@ -23,17 +23,6 @@ const (
 
 // errReverted is the result of a payment whose batch the chain executed without effect.
 var errReverted = errors.New("its batch reverted")
-
-// blockInspector is a [Chain] that shows what became of batches. Without it every batch that does not settle its payments
-// counts as displaced.
-type blockInspector interface {
-	// Receipts returns a receipt for each transaction.
-	Receipts(ctx context.Context, txs []common.Hash) ([]tempo.TxResult, error)
-	// BlockGas returns the gas that a block has used, and its gas limit.
-	BlockGas(ctx context.Context, hash common.Hash) (used, limit uint64, err error)
-}
-
-var _ blockInspector = (*tempo.Chain)(nil)
 
 // batch is a settlement transaction that the node has accepted.
 type batch struct {
@@ -82,7 +71,7 @@ func (l *lister) review(ctx context.Context) {
 		l.maxGas = vaultlist.DefaultMaxGas
 		l.missed, l.outbid = 0, false
 		if l.turnsSince(l.priced) > 1 {
-			l.v.raise.Store(0)
+			l.raise.Store(0)
 		}
 	}
 }
@@ -92,15 +81,15 @@ func (l *lister) isOpen(u *unsettled) bool { return l.open[u.tx.ID()] == u }
 // readReceipts ends the batches that were executed although payments of theirs are open: they reverted, or the vault
 // skipped those payments. Either way the payments are simulated before they are sent again.
 func (l *lister) readReceipts(ctx context.Context) {
-	if l.inspector == nil || len(l.pending) == 0 {
+	if l.cfg.Blocks == nil || len(l.pending) == 0 {
 		return
 	}
 	hashes := make([]common.Hash, len(l.pending))
 	for i, b := range l.pending {
 		hashes[i] = b.hash
 	}
-	receipts, err := l.inspector.Receipts(ctx, hashes)
-	if l.v.metrics.reads.WithLabelValues("receipt", result(err)).Inc(); err != nil {
+	receipts, err := l.cfg.Blocks.Receipts(ctx, hashes)
+	if l.cfg.CountRead("receipt", err); err != nil {
 		logger.Debugw("the receipts of batches were not read", "error", err)
 		return
 	}
@@ -140,7 +129,7 @@ func (l *lister) excuse() {
 		return
 	}
 	for _, b := range l.pending {
-		if b.expires > l.head.Time && !slices.ContainsFunc(b.payments, func(u *unsettled) bool { return l.timeLeft(u) <= l.v.cfg.urgency() }) {
+		if b.expires > l.head.Time && !slices.ContainsFunc(b.payments, func(u *unsettled) bool { return l.timeLeft(u) <= l.cfg.urgency() }) {
 			b.since = l.mark()
 		}
 	}
@@ -177,7 +166,7 @@ func raiseOf(missed, left uint64) int {
 // reprice sets the tip, at most once in a turn. It rises only if a batch was left out and other people's transactions
 // have taken its space, and falls when they no longer do. first is the payment at the front of the queue.
 func (l *lister) reprice(ctx context.Context, first *unsettled) {
-	raise := int(l.v.raise.Load())
+	raise := int(l.raise.Load())
 	stalled := min(first.attempt, l.turnsSince(l.lastBlock)) // turns in which other members had no success either
 	leftOut := l.missed > 0 || l.outbid || stalled > 0
 	if !leftOut && raise == 0 || l.turnsSince(l.priced) == 0 {
@@ -185,7 +174,7 @@ func (l *lister) reprice(ctx context.Context, first *unsettled) {
 	}
 	full, foreign := l.inspectBlock(ctx, max(l.missed, minBatchGas))
 	switch {
-	case l.outbid || leftOut && full && (foreign || l.timeLeft(first) <= l.v.cfg.urgency()):
+	case l.outbid || leftOut && full && (foreign || l.timeLeft(first) <= l.cfg.urgency()):
 		raise = raiseOf(max(uint64(raise)+1, stalled), uint64(max(l.timeLeft(first), 0)/l.patience()))
 		l.abandon(0) // the next batch overtakes them
 	case !full:
@@ -193,18 +182,18 @@ func (l *lister) reprice(ctx context.Context, first *unsettled) {
 	case !leftOut:
 		raise--
 	}
-	l.v.raise.Store(int64(raise))
+	l.raise.Store(int64(raise))
 	l.missed, l.outbid, l.priced = 0, false, l.mark()
 }
 
 // inspectBlock reports whether the newest block had no room for a gas limit, and whether most of its gas went to other
 // transactions than the network's payments. If the node does not tell, both are assumed: an expiry costs more than a tip.
 func (l *lister) inspectBlock(ctx context.Context, gas uint64) (full, foreign bool) {
-	if l.inspector == nil {
+	if l.cfg.Blocks == nil {
 		return true, true
 	}
-	used, limit, err := l.inspector.BlockGas(ctx, l.head.Hash)
-	if l.v.metrics.reads.WithLabelValues("block", result(err)).Inc(); err != nil {
+	used, limit, err := l.cfg.Blocks.BlockGas(ctx, l.head.Hash)
+	if l.cfg.CountRead("block", err); err != nil {
 		logger.Debugw("the gas of the newest block was not read", "error", err)
 		return true, true
 	}
@@ -215,8 +204,8 @@ func (l *lister) inspectBlock(ctx context.Context, gas uint64) (full, foreign bo
 // payer returns the sponsor with the current tip, or with the highest lower one that it can afford. A raised tip is paid
 // only from the part of the balance that no payment has reserved.
 func (l *lister) payer(gas uint64) tempo.Payer {
-	payer, usual := l.v.cfg.payer(int(l.v.raise.Load())), l.v.cfg.payer(0)
-	spare := l.sponsor.balance() - l.v.admission.status().reserved
+	payer, usual := l.Payer(int(l.raise.Load())), l.Payer(0)
+	spare := l.sponsor.balance() - l.admission.status().reserved
 	most := min(units(&l.sponsor.left), units(usual.Fee(gas))+spare)
 	for payer.Raised > 0 && units(payer.Fee(gas)) > most {
 		payer.Raised--

@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"context"
@@ -20,22 +20,11 @@ const (
 	maxUnbooked = 1 << 17
 )
 
-// transferReader is a [Chain] that sums an account's transfers.
-type transferReader interface {
-	// GasPaid returns what an account has paid for gas in a range of blocks.
-	GasPaid(ctx context.Context, token, payer common.Address, from, to uint64) (uint256.Int, error)
-	// Income returns what an account has received by some transactions in a range of blocks.
-	Income(ctx context.Context, tokens []common.Address, account common.Address, from, to uint64, counts func(common.Hash) bool) (uint256.Int, error)
-}
-
-var _ transferReader = (*tempo.Chain)(nil)
-
 // books count the fees that the sponsor earns and the gas that it pays, from the logs of final blocks, and charge the
 // difference to the hourly budget. A unit of any asset counts as a unit of the fee token. Times are chain time.
 type books struct {
-	v      *Validator
-	chain  transferReader // nil if the chain is none
-	budget int64          // per hour; 0 if there is no limit
+	s      *Settler
+	budget int64 // per hour; 0 if there is no limit
 
 	// The goroutine of followChain owns these.
 	next     uint64               // the first block that is not booked; 0 before the first update
@@ -57,14 +46,12 @@ type period struct {
 // budgetRecord keeps a restart from renewing the budget.
 type budgetRecord struct{ Used, Time uint64 }
 
-func newBooks(v *Validator) (*books, error) {
+func newBooks(s *Settler) (*books, error) {
 	var rec budgetRecord
-	if _, err := v.journal.getRecord(storekey.ValidatorBudget, &rec); err != nil {
+	if _, err := s.cfg.GetRecord(storekey.ValidatorBudget, &rec); err != nil {
 		return nil, err
 	}
-	b := &books{v: v, budget: int64(min(v.cfg.Settlement.Budget, maxUnits)), payments: make(map[common.Hash]bool), used: float64(rec.Used), time: rec.Time}
-	b.chain, _ = v.cfg.Chain.(transferReader)
-	return b, nil
+	return &books{s: s, budget: int64(min(s.cfg.Budget, maxUnits)), payments: make(map[common.Hash]bool), used: float64(rec.Used), time: rec.Time}, nil
 }
 
 // follow books the blocks that an update has made final. If the node fails, the next update books them.
@@ -74,12 +61,12 @@ func (b *books) follow(ctx context.Context, u *tempo.Update) {
 		b.next = last + 1
 	}
 	b.book(u.Finalized.Time, 0, 0)
-	if b.chain == nil || last < b.next {
+	if b.s.cfg.Transfers == nil || last < b.next {
 		return
 	}
-	if b.named = b.named || u.MayName(b.v.sponsor.address); b.named {
+	if b.named = b.named || u.MayName(b.s.sponsor.address); b.named {
 		earned, spent, err := b.read(ctx, u)
-		if b.v.metrics.reads.WithLabelValues("books", result(err)).Inc(); err != nil {
+		if b.s.cfg.CountRead("books", err); err != nil {
 			logger.Debugw("the sponsor's fees and gas were not read", "error", err)
 			return
 		}
@@ -93,7 +80,7 @@ func (b *books) follow(ctx context.Context, u *tempo.Update) {
 // read returns the fees and the gas of the blocks that are not booked. Only transactions that executed payments count as
 // income: the operator's deposits do not.
 func (b *books) read(ctx context.Context, u *tempo.Update) (earned, spent uint256.Int, err error) {
-	cfg, sponsor := &b.v.cfg, b.v.sponsor.address
+	cfg, sponsor := &b.s.cfg, b.s.sponsor.address
 	if c := cfg.Rules.CommitteeAt(u.Finalized.Time); !c.Fees().IsZero() {
 		for i := range u.FinalOutcomes {
 			o := &u.FinalOutcomes[i]
@@ -102,7 +89,7 @@ func (b *books) read(ctx context.Context, u *tempo.Update) (earned, spent uint25
 			}
 		}
 	}
-	spent, err = b.chain.GasPaid(ctx, cfg.Settlement.FeeToken, sponsor, b.next, u.Finalized.Number)
+	spent, err = cfg.Transfers.GasPaid(ctx, cfg.FeeToken, sponsor, b.next, u.Finalized.Number)
 	if err != nil || len(b.payments) == 0 {
 		return earned, spent, err
 	}
@@ -110,15 +97,15 @@ func (b *books) read(ctx context.Context, u *tempo.Update) (earned, spent uint25
 	for _, a := range cfg.Rules.Assets() {
 		assets = append(assets, a.Address)
 	}
-	earned, err = b.chain.Income(ctx, assets, sponsor, b.next, u.Finalized.Number, func(tx common.Hash) bool { return b.payments[tx] })
+	earned, err = cfg.Transfers.Income(ctx, assets, sponsor, b.next, u.Finalized.Number, func(tx common.Hash) bool { return b.payments[tx] })
 	return earned, spent, err
 }
 
 // book advances the time and adds fees and gas. A profit does not raise the budget above its size, and an overdraft
 // counts up to one further hour.
 func (b *books) book(now uint64, earned, spent int64) {
-	b.v.metrics.feesEarned.Add(float64(earned))
-	b.v.metrics.gasSpent.Add(float64(spent))
+	b.s.metrics.feesEarned.Add(float64(earned))
+	b.s.metrics.gasSpent.Add(float64(spent))
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now = max(now, b.time)
@@ -141,7 +128,7 @@ func (b *books) save() {
 	b.mu.Lock()
 	rec := budgetRecord{uint64(b.used), b.time}
 	b.mu.Unlock()
-	if err := b.v.journal.setRecord(storekey.ValidatorBudget, &rec, false); err != nil {
+	if err := b.s.cfg.SetRecord(storekey.ValidatorBudget, &rec, false); err != nil {
 		logger.Errorw("the used budget was not stored", "error", err)
 	}
 }

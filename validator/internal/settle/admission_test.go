@@ -1,26 +1,23 @@
-package validator
+package settle
 
 import (
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
-
-	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
 // admitting is a validator whose sponsor can pay for two payments, which cost one unit each.
-func admitting(t *testing.T) *settling {
+func admitting(t *testing.T) *fixture {
 	s := newSettling(t)
-	s.v.sponsor.held.Store(uint256.NewInt(2))
+	s.sponsor.held.Store(uint256.NewInt(2))
 	return s
 }
 
-func (s *settling) admit(tx *fastpay.Tx) error { return s.v.admission.admit(s.committee, tx, 0) }
+func (s *fixture) admit(tx *fastpay.Tx) error { return s.admission.admit(s.committee, tx, 0) }
 
 // Votes that get no QC hold their reservations briefly. A QC that comes later is sponsored, and counts again.
 func TestReservationWithoutAQCLapses(t *testing.T) {
@@ -39,7 +36,7 @@ func TestReservationWithoutAQCLapses(t *testing.T) {
 
 	s.certify(b)
 	s.follow()
-	require.EqualValues(t, 3, s.v.admission.status().reserved)
+	require.EqualValues(t, 3, s.admission.status().reserved)
 }
 
 func TestReservationEndsWithItsPayment(t *testing.T) {
@@ -47,9 +44,9 @@ func TestReservationEndsWithItsPayment(t *testing.T) {
 	executed, forgotten := s.tx(0, 0, ""), s.tx(1, 0, "")
 	s.certify(executed, forgotten)
 	reserved := func(view fastpay.ChainView) int64 {
-		s.v.replica.Advance(view, s.now)
+		s.cfg.Replica.Advance(view, s.now)
 		s.follow()
-		return s.v.admission.status().reserved
+		return s.admission.status().reserved
 	}
 	require.EqualValues(t, 2, reserved(fastpay.ChainView{Latest: at(2), Finalized: at(1), Outcomes: []tx76.Outcome{outcomeOf(s.committee, executed, 2)}}))
 	require.EqualValues(t, 1, reserved(fastpay.ChainView{Latest: at(2), Finalized: at(2)}))
@@ -59,24 +56,23 @@ func TestReservationEndsWithItsPayment(t *testing.T) {
 }
 
 func TestRefusalDoesNotCountAgainstThePayer(t *testing.T) {
-	w := newWorld(t)
-	v := w.validator(w.store(vfs.NewMem()))
-	admit := func(seq uint64) error { return v.admission.admit(w.committee, w.tx(0, seq, ""), 0) }
-	require.ErrorIs(t, admit(0), errBalanceUnknown)
-	v.sponsor.held.Store(new(uint256.Int))
+	s := newSettling(t)
+	s.admission.payers.perHour = 2
+	admit := func(seq uint64) error { return s.admit(s.tx(0, seq, "")) }
+	require.ErrorIs(t, admit(0), ErrBalanceUnknown)
+	s.sponsor.held.Store(new(uint256.Int))
 	for range 3 {
 		require.ErrorIs(t, admit(0), fastpay.SponsorUnfunded)
 	}
-	v.sponsor.held.Store(uint256.NewInt(100))
+	s.sponsor.held.Store(uint256.NewInt(100))
 	require.NoError(t, admit(0))
 	require.NoError(t, admit(1))
 	require.ErrorIs(t, admit(2), fastpay.PayerLimit)
-	require.EqualValues(t, 2, v.admission.status().reserved)
+	require.EqualValues(t, 2, s.admission.status().reserved)
 }
 
 func TestBudgetIsNetOfFeesAndRenewed(t *testing.T) {
-	w := newWorld(t)
-	b := w.validator(w.store(vfs.NewMem())).books
+	b := newSettling(t).books
 	b.budget = 3_600
 	for _, step := range []struct {
 		name                string
@@ -97,31 +93,26 @@ func TestBudgetIsNetOfFeesAndRenewed(t *testing.T) {
 	require.Zero(t, earned+spent)
 }
 
-func TestPublicChainsHaveABudgetByDefault(t *testing.T) {
-	require.NotZero(t, DefaultBudget(netfile.Chain{ID: 4217}))
-	require.Zero(t, DefaultBudget(netfile.Chain{ID: 31337}))
-}
-
 // Payments above a gap are looked at less and less often, hold no reservation, and settle once the gap is filled.
 func TestStuckPaymentsBackOff(t *testing.T) {
 	s := newSettling(t)
 	txs := s.lane(0, 20)
 	s.certify(txs[1:]...)
-	s.settler.settle(t.Context(), s.follow())
+	s.settle(t.Context(), s.follow())
 	looks := 0
 	for range 100 {
 		s.now = s.now.Add(time.Second)
 		due := s.due()
 		looks += len(due)
-		s.settler.settle(t.Context(), due)
+		s.settle(t.Context(), due)
 	}
 	require.LessOrEqual(t, looks, 10*len(txs))
 	require.Empty(t, s.node.took())
-	require.Zero(t, s.v.admission.status().reserved)
+	require.Zero(t, s.admission.status().reserved)
 
 	s.certify(txs[0])
-	s.settler.settle(t.Context(), s.follow())
+	s.settle(t.Context(), s.follow())
 	s.pass(maxBackoff)
 	require.Len(t, s.node.took(), len(txs))
-	require.EqualValues(t, len(txs), s.v.admission.status().reserved)
+	require.EqualValues(t, len(txs), s.admission.status().reserved)
 }

@@ -1,47 +1,10 @@
-package validator
+package settle
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/tempo"
 )
-
-// ErrNoSubBlocks means that the node's chain has no sub-block lanes, which the network
-// file says all payments settle by, or cannot tell.
-var ErrNoSubBlocks = errors.New(`the chain has no sub-block lanes, which ended with T4: use a network with lane "payment", or the node of a chain before T4`)
-
-// forker is a node that tells what its chain is at.
-type forker interface {
-	// ForkSchedule returns the chain's hardforks; known is false if the node cannot
-	// tell.
-	ForkSchedule(ctx context.Context) (schedule tempo.ForkSchedule, known bool, err error)
-}
-
-// firstWithout is the hardfork that ended sub-block lanes.
-const firstWithout = "T4"
-
-// CheckLane refuses a chain that contradicts a network's lanes: the error wraps
-// [ErrNoSubBlocks], or is that of a node which did not answer. That a node takes a
-// transaction of a sub-block lane is no evidence: development chains take it for an
-// ordinary one.
-func CheckLane(ctx context.Context, kind fastpay.LaneKind, chain forker) error {
-	if kind != fastpay.SubBlockLane {
-		return nil
-	}
-	schedule, known, err := chain.ForkSchedule(ctx)
-	switch {
-	case err != nil:
-		return fmt.Errorf("asking which hardforks are active: %w", err)
-	case !known || len(schedule.Forks) == 0:
-		return fmt.Errorf("%w: the node does not know tempo_forkSchedule", ErrNoSubBlocks)
-	case schedule.Reached(firstWithout):
-		return fmt.Errorf("%w: the node is at %s", ErrNoSubBlocks, schedule.Active)
-	}
-	return nil
-}
 
 // leastShare is how many payments are taken to fit into a sub-block before one is
 // seen: one, and one to learn from. Tempo's blocks have room for the sub-blocks of
@@ -58,6 +21,7 @@ const leastShare = 2
 // is behind it. All payments have the same gas limit. This holds while nobody else
 // hands transactions to the node's lane.
 type subBlock struct {
+	*direct
 	waiting map[fastpay.ID]bool // handed over, not executed or expired so far
 	share   int                 // how many may wait
 	// emptied says that the node has shown a block since this run began: it has taken, or
@@ -66,12 +30,13 @@ type subBlock struct {
 	first   *fastpay.Block // the latest when this run began; nil until the node shows one
 }
 
-func newSubBlock() *subBlock {
-	return &subBlock{waiting: make(map[fastpay.ID]bool), share: leastShare}
+func newSubBlock(s *Settler) *subBlock {
+	return &subBlock{direct: newDirect(s), waiting: make(map[fastpay.ID]bool), share: leastShare}
 }
 
 // follow takes off what the chain has executed, and learns from how much that was.
 func (q *subBlock) follow(b *fastpay.Board) {
+	q.direct.follow(b)
 	if latest := b.Latest(); q.first != nil {
 		q.emptied = q.emptied || latest.Number > q.first.Number
 	} else if latest != (fastpay.Block{}) {
@@ -87,6 +52,42 @@ func (q *subBlock) follow(b *fastpay.Board) {
 			delete(q.waiting, id)
 		}
 	}
+}
+
+// hasTurn reports whether the seat is the lane's home validator, because no other node accepts the payment.
+func (q *subBlock) hasTurn(u *unsettled, seat Seat) bool { return u.home == seat.Index }
+
+// submit sends one closure at a time, because each accepted payment reduces the room for the next.
+func (q *subBlock) submit(ctx context.Context) (accepted bool) {
+	for ctx.Err() == nil && !q.paused() {
+		payments := q.take(1)
+		if len(payments) == 0 {
+			break
+		}
+		group := q.gatherAtHome(payments[0])
+		accepted = q.submitGroup(ctx, payments, group) || accepted
+		for _, h := range group {
+			if h.err == nil {
+				q.waiting[h.u.tx.ID()] = true
+			}
+		}
+	}
+	return accepted
+}
+
+// gatherAtHome returns the part of a payment's closure that belongs to this validator's node and fits into its sub-block.
+func (q *subBlock) gatherAtHome(u *unsettled) (group []*handover) {
+	q.cfg.Replica.Read(func(b *fastpay.Board) {
+		order := q.closure(b, u, func(fastpay.ID) bool { return false })
+		if len(order) == 0 {
+			return
+		}
+		seat, _ := q.cfg.Seat(u.tx.CommitteeID())
+		for _, tx := range q.executable(b, q.next(fastpay.AtHome(order, seat.Committee, seat.Index), q.lately)) {
+			group = append(group, q.dependent(b, tx, group[max(len(group)-1, 0):]))
+		}
+	})
+	return group
 }
 
 // next returns how much of a closure may be handed over now, from its start. All of it

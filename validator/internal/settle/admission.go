@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"errors"
@@ -8,7 +8,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
-	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 )
@@ -21,29 +20,20 @@ const (
 	sweepInterval = 60
 )
 
-// errBalanceUnknown means that no read of the sponsor's balance has succeeded since the start.
-var errBalanceUnknown = errors.New("the sponsor's balance has not been read yet")
+// ErrBalanceUnknown means that no read of the sponsor's balance has succeeded since the start.
+var ErrBalanceUnknown = errors.New("the sponsor's balance has not been read yet")
 
 // PaymentCost returns what a validator's sponsor must hold to vote for a typical payment of a committee, in units of the fee
 // token.
 func PaymentCost(rules *fastpay.Rules, c *fastpay.Committee) *uint256.Int {
-	return worstCost(rules, c, &fastpay.Envelope{MaxFee: rules.MaxFee(), Fee: c.Fees().Base}, crypto.SignatureLength)
-}
-
-// worstCost returns the most that settling a payment costs at the usual tip, in units of the fee token.
-func worstCost(rules *fastpay.Rules, c *fastpay.Committee, e *fastpay.Envelope, signatureSize int) *uint256.Int {
-	if c.LaneKind() != fastpay.VaultLane {
-		return tempo.Fee(c.Gas().Limit, &e.MaxFee)
-	}
-	payer := tempo.Payer{MaxFee: rules.MaxFee()}
-	return payer.Fee(vaultlist.GasAlone(c, e, signatureSize))
+	return kindOf(c.LaneKind()).worstCost(rules, c, fastpay.Envelope{MaxFee: rules.MaxFee(), Fee: c.Fees().Base}, crypto.SignatureLength)
 }
 
 // admission decides whether this validator can settle another payment, and holds a reservation for each payment that it
 // has voted for or knows to be certified (section 4.7). It never reads the chain. It is safe for concurrent use; callers
 // that hold the Board's lock take it first.
 type admission struct {
-	v *Validator
+	s *Settler
 
 	mu           sync.Mutex // guards the fields below
 	payers       *payers
@@ -51,7 +41,7 @@ type admission struct {
 	leases       []leased // the oldest first
 	reserved     int64    // the sum of the costs of active reservations
 	exposure     int64    // the part of reserved that fees do not cover
-	backlog      *backlog
+	backlog      backlog
 	cursor       uint64 // the version of the Board that has been applied
 	swept        uint64 // the chain time of the last sweep
 }
@@ -73,40 +63,37 @@ type leased struct {
 	end time.Time
 }
 
-func newAdmission(v *Validator) (a *admission, err error) {
-	a = &admission{v: v, reservations: make(map[fastpay.ID]*reservation)}
-	if a.payers, err = newPayers(v.cfg.Settlement.PerPayer); err != nil {
-		return nil, err
-	}
-	a.backlog, err = newBacklog(&v.cfg)
+func newAdmission(s *Settler) (a *admission, err error) {
+	a = &admission{s: s, backlog: backlog{blockTime: s.cfg.BlockTime, rate: vaultlist.BlockGas}, reservations: make(map[fastpay.ID]*reservation)}
+	a.payers, err = newPayers(s.cfg.PerPayer)
 	return a, err
 }
 
 // admit reserves what a payment needs, or returns a retryable refusal that names the cause, or
-// errBalanceUnknown. now is the chain time.
+// ErrBalanceUnknown. now is the chain time.
 func (a *admission) admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	clock := a.v.cfg.Now()
+	clock := a.s.cfg.Now()
 	a.endLeases(clock)
 	if a.reservations[tx.ID()] != nil {
 		return nil
 	}
-	if a.v.sponsor.held.Load() == nil {
-		return errBalanceUnknown
+	if a.s.sponsor.held.Load() == nil {
+		return ErrBalanceUnknown
 	}
 	r := a.price(c, tx)
-	if balance := a.v.sponsor.balance(); balance-a.reserved < r.cost {
+	if balance := a.s.sponsor.balance(); balance-a.reserved < r.cost {
 		return fmt.Errorf("%w: this validator's sponsor holds %d units, of which %d are reserved, and settling the payment may cost %d",
 			fastpay.SponsorUnfunded, balance, a.reserved, r.cost)
 	}
-	if left := a.v.books.remaining() - a.exposure; r.exposure > 0 && left < r.exposure {
+	if left := a.s.books.remaining() - a.exposure; r.exposure > 0 && left < r.exposure {
 		return fmt.Errorf("%w: %d units of this validator's hourly budget are left, and settling the payment may cost %d more than its fee",
 			fastpay.BudgetExhausted, max(left, 0), r.exposure)
 	}
 	// A long lifetime must not buy a backlog that excludes payments with the default one.
-	life := time.Duration(min(r.validBefore-min(now, r.validBefore), a.v.cfg.Rules.DefaultLife())) * time.Second
-	if load := a.backlog.load(); !load.admits(life, a.v.cfg.urgency()) {
+	life := time.Duration(min(r.validBefore-min(now, r.validBefore), a.s.cfg.Rules.DefaultLife())) * time.Second
+	if load := a.backlog.load(); !load.admits(life, a.s.cfg.urgency()) {
 		return fmt.Errorf("%w: the chain needs about %s for earlier payments, which is too long for a payment that expires in %s",
 			fastpay.SettlementBacklog, load.wait.Round(time.Second), life)
 	}
@@ -124,19 +111,19 @@ func (a *admission) restore(c *fastpay.Committee, tx *fastpay.Tx) {
 	defer a.mu.Unlock()
 	if a.reservations[tx.ID()] == nil {
 		a.add(tx, a.price(c, tx))
-		a.leases = append(a.leases, leased{tx.ID(), a.v.cfg.Now().Add(lease)})
+		a.leases = append(a.leases, leased{tx.ID(), a.s.cfg.Now().Add(lease)})
 	}
 }
 
 // price returns the reservation that a payment needs.
 func (a *admission) price(c *fastpay.Committee, tx *fastpay.Tx) *reservation {
 	e := tx.Envelope()
-	cost := units(worstCost(a.v.cfg.Rules, c, &e, len(tx.Signature())))
+	cost := units(a.s.kind.worstCost(a.s.cfg.Rules, c, e, len(tx.Signature())))
 	return &reservation{cost: cost, exposure: max(cost-units(&e.Fee), 0), validBefore: e.ValidBefore}
 }
 
 func (a *admission) add(tx *fastpay.Tx, r *reservation) {
-	r.gas = a.backlog.estimate(tx)
+	r.gas = a.s.strategy.expectedGas(tx)
 	a.reservations[tx.ID()] = r
 	a.count(r, +1)
 }
@@ -193,7 +180,7 @@ func (a *admission) follow(b *fastpay.Board) {
 	before, included := a.backlog.gas, uint64(0)
 	b.Changes(a.cursor, func(i fastpay.Item) { included += a.apply(i) })
 	a.cursor = b.Version()
-	a.endLeases(a.v.cfg.Now())
+	a.endLeases(a.s.cfg.Now())
 	a.backlog.observe(b.Latest().Number, before, included)
 
 	// The Board may never learn how a payment ended, for example from a node that prunes receipts.
@@ -205,8 +192,8 @@ func (a *admission) follow(b *fastpay.Board) {
 			}
 		}
 	}
-	a.v.metrics.budget.Set(float64(max(min(a.v.sponsor.balance()-a.reserved, a.v.books.remaining()-a.exposure), 0)))
-	a.v.metrics.backlog.Set(a.backlog.load().wait.Seconds())
+	a.s.metrics.budget.Set(float64(max(min(a.s.sponsor.balance()-a.reserved, a.s.books.remaining()-a.exposure), 0)))
+	a.s.metrics.backlog.Set(a.backlog.load().wait.Seconds())
 }
 
 // apply updates a payment's reservation, and returns its expected gas if a block has just executed it. A certified payment
@@ -224,7 +211,7 @@ func (a *admission) apply(i fastpay.Item) (included uint64) {
 		return included
 	}
 	if r == nil {
-		if a.v.engine.seats.of(i.Committee().ID()) == nil {
+		if _, seated := a.s.cfg.Seat(i.Committee().ID()); !seated {
 			return 0
 		}
 		r = a.price(i.Committee(), i.Tx())

@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 )
 
@@ -26,9 +25,7 @@ var errNextBlock = errors.New("the sponsor's account pays for what was submitted
 // without a word, so it is looked at first, once per block. The settler's goroutine
 // owns it, except for the atomic fields and readFirst.
 type sponsor struct {
-	chain   Chain
-	cfg     *Settlement
-	rules   *fastpay.Rules
+	cfg     *Config
 	metrics *metrics
 	address common.Address
 
@@ -40,20 +37,6 @@ type sponsor struct {
 
 	stale     atomic.Bool // a final block may have changed the balance since it was read
 	tokenless atomic.Bool // the chain does not have the fee token
-}
-
-// tokenFinder is a [Chain] that knows which tokens there are.
-type tokenFinder interface {
-	HasToken(ctx context.Context, token common.Address) (bool, error)
-}
-
-var _ tokenFinder = (*tempo.Chain)(nil)
-
-func newSponsor(cfg *Config, m *metrics) *sponsor {
-	return &sponsor{
-		chain: cfg.Chain, cfg: &cfg.Settlement, rules: cfg.Rules, metrics: m,
-		address: crypto.PubkeyToAddress(cfg.Settlement.Sponsor.PublicKey),
-	}
 }
 
 // sign adds the sponsor's signature to somebody's transaction, whose fee the account pays; see reserve.
@@ -69,8 +52,8 @@ func (s *sponsor) sign(ctx context.Context, tx *tx76.Transaction, sender common.
 }
 
 // payer is the sponsor's account as the sender of its own transactions, with a tip that is doubled so often.
-func (c *Config) payer(raise int) tempo.Payer {
-	return tempo.Payer{Key: c.Settlement.Sponsor, FeeToken: c.Settlement.FeeToken, MaxFee: c.Rules.MaxFee(), Raised: uint(raise)}
+func (s *Settler) Payer(raise int) tempo.Payer {
+	return tempo.Payer{Key: s.cfg.Sponsor, FeeToken: s.cfg.FeeToken, MaxFee: s.cfg.Rules.MaxFee(), Raised: uint(raise)}
 }
 
 // balance returns the last known balance, or 0 if none is known.
@@ -127,7 +110,7 @@ func (s *sponsor) look(ctx context.Context, at fastpay.Block) error {
 	if s.needs != nil && !held.Lt(s.needs) {
 		s.needs = nil
 	}
-	if s.needs != nil || held.Lt(PaymentCost(s.rules, s.rules.CommitteeAt(at.Time))) {
+	if s.needs != nil || held.Lt(PaymentCost(s.cfg.Rules, s.cfg.Rules.CommitteeAt(at.Time))) {
 		s.metrics.sponsorDry.Set(1)
 	} else {
 		s.metrics.sponsorDry.Set(0)
@@ -136,21 +119,21 @@ func (s *sponsor) look(ctx context.Context, at fastpay.Block) error {
 }
 
 // readFirst reads the balance for the first vote, which may come before the settler has read it.
-func (s *sponsor) readFirst(ctx context.Context, at fastpay.Block) error {
-	held, err := s.read(ctx, at)
+func (s *Settler) ReadBalance(ctx context.Context, at fastpay.Block) error {
+	held, err := s.sponsor.read(ctx, at)
 	if err == nil {
-		s.held.CompareAndSwap(nil, &held)
+		s.sponsor.held.CompareAndSwap(nil, &held)
 	}
 	return err
 }
 
 func (s *sponsor) read(ctx context.Context, at fastpay.Block) (uint256.Int, error) {
-	held, err := s.chain.BalanceAt(ctx, at.Number, at.Hash, s.cfg.FeeToken, s.address)
-	s.metrics.reads.WithLabelValues("sponsor", result(err)).Inc()
+	held, err := s.cfg.Chain.BalanceAt(ctx, at.Number, at.Hash, s.cfg.FeeToken, s.address)
+	s.cfg.CountRead("sponsor", err)
 	if err == nil {
 		s.tokenless.Store(false)
-	} else if finder, can := s.chain.(tokenFinder); can && !errors.Is(err, tempo.ErrUnreachable) {
-		if has, unknown := finder.HasToken(ctx, s.cfg.FeeToken); unknown == nil {
+	} else if s.cfg.Tokens != nil && !errors.Is(err, tempo.ErrUnreachable) {
+		if has, unknown := s.cfg.Tokens.HasToken(ctx, s.cfg.FeeToken); unknown == nil {
 			s.tokenless.Store(!has)
 		}
 	}

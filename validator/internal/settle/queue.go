@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"container/list"
@@ -17,17 +17,17 @@ const (
 )
 
 // schedule queues a payment if this member is to submit it now, and sets its timer. Every open payment has a timer.
-func (s *settler) schedule(u *unsettled) {
-	now, slack := s.v.cfg.Now(), s.slack(u)
+func (s *Settler) schedule(u *unsettled) {
+	now, slack := s.cfg.Now(), s.slack(u)
 	if s.sendable(u) {
 		s.enqueue(u, slack <= 0)
 	}
 	next := now.Add(s.patience())
-	switch {
+	switch resend, _ := s.strategy.inFlight(u); {
 	case u.retry.After(now):
 		next = u.retry
-	case s.lister == nil && s.inFlight(u):
-		next = u.sent.time.Add(s.patience())
+	case !resend.IsZero():
+		next = resend
 	case u.turn.time.Before(now):
 		next = u.turn.time.Add(s.patience())
 	}
@@ -38,16 +38,16 @@ func (s *settler) schedule(u *unsettled) {
 }
 
 // lookAgain sets a payment's timer, to a second from now at the earliest.
-func (s *settler) lookAgain(u *unsettled, at time.Time) {
-	if second := max(at.Unix(), s.v.cfg.Now().Add(settleInterval).Unix()); second != u.timer {
+func (s *Settler) lookAgain(u *unsettled, at time.Time) {
+	if second := max(at.Unix(), s.cfg.Now().Add(settleInterval).Unix()); second != u.timer {
 		u.timer = second
 		s.later[second] = append(s.later[second], u.tx.ID())
 	}
 }
 
 // due returns the payments whose timers have expired.
-func (s *settler) due() (due []fastpay.ID) {
-	now := s.v.cfg.Now().Unix()
+func (s *Settler) due() (due []fastpay.ID) {
+	now := s.cfg.Now().Unix()
 	for second, ids := range s.later {
 		if second > now {
 			continue
@@ -63,22 +63,22 @@ func (s *settler) due() (due []fastpay.ID) {
 }
 
 // sendable reports whether this member is to submit a payment now.
-func (s *settler) sendable(u *unsettled) bool {
-	return s.isTurn(u) && !s.inFlight(u) && !u.retry.After(s.v.cfg.Now())
+func (s *Settler) sendable(u *unsettled) bool {
+	return s.isTurn(u) && !s.isInFlight(u) && !u.retry.After(s.cfg.Now())
 }
 
-// inFlight reports whether the node has accepted a payment and is still given time. In a vault the fate of its batch ends that.
-func (s *settler) inFlight(u *unsettled) bool {
-	return !u.sent.time.IsZero() && (s.lister != nil || s.turnsSince(u.sent) == 0)
+func (s *Settler) isInFlight(u *unsettled) bool {
+	_, ok := s.strategy.inFlight(u)
+	return ok
 }
 
 // lately is inFlight by id.
-func (s *settler) lately(id fastpay.ID) bool {
+func (s *Settler) lately(id fastpay.ID) bool {
 	u := s.open[id]
-	return u != nil && s.inFlight(u)
+	return u != nil && s.isInFlight(u)
 }
 
-func (s *settler) enqueue(u *unsettled, urgent bool) {
+func (s *Settler) enqueue(u *unsettled, urgent bool) {
 	queue := &s.normal
 	if urgent {
 		queue = &s.urgent
@@ -89,7 +89,7 @@ func (s *settler) enqueue(u *unsettled, urgent bool) {
 	}
 }
 
-func (s *settler) dequeue(u *unsettled) {
+func (s *Settler) dequeue(u *unsettled) {
 	if u.queue != nil {
 		u.queue.Remove(u.place)
 		u.queue, u.place = nil, nil
@@ -98,7 +98,7 @@ func (s *settler) dequeue(u *unsettled) {
 
 // ready yields the queued payments that are still to be submitted, the urgent ones first, and dequeues the others. The
 // caller may dequeue the payment that it was given.
-func (s *settler) ready() iter.Seq[*unsettled] {
+func (s *Settler) ready() iter.Seq[*unsettled] {
 	return func(yield func(*unsettled) bool) {
 		for _, queue := range []*list.List{&s.urgent, &s.normal} {
 			for e := queue.Front(); e != nil; {
@@ -113,8 +113,19 @@ func (s *settler) ready() iter.Seq[*unsettled] {
 	}
 }
 
+// take dequeues up to limit payments that are ready.
+func (s *Settler) take(limit int) (payments []*unsettled) {
+	for u := range s.ready() {
+		s.dequeue(u)
+		if payments = append(payments, u); len(payments) == limit {
+			break
+		}
+	}
+	return payments
+}
+
 // front returns the first payment that is ready, or nil.
-func (s *settler) front() *unsettled {
+func (s *Settler) front() *unsettled {
 	for u := range s.ready() {
 		return u
 	}
@@ -124,8 +135,8 @@ func (s *settler) front() *unsettled {
 // closure returns the part of a payment's pending closure that is not taken, in the order of execution. If the payment
 // cannot be submitted, closure postpones it and returns nil. The walk ends at a payment that is postponed, so a lane of
 // stuck payments costs one step for each of them.
-func (s *settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID) bool) []*fastpay.Tx {
-	now := s.v.cfg.Now()
+func (s *Settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID) bool) []*fastpay.Tx {
+	now := s.cfg.Now()
 	var blocker *unsettled
 	order, complete := b.PendingClosureBut(u.tx.ID(), math.MaxInt, func(id fastpay.ID) bool {
 		if blocker != nil || taken(id) {
@@ -145,7 +156,7 @@ func (s *settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID)
 		s.waitFor(u, blocker)
 	case !complete:
 		s.backOff(u, nil)
-		s.v.replica.Complete(u.tx.ID())
+		s.cfg.Replica.Complete(u.tx.ID())
 	default:
 		return order
 	}
@@ -154,38 +165,38 @@ func (s *settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID)
 
 // backOff postpones a payment that cannot be settled, for twice as long as the last time. obstacle is the failed attempt,
 // or nil if the closure is incomplete.
-func (s *settler) backOff(u *unsettled, obstacle *handover) {
+func (s *Settler) backOff(u *unsettled, obstacle *handover) {
 	u.backoff = min(max(2*u.backoff, settleInterval), maxBackoff)
 	wait := u.backoff
 	if left := s.timeLeft(u); left > 0 {
 		wait = min(wait, max(left/4, settleInterval))
 	}
-	s.postpone(u, s.v.cfg.Now().Add(wait), obstacle)
+	s.postpone(u, s.cfg.Now().Add(wait), obstacle)
 }
 
 // waitFor postpones a payment for as long as one in its closure, with the same explanation.
-func (s *settler) waitFor(u, blocker *unsettled) {
-	now := s.v.cfg.Now()
+func (s *Settler) waitFor(u, blocker *unsettled) {
+	now := s.cfg.Now()
 	if !blocker.retry.After(now) {
-		s.postpone(u, now.Add(s.v.cfg.Settlement.BlockTime), nil)
+		s.postpone(u, now.Add(s.cfg.BlockTime), nil)
 		return
 	}
 	u.backoff = max(u.backoff, blocker.backoff)
 	s.postpone(u, blocker.retry, blocker.obstacle)
 	if o := blocker.obstacle; o != nil {
-		s.v.submissions.note(u.tx.ID(), now, o.result, o.err)
+		s.submissions.note(u.tx.ID(), now, o.result, o.err)
 	}
 }
 
-func (s *settler) postpone(u *unsettled, until time.Time, obstacle *handover) {
+func (s *Settler) postpone(u *unsettled, until time.Time, obstacle *handover) {
 	u.retry, u.obstacle = until, obstacle
 	if u.backoff >= waiveAfter {
-		s.v.admission.waive(u.tx.ID())
+		s.admission.waive(u.tx.ID())
 	}
 	s.lookAgain(u, until)
 }
 
 // pauseFor stops all submissions for a time.
-func (s *settler) pauseFor(d time.Duration) { s.resumeAt = s.v.cfg.Now().Add(d) }
+func (s *Settler) pauseFor(d time.Duration) { s.resumeAt = s.cfg.Now().Add(d) }
 
-func (s *settler) paused() bool { return s.v.cfg.Now().Before(s.resumeAt) }
+func (s *Settler) paused() bool { return s.cfg.Now().Before(s.resumeAt) }

@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"context"
@@ -28,15 +28,15 @@ type outflow struct {
 
 // checkVoided returns errVoided if a payment in ordinary accounts is known to revert, because its payer has moved the money
 // away. A revert costs the sponsor gas and pays no fee. Without fees every payment is a loss, and nothing is checked.
-func (s *settler) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Committee) error {
+func (d *direct) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Committee) error {
 	if c.Fees().IsZero() {
 		return nil
 	}
 	tx, debit := u.tx, u.tx.Debit()
-	o := s.outflows[tx.LaneID()]
+	o := d.outflows[tx.LaneID()]
 	if o == nil || tx.Seq() < o.next { // or the lane is submitted again
 		o = new(outflow)
-		s.outflows[tx.LaneID()] = o
+		d.outflows[tx.LaneID()] = o
 	}
 	o.count, o.next = o.count+1, tx.Seq()+1
 	o.debits.Add(&o.debits, &debit)
@@ -45,26 +45,26 @@ func (s *settler) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Comm
 	}
 	lane := tx.Lane()
 	if o.available == nil {
-		balance, err := s.v.cfg.Chain.BalanceAt(ctx, s.head.Number, s.head.Hash, lane.Asset, lane.Sender)
-		if s.v.metrics.reads.WithLabelValues("payer", result(err)).Inc(); err != nil {
+		balance, err := d.cfg.Chain.BalanceAt(ctx, d.head.Number, d.head.Hash, lane.Asset, lane.Sender)
+		if d.cfg.CountRead("payer", err); err != nil {
 			logger.Debugw("a payment is sent unchecked", "tx", tx.ID(), "error", err) // an expiry costs more than a revert
 			return nil
 		}
 		o.balance, o.available = balance, balance.Clone()
 	}
 	if o.available.Lt(&o.debits) {
-		o.available.Add(&o.balance, s.credits(lane.Asset, lane.Sender))
+		o.available.Add(&o.balance, d.credits(lane.Asset, lane.Sender))
 	}
 	if o.available.Lt(&o.debits) {
-		return fmt.Errorf("%w: %s units are available at block %d", errVoided, o.available.Dec(), s.head.Number)
+		return fmt.Errorf("%w: %s units are available at block %d", errVoided, o.available.Dec(), d.head.Number)
 	}
 	return nil
 }
 
 // credits returns the sum of the open payments to an account.
-func (s *settler) credits(asset, account common.Address) *uint256.Int {
+func (d *direct) credits(asset, account common.Address) *uint256.Int {
 	sum := new(uint256.Int)
-	for _, u := range s.open {
+	for _, u := range d.open {
 		if u.tx.Recipient() == account && u.tx.Lane().Asset == asset {
 			e := u.tx.Envelope()
 			sum.Add(sum, &e.Amount)

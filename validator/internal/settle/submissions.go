@@ -1,4 +1,4 @@
-package validator
+package settle
 
 import (
 	"fmt"
@@ -87,11 +87,11 @@ func (s *submissions) end(id fastpay.ID, stage fastpay.Stage) {
 // Submission returns what this member has done to put a payment on the chain; false if
 // it has made no attempt since it started, or does not remember: it forgets a payment
 // that was executed, and all that came to nothing but the last 1,024.
-func (v *Validator) Submission(id fastpay.ID) (Submission, bool) {
-	v.submissions.mu.Lock()
-	defer v.submissions.mu.Unlock()
-	if s, open := v.submissions.of[id]; open {
+func (s *Settler) Submission(id fastpay.ID) (Submission, bool) {
+	s.submissions.mu.Lock()
+	defer s.submissions.mu.Unlock()
+	if s, open := s.submissions.of[id]; open {
 		return s, true
 	}
-	return v.submissions.unsettled.Peek(id)
+	return s.submissions.unsettled.Peek(id)
 }

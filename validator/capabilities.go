@@ -1,0 +1,158 @@
+package validator
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+// The interfaces in this file are capabilities: methods that a [Chain] or a [Signer] has in addition to the required
+// ones. [tempo.Chain] and [KeySigner] have all of them, and so does a wrapper that embeds one of these types. A wrapper
+// that embeds only the interface Chain or Signer hides them.
+
+// AccountsReader is a [Chain] that reads many lanes in one request. Without it, lanes are read one by one.
+type AccountsReader interface {
+	// Accounts returns an account and an error for each lane.
+	Accounts(ctx context.Context, block tempo.Header, token common.Address, lanes []tx76.Lane) ([]tempo.Account, []error)
+}
+
+// BatchSender is a [Chain] that sends many transactions in one request. Without it, they are sent one by one.
+type BatchSender interface {
+	// SendAll submits transactions in order, and returns a hash and an error for each.
+	SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []error)
+}
+
+// TokenFinder is a [Chain] that reports whether a token exists. Without it, a missing fee token is not diagnosed.
+type TokenFinder interface {
+	HasToken(ctx context.Context, token common.Address) (bool, error)
+}
+
+// TransferReader is a [Chain] that sums an account's transfers. Without it, [Settlement.Budget] is not enforced.
+type TransferReader interface {
+	// GasPaid returns the amount that an account paid for gas in a range of blocks.
+	GasPaid(ctx context.Context, token, payer common.Address, from, to uint64) (uint256.Int, error)
+	// Income returns the amount that an account received from selected transactions in a range of blocks.
+	Income(ctx context.Context, tokens []common.Address, account common.Address, from, to uint64, counts func(common.Hash) bool) (uint256.Int, error)
+}
+
+// MemoReader is a [Chain] that reads transfers with memos, which carry the operators' approvals of a new committee.
+// Without it, the validator takes no part in committee changes.
+type MemoReader interface {
+	// Memos returns the transfers with a memo that an account received in a range of blocks.
+	Memos(ctx context.Context, token, account common.Address, from, to uint64) ([]tempo.Memo, error)
+}
+
+// VaultChain is a [Chain] that can query a vault contract. A network with a vault requires it.
+type VaultChain interface {
+	AccountsReader
+	// View returns the result of a contract call at the newest block.
+	View(ctx context.Context, contract common.Address, input []byte) ([]byte, error)
+	// ViewAt returns the result of a contract call at the given block.
+	ViewAt(ctx context.Context, block tempo.Header, contract common.Address, input []byte) ([]byte, error)
+}
+
+// BlockInspector is a [Chain] that shows the outcome of a vault's settlement batches. Without it, every batch that does
+// not settle its payments counts as displaced by other transactions, which raises the tip.
+type BlockInspector interface {
+	// Receipts returns a receipt for each transaction.
+	Receipts(ctx context.Context, txs []common.Hash) ([]tempo.TxResult, error)
+	// BlockGas returns the gas that a block used, and its gas limit.
+	BlockGas(ctx context.Context, hash common.Hash) (used, limit uint64, err error)
+}
+
+// VaultSigner is a [Signer] that also signs with the kind of key that a vault contract verifies (section 11). A network
+// with a vault requires it, and never calls SignBatch.
+type VaultSigner interface {
+	// SignVaultVotes signs a Merkle root over count tx ids; see [fastpay.Committee.SignRoot].
+	SignVaultVotes(ctx context.Context, committee *fastpay.Committee, count int, root common.Hash) ([]byte, error)
+	// SignList signs payments that are settled together; see [fastpay.Committee.SignList].
+	SignList(ctx context.Context, committee *fastpay.Committee, list []fastpay.ID) ([64]byte, error)
+}
+
+// SuccessionSigner is a [Signer] that signs committee changes. Without it, the validator cannot propose a committee,
+// and the other validators must sign the succession.
+type SuccessionSigner interface {
+	// SignSuccession signs [fastpay.SuccessionDigest].
+	SignSuccession(ctx context.Context, committee, proposal common.Hash) ([]byte, error)
+	// SignProposal signs [fastpay.ProposalDigest].
+	SignProposal(ctx context.Context, content []byte) ([]byte, error)
+}
+
+// VaultSuccessionSigner is a [SuccessionSigner] that also signs the part of a succession vote that a vault contract
+// verifies. Without it, the validator signs no succession in a network with a vault.
+type VaultSuccessionSigner interface {
+	SuccessionSigner
+	// SignVaultSuccessor signs [fastpay.VaultSuccessorDigest].
+	SignVaultSuccessor(ctx context.Context, committee, successor common.Hash) ([]byte, error)
+}
+
+// capabilities holds the capabilities of the configured chain and signer. A field is nil if its capability is missing or
+// the network does not use it.
+type capabilities struct {
+	accounts  AccountsReader
+	sender    BatchSender
+	tokens    TokenFinder
+	transfers TransferReader
+	memos     MemoReader
+	vault     VaultChain
+	blocks    BlockInspector
+
+	localKey       *KeySigner // its signatures need no verification
+	vaultSigner    VaultSigner
+	successions    SuccessionSigner
+	signVotes      func(ctx context.Context, c *fastpay.Committee, count int, root common.Hash) ([]byte, error)
+	signSuccession func(ctx context.Context, p *fastpay.Proposal) ([]byte, error)
+}
+
+// resolveCapabilities finds the capabilities of a configuration. It returns an error if a required one is missing.
+func resolveCapabilities(cfg *Config) (c capabilities, err error) {
+	c.accounts, _ = cfg.Chain.(AccountsReader)
+	c.sender, _ = cfg.Chain.(BatchSender)
+	c.tokens, _ = cfg.Chain.(TokenFinder)
+	c.transfers, _ = cfg.Chain.(TransferReader)
+	c.memos, _ = cfg.Chain.(MemoReader)
+	c.localKey, _ = cfg.Signer.(*KeySigner)
+	c.successions, _ = cfg.Signer.(SuccessionSigner)
+	if cfg.Rules.LaneKind() == fastpay.VaultLane {
+		err = c.resolveVault(cfg)
+		return c, err
+	}
+	c.signVotes = func(ctx context.Context, committee *fastpay.Committee, count int, root common.Hash) ([]byte, error) {
+		return cfg.Signer.SignBatch(ctx, committee.ID(), count, root)
+	}
+	if signer := c.successions; signer != nil {
+		c.signSuccession = func(ctx context.Context, p *fastpay.Proposal) ([]byte, error) {
+			return signer.SignSuccession(ctx, p.Predecessor(), p.Hash())
+		}
+	}
+	return c, nil
+}
+
+func (c *capabilities) resolveVault(cfg *Config) error {
+	var ok bool
+	if c.vaultSigner, ok = cfg.Signer.(VaultSigner); !ok {
+		return errors.New("validator: a network with a vault requires Config.Signer to be a validator.VaultSigner (SignVaultVotes, SignList)")
+	}
+	if c.vault, ok = cfg.Chain.(VaultChain); !ok {
+		return errors.New("validator: a network with a vault requires Config.Chain to be a validator.VaultChain (Accounts, View, ViewAt)")
+	}
+	c.signVotes = c.vaultSigner.SignVaultVotes
+	c.blocks, _ = cfg.Chain.(BlockInspector)
+	if signer, ok := cfg.Signer.(VaultSuccessionSigner); ok {
+		c.signSuccession = func(ctx context.Context, p *fastpay.Proposal) ([]byte, error) {
+			forPeers, err := signer.SignSuccession(ctx, p.Predecessor(), p.Hash())
+			if err != nil {
+				return nil, err
+			}
+			forVault, err := signer.SignVaultSuccessor(ctx, p.Predecessor(), p.Committee().ID())
+			return slices.Concat(forPeers, forVault), err
+		}
+	}
+	return nil
+}

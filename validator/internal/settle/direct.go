@@ -1,0 +1,267 @@
+package settle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+const (
+	// maxHandover is the number of payments that are handed to the node together, in addition to their closures.
+	maxHandover = 256
+	// maxProbe replaces maxHandover while the node accepts nothing.
+	maxProbe = 8
+	// maxGatherTime is the longest pause after a submission. The pause is also at most a tenth of the block time.
+	maxGatherTime = 100 * time.Millisecond
+)
+
+// direct is the strategy for payment lanes: each payment is its own transaction, whose gas the sponsor pays.
+type direct struct {
+	*Settler
+	probing  bool                     // the node refused the whole last group for a reason that affects all payments
+	outflows map[common.Hash]*outflow // by lane, since the newest block
+}
+
+func newDirect(s *Settler) *direct {
+	return &direct{Settler: s, outflows: make(map[common.Hash]*outflow)}
+}
+
+func transactionCost(_ *fastpay.Rules, c *fastpay.Committee, e fastpay.Envelope, _ int) *uint256.Int {
+	return tempo.Fee(c.Gas().Limit, &e.MaxFee)
+}
+
+func (d *direct) follow(b *fastpay.Board) {
+	if b.Latest() != d.head {
+		clear(d.outflows)
+	}
+}
+
+func (d *direct) hasTurn(u *unsettled, seat Seat) bool { return d.hasRotatingTurn(u, seat) }
+
+func (d *direct) turnsSince(m mark) uint64 { return d.elapsedTurns(m) }
+
+func (d *direct) inFlight(u *unsettled) (until time.Time, ok bool) {
+	if u.sent.time.IsZero() || d.turnsSince(u.sent) > 0 {
+		return time.Time{}, false
+	}
+	return u.sent.time.Add(d.patience()), true
+}
+
+func (d *direct) gatherTime() time.Duration { return min(d.cfg.BlockTime/10, maxGatherTime) }
+
+// expectedGas returns 0. These transactions use Tempo's payment lane, which is 14 times as large as the general one.
+func (d *direct) expectedGas(*fastpay.Tx) uint64 { return 0 }
+
+func (d *direct) watch(*health.Registry) {}
+
+func (d *direct) submit(ctx context.Context) (accepted bool) {
+	for ctx.Err() == nil && !d.paused() {
+		limit := maxHandover
+		if d.probing {
+			limit = maxProbe
+		}
+		payments := d.take(limit)
+		if len(payments) == 0 {
+			break
+		}
+		accepted = d.submitGroup(ctx, payments, d.gather(payments)) || accepted
+	}
+	return accepted
+}
+
+// submitGroup sends the group that was gathered for some payments, and reschedules the payments that remain. It reports
+// whether the node accepted any transaction.
+func (d *direct) submitGroup(ctx context.Context, payments []*unsettled, group []*handover) bool {
+	accepted := d.handOver(ctx, group, d.head)
+	if len(group) > 0 {
+		d.probing = !accepted && !slices.ContainsFunc(group, func(h *handover) bool { return !affectsAll(h.err) })
+		if d.probing {
+			d.pauseFor(settleInterval)
+		}
+	}
+	for _, u := range payments {
+		if !d.isInFlight(u) {
+			d.lookAgain(u, u.retry)
+		}
+	}
+	return accepted
+}
+
+// affectsAll reports whether the error of one submission would be that of any other payment too.
+func affectsAll(err error) bool {
+	return errors.Is(err, tempo.ErrOutbid) || errors.Is(err, tempo.ErrUnreachable) || errors.Is(err, errDry) || errors.Is(err, errNextBlock)
+}
+
+// gather collects payments and their closures, in an order in which each can execute. Where the chain keeps no order, it
+// leaves out payments that wait for one of another lane. With sub-block lanes it leaves out those of other members' nodes.
+func (d *direct) gather(payments []*unsettled) []*handover {
+	var group []*handover
+	held := make(map[fastpay.ID]*handover)
+	d.cfg.Replica.Read(func(b *fastpay.Board) {
+		for _, u := range payments {
+			if held[u.tx.ID()] != nil {
+				continue
+			}
+			var below []*handover
+			order := d.closure(b, u, func(id fastpay.ID) bool {
+				if h := held[id]; h != nil {
+					below = append(below, h)
+					return true
+				}
+				return d.lately(id)
+			})
+			if len(order) == 0 {
+				continue
+			}
+			for _, tx := range d.executable(b, order) {
+				h := d.dependent(b, tx, below)
+				held[tx.ID()] = h
+				group, below = append(group, h), []*handover{h}
+			}
+			if held[u.tx.ID()] == nil {
+				u.retry = d.cfg.Now().Add(settleInterval) // it waits for a receipt, and so do the payments that depend on it
+			}
+		}
+	})
+	return group
+}
+
+// executable returns the part of a closure that can be sent now. If the chain does not keep the order of submission,
+// only nonces order transactions, so a payment must wait for the receipts of its parents in other lanes.
+func (d *direct) executable(b *fastpay.Board, order []*fastpay.Tx) []*fastpay.Tx {
+	if d.cfg.InOrder {
+		return order
+	}
+	return b.ByNonce(order)
+}
+
+// dependent returns an attempt for a payment that depends on other attempts, in the first wave that allows for them.
+func (d *direct) dependent(b *fastpay.Board, tx *fastpay.Tx, after []*handover) *handover {
+	h := &handover{u: d.track(b, tx), after: after}
+	for _, other := range after {
+		wave := other.wave
+		if other.u.tx.LaneID() != tx.LaneID() {
+			wave++
+		}
+		h.wave = max(h.wave, wave)
+	}
+	return h
+}
+
+// handOver sends a group wave by wave, at a block, and reports whether the node has any of
+// it. What stands on a payment that the node did not take stays here.
+func (d *direct) handOver(ctx context.Context, group []*handover, at fastpay.Block) (handed bool) {
+	for wave := 0; len(group) > 0; wave++ {
+		var now, rest []*handover
+		for _, h := range group {
+			switch {
+			case h.held():
+			case h.wave > wave:
+				rest = append(rest, h)
+			case d.sign(ctx, h, at):
+				now = append(now, h)
+			}
+		}
+		d.send(ctx, now)
+		if ctx.Err() != nil {
+			return handed
+		}
+		for _, h := range now {
+			h.checkGap()
+			if d.note(h); h.err == nil {
+				handed = true
+				d.lookAgain(h.u, d.cfg.Now().Add(d.patience()))
+			}
+		}
+		d.markQueued(now)
+		group = rest
+	}
+	return handed
+}
+
+// errAboveGap means that the node holds a payment which it may drop instead of executing it.
+var errAboveGap = errors.New("the node received the payment before its predecessor")
+
+// checkGap fails a submission that the node accepted although one below it failed. A node that executes in order of
+// arrival drops such a payment with the next block, so it counts as sent only once the node accepts it as new.
+func (h *handover) checkGap() {
+	switch {
+	case h.err != nil:
+	case h.held():
+		h.result, h.u.aboveGap = "error", true
+	case h.result == "known" && h.u.aboveGap:
+		h.err = errAboveGap
+	default:
+		h.u.aboveGap = false
+	}
+}
+
+// held reports whether what h stands on did not reach the node.
+func (h *handover) held() bool {
+	for _, below := range h.after {
+		if below.err != nil {
+			h.err = below.err
+			return true
+		}
+	}
+	return false
+}
+
+// sign adds the sponsor's signature to a payment, and notes why it cannot.
+func (d *direct) sign(ctx context.Context, h *handover, at fastpay.Block) bool {
+	h.start = d.cfg.Now()
+	h.result, h.err = d.prepare(ctx, h, at)
+	if h.err != nil && ctx.Err() == nil {
+		d.note(h)
+	}
+	return h.err == nil
+}
+
+func (d *direct) prepare(ctx context.Context, h *handover, at fastpay.Block) (result string, err error) {
+	tx := h.u.tx
+	seat, seated := d.cfg.Seat(tx.CommitteeID())
+	if !seated {
+		return "error", fmt.Errorf("payment %s is of a committee this validator is not in", tx.ID())
+	}
+	if err := d.checkVoided(ctx, h.u, seat.Committee); err != nil {
+		d.backOff(h.u, h)
+		return "skipped", err
+	}
+	chainTx := tx.Transaction(seat.Committee)
+	if err = d.sponsor.sign(ctx, chainTx, tx.Sender(), at); err != nil {
+		return unpaid(err), err
+	}
+	h.raw = chainTx.Encode()
+	return "", nil
+}
+
+// send submits signed payments, in order, and notes the node's answers.
+func (d *direct) send(ctx context.Context, group []*handover) {
+	if len(group) == 0 {
+		return
+	}
+	var errs []error
+	if d.cfg.Sender != nil {
+		raws := make([][]byte, len(group))
+		for i, h := range group {
+			raws[i] = h.raw
+		}
+		_, errs = d.cfg.Sender.SendAll(ctx, raws)
+	} else {
+		for _, h := range group {
+			_, err := d.cfg.Chain.Send(ctx, h.raw)
+			errs = append(errs, err)
+		}
+	}
+	for i, h := range group {
+		h.answered(errs[i])
+	}
+}

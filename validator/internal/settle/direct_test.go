@@ -1,0 +1,94 @@
+package settle
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/stretchr/testify/require"
+)
+
+// TestWhatStandsOnRefusedGoesAgainWithIt: a node that gets room while it answers takes
+// payments without the one below them in their lane. It may drop them for the gap, so they
+// do not count as handed over.
+func TestWhatStandsOnRefusedGoesAgainWithIt(t *testing.T) {
+	s := newSettling(t)
+	txs := s.lane(0, 3)
+	s.certify(txs...)
+	s.node.refuse = 1
+	require.False(t, s.settle(t.Context(), s.follow()))
+	require.Equal(t, []uint64{1, 2}, s.node.took())
+	for _, tx := range txs {
+		require.Equal(t, fastpay.StageCertified, s.stage(tx))
+		done, tried := s.Submission(tx.ID())
+		require.True(t, tried)
+		require.Equal(t, "error", done.Result)
+		require.ErrorIs(t, done.Err, tempo.ErrRefused)
+	}
+
+	s.pass(settleInterval)
+	require.Equal(t, []uint64{0, 1, 2}, s.node.took())
+	for _, tx := range txs {
+		require.Equal(t, fastpay.StageQueuedOnchain, s.stage(tx))
+	}
+	s.pass(s.patience() - time.Second)
+	require.Empty(t, s.node.took(), "they are given time")
+	s.pass(time.Second)
+	require.Equal(t, []uint64{0, 1, 2}, s.node.took(), "the node may have lost them")
+}
+
+// TestParentIsFollowedToo: a parent that is certified while what stands on it is handed over
+// goes with it, and goes again if the node loses it alone.
+func TestParentIsFollowedToo(t *testing.T) {
+	s := newSettling(t)
+	env := s.tx(0, 0, "").Envelope()
+	env.Recipient = s.tx(1, 0, "").Sender()
+	parent, err := s.cfg.Rules.SignTx(env, s.key("payer", 0))
+	require.NoError(t, err)
+	child := s.tx(1, 0, "", parent.ID())
+	s.certify(child)
+	fresh := s.follow()
+	s.certify(parent)
+	require.True(t, s.settle(t.Context(), fresh))
+	require.Len(t, s.node.took(), 2)
+
+	s.cfg.Replica.Advance(fastpay.ChainView{Latest: at(2), Outcomes: []tx76.Outcome{outcomeOf(s.committee, child, 2)}}, s.now)
+	require.Empty(t, s.follow(), "the parent is known")
+	s.pass(s.patience())
+	require.Len(t, s.node.took(), 1)
+}
+
+// TestOutbidPaymentsGoAgain: a payment that the node refused for its price is not there. It is submitted
+// again until the node takes it, and whoever watches the validator is told.
+func TestOutbidPaymentsGoAgain(t *testing.T) {
+	s := newSettling(t)
+	txs := s.lane(0, 2)
+	s.certify(txs...)
+	s.node.refuse, s.node.reason = 4, fmt.Errorf("%w: node says \"transaction underpriced\"", tempo.ErrOutbid)
+	s.settle(t.Context(), s.follow())
+	s.pass(settleInterval)
+	require.Empty(t, s.node.took())
+	finding := s.judgePrice(health.OK)
+	require.Equal(t, health.Degraded, finding.Severity)
+	require.Contains(t, finding.Text, "refused 2 certified payments")
+	for _, tx := range txs {
+		require.Equal(t, fastpay.StageCertified, s.stage(tx))
+		done, _ := s.Submission(tx.ID())
+		require.Equal(t, Submission{Attempts: 2, Last: s.now, Result: outbid, Err: s.node.reason}, done)
+	}
+
+	s.pass(settleInterval)
+	require.Equal(t, []uint64{0, 1}, s.node.took())
+	require.Equal(t, health.OK, s.judgePrice(health.Degraded).Severity)
+
+	s.node.refuse = 2
+	s.pass(s.patience())
+	require.Equal(t, health.Degraded, s.judgePrice(health.OK).Severity, "others have pushed them out of the pool")
+	s.submissions.end(txs[0].ID(), fastpay.StageIncluded)
+	s.submissions.end(txs[1].ID(), fastpay.StageExpired)
+	require.Equal(t, health.OK, s.judgePrice(health.Degraded).Severity, "another member has settled one, and one is over")
+}

@@ -1,0 +1,119 @@
+package settle
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/tempo"
+)
+
+// Watch registers the health conditions of settlement.
+func (s *Settler) Watch(r *health.Registry) {
+	r.Register("sponsor", s.judgeSponsor)
+	r.Register("price", s.judgePrice)
+	r.Register("budget", s.judgeBudget)
+	r.Register("income", s.judgeIncome)
+	s.strategy.watch(r)
+}
+
+// CannotPay reports whether the sponsor or the hourly budget is exhausted. A validator without budget must also lose its
+// turns, or the votes of the others would keep spending its money.
+func (s *Settler) CannotPay() bool {
+	return s.judgeSponsor(health.OK).Severity == health.Down || s.judgeBudget(health.OK).Severity == health.Down
+}
+
+// office is the committee in office.
+func (s *Settler) ActiveCommittee() *fastpay.Committee {
+	var now uint64
+	s.cfg.Replica.Read(func(b *fastpay.Board) { now = b.Finalized().Time })
+	if now == 0 {
+		now = uint64(max(s.cfg.Now().Unix(), 0))
+	}
+	return s.cfg.Rules.CommitteeAt(now)
+}
+
+// judgeSponsor judges for how many payments the sponsor can pay, by the fee that wallets name.
+func (s *Settler) judgeSponsor(was health.Severity) health.Finding {
+	if s.sponsor.tokenless.Load() {
+		return health.NoFeeToken(s.cfg.FeeToken.Hex())
+	}
+	held := s.sponsor.held.Load()
+	if held == nil {
+		return health.Good("what the sponsor's account holds was not read yet")
+	}
+	cost := PaymentCost(s.cfg.Rules, s.ActiveCommittee())
+	finding := health.Sponsor(s.sponsor.address.Hex(), held, cost, was)
+	if reserved := s.admission.status().reserved; finding.Severity == health.OK && units(held)-reserved < units(cost) {
+		return health.Bad(health.Degraded, "give it more fee tokens: this validator refuses payments until earlier ones are final",
+			"sponsor %s holds %s units of the fee token, and unsettled payments have reserved %d", s.sponsor.address, held.Dec(), reserved)
+	}
+	return finding
+}
+
+// judgeBudget reports how much of the hourly budget is left.
+func (s *Settler) judgeBudget(was health.Severity) health.Finding {
+	const remedy = "raise validator.hourly_budget in config.toml, or have the operators choose a committee with higher fees"
+	budget := s.books.budget
+	if budget == 0 {
+		return health.Good("the sponsor has no hourly budget")
+	}
+	if s.cfg.Transfers == nil {
+		return health.Bad(health.Degraded, "use a tempo.Chain", "the hourly budget is not enforced: the chain lacks the methods GasPaid and Income")
+	}
+	c := s.ActiveCommittee()
+	fees := c.Fees()
+	left, low := max(s.books.remaining()-s.admission.status().exposure, 0), budget/10
+	if was != health.OK {
+		low = budget / 5
+	}
+	switch {
+	case s.books.remaining() < max(units(PaymentCost(s.cfg.Rules, c))-units(&fees.Base), 1):
+		return health.Bad(health.Down, remedy, "the hourly budget of %d units is exhausted: this validator refuses payments", budget)
+	case left < low:
+		return health.Bad(health.Degraded, remedy, "%d units of the hourly budget of %d are left", left, budget)
+	}
+	return health.Good("%d units of the hourly budget of %d are left", left, budget)
+}
+
+// toleratedLoss is the net loss within an hour that is not reported: ten cents.
+const toleratedLoss = 100_000
+
+// judgeIncome reports whether fees have covered the sponsor's gas in the last hour.
+func (s *Settler) judgeIncome(health.Severity) health.Finding {
+	earned, spent := s.books.lastHour()
+	switch {
+	case s.ActiveCommittee().Fees().IsZero():
+		return health.Good("the network has no fees: the sponsor has spent %d units in the last hour", spent)
+	case s.cfg.Transfers == nil:
+		return health.Bad(health.Degraded, "use a tempo.Chain", "fees and gas are not counted: the chain lacks the methods GasPaid and Income")
+	case spent-earned > toleratedLoss:
+		return health.Bad(health.Degraded, "look for raised tips and failed payments; if the loss lasts, have the operators choose a committee with higher fees",
+			"the sponsor has lost %d units in the last hour: it earned %d in fees and spent %d on gas", spent-earned, earned, spent)
+	}
+	return health.Good("the sponsor has earned %d units in fees and spent %d on gas in the last hour", earned, spent)
+}
+
+// judgePrice judges whether the node takes payments at the price that they offer.
+func (s *Settler) judgePrice(health.Severity) health.Finding {
+	n := s.submissions.waiting()
+	if n == 0 {
+		return health.Good("the chain's node refuses no payment for its price")
+	}
+	return health.Bad(health.Degraded, s.kind.outbidRemedy, s.kind.outbidText, n)
+}
+
+// judgeBacklog reports the vault's backlog and the tip. It fails once a payment with the shortest lifetime would be refused.
+func (l *lister) judgeBacklog(health.Severity) health.Finding {
+	load, raise := l.admission.status().load, l.raise.Load()
+	text := fmt.Sprintf("the chain needs about %s for the unsettled payments, and batches offer a tip of %d gwei",
+		load.wait.Round(time.Second), tempo.UsualTip<<raise/1_000_000_000)
+	switch {
+	case !load.admits(time.Duration(l.cfg.Rules.MinSettle())*time.Second, l.cfg.urgency()):
+		return health.Bad(health.Degraded, "payments arrive faster than blocks take them: those that would expire are refused until the backlog shrinks", "%s", text)
+	case raise >= highRaise:
+		return health.Bad(health.Degraded, "other transactions fill the blocks: check that the sponsor can afford the tip", "%s", text)
+	}
+	return health.Good("%s", text)
+}
