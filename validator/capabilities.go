@@ -3,9 +3,13 @@ package validator
 import (
 	"context"
 	"errors"
+	"fmt"
+	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
@@ -15,6 +19,9 @@ import (
 // The interfaces in this file are capabilities: methods that a [Chain] or a [Signer] has in addition to the required
 // ones. [tempo.Chain] and [KeySigner] have all of them, and so does a wrapper that embeds one of these types. A wrapper
 // that embeds only the interface Chain or Signer hides them.
+//
+// [New] fails if the network requires a missing capability, reports the health condition "capabilities" if a missing
+// one disables a feature, and logs the others.
 
 // AccountsReader is a [Chain] that reads many lanes in one request. Without it, lanes are read one by one.
 type AccountsReader interface {
@@ -108,17 +115,31 @@ type capabilities struct {
 	successions    SuccessionSigner
 	signVotes      func(ctx context.Context, c *fastpay.Committee, count int, root common.Hash) ([]byte, error)
 	signSuccession func(ctx context.Context, p *fastpay.Proposal) ([]byte, error)
+
+	missing []string // descriptions of missing capabilities that disable a feature
+	slower  []string // descriptions of missing capabilities that have an equivalent fallback
+}
+
+// resolve returns value as the capability T. If value is not a T, resolve returns nil and describes that in missing.
+func resolve[T any](value any, missing *[]string, methods, effect string) T {
+	capability, ok := value.(T)
+	if !ok {
+		*missing = append(*missing, fmt.Sprintf("%T is not a %v (%s), so %s", value, reflect.TypeFor[T](), methods, effect))
+	}
+	return capability
 }
 
 // resolveCapabilities finds the capabilities of a configuration. It returns an error if a required one is missing.
 func resolveCapabilities(cfg *Config) (c capabilities, err error) {
-	c.accounts, _ = cfg.Chain.(AccountsReader)
-	c.sender, _ = cfg.Chain.(BatchSender)
-	c.tokens, _ = cfg.Chain.(TokenFinder)
-	c.transfers, _ = cfg.Chain.(TransferReader)
-	c.memos, _ = cfg.Chain.(MemoReader)
+	c.accounts = resolve[AccountsReader](cfg.Chain, &c.slower, "Accounts", "lanes are read one by one")
+	c.sender = resolve[BatchSender](cfg.Chain, &c.slower, "SendAll", "transactions are sent one by one")
+	c.tokens = resolve[TokenFinder](cfg.Chain, &c.missing, "HasToken", "a missing fee token is not diagnosed")
+	c.transfers = resolve[TransferReader](cfg.Chain, &c.missing, "GasPaid, Income", "the hourly budget is not enforced")
+	if cfg.Successions != nil {
+		c.memos = resolve[MemoReader](cfg.Chain, &c.missing, "Memos", "this validator takes no part in committee changes")
+		c.successions = resolve[SuccessionSigner](cfg.Signer, &c.missing, "SignSuccession, SignProposal", "this validator cannot propose or sign committee changes")
+	}
 	c.localKey, _ = cfg.Signer.(*KeySigner)
-	c.successions, _ = cfg.Signer.(SuccessionSigner)
 	if cfg.Rules.LaneKind() == fastpay.VaultLane {
 		err = c.resolveVault(cfg)
 		return c, err
@@ -143,8 +164,11 @@ func (c *capabilities) resolveVault(cfg *Config) error {
 		return errors.New("validator: a network with a vault requires Config.Chain to be a validator.VaultChain (Accounts, View, ViewAt)")
 	}
 	c.signVotes = c.vaultSigner.SignVaultVotes
-	c.blocks, _ = cfg.Chain.(BlockInspector)
-	if signer, ok := cfg.Signer.(VaultSuccessionSigner); ok {
+	c.blocks = resolve[BlockInspector](cfg.Chain, &c.missing, "Receipts, BlockGas", "a reverted settlement batch raises the tip and is not split")
+	if c.successions == nil {
+		return nil
+	}
+	if signer := resolve[VaultSuccessionSigner](cfg.Signer, &c.missing, "SignVaultSuccessor", "this validator cannot sign committee changes"); signer != nil {
 		c.signSuccession = func(ctx context.Context, p *fastpay.Proposal) ([]byte, error) {
 			forPeers, err := signer.SignSuccession(ctx, p.Predecessor(), p.Hash())
 			if err != nil {
@@ -155,4 +179,19 @@ func (c *capabilities) resolveVault(cfg *Config) error {
 		}
 	}
 	return nil
+}
+
+// report logs the missing capabilities, and registers a failing health condition if they disable a feature.
+func (c *capabilities) report(r *health.Registry) {
+	for _, text := range c.slower {
+		logger.Infow("an optional capability is missing", "detail", text)
+	}
+	if len(c.missing) == 0 {
+		return
+	}
+	text := strings.Join(c.missing, "; ")
+	logger.Warnw("missing capabilities disable features of this validator", "detail", text)
+	r.Register("capabilities", func(health.Severity) health.Finding {
+		return health.Bad(health.Degraded, "add the methods to Config.Chain or Config.Signer, for example by embedding *tempo.Chain or *validator.KeySigner", "%s", text)
+	})
 }

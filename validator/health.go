@@ -22,6 +22,7 @@ func (v *Validator) watch() {
 	}
 	v.cfg.Health.Register("signing", v.judgeSigning)
 	v.settler.Watch(v.cfg.Health)
+	v.caps.report(v.cfg.Health)
 }
 
 // judgeSigning judges whether the validator signs.

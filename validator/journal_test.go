@@ -244,3 +244,10 @@ func TestPublicChainsHaveABudgetByDefault(t *testing.T) {
 	require.NotZero(t, DefaultBudget(netfile.Chain{ID: 4217}))
 	require.Zero(t, DefaultBudget(netfile.Chain{ID: 31337}))
 }
+
+func TestVaultRequiresCapabilities(t *testing.T) {
+	w := newWorld(t)
+	var c capabilities
+	require.ErrorContains(t, c.resolveVault(&Config{Signer: struct{ Signer }{w.signer}}), "SignVaultVotes")
+	require.ErrorContains(t, c.resolveVault(&Config{Signer: w.signer, Chain: w.chain}), "ViewAt")
+}
