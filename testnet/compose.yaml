@@ -1,14 +1,13 @@
-# Prometheus and Grafana beside a testnet of processes, for those who have Docker:
+# Prometheus and Grafana in Docker, for a multi-process testnet:
 #
 #   allegro testnet init && allegro testnet up && docker compose -f testnet/compose.yaml up
 #
-# Not run here: that this file is well-formed and names files that are there is tested. The
-# images were never pulled, so whether their tags exist was not checked. What evaluates the
-# rules and the dashboards' expressions in the tests is Debian's Prometheus 2.42; no Grafana
-# has shown the dashboards.
+# Not run here: tests only check that this file is well-formed and that its paths exist. The
+# images were never pulled, so their tags are unverified. The tests evaluate the rules and the
+# dashboard queries with Debian's Prometheus 2.42; the dashboards were never opened in Grafana.
 #
-# The peers listen on 127.0.0.1, so both share the host's network (Linux). Grafana is at
-# http://127.0.0.1:3000, for everybody on this machine and without a password.
+# The peers listen on 127.0.0.1, so both containers use the host's network (Linux). Grafana is at
+# http://127.0.0.1:3000, open to every user of this machine without a password.
 services:
   prometheus:
     image: prom/prometheus:v3.5.0
@@ -18,7 +17,7 @@ services:
       - --web.listen-address=127.0.0.1:9090
     volumes:
       - ./prometheus:/etc/prometheus:ro
-      - ../net:/net:ro # /etc/prometheus/../../net, as prometheus.yml has it
+      - ../net:/net:ro # /etc/prometheus/../../net, the path in prometheus.yml
   grafana:
     image: grafana/grafana:12.2.0
     network_mode: host

@@ -1,5 +1,5 @@
-# One image for every role, with the program and nothing else. Not run where this was
-# written, which has no Docker. A release has such an image too, made by image.sh. From the folder of the repository:
+# One image for all roles that contains only the program. This file has not been tested with
+# Docker. Releases include an equivalent image, built by image.sh. From the repository root:
 #
 #   docker build -f cmd/packaging/Dockerfile -t allegro .
 #   docker run -v allegro:/home/nonroot allegro init --home validator --role validator ...
@@ -9,12 +9,12 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-# With C, which recovers who signed a payment much faster than Go does, and without libraries.
+# Link statically with cgo: the C library recovers payment signers much faster than Go does.
 RUN CGO_ENABLED=1 go build -trimpath -buildvcs=true -tags netgo,osusergo \
   -ldflags='-s -w -linkmode external -extldflags "-static"' -o /allegro ./cmd/allegro
 
-# It has certificate authorities, for chain nodes by https, and a user that is not root,
-# whose home the volume is.
+# The base image has CA certificates for https chain nodes, and a non-root user whose home
+# directory is the volume.
 FROM gcr.io/distroless/static-debian12:nonroot
 COPY --from=build /allegro /usr/local/bin/allegro
 WORKDIR /home/nonroot

@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# Writes the image allegro:VERSION to standard output, for `docker load` and `podman load`. It is laid out
-# like the Dockerfile's, and needs neither an engine nor a registry. The same input gives the same bytes.
+# Writes the image allegro:VERSION to standard output, for `docker load` and `podman load`. It has the same
+# layout as the Dockerfile's image and needs no container engine or registry. The output is reproducible.
 #
 #   cmd/packaging/image.sh PROGRAM GOARCH VERSION TIME >FILE
 #
-# PROGRAM is a static one for Linux. TIME is the age of all files, in seconds since 1970.
+# PROGRAM is a static Linux binary. TIME is the modification time of all files, in Unix seconds.
 set -euo pipefail
 umask 022
-export LC_ALL=C # the order of the certificates
+export LC_ALL=C # fixes the order of the certificates
 
 [ $# = 4 ] || { echo "usage: image.sh PROGRAM GOARCH VERSION TIME >FILE" >&2; exit 2; }
 program=$1 arch=$2 tag=${3//+/_} time=$4
 user=65532
-# The bundle in /etc/ssl would also bring the authorities that only this machine trusts.
+# The bundle in /etc/ssl would also include authorities that only this machine trusts.
 authorities=/usr/share/ca-certificates/mozilla
 [ -d $authorities ] || { echo "image.sh: $authorities is missing: install the Debian package ca-certificates" >&2; exit 1; }
 
@@ -24,15 +24,15 @@ cd "$work"
 mkdir -p root/{etc/ssl/certs,home/nonroot,tmp} blobs/sha256
 chmod 700 root/home/nonroot
 chmod 1777 root/tmp
-awk 1 $authorities/*.crt >root/etc/ssl/certs/ca-certificates.crt # each ends its last line
+awk 1 $authorities/*.crt >root/etc/ssl/certs/ca-certificates.crt # awk adds missing final newlines
 printf '%s\n' root:x:0:0:root:/:/sbin/nologin "nonroot:x:$user:$user:nonroot:/home/nonroot:/sbin/nologin" >root/etc/passwd
 printf '%s\n' root:x:0: "nonroot:x:$user:" >root/etc/group
 
-# pack OWNER ARGUMENT...: tar, with nothing of this machine in what it writes.
+# pack OWNER ARGUMENT...: runs tar without recording metadata of this machine.
 pack() { tar --format=ustar --sort=name --mtime="@$time" --owner="$1" --group="$1" --numeric-owner --mode=g-s "${@:2}"; }
 digest() { sha256sum "$1" | cut -d ' ' -f 1; }
-# described FILE TYPE: the JSON fields by which one part of an image names another.
-described() { printf '"mediaType":"application/vnd.oci.image.%s","digest":"sha256:%s","size":%d' "$2" "$(digest "$1")" "$(wc -c <"$1")"; }
+# descriptor FILE TYPE: prints the fields of an OCI content descriptor.
+descriptor() { printf '"mediaType":"application/vnd.oci.image.%s","digest":"sha256:%s","size":%d' "$2" "$(digest "$1")" "$(wc -c <"$1")"; }
 
 pack 0 --create -f layer -C root --exclude home/nonroot etc home tmp usr
 pack $user --append -f layer -C root home/nonroot
@@ -46,14 +46,14 @@ cat >config <<JSON
 JSON
 cat >manifest <<JSON
 {"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json",
-"config":{$(described config config.v1+json)},"layers":[{$(described layer.gz layer.v1.tar+gzip)}]}
+"config":{$(descriptor config config.v1+json)},"layers":[{$(descriptor layer.gz layer.v1.tar+gzip)}]}
 JSON
 
 # The archive has two tables of contents: OCI's, and the one that Docker reads without containerd.
 echo '{"imageLayoutVersion":"1.0.0"}' >oci-layout
 cat >index.json <<JSON
 {"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json",
-"manifests":[{$(described manifest manifest.v1+json),"platform":{"architecture":"$arch","os":"linux"},
+"manifests":[{$(descriptor manifest manifest.v1+json),"platform":{"architecture":"$arch","os":"linux"},
 "annotations":{"io.containerd.image.name":"docker.io/library/allegro:$tag","org.opencontainers.image.ref.name":"$tag"}}]}
 JSON
 cat >manifest.json <<JSON

@@ -1,23 +1,26 @@
 #!/usr/bin/env bash
-# Builds a release: for each Unix an archive with the program, its manual, completion for four
-# shells, the systemd unit and the licence; for Windows a zip with the program, completion and the licence; for each
-# Linux the image of image.sh; the two packages of npm.sh; and SHA256SUMS over all.
-# It is made of a commit, in a clone of its own, not of what lies around, and the same commit gives the same
-# bytes with the same Go, npm and certificates. The version is the one that Go reads from the tag of the commit,
-# and `allegro version` tells it with the commit. This installs an archive:
-#
-#   tar xzf allegro-VERSION-linux-amd64.tar.gz -C /usr/local --strip-components 1
+# Builds a release:
 #
 #   cmd/packaging/release.sh FOLDER [COMMIT [GOOS/GOARCH ...]]
 #
-# COMMIT is HEAD without; the systems are Linux and macOS on amd64 and arm64, and Windows on amd64. Nothing is
-# linked to libraries of a system (programs for macOS and Windows always are to its own).
+# COMMIT defaults to HEAD. The default targets are Linux and macOS on amd64 and arm64, and Windows on amd64.
+# FOLDER receives:
+#   - for each Unix target, an archive with the program, its manual, completion for four shells, the systemd
+#     unit and the licence
+#   - for Windows, a zip file with the program, completion and the licence
+#   - for each Linux target, the container image from image.sh
+#   - the two packages from npm.sh, and SHA256SUMS for all files
 #
-# Programs for Linux have the C library that recovers who signed a payment, much faster than Go
-# does, and so need a C compiler for their processor, whose version then is in the bytes too. Those
-# for macOS and Windows make do with Go: to link C for them takes their own libraries.
+# The build uses a fresh clone, and is reproducible with the same Go, npm, C compiler and CA certificates.
+# Go derives the version from the commit's tag; `allegro version` prints it with the commit. To install:
+#
+#   tar xzf allegro-VERSION-linux-amd64.tar.gz -C /usr/local --strip-components 1
+#
+# Linux programs are static. They include a C library that recovers payment signers much faster than Go does,
+# so they need a C compiler for their architecture. macOS and Windows programs use pure Go, because cgo would
+# need those systems' libraries; they link only to the operating system.
 set -euo pipefail
-umask 022 # the modes of files are in the archives
+umask 022 # archives record file modes
 
 out=${1:?usage: release.sh FOLDER [COMMIT [GOOS/GOARCH ...]]}
 commit=${2-HEAD}
@@ -28,7 +31,7 @@ for target in "${targets[@]}"; do
   linux/*|darwin/*) ;;
   windows/*) command -v zip >/dev/null || { echo "release.sh: $target needs zip: install the Debian package zip" >&2; exit 1; } ;;
   *)
-    echo "release.sh: $target is not supported: name linux, darwin or windows, as in linux/amd64" >&2
+    echo "release.sh: $target is not supported: use linux, darwin or windows, as in linux/amd64" >&2
     exit 2
     ;;
   esac
@@ -46,7 +49,7 @@ trap 'rm -rf "$work"' EXIT
 git clone -q "$repository" "$work/source"
 cd "$work/source"
 git -c advice.detachedHead=false checkout -q "$commit"
-# Everything in an archive is as old as the commit, in one order, and nobody's.
+# Archive entries have the commit's time, a fixed order and owner 0.
 time=$(git show -s --format=%ct "$commit")
 archive() { tar --create --sort=name --mtime="@$time" --owner=0 --group=0 --numeric-owner --mode='u+rw,go+r-w' "$@" | gzip --no-name --best; }
 zipped() ( # zipped FOLDER FILE, both in $work
@@ -55,17 +58,17 @@ zipped() ( # zipped FOLDER FILE, both in $work
   find "$1" -type f | LC_ALL=C sort | env -u ZIP -u ZIPOPT TZ=UTC zip -q -X -@ "$2"
 )
 
-# What Go is told to do on this machine must not be in the bytes.
+# This machine's Go settings must not affect the output.
 export GOFLAGS=-mod=readonly GOAMD64=v1 GOARM64=v8.0
 export CGO_CFLAGS='-O2 -g0' CGO_LDFLAGS=''
-# compiler GOARCH: the C compiler for Linux, by the name that Debian gives it on every processor.
+# compiler GOARCH: prints the C compiler for Linux, under the name that Debian uses on every architecture.
 compiler() {
   local machine=x86_64
   [ "$1" = amd64 ] || machine=aarch64
   command -v "$machine-linux-gnu-gcc" ||
     { echo "release.sh: linux/$1 needs $machine-linux-gnu-gcc: install the Debian package gcc-${machine/_/-}-linux-gnu" >&2; return 1; }
 }
-# build GOOS GOARCH FILE: no path of this machine, no symbols that only a debugger reads.
+# build GOOS GOARCH FILE: builds the program without local paths or debug symbols.
 build() {
   local cc
   if [ "$1" != linux ]; then
@@ -77,11 +80,11 @@ build() {
     -ldflags='-s -w -linkmode external -extldflags "-static -Wl,--build-id=none"' -o "$3" ./cmd/allegro
 }
 
-# This machine's own program writes what is the same everywhere.
+# A native build generates the files that are the same for all targets.
 own=$(go env GOHOSTOS)/$(go env GOHOSTARCH)
 build "${own%/*}" "${own#*/}" "$work/allegro"
 version=$("$work/allegro" version -o json | sed -n 's/^  "version": "\(.*\)",$/\1/p')
-same=$work/same # laid out as below /usr/local
+same=$work/same # same layout as /usr/local
 mkdir -p "$same"/share/{doc/allegro,bash-completion/completions,zsh/site-functions,fish/vendor_completions.d,powershell} "$same"/lib/{systemd/system,sysusers.d}
 cp LICENSE "$same/share/doc/allegro"
 cp cmd/packaging/systemd/allegro@.service "$same/lib/systemd/system"
@@ -95,11 +98,11 @@ cp cmd/packaging/systemd/allegro.conf "$same/lib/sysusers.d"
 for target in "${targets[@]}"; do
   name=allegro-$version-${target%/*}-${target#*/}
   if [ "${target%/*}" = windows ]; then
-    # Older commits do not build for Windows. That is an error only if it was asked for.
+    # Older commits do not build for Windows. That is an error only if the target was requested.
     [ -e cmd/allegro/system_windows.go ] || [ $# -gt 2 ] || continue
     build windows "${target#*/}" "$work/$name/allegro.exe"
     cp LICENSE "$work/$name"
-    # Beside the program, PowerShell would run this script in its place.
+    # If the script were next to the program, PowerShell would run it instead.
     install -D -m 644 "$same/share/powershell/allegro.ps1" "$work/$name/completion/allegro.ps1"
     zipped "$name" "$name.zip"
     mv "$work/$name.zip" "$out"

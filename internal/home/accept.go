@@ -37,14 +37,14 @@ var stages = map[string]fastpay.Stage{
 // checkAccept checks what can be checked without the network file.
 func (c *Config) checkAccept() error {
 	if len(c.Accept) > maxAccept {
-		return faulty("accept", " has %d rules: at most %d are possible", len(c.Accept), maxAccept)
+		return faulty("accept", " has %d rules: the limit is %d", len(c.Accept), maxAccept)
 	}
 	if len(c.Accept) > 0 && !c.uses("accept") {
 		return faulty("accept", " has no effect here: this peer's role is %s", c.Node.Role)
 	}
 	for i, a := range c.Accept {
 		if _, known := stages[a.At]; !known {
-			return faulty("accept", ": rule %d: at is %q: want certified, included or finalized", i+1, a.At)
+			return faulty("accept", ": rule %d: at is %q: must be certified, included or finalized", i+1, a.At)
 		}
 	}
 	return nil
@@ -95,11 +95,15 @@ func (a *Accept) rule(f *netfile.File) (acceptance.Rule, error) {
 }
 
 // acceptExample is what a file without rules shows.
-const acceptExample = `# Keys: asset is a symbol or address, by default the network's first; up_to the largest
-# amount in tokens, by default any; at is certified, included or finalized. Limits for
-# certified: per_payer and total bound what was accepted in tokens and is in no block,
-# max_depth the payments, one upon the other, that a block must have first, min_margin
-# the time before it may expire, 10s if it says less.
+const acceptExample = `# Keys:
+#   asset       symbol or address (default: the network's first asset)
+#   up_to       largest amount that the rule covers, in tokens (default: any)
+#   at          stage at which to accept: certified, included or finalized
+# Limits for at = "certified":
+#   per_payer   most tokens accepted from one payer and not yet in a block
+#   total       the same for all payers together
+#   max_depth   longest chain of earlier payments that must settle before this one
+#   min_margin  shortest time until the payment may expire (at least 10s)
 #
 # [[accept]]
 # up_to = "50"

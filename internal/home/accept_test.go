@@ -110,14 +110,14 @@ func TestPolicyExample(t *testing.T) {
 
 func TestPolicyRefuses(t *testing.T) {
 	for rules, want := range map[string]string{
-		"[[accept]]\nup_to = '5'\n":                                                                    `accept: rule 1: at is "": want certified, included or finalized`,
+		"[[accept]]\nup_to = '5'\n":                                                                    `accept: rule 1: at is "": must be certified, included or finalized`,
 		"[[accept]]\nat = 'certified'\n[[accept]]\nat = 'Included'\n":                                  `accept: rule 2: at is "Included"`,
 		"[[accept]]\nat = 'certified'\nasset = 'GBP'\n":                                                `config.toml: accept rule 1: asset "GBP" is not in the network file: it has pathUSD, EUR`,
 		"[[accept]]\nat = 'certified'\nup_to = '1.234'\nasset = 'EUR'\n":                               "config.toml: accept rule 1: up_to: amount 1.234 has 3 digits behind the point",
 		"[[accept]]\nat = 'certified'\ntotal = '-1'\n":                                                 `config.toml: accept rule 1: total: "-1" is not an amount`,
 		"[[accept]]\nat = 'included'\nper_payer = '1'\n":                                               "config.toml: accept rule 1: it has a limit that concerns acceptance at certified only",
 		"[[accept]]\nat = 'included'\n[[accept]]\nat = 'certified'\n":                                  "config.toml: accept rule 2 is never reached",
-		strings.Repeat("[[accept]]\nat = 'included'\n", 65):                                            "accept has 65 rules: at most 64 are possible",
+		strings.Repeat("[[accept]]\nat = 'included'\n", 65):                                            "accept has 65 rules: the limit is 64",
 		"[[accept]]\nat = 'included'\n[delivery]\nwebhook = 'https://x.example'\ncommand = ['true']\n": "delivery.command and delivery.webhook are both set",
 		"[delivery]\nwebhook = 'https://x.example'\nsecret_file = ''\n":                                "delivery.secret_file is empty",
 	} {

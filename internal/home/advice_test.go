@@ -30,25 +30,25 @@ func TestAKeyTakesWhatItsErrorAsksFor(t *testing.T) {
 		{"p2p.peers", "/ip4/192.0.2.1/tcp/4001", "append /p2p/ and the id", "/ip4/192.0.2.1/tcp/4001" + id},
 		{"p2p.browser", "yes", "neither true nor false", "true"},
 		{"chain.rpc", "127.0.0.1:8545", "http://127.0.0.1:8545", ""},
-		{"chain.rpc", "ftp://127.0.0.1:8545", "want http, https, ws or wss", "ws://127.0.0.1:8545"},
+		{"chain.rpc", "ftp://127.0.0.1:8545", "must be http, https, ws or wss", "ws://127.0.0.1:8545"},
 		{"client.account", "alice", "0x and 40 hex digits", "0xa1f30c5e401c2e48ad6022eb617d8e43ed0ad5bc"},
 		{"delivery.webhook", "shop.example/orders", "https://shop.example/orders", ""},
 		{"delivery.webhook", "http://shop.example/orders", "http to 127.0.0.1, [::1] or localhost", "http://[::1]/orders"},
 		{"delivery.webhook", "ftp://shop.example/orders", "want https", "https://shop.example/orders"},
 		{"delivery.webhook", "https://me@shop.example/orders", "has a user: leave it out", "https://shop.example/orders"},
 		{"delivery.webhook", "https://shop.example/orders#new", "behind #, which is never sent: leave it out", "https://shop.example/orders"},
-		{"delivery.secret_file", "", "name the file with the secret", "keys/webhook"},
-		{"aggregator.listen", "8080", "HOST:PORT like 127.0.0.1:9460, or nothing", "127.0.0.1:9460"},
-		{"aggregator.listen", "8080", "or nothing", " "},
+		{"delivery.secret_file", "", "set it to the file with the secret", "keys/webhook"},
+		{"aggregator.listen", "8080", "HOST:PORT such as 127.0.0.1:9460, or empty", "127.0.0.1:9460"},
+		{"aggregator.listen", "8080", "or empty", " "},
 		{"aggregator.hosts", "https://board.example:443", "board.example", ""},
 		{"aggregator.cors", "wallet.example/", "https://wallet.example", ""},
 		{"aggregator.retention_time", "30 days", "720h", ""},
-		{"aggregator.retention_time", "0s", "more than none", "1s"},
+		{"aggregator.retention_time", "0s", "must be positive", "1s"},
 		{"aggregator.retention_size", "10 GiB", "10GB", ""},
-		{"aggregator.retention_size", "0B", "more than none", "1B"},
+		{"aggregator.retention_size", "0B", "must be positive", "1B"},
 		{"metrics.listen", "localhost", "127.0.0.1:9460", ""},
 		{"log.level", "loud", "info,p2p=debug", ""},
-		{"log.format", "xml", "want auto, text or json", "json"},
+		{"log.format", "xml", "must be auto, text or json", "json"},
 	} {
 		h := homes[p2p.RoleValidator]
 		for role, other := range homes {
@@ -89,7 +89,7 @@ func TestOneOfTwoDeliveriesIsChosen(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	set := func(key, text string) error { _, err := h.Set(key, text); return err }
 	require.NoError(t, set("delivery.webhook", "https://shop.example/orders"))
-	require.ErrorContains(t, set("delivery.command", "cat"), "empty one of them")
+	require.ErrorContains(t, set("delivery.command", "cat"), "clear one of them")
 	require.NoError(t, set("delivery.webhook", ""))
 	require.NoError(t, set("delivery.command", "cat"))
 }
@@ -105,7 +105,7 @@ func TestAFileIsTakenOnceItIsAsItsErrorSays(t *testing.T) {
 	require.NoError(t, os.WriteFile(h.PasswordPath(), []byte("secret"), 0o600))
 	require.NoError(t, read())
 	require.NoError(t, os.Remove(h.PasswordPath()))
-	require.ErrorContains(t, read(), "or let keystore.password_file name another")
+	require.ErrorContains(t, read(), "or set keystore.password_file to another file")
 	other := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(other, []byte("secret"), 0o600))
 	require.NoError(t, h.Config().Set("keystore.password_file", other))

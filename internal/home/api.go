@@ -18,9 +18,9 @@ import (
 
 // API is a client's HTTP API.
 type API struct {
-	Listen     string   `toml:"listen" comment:"HOST:PORT; empty: not served. Port 0 lets the system choose. It speaks plain HTTP: beyond this machine it needs a proxy with TLS, or a tunnel."`
-	Hosts      []string `toml:"hosts" comment:"Names under which it may be asked, beside localhost and IP addresses."`
-	DailyLimit string   `toml:"daily_limit" comment:"Most that it pays and refunds of each asset in any 24 hours, such as 100 or 12.50."`
+	Listen     string   `toml:"listen" comment:"HOST:PORT to listen on. Empty disables the API; port 0 picks a free port. The API uses plain HTTP, so remote access requires a TLS proxy or a tunnel."`
+	Hosts      []string `toml:"hosts" comment:"Host names that requests may use, in addition to localhost and IP addresses."`
+	DailyLimit string   `toml:"daily_limit" comment:"Maximum amount of each asset that the API pays and refunds in any 24 hours, such as 100 or 12.50."`
 }
 
 // limitDecimals stand for those of an asset where no network file is at hand.
@@ -81,7 +81,7 @@ func (h *Home) Tokens() (t Tokens, err error) {
 		return t, err
 	}
 	if t.Pay, err = readToken(pay); err == nil && t.Pay == t.Invoice {
-		err = fmt.Errorf("%s and %s have the same token: remove one, and allegro client api makes another", invoice, pay)
+		err = fmt.Errorf("%s and %s contain the same token: remove one, then run allegro client api to replace it", invoice, pay)
 	}
 	return t, err
 }
@@ -92,7 +92,7 @@ const minToken = 32
 func readToken(path string) (string, error) {
 	data, err := ReadPrivate(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("api.listen is set, and %s is missing: allegro client api makes the tokens and shows them", path)
+		return "", fmt.Errorf("api.listen is set but %s is missing: run allegro client api to create and show the tokens", path)
 	}
 	if err != nil {
 		return "", err
@@ -102,7 +102,7 @@ func readToken(path string) (string, error) {
 	}
 	token := strings.TrimSpace(string(data))
 	if len(token) < minToken || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", fmt.Errorf("%s has no token of %d or more ASCII characters without spaces: remove it, and allegro client api makes another", path, minToken)
+		return "", fmt.Errorf("%s must contain a token of at least %d ASCII characters without spaces: remove it, then run allegro client api to replace it", path, minToken)
 	}
 	return token, nil
 }

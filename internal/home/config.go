@@ -24,87 +24,87 @@ import (
 // (see [EnvName]), and some by a flag, which wins over both. Only the rules under
 // [[accept]] stand in the file alone.
 type Config struct {
-	Node       Node       `toml:"node" comment:"This peer."`
-	P2P        P2P        `toml:"p2p" comment:"Its place in the peer-to-peer network. Addresses are multiaddrs."`
-	Chain      Chain      `toml:"chain" comment:"The peer's own chain node. Do not use one that you do not trust: it says what is final."`
-	Validator  Validator  `toml:"validator" comment:"For role validator."`
-	Client     Client     `toml:"client" comment:"For role client."`
-	Accept     []Accept   `toml:"accept" comment:"For role client: when a payment to its account is accepted. The first rule that fits decides; a payment that none fits waits for included, or in a vault until this peer could settle it alone."`
-	SelfSettle SelfSettle `toml:"self_settle" comment:"For role client: the wallet settles an accepted payment itself if the validators do not."`
-	Delivery   Delivery   `toml:"delivery" comment:"For role client: who is told of accepted payments. At most one of webhook and command."`
-	API        API        `toml:"api" comment:"For role client: its HTTP API. allegro client api switches it on and shows its tokens."`
-	Aggregator Aggregator `toml:"aggregator" comment:"For role aggregator."`
+	Node       Node       `toml:"node" comment:"Name and role of this peer."`
+	P2P        P2P        `toml:"p2p" comment:"Peer-to-peer networking. Addresses are multiaddrs."`
+	Chain      Chain      `toml:"chain" comment:"The chain node. Use only a node that you trust: the peer relies on it for finality."`
+	Validator  Validator  `toml:"validator" comment:"Validator settings."`
+	Client     Client     `toml:"client" comment:"Wallet settings."`
+	Accept     []Accept   `toml:"accept" comment:"Rules for accepting incoming payments. The first matching rule applies. A payment that matches none is accepted when it is included in a block or, in a vault, when this peer could settle it alone."`
+	SelfSettle SelfSettle `toml:"self_settle" comment:"Self-settlement: the wallet settles an accepted payment itself if the validators do not."`
+	Delivery   Delivery   `toml:"delivery" comment:"Notifications about accepted payments. Set at most one of webhook and command."`
+	API        API        `toml:"api" comment:"The wallet's HTTP API. Run allegro client api to enable it and show its tokens."`
+	Aggregator Aggregator `toml:"aggregator" comment:"Aggregator settings."`
 	Keystore   Keystore   `toml:"keystore" comment:"The accounts in keystore/."`
 	Metrics    Metrics    `toml:"metrics" comment:"Prometheus metrics over HTTP."`
-	Log        Log        `toml:"log" comment:"Logs, on standard error and in a file."`
+	Log        Log        `toml:"log" comment:"Logging to standard error and to a file."`
 }
 
 // Node names the peer.
 type Node struct {
-	Name string   `toml:"name" comment:"Name of this peer, for people: up to 64 bytes without spaces and slashes."`
-	Role p2p.Role `toml:"role" comment:"What this peer is: validator, client or aggregator."`
+	Name string   `toml:"name" comment:"Display name of this peer: up to 64 bytes, without spaces or slashes."`
+	Role p2p.Role `toml:"role" comment:"Role of this peer: validator, client or aggregator."`
 }
 
 // P2P is the peer's place in the network.
 type P2P struct {
-	Listen         []string `toml:"listen" comment:"Where to listen; empty: this peer only dials. Port 0 lets the system choose."`
-	Announce       []string `toml:"announce" comment:"Addresses to tell others instead of the ones listened on, for a peer behind a router."`
-	Browser        bool     `toml:"browser" comment:"Whether browsers can connect: by WebSocket on the ports of tcp addresses, by WebRTC on those of quic-v1 addresses."`
-	Certificate    string   `toml:"certificate" comment:"File with a TLS certificate for browsers, relative to this directory; empty: none. Pages that came over https need it, or a proxy that has one. It is read again when it changes."`
-	CertificateKey string   `toml:"certificate_key" comment:"File with the key of that certificate; empty: the key is in the certificate's file."`
-	Peers          []string `toml:"peers" comment:"Peers to keep connected beside the validators of network.toml, each with /p2p/ and its id."`
-	Public         bool     `toml:"public" comment:"Whether strangers can reach this peer: when overloaded, it then drops gossip of addresses that send mostly useless one."`
+	Listen         []string `toml:"listen" comment:"Addresses to listen on. If empty, this peer only dials out. Port 0 picks a free port."`
+	Announce       []string `toml:"announce" comment:"Addresses to advertise instead of the listen addresses, for a peer behind NAT."`
+	Browser        bool     `toml:"browser" comment:"Accept connections from browsers: WebSocket on the ports of tcp addresses, WebRTC on the ports of quic-v1 addresses."`
+	Certificate    string   `toml:"certificate" comment:"TLS certificate file for browser connections, relative to this directory; optional. Pages served over https require it, or a TLS proxy. The file is reloaded when it changes."`
+	CertificateKey string   `toml:"certificate_key" comment:"Key file for that certificate. If empty, the key is read from the certificate file."`
+	Peers          []string `toml:"peers" comment:"Peers to stay connected to, in addition to the validators in network.toml. Each address ends in /p2p/PEER_ID."`
+	Public         bool     `toml:"public" comment:"Set this if unknown peers can reach this one. Under overload it then drops gossip from IP addresses that send mostly useless messages."`
 	// Connections beside those with members and configured peers.
-	Connections int `toml:"connections" comment:"How many other peers may be connected at once, beside validators and peers; 0: as many as half of the file descriptors and an eighth of the memory allow."`
+	Connections int `toml:"connections" comment:"Maximum number of connections, not counting validators and the peers above. 0 allows as many as fit in half of the file descriptors and an eighth of the memory."`
 }
 
 // Chain is the peer's own node, and what takes its place.
 type Chain struct {
-	RPC     string   `toml:"rpc" comment:"URL of its JSON-RPC: http, https, ws or wss."`
-	Heads   string   `toml:"heads" comment:"URL where it announces new blocks, ws or wss, if that is at another port, as 8546 is on Tempo's nodes; empty: WebSocket at the place of rpc. Without any, it is asked twice a second."`
-	Backups []string `toml:"backups" comment:"URLs of further nodes of the same chain, trusted like the own one: used in this order while that gives no answer."`
+	RPC     string   `toml:"rpc" comment:"JSON-RPC URL of the node: http, https, ws or wss."`
+	Heads   string   `toml:"heads" comment:"WebSocket URL (ws or wss) for new blocks, if it uses another port, such as 8546 on Tempo nodes. If empty, the address of rpc is used. Without WebSocket the node is polled twice a second."`
+	Backups []string `toml:"backups" comment:"URLs of fallback nodes on the same chain, tried in order while the main node does not respond. They are trusted like the main node."`
 }
 
 // Client is what only a client needs.
 type Client struct {
-	Account     netfile.Address `toml:"account" comment:"Account in keystore/ that pays and is paid; zeros: none."`
-	AllAccounts bool            `toml:"all_accounts" comment:"Whether all other accounts in keystore/ pay and are paid too: there can be one for each customer."`
-	Page        string          `toml:"page" comment:"URL of an aggregator's page as customers reach it, like https://pay.example: payment requests get a link to it; empty: no links."`
+	Account     netfile.Address `toml:"account" comment:"Account in keystore/ that sends and receives payments. The zero address means none."`
+	AllAccounts bool            `toml:"all_accounts" comment:"Also send and receive with all other accounts in keystore/, for example one account per customer."`
+	Page        string          `toml:"page" comment:"Public URL of an aggregator's page, such as https://pay.example. If set, payment requests include a link to it."`
 	MaxFee      string          `toml:"max_fee" comment:"Highest network fee that the wallet adds to one payment, in tokens. It refuses a payment that requires more."`
 }
 
 // Delivery says how a client tells of its orders.
 type Delivery struct {
-	Webhook    string   `toml:"webhook" comment:"URL that messages are posted to: https, or http to this machine; empty: none."`
-	SecretFile string   `toml:"secret_file" comment:"File with the secret that messages to the webhook are signed with, whsec_ and base64, relative to this directory."`
-	Command    []string `toml:"command" comment:"Program and arguments that are run for each message, which is on the standard input; empty: none."`
-	PaidInFull bool     `toml:"paid_in_full" comment:"Also tell the message paid_in_full when an order completes its invoice. The receiver has to know that kind."`
+	Webhook    string   `toml:"webhook" comment:"URL that receives each notification as a POST: https, or http on this machine. Empty disables the webhook."`
+	SecretFile string   `toml:"secret_file" comment:"File with the secret that signs webhook requests (whsec_ followed by base64), relative to this directory."`
+	Command    []string `toml:"command" comment:"Program and arguments to run for each notification, which is passed on standard input. Empty disables the command."`
+	PaidInFull bool     `toml:"paid_in_full" comment:"Also send a paid_in_full notification when a payment completes an invoice. The receiver must support that kind."`
 }
 
 // Aggregator is what only an aggregator needs.
 type Aggregator struct {
-	Listen        string   `toml:"listen" comment:"HOST:PORT of its page and its HTTP API; empty: not served. Port 0 lets the system choose."`
-	Hosts         []string `toml:"hosts" comment:"Names under which it may be asked, beside those of this machine itself: a page of another site must not reach it under a name of its own."`
-	CORS          []string `toml:"cors" comment:"Other sites whose pages may use the API, like https://wallet.example."`
-	RetentionTime Duration `toml:"retention_time" comment:"How long a payment is kept once it is final, in hours, minutes and seconds like 720h or 1h30m."`
-	RetentionSize Size     `toml:"retention_size" comment:"How much all payments may take, in bytes like 500MB or 10GB; the final ones go first, the oldest of them first. The database takes a few times as much."`
+	Listen        string   `toml:"listen" comment:"HOST:PORT for the web page and the HTTP API. Empty disables both; port 0 picks a free port."`
+	Hosts         []string `toml:"hosts" comment:"Host names that requests may use, in addition to this machine's own. Other names are rejected to prevent DNS rebinding."`
+	CORS          []string `toml:"cors" comment:"Origins whose pages may call the API, such as https://wallet.example."`
+	RetentionTime Duration `toml:"retention_time" comment:"How long to keep a payment after it is final, such as 720h or 1h30m."`
+	RetentionSize Size     `toml:"retention_size" comment:"Maximum total size of stored payments, such as 500MB or 10GB. Final payments are pruned first, oldest first. The database needs a few times this much disk space."`
 }
 
 // Keystore says how accounts are unlocked.
 type Keystore struct {
-	PasswordFile string `toml:"password_file" comment:"File with the accounts' password, relative to this directory; empty: it is asked for at the terminal."`
+	PasswordFile string `toml:"password_file" comment:"File with the password of the accounts, relative to this directory. If empty, the password is prompted for at the terminal."`
 }
 
 // Metrics says where /metrics is served.
 type Metrics struct {
-	Listen string `toml:"listen" comment:"HOST:PORT; empty: not served. Port 0 lets the system choose."`
+	Listen string `toml:"listen" comment:"HOST:PORT to listen on. Empty disables metrics; port 0 picks a free port."`
 }
 
 // Log says what is logged.
 type Log struct {
-	Level  string `toml:"level" comment:"debug, info, warn or error; single parts like \"info,p2p=debug\"."`
-	Format string `toml:"format" comment:"auto, text or json. auto: text at a terminal, else json."`
-	File   string `toml:"file" comment:"File that gets the logs too, as JSON, relative to this directory; empty: none. At 64 MB it is put aside; the last three of those are kept."`
+	Level  string `toml:"level" comment:"debug, info, warn or error; set subsystems separately as in \"info,p2p=debug\"."`
+	Format string `toml:"format" comment:"auto, text or json. auto selects text at a terminal and json otherwise."`
+	File   string `toml:"file" comment:"Optional file that also receives the logs, as JSON, relative to this directory. It is rotated at 64 MB, and three old files are kept."`
 }
 
 // Log formats.
@@ -177,13 +177,13 @@ func (n Node) check() error {
 	// Whatever a terminal, a path or a table could choke on.
 	unfit := func(r rune) bool { return !unicode.IsGraphic(r) || unicode.IsSpace(r) || r == '/' || r == '\\' }
 	if n.Name == "" || len(n.Name) > maxName || !utf8.ValidString(n.Name) || strings.ContainsFunc(n.Name, unfit) {
-		return faulty("node.name", " is %q: want 1 to %d bytes without spaces, slashes and invisible characters", n.Name, maxName)
+		return faulty("node.name", " is %q: must be 1 to %d bytes without spaces, slashes or invisible characters", n.Name, maxName)
 	}
 	switch n.Role {
 	case p2p.RoleValidator, p2p.RoleClient, p2p.RoleAggregator:
 		return nil
 	}
-	return faulty("node.role", " is %q: want validator, client or aggregator", n.Role)
+	return faulty("node.role", " is %q: must be validator, client or aggregator", n.Role)
 }
 
 func (c P2P) check() error {
@@ -203,7 +203,7 @@ func (c P2P) check() error {
 		}
 	}
 	if c.Connections < 0 {
-		return faulty("p2p.connections", " is %d: it must not be negative", c.Connections)
+		return faulty("p2p.connections", " is %d: must not be negative", c.Connections)
 	}
 	return nil
 }
@@ -217,11 +217,11 @@ func (c Chain) check() error {
 			return err
 		}
 		if !strings.HasPrefix(c.Heads, "ws") {
-			return faulty("chain.heads", " is no WebSocket: want one like ws://127.0.0.1:8546")
+			return faulty("chain.heads", " is not a WebSocket URL such as ws://127.0.0.1:8546")
 		}
 	}
 	if len(c.Backups) > maxBackups {
-		return faulty("chain.backups", " has %d URLs: at most %d are possible", len(c.Backups), maxBackups)
+		return faulty("chain.backups", " has %d URLs: the limit is %d", len(c.Backups), maxBackups)
 	}
 	for _, backup := range c.Backups {
 		if err := checkNode("chain.backups", backup); err != nil {
@@ -239,13 +239,13 @@ const maxBackups = 8
 func checkNode(key, rawURL string) error {
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Host == "" {
-		return faulty(key, " is no URL of a node: want one like http://127.0.0.1:8545")
+		return faulty(key, " is not a URL such as http://127.0.0.1:8545")
 	}
 	switch u.Scheme {
 	case "http", "https", "ws", "wss":
 		return nil
 	}
-	return faulty(key, " has the scheme %q: want http, https, ws or wss", u.Scheme)
+	return faulty(key, " has the scheme %q: must be http, https, ws or wss", u.Scheme)
 }
 
 func (c Client) check() error {
@@ -264,9 +264,9 @@ func (c Client) check() error {
 func (d Delivery) check() error {
 	switch {
 	case d.Webhook != "" && len(d.Command) > 0:
-		return faulty("delivery.command", " and delivery.webhook are both set, and each message is told once: empty one of them")
+		return faulty("delivery.command", " and delivery.webhook are both set, but each notification is sent only once: clear one of them")
 	case d.Webhook != "" && d.SecretFile == "":
-		return faulty("delivery.secret_file", " is empty: a webhook's messages are signed, name the file with the secret")
+		return faulty("delivery.secret_file", " is empty: set it to the file with the secret that signs webhook requests")
 	case d.Webhook != "":
 		if err := webhook.CheckURL(d.Webhook); err != nil {
 			return faulty("delivery.webhook", ": %w", err)
@@ -285,14 +285,14 @@ func (a Aggregator) check() error {
 	for _, origin := range a.CORS {
 		u, err := url.Parse(origin)
 		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || origin != u.Scheme+"://"+u.Host || strings.Contains(origin, "*") {
-			return faulty("aggregator.cors", ": %q is no site: want one like https://wallet.example, with neither a path nor *", origin)
+			return faulty("aggregator.cors", ": %q is not an origin such as https://wallet.example, without a path or *", origin)
 		}
 	}
 	switch {
 	case a.RetentionTime <= 0:
-		return faulty("aggregator.retention_time", " is %s: want more than none", a.RetentionTime)
+		return faulty("aggregator.retention_time", " is %s: must be positive", a.RetentionTime)
 	case a.RetentionSize == 0:
-		return faulty("aggregator.retention_size", " is 0: want more than none")
+		return faulty("aggregator.retention_size", " is 0: must be positive")
 	}
 	return nil
 }
@@ -302,7 +302,7 @@ func (m Metrics) check() error { return checkListen("metrics.listen", m.Listen) 
 func checkHosts(key string, hosts []string) error {
 	for _, h := range hosts {
 		if netfile.CheckHost(h) != nil {
-			return faulty(key, ": %q is no name of a host: want one like board.example, without a port or *", h)
+			return faulty(key, ": %q is not a host name such as board.example, without a port or *", h)
 		}
 	}
 	return nil
@@ -318,7 +318,7 @@ func checkListen(key, address string) error {
 		_, err = strconv.ParseUint(port, 10, 16)
 	}
 	if err != nil {
-		return faulty(key, " is %q: want HOST:PORT like 127.0.0.1:9460, or nothing", address)
+		return faulty(key, " is %q: must be HOST:PORT such as 127.0.0.1:9460, or empty", address)
 	}
 	return nil
 }
@@ -332,7 +332,7 @@ func (l Log) Levels() (all string, parts map[string]string, err error) {
 			part, level = "", part
 		}
 		if !slices.Contains([]string{"debug", "info", "warn", "error"}, level) || single && part == "" {
-			return "", nil, faulty("log.level", " is %q: want debug, info, warn or error, or a list like info,p2p=debug", l.Level)
+			return "", nil, faulty("log.level", " is %q: must be debug, info, warn or error, or a list such as info,p2p=debug", l.Level)
 		}
 		if single {
 			parts[part] = level
@@ -347,7 +347,7 @@ func (l Log) check() error {
 	switch l.Format {
 	case LogAuto, LogText, LogJSON:
 	default:
-		return faulty("log.format", " is %q: want auto, text or json", l.Format)
+		return faulty("log.format", " is %q: must be auto, text or json", l.Format)
 	}
 	_, _, err := l.Levels()
 	return err

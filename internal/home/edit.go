@@ -26,7 +26,7 @@ const editWait = 10 * time.Second
 func (h *Home) Set(key, text string) (_ Setting, err error) {
 	l, _, err := h.lock(context.Background(), editWait, editName, h.holder("", true))
 	if errors.Is(err, ErrInUse) {
-		return Setting{}, fmt.Errorf("%s %w: another process changes it, try again", h.ConfigPath(), ErrInUse)
+		return Setting{}, fmt.Errorf("%s %w: another process is editing it, try again", h.ConfigPath(), ErrInUse)
 	}
 	if err != nil {
 		return Setting{}, err

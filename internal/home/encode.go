@@ -54,8 +54,8 @@ func (c *Config) CheckUse(key string) error {
 // means and its default.
 func (c *Config) encode() ([]byte, error) {
 	var file bytes.Buffer
-	file.WriteString("# What is this peer's own. `allegro config show --origin` tells where each value comes from:\n" +
-		"# a flag wins over ALLEGRO_… in the environment, that over this file, this file over the default.\n")
+	file.WriteString("# Settings of this peer. Flags override ALLEGRO_… environment variables, which override this file.\n" +
+		"# `allegro config show --origin` shows the source of each value.\n")
 	defaults := DefaultConfig(c.Node.Role)
 	tables, defaultTables := reflect.ValueOf(*c), reflect.ValueOf(defaults)
 	for i := range tables.NumField() {

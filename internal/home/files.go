@@ -60,7 +60,7 @@ func behind(path string) (at string, replaced bool, err error) {
 		}
 		path = to
 	}
-	return path, false, errors.New("links lead to each other")
+	return path, false, errors.New("too many levels of symbolic links")
 }
 
 // writeInto writes to what is no file.
@@ -123,7 +123,7 @@ func ReadPrivate(path string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxPrivate {
-		return nil, fmt.Errorf("%s is no key file", path)
+		return nil, fmt.Errorf("%s is not a key file", path)
 	}
 	if err := private.Check(path, info.Mode()); err != nil {
 		return nil, err

@@ -160,7 +160,7 @@ func TestReadPrivate(t *testing.T) {
 		wantError(t, err, nil, "others can read it: chmod 600 '"+path+"'")
 	}
 	_, err := ReadPrivate(dir)
-	wantError(t, err, nil, "is no key file")
+	wantError(t, err, nil, "is not a key file")
 	_, err = ReadPrivate(path + ".old")
 	wantError(t, err, fs.ErrNotExist)
 	large := filepath.Join(dir, "large")
@@ -168,5 +168,5 @@ func TestReadPrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = ReadPrivate(large)
-	wantError(t, err, nil, "is no key file")
+	wantError(t, err, nil, "is not a key file")
 }

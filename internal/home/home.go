@@ -28,10 +28,10 @@ const (
 )
 
 // ErrNoHome means that a directory is no home.
-var ErrNoHome = errors.New("is no home of a peer")
+var ErrNoHome = errors.New("is not a peer's home directory")
 
 // ErrTaken means that a directory cannot become a home.
-var ErrTaken = errors.New("is not empty: name another directory with --home")
+var ErrTaken = errors.New("is not empty: choose another directory with --home")
 
 // Home is an opened home. Not safe for concurrent use.
 type Home struct {
@@ -53,13 +53,13 @@ func DefaultDir(getenv func(string) string) (string, error) {
 	if runtime.GOOS == "windows" {
 		// The roaming folder is copied between machines, and two copies of a wallet contradict each other.
 		if base = getenv("LOCALAPPDATA"); base == "" {
-			return "", errors.New("there is no default home, name one with --home: LOCALAPPDATA is not set")
+			return "", errors.New("no default home directory, specify one with --home: LOCALAPPDATA is not set")
 		}
 	}
 	if base == "" {
 		user, err := os.UserHomeDir()
 		if err != nil {
-			return "", fmt.Errorf("there is no default home, name one with --home: %w", err)
+			return "", fmt.Errorf("no default home directory, specify one with --home: %w", err)
 		}
 		base = filepath.Join(user, ".local", "share")
 		if runtime.GOOS == "darwin" {
@@ -81,21 +81,21 @@ func Create(dir string, config Config) (*Home, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		h.made = append(h.made, dir)
 	case err != nil:
-		return nil, fmt.Errorf("making home: %w", err)
+		return nil, fmt.Errorf("creating home directory: %w", err)
 	case len(entries) > 0:
 		return nil, fmt.Errorf("%s %w", dir, ErrTaken)
 	}
 	if err := MakeFolder(dir); err != nil {
-		return nil, fmt.Errorf("making home: %w", err)
+		return nil, fmt.Errorf("creating home directory: %w", err)
 	}
 	if err := private.Adopt(dir); err != nil {
-		return nil, fmt.Errorf("making home: %w", err)
+		return nil, fmt.Errorf("creating home directory: %w", err)
 	}
 	// Of two processes that make the same home, one makes this folder.
 	if err := private.Mkdir(filepath.Join(dir, keysName)); errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("%s %w", dir, ErrTaken)
 	} else if err != nil {
-		return nil, fmt.Errorf("making home: %w", err)
+		return nil, fmt.Errorf("creating home directory: %w", err)
 	}
 	for _, name := range []string{keysName, storeName, dataName, runName, networkName, configName} {
 		h.made = append(h.made, filepath.Join(dir, name))
@@ -110,7 +110,7 @@ func Create(dir string, config Config) (*Home, error) {
 func (h *Home) fill() error {
 	for _, sub := range []string{storeName, dataName, runName} {
 		if err := MakeFolder(filepath.Join(h.dir, sub)); err != nil {
-			return fmt.Errorf("making home: %w", err)
+			return fmt.Errorf("creating home directory: %w", err)
 		}
 	}
 	if _, err := h.NewIdentity(); err != nil {
@@ -130,7 +130,7 @@ func (h *Home) fill() error {
 func (h *Home) Discard() error {
 	for _, path := range slices.Backward(h.made) {
 		if err := os.RemoveAll(path); err != nil {
-			return fmt.Errorf("removing the unfinished home: %w", err)
+			return fmt.Errorf("removing the incomplete home directory: %w", err)
 		}
 	}
 	h.made = nil
@@ -146,7 +146,7 @@ func Open(dir string, lookupEnv func(string) (string, bool)) (*Home, error) {
 		if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
 			return nil, fmt.Errorf("%s %w, and %w", dir, ErrNoHome, ErrTaken)
 		}
-		return nil, fmt.Errorf("%s %w: make one with allegro init, or name another with --home", dir, ErrNoHome)
+		return nil, fmt.Errorf("%s %w: create one with allegro init, or choose another with --home", dir, ErrNoHome)
 	}
 	if err != nil {
 		return nil, err

@@ -115,7 +115,7 @@ func TestCreateRefuses(t *testing.T) {
 	}
 
 	_, err = Create(filepath.Join(full, "notes.txt"), DefaultConfig(p2p.RoleClient))
-	wantError(t, err, nil, "making home", "notes.txt")
+	wantError(t, err, nil, "creating home directory", "notes.txt")
 
 	bad := DefaultConfig(p2p.RoleClient)
 	bad.P2P.Listen = []string{"here"}
@@ -237,7 +237,7 @@ func TestDefaultDir(t *testing.T) {
 	}
 	t.Setenv("HOME", "")
 	_, err := DefaultDir(none)
-	wantError(t, err, nil, "there is no default home, name one with --home")
+	wantError(t, err, nil, "no default home directory, specify one with --home")
 }
 
 // Validate names what set the value that is wrong.

@@ -52,7 +52,7 @@ func (h *Home) Inputs(now func() time.Time) (in Inputs, err error) {
 	if in.Identity, err = h.Identity(); err != nil {
 		return in, err
 	}
-	const noAccount = "%s in config.toml names no account: make one with allegro account new --use"
+	const noAccount = "%s is not set in config.toml: create an account with allegro account new --use"
 	switch cfg := h.Config(); cfg.Node.Role {
 	case p2p.RoleValidator:
 		if cfg.Validator.Sponsor == (netfile.Address{}) {
@@ -106,7 +106,7 @@ func (in *Inputs) checkSponsor(h *Home) error {
 	for _, c := range in.File.AllCommittees() {
 		for _, m := range c.Members {
 			if m.Key == key && m.Sponsor != sponsor {
-				return fmt.Errorf("%s lists sponsor %s for this validator, config.toml has %s: make the two the same",
+				return fmt.Errorf("%s lists sponsor %s for this validator, but config.toml has %s: they must match",
 					h.NetworkPath(), m.Sponsor, sponsor)
 			}
 		}
@@ -136,7 +136,7 @@ func deliverer(h *Home, now func() time.Time) (orders.Deliverer, error) {
 	case cfg.Webhook != "":
 		secret, err := webhook.LoadSecret(h.SecretPath())
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("delivery.secret_file: %w: allegro config set delivery.webhook URL makes a secret and shows it", err)
+			return nil, fmt.Errorf("delivery.secret_file: %w: run allegro config set delivery.webhook URL to create and show a secret", err)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("delivery.secret_file: %w", err)

@@ -25,7 +25,7 @@ const (
 )
 
 // ErrKeyExists means that a key is there already: keys are never overwritten.
-var ErrKeyExists = errors.New("is there already: move it away first, nothing else keeps it")
+var ErrKeyExists = errors.New("already exists: move it away first, there is no other copy")
 
 // ErrNoKey means that a home lacks a key.
 var ErrNoKey = errors.New("is missing")
@@ -37,7 +37,7 @@ func (h *Home) IdentityPath() string { return filepath.Join(h.dir, keysName, ide
 func (h *Home) Identity() (p2p.Identity, error) {
 	id, err := p2p.LoadIdentity(h.IdentityPath())
 	if errors.Is(err, fs.ErrNotExist) {
-		return id, fmt.Errorf("transport key %s %w: make one with allegro key new --kind p2p, the peer then has a new peer id", h.IdentityPath(), ErrNoKey)
+		return id, fmt.Errorf("transport key %s %w: create one with allegro key new --kind p2p, which changes the peer id", h.IdentityPath(), ErrNoKey)
 	}
 	return id, err
 }
@@ -83,7 +83,7 @@ const pemType = "PRIVATE KEY"
 func (h *Home) VoteKey() (ed25519.PrivateKey, error) {
 	data, err := ReadPrivate(h.VoteKeyPath())
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("vote key %s %w: put it back if it was moved, but use no copy, which could vote twice; or make one with allegro key new --kind validator and have it put into the next committee", h.VoteKeyPath(), ErrNoKey)
+		return nil, fmt.Errorf("vote key %s %w: put it back if it was moved, but do not use a copy, which could vote twice; or create one with allegro key new --kind validator and have it added to the next committee", h.VoteKeyPath(), ErrNoKey)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("vote key: %w", err)
@@ -102,15 +102,15 @@ func parseVoteKey(data []byte) (ed25519.PrivateKey, error) {
 	}
 	block, rest := pem.Decode(data)
 	if block == nil || block.Type != pemType || len(bytes.TrimSpace(rest)) > 0 {
-		return nil, fmt.Errorf("is no key: want one PEM block %q with an Ed25519 key", pemType)
+		return nil, fmt.Errorf("is not a key: expected one PEM block %q with an Ed25519 key", pemType)
 	}
 	parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("is no PKCS #8 key: %w", err)
+		return nil, fmt.Errorf("is not a PKCS #8 key: %w", err)
 	}
 	key, ok := parsed.(ed25519.PrivateKey)
 	if !ok {
-		return nil, fmt.Errorf("is a key of type %T: votes are made with Ed25519", parsed)
+		return nil, fmt.Errorf("is a key of type %T: a vote key must be Ed25519", parsed)
 	}
 	return key, nil
 }

@@ -55,12 +55,12 @@ func TestVoteKeyFile(t *testing.T) {
 	}{
 		{"whole", file, ""},
 		{"blank lines at the end", append(append([]byte(nil), file...), "\n \n"...), ""},
-		{"empty", nil, "is no key: want one PEM block"},
-		{"cut", file[:len(file)/2], "is no key"},
-		{"two keys", append(append([]byte(nil), file...), file...), "is no key"},
-		{"certificate", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: []byte("x")}), "is no key"},
-		{"damaged", pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: []byte("x")}), "is no PKCS #8 key"},
-		{"another kind", privatePEM(t, foreign), "is a key of type *ecdsa.PrivateKey: votes are made with Ed25519"},
+		{"empty", nil, "is not a key: expected one PEM block"},
+		{"cut", file[:len(file)/2], "is not a key"},
+		{"two keys", append(append([]byte(nil), file...), file...), "is not a key"},
+		{"certificate", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: []byte("x")}), "is not a key"},
+		{"damaged", pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: []byte("x")}), "is not a PKCS #8 key"},
+		{"another kind", privatePEM(t, foreign), "is a key of type *ecdsa.PrivateKey: a vote key must be Ed25519"},
 	} {
 		put(t, path, c.data)
 		key, err := h.VoteKey()
@@ -123,7 +123,7 @@ func TestImportVoteKeyRefuses(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "vote.pem")
 	wantError(t, h.ImportVoteKey(file), os.ErrNotExist, "vote key")
 	put(t, file, []byte("0x01"))
-	wantError(t, h.ImportVoteKey(file), nil, file, "is no key")
+	wantError(t, h.ImportVoteKey(file), nil, file, "is not a key")
 	if err := os.Chmod(file, 0o604); err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ import (
 )
 
 // ErrWrongPassword means that an account's file does not open with the password.
-var ErrWrongPassword = errors.New("the password does not open it")
+var ErrWrongPassword = errors.New("wrong password")
 
 // KDF is what it costs to try a password on an account's file.
 type KDF struct{ n, p int }
@@ -124,7 +124,7 @@ func DecryptKey(data []byte, password string) (_ *ecdsa.PrivateKey, err error) {
 	// The library panics on a file whose parameters are missing or of another type.
 	defer func() {
 		if recover() != nil {
-			err = errors.New("is no keystore v3 file: its parameters are damaged")
+			err = errors.New("is not a keystore v3 file: its parameters are damaged")
 		}
 	}()
 	if data, err = strict.Text(data); err != nil {
@@ -140,13 +140,13 @@ func DecryptKey(data []byte, password string) (_ *ecdsa.PrivateKey, err error) {
 		}
 	}
 	if errors.Is(err, keystore.ErrDecrypt) && strings.TrimSpace(password) != password {
-		return nil, fmt.Errorf("%w: a space at its beginning or end counts", ErrWrongPassword)
+		return nil, fmt.Errorf("%w: leading and trailing spaces are part of the password", ErrWrongPassword)
 	}
 	if errors.Is(err, keystore.ErrDecrypt) {
 		return nil, ErrWrongPassword
 	}
 	if err != nil {
-		return nil, fmt.Errorf("is no keystore v3 file: %w", err)
+		return nil, fmt.Errorf("is not a keystore v3 file: %w", err)
 	}
 	return key.PrivateKey, nil
 }
@@ -188,7 +188,7 @@ func openAccount(path string, address common.Address, password string) (*ecdsa.P
 		return nil, fmt.Errorf("account %s: %w", path, err)
 	}
 	if crypto.PubkeyToAddress(key.PublicKey) != address {
-		return nil, fmt.Errorf("account %s holds the key of another account than its name says: restore the file", path)
+		return nil, fmt.Errorf("account %s contains the key of a different account: restore the file", path)
 	}
 	return key, nil
 }
@@ -224,7 +224,7 @@ func (h *Home) accountPath(address common.Address) (string, error) {
 	}
 	path, ok := files[address]
 	if !ok {
-		return "", fmt.Errorf("account %s %w in %s: import it with allegro account import, or name one that allegro account show lists", address, ErrNoKey, filepath.Join(h.dir, storeName))
+		return "", fmt.Errorf("account %s %w in %s: import it with allegro account import, or choose one listed by allegro account show", address, ErrNoKey, filepath.Join(h.dir, storeName))
 	}
 	return path, nil
 }
@@ -276,7 +276,7 @@ func (h *Home) Password() (password string, ok bool, err error) {
 	}
 	password, err = ReadPassword(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%w: restore it, or let keystore.password_file name another", err)
+		err = fmt.Errorf("%w: restore it, or set keystore.password_file to another file", err)
 	}
 	return password, err == nil, err
 }

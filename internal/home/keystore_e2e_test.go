@@ -68,7 +68,7 @@ func TestDecryptDamagedKey(t *testing.T) {
 	}
 	for _, text := range []string{"", "hello", "{}", "[]", "null", string(data[:len(data)/2])} {
 		_, err := DecryptKey([]byte(text), "secret")
-		wantError(t, err, nil, "is no keystore v3 file")
+		wantError(t, err, nil, "is not a keystore v3 file")
 	}
 	for _, path := range [][]string{
 		{"version"}, {"crypto"}, {"id"}, {"crypto", "kdf"}, {"crypto", "cipher"}, {"crypto", "mac"}, {"crypto", "kdfparams"},

@@ -47,7 +47,7 @@ func TestAccountRefuses(t *testing.T) {
 	renamed := filepath.Join(h.Dir(), storeName, "renamed")
 	put(t, renamed, []byte(strings.ReplaceAll(string(data), strings.ToLower(address.Hex()[2:]), strings.ToLower(unknown.Hex()[2:]))))
 	_, err = h.AccountKey(unknown, "secret")
-	wantError(t, err, nil, renamed, "holds the key of another account than its name says")
+	wantError(t, err, nil, renamed, "contains the key of a different account")
 
 	if err := os.Chmod(path, 0o644); err != nil {
 		t.Fatal(err)
@@ -121,7 +121,7 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 			t.Errorf("%s with a password in UTF-16: %v", name, err)
 		}
 	}
-	if _, err := DecryptKey(older, "secret "); !errors.Is(err, ErrWrongPassword) || !strings.Contains(err.Error(), "a space") {
+	if _, err := DecryptKey(older, "secret "); !errors.Is(err, ErrWrongPassword) || !strings.Contains(err.Error(), "trailing spaces") {
 		t.Errorf("with a space behind the password: %v", err)
 	}
 	if _, err := DecryptKey(old, mark+"other"); !errors.Is(err, ErrWrongPassword) {

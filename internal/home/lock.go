@@ -21,7 +21,7 @@ var ErrInUse = errors.New("is in use")
 
 // ErrOneVoter means that it is the vote key which another process has. That one may vote from
 // another home: who only waits for its end would go on with data that lacks its votes.
-var ErrOneVoter = errors.New("one key votes in one process only, give this validator a key of its own")
+var ErrOneVoter = errors.New("only one process may vote with a key: give this validator its own key")
 
 // Holder says who has a home.
 type Holder struct {
@@ -84,7 +84,7 @@ func (h *Home) LockToStay(ctx context.Context, command string, waits func(Holder
 			return l, err
 		}
 		if err := ctx.Err(); err != nil {
-			return nil, fmt.Errorf("waiting for %s, which has home %s: %w", holder, h.dir, err)
+			return nil, fmt.Errorf("waiting for %s, which has locked home %s: %w", holder, h.dir, err)
 		}
 		if next == nil && holder.Momentary {
 			next, _, err = h.lock(ctx, lockWait, nextName, h.holder(command, false))
@@ -119,7 +119,7 @@ func (h *Home) holder(command string, momentary bool) Holder {
 }
 
 func (h *Home) inUseBy(holder Holder) error {
-	return fmt.Errorf("home %s %w by %s: stop it, or name another home with --home", h.dir, ErrInUse, holder)
+	return fmt.Errorf("home %s %w by %s: stop it, or choose another home with --home", h.dir, ErrInUse, holder)
 }
 
 // LockFolder takes a folder that is no home: that of a chain for development, which others look for by
@@ -139,7 +139,7 @@ func LockFolder(dir, command string) (*Lock, error) {
 func voteLocks() (string, error) {
 	base, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("locking the vote key: no folder for it, set HOME: %w", err)
+		return "", fmt.Errorf("locking the vote key: no directory for the lock, set HOME: %w", err)
 	}
 	dir := filepath.Join(base, "allegro", "votes")
 	if err := MakeFolder(dir); err != nil {
@@ -154,7 +154,7 @@ func voteLocks() (string, error) {
 		return "", fmt.Errorf("locking the vote key: %w", err)
 	}
 	if !info.IsDir() || exposure != "" {
-		return "", fmt.Errorf("locking the vote key: others can reach %s: %s", dir, private.Remedy(dir, true))
+		return "", fmt.Errorf("locking the vote key: other users can access %s: %s", dir, private.Remedy(dir, true))
 	}
 	return dir, nil
 }
@@ -248,7 +248,7 @@ func Held(path string) (bool, error) {
 	file := flock.New(path, flock.SetPermissions(0o600))
 	free, err := file.TryRLock()
 	if err != nil {
-		return false, fmt.Errorf("looking at %s: %w", path, err)
+		return false, fmt.Errorf("checking lock %s: %w", path, err)
 	}
 	if free {
 		return false, file.Unlock()
@@ -259,7 +259,7 @@ func Held(path string) (bool, error) {
 // Free gives the lock back.
 func (l *Lock) Free() error {
 	if err := l.file.Unlock(); err != nil {
-		return fmt.Errorf("freeing %s: %w", l.file.Path(), err)
+		return fmt.Errorf("unlocking %s: %w", l.file.Path(), err)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func give(path, like string) error {
 		return nil
 	}
 	if err := os.Lchown(path, int(uid), int(gid)); err != nil {
-		return fmt.Errorf("%s belongs to %s and what is made there cannot be given away, run this as that user: %w", like, Owner(to), err)
+		return fmt.Errorf("%s belongs to %s, and new files cannot be assigned to that user; run the command as that user: %w", like, Owner(to), err)
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil
 func (d *Duration) UnmarshalText(text []byte) error {
 	parsed, err := time.ParseDuration(string(text))
 	if err != nil {
-		return fmt.Errorf("%q is no span of time: want one like 720h or 30m", text)
+		return fmt.Errorf("%q is not a duration such as 720h or 30m", text)
 	}
 	*d = Duration(parsed)
 	return nil
@@ -72,5 +72,5 @@ func (s *Size) UnmarshalText(text []byte) error {
 		*s = Size(n * u.bytes)
 		return nil
 	}
-	return fmt.Errorf("%q is no size: want a whole number of TB, GB, MB, kB or B, like 10GB", text)
+	return fmt.Errorf("%q is not a size: expected an integer with TB, GB, MB, kB or B, such as 10GB", text)
 }

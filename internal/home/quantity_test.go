@@ -21,7 +21,7 @@ func TestDurations(t *testing.T) {
 		}
 	}
 	var d Duration
-	if err := d.UnmarshalText([]byte("30 days")); err == nil || !strings.Contains(err.Error(), "like 720h") {
+	if err := d.UnmarshalText([]byte("30 days")); err == nil || !strings.Contains(err.Error(), "such as 720h") {
 		t.Errorf("30 days: %v", err)
 	}
 }
@@ -42,7 +42,7 @@ func TestSizes(t *testing.T) {
 	}
 	for _, text := range []string{"", "10", "10 gigabytes", "-1GB", "1.5GB", "18446745TB", "GB"} {
 		var s Size
-		if err := s.UnmarshalText([]byte(text)); err == nil || !strings.Contains(err.Error(), "like 10GB") {
+		if err := s.UnmarshalText([]byte(text)); err == nil || !strings.Contains(err.Error(), "such as 10GB") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -25,7 +25,7 @@ type Running struct {
 }
 
 // ErrNotRunning means that no process runs in the home.
-var ErrNotRunning = errors.New("no peer runs in this home")
+var ErrNotRunning = errors.New("no peer is running in this home")
 
 // SaveRunning tells commands of this process.
 func (h *Home) SaveRunning(r Running) error {

@@ -75,7 +75,7 @@ func TestSocketPath(t *testing.T) {
 
 	t.Setenv("TMPDIR", "/"+strings.Repeat("t", maxSocketPath))
 	_, err = a.SocketPath()
-	wantError(t, err, nil, "name a shorter home or let TMPDIR name a shorter folder")
+	wantError(t, err, nil, "use a shorter home directory or a shorter TMPDIR")
 }
 
 // Whoever names the same home by another path finds the same socket.

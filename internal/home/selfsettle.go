@@ -8,7 +8,7 @@ import (
 
 // SelfSettle configures how a client settles accepted payments that the validators leave unsettled.
 type SelfSettle struct {
-	MaxFeePerHour string `toml:"max_fee_per_hour" comment:"Maximum chain fees in any hour, in the network's fee token, such as 5 or 0.50; 0 switches self-settlement off. client.account pays them, in a vault from its balance outside."`
+	MaxFeePerHour string `toml:"max_fee_per_hour" comment:"Maximum chain fees in any hour, in the network's fee token, such as 5 or 0.50; 0 disables self-settlement. client.account pays them; on a vault network, from its balance outside the vault."`
 }
 
 // MaxFee returns MaxFeePerHour in units of the fee token.

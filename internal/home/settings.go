@@ -78,7 +78,7 @@ func (c *Config) field(key string) (found reflect.Value, err error) {
 			}
 		}
 		if len(keys) > 0 {
-			return found, fmt.Errorf("%s is a table: name one of its keys %s", key, strings.Join(keys, ", "))
+			return found, fmt.Errorf("%s is a table: specify one of its keys %s", key, strings.Join(keys, ", "))
 		}
 		return found, strict.UnknownKey(c, strings.Split(key, "."))
 	}
@@ -133,7 +133,7 @@ func setText(v reflect.Value, text string) error {
 	case reflect.Int:
 		n, err := strconv.Atoi(text)
 		if err != nil {
-			return fmt.Errorf("%q is no whole number", text)
+			return fmt.Errorf("%q is not an integer", text)
 		}
 		v.SetInt(int64(n))
 	case reflect.Slice:
@@ -205,7 +205,7 @@ func (h *Home) applyGoLog(lookup func(string) (string, bool)) error {
 	if name, _ := lookup(GoLogFormat); name != "" {
 		format, known := goLogFormats[name]
 		if !known {
-			return fmt.Errorf("%s is %q: want json, nocolor or color", GoLogFormat, name)
+			return fmt.Errorf("%s is %q: must be json, nocolor or color", GoLogFormat, name)
 		}
 		return h.Override("log.format", format, GoLogFormat)
 	}

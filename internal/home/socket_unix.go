@@ -29,7 +29,7 @@ func (h *Home) SocketPath() (string, error) {
 	digest := sha256.Sum256([]byte(dir))
 	path := filepath.Join(os.TempDir(), fmt.Sprintf("allegro-%x.sock", digest[:8]))
 	if len(path) > maxSocketPath {
-		return "", fmt.Errorf("no path is short enough for the API's socket: %s and %s are both long, name a shorter home or let TMPDIR name a shorter folder", dir, os.TempDir())
+		return "", fmt.Errorf("%s and %s are both too long for the API's socket path: use a shorter home directory or a shorter TMPDIR", dir, os.TempDir())
 	}
 	return path, nil
 }

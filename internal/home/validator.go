@@ -8,8 +8,8 @@ import (
 
 // Validator is what only a validator needs.
 type Validator struct {
-	Sponsor      netfile.Address `toml:"sponsor" comment:"Account in keystore/ that pays the fees of what this validator puts on the chain; zeros: none."`
-	HourlyBudget string          `toml:"hourly_budget" comment:"Dollars that the sponsor may spend on gas in an hour, net of the fees that it earns, such as 20 or 2.50; none: no limit. Empty: 20 on Tempo's public chains, none on others."`
+	Sponsor      netfile.Address `toml:"sponsor" comment:"Account in keystore/ that pays the gas for this validator's settlement transactions. The zero address means none."`
+	HourlyBudget string          `toml:"hourly_budget" comment:"Dollars that the sponsor may spend on gas in an hour, net of the fees that it earns, such as 20 or 2.50, or none for no limit. Empty means 20 on Tempo's public chains and none on others."`
 }
 
 // feeTokenDecimals is the number of decimals of every TIP-20 token.

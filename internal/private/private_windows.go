@@ -36,7 +36,7 @@ const harmless = windows.SYNCHRONIZE | windows.READ_CONTROL | windows.FILE_READ_
 
 // admitted names the first other user or group that a descriptor lets in; empty if there is none.
 func admitted(sd *windows.SECURITY_DESCRIPTOR) (string, error) {
-	const all = "everybody" // without a list, as on a FAT disk
+	const all = "everyone" // without a list, as on a FAT disk
 	if sd == nil {
 		return all, nil
 	}
@@ -60,7 +60,7 @@ func admitted(sd *windows.SECURITY_DESCRIPTOR) (string, error) {
 			continue
 		}
 		if entry.Header.AceType != windows.ACCESS_ALLOWED_ACE_TYPE {
-			return "those who meet a condition of its access control list", nil
+			return "users who match a conditional entry of its access control list", nil
 		}
 		sid := (*windows.SID)(unsafe.Pointer(&entry.SidStart))
 		if sid.Equals(self) || slices.Contains(trusted, sid.String()) {
@@ -181,7 +181,7 @@ func Adopt(dir string) error {
 		err = windows.SetNamedSecurityInfo(dir, windows.SE_FILE_OBJECT, windows.DACL_SECURITY_INFORMATION|windows.PROTECTED_DACL_SECURITY_INFORMATION, nil, nil, list, nil)
 	}
 	if err != nil {
-		return &fs.PathError{Op: "keeping others from", Path: dir, Err: err}
+		return &fs.PathError{Op: "restricting access to", Path: dir, Err: err}
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func TestWhomAListLetsIn(t *testing.T) {
 		own + "(A;ID;FR;;;" + other + ")":    other,
 		own + "(A;;WD;;;" + other + ")":      other,
 		own + "(A;OIIO;GR;;;" + other + ")":  other,
-		"O:SY":                               "everybody",
+		"O:SY":                               "everyone",
 	} {
 		sd, err := windows.SecurityDescriptorFromString(list)
 		require.NoError(t, err, list)

@@ -5,17 +5,17 @@ package grafana
 func gossip() Dashboard {
 	return Dashboard{
 		Name: "gossip", Title: "Allegro gossip",
-		Description: "Do messages reach everybody, how fast, and what is lost on the way? Topics: tx, cert, head, evidence.",
+		Description: "Delivery, latency and loss of gossip messages. Topics: tx, cert, head, evidence.",
 		Rows: []Row{
 			{Title: "Messages", Panels: []Panel{
 				{
 					Title: "Messages by result", Kind: TimeSeries, Unit: PerSecond, Width: 12, Stacked: true,
-					Description: "Duplicates are normal: each message comes from several mesh peers. Rejected ones are faults of the sender, undeliverable ones of this peer.",
+					Description: "Duplicates are normal: each message arrives from several mesh peers. Rejected messages are the sender's fault; undeliverable ones are this peer's.",
 					Queries:     []Query{{Expr: by("sum", rate("allegro_gossip_messages_total"), "topic", "result"), Legend: "{{topic}} {{result}}"}},
 				},
 				{
 					Title: "Copies per message", Kind: TimeSeries, Unit: Number, Width: 6,
-					Description: "Received copies of a message for each first one. Above the mesh's size bandwidth is wasted.",
+					Description: "Copies received of each message. A value above the mesh size means wasted bandwidth.",
 					Queries: []Query{{
 						Expr: by("sum", rate("allegro_gossip_messages_total", `result=~"delivered|duplicate"`), "topic") + " / " +
 							by("sum", rate("allegro_gossip_messages_total", `result="delivered"`), "topic"),
@@ -29,29 +29,29 @@ func gossip() Dashboard {
 				},
 				{
 					Title: "Time from the first copy to later ones", Kind: TimeSeries, Unit: Seconds, Width: 8,
-					Description: "How far behind the fastest path the others are: the spread of the mesh. No send time is on the wire.",
+					Description: "Delay of the slower paths through the mesh, relative to the fastest. Messages carry no send time.",
 					Queries:     quantiles("allegro_gossip_duplicate_delay_seconds", "topic"),
 				},
 				{
 					Title: "Time to validate", Kind: TimeSeries, Unit: Seconds, Width: 8,
-					Description: "To decode, verify and hand over a message. It delays every hop.",
+					Description: "Time to decode, verify and deliver a message. It adds to every hop.",
 					Queries:     quantiles("allegro_gossip_validation_seconds", "topic"),
 				},
 				{
 					Title: "Messages not forwarded, by reject code", Kind: TimeSeries, Unit: PerSecond, Width: 8,
-					Description: "Known messages aside. Codes of invalid messages lower the sender's score.",
+					Description: "Duplicates are not counted. Invalid messages lower the sender's score.",
 					Queries:     []Query{{Expr: by("sum", rate("allegro_gossip_rejected_total"), "topic", "code"), Legend: "{{topic}} {{code}}", Quiet: noGossipBad}},
 				},
 			}},
 			{Title: "Mesh", Panels: []Panel{
 				{
 					Title: "Mesh peers", Kind: TimeSeries, Unit: Number, Width: 8,
-					Description: "0 while there are peers means that gossip on the topic does not reach this peer by the mesh.",
+					Description: "0 while peers are connected means that this peer receives no gossip on the topic through the mesh.",
 					Queries:     []Query{{Expr: by("sum", series("allegro_gossip_mesh_peers"), "instance", "topic"), Legend: "{{instance}} {{topic}}"}},
 				},
 				{
 					Title: "Grafts and prunes", Kind: TimeSeries, Unit: PerSecond, Width: 8,
-					Description: "A mesh that keeps changing has peers with bad scores or connections.",
+					Description: "Constant changes indicate peers with low scores or unstable connections.",
 					Queries: []Query{
 						{Expr: by("sum", rate("allegro_gossip_graft_total"), "instance"), Legend: "{{instance}} graft"},
 						{Expr: by("sum", rate("allegro_gossip_prune_total"), "instance"), Legend: "{{instance}} prune"},
@@ -59,27 +59,27 @@ func gossip() Dashboard {
 				},
 				{
 					Title: "Connected peers", Kind: TimeSeries, Unit: Number, Width: 8,
-					Description: "Peers whose hello succeeded, by their role.",
+					Description: "Peers that completed the hello handshake, by role.",
 					Queries:     []Query{{Expr: by("sum", series("allegro_peers"), "instance", "role"), Legend: "{{instance}} {{role}}"}},
 				},
 			}},
-			{Title: "Losses and their repair", Panels: []Panel{
+			{Title: "Loss and recovery", Panels: []Panel{
 				{
 					Title: "Messages lost in full queues", Kind: TimeSeries, Unit: PerSecond, Width: 8,
-					Description: "It must be 0: a queue that fills has a peer or a machine behind it that is too slow.",
+					Description: "Should be 0. A full queue means that a peer or this machine is too slow.",
 					Queries: []Query{
 						{Expr: by("sum", rate("allegro_gossip_drop_total"), "instance", "where"), Legend: "{{instance}} {{where}}"},
 						{Expr: by("sum", rate("allegro_gossip_rpc_dropped_total"), "instance"), Legend: "{{instance}} rpc"},
 					},
 				},
 				{
-					Title: "Payments that sync brought", Kind: TimeSeries, Unit: PerSecond, Width: 8,
-					Description: "What gossip did not bring in time, by why it was asked for. Payments that votes named (wanted) come so to a client in nobody's mesh; much of the rest while peers stay connected means that gossip loses messages.",
+					Title: "Payments fetched by sync", Kind: TimeSeries, Unit: PerSecond, Width: 8,
+					Description: "Payments that gossip did not deliver in time, by the reason for fetching them. The kind wanted (referenced by a vote) is normal for a client outside the mesh. High rates of other kinds while peers stay connected mean that gossip loses messages.",
 					Queries:     []Query{{Expr: by("sum", rate("allegro_sync_recovered_items_total"), "instance", "kind"), Legend: "{{instance}} {{kind}}", Quiet: noFetches}},
 				},
 				{
 					Title: "Requests to peers", Kind: TimeSeries, Unit: PerSecond, Width: 8,
-					Description: "Hello, submit and sync as asked here, by result. Whatever is not ok names a peer that is slow, overloaded or foreign.",
+					Description: "Outgoing hello, submit and sync requests, by result. Results other than ok indicate a peer that is slow, overloaded or on another network.",
 					Queries: []Query{
 						{Expr: by("sum", rate("allegro_hello_total"), "result"), Legend: "hello {{result}}"},
 						{Expr: by("sum", rate("allegro_submit_requests_total"), "result"), Legend: "submit {{result}}", Quiet: noSubmits},
@@ -88,12 +88,12 @@ func gossip() Dashboard {
 				},
 				{
 					Title: "Time to answer peers", Kind: TimeSeries, Unit: Seconds, Width: 12,
-					Description: "Requests of other peers, by protocol.",
+					Description: "Incoming requests, by protocol.",
 					Queries:     quantiles("allegro_stream_seconds", "protocol"),
 				},
 				{
 					Title: "Dials", Kind: TimeSeries, Unit: PerSecond, Width: 12,
-					Description: "Of configured peers and members of the committee, by result. Errors that go on: an address is wrong or a peer is down.",
+					Description: "Dials to configured peers and validators, by result. Persistent errors mean that an address is wrong or a peer is down.",
 					Queries:     []Query{{Expr: by("sum", rate("allegro_dials_total"), "instance", "result"), Legend: "{{instance}} {{result}}"}},
 				},
 			}},

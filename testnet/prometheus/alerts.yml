@@ -1,10 +1,10 @@
-# What an operator must know of. Each alert names the peer that sees it as instance, and
-# what to do about it as runbook.
+# Alerts for operators. The label instance names the peer that observed the problem, and the
+# annotation runbook links to the remedy.
 #
-# What a peer judges itself is a condition (docs/metrics.md), and has no threshold here.
+# Peers evaluate their own health conditions (docs/metrics.md), so those need no thresholds here.
 #
-# Counters start with the first thing they count, so a growth from nothing is told apart:
-# it is no increase for Prometheus.
+# A labelled counter first appears with a value above 0, which increase() does not count.
+# Alerts on such counters also check for new series.
 groups:
   - name: allegro
     rules:
@@ -13,7 +13,7 @@ groups:
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} serves no metrics: it is down or cut off."
+          summary: "{{ $labels.instance }} serves no metrics: it is down or unreachable."
           runbook: docs/runbook.md#a-dead-member
 
       - alert: AllegroQuorumMarginZero
@@ -21,7 +21,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} lacks members, or their sponsors are empty, and the committee can spare nobody any more."
+          summary: "{{ $labels.instance }} would lose its quorum with one more validator failure: some validators are unreachable or have empty sponsor accounts."
           runbook: docs/runbook.md#a-dead-member
 
       - alert: AllegroQuorumLost
@@ -29,7 +29,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} gets votes of too few members for a quorum: nothing certifies there."
+          summary: "{{ $labels.instance }} receives votes from too few validators for a quorum: it cannot certify payments."
           runbook: docs/runbook.md#a-dead-member
 
       - alert: AllegroTermEnds
@@ -37,14 +37,14 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} knows no committee after the one in office, whose term ends soon."
+          summary: "{{ $labels.instance }} has no next committee, and the current epoch ends soon."
           runbook: docs/runbook.md#a-new-epoch
 
       - alert: AllegroTermEnded
         expr: allegro_health_condition{name="term", severity="down"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no committee in office: nothing certifies any more."
+          summary: "{{ $labels.instance }} has no active committee: payments can no longer be certified."
           runbook: docs/runbook.md#a-new-epoch
 
       - alert: AllegroValidatorSilent
@@ -52,7 +52,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Validator {{ $labels.instance }} does not sign: it recovers or has stopped."
+          summary: "Validator {{ $labels.instance }} is not signing: it is recovering or has stopped."
           runbook: docs/runbook.md#a-silent-validator
 
       - alert: AllegroLateQCs
@@ -69,7 +69,7 @@ groups:
           or label_replace(increase(allegro_gossip_rpc_dropped_total[5m]), "where", "rpc", "", "") > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} loses gossip in full queues ({{ $labels.where }})."
+          summary: "{{ $labels.instance }} drops gossip messages because a queue is full ({{ $labels.where }})."
           runbook: docs/runbook.md#full-queues
 
       - alert: AllegroValidatorDrops
@@ -81,12 +81,12 @@ groups:
           summary: "Validator {{ $labels.instance }} drops payments: its queue {{ $labels.where }} is full."
           runbook: docs/runbook.md#full-queues
 
-      # Settled payments make room as they should.
+      # Evicting settled payments is normal.
       - alert: AllegroBoardDrops
         expr: sum by (instance, what) (increase(allegro_board_dropped_total{what!="settled"}[5m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses or evicts payments and votes ({{ $labels.what }}): its Board is full."
+          summary: "{{ $labels.instance }} rejects or evicts payments and votes ({{ $labels.what }}): its Board is full."
           runbook: docs/runbook.md#full-queues
 
       - alert: AllegroStaleHead
@@ -94,22 +94,22 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} sees no new block: its chain node is gone or stands still."
+          summary: "{{ $labels.instance }} receives no new blocks: its chain node is unreachable or has halted."
           runbook: docs/runbook.md#no-new-blocks
 
-      # Evidence does not go away: it fires until the peer starts again.
+      # Evidence is permanent, so this fires until the peer restarts.
       - alert: AllegroEquivocation
         expr: allegro_equivocation_total > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} holds proof that a {{ $labels.kind }}{{ with $labels.validator }} (member {{ . }}){{ end }} signed two things that exclude each other."
+          summary: "{{ $labels.instance }} holds proof that a {{ $labels.kind }}{{ with $labels.validator }} (index {{ . }}){{ end }} signed two conflicting messages."
           runbook: docs/runbook.md#two-payments-for-one-slot
 
       - alert: AllegroHeadConflict
         expr: allegro_health_condition{name="fork"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} hears of another final block than its node's: a fork of the chain, or a node that lies."
+          summary: "{{ $labels.instance }} received a final block that conflicts with its own node's: the chain has forked, or a node is faulty."
           runbook: docs/runbook.md#two-final-blocks
 
       - alert: AllegroSponsorLow
@@ -117,14 +117,14 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The sponsor of {{ $labels.instance }} can pay for few more payments: fill it up."
+          summary: "The sponsor of {{ $labels.instance }} can pay for only a few more payments: top it up."
           runbook: docs/runbook.md#a-dry-sponsor
 
       - alert: AllegroSponsorDry
         expr: allegro_health_condition{name="sponsor", severity="down"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The sponsor of {{ $labels.instance }} cannot pay for a payment: other members must settle."
+          summary: "The sponsor of {{ $labels.instance }} cannot pay for a payment: the validator refuses to vote."
           runbook: docs/runbook.md#a-dry-sponsor
 
       - alert: AllegroSettlementLate
@@ -132,7 +132,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} holds a certified payment that is late for its block."
+          summary: "{{ $labels.instance }} has a certified payment whose settlement is late."
           runbook: docs/runbook.md#a-payment-that-does-not-settle
 
       - alert: AllegroSettlementStalled
@@ -140,14 +140,14 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} holds a certified payment that will expire unless somebody acts."
+          summary: "{{ $labels.instance }} has a certified payment that will expire unless an operator intervenes."
           runbook: docs/runbook.md#a-payment-that-does-not-settle
 
       - alert: AllegroCertifiedExpired
         expr: increase(allegro_certified_expired_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} saw a certified payment expire: its payee may have delivered and is not paid."
+          summary: "{{ $labels.instance }} saw a certified payment expire: the payee may have delivered without being paid."
           runbook: docs/runbook.md#a-certified-payment-has-expired
 
       - alert: AllegroBacklog
@@ -155,7 +155,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Validator {{ $labels.instance }} has more payments than the chain settles in time, or pays a high tip."
+          summary: "Validator {{ $labels.instance }} has more payments than the chain can settle in time, or is paying a high tip."
           runbook: docs/runbook.md#a-settlement-backlog
 
       - alert: AllegroNetLoss
@@ -172,7 +172,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not do its work: its condition {{ $labels.name }} is down."
+          summary: "{{ $labels.instance }} is not working: health condition {{ $labels.name }} is down."
           runbook: docs/runbook.md#any-other-condition
 
       - alert: AllegroDegraded
@@ -180,5 +180,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Somebody should look at {{ $labels.instance }}: its condition {{ $labels.name }} is degraded."
+          summary: "{{ $labels.instance }} needs attention: health condition {{ $labels.name }} is degraded."
           runbook: docs/runbook.md#any-other-condition

@@ -1,5 +1,5 @@
-# What fires each alert and what does not: promtool test rules alerts_test.yml. A case
-# without exp_alerts wants that nothing fires.
+# Cases in which each alert fires or stays silent: promtool test rules alerts_test.yml.
+# A case without exp_alerts expects no alert.
 rule_files: [rules.yml, alerts.yml]
 evaluation_interval: 5s
 
@@ -17,10 +17,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: allegro, instance: dave}
             exp_annotations:
-              summary: "dave serves no metrics: it is down or cut off."
+              summary: "dave serves no metrics: it is down or unreachable."
               runbook: docs/runbook.md#a-dead-member
 
-  - name: members that are lost one after another
+  - name: validators that fail one after another
     interval: 15s
     input_series:
       - series: allegro_health_condition{instance="alice", name="quorum", severity="degraded"}
@@ -35,7 +35,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: alice, name: quorum}
             exp_annotations:
-              summary: "alice lacks members, or their sponsors are empty, and the committee can spare nobody any more."
+              summary: "alice would lose its quorum with one more validator failure: some validators are unreachable or have empty sponsor accounts."
               runbook: docs/runbook.md#a-dead-member
       - alertname: AllegroQuorumLost
         eval_time: 2m15s
@@ -44,7 +44,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: alice, name: quorum}
             exp_annotations:
-              summary: "alice gets votes of too few members for a quorum: nothing certifies there."
+              summary: "alice receives votes from too few validators for a quorum: it cannot certify payments."
               runbook: docs/runbook.md#a-dead-member
 
   - name: a committee without a next one
@@ -62,7 +62,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: alice, name: term}
             exp_annotations:
-              summary: "alice knows no committee after the one in office, whose term ends soon."
+              summary: "alice has no next committee, and the current epoch ends soon."
               runbook: docs/runbook.md#a-new-epoch
       - alertname: AllegroTermEnded
         eval_time: 2m15s
@@ -71,10 +71,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: alice, name: term}
             exp_annotations:
-              summary: "alice knows no committee in office: nothing certifies any more."
+              summary: "alice has no active committee: payments can no longer be certified."
               runbook: docs/runbook.md#a-new-epoch
 
-  - name: what has no alert of its own
+  - name: conditions without their own alert
     interval: 15s
     input_series:
       - series: allegro_health_condition{instance="dave", name="space", severity="down"}
@@ -93,7 +93,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: dave, name: space}
             exp_annotations:
-              summary: "dave does not do its work: its condition space is down."
+              summary: "dave is not working: health condition space is down."
               runbook: docs/runbook.md#any-other-condition
       - alertname: AllegroDegraded
         eval_time: 5m
@@ -102,7 +102,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: alice, name: gossip}
             exp_annotations:
-              summary: "Somebody should look at alice: its condition gossip is degraded."
+              summary: "alice needs attention: health condition gossip is degraded."
               runbook: docs/runbook.md#any-other-condition
 
   - name: a validator that recovers, and one that does not
@@ -120,7 +120,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: edgar, name: signing}
             exp_annotations:
-              summary: "Validator edgar does not sign: it recovers or has stopped."
+              summary: "Validator edgar is not signing: it is recovering or has stopped."
               runbook: docs/runbook.md#a-silent-validator
 
   - name: QCs of which a tenth come after the block
@@ -134,7 +134,7 @@ tests:
         values: 0x40
       - series: allegro_qc_lead_seconds_count{instance="bob"}
         values: 0+10x40
-      # Nobody pays where frank looks.
+      # frank sees no payments.
       - series: allegro_qc_lead_seconds_bucket{instance="frank", le="0"}
         values: 3x40
       - series: allegro_qc_lead_seconds_count{instance="frank"}
@@ -149,7 +149,7 @@ tests:
             value: 1
     alert_rule_test:
       - alertname: AllegroLateQCs
-        eval_time: 30s # not for long
+        eval_time: 30s # too early to fire
       - alertname: AllegroLateQCs
         eval_time: 6m
         exp_alerts:
@@ -185,16 +185,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: dave, where: validate}
             exp_annotations:
-              summary: "dave loses gossip in full queues (validate)."
+              summary: "dave drops gossip messages because a queue is full (validate)."
               runbook: docs/runbook.md#full-queues
           - exp_labels: {severity: warning, instance: edgar, where: rpc}
             exp_annotations:
-              summary: "edgar loses gossip in full queues (rpc)."
+              summary: "edgar drops gossip messages because a queue is full (rpc)."
               runbook: docs/runbook.md#full-queues
       - alertname: AllegroGossipDrops
-        eval_time: 11m # no more was lost for a while
+        eval_time: 11m # no recent drops
       - alertname: AllegroValidatorDrops
-        eval_time: 5m15s # frank's are known by now, dave's of 2m15s are new
+        eval_time: 5m15s # frank's series is old by now; dave's appeared at 2m15s
         exp_alerts:
           - exp_labels: {severity: warning, instance: dave, where: intake}
             exp_annotations:
@@ -213,10 +213,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: olivia, what: payment}
             exp_annotations:
-              summary: "olivia refuses or evicts payments and votes (payment): its Board is full."
+              summary: "olivia rejects or evicts payments and votes (payment): its Board is full."
               runbook: docs/runbook.md#full-queues
 
-  - name: a chain node that stands still
+  - name: a chain node that has halted
     interval: 15s
     input_series:
       - series: allegro_health_condition{instance="alice", name="chain", severity="down"}
@@ -229,7 +229,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: alice, name: chain}
             exp_annotations:
-              summary: "alice sees no new block: its chain node is gone or stands still."
+              summary: "alice receives no new blocks: its chain node is unreachable or has halted."
               runbook: docs/runbook.md#no-new-blocks
 
   - name: evidence and a fork
@@ -245,15 +245,15 @@ tests:
       - alertname: AllegroEquivocation
         eval_time: 45s
       - alertname: AllegroEquivocation
-        eval_time: 10m # nobody has looked yet
+        eval_time: 10m # still firing
         exp_alerts:
           - exp_labels: {severity: critical, instance: olivia, kind: payer}
             exp_annotations:
-              summary: "olivia holds proof that a payer signed two things that exclude each other."
+              summary: "olivia holds proof that a payer signed two conflicting messages."
               runbook: docs/runbook.md#two-payments-for-one-slot
           - exp_labels: {severity: critical, instance: olivia, kind: validator, validator: 2}
             exp_annotations:
-              summary: "olivia holds proof that a validator (member 2) signed two things that exclude each other."
+              summary: "olivia holds proof that a validator (index 2) signed two conflicting messages."
               runbook: docs/runbook.md#two-payments-for-one-slot
       - alertname: AllegroHeadConflict
         eval_time: 45s
@@ -262,10 +262,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: olivia, name: fork}
             exp_annotations:
-              summary: "olivia hears of another final block than its node's: a fork of the chain, or a node that lies."
+              summary: "olivia received a final block that conflicts with its own node's: the chain has forked, or a node is faulty."
               runbook: docs/runbook.md#two-final-blocks
 
-  - name: a sponsor that runs dry
+  - name: a sponsor that runs out of funds
     interval: 15s
     input_series:
       - series: allegro_health_condition{instance="dave", name="sponsor", severity="degraded"}
@@ -280,7 +280,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: dave, name: sponsor}
             exp_annotations:
-              summary: "The sponsor of dave can pay for few more payments: fill it up."
+              summary: "The sponsor of dave can pay for only a few more payments: top it up."
               runbook: docs/runbook.md#a-dry-sponsor
       - alertname: AllegroSponsorDry
         eval_time: 4m30s
@@ -289,10 +289,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: dave, name: sponsor}
             exp_annotations:
-              summary: "The sponsor of dave cannot pay for a payment: other members must settle."
+              summary: "The sponsor of dave cannot pay for a payment: the validator refuses to vote."
               runbook: docs/runbook.md#a-dry-sponsor
 
-  - name: a certified payment that no block takes
+  - name: a certified payment that no block includes
     interval: 15s
     input_series:
       - series: allegro_health_condition{instance="dave", name="unsettled", severity="degraded"}
@@ -307,7 +307,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: dave, name: unsettled}
             exp_annotations:
-              summary: "dave holds a certified payment that is late for its block."
+              summary: "dave has a certified payment whose settlement is late."
               runbook: docs/runbook.md#a-payment-that-does-not-settle
       - alertname: AllegroSettlementStalled
         eval_time: 2m15s
@@ -316,7 +316,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: dave, name: unsettled}
             exp_annotations:
-              summary: "dave holds a certified payment that will expire unless somebody acts."
+              summary: "dave has a certified payment that will expire unless an operator intervenes."
               runbook: docs/runbook.md#a-payment-that-does-not-settle
       - alertname: AllegroDown
         eval_time: 5m # it has an alert of its own
@@ -334,7 +334,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: dave}
             exp_annotations:
-              summary: "dave saw a certified payment expire: its payee may have delivered and is not paid."
+              summary: "dave saw a certified payment expire: the payee may have delivered without being paid."
               runbook: docs/runbook.md#a-certified-payment-has-expired
       - alertname: AllegroCertifiedExpired
         eval_time: 70m
@@ -352,7 +352,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: dave, name: backlog}
             exp_annotations:
-              summary: "Validator dave has more payments than the chain settles in time, or pays a high tip."
+              summary: "Validator dave has more payments than the chain can settle in time, or is paying a high tip."
               runbook: docs/runbook.md#a-settlement-backlog
       - alertname: AllegroDegraded
         eval_time: 7m

@@ -1,4 +1,4 @@
-# Prometheus for a testnet of processes: run in the folder above testnet/,
+# Prometheus for a multi-process testnet. Run it from the repository root:
 #
 #   prometheus --config.file testnet/prometheus/prometheus.yml --storage.tsdb.path /tmp/allegro-prometheus \
 #     --web.listen-address 127.0.0.1:9090
@@ -13,8 +13,8 @@ rule_files:
   - alerts.yml
 
 scrape_configs:
-  # A testnet writes where its peers serve metrics, with the peer's name as instance. For
-  # other peers write such a file by hand:
+  # A testnet writes this file of metrics addresses, with each peer's name as instance. For
+  # other peers, write it by hand:
   #   [{"targets": ["192.0.2.7:9460"], "labels": {"instance": "dave"}}]
   - job_name: allegro
     file_sd_configs:

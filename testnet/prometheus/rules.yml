@@ -1,10 +1,9 @@
-# What is asked for often enough to be recorded.
+# Recording rules for frequent queries.
 groups:
   - name: allegro
     rules:
-      # The share of QCs that formed before the next block, of those that the last five
-      # minutes showed at a peer; no sample if there were none. Prometheus 3 writes the
-      # bound of the bucket as 0.0.
+      # The share of a peer's QCs in the last five minutes that formed before the next block.
+      # There is no sample if it saw no QC. Prometheus 3 writes the bucket bound as 0.0.
       - record: allegro_qc_before_block_ratio
         expr: |
           1 - sum without (le) (increase(allegro_qc_lead_seconds_bucket{le=~"0|0[.]0"}[5m]))

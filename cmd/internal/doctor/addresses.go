@@ -127,22 +127,22 @@ func Addresses(s AddressesState) []Finding {
 		switch {
 		case a.Err == nil:
 		case s.Running && s.Announced && a.Setting == "p2p.listen":
-			out = append(out, bad(Yellow, check, "try it from another machine: many routers do not lead back inside; else correct p2p.announce", "%s, which p2p.announce names, cannot be reached from this machine: %v", a.Text, a.Err))
+			out = append(out, bad(Yellow, check, "test it from another machine, since many routers do not route back into their own network; otherwise correct p2p.announce", "%s from p2p.announce cannot be reached from this machine: %v", a.Text, a.Err))
 		case s.Running:
-			out = append(out, bad(Red, check, "look whether a firewall is in the way", "%s cannot be reached from this machine: %v", a.Text, a.Err))
+			out = append(out, bad(Red, check, "check whether a firewall blocks it", "%s cannot be reached from this machine: %v", a.Text, a.Err))
 		default:
-			out = append(out, bad(Red, check, "end what uses it, or choose another with "+a.Setting, "%s cannot be listened on: %v", a.Text, a.Err))
+			out = append(out, bad(Red, check, "stop the process that uses it, or choose another address with "+a.Setting, "cannot listen on %s: %v", a.Text, a.Err))
 		}
 	}
 	if s.Validator && p2pAddresses == 0 {
-		out = append(out, bad(Yellow, check, "set p2p.listen", "this validator listens nowhere: others have to be dialed by it"))
+		out = append(out, bad(Yellow, check, "set p2p.listen", "this validator has no listen address: other peers cannot dial it"))
 	}
 	if len(out) > 0 {
 		return out
 	}
-	measured := fmt.Sprintf("%d addresses can be listened on", tried)
+	measured := fmt.Sprintf("%d listen addresses are available", tried)
 	if s.Running {
-		measured = fmt.Sprintf("%d of %d addresses were tried from this machine and answer, the others are UDP", tried, len(s.All))
+		measured = fmt.Sprintf("%d of %d addresses are reachable from this machine; UDP addresses are not tested", tried, len(s.All))
 	}
 	return []Finding{green(check, "%s", measured)}
 }

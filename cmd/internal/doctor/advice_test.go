@@ -30,14 +30,14 @@ func TestAHomeIsMendedAsItsFindingsSay(t *testing.T) {
 		remedy      string
 		spoil, mend func()
 	}{
-		{"restore it from a copy, or", func() { away(h.IdentityPath()) }, func() { back(h.IdentityPath()) }},
-		{"or make one with allegro key new --kind p2p", func() { must(os.Remove(h.IdentityPath())) }, func() { _, err := h.NewIdentity(); must(err) }},
+		{"restore it from a backup, or", func() { away(h.IdentityPath()) }, func() { back(h.IdentityPath()) }},
+		{"or create one with allegro key new --kind p2p", func() { must(os.Remove(h.IdentityPath())) }, func() { _, err := h.NewIdentity(); must(err) }},
 		{"put it back if it was moved", func() { away(h.VoteKeyPath()) }, func() { back(h.VoteKeyPath()) }},
 		{"allegro account new --use", func() { h.Config().Validator.Sponsor = netfile.Address{} }, newAccount},
 		{"restore the account's file in keystore/", func() { away(filepath.Join(h.Dir(), "keystore")) }, func() { back(filepath.Join(h.Dir(), "keystore")) }},
 		{"or correct the password", func() { must(os.WriteFile(h.PasswordPath(), []byte("guess"), 0o600)) }, func() { must(os.WriteFile(h.PasswordPath(), []byte("secret"), 0o600)) }},
-		{"put the password into the file, of mode 0600", func() { must(os.Remove(h.PasswordPath())) }, func() { must(h.SavePassword("secret")) }},
-		{"let keystore.password_file name a file of mode 0600", func() { h.Config().Keystore.PasswordFile = "" }, func() { h.Config().Keystore.PasswordFile = "keys/password" }},
+		{"write the password to the file given by keystore.password_file, with mode 0600", func() { must(os.Remove(h.PasswordPath())) }, func() { must(h.SavePassword("secret")) }},
+		{"set keystore.password_file to a file with mode 0600", func() { h.Config().Keystore.PasswordFile = "" }, func() { h.Config().Keystore.PasswordFile = "keys/password" }},
 		{"chmod 600 " + h.VoteKeyPath(), func() { must(os.Chmod(h.VoteKeyPath(), 0o644)) }, func() { must(os.Chmod(h.VoteKeyPath(), 0o600)) }},
 		{"chmod 700 " + h.Dir(), func() { must(os.Chmod(h.Dir(), 0o755)) }, func() { must(os.Chmod(h.Dir(), 0o700)) }},
 	} {

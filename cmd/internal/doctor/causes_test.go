@@ -53,7 +53,7 @@ func TestEveryFindingHasACause(t *testing.T) {
 				dir := t.TempDir()
 				synctest.Test(t, func(t *testing.T) {
 					f := doctor.SyncOn(dir, func() { time.Sleep(took) })
-					if f.Level != level || !strings.Contains(f.Measured, took.String()+" in the median") {
+					if f.Level != level || !strings.Contains(f.Measured, took.String()+" (median)") {
 						t.Errorf("%+v", f)
 					}
 					mu.Lock()

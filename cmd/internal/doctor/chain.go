@@ -105,10 +105,10 @@ func blockOf(h tempo.Header) health.Block { return health.Block{Number: h.Number
 func Chain(s ChainState) []Finding {
 	const check = "chain"
 	if s.Err != nil {
-		return []Finding{judged(check, health.NoBlock(s.Node, fmt.Sprintf("gives no answer: %v", s.Err)))}
+		return []Finding{judged(check, health.NoBlock(s.Node, fmt.Sprintf("does not respond: %v", s.Err)))}
 	}
 	if s.ID != s.WantID {
-		return []Finding{bad(Red, check, "let chain.rpc name a node of the network's chain", "the node at %s is of chain %d, network.toml is for chain %d", s.Node, s.ID, s.WantID)}
+		return []Finding{bad(Red, check, "set chain.rpc to a node on the network's chain", "the node at %s is on chain %d, but network.toml is for chain %d", s.Node, s.ID, s.WantID)}
 	}
 	seen := s.HeadSeen
 	if seen.IsZero() { // it was there before; by the two clocks
@@ -122,7 +122,7 @@ func Chain(s ChainState) []Finding {
 		out = append(out, judged("history", health.History(s.Node, true, 0)))
 	}
 	if s.NoFinal != nil {
-		return append(out, judged("finality", health.NoBlock(s.Node, fmt.Sprintf("names no finalized block: %v", s.NoFinal))))
+		return append(out, judged("finality", health.NoBlock(s.Node, fmt.Sprintf("reports no finalized block: %v", s.NoFinal))))
 	}
 	finality := health.Finality(blockOf(s.Head), blockOf(s.Finalized), s.MinSettle, health.OK)
 	if s.Uncertified && finality.Severity == health.OK {
@@ -162,13 +162,13 @@ func Backups(all []BackupState) []Finding {
 	for _, s := range all {
 		switch {
 		case s.Err != nil:
-			out = append(out, bad(Yellow, check, "look at that node, or take it out of chain.backups", "backup node %s gives no answer: %v", s.Node, s.Err))
+			out = append(out, bad(Yellow, check, "check that node, or remove it from chain.backups", "backup node %s does not respond: %v", s.Node, s.Err))
 		case s.ID != s.WantID:
-			out = append(out, bad(Red, check, "take it out of chain.backups", "backup node %s is of chain %d, network.toml is for chain %d", s.Node, s.ID, s.WantID))
+			out = append(out, bad(Red, check, "remove it from chain.backups", "backup node %s is on chain %d, but network.toml is for chain %d", s.Node, s.ID, s.WantID))
 		}
 	}
 	if len(out) == 0 && len(all) > 0 {
-		out = append(out, green(check, "%d backup nodes answer", len(all)))
+		out = append(out, green(check, "%d backup nodes respond", len(all)))
 	}
 	return out
 }

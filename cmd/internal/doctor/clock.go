@@ -6,7 +6,7 @@ import "github.com/allegro-p2p/allegro/p2p/health"
 func Clock(s ChainState) Finding {
 	const check = "clock"
 	if s.Err != nil || s.HeadSeen.IsZero() {
-		return bad(Yellow, check, "mend the chain node first", "the clock could not be compared: no block was seen to come")
+		return bad(Yellow, check, "fix the chain node first", "the clock could not be compared with the chain's: no new block arrived")
 	}
 	return judged(check, health.Clock(blockOf(s.Head), s.HeadSeen, s.BlockTime, health.OK))
 }

@@ -38,7 +38,7 @@ func (e *examination) measureMembers(file *netfile.File, c *fastpay.Committee) [
 
 // tryMember connects to the first TCP address that answers.
 func (e *examination) tryMember(addresses []string) (reached bool, problem string) {
-	problem = "network.toml has no TCP address of it"
+	problem = "network.toml has no TCP address for it"
 	for _, a := range addresses {
 		network, hostport, err := p2p.Endpoint(a)
 		if err != nil {

@@ -71,12 +71,12 @@ func measureSync(dir string, create func(dir string) (scratch, error)) (s SyncTi
 func Sync(s SyncTimes) Finding {
 	const check = "sync"
 	if s.Err != nil {
-		return bad(Red, check, "make the folder writable for the user that runs the peer, and look whether the disk is full", "%s cannot be written: %v", s.Dir, s.Err)
+		return bad(Red, check, "make the directory writable for the user that runs the peer, and check whether the disk is full", "%s cannot be written: %v", s.Dir, s.Err)
 	}
 	sorted := slices.Sorted(slices.Values(s.Times))
 	median, worst := sorted[len(sorted)/2], sorted[len(sorted)-1]
-	measured := fmt.Sprintf("%d synced writes of %d bytes took %s in the median, %s at worst", len(sorted), syncSize, round(median), round(worst))
-	remedy := "put the data folder on a local solid-state disk: every vote waits for a sync"
+	measured := fmt.Sprintf("%d synced writes of %d bytes took %s (median), %s (maximum)", len(sorted), syncSize, round(median), round(worst))
+	remedy := "put the data directory on a local solid-state disk: every vote waits for a sync"
 	switch {
 	case median >= stuckSync:
 		return bad(Red, check, remedy, "%s", measured)
@@ -107,7 +107,7 @@ type FreeSpace struct {
 func measureSpace(dir string) FreeSpace {
 	usage, err := vfs.Default.GetDiskUsage(dir)
 	if err != nil {
-		return FreeSpace{Dir: dir, Err: fmt.Errorf("looking at %s: %w", dir, err)}
+		return FreeSpace{Dir: dir, Err: fmt.Errorf("reading the free space of %s: %w", dir, err)}
 	}
 	return FreeSpace{Dir: dir, Bytes: usage.AvailBytes}
 }
@@ -116,7 +116,7 @@ func measureSpace(dir string) FreeSpace {
 func Space(s FreeSpace) Finding {
 	const check = "space"
 	if s.Err != nil {
-		return bad(Red, check, "look at the disk that has the data folder", "%v", s.Err)
+		return bad(Red, check, "check the disk that holds the data directory", "%v", s.Err)
 	}
 	return judged(check, health.Space(s.Dir, s.Bytes, health.OK))
 }

@@ -142,7 +142,7 @@ func (e *examination) addAll(f []Finding) { e.findings = append(e.findings, f...
 // Config judges the config in force.
 func Config(err error, flag string) Finding {
 	if err != nil {
-		return bad(Red, "config", "allegro config show --origin"+flag+" tells where each value comes from", "%v", err)
+		return bad(Red, "config", "allegro config show --origin"+flag+" shows the source of each value", "%v", err)
 	}
 	return green("config", "config.toml and the environment are valid")
 }
@@ -150,7 +150,7 @@ func Config(err error, flag string) Finding {
 // Network judges the network file.
 func Network(f *netfile.File, err error) Finding {
 	if err != nil {
-		return bad(Red, "network", "copy the network.toml that the others have into the home", "%v", err)
+		return bad(Red, "network", "copy the network.toml of another peer into the home directory", "%v", err)
 	}
 	return green("network", "%s", f)
 }

@@ -85,10 +85,10 @@ func TestLockIsJudged(t *testing.T) {
 	holder := home.Holder{PID: 7, Command: "allegro client run", Since: abroad}
 	left := &home.Running{PID: 9, Started: abroad}
 	verify(t, []verdict{
-		{"nobody", one(Lock(LockState{})), Green, "lock", "no peer runs", ""},
+		{"nobody", one(Lock(LockState{})), Green, "lock", "no peer is running", ""},
 		{"a peer runs", one(Lock(LockState{Held: true, Holder: holder, Answers: true, Left: left})), Green, "lock", "pid 7 (allegro client run, since 2026-12-24T17:30:00.000Z)", ""},
-		{"a peer that hangs", one(Lock(LockState{Held: true, Holder: holder, NoAnswer: errFault})), Red, "lock", "pid 7 (allegro client run", "end that process"},
-		{"what a killed peer left", one(Lock(LockState{Left: left})), Yellow, "lock", "left from pid 9, started 2026-12-24T17:30:00.000Z", "start the peer again"},
+		{"a peer that hangs", one(Lock(LockState{Held: true, Holder: holder, NoAnswer: errFault})), Red, "lock", "pid 7 (allegro client run", "stop that process"},
+		{"what a killed peer left", one(Lock(LockState{Left: left})), Yellow, "lock", "remains from pid 9, started 2026-12-24T17:30:00.000Z", "restart the peer"},
 		{"not to be looked at", one(Lock(LockState{Err: errFault})), Red, "lock", "it broke", "run/"},
 	})
 }
@@ -120,11 +120,11 @@ func TestKeysAreJudged(t *testing.T) {
 		{"an aggregator needs no account", of(p2p.RoleAggregator, func(s *KeyState) { s.Account = common.Address{} }), Green, "keys", "aggregator", ""},
 		{"transport key", of(p2p.RoleClient, func(s *KeyState) { s.Identity = errFault }), Red, "keys", "it broke", "--kind p2p --home h"},
 		{"vote key", of(p2p.RoleValidator, func(s *KeyState) { s.VoteKey = errFault }), Red, "keys", "it broke", "next committee"},
-		{"no account", of(p2p.RoleClient, func(s *KeyState) { s.Account = common.Address{} }), Red, "keys", "client.account in config.toml names no account", "allegro account new --use --home h"},
-		{"no sponsor", of(p2p.RoleValidator, func(s *KeyState) { s.Account = common.Address{} }), Red, "keys", "validator.sponsor in config.toml names no account", "allegro account new"},
+		{"no account", of(p2p.RoleClient, func(s *KeyState) { s.Account = common.Address{} }), Red, "keys", "client.account is not set in config.toml", "allegro account new --use --home h"},
+		{"no sponsor", of(p2p.RoleValidator, func(s *KeyState) { s.Account = common.Address{} }), Red, "keys", "validator.sponsor is not set in config.toml", "allegro account new"},
 		{"password file", of(p2p.RoleClient, func(s *KeyState) { s.Password = errFault }), Red, "keys", "it broke", "keystore.password_file"},
 		{"account file", of(p2p.RoleClient, func(s *KeyState) { s.AccountKey = errFault }), Red, "keys", "it broke", "keystore/"},
-		{"no password file", of(p2p.RoleClient, func(s *KeyState) { s.NoPassword = true }), Yellow, "keys", "asked for at the terminal", "keystore.password_file"},
+		{"no password file", of(p2p.RoleClient, func(s *KeyState) { s.NoPassword = true }), Yellow, "keys", "typed at the terminal", "keystore.password_file"},
 		{"an account without file or password", of(p2p.RoleClient, func(s *KeyState) { s.NoPassword, s.AccountKey = true, errFault }), Red, "keys", "it broke", "keystore/"},
 	})
 }
@@ -139,13 +139,13 @@ func TestSeatIsJudged(t *testing.T) {
 		return Seat(s, " --home h")
 	}
 	verify(t, []verdict{
-		{"in office", of(func(*SeatState) {}), Green, "seat", "in office in epoch 3", ""},
+		{"in office", of(func(*SeatState) {}), Green, "seat", "in the active committee (epoch 3)", ""},
 		{"in no committee", of(func(s *SeatState) { s.Entries = nil }), Red, "seat", "in no committee", "allegro id -o json --home h"},
-		{"not yet in office", of(func(s *SeatState) { s.Entries[0].Start = now.Add(time.Hour) }), Yellow, "seat", "epoch 3 is from 2030-03-17T18:46:40Z", "wait"},
-		{"no more in office", of(func(s *SeatState) { s.Entries[0].End = now }), Yellow, "seat", "not in office", "next committee"},
+		{"not yet in office", of(func(s *SeatState) { s.Entries[0].Start = now.Add(time.Hour) }), Yellow, "seat", "epoch 3 lasts from 2030-03-17T18:46:40Z", "wait"},
+		{"no more in office", of(func(s *SeatState) { s.Entries[0].End = now }), Yellow, "seat", "not in the active committee", "next committee"},
 		{"another sponsor", of(func(s *SeatState) { s.Entries[0].Sponsor = netfile.Address{2} }), Red, "seat", "lists sponsor 0x02", "the same"},
-		{"another peer id", of(func(s *SeatState) { s.Entries[0].Addresses = []string{"/ip4/192.0.2.1/tcp/1/p2p/" + other} }), Red, "seat", "sends others for this validator to /ip4/192.0.2.1/tcp/1/p2p/" + other, "transport key"},
-		{"no address", of(func(s *SeatState) { s.Entries[0].Addresses = nil }), Yellow, "seat", "nobody can dial it", "allegro committee propose"},
+		{"another peer id", of(func(s *SeatState) { s.Entries[0].Addresses = []string{"/ip4/192.0.2.1/tcp/1/p2p/" + other} }), Red, "seat", "lists this validator at /ip4/192.0.2.1/tcp/1/p2p/" + other, "transport key"},
+		{"no address", of(func(s *SeatState) { s.Entries[0].Addresses = nil }), Yellow, "seat", "other peers cannot dial it", "allegro committee propose"},
 	})
 }
 
@@ -154,9 +154,9 @@ func TestAStoppedPeerIsJudged(t *testing.T) {
 	later := seat
 	later.Now = now.Add(time.Hour)
 	verify(t, []verdict{
-		{"in office", one(Stopped(seat, " --home h")), Red, "running", "in office in epoch 3 and does not run", "allegro validator run --home h"},
-		{"no more in office", one(Stopped(later, "")), Green, "running", "no committee in office", ""},
-		{"no validator", one(Stopped(SeatState{Now: now}, "")), Green, "running", "no peer runs", ""},
+		{"in office", one(Stopped(seat, " --home h")), Red, "running", "active committee (epoch 3) but is not running", "allegro validator run --home h"},
+		{"no more in office", one(Stopped(later, "")), Green, "running", "does not depend on it", ""},
+		{"no validator", one(Stopped(SeatState{Now: now}, "")), Green, "running", "no peer is running", ""},
 	})
 	for _, s := range []LockState{{Held: true}, {Answers: true}, {Err: errFault}} {
 		require.False(t, s.free(), "%+v", s)
@@ -174,15 +174,15 @@ func TestAddressesAreJudged(t *testing.T) {
 	metrics := AddressState{Text: "127.0.0.1:9", Setting: "metrics.listen", Tried: true, Err: errFault}
 	untried := AddressState{Text: "/ip4/127.0.0.1/udp/1/quic-v1", Setting: "p2p.listen"}
 	verify(t, []verdict{
-		{"free", of(false, false, good, good), Green, "listen", "2 addresses can be listened on", ""},
-		{"answers", of(true, false, good, untried), Green, "listen", "1 of 2 addresses were tried", ""},
-		{"taken", of(false, false, broken), Red, "listen", "/ip4/127.0.0.1/tcp/1 cannot be listened on: it broke", "choose another with p2p.listen"},
-		{"metrics taken", of(false, false, good, metrics), Red, "listen", "127.0.0.1:9 cannot be listened on", "choose another with metrics.listen"},
+		{"free", of(false, false, good, good), Green, "listen", "2 listen addresses are available", ""},
+		{"answers", of(true, false, good, untried), Green, "listen", "1 of 2 addresses are reachable", ""},
+		{"taken", of(false, false, broken), Red, "listen", "cannot listen on /ip4/127.0.0.1/tcp/1: it broke", "choose another address with p2p.listen"},
+		{"metrics taken", of(false, false, good, metrics), Red, "listen", "cannot listen on 127.0.0.1:9", "choose another address with metrics.listen"},
 		{"does not answer", of(true, false, broken), Red, "listen", "/ip4/127.0.0.1/tcp/1 cannot be reached", "firewall"},
-		{"announced and not reached", of(true, true, broken), Yellow, "listen", "which p2p.announce names", "another machine"},
+		{"announced and not reached", of(true, true, broken), Yellow, "listen", "from p2p.announce", "another machine"},
 		{"metrics of a peer with announced addresses", of(true, true, good, metrics), Red, "listen", "127.0.0.1:9 cannot be reached", "firewall"},
-		{"a validator that only dials", of(false, false), Yellow, "listen", "listens nowhere", "p2p.listen"},
-		{"a client that only dials", Addresses(AddressesState{}), Green, "listen", "0 addresses", ""},
+		{"a validator that only dials", of(false, false), Yellow, "listen", "has no listen address", "p2p.listen"},
+		{"a client that only dials", Addresses(AddressesState{}), Green, "listen", "0 listen addresses", ""},
 	})
 }
 
@@ -190,9 +190,9 @@ func TestDiskIsJudged(t *testing.T) {
 	times := func(d ...time.Duration) []Finding { return one(Sync(SyncTimes{Dir: "h/data", Times: d})) }
 	space := func(bytes uint64) []Finding { return one(Space(FreeSpace{Dir: "h/data", Bytes: bytes})) }
 	verify(t, []verdict{
-		{"fast", times(time.Millisecond, 900*time.Millisecond, 2*time.Millisecond), Green, "sync", "2ms in the median, 900ms at worst", ""},
-		{"slow", times(20*time.Millisecond, 19*time.Millisecond, 21*time.Millisecond), Yellow, "sync", "20ms in the median", "solid-state"},
-		{"stuck", times(2 * time.Second), Red, "sync", "2s in the median", "solid-state"},
+		{"fast", times(time.Millisecond, 900*time.Millisecond, 2*time.Millisecond), Green, "sync", "2ms (median), 900ms (maximum)", ""},
+		{"slow", times(20*time.Millisecond, 19*time.Millisecond, 21*time.Millisecond), Yellow, "sync", "20ms (median)", "solid-state"},
+		{"stuck", times(2 * time.Second), Red, "sync", "2s (median)", "solid-state"},
 		{"not writable", one(Sync(SyncTimes{Dir: "h/data", Err: errFault})), Red, "sync", "h/data cannot be written: it broke", "writable"},
 		{"room", space(6 << 30), Green, "space", "6.0 GiB are free for h/data", ""},
 		{"no disk", one(Space(FreeSpace{Err: errFault})), Red, "space", "it broke", "disk"},
@@ -213,8 +213,8 @@ func TestChainIsJudged(t *testing.T) {
 	of := func(change func(*ChainState)) []Finding { return Chain(chainState(change)) }
 	verify(t, []verdict{
 		{"as it should be", of(func(*ChainState) {}), Green, "chain", "at height 50, whose block came 2s ago", ""},
-		{"no answer", of(func(s *ChainState) { s.Err = errFault }), Red, "chain", "127.0.0.1:8545 gives no answer: it broke", "chain.rpc"},
-		{"another chain", of(func(s *ChainState) { s.ID = 1 }), Red, "chain", "is of chain 1, network.toml is for chain 31337", "chain.rpc"},
+		{"no answer", of(func(s *ChainState) { s.Err = errFault }), Red, "chain", "127.0.0.1:8545 does not respond: it broke", "chain.rpc"},
+		{"another chain", of(func(s *ChainState) { s.ID = 1 }), Red, "chain", "is on chain 1, but network.toml is for chain 31337", "chain.rpc"},
 		{"an old block and no new one", of(func(s *ChainState) { s.HeadSeen, s.Head.Time = time.Time{}, uint64(now.Unix())-200 }), Red, "chain", "no new block for 3m20s", "chain node"},
 		{"pruned receipts", of(func(s *ChainState) { s.Prunes = true }), Yellow, "history", "has pruned the receipts", "--full"},
 		{"finality by hearsay", of(func(s *ChainState) { s.Uncertified = true }), Yellow, "finality", "is the word of the node that it follows", "--follow.nocertify"},
@@ -234,9 +234,9 @@ func TestBackupsAreJudged(t *testing.T) {
 	good := BackupState{Node: "a:1", ID: 5, WantID: 5}
 	require.Empty(t, Backups(nil))
 	verify(t, []verdict{
-		{"answers", Backups([]BackupState{good, good}), Green, "backup", "2 backup nodes answer", ""},
-		{"no answer", Backups([]BackupState{good, {Node: "b:1", Err: errFault}}), Yellow, "backup", "b:1 gives no answer: it broke", "chain.backups"},
-		{"another chain", Backups([]BackupState{{Node: "b:1", ID: 6, WantID: 5}}), Red, "backup", "b:1 is of chain 6", "chain.backups"},
+		{"answers", Backups([]BackupState{good, good}), Green, "backup", "2 backup nodes respond", ""},
+		{"no answer", Backups([]BackupState{good, {Node: "b:1", Err: errFault}}), Yellow, "backup", "b:1 does not respond: it broke", "chain.backups"},
+		{"another chain", Backups([]BackupState{{Node: "b:1", ID: 6, WantID: 5}}), Red, "backup", "b:1 is on chain 6", "chain.backups"},
 	})
 }
 
@@ -246,7 +246,7 @@ func TestSponsorIsJudged(t *testing.T) {
 	}
 	verify(t, []verdict{
 		{"rich", of(nil), Green, "sponsor", "can pay for 250 payments", ""},
-		{"not read", of(errFault), Yellow, "sponsor", "it broke", "look at the node"},
+		{"not read", of(errFault), Yellow, "sponsor", "it broke", "check the chain node"},
 	})
 	if got := Sponsor(nil); got != nil {
 		t.Errorf("of a peer without a sponsor: %+v", got)
@@ -261,10 +261,10 @@ func TestARunningPeerIsJudged(t *testing.T) {
 		return p
 	}
 	verify(t, []verdict{
-		{"one version", Versions(peer(func(*Peer) {}), "v1"), Green, "version", "v1, and so have all that have told theirs: 1", ""},
+		{"one version", Versions(peer(func(*Peer) {}), "v1"), Green, "version", "v1, like every peer that reports a version (1)", ""},
 		{"another validator's version", Versions(peer(func(p *Peer) { p.Peers.Peers[0].Version = new("v2") }), "v1"), Yellow, "version", "this peer has v1, dave has v2", "agree"},
 		{"a stranger's version", Versions(peer(func(p *Peer) { p.Peers.Peers[1].Version = new("v2") }), "v1"), Yellow, "version", "12D4 has v2", "agree"},
-		{"an older process", Versions(peer(func(*Peer) {}), "v2"), Yellow, "version", "of version v1, this program of v2", "start the peer again"},
+		{"an older process", Versions(peer(func(*Peer) {}), "v2"), Yellow, "version", "has version v1, but this program has v2", "restart the peer"},
 	})
 }
 

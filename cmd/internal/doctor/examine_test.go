@@ -207,5 +207,5 @@ func TestWhoMayStop(t *testing.T) {
 	w.home = client
 	w.lookAt(time.Now())
 	require.Empty(t, w.notGreen())
-	require.Contains(t, w.examine(), doctor.Finding{Check: "running", Level: doctor.Green, Measured: "no peer runs, and no committee in office counts on it"})
+	require.Contains(t, w.examine(), doctor.Finding{Check: "running", Level: doctor.Green, Measured: "no peer is running, and the active committee does not depend on it"})
 }

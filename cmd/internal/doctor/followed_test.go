@@ -32,8 +32,8 @@ func TestAPeerFindsItsChainAndItsCommitteeAsItsFindingsSay(t *testing.T) {
 		spoil, mend func()
 	}{
 		{"whether chain.rpc in config.toml names it", func() { chain.RPC = nowhere }, func() { chain.RPC = own }},
-		{"let chain.rpc name a node of the network's chain", func() { chain.RPC = other }, func() { chain.RPC = own }},
-		{"take it out of chain.backups", func() { chain.Backups = []string{nowhere, other} }, func() { chain.Backups = nil }},
+		{"set chain.rpc to a node on the network's chain", func() { chain.RPC = other }, func() { chain.RPC = own }},
+		{"remove it from chain.backups", func() { chain.Backups = []string{nowhere, other} }, func() { chain.Backups = nil }},
 		{"compare their addresses in network.toml", func() { w.edit(func() { w.member(1).Addresses = nil }) }, func() { w.edit(func() { w.member(1).Addresses = []string{w.at("edgar")} }) }},
 	} {
 		tt.spoil()

@@ -52,25 +52,25 @@ func Keys(s KeyState, flag string) []Finding {
 	const check = "keys"
 	var out []Finding
 	if s.Identity != nil {
-		out = append(out, bad(Red, check, "restore it from a copy, or make one with allegro key new --kind p2p"+flag, "%v", s.Identity))
+		out = append(out, bad(Red, check, "restore it from a backup, or create one with allegro key new --kind p2p"+flag, "%v", s.Identity))
 	}
 	if s.VoteKey != nil {
-		out = append(out, bad(Red, check, "put it back if it was moved, but use no copy, which could vote twice; a new one votes from the next committee on", "%v", s.VoteKey))
+		out = append(out, bad(Red, check, "put it back if it was moved, but do not use a copy, which could vote twice; a new key can vote from the next committee on", "%v", s.VoteKey))
 	}
 	setting := map[p2p.Role]string{p2p.RoleValidator: "validator.sponsor", p2p.RoleClient: "client.account"}[s.Role]
 	switch {
 	case setting == "": // an aggregator has no account
 	case s.Account == (common.Address{}):
-		out = append(out, bad(Red, check, "allegro account new --use"+flag, "%s in config.toml names no account", setting))
+		out = append(out, bad(Red, check, "allegro account new --use"+flag, "%s is not set in config.toml", setting))
 	case s.Password != nil:
-		out = append(out, bad(Red, check, "put the password into the file, of mode 0600, that keystore.password_file names", "%v", s.Password))
+		out = append(out, bad(Red, check, "write the password to the file given by keystore.password_file, with mode 0600", "%v", s.Password))
 	case s.AccountKey != nil:
 		out = append(out, bad(Red, check, "restore the account's file in keystore/, or correct the password", "%v", s.AccountKey))
 	case s.NoPassword:
-		out = append(out, bad(Yellow, check, "let keystore.password_file name a file of mode 0600", "the password of account %s is asked for at the terminal: no service can start this peer", s.Account))
+		out = append(out, bad(Yellow, check, "set keystore.password_file to a file with mode 0600", "the password of account %s must be typed at the terminal, so this peer cannot start as a service", s.Account))
 	}
 	if len(out) == 0 {
-		out = append(out, green(check, "the keys of a peer with the role %s can be used", s.Role))
+		out = append(out, green(check, "all keys for the role %s are usable", s.Role))
 	}
 	return out
 }

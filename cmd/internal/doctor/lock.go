@@ -37,14 +37,14 @@ func (s *LockState) free() bool { return s.Err == nil && !s.Held && !s.Answers }
 func Lock(s LockState) Finding {
 	switch {
 	case s.Err != nil:
-		return bad(Red, "lock", "look at the folder run/ of the home", "%v", s.Err)
+		return bad(Red, "lock", "check the directory run/ in the home directory", "%v", s.Err)
 	case s.Held && !s.Answers:
-		return bad(Red, "lock", "read its log; if it hangs, end that process and start the peer again", "%s has the home and its API does not answer: %v", s.Holder, s.NoAnswer)
+		return bad(Red, "lock", "read its log; if it hangs, stop that process and restart the peer", "%s has locked the home directory, but its API does not respond: %v", s.Holder, s.NoAnswer)
 	case s.Held:
-		return green("lock", "%s runs in the home", s.Holder)
+		return green("lock", "%s is running in this home", s.Holder)
 	case s.Left != nil:
-		return bad(Yellow, "lock", "start the peer again: that replaces what is left; its log says how the last run ended",
-			"nobody has the home, and run/api.json is left from pid %d, started %s, which did not end by itself", s.Left.PID, home.Clock(s.Left.Started))
+		return bad(Yellow, "lock", "restart the peer, which replaces the file; its log shows how the last run ended",
+			"no peer is running, but run/api.json remains from pid %d, started %s, which did not shut down cleanly", s.Left.PID, home.Clock(s.Left.Started))
 	}
-	return green("lock", "nobody has the home: no peer runs")
+	return green("lock", "no peer is running: the home directory is not locked")
 }

@@ -51,18 +51,18 @@ func Permissions(all []Private) []Finding {
 		remedy := private.Remedy(p.Path, p.Mode.IsDir())
 		switch {
 		case p.Err != nil:
-			out = append(out, bad(Red, "permissions", "give it to the user that runs the peer", "%v", p.Err))
+			out = append(out, bad(Red, "permissions", "make the user that runs the peer its owner", "%v", p.Err))
 		case exposure == "" && p.Owner != "":
-			out = append(out, bad(Yellow, "permissions", "give it to the home's owner with chown", "%s belongs to %s, the home to another user, whose peer cannot open it", p.Path, p.Owner))
+			out = append(out, bad(Yellow, "permissions", "chown it to the owner of the home directory", "%s belongs to %s, so the peer of the home directory's owner cannot open it", p.Path, p.Owner))
 		case exposure == "":
 		case p.Secret:
-			out = append(out, bad(Red, "permissions", remedy+", and take a new key if somebody may have read it", "%s %s: others can read a secret", p.Path, exposure))
+			out = append(out, bad(Red, "permissions", remedy+", and replace the key if it may have been read", "%s %s: others can read a secret", p.Path, exposure))
 		default:
-			out = append(out, bad(Yellow, "permissions", remedy, "%s %s: others can look into it", p.Path, exposure))
+			out = append(out, bad(Yellow, "permissions", remedy, "%s %s: others can read it", p.Path, exposure))
 		}
 	}
 	if len(out) == 0 {
-		out = append(out, green("permissions", "%d private files and folders are closed to others", len(all)))
+		out = append(out, green("permissions", "%d private files and directories are accessible only to their owner", len(all)))
 	}
 	return out
 }

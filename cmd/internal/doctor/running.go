@@ -13,7 +13,7 @@ func Versions(p *Peer, version string) []Finding {
 	const check = "version"
 	var out []Finding
 	if own := p.Self.Version; own != version {
-		out = append(out, bad(Yellow, check, "start the peer again with this program", "the running peer is of version %s, this program of %s", own, version))
+		out = append(out, bad(Yellow, check, "restart the peer with this program", "the running peer has version %s, but this program has %s", own, version))
 	}
 	var others []string
 	compared := 0
@@ -34,7 +34,7 @@ func Versions(p *Peer, version string) []Finding {
 		out = append(out, bad(Yellow, check, "agree with their operators on one version", "this peer has %s, %s", p.Self.Version, strings.Join(others, ", ")))
 	}
 	if len(out) == 0 {
-		out = append(out, green(check, "%s, and so have all that have told theirs: %d", p.Self.Version, compared))
+		out = append(out, green(check, "%s, like every peer that reports a version (%d)", p.Self.Version, compared))
 	}
 	return out
 }

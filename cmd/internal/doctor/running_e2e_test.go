@@ -32,10 +32,10 @@ func runningCauses() []cause {
 			w.edgar(w.home.Config().Chain.RPC, "v2")
 			w.ready(w.dave(), "quorum")
 		}},
-		{"version", yellow, "the running peer is of version test, this program of v2", nil, func(w *world) {
+		{"version", yellow, "the running peer has version test, but this program has v2", nil, func(w *world) {
 			w.opts.Running, w.opts.Version = w.dave().peer(), "v2"
 		}},
-		{"listen", yellow, "which p2p.announce names, cannot be reached", nil, func(w *world) {
+		{"listen", yellow, "from p2p.announce cannot be reached", nil, func(w *world) {
 			w.home.Config().P2P.Announce = []string{"/ip4/127.0.0.1/tcp/1"}
 			w.opts.Running = w.dave().peer()
 		}},

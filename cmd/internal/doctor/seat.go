@@ -78,26 +78,26 @@ func Seat(s SeatState, flag string) []Finding {
 		return nil
 	}
 	const check = "seat"
-	remedy := "give what allegro id -o json" + flag + " prints to an operator of the committee, who adds it with allegro committee propose"
+	remedy := "send the output of allegro id -o json" + flag + " to an operator of the committee, who adds it with allegro committee propose"
 	if len(s.Entries) == 0 {
 		return append(out, bad(Red, check, remedy, "vote key %s is in no committee of network.toml", s.Key))
 	}
 	office := s.office()
 	if office == nil {
 		e := s.Entries[len(s.Entries)-1]
-		return append(out, bad(Yellow, check, "wait for its term, or have the key put into the next committee", "vote key %s is not in office: epoch %d is from %s to %s", s.Key, e.Epoch, e.Start.Format(time.RFC3339), e.End.Format(time.RFC3339)))
+		return append(out, bad(Yellow, check, "wait for its epoch, or have the key added to the next committee", "vote key %s is not in the active committee: epoch %d lasts from %s to %s", s.Key, e.Epoch, e.Start.Format(time.RFC3339), e.End.Format(time.RFC3339)))
 	}
 	if office.Sponsor != s.Sponsor {
-		out = append(out, bad(Red, check, "make the two the same", "network.toml lists sponsor %s for this validator, config.toml has %s", office.Sponsor, s.Sponsor))
+		out = append(out, bad(Red, check, "set the same sponsor in both files", "network.toml lists sponsor %s for this validator, but config.toml has %s", office.Sponsor, s.Sponsor))
 	}
 	if others := foreign(office.Addresses, s.PeerID); len(others) > 0 {
-		out = append(out, bad(Red, check, "use the transport key of that peer id, or have the addresses corrected", "network.toml sends others for this validator to %s, its peer id is %s", strings.Join(others, ", "), s.PeerID))
+		out = append(out, bad(Red, check, "use the transport key of that peer id, or have the addresses corrected", "network.toml lists this validator at %s, but its peer id is %s", strings.Join(others, ", "), s.PeerID))
 	}
 	if len(office.Addresses) == 0 {
-		out = append(out, bad(Yellow, check, remedy, "network.toml has no address of this validator: nobody can dial it"))
+		out = append(out, bad(Yellow, check, remedy, "network.toml has no address for this validator: other peers cannot dial it"))
 	}
 	if len(out) == 0 {
-		out = append(out, green(check, "vote key %s is in office in epoch %d", s.Key, office.Epoch))
+		out = append(out, green(check, "vote key %s is in the active committee (epoch %d)", s.Key, office.Epoch))
 	}
 	return out
 }
@@ -107,9 +107,9 @@ func Seat(s SeatState, flag string) []Finding {
 func Stopped(s SeatState, flag string) Finding {
 	const check = "running"
 	if office := s.office(); office != nil {
-		return bad(Red, check, "allegro validator run"+flag, "this validator is in office in epoch %d and does not run: it signs nothing", office.Epoch)
+		return bad(Red, check, "allegro validator run"+flag, "this validator is in the active committee (epoch %d) but is not running: it signs nothing", office.Epoch)
 	}
-	return green(check, "no peer runs, and no committee in office counts on it")
+	return green(check, "no peer is running, and the active committee does not depend on it")
 }
 
 // foreign returns the addresses that name another peer.

@@ -62,7 +62,7 @@ func FeeToken(s *FeeTokenState, flag string) []Finding {
 	format := func(units uint256.Int) string { return netfile.FormatAmount(units, tempo.Decimals) }
 	place, remedy := "", fmt.Sprintf("send some of token %s to %s", s.Token, s.Account)
 	if s.InVault {
-		place, remedy = " outside the vault", remedy+", or take some out of the vault: allegro vault withdraw 1"+flag
+		place, remedy = " outside the vault", remedy+", or withdraw some from the vault: allegro vault withdraw 1"+flag
 	}
 	var f Finding
 	switch {

@@ -56,7 +56,7 @@ func Sponsor(s *SponsorState) []Finding {
 		return []Finding{judged(check, health.NoFeeToken(s.Token.Hex()))}
 	}
 	if s.Err != nil {
-		return []Finding{bad(Yellow, check, "look at the node", "what sponsor %s holds could not be read: %v", s.Account, s.Err)}
+		return []Finding{bad(Yellow, check, "check the chain node", "the balance of sponsor %s could not be read: %v", s.Account, s.Err)}
 	}
 	return []Finding{judged(check, health.Sponsor(s.Account.Hex(), &s.Held, s.Fee, health.OK))}
 }

@@ -78,8 +78,8 @@ func stoppedCauses() []cause {
 		{"network", red, "network.toml", nil, remove((*home.Home).NetworkPath)},
 		{"limits", yellow, "limits.min_settle_seconds is", nil, func(w *world) { w.edit(func() { w.file.Chain.ID = 7 }) }},
 
-		{"lock", yellow, "left from pid 9", nil, func(w *world) { require.NoError(w.t, w.home.SaveRunning(home.Running{PID: 9})) }},
-		{"lock", red, "its API does not answer", nil, func(w *world) {
+		{"lock", yellow, "remains from pid 9", nil, func(w *world) { require.NoError(w.t, w.home.SaveRunning(home.Running{PID: 9})) }},
+		{"lock", red, "its API does not respond", nil, func(w *world) {
 			lock, err := w.home.Lock("allegro validator run")
 			require.NoError(w.t, err)
 			w.t.Cleanup(func() { require.NoError(w.t, lock.Free()) })
@@ -98,28 +98,28 @@ func stoppedCauses() []cause {
 
 		{"keys", red, "vote key", nil, remove((*home.Home).VoteKeyPath)},
 		{"keys", red, "transport key", nil, remove((*home.Home).IdentityPath)},
-		{"keys", red, "the password does not open it", nil, func(w *world) {
+		{"keys", red, "wrong password", nil, func(w *world) {
 			require.NoError(w.t, os.WriteFile(w.home.PasswordPath(), []byte("wrong\n"), 0o600))
 		}},
 		{"keys", red, "password file", nil, remove((*home.Home).PasswordPath)},
-		{"keys", red, "validator.sponsor in config.toml names no account", nil, setting(func(c *home.Config) { c.Validator.Sponsor = netfile.Address{} })},
+		{"keys", red, "validator.sponsor is not set in config.toml", nil, setting(func(c *home.Config) { c.Validator.Sponsor = netfile.Address{} })},
 		{"keys", yellow, "at the terminal", nil, setting(func(c *home.Config) { c.Keystore.PasswordFile = "" })},
 
 		{"seat", red, "in no committee", nil, network(func(w *world) { w.member(0).Key = netfile.Key{2} })},
 		{"seat", red, "lists sponsor", nil, network(func(w *world) { w.member(0).Sponsor = netfile.Address{8} })},
-		{"seat", red, "sends others for this validator to", nil, network(func(w *world) { w.member(0).Addresses = []string{w.at("frank")} })},
-		{"seat", yellow, "has no address of this validator", nil, network(func(w *world) { w.member(0).Addresses = nil })},
-		{"seat", yellow, "is not in office: epoch 1 is from", nil, network(func(w *world) { w.file.Committees[0].Start = uint64(time.Now().Add(time.Hour).Unix()) })},
-		{"running", red, "in office in epoch 1 and does not run", nil, func(*world) {}},
+		{"seat", red, "lists this validator at", nil, network(func(w *world) { w.member(0).Addresses = []string{w.at("frank")} })},
+		{"seat", yellow, "has no address for this validator", nil, network(func(w *world) { w.member(0).Addresses = nil })},
+		{"seat", yellow, "is not in the active committee: epoch 1 lasts from", nil, network(func(w *world) { w.file.Committees[0].Start = uint64(time.Now().Add(time.Hour).Unix()) })},
+		{"running", red, "active committee (epoch 1) but is not running", nil, func(*world) {}},
 
 		{"listen", red, "address already in use", nil, func(w *world) { w.home.Config().Metrics.Listen = w.other.Addr().String() }},
-		{"listen", yellow, "listens nowhere", nil, setting(func(c *home.Config) { c.P2P.Listen = nil })},
+		{"listen", yellow, "has no listen address", nil, setting(func(c *home.Config) { c.P2P.Listen = nil })},
 		{"sync", red, "cannot be written", nil, remove((*home.Home).DataDir)},
 		{"space", red, "no such file", nil, remove((*home.Home).DataDir)},
 
-		{"chain", red, "is of chain 5, network.toml is for chain 31337", otherChain, func(*world) {}},
-		{"backup", yellow, "127.0.0.1:1 gives no answer", nil, setting(func(c *home.Config) { c.Chain.Backups = []string{nowhere} })},
-		{"backup", red, "is of chain 5", nil, func(w *world) {
+		{"chain", red, "is on chain 5, but network.toml is for chain 31337", otherChain, func(*world) {}},
+		{"backup", yellow, "127.0.0.1:1 does not respond", nil, setting(func(c *home.Config) { c.Chain.Backups = []string{nowhere} })},
+		{"backup", red, "is on chain 5", nil, func(w *world) {
 			url, _ := serveChain(w.t, nil, otherChain)
 			w.home.Config().Chain.Backups = []string{url}
 		}},
@@ -155,7 +155,7 @@ func measuredCauses() []cause {
 			w.edit(func() { w.file.Limits.MinSettleSeconds = 600 })
 			untilHeight(4)(w)
 		}},
-		{"finality", red, "names no finalized block", nil, func(w *world) { w.home.Config().Chain.RPC, _ = serveChain(w.t, refusing(`"finalized"`), nil) }},
+		{"finality", red, "reports no finalized block", nil, func(w *world) { w.home.Config().Chain.RPC, _ = serveChain(w.t, refusing(`"finalized"`), nil) }},
 		{"sponsor", red, "has no token 0x0700", nil, network(func(w *world) { w.file.Fees.FeeToken = netfile.Address{7} })},
 		{"sponsor", red, "cannot pay for a payment", nil, setting(func(c *home.Config) { c.Validator.Sponsor = netfile.Address{8} })},
 		{"sponsor", yellow, "enough for 100 payments", nil, network(func(w *world) {

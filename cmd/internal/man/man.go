@@ -82,7 +82,7 @@ func (m *Manual) Write(w io.Writer, name string) error {
 // roff is a page.
 func (m *Manual) roff(p *page) string {
 	var r roff
-	r.macro("TH", strings.ToUpper(p.name()), "1", m.date, p.words[0]+" "+m.version, "Manual of "+p.words[0])
+	r.macro("TH", strings.ToUpper(p.name()), "1", m.date, p.words[0]+" "+m.version, "Manual for "+p.words[0])
 	r.macro("SH", "NAME")
 	r.line(p.name() + " - " + p.command.Usage)
 	r.macro("SH", "SYNOPSIS")

@@ -61,16 +61,16 @@ func Open(ctx context.Context, peer Peer) (*Export, error) {
 	case "none":
 		return nil, nil
 	default:
-		return nil, fmt.Errorf("%s is %q: this program exports by otlp only, unset it or set it to none", exporters, e)
+		return nil, fmt.Errorf("%s is %q: only otlp is supported; unset it or set it to none", exporters, e)
 	}
 	for _, name := range []string{tracesProtocol, protocol} {
 		if p := os.Getenv(name); p != "" && p != "http/protobuf" {
-			return nil, fmt.Errorf("%s is %q: this program speaks http/protobuf only, which collectors take on port 4318", name, p)
+			return nil, fmt.Errorf("%s is %q: only http/protobuf is supported, which collectors accept on port 4318", name, p)
 		}
 	}
 	exporter, err := otlptracehttp.New(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("exporting spans as the OTEL_ variables say: %w", err)
+		return nil, fmt.Errorf("configuring the span exporter from the OTEL_ variables: %w", err)
 	}
 	who, err := resource.New(ctx,
 		resource.WithAttributes(

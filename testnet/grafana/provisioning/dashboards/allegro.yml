@@ -1,4 +1,4 @@
-# Grafana loads every dashboard of a folder. ALLEGRO_DASHBOARDS is the absolute path of
+# Grafana loads every dashboard in a directory. ALLEGRO_DASHBOARDS is the absolute path of
 # testnet/grafana/dashboards.
 apiVersion: 1
 providers:

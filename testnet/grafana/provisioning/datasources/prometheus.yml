@@ -1,4 +1,4 @@
-# The Prometheus that the dashboards ask first. Its uid is fixed: they name it.
+# The default data source of the dashboards. They refer to it by its uid.
 apiVersion: 1
 datasources:
   - name: Allegro
@@ -9,4 +9,4 @@ datasources:
     isDefault: true
     editable: false
     jsonData:
-      timeInterval: 1s # as prometheus.yml scrapes
+      timeInterval: 1s # scrape_interval in prometheus.yml
