@@ -97,6 +97,29 @@ func validator() Dashboard {
 					Description: "1 while the sponsor cannot pay for settling a payment. The validator refuses to vote during that time.",
 					Queries:     []Query{{Expr: by("sum", series("allegro_settle_sponsor_dry"), "instance"), Legend: "{{instance}}"}},
 				},
+				{
+					Title: "Fees earned and gas spent", Kind: TimeSeries, Unit: PerSecond, Width: 6,
+					Description: "Token units per second, in final blocks. The validator loses money while gas exceeds fees.",
+					Queries: []Query{
+						{Expr: by("sum", rate("allegro_settle_fees_earned_units_total"), "instance"), Legend: "{{instance}} fees"},
+						{Expr: by("sum", rate("allegro_settle_gas_spent_units_total"), "instance"), Legend: "{{instance}} gas"},
+					},
+				},
+				{
+					Title: "Remaining budget", Kind: TimeSeries, Unit: Number, Width: 6,
+					Description: "Fee token units that new votes can reserve: the rest of the hourly budget, or of the sponsor's balance if that is less. The validator refuses to vote when it runs out.",
+					Queries:     []Query{{Expr: by("sum", series("allegro_settle_budget_remaining_units"), "instance"), Legend: "{{instance}}"}},
+				},
+				{
+					Title: "Settlement backlog", Kind: TimeSeries, Unit: Seconds, Width: 6,
+					Description: "Estimated time that the chain needs to settle the pending vault payments. Always 0 without a vault. See the health condition backlog.",
+					Queries:     []Query{{Expr: by("sum", series("allegro_settle_backlog_seconds"), "instance"), Legend: "{{instance}}"}},
+				},
+				{
+					Title: "Tip per gas", Kind: TimeSeries, Unit: Number, Width: 6,
+					Description: "Tip of the last settlement batch, in attodollars. It rises when other transactions displace batches. Always 0 without a vault.",
+					Queries:     []Query{{Expr: by("sum", series("allegro_settle_tip_attodollars"), "instance"), Legend: "{{instance}}"}},
+				},
 			}},
 		},
 	}
