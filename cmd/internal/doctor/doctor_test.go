@@ -241,12 +241,14 @@ func TestBackupsAreJudged(t *testing.T) {
 }
 
 func TestSponsorIsJudged(t *testing.T) {
-	of := func(err error) []Finding {
-		return Sponsor(&SponsorState{Account: common.Address{1}, Held: *uint256.NewInt(25_000), Fee: uint256.NewInt(100), Err: err})
+	of := func(balance uint64, err error) []Finding {
+		return Sponsor(&SponsorState{Account: common.Address{1}, Held: *uint256.NewInt(balance), Fee: uint256.NewInt(100), Err: err})
 	}
 	verify(t, []verdict{
-		{"rich", of(nil), Green, "sponsor", "can pay for 250 payments", ""},
-		{"not read", of(errFault), Yellow, "sponsor", "it broke", "check the chain node"},
+		{"funded", of(25_000, nil), Green, "sponsor", "can pay for 250 payments", ""},
+		{"low", of(24_999, nil), Yellow, "sponsor", "249 payments", "fee token"},
+		{"empty", of(99, nil), Red, "sponsor", "cannot pay for a payment", "fee token"},
+		{"not read", of(0, errFault), Yellow, "sponsor", "it broke", "check the chain node"},
 	})
 	if got := Sponsor(nil); got != nil {
 		t.Errorf("of a peer without a sponsor: %+v", got)

@@ -76,6 +76,13 @@ func conditionCauses() []cause {
 			w.home.Config().Chain.RPC = nowhere
 			w.opts.Running = w.dave().peer()
 		}},
+		{"sponsor", red, "cannot pay for a payment", func(c *devchain.Config) { c.Alloc = nil }, func(w *world) {
+			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "sponsor", red) })
+		}},
+		{"sponsor", yellow, "enough for 100 payments", nil, func(w *world) {
+			expensiveGas(w)
+			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "sponsor", yellow) })
+		}},
 		{"block-time", yellow, "network.toml says every 5s", often, func(w *world) {
 			slowFile(w)
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "block-time", yellow) })

@@ -128,7 +128,6 @@ func stoppedCauses() []cause {
 		{"fee-token", yellow, "max_fee_per_hour is 0.00", nil, shop(setting(func(c *home.Config) { c.SelfSettle.MaxFeePerHour = "0" }))},
 		{"fee-token", yellow, "could not be read", nil, shop(func(w *world) { w.home.Config().Chain.RPC, _ = serveChain(w.t, refusing("0x70a08231"), nil) })},
 		{"clock", yellow, "could not be compared", nil, func(w *world) { w.stopChain() }},
-		{"clock", yellow, "could not be compared", nil, func(w *world) { w.stopChain() }},
 	}
 }
 
@@ -158,10 +157,7 @@ func measuredCauses() []cause {
 		{"finality", red, "reports no finalized block", nil, func(w *world) { w.home.Config().Chain.RPC, _ = serveChain(w.t, refusing(`"finalized"`), nil) }},
 		{"sponsor", red, "has no token 0x0700", nil, network(func(w *world) { w.file.Fees.FeeToken = netfile.Address{7} })},
 		{"sponsor", red, "cannot pay for a payment", nil, setting(func(c *home.Config) { c.Validator.Sponsor = netfile.Address{8} })},
-		{"sponsor", yellow, "enough for 100 payments", nil, network(func(w *world) {
-			price := uint256.NewInt(sponsorHolds / 100 * 1_000_000_000_000 / fastpay.PaymentGas)
-			w.file.Fees.MaxFeePerGas = []netfile.Amount{netfile.Amount(*price)}
-		})},
+		{"sponsor", yellow, "enough for 100 payments", nil, network(expensiveGas)},
 		{"clock", yellow, "ahead of the chain's", nil, clockOff(66 * time.Second)},
 		{"committee", yellow, "edgar (weight 1) is not reached: dial tcp", nil, func(w *world) { require.NoError(w.t, w.other.Close()) }},
 		{"committee", yellow, "no TCP address", nil, network(func(w *world) {
@@ -169,6 +165,12 @@ func measuredCauses() []cause {
 		})},
 		{"quorum", red, "weight 1 of 2", nil, func(*world) {}}, // it does not run itself
 	}
+}
+
+// expensiveGas raises the gas price so that the sponsor can pay for only 100 payments.
+func expensiveGas(w *world) {
+	price := uint256.NewInt(sponsorHolds / 100 * 1_000_000_000_000 / fastpay.PaymentGas)
+	w.file.Fees.MaxFeePerGas = []netfile.Amount{netfile.Amount(*price)}
 }
 
 // often is a chain with many blocks a second.
