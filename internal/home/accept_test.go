@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
 )
 
 // twoAssets is what a policy needs of a network file: six decimals and two.
@@ -26,16 +27,10 @@ func rulesHome(t *testing.T, rules string) *Home {
 	t.Helper()
 	dir := newHome(t, p2p.RoleClient).Dir()
 	file, err := os.ReadFile(dir + "/" + configName)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(dir+"/"+configName, append(file, rules...), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(dir+"/"+configName, append(file, rules...), 0o600))
 	h, err := Open(dir, noEnv)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return h
 }
 
@@ -55,13 +50,9 @@ at = "finalized"
 // Amounts are in tokens of the rule's asset, and rules keep their places.
 func TestPolicy(t *testing.T) {
 	h := rulesHome(t, shopRules)
-	if err := h.Validate(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, h.Validate())
 	got, err := h.Policy(twoAssets)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	none := 0
 	want := acceptance.Policy{
 		{
@@ -79,9 +70,7 @@ func TestPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := Open(h.Dir(), noEnv)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if got, err := again.Policy(twoAssets); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("after an edit the policy is %+v, %v", got, err)
 	}

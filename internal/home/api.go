@@ -37,9 +37,9 @@ func (a API) check() error {
 func (h *Home) dailyLimit(f *netfile.File) (map[common.Address]uint256.Int, error) {
 	limit := make(map[common.Address]uint256.Int)
 	for _, a := range f.Assets {
-		units, err := netfile.ParseAmount(h.config.API.DailyLimit, a.Decimals)
+		units, err := h.parseAmount("api.daily_limit", h.config.API.DailyLimit, a)
 		if err != nil {
-			return nil, fmt.Errorf("%s: api.daily_limit in %s: %w", h.ConfigPath(), a.Symbol, err)
+			return nil, err
 		}
 		limit[common.Address(a.Address)] = units
 	}

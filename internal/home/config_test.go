@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -34,9 +36,7 @@ func TestConfigFile(t *testing.T) {
 	for _, role := range roles {
 		c := DefaultConfig(role)
 		data, err := c.encode()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		var found, keys []string
 		lines := strings.Split(string(data), "\n")
 		for i, line := range lines {
@@ -73,9 +73,7 @@ func TestConfigFile(t *testing.T) {
 			t.Errorf("%s: the file has the keys %v, want %v", role, keys, want)
 		}
 		read, err := parseConfig(data)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		for _, key := range Keys() {
 			want, err := c.Get(key)
 			if err != nil {
@@ -93,15 +91,11 @@ func TestConfigFileNamesDefaults(t *testing.T) {
 	for _, role := range roles {
 		c := DefaultConfig(role)
 		for _, key := range Keys() {
-			if err := c.Set(key, otherTexts[key]); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, c.Set(key, otherTexts[key]))
 		}
 		c.Node.Role = role
 		data, err := c.encode()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		// Each default takes the place of the value below it.
 		var file []string
 		for line := range strings.Lines(string(data)) {
@@ -118,9 +112,7 @@ func TestConfigFileNamesDefaults(t *testing.T) {
 			}
 		}
 		read, err := parseConfig([]byte(strings.Join(file, "\n")))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if want := DefaultConfig(role); !reflect.DeepEqual(read, want) {
 			t.Errorf("%s: the defaults are %+v, want %+v", role, read, want)
 		}
@@ -149,9 +141,7 @@ func TestCheckUse(t *testing.T) {
 // What a file leaves out has the default of its role.
 func TestConfigFileOverDefaults(t *testing.T) {
 	c, err := parseConfig([]byte("[node]\nrole = 'validator'\n[log]\nlevel = 'debug'\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if want := DefaultConfig(p2p.RoleValidator); c.Log.Level != "debug" || len(c.P2P.Listen) != len(want.P2P.Listen) || c.Node.Name != "validator" {
 		t.Errorf("config is %+v", c)
 	}

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -60,17 +62,13 @@ func TestSetKeepsWhatPeopleWrote(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := newHome(t, p2p.RoleClient)
-			if err := os.WriteFile(h.ConfigPath(), []byte(c.file), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.WriteFile(h.ConfigPath(), []byte(c.file), 0o600))
 			s, err := h.Set(c.key, c.value)
 			if err != nil || s != (Setting{c.key, c.value, OriginFile}) {
 				t.Fatalf("%+v, %v", s, err)
 			}
 			got, err := os.ReadFile(h.ConfigPath())
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			if strings.Count(c.file, c.old) != 1 && c.old != "" {
 				t.Fatalf("%q is in the file %d times", c.old, strings.Count(c.file, c.old))
 			}

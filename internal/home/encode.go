@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/allegro-p2p/allegro/p2p"
@@ -25,16 +26,8 @@ var tablesOf = map[string][]p2p.Role{
 
 // uses reports whether the role of c has a use for a table.
 func (c *Config) uses(table string) bool {
-	roles, some := tablesOf[table]
-	if !some {
-		return true
-	}
-	for _, role := range roles {
-		if role == c.Node.Role {
-			return true
-		}
-	}
-	return false
+	roles, restricted := tablesOf[table]
+	return !restricted || slices.Contains(roles, c.Node.Role)
 }
 
 // CheckUse reports an error if a key is none, or is one that the role of c has no use

@@ -8,15 +8,15 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // A reader sees the old content or the new one, never a mixture or nothing.
 func TestWriteFileIsAtomic(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	contents := [][]byte{bytes.Repeat([]byte("a"), 1<<16), bytes.Repeat([]byte("b"), 1<<10)}
-	if err := WriteFile(path, contents[0], 0o644); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, WriteFile(path, contents[0], 0o644))
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -33,9 +33,7 @@ func TestWriteFileIsAtomic(t *testing.T) {
 		default:
 		}
 		got, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if !bytes.Equal(got, contents[0]) && !bytes.Equal(got, contents[1]) {
 			t.Fatalf("read %d bytes that nobody wrote", len(got))
 		}
@@ -57,14 +55,10 @@ func TestWriteFileLeavesLinksAndDevices(t *testing.T) {
 	dir := t.TempDir()
 	file, link, far, none := filepath.Join(dir, "file"), filepath.Join(dir, "link"), filepath.Join(dir, "far"), filepath.Join(dir, "none")
 	for at, to := range map[string]string{link: "file", far: link, none: filepath.Join(dir, "not yet"), filepath.Join(dir, "loop"): "loop"} {
-		if err := os.Symlink(to, at); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Symlink(to, at))
 	}
 	for _, path := range []string{file, link, far, none} {
-		if err := WriteFile(path, []byte(path), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, WriteFile(path, []byte(path), 0o600))
 		if got, err := os.ReadFile(path); err != nil || string(got) != path {
 			t.Errorf("%s has %q: %v", path, got, err)
 		}
@@ -78,9 +72,7 @@ func TestWriteFileLeavesLinksAndDevices(t *testing.T) {
 		t.Error("a link to itself was written")
 	}
 	pipe, read := filepath.Join(dir, "pipe"), make(chan string, 1)
-	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
 	go func() {
 		data, err := os.ReadFile(pipe)
 		if err != nil {
@@ -88,9 +80,7 @@ func TestWriteFileLeavesLinksAndDevices(t *testing.T) {
 		}
 		read <- string(data)
 	}()
-	if err := WriteFile(pipe, []byte("told"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, WriteFile(pipe, []byte("told"), 0o600))
 	if info, err := os.Lstat(pipe); err != nil || info.Mode()&fs.ModeNamedPipe == 0 {
 		t.Fatalf("the pipe was replaced: %v", err)
 	}
@@ -106,9 +96,7 @@ func TestWriteFileFails(t *testing.T) {
 
 	// A folder with something in it cannot be replaced.
 	path := filepath.Join(dir, "folder")
-	if err := os.MkdirAll(filepath.Join(path, "sub"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.MkdirAll(filepath.Join(path, "sub"), 0o700))
 	wantError(t, WriteFile(path, []byte("x"), 0o600), nil, "writing "+path)
 	onlyFile(t, path)
 }
@@ -120,9 +108,7 @@ func TestFileModes(t *testing.T) {
 		0o600: func(path string) error { return WriteNew(path, []byte("x")) },
 	} {
 		path := filepath.Join(dir, want.String())
-		if err := write(path); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, write(path))
 		if got := mode(t, path); got != want {
 			t.Errorf("mode is %04o, want %04o", got, want)
 		}
@@ -131,9 +117,7 @@ func TestFileModes(t *testing.T) {
 
 func TestWriteNewNeverOverwrites(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
-	if err := WriteNew(path, []byte("first")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, WriteNew(path, []byte("first")))
 	if err := WriteNew(path, []byte("second")); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("error is %v", err)
 	}
@@ -146,16 +130,12 @@ func TestWriteNewNeverOverwrites(t *testing.T) {
 func TestReadPrivate(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "the secret")
-	if err := os.WriteFile(path, []byte("x"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, []byte("x"), 0o600))
 	if got, err := ReadPrivate(path); string(got) != "x" || err != nil {
 		t.Errorf("read %q, %v", got, err)
 	}
 	for _, open := range []fs.FileMode{0o644, 0o640, 0o660, 0o604} {
-		if err := os.Chmod(path, open); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Chmod(path, open))
 		_, err := ReadPrivate(path)
 		wantError(t, err, nil, "others can read it: chmod 600 '"+path+"'")
 	}
@@ -164,9 +144,7 @@ func TestReadPrivate(t *testing.T) {
 	_, err = ReadPrivate(path + ".old")
 	wantError(t, err, fs.ErrNotExist)
 	large := filepath.Join(dir, "large")
-	if err := os.WriteFile(large, make([]byte, maxPrivate+1), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(large, make([]byte, maxPrivate+1), 0o600))
 	_, err = ReadPrivate(large)
 	wantError(t, err, nil, "is not a key file")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
 )
 
 // noEnv is an environment in which nothing is set.
@@ -31,9 +32,7 @@ func env(vars map[string]string) func(string) (string, bool) {
 func newHome(t *testing.T, role p2p.Role) *Home {
 	t.Helper()
 	h, err := Create(filepath.Join(t.TempDir(), "home"), DefaultConfig(role))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return h
 }
 
@@ -59,9 +58,7 @@ func wantError(t *testing.T, err, sentinel error, says ...string) {
 func mode(t *testing.T, path string) fs.FileMode {
 	t.Helper()
 	info, err := os.Stat(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return info.Mode().Perm()
 }
 
@@ -77,9 +74,7 @@ func TestCreateAndOpen(t *testing.T) {
 			}
 		}
 		h, err := Open(made.Dir(), noEnv)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if h.Config().Node.Role != role || h.Dir() != made.Dir() || h.DataDir() != filepath.Join(h.Dir(), "data") {
 			t.Errorf("%s: opened a home of role %s in %s with data in %s", role, h.Config().Node.Role, h.Dir(), h.DataDir())
 		}
@@ -97,17 +92,13 @@ func TestCreateAndOpen(t *testing.T) {
 
 func TestCreateRefuses(t *testing.T) {
 	full := t.TempDir()
-	if err := os.WriteFile(filepath.Join(full, "notes.txt"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(filepath.Join(full, "notes.txt"), nil, 0o600))
 	_, err := Create(full, DefaultConfig(p2p.RoleClient))
 	wantError(t, err, ErrTaken, full, "is not empty", "--home")
 
 	existing := newHome(t, p2p.RoleValidator)
 	before, err := existing.VoteKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	_, err = Create(existing.Dir(), DefaultConfig(p2p.RoleValidator))
 	wantError(t, err, ErrTaken)
 	if after, err := existing.VoteKey(); err != nil || !after.Equal(before) {
@@ -132,15 +123,11 @@ func TestCreateLeavesNothingBehind(t *testing.T) {
 	there := t.TempDir()
 	for _, dir := range []string{there, filepath.Join(t.TempDir(), "new")} {
 		h, err := Create(dir, DefaultConfig(p2p.RoleValidator))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if _, err := h.NewAccount("password", LightKDF); err != nil {
 			t.Fatal(err)
 		}
-		if err := h.Discard(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, h.Discard())
 		switch entries, err := os.ReadDir(dir); {
 		case dir == there && (err != nil || len(entries) > 0):
 			t.Errorf("left %v in the folder that was there, %v", entries, err)
@@ -152,12 +139,8 @@ func TestCreateLeavesNothingBehind(t *testing.T) {
 
 func TestDiscardKeepsAnOpenedHome(t *testing.T) {
 	h, err := Open(newHome(t, p2p.RoleClient).Dir(), noEnv)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := h.Discard(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, h.Discard())
 	if _, err := h.Identity(); err != nil {
 		t.Errorf("the home's key is gone: %v", err)
 	}
@@ -184,9 +167,7 @@ func TestCreateAtOnce(t *testing.T) {
 		t.Errorf("%d homes were made", made)
 	}
 	h, err := Open(dir, noEnv)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if _, err := h.VoteKey(); err != nil {
 		t.Error(err)
 	}
@@ -200,17 +181,11 @@ func TestOpenRefuses(t *testing.T) {
 	wantError(t, err, ErrNoHome)
 
 	path := filepath.Join(empty, configName)
-	if err := os.WriteFile(path, []byte("[log]\nlevl = 'info'\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, []byte("[log]\nlevl = 'info'\n"), 0o600))
 	_, err = Open(empty, noEnv)
 	wantError(t, err, nil, path, "line 2: key log.levl is unknown: did you mean level?")
-	if err := os.Remove(path); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Mkdir(path, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(path))
+	require.NoError(t, os.Mkdir(path, 0o700))
 	_, err = Open(empty, noEnv)
 	wantError(t, err, nil, "config: ", path)
 }
@@ -244,9 +219,7 @@ func TestDefaultDir(t *testing.T) {
 func TestValidateNamesTheOrigin(t *testing.T) {
 	made := newHome(t, p2p.RoleClient)
 	h, err := Open(made.Dir(), env(map[string]string{"ALLEGRO_LOG_FORMAT": "xml"}))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if err := h.Validate(); err == nil || !strings.HasPrefix(err.Error(), `ALLEGRO_LOG_FORMAT: log.format is "xml"`) {
 		t.Error(err)
 	}
@@ -260,25 +233,17 @@ func TestValidateNamesTheOrigin(t *testing.T) {
 func TestSetChangesTheFileAlone(t *testing.T) {
 	dir := newHome(t, p2p.RoleClient).Dir()
 	h, err := Open(dir, env(map[string]string{"ALLEGRO_CHAIN_RPC": "https://secret.example", "ALLEGRO_LOG_LEVEL": "debug"}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := h.Override("node.name", "mallory", "--name"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, h.Override("node.name", "mallory", "--name"))
 	edit := func(key, text string) error {
 		_, err := h.Set(key, text)
 		return err
 	}
-	if err := edit("log.format", "json"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, edit("log.format", "json"))
 	wantError(t, edit("log.format", "xml"), nil, "log.format is")
 	wantError(t, edit("log.formt", "xml"), nil, "did you mean log.format?")
 	plain, err := Open(dir, noEnv)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	want := DefaultConfig(p2p.RoleClient)
 	if c := plain.Config(); c.Log != (Log{"info", "json", ""}) || !reflect.DeepEqual(c.Chain, want.Chain) || c.Node != want.Node {
 		t.Errorf("the file says %+v", c)
@@ -287,13 +252,9 @@ func TestSetChangesTheFileAlone(t *testing.T) {
 		t.Errorf("the config in force changed: %+v", c.Log)
 	}
 
-	if err := os.WriteFile(h.ConfigPath(), []byte("x"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(h.ConfigPath(), []byte("x"), 0o600))
 	wantError(t, edit("log.format", "json"), nil, h.ConfigPath(), "line 1")
-	if err := os.Remove(h.ConfigPath()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(h.ConfigPath()))
 	wantError(t, edit("log.format", "json"), fs.ErrNotExist)
 }
 
@@ -314,9 +275,7 @@ func TestNetworkFile(t *testing.T) {
 			{Name: "dave", Key: netfile.Key{1}, Weight: 1, Sponsor: netfile.Address{2}},
 		}}},
 	}
-	if err := h.SaveNetwork(f); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, h.SaveNetwork(f))
 	if got, err := h.Network(); err != nil || got.Digest() != f.Digest() {
 		t.Errorf("read %v, %v", got, err)
 	}

@@ -52,19 +52,17 @@ func (h *Home) Inputs(now func() time.Time) (in Inputs, err error) {
 	if in.Identity, err = h.Identity(); err != nil {
 		return in, err
 	}
-	const noAccount = "%s is not set in config.toml: create an account with allegro account new --use"
-	switch cfg := h.Config(); cfg.Node.Role {
-	case p2p.RoleValidator:
-		if cfg.Validator.Sponsor == (netfile.Address{}) {
-			return in, fmt.Errorf(noAccount, "validator.sponsor")
+	cfg := h.Config()
+	if key, account := cfg.AccountSetting(); account != nil {
+		if *account == (netfile.Address{}) {
+			return in, fmt.Errorf("%s is not set in config.toml: create an account with allegro account new --use", key)
 		}
-		in.Account = new(common.Address(cfg.Validator.Sponsor))
+		in.Account = new(common.Address(*account))
+	}
+	switch cfg.Node.Role {
+	case p2p.RoleValidator:
 		in.VoteKey, err = h.VoteKey()
 	case p2p.RoleClient:
-		if cfg.Client.Account == (netfile.Address{}) {
-			return in, fmt.Errorf(noAccount, "client.account")
-		}
-		in.Account = new(common.Address(cfg.Client.Account))
 		in.PaidInFull = cfg.Delivery.PaidInFull
 		if in.SelfSettleFee, err = cfg.SelfSettle.MaxFee(); err != nil {
 			return in, err
@@ -93,10 +91,21 @@ func (in *Inputs) ReadNetwork(h *Home) (err error) {
 			in.DailyLimit, err = h.dailyLimit(file)
 		}
 		if err == nil {
-			in.MaxFee, err = h.maxFee(file)
+			// A committee sets its fees in units, whatever the asset. The limit uses the decimals of the first asset.
+			in.MaxFee = new(uint256.Int)
+			*in.MaxFee, err = h.parseAmount("client.max_fee", h.config.Client.MaxFee, file.Assets[0])
 		}
 	}
 	return err
+}
+
+// parseAmount converts the value of a config key from tokens to units of an asset.
+func (h *Home) parseAmount(key, text string, asset netfile.Asset) (uint256.Int, error) {
+	units, err := netfile.ParseAmount(text, asset.Decimals)
+	if err != nil {
+		return units, fmt.Errorf("%s: %s in %s: %w", h.ConfigPath(), key, asset.Symbol, err)
+	}
+	return units, nil
 }
 
 // checkSponsor refuses a sponsor that the network file does not list: peers would

@@ -118,7 +118,7 @@ func parseVoteKey(data []byte) (ed25519.PrivateKey, error) {
 // NewVoteKey makes a vote key. The error wraps [ErrKeyExists] if there is one. A next key is removed: it was to
 // replace the key that is gone, and may have voted on the disk that was lost with it.
 func (h *Home) NewVoteKey() error {
-	if _, err := os.Stat(filepath.Join(h.dir, keysName, voteKeyName)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(h.VoteKeyPath()); errors.Is(err, fs.ErrNotExist) {
 		if err := os.Remove(filepath.Join(h.dir, keysName, nextVoteName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("removing the next vote key: %w", err)
 		}

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -19,34 +21,24 @@ import (
 func privatePEM(t *testing.T, key any) []byte {
 	t.Helper()
 	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: der})
 }
 
 // put writes a private file of a home anew.
 func put(t *testing.T, path string, data []byte) {
 	t.Helper()
-	if err := os.WriteFile(path, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Chmod(path, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, data, 0o600))
+	require.NoError(t, os.Chmod(path, 0o600))
 }
 
 func TestVoteKeyFile(t *testing.T) {
 	h := newHome(t, p2p.RoleValidator)
 	path := h.VoteKeyPath()
 	_, good, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	foreign, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	file := privatePEM(t, good)
 	for _, c := range []struct {
 		name string
@@ -74,14 +66,10 @@ func TestVoteKeyFile(t *testing.T) {
 	}
 
 	put(t, path, file)
-	if err := os.Chmod(path, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chmod(path, 0o644))
 	_, err = h.VoteKey()
 	wantError(t, err, nil, "has mode 0644, others can read it: chmod 600 "+path)
-	if err := os.Remove(path); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(path))
 	_, err = h.VoteKey()
 	wantError(t, err, ErrNoKey, path, "allegro key new --kind validator")
 }
@@ -89,13 +77,9 @@ func TestVoteKeyFile(t *testing.T) {
 func TestVoteKeyIsNeverOverwritten(t *testing.T) {
 	h := newHome(t, p2p.RoleValidator)
 	before, err := h.VoteKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	_, other, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "vote.pem")
 	put(t, file, append([]byte(mark), privatePEM(t, other)...))
 	wantError(t, h.NewVoteKey(), ErrKeyExists, h.VoteKeyPath(), "move it away")
@@ -104,12 +88,8 @@ func TestVoteKeyIsNeverOverwritten(t *testing.T) {
 		t.Errorf("the key changed: %v", err)
 	}
 
-	if err := os.Remove(h.VoteKeyPath()); err != nil {
-		t.Fatal(err)
-	}
-	if err := h.ImportVoteKey(file); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(h.VoteKeyPath()))
+	require.NoError(t, h.ImportVoteKey(file))
 	if got, err := h.VoteKey(); err != nil || !got.Equal(other) {
 		t.Errorf("the imported key is another one: %v", err)
 	}
@@ -124,9 +104,7 @@ func TestImportVoteKeyRefuses(t *testing.T) {
 	wantError(t, h.ImportVoteKey(file), os.ErrNotExist, "vote key")
 	put(t, file, []byte("0x01"))
 	wantError(t, h.ImportVoteKey(file), nil, file, "is not a key")
-	if err := os.Chmod(file, 0o604); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chmod(file, 0o604))
 	wantError(t, h.ImportVoteKey(file), nil, "others can read it")
 	if _, err := os.Stat(h.VoteKeyPath()); err == nil {
 		t.Error("a key that was refused is in the home")
@@ -136,27 +114,21 @@ func TestImportVoteKeyRefuses(t *testing.T) {
 func TestIdentityFile(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	before, err := h.Identity()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	_, err = h.NewIdentity()
 	wantError(t, err, ErrKeyExists, h.IdentityPath())
 	if after, err := h.Identity(); err != nil || after.PeerID() != before.PeerID() {
 		t.Errorf("the transport key changed: %v", err)
 	}
 
-	if err := os.Chmod(h.IdentityPath(), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chmod(h.IdentityPath(), 0o644))
 	_, err = h.Identity()
 	wantError(t, err, nil, "has mode 0644, others can read it")
 	put(t, h.IdentityPath(), []byte("no key"))
 	_, err = h.Identity()
 	wantError(t, err, nil, "not a libp2p private key")
 
-	if err := os.Remove(h.IdentityPath()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(h.IdentityPath()))
 	_, err = h.Identity()
 	wantError(t, err, ErrNoKey, "allegro key new --kind p2p")
 	id, err := h.NewIdentity()
@@ -169,19 +141,13 @@ func TestImportIdentity(t *testing.T) {
 	h, from := newHome(t, p2p.RoleClient), newHome(t, p2p.RoleClient)
 	_, err := h.ImportIdentity(from.IdentityPath())
 	wantError(t, err, ErrKeyExists)
-	if err := os.Remove(h.IdentityPath()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(h.IdentityPath()))
 	other := filepath.Join(h.Dir(), "other")
-	if err := os.WriteFile(other, []byte("no key"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(other, []byte("no key"), 0o600))
 	_, err = h.ImportIdentity(other)
 	wantError(t, err, nil, "not a libp2p private key")
 	id, err := h.ImportIdentity(from.IdentityPath())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if got, err := h.Identity(); err != nil || got.PeerID() != id.PeerID() {
 		t.Errorf("imported %s, have %s, %v", id.PeerID(), got.PeerID(), err)
 	}
@@ -190,22 +156,16 @@ func TestImportIdentity(t *testing.T) {
 // A vote key is made anew where a disk was lost. What was to replace the old one may have voted there.
 func TestNewVoteKeyHasNoNext(t *testing.T) {
 	h, err := Create(filepath.Join(t.TempDir(), "dave"), DefaultConfig(p2p.RoleValidator))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	next, err := h.NextVoteKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if err := h.NewVoteKey(); !errors.Is(err, ErrKeyExists) {
 		t.Fatalf("the key is there: %v", err)
 	}
 	if same, err := h.NextVoteKey(); err != nil || !same.Equal(next) {
 		t.Fatalf("the next key has changed: %v", err)
 	}
-	if err := errors.Join(os.Remove(h.VoteKeyPath()), h.NewVoteKey()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.Remove(h.VoteKeyPath()), h.NewVoteKey()))
 	if other, err := h.NextVoteKey(); err != nil || other.Equal(next) {
 		t.Fatalf("the next key of the lost one is still there: %v", err)
 	}

@@ -205,15 +205,7 @@ func (h *Home) AccountFile(address common.Address) ([]byte, error) {
 // Accounts returns the accounts in keystore/, ascending.
 func (h *Home) Accounts() ([]common.Address, error) {
 	files, err := h.accountFiles()
-	if err != nil {
-		return nil, err
-	}
-	var out []common.Address
-	for address := range files {
-		out = append(out, address)
-	}
-	slices.SortFunc(out, common.Address.Cmp)
-	return out, nil
+	return slices.SortedFunc(maps.Keys(files), common.Address.Cmp), err
 }
 
 // accountPath returns the file of an account. The error wraps [ErrNoKey].

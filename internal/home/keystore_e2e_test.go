@@ -12,6 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/stretchr/testify/require"
 )
 
 func TestAccounts(t *testing.T) {
@@ -31,9 +32,7 @@ func TestAccounts(t *testing.T) {
 	put(t, filepath.Join(h.Dir(), storeName, "README"), []byte("hello"))
 	put(t, filepath.Join(h.Dir(), storeName, "other.json"), []byte(`{"address":"12"}`))
 	put(t, filepath.Join(h.Dir(), storeName, ".hidden"), []byte(`{"address":"17605184e34932acec2f404573fdfe7b831c54a9"}`))
-	if err := os.Mkdir(filepath.Join(h.Dir(), storeName, "old"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Mkdir(filepath.Join(h.Dir(), storeName, "old"), 0o700))
 	all, err := h.Accounts()
 	if err != nil || len(all) != 2 || all[0].Cmp(all[1]) >= 0 {
 		t.Errorf("accounts are %v, %v", all, err)
@@ -44,9 +43,7 @@ func TestAccounts(t *testing.T) {
 			t.Errorf("key of %s: %v", address, err)
 		}
 		data, err := h.AccountFile(address)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if key, err := DecryptKey(data, "secret"); err != nil || crypto.PubkeyToAddress(key.PublicKey) != address {
 			t.Errorf("file of %s: %v", address, err)
 		}
@@ -56,13 +53,9 @@ func TestAccounts(t *testing.T) {
 // No file can crash the program, whatever of it is damaged.
 func TestDecryptDamagedKey(t *testing.T) {
 	key, err := crypto.GenerateKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	data, err := EncryptKey(key, "secret", LightKDF)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if got, err := DecryptKey(data, "secret"); err != nil || !got.Equal(key) {
 		t.Fatalf("the whole file: %v", err)
 	}
@@ -76,18 +69,14 @@ func TestDecryptDamagedKey(t *testing.T) {
 	} {
 		for _, value := range []any{nil, "x", 0, -1, []int{}} {
 			var doc map[string]any
-			if err := json.Unmarshal(data, &doc); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, json.Unmarshal(data, &doc))
 			table := doc
 			for _, name := range path[:len(path)-1] {
 				table = table[name].(map[string]any)
 			}
 			table[path[len(path)-1]] = value
 			damaged, err := json.Marshal(doc)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			if _, err := DecryptKey(damaged, "secret"); err == nil {
 				t.Errorf("%v = %v was taken", path, value)
 			}

@@ -11,19 +11,16 @@ import (
 	"github.com/ethereum/go-ethereum/accounts/keystore"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/stretchr/testify/require"
 )
 
 // newAccount makes an account and returns its file too.
 func newAccount(t *testing.T, h *Home, password string) (common.Address, string) {
 	t.Helper()
 	address, err := h.NewAccount(password, LightKDF)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	path, err := h.accountPath(address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return address, path
 }
 
@@ -41,23 +38,17 @@ func TestAccountRefuses(t *testing.T) {
 
 	// A file under the name of another account.
 	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	renamed := filepath.Join(h.Dir(), storeName, "renamed")
 	put(t, renamed, []byte(strings.ReplaceAll(string(data), strings.ToLower(address.Hex()[2:]), strings.ToLower(unknown.Hex()[2:]))))
 	_, err = h.AccountKey(unknown, "secret")
 	wantError(t, err, nil, renamed, "contains the key of a different account")
 
-	if err := os.Chmod(path, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chmod(path, 0o644))
 	_, err = h.AccountKey(address, "secret")
 	wantError(t, err, nil, "has mode 0644, others can read it")
 
-	if err := os.RemoveAll(filepath.Join(h.Dir(), storeName)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.RemoveAll(filepath.Join(h.Dir(), storeName)))
 	_, err = h.Accounts()
 	wantError(t, err, os.ErrNotExist, "keystore")
 }
@@ -70,9 +61,7 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	address, path := newAccount(t, h, "secret")
 	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	put(t, path, append([]byte(mark), data...))
 	if all, err := h.Accounts(); err != nil || len(all) != 1 || all[0] != address {
 		t.Errorf("accounts are %v, %v", all, err)
@@ -80,17 +69,13 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	passwordFile := filepath.Join(h.Dir(), keysName, "marked")
 	put(t, passwordFile, []byte(mark+"secret\r\n"))
 	marked, err := ReadPassword(passwordFile)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if _, err := h.AccountKey(address, marked); err != nil {
 		t.Errorf("with a mark before the password: %v", err)
 	}
 	// Other wallets ask for what stands behind the mark.
 	key, err := crypto.GenerateKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if data, err = EncryptKey(key, marked, RandomKDF); err != nil {
 		t.Fatal(err)
 	}
@@ -99,9 +84,7 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	}
 	// An account that was made when the mark was a part of the password.
 	old, err := keystore.EncryptKey(&keystore.Key{PrivateKey: key}, marked, RandomKDF.n, RandomKDF.p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if _, err := DecryptKey(old, marked); err != nil {
 		t.Errorf("an old account: %v", err)
 	}
@@ -109,13 +92,9 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	passwordFile = filepath.Join(h.Dir(), keysName, "wide")
 	put(t, passwordFile, []byte("\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00\n\x00"))
 	wide, err := ReadPassword(passwordFile)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	older, err := keystore.EncryptKey(&keystore.Key{PrivateKey: key}, "\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00", RandomKDF.n, RandomKDF.p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for name, file := range map[string][]byte{"an account": data, "an older account": older} {
 		if _, err := DecryptKey(file, wide); err != nil {
 			t.Errorf("%s with a password in UTF-16: %v", name, err)
@@ -132,9 +111,7 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 func TestImportAccount(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	key, err := crypto.HexToECDSA("ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	address, err := h.ImportAccount(key, "secret", LightKDF)
 	if err != nil || address != common.HexToAddress("0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266") {
 		t.Errorf("imported %s, %v", address, err)
@@ -185,9 +162,7 @@ func TestReadPassword(t *testing.T) {
 		wantError(t, err, nil, "the first line of "+path+" is empty")
 	}
 	put(t, path, []byte("secret"))
-	if err := os.Chmod(path, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chmod(path, 0o644))
 	_, err := ReadPassword(path)
 	wantError(t, err, nil, "password file", "has mode 0644, others can read it")
 	if strings.Contains(err.Error(), "secret") {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -15,12 +17,8 @@ import (
 func TestPeerWaitsForACommand(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	pays, err := h.Lock("allegro pay")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := h.Override("log.format", "json", "--log-format"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, h.Override("log.format", "json", "--log-format"))
 	waited := 0
 	stays, err := h.LockToStay(t.Context(), "allegro client run", func(holder Holder) {
 		waited++
@@ -53,9 +51,7 @@ func TestPeerWaitsForACommand(t *testing.T) {
 	wantError(t, err, ErrInUse, "is in use by pid", "(allegro client run, since")
 	_, err = h.Lock("allegro pay")
 	wantError(t, err, ErrInUse, "(allegro client run, since")
-	if err := stays.Free(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, stays.Free())
 
 	// Who waits can be stopped.
 	if pays, err = h.Lock("allegro pay"); err != nil {

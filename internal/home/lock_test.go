@@ -16,6 +16,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/gofrs/flock"
+	"github.com/stretchr/testify/require"
 )
 
 // holdVariable makes the test program the other process of TestLockOfAnotherProcess:
@@ -30,9 +31,7 @@ func TestHold(t *testing.T) {
 		return // this is not the child process
 	}
 	h, err := Open(dir, noEnv)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if _, err := h.Lock("allegro validator run"); err != nil {
 		t.Fatal(err)
 	}
@@ -51,23 +50,15 @@ var testVoteKey = []byte{0xde, 0xad, 0xbe, 0xef, 0x05}
 func hold(t *testing.T, dir string) (process *exec.Cmd, stop func()) {
 	t.Helper()
 	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	process = exec.Command(program, "-test.run=^TestHold$")
 	process.Env = append(os.Environ(), holdVariable+"="+dir)
 	process.Stderr = os.Stderr
 	stdin, err := process.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	stdout, err := process.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := process.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, process.Start())
 	stop = sync.OnceFunc(func() {
 		if err := process.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			t.Error(err)
@@ -113,9 +104,7 @@ func TestLockOfAnotherProcess(t *testing.T) {
 		t.Errorf("a process that was killed still holds the home: %+v, %v", holder, err)
 	}
 	l, err := h.Lock("allegro client run")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if holder, held, err := h.Holder(); !held || holder.PID != os.Getpid() || holder.Command != "allegro client run" || err != nil {
 		t.Errorf("holder is %+v, %v, %v", holder, held, err)
 	}
@@ -123,9 +112,7 @@ func TestLockOfAnotherProcess(t *testing.T) {
 		t.Error(err)
 	}
 	vote, err := copied.LockVoteKey(testVoteKey, "allegro validator run")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if err := vote.Free(); err != nil {
 		t.Error(err)
 	}
@@ -139,12 +126,8 @@ func TestLookingIsNotHolding(t *testing.T) {
 		t.Fatalf("a new home is held by %+v, %v", holder, err)
 	}
 	l, err := h.Lock("allegro client run") // the file says who had it from now on
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := l.Free(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, l.Free())
 	var wg sync.WaitGroup
 	for range 8 {
 		wg.Go(func() {
@@ -168,9 +151,7 @@ func TestLookingIsNotHolding(t *testing.T) {
 		}
 	})
 	l, err = h.Lock("allegro client run")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if err := l.Free(); err != nil {
 		t.Error(err)
 	}
@@ -191,9 +172,7 @@ func TestLockOfAnUnknownHolder(t *testing.T) {
 func TestLockFaults(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	run := filepath.Join(h.Dir(), runName)
-	if err := os.Remove(run); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(run))
 	if _, held, err := h.Holder(); held || err != nil {
 		t.Errorf("without %s: %v, %v", run, held, err)
 	}
@@ -204,9 +183,7 @@ func TestLockFaults(t *testing.T) {
 	if err := l.Free(); err != nil {
 		t.Error(err)
 	}
-	if err := os.RemoveAll(run); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.RemoveAll(run))
 	put(t, run, nil)
 	_, err = h.Lock("allegro client run")
 	wantError(t, err, nil, "locking home")

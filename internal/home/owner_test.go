@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -26,9 +28,7 @@ func giveAll(t *testing.T, dir string) {
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, another, another))
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 }
 
 // allOf checks that a folder and all that is in it belong to another user.
@@ -47,9 +47,7 @@ func allOf(t *testing.T, dir string) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 }
 
 // What root does in the home of another user leaves nothing there that this user cannot open.
@@ -62,18 +60,12 @@ func TestRootLeavesAHomeToItsOwner(t *testing.T) {
 	c := DefaultConfig(p2p.RoleValidator)
 	c.Log.File = "log/allegro.ndjson"
 	h, err := Create(dir, c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	allOf(t, users)
 
-	if err := os.RemoveAll(filepath.Join(dir, runName)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, runName)))
 	for _, key := range []string{h.IdentityPath(), h.VoteKeyPath()} {
-		if err := os.Remove(key); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Remove(key))
 	}
 	if _, err := h.Set("log.level", "debug"); err != nil {
 		t.Error(err)
@@ -101,9 +93,7 @@ func TestRootLeavesAHomeToItsOwner(t *testing.T) {
 		func() (*Lock, error) { return h.LockVoteKey(testVoteKey, "allegro validator run") },
 	} {
 		l, err := take()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if err := l.Free(); err != nil {
 			t.Error(err)
 		}
@@ -116,20 +106,14 @@ func TestRootLeavesAHomeToItsOwner(t *testing.T) {
 func TestSetKeepsOwnerAndModeBehindALink(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	elsewhere := filepath.Join(t.TempDir(), "dave.toml")
-	if err := errors.Join(os.Rename(h.ConfigPath(), elsewhere), os.Symlink(elsewhere, h.ConfigPath()), os.Chmod(elsewhere, 0o640)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.Rename(h.ConfigPath(), elsewhere), os.Symlink(elsewhere, h.ConfigPath()), os.Chmod(elsewhere, 0o640)))
 	giveAll(t, h.Dir())
-	if err := os.Chown(elsewhere, 0, another); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chown(elsewhere, 0, another))
 	if _, err := h.Set("log.level", "debug"); err != nil {
 		t.Fatal(err)
 	}
 	info, err := os.Stat(elsewhere)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if uid, gid := ids(info); uid != 0 || gid != another || info.Mode().Perm() != 0o640 {
 		t.Errorf("it belongs to %d:%d with mode %04o", uid, gid, info.Mode().Perm())
 	}
@@ -159,14 +143,8 @@ func TestStranger(t *testing.T) {
 func TestAFullFolderIsGivenAway(t *testing.T) {
 	users := t.TempDir()
 	giveAll(t, users)
-	if err := os.MkdirAll(filepath.Join(users, "demo", "alice", "data"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(users, "demo", "alice", "data", "log"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := InheritAll(users); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.MkdirAll(filepath.Join(users, "demo", "alice", "data"), 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(users, "demo", "alice", "data", "log"), nil, 0o600))
+	require.NoError(t, InheritAll(users))
 	allOf(t, users)
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -20,9 +22,7 @@ func TestRunning(t *testing.T) {
 		PID: 4711, API: "/srv/dave/run/api.sock", PeerID: "12D3KooW", Addresses: []string{"/ip4/127.0.0.1/tcp/1"},
 		Metrics: "http://127.0.0.1:9460/metrics", HTTP: "http://127.0.0.1:8080", Started: time.Unix(1_800_000_000, 0).UTC(),
 	}
-	if err := h.SaveRunning(want); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, h.SaveRunning(want))
 	if got, err := h.Running(); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("running is %+v, %v", got, err)
 	}
@@ -83,14 +83,10 @@ func TestSocketPathIsAbsolute(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	relative, err := (&Home{dir: "home"}).SocketPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	// The working folder may be named by a link.
 	wd, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if absolute, err := (&Home{dir: filepath.Join(wd, "home")}).SocketPath(); absolute != relative || err != nil {
 		t.Errorf("%s and %s, %v", relative, absolute, err)
 	}

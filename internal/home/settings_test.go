@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -79,9 +81,7 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 
 		// A file that says nothing but the role: default.
 		bare := "[node]\nrole = '" + string(role) + "'\n"
-		if err := os.WriteFile(filepath.Join(dir, configName), []byte(bare), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(filepath.Join(dir, configName), []byte(bare), 0o600))
 		if got := setting(t, dir, noEnv, key); key != "node.role" && (got.Origin != OriginDefault || got.Value == shown[key]) {
 			t.Errorf("default: %+v", got)
 		}
@@ -91,9 +91,7 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 		}
 		// The file over the default.
 		h, err := Open(dir, noEnv)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if _, err := h.Set(key, text); err != nil {
 			t.Errorf("editing %s: %v", key, err)
 			continue
@@ -104,13 +102,9 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 		// The environment over the file, a flag over the environment.
 		again := DefaultConfig(role)
 		other, err := again.Get(key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		h, err = Open(dir, env(map[string]string{EnvName(key): other}))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if got, err := h.Config().Get(key); got != other || err != nil {
 			t.Errorf("environment over file: %s is %q, %v", key, got, err)
 		}
@@ -134,9 +128,7 @@ func TestGoLogVariablesAreRespected(t *testing.T) {
 		{"log.format", GoLogFormat, "color", LogText, LogJSON},
 	} {
 		h, err := Open(dir, noEnv)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if _, err := h.Set(tc.key, tc.own); err != nil {
 			t.Fatal(err)
 		}
@@ -161,13 +153,9 @@ func TestGoLogVariablesAreRespected(t *testing.T) {
 func setIn(t *testing.T, key, text string) string {
 	t.Helper()
 	c := DefaultConfig(p2p.RoleClient)
-	if err := c.Set(key, text); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.Set(key, text))
 	got, err := c.Get(key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return got
 }
 
@@ -175,9 +163,7 @@ func setIn(t *testing.T, key, text string) string {
 func setting(t *testing.T, dir string, lookup func(string) (string, bool), key string) Setting {
 	t.Helper()
 	h, err := Open(dir, lookup)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, s := range h.Settings() {
 		if s.Key == key {
 			return s
@@ -254,9 +240,7 @@ func TestBadEnvironment(t *testing.T) {
 // The decoder takes a key in any case, and so does what is told about its origin.
 func TestOriginOfKeyInAnotherCase(t *testing.T) {
 	dir := newHome(t, p2p.RoleClient).Dir()
-	if err := os.WriteFile(filepath.Join(dir, configName), []byte("[Node]\nRole = 'client'\n[LOG]\nLevel = 'debug'\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(filepath.Join(dir, configName), []byte("[Node]\nRole = 'client'\n[LOG]\nLevel = 'debug'\n"), 0o600))
 	if got := setting(t, dir, noEnv, "log.level"); got != (Setting{"log.level", "debug", OriginFile}) {
 		t.Errorf("%+v", got)
 	}

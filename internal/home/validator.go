@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo"
 )
 
 // Validator is what only a validator needs.
@@ -11,9 +12,6 @@ type Validator struct {
 	Sponsor      netfile.Address `toml:"sponsor" comment:"Account in keystore/ that pays the gas for this validator's settlement transactions. The zero address means none."`
 	HourlyBudget string          `toml:"hourly_budget" comment:"Dollars that the sponsor may spend on gas in an hour, net of the fees that it earns, such as 20 or 2.50, or none for no limit. Empty means 20 on Tempo's public chains and none on others."`
 }
-
-// feeTokenDecimals is the number of decimals of every TIP-20 token.
-const feeTokenDecimals = 6
 
 // Budget returns validator.hourly_budget in units of the fee token: 0 if there is no limit, and fallback if the key is empty.
 func (v Validator) Budget(fallback uint64) (uint64, error) {
@@ -23,7 +21,7 @@ func (v Validator) Budget(fallback uint64) (uint64, error) {
 	case "none":
 		return 0, nil
 	}
-	units, err := netfile.ParseAmount(v.HourlyBudget, feeTokenDecimals)
+	units, err := netfile.ParseAmount(v.HourlyBudget, tempo.Decimals)
 	if err == nil && (units.IsZero() || !units.IsUint64()) {
 		err = errors.New("must be above 0 and below 2^64 units: use none for no limit")
 	}

@@ -11,7 +11,7 @@ func gossip() Dashboard {
 				{
 					Title: "Messages by result", Kind: TimeSeries, Unit: PerSecond, Width: 12, Stacked: true,
 					Description: "Duplicates are normal: each message arrives from several mesh peers. Rejected messages are the sender's fault; undeliverable ones are this peer's.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_gossip_messages_total"), "topic", "result"), Legend: "{{topic}} {{result}}"}},
+					Queries:     []Query{grouped("sum", rate("allegro_gossip_messages_total"), "topic", "result")},
 				},
 				{
 					Title: "Copies per message", Kind: TimeSeries, Unit: Number, Width: 6,
@@ -25,7 +25,7 @@ func gossip() Dashboard {
 				{
 					Title: "Bytes", Kind: TimeSeries, Unit: Bytes, Width: 6,
 					Description: "Gossip RPCs in and out.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_gossip_bytes_total"), "instance", "dir"), Legend: "{{instance}} {{dir}}"}},
+					Queries:     []Query{grouped("sum", rate("allegro_gossip_bytes_total"), "instance", "dir")},
 				},
 				{
 					Title: "Time from the first copy to later ones", Kind: TimeSeries, Unit: Seconds, Width: 8,
@@ -47,7 +47,7 @@ func gossip() Dashboard {
 				{
 					Title: "Mesh peers", Kind: TimeSeries, Unit: Number, Width: 8,
 					Description: "0 while peers are connected means that this peer receives no gossip on the topic through the mesh.",
-					Queries:     []Query{{Expr: by("sum", series("allegro_gossip_mesh_peers"), "instance", "topic"), Legend: "{{instance}} {{topic}}"}},
+					Queries:     []Query{grouped("sum", series("allegro_gossip_mesh_peers"), "instance", "topic")},
 				},
 				{
 					Title: "Grafts and prunes", Kind: TimeSeries, Unit: PerSecond, Width: 8,
@@ -60,7 +60,7 @@ func gossip() Dashboard {
 				{
 					Title: "Connected peers", Kind: TimeSeries, Unit: Number, Width: 8,
 					Description: "Peers that completed the hello handshake, by role.",
-					Queries:     []Query{{Expr: by("sum", series("allegro_peers"), "instance", "role"), Legend: "{{instance}} {{role}}"}},
+					Queries:     []Query{grouped("sum", series("allegro_peers"), "instance", "role")},
 				},
 			}},
 			{Title: "Loss and recovery", Panels: []Panel{
@@ -68,7 +68,7 @@ func gossip() Dashboard {
 					Title: "Messages lost in full queues", Kind: TimeSeries, Unit: PerSecond, Width: 8,
 					Description: "Should be 0. A full queue means that a peer or this machine is too slow.",
 					Queries: []Query{
-						{Expr: by("sum", rate("allegro_gossip_drop_total"), "instance", "where"), Legend: "{{instance}} {{where}}"},
+						grouped("sum", rate("allegro_gossip_drop_total"), "instance", "where"),
 						{Expr: by("sum", rate("allegro_gossip_rpc_dropped_total"), "instance"), Legend: "{{instance}} rpc"},
 					},
 				},
@@ -94,7 +94,7 @@ func gossip() Dashboard {
 				{
 					Title: "Dials", Kind: TimeSeries, Unit: PerSecond, Width: 12,
 					Description: "Dials to configured peers and validators, by result. Persistent errors mean that an address is wrong or a peer is down.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_dials_total"), "instance", "result"), Legend: "{{instance}} {{result}}"}},
+					Queries:     []Query{grouped("sum", rate("allegro_dials_total"), "instance", "result")},
 				},
 			}},
 		},

@@ -50,12 +50,7 @@ func overview() Dashboard {
 					Steps:       []Step{{0, Green}, {1, Amber}},
 					Queries:     []Query{{Expr: by("sum", series("allegro_health_condition"))}},
 				},
-				{
-					Title: "Equivocations", Kind: Stat, Unit: Number, Width: 3,
-					Description: "Equivocations proven by evidence since the peers started. Should be 0.",
-					Steps:       []Step{{0, Green}, {1, Red}},
-					Queries:     []Query{{Expr: orZero(by("max", series("allegro_equivocation_total")))}},
-				},
+				equivocations(3),
 				{
 					Title: "Lead of QCs over the next block", Kind: Heatmap, Unit: Seconds, Width: 12,
 					Description: "How long before the next block each QC formed, at each selected peer.",
@@ -81,7 +76,7 @@ func overview() Dashboard {
 				{
 					Title: "Certificates received", Kind: TimeSeries, Unit: PerSecond, Width: 6,
 					Description: "Valid votes per validator, at the selected peer with the highest rate. A validator with a lower rate than the others is slow, unreachable or down.",
-					Queries:     []Query{{Expr: by("max", rate("allegro_cert_received_total"), "validator"), Legend: "{{validator}}"}},
+					Queries:     []Query{grouped("max", rate("allegro_cert_received_total"), "validator")},
 				},
 				{
 					Title: "Unsettled payments that a QC depends on", Kind: Heatmap, Unit: Number, Width: 6,
@@ -91,17 +86,17 @@ func overview() Dashboard {
 				{
 					Title: "Certified payments without a block", Kind: TimeSeries, Unit: Number, Width: 8,
 					Description: "Normally the payments of the last one or two blocks.",
-					Queries:     []Query{{Expr: by("max", series("allegro_unsettled_payments"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("max", series("allegro_unsettled_payments"), "instance")},
 				},
 				{
 					Title: "Age of the oldest unsettled payment", Kind: TimeSeries, Unit: Seconds, Width: 8,
 					Description: "The condition unsettled fails after 15 block times.",
-					Queries:     []Query{{Expr: by("max", series("allegro_unsettled_age_seconds"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("max", series("allegro_unsettled_age_seconds"), "instance")},
 				},
 				{
 					Title: "Certified payments that expired", Kind: TimeSeries, Unit: Number, Width: 8,
 					Description: "Since the peer started. A payee may have delivered for each of them.",
-					Queries:     []Query{{Expr: by("max", series("allegro_certified_expired_total"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("max", series("allegro_certified_expired_total"), "instance")},
 				},
 			}},
 			{Title: "Committee and chain", Panels: []Panel{
@@ -126,14 +121,23 @@ func overview() Dashboard {
 				{
 					Title: "Requests to chain nodes", Kind: TimeSeries, Unit: PerSecond, Width: 6,
 					Description: "By result. Results other than ok mean that a node is unreachable or faulty.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_chain_rpc_requests_total"), "instance", "result"), Legend: "{{instance}} {{result}}"}},
+					Queries:     []Query{grouped("sum", rate("allegro_chain_rpc_requests_total"), "instance", "result")},
 				},
 				{
 					Title: "Peers by version", Kind: TimeSeries, Unit: Number, Width: 6,
 					Description: "More than one version means that an upgrade is under way.",
-					Queries:     []Query{{Expr: by("count", series("allegro_build_info"), "role", "version"), Legend: "{{role}} {{version}}"}},
+					Queries:     []Query{grouped("count", series("allegro_build_info"), "role", "version")},
 				},
 			}},
 		},
+	}
+}
+
+func equivocations(width int) Panel {
+	return Panel{
+		Title: "Equivocations", Kind: Stat, Unit: Number, Width: width,
+		Description: "Equivocations proven by evidence since the peers started. Should be 0.",
+		Steps:       []Step{{0, Green}, {1, Red}},
+		Queries:     []Query{{Expr: by("max", series("allegro_equivocation_total")) + " or vector(0)"}},
 	}
 }

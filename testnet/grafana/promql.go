@@ -49,5 +49,7 @@ func buckets(histogram string) []Query {
 	return []Query{{Expr: "sum by (le) (increase(" + series(histogram+"_bucket") + "[$__rate_interval]))", Legend: "{{le}}"}}
 }
 
-// orZero is 0 where an expression has no series yet.
-func orZero(expr string) string { return expr + " or vector(0)" }
+// grouped returns a query that aggregates expr by labels and uses their values as the legend.
+func grouped(fold, expr string, labels ...string) Query {
+	return Query{Expr: by(fold, expr, labels...), Legend: "{{" + strings.Join(labels, "}} {{") + "}}"}
+}

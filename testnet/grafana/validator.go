@@ -14,16 +14,11 @@ func validator() Dashboard {
 					Steps:       []Step{{0, Red}, {1, Green}},
 					Queries:     []Query{{Expr: by("min", series("allegro_validator_signing"))}},
 				},
-				{
-					Title: "Equivocations", Kind: Stat, Unit: Number, Width: 4,
-					Description: "Equivocations proven by evidence since the peers started. Should be 0.",
-					Steps:       []Step{{0, Green}, {1, Red}},
-					Queries:     []Query{{Expr: orZero(by("max", series("allegro_equivocation_total")))}},
-				},
+				equivocations(4),
 				{
 					Title: "Votes signed", Kind: TimeSeries, Unit: PerSecond, Width: 8,
 					Description: "Per validator. A validator that signs less than the others is slow, or rejects payments that they accept.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_cert_issued_total"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("sum", rate("allegro_cert_issued_total"), "instance")},
 				},
 				{
 					Title: "Payments rejected", Kind: TimeSeries, Unit: PerSecond, Width: 8,
@@ -38,7 +33,7 @@ func validator() Dashboard {
 				{
 					Title: "Conflicting final blocks", Kind: TimeSeries, Unit: Number, Width: 6,
 					Description: "Final blocks announced by validators that conflict with this peer's node. Should be 0; otherwise the chain has forked or a node is faulty.",
-					Queries:     []Query{{Expr: by("sum", series("allegro_head_conflicts_total"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("sum", series("allegro_head_conflicts_total"), "instance")},
 				},
 				{
 					Title: "Invalid votes", Kind: TimeSeries, Unit: PerSecond, Width: 6,
@@ -73,7 +68,7 @@ func validator() Dashboard {
 				{
 					Title: "Reads of chain state", Kind: TimeSeries, Unit: PerSecond, Width: 12,
 					Description: "Reads needed for voting decisions, by kind and result.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_validator_chain_reads_total"), "what", "result"), Legend: "{{what}} {{result}}"}},
+					Queries:     []Query{grouped("sum", rate("allegro_validator_chain_reads_total"), "what", "result")},
 				},
 				{
 					Title: "Blocks behind the newest one", Kind: TimeSeries, Unit: Number, Width: 12,
@@ -85,17 +80,17 @@ func validator() Dashboard {
 				{
 					Title: "Payments submitted to the node", Kind: TimeSeries, Unit: PerSecond, Width: 8,
 					Description: "By the node's response, or by the reason for not submitting.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_settle_submissions_total"), "instance", "result"), Legend: "{{instance}} {{result}}"}},
+					Queries:     []Query{grouped("sum", rate("allegro_settle_submissions_total"), "instance", "result")},
 				},
 				{
 					Title: "Sponsor's balance", Kind: TimeSeries, Unit: Number, Width: 8,
 					Description: "In units of the fee token. A payment costs about a thousand.",
-					Queries:     []Query{{Expr: by("sum", series("allegro_settle_sponsor_balance_units"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("sum", series("allegro_settle_sponsor_balance_units"), "instance")},
 				},
 				{
 					Title: "Sponsor cannot pay", Kind: TimeSeries, Unit: Number, Width: 8,
 					Description: "1 while the sponsor cannot pay for settling a payment. The validator refuses to vote during that time.",
-					Queries:     []Query{{Expr: by("sum", series("allegro_settle_sponsor_dry"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("sum", series("allegro_settle_sponsor_dry"), "instance")},
 				},
 				{
 					Title: "Fees earned and gas spent", Kind: TimeSeries, Unit: PerSecond, Width: 6,
@@ -108,17 +103,17 @@ func validator() Dashboard {
 				{
 					Title: "Remaining budget", Kind: TimeSeries, Unit: Number, Width: 6,
 					Description: "Fee token units that new votes can reserve: the rest of the hourly budget, or of the sponsor's balance if that is less. The validator refuses to vote when it runs out.",
-					Queries:     []Query{{Expr: by("sum", series("allegro_settle_budget_remaining_units"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("sum", series("allegro_settle_budget_remaining_units"), "instance")},
 				},
 				{
 					Title: "Settlement backlog", Kind: TimeSeries, Unit: Seconds, Width: 6,
 					Description: "Estimated time that the chain needs to settle the pending vault payments. Always 0 without a vault. See the health condition backlog.",
-					Queries:     []Query{{Expr: by("sum", series("allegro_settle_backlog_seconds"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("sum", series("allegro_settle_backlog_seconds"), "instance")},
 				},
 				{
 					Title: "Tip per gas", Kind: TimeSeries, Unit: Number, Width: 6,
 					Description: "Tip of the last settlement batch, in attodollars. It rises when other transactions displace batches. Always 0 without a vault.",
-					Queries:     []Query{{Expr: by("sum", series("allegro_settle_tip_attodollars"), "instance"), Legend: "{{instance}}"}},
+					Queries:     []Query{grouped("sum", series("allegro_settle_tip_attodollars"), "instance")},
 				},
 			}},
 		},

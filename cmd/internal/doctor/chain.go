@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/peer"
@@ -44,37 +45,32 @@ func (e *examination) measureChain(file *netfile.File) ChainState {
 		WantID: file.Chain.ID, BlockTime: time.Duration(file.Chain.BlockTimeSeconds) * time.Second,
 		MinSettle: time.Duration(file.Limits.MinSettleSeconds) * time.Second,
 	}
-	s.ofNode(e.ctx, e.home.Config().Chain.RPC, file.Chain, e.Now)
+	s.Err = s.ofNode(e.ctx, e.home.Config().Chain.RPC, file.Chain, e.Now)
 	s.Now = e.Now()
 	return s
 }
 
 // ofNode asks a node, and waits a moment for its next block.
-func (s *ChainState) ofNode(ctx context.Context, url string, of netfile.Chain, now func() time.Time) {
+func (s *ChainState) ofNode(ctx context.Context, url string, of netfile.Chain, now func() time.Time) error {
 	chain, err := tempo.Dial(ctx, url, tempo.Options{})
 	if err != nil {
-		s.Err = err
-		return
+		return err
 	}
 	defer chain.Close()
 	s.Node, _ = chain.Node()
-	if s.ID, s.Err = chain.ChainID(ctx); s.Err != nil {
-		return
+	if s.ID, err = chain.ChainID(ctx); err != nil {
+		return err
 	}
-	if s.Head, s.Err = chain.Header(ctx, tempo.Latest); s.Err != nil {
-		return
+	if s.Head, err = chain.Header(ctx, tempo.Latest); err != nil {
+		return err
 	}
-	for patience := time.Now(); time.Since(patience) < headPatience*s.BlockTime && s.HeadSeen.IsZero(); {
-		select {
-		case <-time.After(headLook):
-		case <-ctx.Done():
-			s.Err = ctx.Err()
-			return
+	for start := time.Now(); time.Since(start) < headPatience*s.BlockTime && s.HeadSeen.IsZero(); {
+		if err := wake.Sleep(ctx, headLook); err != nil {
+			return err
 		}
 		next, err := chain.Header(ctx, tempo.Latest)
 		if err != nil {
-			s.Err = err
-			return
+			return err
 		}
 		if next.Number > s.Head.Number {
 			s.Head, s.HeadSeen = next, now()
@@ -82,8 +78,7 @@ func (s *ChainState) ofNode(ctx context.Context, url string, of netfile.Chain, n
 	}
 	newest, err := chain.HeadersUpTo(ctx, s.Head.Number, health.BlocksOfPace)
 	if err != nil {
-		s.Err = err
-		return
+		return err
 	}
 	for _, h := range newest {
 		s.Newest = append(s.Newest, blockOf(h))
@@ -93,9 +88,8 @@ func (s *ChainState) ofNode(ctx context.Context, url string, of netfile.Chain, n
 		s.Uncertified = err == nil && !certified
 	}
 	s.Finalized, s.NoFinal = chain.Header(ctx, tempo.Tag(of.Finality))
-	if s.Prunes, err = peer.Prunes(ctx, chain); err != nil {
-		s.Err = err
-	}
+	s.Prunes, err = peer.Prunes(ctx, chain)
+	return err
 }
 
 // blockOf is what judgements want of a block.

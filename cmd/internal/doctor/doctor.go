@@ -85,29 +85,29 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 	e.add(Network(file, err))
 	lock := measureLock(h, o)
 	e.add(Lock(lock))
-	e.addAll(Permissions(measurePermissions(h)))
-	e.addAll(Keys(measureKeys(h), o.Flag))
+	e.add(Permissions(measurePermissions(h))...)
+	e.add(Keys(measureKeys(h), o.Flag)...)
 	if err == nil {
-		e.addAll(Limits(file))
+		e.add(Limits(file)...)
 		seat := measureSeat(h, file, o)
-		e.addAll(Seat(seat, o.Flag))
+		e.add(Seat(seat, o.Flag)...)
 		if seat.Known && lock.free() {
 			e.add(Stopped(seat, o.Flag))
 		}
 	}
-	e.addAll(Addresses(e.measureAddresses()))
+	e.add(Addresses(e.measureAddresses())...)
 	e.add(Sync(measureSync(h.DataDir(), newScratch)))
 	if o.Running != nil {
-		e.addAll(Conditions(&o.Running.Health))
-		e.addAll(Versions(o.Running, o.Version))
+		e.add(Conditions(&o.Running.Health)...)
+		e.add(Versions(o.Running, o.Version)...)
 	} else {
 		e.add(Space(measureSpace(h.DataDir())))
 	}
 	if err != nil {
 		return e.findings // what follows compares with the network file
 	}
-	e.addAll(Backups(e.measureBackups(file)))
-	e.addAll(FeeToken(e.measureFeeToken(file, rules), o.Flag))
+	e.add(Backups(e.measureBackups(file))...)
+	e.add(FeeToken(e.measureFeeToken(file, rules), o.Flag)...)
 	if o.Running == nil {
 		e.examineStopped(file, rules)
 	}
@@ -116,12 +116,12 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 
 // examineStopped measures what a peer that runs knows of itself.
 func (e *examination) examineStopped(file *netfile.File, rules *fastpay.Rules) {
-	now := uint64(max(e.Now().Unix(), 0))
+	now := e.unixNow()
 	e.add(judged("term", peer.Term(rules, now)))
 	chain := e.measureChain(file)
-	e.addAll(Chain(chain))
+	e.add(Chain(chain)...)
 	e.add(Clock(chain))
-	e.addAll(Sponsor(e.measureSponsor(file, rules, &chain)))
+	e.add(Sponsor(e.measureSponsor(file, rules, &chain))...)
 	c := rules.CommitteeAt(now)
 	members := e.measureMembers(file, c)
 	e.add(judged("committee", health.Members(c.Epoch(), members)))
@@ -136,8 +136,9 @@ type examination struct {
 	findings []Finding
 }
 
-func (e *examination) add(f Finding)      { e.findings = append(e.findings, f) }
-func (e *examination) addAll(f []Finding) { e.findings = append(e.findings, f...) }
+func (e *examination) add(f ...Finding) { e.findings = append(e.findings, f...) }
+
+func (e *examination) unixNow() uint64 { return uint64(max(e.Now().Unix(), 0)) }
 
 // Config judges the config in force.
 func Config(err error, flag string) Finding {

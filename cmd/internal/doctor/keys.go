@@ -21,15 +21,13 @@ type KeyState struct {
 }
 
 func measureKeys(h *home.Home) KeyState {
-	cfg := h.Config()
-	s := KeyState{Role: cfg.Node.Role}
+	s := KeyState{Role: h.Config().Node.Role}
 	_, s.Identity = h.Identity()
-	switch s.Role {
-	case p2p.RoleValidator:
+	if s.Role == p2p.RoleValidator {
 		_, s.VoteKey = h.VoteKey()
-		s.Account = common.Address(cfg.Validator.Sponsor)
-	case p2p.RoleClient:
-		s.Account = common.Address(cfg.Client.Account)
+	}
+	if _, account := h.Config().AccountSetting(); account != nil {
+		s.Account = common.Address(*account)
 	}
 	if s.Account == (common.Address{}) {
 		return s
@@ -57,7 +55,7 @@ func Keys(s KeyState, flag string) []Finding {
 	if s.VoteKey != nil {
 		out = append(out, bad(Red, check, "put it back if it was moved, but do not use a copy, which could vote twice; a new key can vote from the next committee on", "%v", s.VoteKey))
 	}
-	setting := map[p2p.Role]string{p2p.RoleValidator: "validator.sponsor", p2p.RoleClient: "client.account"}[s.Role]
+	setting, _ := (&home.Config{Node: home.Node{Role: s.Role}}).AccountSetting()
 	switch {
 	case setting == "": // an aggregator has no account
 	case s.Account == (common.Address{}):

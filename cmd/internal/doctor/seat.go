@@ -73,11 +73,11 @@ func timeOf(seconds uint64) time.Time { return time.Unix(int64(min(seconds, 1<<4
 
 // Seat judges a peer's place in the network file.
 func Seat(s SeatState, flag string) []Finding {
-	var out []Finding
 	if !s.Seat {
 		return nil
 	}
 	const check = "seat"
+	var out []Finding
 	remedy := "send the output of allegro id -o json" + flag + " to an operator of the committee, who adds it with allegro committee propose"
 	if len(s.Entries) == 0 {
 		return append(out, bad(Red, check, remedy, "vote key %s is in no committee of network.toml", s.Key))

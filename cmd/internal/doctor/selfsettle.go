@@ -28,7 +28,7 @@ func (e *examination) measureFeeToken(file *netfile.File, rules *fastpay.Rules) 
 	cfg := e.home.Config()
 	s := &FeeTokenState{
 		Account: common.Address(cfg.Client.Account), Token: common.Address(file.Fees.FeeToken), InVault: file.Chain.Lane == netfile.VaultLane,
-		Fee: client.SelfSettleFee(rules, rules.CommitteeAt(uint64(max(e.Now().Unix(), 0)))),
+		Fee: client.SelfSettleFee(rules, rules.CommitteeAt(e.unixNow())),
 	}
 	if cfg.Node.Role != p2p.RoleClient || s.Account == (common.Address{}) || file.Chain.Lane == netfile.SubBlockLane {
 		return nil
@@ -40,16 +40,7 @@ func (e *examination) measureFeeToken(file *netfile.File, rules *fastpay.Rules) 
 	if s.Cap, err = cfg.SelfSettle.MaxFee(); err != nil {
 		return nil
 	}
-	node, err := tempo.Dial(e.ctx, cfg.Chain.RPC, tempo.Options{Backups: cfg.Chain.Backups})
-	if err != nil {
-		s.Err = err
-		return s
-	}
-	defer node.Close()
-	var head tempo.Header
-	if head, s.Err = node.Header(e.ctx, tempo.Latest); s.Err == nil {
-		s.Balance, s.Err = node.BalanceAt(e.ctx, head.Number, head.Hash, s.Token, s.Account)
-	}
+	s.Balance, _, s.Err = e.readBalance(s.Token, s.Account)
 	return s
 }
 

@@ -23,27 +23,33 @@ type SponsorState struct {
 // measureSponsor asks the validator's chain node; nil for other roles, and where the
 // account or the chain is missing, which is told elsewhere.
 func (e *examination) measureSponsor(file *netfile.File, rules *fastpay.Rules, chain *ChainState) *SponsorState {
-	cfg, cost := e.home.Config(), validator.PaymentCost(rules, rules.CommitteeAt(uint64(max(e.Now().Unix(), 0))))
+	cfg, cost := e.home.Config(), validator.PaymentCost(rules, rules.CommitteeAt(e.unixNow()))
 	s := &SponsorState{Account: common.Address(cfg.Validator.Sponsor), Token: common.Address(file.Fees.FeeToken), Fee: cost}
 	if cfg.Node.Role != p2p.RoleValidator || s.Account == (common.Address{}) || chain.Err != nil || chain.ID != chain.WantID {
 		return nil
 	}
-	node, err := tempo.Dial(e.ctx, cfg.Chain.RPC, tempo.Options{Backups: cfg.Chain.Backups})
+	s.Held, s.Tokenless, s.Err = e.readBalance(s.Token, s.Account)
+	return s
+}
+
+// readBalance returns an account's balance in the latest block. If that fails, noToken reports whether the reason is
+// that the token does not exist.
+func (e *examination) readBalance(token, account common.Address) (balance uint256.Int, noToken bool, err error) {
+	cfg := e.home.Config().Chain
+	node, err := tempo.Dial(e.ctx, cfg.RPC, tempo.Options{Backups: cfg.Backups})
 	if err != nil {
-		s.Err = err
-		return s
+		return balance, false, err
 	}
 	defer node.Close()
 	head, err := node.Header(e.ctx, tempo.Latest)
 	if err != nil {
-		s.Err = err
-		return s
+		return balance, false, err
 	}
-	if s.Held, s.Err = node.BalanceAt(e.ctx, head.Number, head.Hash, s.Token, s.Account); s.Err != nil {
-		has, err := node.HasToken(e.ctx, s.Token)
-		s.Tokenless = err == nil && !has
+	if balance, err = node.BalanceAt(e.ctx, head.Number, head.Hash, token, account); err != nil {
+		exists, lookupErr := node.HasToken(e.ctx, token)
+		noToken = lookupErr == nil && !exists
 	}
-	return s
+	return balance, noToken, err
 }
 
 // Sponsor judges whether a validator can pay for settling a payment. If it cannot, it gives no votes.

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"net/url"
 	"os/exec"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -58,7 +57,7 @@ func start(t testing.TB, program, config string) (*Server, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context())) // it ends after the test's own parts
-	out := new(output)
+	out := new(bytes.Buffer)                                              // read only after the process has exited
 	cmd := exec.CommandContext(ctx, program, "--config.file", config, "--storage.tsdb.path", t.TempDir(),
 		"--web.listen-address", address, "--log.level", "warn")
 	cmd.Stdout, cmd.Stderr = out, out
@@ -84,7 +83,7 @@ func start(t testing.TB, program, config string) (*Server, error) {
 		select {
 		case <-done:
 			cancel()
-			return nil, fmt.Errorf("it ended: %s", out)
+			return nil, fmt.Errorf("prometheus exited: %s", out)
 		case <-time.After(pollInterval):
 		case <-t.Context().Done():
 			stop()
@@ -134,7 +133,7 @@ func (s *Server) Query(ctx context.Context, expr string) ([]Sample, error) {
 		return nil, fmt.Errorf("%s: %w", expr, err)
 	}
 	if data.ResultType != "vector" {
-		return nil, fmt.Errorf("%s: is a %s, no vector", expr, data.ResultType)
+		return nil, fmt.Errorf("%s: the result is a %s, not a vector", expr, data.ResultType)
 	}
 	samples := make([]Sample, len(data.Result))
 	for i, r := range data.Result {
@@ -196,24 +195,4 @@ func (s *Server) get(ctx context.Context, route string, into any) (err error) {
 		return fmt.Errorf("%s: %s", response.Status, answer.Error)
 	}
 	return json.Unmarshal(answer.Data, into)
-}
-
-// output keeps what a process prints.
-type output struct {
-	mu   sync.Mutex // guards text
-	text bytes.Buffer
-}
-
-// Write implements [io.Writer].
-func (o *output) Write(data []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.Write(data)
-}
-
-// String is what was printed.
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.String()
 }
