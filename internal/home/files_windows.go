@@ -11,8 +11,8 @@ import (
 // replace puts a file in the place of another one, so that it survives a crash.
 func replace(from, to string) error { return move(from, to, windows.MOVEFILE_REPLACE_EXISTING) }
 
-// putNew is replace for a place that must be free.
-func putNew(from, to string) error { return move(from, to, 0) }
+// renameNew is replace for a place that must be free.
+func renameNew(from, to string) error { return move(from, to, 0) }
 
 // move renames a file and writes that through to the disk, where Unix would sync the folder.
 func move(from, to string, flags uint32) error {
@@ -20,7 +20,7 @@ func move(from, to string, flags uint32) error {
 	target, errTo := windows.UTF16PtrFromString(to)
 	err := errors.Join(errFrom, errTo)
 	if err == nil {
-		err = whenFree(func() error { return windows.MoveFileEx(source, target, flags|windows.MOVEFILE_WRITE_THROUGH) })
+		err = retryWhileBusy(func() error { return windows.MoveFileEx(source, target, flags|windows.MOVEFILE_WRITE_THROUGH) })
 	}
 	if err != nil {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
@@ -34,9 +34,9 @@ const (
 	busyPause = 10 * time.Millisecond
 )
 
-// whenFree does something to a file that others may have open. Windows refuses while a command or
+// retryWhileBusy does something to a file that others may have open. Windows refuses while a command or
 // a virus scanner reads it, and nothing tells when that is over.
-func whenFree(do func() error) error {
+func retryWhileBusy(do func() error) error {
 	for range busyTries {
 		if err := do(); !errors.Is(err, windows.ERROR_SHARING_VIOLATION) && !errors.Is(err, windows.ERROR_ACCESS_DENIED) {
 			return err

@@ -4,8 +4,8 @@ import "io/fs"
 
 // On Windows a file's access control list decides who can open it, and its owner does not matter.
 
-// give leaves a file with its maker.
-func give(_, _ string) error { return nil }
+// chownLike leaves a file with its maker.
+func chownLike(_, _ string) error { return nil }
 
 // Owner is empty on Windows.
 func Owner(fs.FileInfo) string { return "" }

@@ -20,7 +20,7 @@ func Exposure(path string, _ fs.FileMode) (string, error) {
 	var who string
 	sd, err := windows.GetNamedSecurityInfo(path, windows.SE_FILE_OBJECT, windows.DACL_SECURITY_INFORMATION)
 	if err == nil {
-		who, err = admitted(sd)
+		who, err = firstOtherUser(sd)
 	}
 	if err != nil {
 		return "", &fs.PathError{Op: "reading the access control list of", Path: path, Err: err}
@@ -34,8 +34,8 @@ func Exposure(path string, _ fs.FileMode) (string, error) {
 // harmless are the rights that neither show nor change what a file holds.
 const harmless = windows.SYNCHRONIZE | windows.READ_CONTROL | windows.FILE_READ_ATTRIBUTES | windows.FILE_READ_EA
 
-// admitted names the first other user or group that a descriptor lets in; empty if there is none.
-func admitted(sd *windows.SECURITY_DESCRIPTOR) (string, error) {
+// firstOtherUser names the first other user or group that a descriptor lets in; empty if there is none.
+func firstOtherUser(sd *windows.SECURITY_DESCRIPTOR) (string, error) {
 	const all = "everyone" // without a list, as on a FAT disk
 	if sd == nil {
 		return all, nil

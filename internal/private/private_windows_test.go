@@ -24,7 +24,7 @@ func TestWhomAListLetsIn(t *testing.T) {
 	} {
 		sd, err := windows.SecurityDescriptorFromString(list)
 		require.NoError(t, err, list)
-		who, err := admitted(sd)
+		who, err := firstOtherUser(sd)
 		require.NoError(t, err, list)
 		require.Equal(t, want, who, list)
 	}

@@ -9,19 +9,19 @@ import (
 // What Grafana reads, as far as it is used here. No dashboard has an id or inputs: those
 // belong to one database, and provisioning fails with them.
 type (
-	page struct {
-		UID           string     `json:"uid"`
-		Title         string     `json:"title"`
-		Description   string     `json:"description"`
-		Tags          []string   `json:"tags"`
-		Links         []link     `json:"links"`
-		SchemaVersion int        `json:"schemaVersion"`
-		Editable      bool       `json:"editable"`
-		GraphTooltip  int        `json:"graphTooltip"` // 1: the cursor is shared
-		Refresh       string     `json:"refresh"`
-		Time          span       `json:"time"`
-		Templating    templating `json:"templating"`
-		Panels        []box      `json:"panels"`
+	dashboardJSON struct {
+		UID           string      `json:"uid"`
+		Title         string      `json:"title"`
+		Description   string      `json:"description"`
+		Tags          []string    `json:"tags"`
+		Links         []link      `json:"links"`
+		SchemaVersion int         `json:"schemaVersion"`
+		Editable      bool        `json:"editable"`
+		GraphTooltip  int         `json:"graphTooltip"` // 1: the cursor is shared
+		Refresh       string      `json:"refresh"`
+		Time          timeRange   `json:"time"`
+		Templating    templating  `json:"templating"`
+		Panels        []panelJSON `json:"panels"`
 	}
 	link struct {
 		Title       string   `json:"title"`
@@ -31,7 +31,7 @@ type (
 		IncludeVars bool     `json:"includeVars"`
 		KeepTime    bool     `json:"keepTime"`
 	}
-	span struct {
+	timeRange struct {
 		From string `json:"from"`
 		To   string `json:"to"`
 	}
@@ -59,18 +59,18 @@ type (
 		Type string `json:"type"`
 		UID  string `json:"uid"`
 	}
-	box struct {
+	panelJSON struct {
 		ID          int            `json:"id"` // within the dashboard
 		Type        string         `json:"type"`
 		Title       string         `json:"title"`
 		Description string         `json:"description,omitempty"`
-		GridPos     place          `json:"gridPos"`
+		GridPos     gridPos        `json:"gridPos"`
 		Datasource  *datasource    `json:"datasource,omitempty"`
 		Targets     []target       `json:"targets,omitempty"`
 		FieldConfig *fieldConfig   `json:"fieldConfig,omitempty"`
 		Options     map[string]any `json:"options,omitempty"`
 	}
-	place struct {
+	gridPos struct {
 		X int `json:"x"`
 		Y int `json:"y"`
 		W int `json:"w"`
@@ -122,35 +122,35 @@ const (
 )
 
 // chosen is the data source that the variable names.
-var chosen = datasource{"prometheus", "${datasource}"}
+var selectedSource = datasource{"prometheus", "${datasource}"}
 
 // Encode returns the dashboard as Grafana reads it. It is an error if panels are wider
 // than the page, or if one has no query.
 func (d Dashboard) Encode() ([]byte, error) {
-	p := page{
+	p := dashboardJSON{
 		UID: "allegro-" + d.Name, Title: d.Title, Description: d.Description, Tags: []string{"allegro"},
 		Links: []link{{
 			Title: "Allegro", Type: "dashboards", Tags: []string{"allegro"}, IncludeVars: true, KeepTime: true,
 		}},
-		SchemaVersion: schemaVersion, GraphTooltip: 1, Refresh: "5s", Time: span{"now-15m", "now"},
+		SchemaVersion: schemaVersion, GraphTooltip: 1, Refresh: "5s", Time: timeRange{"now-15m", "now"},
 		Templating: templating{[]variable{
 			{
 				Name: "datasource", Label: "Data source", Type: "datasource", Query: "prometheus",
 				Current: choice{"Allegro", datasourceUID},
 			},
 			{
-				Name: "instance", Label: "Peer", Type: "query", Query: "label_values(" + peersMetric + ", instance)", Datasource: &chosen,
+				Name: "instance", Label: "Peer", Type: "query", Query: "label_values(" + peersMetric + ", instance)", Datasource: &selectedSource,
 				Current: choice{"All", "$__all"}, Refresh: 2, Multi: true, IncludeAll: true, AllValue: ".*", Sort: 1,
 			},
 		}},
 	}
 	y := 0
-	add := func(b box) {
+	add := func(b panelJSON) {
 		b.ID = len(p.Panels) + 1
 		p.Panels = append(p.Panels, b)
 	}
 	for _, row := range d.Rows {
-		add(box{Type: "row", Title: row.Title, GridPos: place{0, y, columns, rowHeight}})
+		add(panelJSON{Type: "row", Title: row.Title, GridPos: gridPos{0, y, columns, rowHeight}})
 		y += rowHeight
 		x, height := 0, 0
 		for _, panel := range row.Panels {
@@ -178,10 +178,10 @@ func (d Dashboard) Encode() ([]byte, error) {
 }
 
 // encode returns the panel at no place yet.
-func (p Panel) encode() box {
-	b := box{
-		Type: string(p.Kind), Title: p.Title, Description: p.Description, Datasource: &chosen,
-		GridPos:     place{W: p.Width, H: graphHeight},
+func (p Panel) encode() panelJSON {
+	b := panelJSON{
+		Type: string(p.Kind), Title: p.Title, Description: p.Description, Datasource: &selectedSource,
+		GridPos:     gridPos{W: p.Width, H: graphHeight},
 		FieldConfig: &fieldConfig{Defaults: defaults{Unit: p.Unit}, Overrides: []struct{}{}},
 	}
 	format := "time_series"
@@ -210,7 +210,7 @@ func (p Panel) encode() box {
 	}
 	for i, q := range p.Queries {
 		b.Targets = append(b.Targets, target{
-			RefID: string(rune('A' + i)), Datasource: chosen, Expr: q.Expr, LegendFormat: q.Legend,
+			RefID: string(rune('A' + i)), Datasource: selectedSource, Expr: q.Expr, LegendFormat: q.Legend,
 			Format: format, Instant: p.Kind == Stat, Range: p.Kind != Stat,
 		})
 	}

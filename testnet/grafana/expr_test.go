@@ -35,7 +35,7 @@ func setOf(names ...string) labels {
 type metrics map[string]labels
 
 // ofTarget are the labels that Prometheus gives every series.
-var ofTarget = []string{"instance", "job"}
+var targetLabels = []string{"instance", "job"}
 
 // described is how a registry's descriptions print: it is the only way to get at a
 // series that has no sample yet.
@@ -50,7 +50,7 @@ func registered(t *testing.T) metrics {
 	cfg.Dir = t.TempDir()
 	n, err := testnet.Start(ctx, cfg)
 	require.NoError(t, err)
-	all := metrics{"up": setOf(ofTarget...)}
+	all := metrics{"up": setOf(targetLabels...)}
 	for _, p := range n.Peers {
 		descs := make(chan *prometheus.Desc)
 		go func() {
@@ -60,7 +60,7 @@ func registered(t *testing.T) metrics {
 		for d := range descs {
 			match := described.FindStringSubmatch(d.String())
 			require.NotNil(t, match, "%s", d)
-			all[match[1]] = setOf(append(strings.FieldsFunc(match[2], func(r rune) bool { return r == ',' }), ofTarget...)...)
+			all[match[1]] = setOf(append(strings.FieldsFunc(match[2], func(r rune) bool { return r == ',' }), targetLabels...)...)
 		}
 	}
 	require.NoError(t, n.Close())
@@ -190,7 +190,7 @@ func (m metrics) checkCall(e *metricsql.FuncExpr) (labels, error) {
 
 // dashboardWords stand for the words of a dashboard in what Prometheus evaluates. The
 // time is longer than a test.
-var dashboardWords = strings.NewReplacer("$__rate_interval", "10m", "$instance", ".*")
+var expandVariables = strings.NewReplacer("$__rate_interval", "10m", "$instance", ".*")
 
 // shownLabel is a label in a legend or in a text of an alert.
 var shownLabel = regexp.MustCompile(`(?:\{\{|\$labels\.)(\w+)`)
@@ -226,7 +226,7 @@ func TestEveryExpressionNamesWhatPeersHave(t *testing.T) {
 	known := registered(t)
 	check := func(where, expr string, legends ...string) labels {
 		t.Helper()
-		parsed, err := metricsql.Parse(dashboardWords.Replace(expr))
+		parsed, err := metricsql.Parse(expandVariables.Replace(expr))
 		if err != nil {
 			t.Errorf("%s: %v", where, err)
 			return nil

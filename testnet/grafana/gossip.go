@@ -40,7 +40,7 @@ func gossip() Dashboard {
 				{
 					Title: "Messages not forwarded, by reject code", Kind: TimeSeries, Unit: PerSecond, Width: 8,
 					Description: "Duplicates are not counted. Invalid messages lower the sender's score.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_gossip_rejected_total"), "topic", "code"), Legend: "{{topic}} {{code}}", Quiet: noGossipBad}},
+					Queries:     []Query{{Expr: by("sum", rate("allegro_gossip_rejected_total"), "topic", "code"), Legend: "{{topic}} {{code}}", Quiet: noInvalidGossip}},
 				},
 			}},
 			{Title: "Mesh", Panels: []Panel{

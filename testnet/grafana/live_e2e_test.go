@@ -58,24 +58,24 @@ func configure(t *testing.T, urls map[string]string) string {
 }
 
 // until asks again until nothing is lacking. ask may outlive ctx: what lacks is told then.
-func until(t *testing.T, ctx context.Context, ask func() (lacks string)) {
+func until(t *testing.T, ctx context.Context, ask func() (missing string)) {
 	t.Helper()
 	for {
-		lacks := ask()
-		if lacks == "" {
+		missing := ask()
+		if missing == "" {
 			return
 		}
 		select {
 		case <-time.After(pollInterval):
 		case <-ctx.Done():
-			require.NoError(t, ctx.Err(), lacks)
+			require.NoError(t, ctx.Err(), missing)
 		}
 	}
 }
 
 // scraped starts a network of four validators and a Prometheus that scrapes all of its
 // peers, and returns them once it does. Both end with the test.
-func scraped(t *testing.T, ctx context.Context) (*testnet.Network, *prometheustest.Server) {
+func startScraped(t *testing.T, ctx context.Context) (*testnet.Network, *prometheustest.Server) {
 	t.Helper()
 	prometheustest.Path(t, "prometheus") // else nothing is started
 	cfg := testnet.DefaultConfig()
@@ -106,7 +106,7 @@ func TestPrometheusShowsALiveNetwork(t *testing.T) {
 	t.Parallel() // it waits for scrapes, most of the time
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	n, server := scraped(t, ctx)
+	n, server := startScraped(t, ctx)
 	_, err := n.Play(ctx, func(testnet.Event) {})
 	require.NoError(t, err)
 
@@ -116,7 +116,7 @@ func TestPrometheusShowsALiveNetwork(t *testing.T) {
 		_, err := n.Replay(t.Context(), func(testnet.Event) {})
 		require.NoError(t, err)
 		for where, q := range missing {
-			samples, err := server.Query(t.Context(), dashboardWords.Replace(q.Expr))
+			samples, err := server.Query(t.Context(), expandVariables.Replace(q.Expr))
 			require.NoError(t, err, where)
 			if q.Quiet != "" || slices.ContainsFunc(samples, isNumber) {
 				delete(missing, where)

@@ -2,13 +2,13 @@ package grafana
 
 // Reasons why a query may have no data while nothing is wrong.
 const (
-	noConditions = "all peers are healthy"
-	noRefusals   = "no payment is rejected"
-	noEvidence   = "no signer equivocates"
-	noDrops      = "no queue is full"
-	noGossipBad  = "no peer sends invalid gossip"
-	noFetches    = "gossip loses no messages, so nothing is fetched"
-	noSubmits    = "votes arrive by gossip, so none is requested"
+	noConditions    = "all peers are healthy"
+	noRejections    = "no payment is rejected"
+	noEvidence      = "no signer equivocates"
+	noDrops         = "no queue is full"
+	noInvalidGossip = "no peer sends invalid gossip"
+	noFetches       = "gossip loses no messages, so nothing is fetched"
+	noSubmits       = "votes arrive by gossip, so none is requested"
 )
 
 // overview is the dashboard that answers whether the network keeps its promise: a
@@ -71,7 +71,7 @@ func overview() Dashboard {
 				{
 					Title: "Payments rejected by validators", Kind: TimeSeries, Unit: PerSecond, Width: 6,
 					Description: "Rejected payments, by reject code.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_tx_rejected_total"), "code"), Legend: "{{code}}", Quiet: noRefusals}},
+					Queries:     []Query{{Expr: by("sum", rate("allegro_tx_rejected_total"), "code"), Legend: "{{code}}", Quiet: noRejections}},
 				},
 				{
 					Title: "Certificates received", Kind: TimeSeries, Unit: PerSecond, Width: 6,

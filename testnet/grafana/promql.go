@@ -19,11 +19,11 @@ func rate(metric string, matchers ...string) string {
 }
 
 // by folds an expression's series into one for each combination of some labels' values.
-func by(fold, expr string, labels ...string) string {
+func by(operator, expr string, labels ...string) string {
 	if len(labels) == 0 {
-		return fold + "(" + expr + ")"
+		return operator + "(" + expr + ")"
 	}
-	return fold + " by (" + strings.Join(labels, ", ") + ") (" + expr + ")"
+	return operator + " by (" + strings.Join(labels, ", ") + ") (" + expr + ")"
 }
 
 // quantile estimates a quantile of a histogram from its classic buckets.
@@ -50,6 +50,6 @@ func buckets(histogram string) []Query {
 }
 
 // grouped returns a query that aggregates expr by labels and uses their values as the legend.
-func grouped(fold, expr string, labels ...string) Query {
-	return Query{Expr: by(fold, expr, labels...), Legend: "{{" + strings.Join(labels, "}} {{") + "}}"}
+func grouped(operator, expr string, labels ...string) Query {
+	return Query{Expr: by(operator, expr, labels...), Legend: "{{" + strings.Join(labels, "}} {{") + "}}"}
 }

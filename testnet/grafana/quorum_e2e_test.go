@@ -31,7 +31,7 @@ func (w *watcher) shows(title string) (drawn []prometheustest.Sample) {
 	w.t.Helper()
 	require.NotEmpty(w.t, w.panels[title], "there is no panel %q", title)
 	for _, expr := range w.panels[title] {
-		samples, err := w.server.Query(w.t.Context(), dashboardWords.Replace(expr))
+		samples, err := w.server.Query(w.t.Context(), expandVariables.Replace(expr))
 		require.NoError(w.t, err, title)
 		for _, s := range samples {
 			if isNumber(s) {
@@ -112,7 +112,7 @@ func TestPrometheusShowsAStoppedQuorum(t *testing.T) {
 	t.Parallel() // it waits for an alert, most of the time
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	n, server := scraped(t, ctx)
+	n, server := startScraped(t, ctx)
 	overview := &watcher{t, server, panelsOf(t, "overview")}
 	overview.margins(ctx, "1", running(n))
 	overview.alert(ctx, "AllegroQuorumMarginZero", "pending", nil)
@@ -138,7 +138,7 @@ func TestPrometheusShowsAStoppedQuorum(t *testing.T) {
 	overview.alert(ctx, "AllegroPeerDown", "pending", []string{"edgar", "frank"})
 	require.Empty(t, accepted())
 	require.Empty(t, overview.above0("Lead of QCs over the next block", "le"))
-	for _, title := range ofCertified {
+	for _, title := range certifiedPanels {
 		require.Empty(t, overview.shows(title), title)
 	}
 
@@ -153,7 +153,7 @@ func TestPrometheusShowsAStoppedQuorum(t *testing.T) {
 		if len(overview.above0("Lead of QCs over the next block", "le")) == 0 {
 			return "no lead"
 		}
-		for _, title := range ofCertified {
+		for _, title := range certifiedPanels {
 			if len(overview.shows(title)) == 0 {
 				return title + " has no data"
 			}
@@ -164,4 +164,4 @@ func TestPrometheusShowsAStoppedQuorum(t *testing.T) {
 }
 
 // ofCertified are panels that draw nothing before something is certified.
-var ofCertified = []string{"QCs before the next block", "Lead, median", "Time to QC, 99th percentile", "Time to QC"}
+var certifiedPanels = []string{"QCs before the next block", "Lead, median", "Time to QC, 99th percentile", "Time to QC"}

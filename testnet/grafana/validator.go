@@ -23,7 +23,7 @@ func validator() Dashboard {
 				{
 					Title: "Payments rejected", Kind: TimeSeries, Unit: PerSecond, Width: 8,
 					Description: "By reject code. Validators that disagree read different chain states.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_tx_rejected_total"), "instance", "code"), Legend: "{{instance}} {{code}}", Quiet: noRefusals}},
+					Queries:     []Query{{Expr: by("sum", rate("allegro_tx_rejected_total"), "instance", "code"), Legend: "{{instance}} {{code}}", Quiet: noRejections}},
 				},
 				{
 					Title: "Evidence by offender", Kind: TimeSeries, Unit: Number, Width: 6,
@@ -38,7 +38,7 @@ func validator() Dashboard {
 				{
 					Title: "Invalid votes", Kind: TimeSeries, Unit: PerSecond, Width: 6,
 					Description: "Gossiped vote batches that fail verification, by reason. A peer is sending invalid data.",
-					Queries:     []Query{{Expr: by("sum", rate("allegro_cert_invalid_total"), "instance", "reason"), Legend: "{{instance}} {{reason}}", Quiet: noGossipBad}},
+					Queries:     []Query{{Expr: by("sum", rate("allegro_cert_invalid_total"), "instance", "reason"), Legend: "{{instance}} {{reason}}", Quiet: noInvalidGossip}},
 				},
 				{
 					Title: "Payments kept or dropped", Kind: TimeSeries, Unit: Number, Width: 6,

@@ -39,13 +39,13 @@ func (e *examination) measureAddresses() AddressesState {
 	if cfg.Node.Role == p2p.RoleAggregator {
 		page = cfg.Aggregator.Listen
 	}
-	shop := ""
+	walletAPI := ""
 	if cfg.ServesAPI() {
-		shop = cfg.API.Listen
+		walletAPI = cfg.API.Listen
 	}
 	if s.Running {
 		self := &e.Running.Self
-		shop = hostOf(&self.Running.APIURL)
+		walletAPI = hostOf(&self.Running.APIURL)
 		try, listen, metrics, page = e.reach, self.Addresses, hostOf(self.Running.Metrics), hostOf(self.Running.HTTP)
 	}
 	for _, a := range listen {
@@ -56,7 +56,7 @@ func (e *examination) measureAddresses() AddressesState {
 		}
 		s.All = append(s.All, state)
 	}
-	for _, a := range []AddressState{{Text: metrics, Setting: "metrics.listen"}, {Text: page, Setting: "aggregator.listen"}, {Text: shop, Setting: "api.listen"}} {
+	for _, a := range []AddressState{{Text: metrics, Setting: "metrics.listen"}, {Text: page, Setting: "aggregator.listen"}, {Text: walletAPI, Setting: "api.listen"}} {
 		if a.Text != "" {
 			a.Tried, a.Err = try("tcp", a.Text)
 			s.All = append(s.All, a)

@@ -32,7 +32,7 @@ func TestEveryFindingHasACause(t *testing.T) {
 		for i, c := range append(slices.Clip(causes), judged...) {
 			t.Run(c.check+" "+c.measured, func(t *testing.T) {
 				t.Parallel()
-				w := newWorld(t, c.chain)
+				w := newFixture(t, c.chain)
 				c.do(w)
 				findings := w.examine()
 				for _, f := range findings {
@@ -68,12 +68,12 @@ func TestEveryFindingHasACause(t *testing.T) {
 	}
 	kinds := kindsOf(t)
 	for _, f := range append(found, causedElsewhere()...) {
-		if n := kinds.meet(&f); n != 1 {
+		if n := kinds.match(&f); n != 1 {
 			t.Errorf("%d places of the package make the finding %+v: let each say something else", n, f)
 		}
 	}
 	for _, k := range kinds {
-		if !k.met {
+		if !k.covered {
 			t.Errorf("%s: no test causes this %s finding", k.at, k.level)
 		}
 	}

@@ -15,8 +15,8 @@ import (
 const (
 	// headPatience is how many block times the next block is waited for, and headLook
 	// how often it is looked for.
-	headPatience = 2
-	headLook     = 100 * time.Millisecond
+	headWaitBlocks   = 2
+	headPollInterval = 100 * time.Millisecond
 )
 
 // ChainState is what the chain node of a stopped peer shows.
@@ -45,13 +45,13 @@ func (e *examination) measureChain(file *netfile.File) ChainState {
 		WantID: file.Chain.ID, BlockTime: time.Duration(file.Chain.BlockTimeSeconds) * time.Second,
 		MinSettle: time.Duration(file.Limits.MinSettleSeconds) * time.Second,
 	}
-	s.Err = s.ofNode(e.ctx, e.home.Config().Chain.RPC, file.Chain, e.Now)
+	s.Err = s.queryNode(e.ctx, e.home.Config().Chain.RPC, file.Chain, e.Now)
 	s.Now = e.Now()
 	return s
 }
 
 // ofNode asks a node, and waits a moment for its next block.
-func (s *ChainState) ofNode(ctx context.Context, url string, of netfile.Chain, now func() time.Time) error {
+func (s *ChainState) queryNode(ctx context.Context, url string, of netfile.Chain, now func() time.Time) error {
 	chain, err := tempo.Dial(ctx, url, tempo.Options{})
 	if err != nil {
 		return err
@@ -64,8 +64,8 @@ func (s *ChainState) ofNode(ctx context.Context, url string, of netfile.Chain, n
 	if s.Head, err = chain.Header(ctx, tempo.Latest); err != nil {
 		return err
 	}
-	for start := time.Now(); time.Since(start) < headPatience*s.BlockTime && s.HeadSeen.IsZero(); {
-		if err := wake.Sleep(ctx, headLook); err != nil {
+	for start := time.Now(); time.Since(start) < headWaitBlocks*s.BlockTime && s.HeadSeen.IsZero(); {
+		if err := wake.Sleep(ctx, headPollInterval); err != nil {
 			return err
 		}
 		next, err := chain.Header(ctx, tempo.Latest)
@@ -99,7 +99,7 @@ func blockOf(h tempo.Header) health.Block { return health.Block{Number: h.Number
 func Chain(s ChainState) []Finding {
 	const check = "chain"
 	if s.Err != nil {
-		return []Finding{judged(check, health.NoBlock(s.Node, fmt.Sprintf("does not respond: %v", s.Err)))}
+		return []Finding{fromHealth(check, health.NoBlock(s.Node, fmt.Sprintf("does not respond: %v", s.Err)))}
 	}
 	if s.ID != s.WantID {
 		return []Finding{bad(Red, check, "set chain.rpc to a node on the network's chain", "the node at %s is on chain %d, but network.toml is for chain %d", s.Node, s.ID, s.WantID)}
@@ -109,20 +109,20 @@ func Chain(s ChainState) []Finding {
 		seen = timeOf(s.Head.Time)
 	}
 	out := []Finding{
-		judged(check, health.Head(s.Node, blockOf(s.Head), s.Now.Sub(seen), s.BlockTime)),
-		judged("block-time", health.BlockTime(s.Newest, s.BlockTime, health.OK)),
+		fromHealth(check, health.Head(s.Node, blockOf(s.Head), s.Now.Sub(seen), s.BlockTime)),
+		fromHealth("block-time", health.BlockTime(s.Newest, s.BlockTime, health.OK)),
 	}
 	if s.Prunes {
-		out = append(out, judged("history", health.History(s.Node, true, 0)))
+		out = append(out, fromHealth("history", health.History(s.Node, true, 0)))
 	}
 	if s.NoFinal != nil {
-		return append(out, judged("finality", health.NoBlock(s.Node, fmt.Sprintf("reports no finalized block: %v", s.NoFinal))))
+		return append(out, fromHealth("finality", health.NoBlock(s.Node, fmt.Sprintf("reports no finalized block: %v", s.NoFinal))))
 	}
 	finality := health.Finality(blockOf(s.Head), blockOf(s.Finalized), s.MinSettle, health.OK)
 	if s.Uncertified && finality.Severity == health.OK {
 		finality = health.Uncertified(s.Node)
 	}
-	return append(out, judged("finality", finality))
+	return append(out, fromHealth("finality", finality))
 }
 
 // BackupState is a node that takes the place of the own one.

@@ -8,5 +8,5 @@ func Clock(s ChainState) Finding {
 	if s.Err != nil || s.HeadSeen.IsZero() {
 		return bad(Yellow, check, "fix the chain node first", "the clock could not be compared with the chain's: no new block arrived")
 	}
-	return judged(check, health.Clock(blockOf(s.Head), s.HeadSeen, s.BlockTime, health.OK))
+	return fromHealth(check, health.Clock(blockOf(s.Head), s.HeadSeen, s.BlockTime, health.OK))
 }

@@ -16,7 +16,7 @@ const (
 	// syncs is the number of synced writes that are timed.
 	syncs = 16
 	// syncPatience ends that early on a slow disk.
-	syncPatience = 2 * time.Second
+	syncTimeLimit = 2 * time.Second
 	// syncSize is what is written each time, in bytes: a small batch of votes.
 	syncSize = 4 << 10
 	// A vote leaves only after a sync: the payer waits for one of each validator of the
@@ -34,16 +34,16 @@ type SyncTimes struct {
 }
 
 // scratch is a file that is written to for a moment.
-type scratch interface {
+type tempFile interface {
 	io.WriteCloser
 	Name() string
 	Sync() error
 }
 
 // newScratch makes one in a folder.
-func newScratch(dir string) (scratch, error) { return os.CreateTemp(dir, ".doctor-*") }
+func createTempFile(dir string) (tempFile, error) { return os.CreateTemp(dir, ".doctor-*") }
 
-func measureSync(dir string, create func(dir string) (scratch, error)) (s SyncTimes) {
+func measureSync(dir string, create func(dir string) (tempFile, error)) (s SyncTimes) {
 	s.Dir = dir
 	f, err := create(dir)
 	if err != nil {
@@ -52,7 +52,7 @@ func measureSync(dir string, create func(dir string) (scratch, error)) (s SyncTi
 	}
 	defer func() { s.Err = errors.Join(s.Err, f.Close(), os.Remove(f.Name())) }()
 	block := make([]byte, syncSize)
-	for began := time.Now(); len(s.Times) < syncs && time.Since(began) < syncPatience; {
+	for began := time.Now(); len(s.Times) < syncs && time.Since(began) < syncTimeLimit; {
 		start := time.Now()
 		if _, err := f.Write(block); err != nil {
 			s.Err = err
@@ -118,5 +118,5 @@ func Space(s FreeSpace) Finding {
 	if s.Err != nil {
 		return bad(Red, check, "check the disk that holds the data directory", "%v", s.Err)
 	}
-	return judged(check, health.Space(s.Dir, s.Bytes, health.OK))
+	return fromHealth(check, health.Space(s.Dir, s.Bytes, health.OK))
 }

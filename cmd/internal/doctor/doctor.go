@@ -43,7 +43,7 @@ func bad(level Level, check, remedy, format string, args ...any) Finding {
 }
 
 // judged is the finding about something that a peer which runs judges itself.
-func judged(check string, f health.Finding) Finding {
+func fromHealth(check string, f health.Finding) Finding {
 	out := Finding{Check: check, Level: levels[f.Severity], Measured: f.Text}
 	if f.Remedy != "" {
 		out.Remedy = &f.Remedy
@@ -96,7 +96,7 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 		}
 	}
 	e.add(Addresses(e.measureAddresses())...)
-	e.add(Sync(measureSync(h.DataDir(), newScratch)))
+	e.add(Sync(measureSync(h.DataDir(), createTempFile)))
 	if o.Running != nil {
 		e.add(Conditions(&o.Running.Health)...)
 		e.add(Versions(o.Running, o.Version)...)
@@ -117,15 +117,15 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 // examineStopped measures what a peer that runs knows of itself.
 func (e *examination) examineStopped(file *netfile.File, rules *fastpay.Rules) {
 	now := e.unixNow()
-	e.add(judged("term", peer.Term(rules, now)))
+	e.add(fromHealth("term", peer.Term(rules, now)))
 	chain := e.measureChain(file)
 	e.add(Chain(chain)...)
 	e.add(Clock(chain))
 	e.add(Sponsor(e.measureSponsor(file, rules, &chain))...)
 	c := rules.CommitteeAt(now)
 	members := e.measureMembers(file, c)
-	e.add(judged("committee", health.Members(c.Epoch(), members)))
-	e.add(judged("quorum", health.Quorum(members, c.Quorum())))
+	e.add(fromHealth("committee", health.Members(c.Epoch(), members)))
+	e.add(fromHealth("quorum", health.Quorum(members, c.Quorum())))
 }
 
 // examination is one in the making.

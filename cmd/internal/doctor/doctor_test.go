@@ -35,7 +35,7 @@ var errFault = errors.New("it broke")
 
 // verdict is what a check is to come to: the level, the check and what is
 // measured of one of the worst findings, and part of its remedy.
-type verdict struct {
+type expectation struct {
 	name     string
 	findings []Finding
 	level    Level
@@ -49,7 +49,7 @@ func one(f Finding) []Finding { return []Finding{f} }
 
 // verify checks that the findings are as bad as they should be, and that the worst one says
 // what was measured and what to do.
-func verify(t *testing.T, cases []verdict) {
+func verify(t *testing.T, cases []expectation) {
 	t.Helper()
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -72,7 +72,7 @@ func verify(t *testing.T, cases []verdict) {
 }
 
 func TestConfigAndNetworkAreJudged(t *testing.T) {
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"config", one(Config(nil, "")), Green, "config", "valid", ""},
 		{"a fault in the config", one(Config(errFault, " --home h")), Red, "config", "it broke", "allegro config show --origin --home h"},
 		{"network", one(Network(&netfile.File{Name: "lab"}, nil)), Green, "network", "lab", ""},
@@ -84,11 +84,11 @@ func TestLockIsJudged(t *testing.T) {
 	abroad := time.Date(2026, 12, 24, 18, 30, 0, 0, time.FixedZone("CET", 3600))
 	holder := home.Holder{PID: 7, Command: "allegro client run", Since: abroad}
 	left := &home.Running{PID: 9, Started: abroad}
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"nobody", one(Lock(LockState{})), Green, "lock", "no peer is running", ""},
-		{"a peer runs", one(Lock(LockState{Held: true, Holder: holder, Answers: true, Left: left})), Green, "lock", "pid 7 (allegro client run, since 2026-12-24T17:30:00.000Z)", ""},
+		{"a peer runs", one(Lock(LockState{Held: true, Holder: holder, Answers: true, Stale: left})), Green, "lock", "pid 7 (allegro client run, since 2026-12-24T17:30:00.000Z)", ""},
 		{"a peer that hangs", one(Lock(LockState{Held: true, Holder: holder, NoAnswer: errFault})), Red, "lock", "pid 7 (allegro client run", "stop that process"},
-		{"what a killed peer left", one(Lock(LockState{Left: left})), Yellow, "lock", "remains from pid 9, started 2026-12-24T17:30:00.000Z", "restart the peer"},
+		{"what a killed peer left", one(Lock(LockState{Stale: left})), Yellow, "lock", "remains from pid 9, started 2026-12-24T17:30:00.000Z", "restart the peer"},
 		{"not to be looked at", one(Lock(LockState{Err: errFault})), Red, "lock", "it broke", "run/"},
 	})
 }
@@ -97,7 +97,7 @@ func TestPermissionsAreJudged(t *testing.T) {
 	of := func(mode fs.FileMode, secret bool) []Finding {
 		return Permissions([]Private{{Path: "h/x", Secret: secret, Mode: mode}, {Path: "h/y", Secret: true, Mode: 0o600}})
 	}
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"closed", of(0o600, true), Green, "permissions", "2 private files", ""},
 		{"a readable key", of(0o640, true), Red, "permissions", "h/x has mode 0640", "chmod 600 h/x"},
 		{"a writable key", of(0o602, true), Red, "permissions", "h/x has mode 0602", "chmod 600 h/x"},
@@ -115,7 +115,7 @@ func TestKeysAreJudged(t *testing.T) {
 		change(&s)
 		return Keys(s, " --home h")
 	}
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"all there", of(p2p.RoleValidator, func(*KeyState) {}), Green, "keys", "validator", ""},
 		{"an aggregator needs no account", of(p2p.RoleAggregator, func(s *KeyState) { s.Account = common.Address{} }), Green, "keys", "aggregator", ""},
 		{"transport key", of(p2p.RoleClient, func(s *KeyState) { s.Identity = errFault }), Red, "keys", "it broke", "--kind p2p --home h"},
@@ -138,7 +138,7 @@ func TestSeatIsJudged(t *testing.T) {
 		change(&s)
 		return Seat(s, " --home h")
 	}
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"in office", of(func(*SeatState) {}), Green, "seat", "in the active committee (epoch 3)", ""},
 		{"in no committee", of(func(s *SeatState) { s.Entries = nil }), Red, "seat", "in no committee", "allegro id -o json --home h"},
 		{"not yet in office", of(func(s *SeatState) { s.Entries[0].Start = now.Add(time.Hour) }), Yellow, "seat", "epoch 3 lasts from 2030-03-17T18:46:40Z", "wait"},
@@ -153,7 +153,7 @@ func TestAStoppedPeerIsJudged(t *testing.T) {
 	seat := SeatState{Now: now, Seat: true, Entries: []SeatEntry{{Epoch: 3, Start: now, End: now.Add(time.Hour)}}}
 	later := seat
 	later.Now = now.Add(time.Hour)
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"in office", one(Stopped(seat, " --home h")), Red, "running", "active committee (epoch 3) but is not running", "allegro validator run --home h"},
 		{"no more in office", one(Stopped(later, "")), Green, "running", "does not depend on it", ""},
 		{"no validator", one(Stopped(SeatState{Now: now}, "")), Green, "running", "no peer is running", ""},
@@ -161,7 +161,7 @@ func TestAStoppedPeerIsJudged(t *testing.T) {
 	for _, s := range []LockState{{Held: true}, {Answers: true}, {Err: errFault}} {
 		require.False(t, s.free(), "%+v", s)
 	}
-	require.True(t, (&LockState{Left: &home.Running{}}).free())
+	require.True(t, (&LockState{Stale: &home.Running{}}).free())
 }
 
 func TestAddressesAreJudged(t *testing.T) {
@@ -173,7 +173,7 @@ func TestAddressesAreJudged(t *testing.T) {
 	broken.Err = errFault
 	metrics := AddressState{Text: "127.0.0.1:9", Setting: "metrics.listen", Tried: true, Err: errFault}
 	untried := AddressState{Text: "/ip4/127.0.0.1/udp/1/quic-v1", Setting: "p2p.listen"}
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"free", of(false, false, good, good), Green, "listen", "2 listen addresses are available", ""},
 		{"answers", of(true, false, good, untried), Green, "listen", "1 of 2 addresses are reachable", ""},
 		{"taken", of(false, false, broken), Red, "listen", "cannot listen on /ip4/127.0.0.1/tcp/1: it broke", "choose another address with p2p.listen"},
@@ -189,7 +189,7 @@ func TestAddressesAreJudged(t *testing.T) {
 func TestDiskIsJudged(t *testing.T) {
 	times := func(d ...time.Duration) []Finding { return one(Sync(SyncTimes{Dir: "h/data", Times: d})) }
 	space := func(bytes uint64) []Finding { return one(Space(FreeSpace{Dir: "h/data", Bytes: bytes})) }
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"fast", times(time.Millisecond, 900*time.Millisecond, 2*time.Millisecond), Green, "sync", "2ms (median), 900ms (maximum)", ""},
 		{"slow", times(20*time.Millisecond, 19*time.Millisecond, 21*time.Millisecond), Yellow, "sync", "20ms (median)", "solid-state"},
 		{"stuck", times(2 * time.Second), Red, "sync", "2s (median)", "solid-state"},
@@ -211,7 +211,7 @@ func chainState(change func(*ChainState)) ChainState {
 
 func TestChainIsJudged(t *testing.T) {
 	of := func(change func(*ChainState)) []Finding { return Chain(chainState(change)) }
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"as it should be", of(func(*ChainState) {}), Green, "chain", "at height 50, whose block came 2s ago", ""},
 		{"no answer", of(func(s *ChainState) { s.Err = errFault }), Red, "chain", "127.0.0.1:8545 does not respond: it broke", "chain.rpc"},
 		{"another chain", of(func(s *ChainState) { s.ID = 1 }), Red, "chain", "is on chain 1, but network.toml is for chain 31337", "chain.rpc"},
@@ -223,7 +223,7 @@ func TestChainIsJudged(t *testing.T) {
 }
 
 func TestClockIsJudged(t *testing.T) {
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"right", one(Clock(chainState(func(*ChainState) {}))), Green, "clock", "agrees", ""},
 		{"no block came", one(Clock(chainState(func(s *ChainState) { s.HeadSeen = time.Time{} }))), Yellow, "clock", "could not be compared", "chain node"},
 		{"no answer", one(Clock(chainState(func(s *ChainState) { s.Err = errFault }))), Yellow, "clock", "could not be compared", "chain node"},
@@ -233,7 +233,7 @@ func TestClockIsJudged(t *testing.T) {
 func TestBackupsAreJudged(t *testing.T) {
 	good := BackupState{Node: "a:1", ID: 5, WantID: 5}
 	require.Empty(t, Backups(nil))
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"answers", Backups([]BackupState{good, good}), Green, "backup", "2 backup nodes respond", ""},
 		{"no answer", Backups([]BackupState{good, {Node: "b:1", Err: errFault}}), Yellow, "backup", "b:1 does not respond: it broke", "chain.backups"},
 		{"another chain", Backups([]BackupState{{Node: "b:1", ID: 6, WantID: 5}}), Red, "backup", "b:1 is on chain 6", "chain.backups"},
@@ -244,7 +244,7 @@ func TestSponsorIsJudged(t *testing.T) {
 	of := func(balance uint64, err error) []Finding {
 		return Sponsor(&SponsorState{Account: common.Address{1}, Held: *uint256.NewInt(balance), Fee: uint256.NewInt(100), Err: err})
 	}
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"funded", of(25_000, nil), Green, "sponsor", "can pay for 250 payments", ""},
 		{"low", of(24_999, nil), Yellow, "sponsor", "249 payments", "fee token"},
 		{"empty", of(99, nil), Red, "sponsor", "cannot pay for a payment", "fee token"},
@@ -262,7 +262,7 @@ func TestARunningPeerIsJudged(t *testing.T) {
 		change(p)
 		return p
 	}
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"one version", Versions(peer(func(*Peer) {}), "v1"), Green, "version", "v1, like every peer that reports a version (1)", ""},
 		{"another validator's version", Versions(peer(func(p *Peer) { p.Peers.Peers[0].Version = new("v2") }), "v1"), Yellow, "version", "this peer has v1, dave has v2", "agree"},
 		{"a stranger's version", Versions(peer(func(p *Peer) { p.Peers.Peers[1].Version = new("v2") }), "v1"), Yellow, "version", "12D4 has v2", "agree"},
@@ -273,7 +273,7 @@ func TestARunningPeerIsJudged(t *testing.T) {
 // A running peer's conditions are findings as they are.
 func TestConditionsAreFindings(t *testing.T) {
 	const broken = "it broke"
-	verify(t, []verdict{
+	verify(t, []expectation{
 		{"ok", Conditions(&document.Health{Conditions: []document.Condition{{Name: "store", Severity: "ok", Text: "stored"}}}), Green, "store", "stored", ""},
 		{"degraded", Conditions(&document.Health{Conditions: []document.Condition{{Name: "gossip", Severity: "degraded", Text: broken, Remedy: new("mend it")}}}), Yellow, "gossip", broken, "mend it"},
 		{"down", Conditions(&document.Health{Conditions: []document.Condition{{Name: "quorum", Severity: "down", Text: broken, Remedy: new("mend it")}}}), Red, "quorum", broken, "mend it"},

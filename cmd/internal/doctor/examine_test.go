@@ -26,7 +26,7 @@ import (
 
 // world is the stopped home of a validator, one of two, with a chain and somebody who
 // listens at the other one's address.
-type world struct {
+type fixture struct {
 	t         *testing.T
 	home      *home.Home
 	file      *netfile.File
@@ -36,12 +36,12 @@ type world struct {
 }
 
 // newWorld makes the world, with a chain as change makes it.
-func newWorld(t *testing.T, change func(*devchain.Config)) *world {
+func newFixture(t *testing.T, change func(*devchain.Config)) *fixture {
 	t.Helper()
 	sponsor := newKey(t)
 	url, stop := serveChain(t, nil, func(c *devchain.Config) {
 		c.Alloc = map[common.Address]map[common.Address]*uint256.Int{
-			testnet.FeeToken: {crypto.PubkeyToAddress(sponsor.PublicKey): uint256.NewInt(sponsorHolds)},
+			testnet.FeeToken: {crypto.PubkeyToAddress(sponsor.PublicKey): uint256.NewInt(sponsorBalance)},
 		}
 		if change != nil {
 			change(c)
@@ -51,14 +51,14 @@ func newWorld(t *testing.T, change func(*devchain.Config)) *world {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = other.Close() }) // a test may have closed it
 
-	w := &world{
+	w := &fixture{
 		t: t, other: other, stopChain: stop, file: testnet.NewFile(netfile.PaymentLane, time.Second),
 		opts: doctor.Options{Now: time.Now, Version: "test"},
 	}
 	w.file.Committees = []netfile.Committee{{Epoch: 1, End: uint64(time.Now().Add(30 * 24 * time.Hour).Unix())}}
 	w.home = w.validator("dave", url, sponsor)
 	w.edit(func() { w.member(0).Addresses = []string{"/ip4/127.0.0.1/tcp/1/p2p/" + w.peerID(w.home)} })
-	w.edit(func() { w.seat(netfile.Key{1}, "edgar", w.at("edgar")) })
+	w.edit(func() { w.seat(netfile.Key{1}, "edgar", w.address("edgar")) })
 	return w
 }
 
@@ -100,7 +100,7 @@ func serveChain(t *testing.T, front func(http.Handler) http.Handler, change func
 }
 
 // sponsorHolds is what dave's sponsor has of the fee token, in units.
-const sponsorHolds = 1_000_000_000
+const sponsorBalance = 1_000_000_000
 
 func newKey(t *testing.T) *ecdsa.PrivateKey {
 	t.Helper()
@@ -110,7 +110,7 @@ func newKey(t *testing.T) *ecdsa.PrivateKey {
 }
 
 // create makes a home with an account that its role does not use yet.
-func (w *world) create(role p2p.Role, name, chainURL string, key *ecdsa.PrivateKey) (*home.Home, netfile.Address) {
+func (w *fixture) create(role p2p.Role, name, chainURL string, key *ecdsa.PrivateKey) (*home.Home, netfile.Address) {
 	w.t.Helper()
 	c := home.DefaultConfig(role)
 	c.Node.Name, c.Chain.RPC, c.Metrics.Listen = name, chainURL, ""
@@ -123,7 +123,7 @@ func (w *world) create(role p2p.Role, name, chainURL string, key *ecdsa.PrivateK
 }
 
 // validator makes the home of a validator, with a seat in the network file.
-func (w *world) validator(name, chainURL string, sponsor *ecdsa.PrivateKey) *home.Home {
+func (w *fixture) validator(name, chainURL string, sponsor *ecdsa.PrivateKey) *home.Home {
 	w.t.Helper()
 	h, account := w.create(p2p.RoleValidator, name, chainURL, sponsor)
 	h.Config().Validator.Sponsor = account
@@ -135,22 +135,22 @@ func (w *world) validator(name, chainURL string, sponsor *ecdsa.PrivateKey) *hom
 }
 
 // seat gives a key a seat in the committee.
-func (w *world) seat(key netfile.Key, name string, addresses ...string) {
+func (w *fixture) seat(key netfile.Key, name string, addresses ...string) {
 	c := &w.file.Committees[0]
 	c.Members = append(c.Members, netfile.Member{Name: name, Key: key, Weight: 1, Sponsor: netfile.Address{byte(len(c.Members)), 9}, Addresses: addresses})
 }
 
-func (w *world) members() []netfile.Member    { return w.file.Committees[0].Members }
-func (w *world) member(i int) *netfile.Member { return &w.file.Committees[0].Members[i] }
+func (w *fixture) members() []netfile.Member    { return w.file.Committees[0].Members }
+func (w *fixture) member(i int) *netfile.Member { return &w.file.Committees[0].Members[i] }
 
 // edit changes the home's network file.
-func (w *world) edit(change func()) {
+func (w *fixture) edit(change func()) {
 	w.t.Helper()
 	change()
 	require.NoError(w.t, w.home.SaveNetwork(w.file))
 }
 
-func (w *world) peerID(h *home.Home) string {
+func (w *fixture) peerID(h *home.Home) string {
 	w.t.Helper()
 	identity, err := h.Identity()
 	require.NoError(w.t, err)
@@ -158,23 +158,23 @@ func (w *world) peerID(h *home.Home) string {
 }
 
 // at is the multiaddr of a validator, were it the one who listens.
-func (w *world) at(name string) string {
+func (w *fixture) address(name string) string {
 	_, port, err := net.SplitHostPort(w.other.Addr().String())
 	require.NoError(w.t, err)
 	return "/ip4/127.0.0.1/tcp/" + port + "/p2p/" + p2p.IdentityFromSeed(name).PeerID().String()
 }
 
 // examine examines the home.
-func (w *world) examine() []doctor.Finding {
+func (w *fixture) examine() []doctor.Finding {
 	return doctor.Examine(w.t.Context(), w.home, w.opts)
 }
 
 // lookAt lets the home be examined at one moment, however long that takes.
-func (w *world) lookAt(now time.Time) { w.opts.Now = func() time.Time { return now } }
+func (w *fixture) freezeClock(now time.Time) { w.opts.Now = func() time.Time { return now } }
 
 // notGreen examines the home, and returns the findings that say that something is not as
 // it should be. Disk and space are this machine's.
-func (w *world) notGreen() []doctor.Finding {
+func (w *fixture) notGreen() []doctor.Finding {
 	return slices.DeleteFunc(w.examine(), func(f doctor.Finding) bool {
 		return f.Level == doctor.Green || f.Check == "sync" || f.Check == "space"
 	})
@@ -183,8 +183,8 @@ func (w *world) notGreen() []doctor.Finding {
 // Of the stopped home of a validator, all that is not green is that it does not run, and so
 // does not vote. Nothing is left in it.
 func TestStoppedHomeIsExamined(t *testing.T) {
-	w := newWorld(t, nil)
-	w.lookAt(time.Now()) // blocks are new, however busy the machine
+	w := newFixture(t, nil)
+	w.freezeClock(time.Now()) // blocks are new, however busy the machine
 	before, err := os.ReadDir(w.home.DataDir())
 	require.NoError(t, err)
 	var red []string
@@ -200,12 +200,12 @@ func TestStoppedHomeIsExamined(t *testing.T) {
 
 // Nobody misses a client that does not run, nor a validator that is not in office.
 func TestWhoMayStop(t *testing.T) {
-	w := newWorld(t, nil)
-	w.member(0).Addresses = []string{w.at("dave")}
+	w := newFixture(t, nil)
+	w.member(0).Addresses = []string{w.address("dave")}
 	client := w.payer("alice", w.home.Config().Chain.RPC)
 	require.NoError(t, client.SaveNetwork(w.file))
 	w.home = client
-	w.lookAt(time.Now())
+	w.freezeClock(time.Now())
 	require.Empty(t, w.notGreen())
 	require.Contains(t, w.examine(), doctor.Finding{Check: "running", Level: doctor.Green, Measured: "no peer is running, and the active committee does not depend on it"})
 }

@@ -4,7 +4,7 @@ import "os"
 
 // SyncOn judges the disk of a folder on which each sync takes as long as wait does.
 func SyncOn(dir string, wait func()) Finding {
-	return Sync(measureSync(dir, func(dir string) (scratch, error) {
+	return Sync(measureSync(dir, func(dir string) (tempFile, error) {
 		f, err := os.CreateTemp(dir, ".doctor-*")
 		return slowFile{f, wait}, err
 	}))

@@ -22,16 +22,16 @@ type kind struct {
 	level doctor.Level
 	// What its findings say. What the sources leave open is open here.
 	check, remedy, measured *regexp.Regexp
-	met                     bool
+	covered                 bool
 }
 
 type kinds []*kind
 
 // meet marks the kinds that a finding can be of, and returns how many there are.
-func (all kinds) meet(f *doctor.Finding) (n int) {
+func (all kinds) match(f *doctor.Finding) (n int) {
 	for _, k := range all {
 		if f.Level == k.level && f.Remedy != nil && k.check.MatchString(f.Check) && k.remedy.MatchString(*f.Remedy) && k.measured.MatchString(f.Measured) {
-			k.met = true
+			k.covered = true
 			n++
 		}
 	}
@@ -53,7 +53,7 @@ func kindsOf(t *testing.T) kinds {
 		require.NoError(t, err)
 		for _, decl := range file.Decls {
 			f, ok := decl.(*ast.FuncDecl)
-			if !ok || f.Name.Name == "bad" || f.Name.Name == "green" || f.Name.Name == "judged" {
+			if !ok || f.Name.Name == "bad" || f.Name.Name == "green" || f.Name.Name == "fromHealth" {
 				continue
 			}
 			named := scopeOf(f)
@@ -122,7 +122,7 @@ func whole(pattern string) *regexp.Regexp { return regexp.MustCompile("(?s)^" + 
 func (s scope) regexp(e ast.Expr) *regexp.Regexp { return whole(s.pattern(e)) }
 
 // open is what can be anything.
-const open = ".*"
+const anyText = ".*"
 
 // pattern is what an expression can come to.
 func (s scope) pattern(e ast.Expr) string {
@@ -144,7 +144,7 @@ func (s scope) pattern(e ast.Expr) string {
 			return s.format(e.Args)
 		}
 	}
-	return open
+	return anyText
 }
 
 var verb = regexp.MustCompile(`%[-+# 0]*[0-9.]*[a-zA-Z]`)
@@ -153,11 +153,11 @@ var verb = regexp.MustCompile(`%[-+# 0]*[0-9.]*[a-zA-Z]`)
 func (s scope) format(args []ast.Expr) string {
 	literal, ok := args[0].(*ast.BasicLit)
 	if !ok {
-		return open
+		return anyText
 	}
 	text, err := strconv.Unquote(literal.Value)
 	if err != nil {
-		return open
+		return anyText
 	}
 	var out strings.Builder
 	for i, part := range verb.Split(text, -1) {

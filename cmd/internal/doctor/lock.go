@@ -14,8 +14,8 @@ type LockState struct {
 	NoAnswer error // why not
 	// Left is what a process has left in run/ that tells of a running peer; nil if
 	// there is nothing.
-	Left *home.Running
-	Err  error // why this could not be found out
+	Stale *home.Running
+	Err   error // why this could not be found out
 }
 
 func measureLock(h *home.Home, o Options) LockState {
@@ -23,7 +23,7 @@ func measureLock(h *home.Home, o Options) LockState {
 	s.Holder, s.Held, s.Err = h.Holder()
 	left, err := h.Running()
 	if err == nil {
-		s.Left = &left
+		s.Stale = &left
 	} else if !errors.Is(err, home.ErrNotRunning) && s.Err == nil {
 		s.Err = err
 	}
@@ -42,9 +42,9 @@ func Lock(s LockState) Finding {
 		return bad(Red, "lock", "read its log; if it hangs, stop that process and restart the peer", "%s has locked the home directory, but its API does not respond: %v", s.Holder, s.NoAnswer)
 	case s.Held:
 		return green("lock", "%s is running in this home", s.Holder)
-	case s.Left != nil:
+	case s.Stale != nil:
 		return bad(Yellow, "lock", "restart the peer, which replaces the file; its log shows how the last run ended",
-			"no peer is running, but run/api.json remains from pid %d, started %s, which did not shut down cleanly", s.Left.PID, home.Clock(s.Left.Started))
+			"no peer is running, but run/api.json remains from pid %d, started %s, which did not shut down cleanly", s.Stale.PID, home.Clock(s.Stale.Started))
 	}
 	return green("lock", "no peer is running: the home directory is not locked")
 }

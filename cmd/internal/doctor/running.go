@@ -47,7 +47,7 @@ func Conditions(h *document.Health) []Finding {
 		if c.Remedy != nil {
 			f.Remedy = *c.Remedy
 		}
-		out = append(out, judged(c.Name, f))
+		out = append(out, fromHealth(c.Name, f))
 	}
 	return out
 }

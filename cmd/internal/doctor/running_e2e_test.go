@@ -16,7 +16,7 @@ import (
 )
 
 // until waits until what the process says of itself is so, and lets it be examined.
-func (w *world) until(p *process, so func(*doctor.Peer) bool) {
+func (w *fixture) until(p *process, so func(*doctor.Peer) bool) {
 	w.t.Helper()
 	waitFor(w.t, func() bool {
 		w.opts.Running = p.peer()
@@ -28,18 +28,18 @@ func (w *world) until(p *process, so func(*doctor.Peer) bool) {
 func runningCauses() []cause {
 	const red, yellow = doctor.Red, doctor.Yellow
 	return []cause{
-		{"version", yellow, "this peer has test, edgar has v2", nil, func(w *world) {
+		{"version", yellow, "this peer has test, edgar has v2", nil, func(w *fixture) {
 			w.edgar(w.home.Config().Chain.RPC, "v2")
 			w.ready(w.dave(), "quorum")
 		}},
-		{"version", yellow, "the running peer has version test, but this program has v2", nil, func(w *world) {
+		{"version", yellow, "the running peer has version test, but this program has v2", nil, func(w *fixture) {
 			w.opts.Running, w.opts.Version = w.dave().peer(), "v2"
 		}},
-		{"listen", yellow, "from p2p.announce cannot be reached", nil, func(w *world) {
+		{"listen", yellow, "from p2p.announce cannot be reached", nil, func(w *fixture) {
 			w.home.Config().P2P.Announce = []string{"/ip4/127.0.0.1/tcp/1"}
 			w.opts.Running = w.dave().peer()
 		}},
-		{"listen", red, "cannot be reached from this machine", nil, func(w *world) {
+		{"listen", red, "cannot be reached from this machine", nil, func(w *fixture) {
 			p := w.dave()
 			w.opts.Running = p.peer()
 			p.stop() // after it said where it listens
@@ -54,8 +54,8 @@ func conditionCauses() []cause {
 		return slices.ContainsFunc(doctor.Conditions(&p.Health), func(f doctor.Finding) bool { return f.Check == name && f.Level == level })
 	}
 	return []cause{
-		{"signing", yellow, "this validator does not sign yet", nil, func(w *world) { w.ready(w.dave(), "block") }},
-		{"store", red, "store failed", nil, func(w *world) {
+		{"signing", yellow, "this validator does not sign yet", nil, func(w *fixture) { w.ready(w.dave(), "block") }},
+		{"store", red, "store failed", nil, func(w *fixture) {
 			var broken atomic.Bool
 			w.file.Committees[0].Members = w.members()[:1]
 			dave := w.run(w.home, "test", errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -72,32 +72,32 @@ func conditionCauses() []cause {
 			require.NoError(w.t, alice.api.Post(w.t.Context(), api.RoutePayments, "", pay, new(document.Payment)))
 			w.until(dave, func(p *doctor.Peer) bool { return finding(p, "store", red) })
 		}},
-		{"chain", red, "has shown no block yet", nil, func(w *world) {
-			w.home.Config().Chain.RPC = nowhere
+		{"chain", red, "has shown no block yet", nil, func(w *fixture) {
+			w.home.Config().Chain.RPC = deadURL
 			w.opts.Running = w.dave().peer()
 		}},
-		{"sponsor", red, "cannot pay for a payment", func(c *devchain.Config) { c.Alloc = nil }, func(w *world) {
+		{"sponsor", red, "cannot pay for a payment", func(c *devchain.Config) { c.Alloc = nil }, func(w *fixture) {
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "sponsor", red) })
 		}},
-		{"sponsor", yellow, "enough for 100 payments", nil, func(w *world) {
+		{"sponsor", yellow, "enough for 100 payments", nil, func(w *fixture) {
 			expensiveGas(w)
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "sponsor", yellow) })
 		}},
-		{"block-time", yellow, "network.toml says every 5s", often, func(w *world) {
+		{"block-time", yellow, "network.toml says every 5s", fastBlocks, func(w *fixture) {
 			slowFile(w)
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "block-time", yellow) })
 		}},
-		{"backup", yellow, "is used", nil, func(w *world) {
+		{"backup", yellow, "is used", nil, func(w *fixture) {
 			c := &w.home.Config().Chain
-			c.RPC, c.Backups = nowhere, []string{c.RPC}
+			c.RPC, c.Backups = deadURL, []string{c.RPC}
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "backup", yellow) })
 		}},
-		{"fork", red, "edgar has 0x", nil, func(w *world) {
+		{"fork", red, "edgar has 0x", nil, func(w *fixture) {
 			url, _ := serveChain(w.t, nil, func(c *devchain.Config) { c.BaseFee = 1 })
 			w.edgar(url, "test")
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "fork", red) })
 		}},
-		{"gossip", yellow, "nobody forwards tx, cert, head, evidence to this peer", nil, func(w *world) {
+		{"gossip", yellow, "nobody forwards tx, cert, head, evidence to this peer", nil, func(w *fixture) {
 			w.opts.Running = w.dave().peer()
 		}},
 	}

@@ -30,7 +30,7 @@ type process struct {
 }
 
 // run runs the peer of a home until stop is called, or the test ends.
-func (w *world) run(h *home.Home, version string, fs vfs.FS) *process {
+func (w *fixture) run(h *home.Home, version string, fs vfs.FS) *process {
 	w.t.Helper()
 	require.NoError(w.t, h.SaveNetwork(w.file))
 	d, err := daemon.New(w.t.Context(), h, daemon.Options{
@@ -77,10 +77,10 @@ func (p *process) peer() *doctor.Peer {
 }
 
 // dave runs the home as it is.
-func (w *world) dave() *process { return w.run(w.home, "test", vfs.Default) }
+func (w *fixture) dave() *process { return w.run(w.home, "test", vfs.Default) }
 
 // edgar runs the other validator, in place of whoever listens at its address.
-func (w *world) edgar(chainURL, version string) *process {
+func (w *fixture) edgar(chainURL, version string) *process {
 	w.t.Helper()
 	w.file.Committees[0].Members = w.members()[:1]
 	p := w.run(w.validator("edgar", chainURL, newKey(w.t)), version, vfs.Default)
@@ -89,7 +89,7 @@ func (w *world) edgar(chainURL, version string) *process {
 }
 
 // payer makes the home of a client with one of the chain's development accounts.
-func (w *world) payer(name, chainURL string) *home.Home {
+func (w *fixture) payer(name, chainURL string) *home.Home {
 	w.t.Helper()
 	key, err := crypto.HexToECDSA(devKey)
 	require.NoError(w.t, err)
@@ -102,15 +102,15 @@ func (w *world) payer(name, chainURL string) *home.Home {
 const devKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 
 // ready waits until a process is.
-func (w *world) ready(p *process, what string) {
+func (w *fixture) ready(p *process, what string) {
 	w.t.Helper()
-	require.NoError(w.t, p.api.Get(w.t.Context(), api.RouteWait, "", url.Values{"for": {what}, "timeout": {patience.String()}}, new(api.Self)))
+	require.NoError(w.t, p.api.Get(w.t.Context(), api.RouteWait, "", url.Values{"for": {what}, "timeout": {waitLimit.String()}}, new(api.Self)))
 	w.opts.Running = p.peer()
 }
 
 // A validator that runs as it should is all green. This one first dials whom its findings say.
 func TestRunningPeerIsExamined(t *testing.T) {
-	w := newWorld(t, nil)
+	w := newFixture(t, nil)
 	w.edgar(w.home.Config().Chain.RPC, "test")
 	address := w.member(1).Addresses[0]
 	w.member(1).Addresses = nil

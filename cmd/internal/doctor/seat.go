@@ -59,7 +59,7 @@ func measureSeat(h *home.Home, file *netfile.File, o Options) SeatState {
 }
 
 // office is the committee in office with the validator; nil if there is none.
-func (s *SeatState) office() *SeatEntry {
+func (s *SeatState) activeEntry() *SeatEntry {
 	for i := range s.Entries {
 		if e := &s.Entries[i]; !s.Now.Before(e.Start) && s.Now.Before(e.End) {
 			return e
@@ -82,22 +82,22 @@ func Seat(s SeatState, flag string) []Finding {
 	if len(s.Entries) == 0 {
 		return append(out, bad(Red, check, remedy, "vote key %s is in no committee of network.toml", s.Key))
 	}
-	office := s.office()
-	if office == nil {
+	active := s.activeEntry()
+	if active == nil {
 		e := s.Entries[len(s.Entries)-1]
 		return append(out, bad(Yellow, check, "wait for its epoch, or have the key added to the next committee", "vote key %s is not in the active committee: epoch %d lasts from %s to %s", s.Key, e.Epoch, e.Start.Format(time.RFC3339), e.End.Format(time.RFC3339)))
 	}
-	if office.Sponsor != s.Sponsor {
-		out = append(out, bad(Red, check, "set the same sponsor in both files", "network.toml lists sponsor %s for this validator, but config.toml has %s", office.Sponsor, s.Sponsor))
+	if active.Sponsor != s.Sponsor {
+		out = append(out, bad(Red, check, "set the same sponsor in both files", "network.toml lists sponsor %s for this validator, but config.toml has %s", active.Sponsor, s.Sponsor))
 	}
-	if others := foreign(office.Addresses, s.PeerID); len(others) > 0 {
+	if others := otherPeers(active.Addresses, s.PeerID); len(others) > 0 {
 		out = append(out, bad(Red, check, "use the transport key of that peer id, or have the addresses corrected", "network.toml lists this validator at %s, but its peer id is %s", strings.Join(others, ", "), s.PeerID))
 	}
-	if len(office.Addresses) == 0 {
+	if len(active.Addresses) == 0 {
 		out = append(out, bad(Yellow, check, remedy, "network.toml has no address for this validator: other peers cannot dial it"))
 	}
 	if len(out) == 0 {
-		out = append(out, green(check, "vote key %s is in the active committee (epoch %d)", s.Key, office.Epoch))
+		out = append(out, green(check, "vote key %s is in the active committee (epoch %d)", s.Key, active.Epoch))
 	}
 	return out
 }
@@ -106,14 +106,14 @@ func Seat(s SeatState, flag string) []Finding {
 // in office.
 func Stopped(s SeatState, flag string) Finding {
 	const check = "running"
-	if office := s.office(); office != nil {
-		return bad(Red, check, "allegro validator run"+flag, "this validator is in the active committee (epoch %d) but is not running: it signs nothing", office.Epoch)
+	if active := s.activeEntry(); active != nil {
+		return bad(Red, check, "allegro validator run"+flag, "this validator is in the active committee (epoch %d) but is not running: it signs nothing", active.Epoch)
 	}
 	return green(check, "no peer is running, and the active committee does not depend on it")
 }
 
 // foreign returns the addresses that name another peer.
-func foreign(addresses []string, peerID string) (out []string) {
+func otherPeers(addresses []string, peerID string) (out []string) {
 	for _, a := range addresses {
 		if !strings.HasSuffix(a, "/p2p/"+peerID) {
 			out = append(out, a)

@@ -59,10 +59,10 @@ func Sponsor(s *SponsorState) []Finding {
 		return nil
 	}
 	if s.Tokenless {
-		return []Finding{judged(check, health.NoFeeToken(s.Token.Hex()))}
+		return []Finding{fromHealth(check, health.NoFeeToken(s.Token.Hex()))}
 	}
 	if s.Err != nil {
 		return []Finding{bad(Yellow, check, "check the chain node", "the balance of sponsor %s could not be read: %v", s.Account, s.Err)}
 	}
-	return []Finding{judged(check, health.Sponsor(s.Account.Hex(), &s.Held, s.Fee, health.OK))}
+	return []Finding{fromHealth(check, health.Sponsor(s.Account.Hex(), &s.Held, s.Fee, health.OK))}
 }

@@ -13,8 +13,8 @@ import (
 // What a finding about the chain or the committee says to do is done, and the finding is gone.
 func TestAPeerFindsItsChainAndItsCommitteeAsItsFindingsSay(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	w.lookAt(time.Now()) // blocks are new, however busy the machine
+	w := newFixture(t, nil)
+	w.freezeClock(time.Now()) // blocks are new, however busy the machine
 	other, _ := serveChain(t, nil, otherChain)
 	chain := &w.home.Config().Chain
 	own := chain.RPC
@@ -31,10 +31,10 @@ func TestAPeerFindsItsChainAndItsCommitteeAsItsFindingsSay(t *testing.T) {
 		remedy      string
 		spoil, mend func()
 	}{
-		{"whether chain.rpc in config.toml names it", func() { chain.RPC = nowhere }, func() { chain.RPC = own }},
+		{"whether chain.rpc in config.toml names it", func() { chain.RPC = deadURL }, func() { chain.RPC = own }},
 		{"set chain.rpc to a node on the network's chain", func() { chain.RPC = other }, func() { chain.RPC = own }},
-		{"remove it from chain.backups", func() { chain.Backups = []string{nowhere, other} }, func() { chain.Backups = nil }},
-		{"compare their addresses in network.toml", func() { w.edit(func() { w.member(1).Addresses = nil }) }, func() { w.edit(func() { w.member(1).Addresses = []string{w.at("edgar")} }) }},
+		{"remove it from chain.backups", func() { chain.Backups = []string{deadURL, other} }, func() { chain.Backups = nil }},
+		{"compare their addresses in network.toml", func() { w.edit(func() { w.member(1).Addresses = nil }) }, func() { w.edit(func() { w.member(1).Addresses = []string{w.address("edgar")} }) }},
 	} {
 		tt.spoil()
 		require.Contains(t, remedies(), tt.remedy)
