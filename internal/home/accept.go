@@ -14,27 +14,27 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// Accept is one rule of a client's policy, as [acceptance.Rule] with amounts as people
-// write them. What is empty is no limit.
+// Accept is one rule of a client's acceptance policy: an [acceptance.Rule] with amounts in tokens. An empty limit means
+// no limit.
 type Accept struct {
-	Asset     string   `toml:"asset,omitempty"`      // symbol or address; without it the network's first
-	UpTo      string   `toml:"up_to,omitempty"`      // largest amount in tokens, such as 50 or 0.50; without it any
+	Asset     string   `toml:"asset,omitempty"`      // symbol or address; default is the network's first asset
+	UpTo      string   `toml:"up_to,omitempty"`      // largest amount in tokens, such as 50 or 0.50
 	At        string   `toml:"at"`                   // certified, included or finalized
-	PerPayer  string   `toml:"per_payer,omitempty"`  // most in tokens that one payer may have accepted at certified and in no block
-	Total     string   `toml:"total,omitempty"`      // the same of all payers together
-	MaxDepth  *uint8   `toml:"max_depth,omitempty"`  // most payments, one upon the other, that a block must have first
-	MinMargin Duration `toml:"min_margin,omitempty"` // least time before it may expire, such as 30s
+	PerPayer  string   `toml:"per_payer,omitempty"`  // most tokens accepted from one payer and not yet in a block
+	Total     string   `toml:"total,omitempty"`      // the same limit for all payers together
+	MaxDepth  *uint8   `toml:"max_depth,omitempty"`  // longest chain of earlier payments that must settle first
+	MinMargin Duration `toml:"min_margin,omitempty"` // shortest time until the payment may expire, such as 30s
 }
 
-// maxAccept bounds the rules: every payment is compared with all of them.
+// maxAccept limits the number of rules, because every payment is compared with all of them.
 const maxAccept = 64
 
-// stages are what a rule may ask for, as the file names them.
+// stages maps the values of the key "at" to stages.
 var stages = map[string]fastpay.Stage{
 	"certified": fastpay.StageCertified, "included": fastpay.StageIncluded, "finalized": fastpay.StageFinalized,
 }
 
-// checkAccept checks what can be checked without the network file.
+// checkAccept validates the rules as far as possible without the network file.
 func (c *Config) checkAccept() error {
 	if len(c.Accept) > maxAccept {
 		return faulty("accept", " has %d rules: the limit is %d", len(c.Accept), maxAccept)
@@ -50,8 +50,7 @@ func (c *Config) checkAccept() error {
 	return nil
 }
 
-// Policy returns the rules under [[accept]] in the units of a network's assets. The error
-// names the rule.
+// Policy returns the [[accept]] rules with amounts in units of the network's assets. An error names the invalid rule.
 func (h *Home) Policy(f *netfile.File) (acceptance.Policy, error) {
 	var policy acceptance.Policy
 	for i, a := range h.config.Accept {
@@ -67,7 +66,7 @@ func (h *Home) Policy(f *netfile.File) (acceptance.Policy, error) {
 	return policy, nil
 }
 
-// rule is one rule in token units.
+// rule converts the rule's amounts to token units.
 func (a *Accept) rule(f *netfile.File) (acceptance.Rule, error) {
 	asset, err := f.AssetNamed(a.Asset)
 	if err != nil {
@@ -94,7 +93,7 @@ func (a *Accept) rule(f *netfile.File) (acceptance.Rule, error) {
 	return r, nil
 }
 
-// acceptExample is what a file without rules shows.
+// acceptExample documents the rules in a new config file.
 const acceptExample = `# Keys:
 #   asset       symbol or address (default: the network's first asset)
 #   up_to       largest amount that the rule covers, in tokens (default: any)
@@ -114,7 +113,7 @@ const acceptExample = `# Keys:
 # min_margin = "30s"
 `
 
-// text is a rule in one line.
+// text formats the rule on one line.
 func (a *Accept) text() string {
 	var parts []string
 	add := func(key, value string) {
@@ -136,7 +135,6 @@ func (a *Accept) text() string {
 	return strings.Join(parts, " ")
 }
 
-// encodeAccept writes the rules.
 func encodeAccept(file *bytes.Buffer, comment string, rules []Accept) error {
 	fmt.Fprintf(file, "\n# %s\n%s", comment, acceptExample)
 	for _, a := range rules {

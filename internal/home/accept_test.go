@@ -16,13 +16,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// twoAssets is what a policy needs of a network file: six decimals and two.
+// twoAssets is a minimal network file with assets of six and two decimals.
 var twoAssets = &netfile.File{Assets: []netfile.Asset{
 	{Symbol: "pathUSD", Address: netfile.Address{1}, Decimals: 6},
 	{Symbol: "EUR", Address: netfile.Address{2}, Decimals: 2},
 }}
 
-// rulesHome is a client's home whose file has some rules.
+// rulesHome returns a client's home with rules appended to its config.
 func rulesHome(t *testing.T, rules string) *Home {
 	t.Helper()
 	dir := newHome(t, p2p.RoleClient).Dir()
@@ -47,7 +47,7 @@ asset = "eur"
 at = "finalized"
 `
 
-// Amounts are in tokens of the rule's asset, and rules keep their places.
+// Amounts are converted with the decimals of the rule's asset, and rules keep their order.
 func TestPolicy(t *testing.T) {
 	h := rulesHome(t, shopRules)
 	require.NoError(t, h.Validate())
@@ -65,7 +65,7 @@ func TestPolicy(t *testing.T) {
 		t.Errorf("policy is %+v, want %+v", got, want)
 	}
 
-	// An edit keeps the rules, and they are shown.
+	// An edit preserves the rules, and Settings lists them.
 	if _, err := h.Set("node.name", "shop"); err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestPolicy(t *testing.T) {
 	}
 }
 
-// The example in the file of a new home is one that can be used.
+// The commented example in a new config file is valid.
 func TestPolicyExample(t *testing.T) {
 	var rules []string
 	for line := range strings.Lines(acceptExample[strings.Index(acceptExample, "# [[accept]]"):]) {

@@ -16,14 +16,14 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// API is a client's HTTP API.
+// API configures a client's HTTP API.
 type API struct {
 	Listen     string   `toml:"listen" comment:"HOST:PORT to listen on. Empty disables the API; port 0 picks a free port. The API uses plain HTTP, so remote access requires a TLS proxy or a tunnel."`
 	Hosts      []string `toml:"hosts" comment:"Host names that requests may use, in addition to localhost and IP addresses."`
 	DailyLimit string   `toml:"daily_limit" comment:"Maximum amount of each asset that the API pays and refunds in any 24 hours, such as 100 or 12.50."`
 }
 
-// limitDecimals stand for those of an asset where no network file is at hand.
+// limitDecimals replaces an asset's decimals when amounts are validated without the network file.
 const limitDecimals = 18
 
 func (a API) check() error {
@@ -33,7 +33,7 @@ func (a API) check() error {
 	return cmp.Or(checkListen("api.listen", a.Listen), checkHosts("api.hosts", a.Hosts))
 }
 
-// dailyLimit is api.daily_limit in the units of a network's assets.
+// dailyLimit returns api.daily_limit in units of each asset.
 func (h *Home) dailyLimit(f *netfile.File) (map[common.Address]uint256.Int, error) {
 	limit := make(map[common.Address]uint256.Int)
 	for _, a := range f.Assets {
@@ -51,16 +51,16 @@ func (c *Config) ServesAPI() bool { return c.uses("api") && c.API.Listen != "" }
 
 // Tokens are the bearer tokens of a client's HTTP API.
 type Tokens struct {
-	Invoice string // makes and reads invoices
-	Pay     string // does everything
+	Invoice string // may create and read invoices
+	Pay     string // may use every route
 }
 
-// TokenPaths are the files of the tokens.
+// TokenPaths returns the paths of the token files.
 func (h *Home) TokenPaths() (invoice, pay string) {
 	return filepath.Join(h.dir, keysName, "invoice-token"), filepath.Join(h.dir, keysName, "pay-token")
 }
 
-// MakeTokens writes the tokens that are missing.
+// MakeTokens generates any missing token.
 func (h *Home) MakeTokens() error {
 	invoice, pay := h.TokenPaths()
 	for path, prefix := range map[string]string{invoice: "allegro_invoice_", pay: "allegro_pay_"} {
@@ -86,7 +86,7 @@ func (h *Home) Tokens() (t Tokens, err error) {
 	return t, err
 }
 
-// minToken is the least length of a token that somebody else has made.
+// minToken is the minimum length of a token, which matters when the operator supplies one.
 const minToken = 32
 
 func readToken(path string) (string, error) {

@@ -19,10 +19,9 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// Config is what is a peer's own, as config.toml has it. What peers share stands in
-// network.toml. Each key can also be set by the environment, which wins over the file
-// (see [EnvName]), and some by a flag, which wins over both. Only the rules under
-// [[accept]] stand in the file alone.
+// Config is the content of config.toml: the settings of one peer. Settings shared by all peers are in network.toml. An
+// environment variable (see [EnvName]) overrides a key in the file, and a flag overrides both. The [[accept]] rules can
+// be set only in the file.
 type Config struct {
 	Node       Node       `toml:"node" comment:"Name and role of this peer."`
 	P2P        P2P        `toml:"p2p" comment:"Peer-to-peer networking. Addresses are multiaddrs."`
@@ -45,7 +44,7 @@ type Node struct {
 	Role p2p.Role `toml:"role" comment:"Role of this peer: validator, client or aggregator."`
 }
 
-// P2P is the peer's place in the network.
+// P2P configures peer-to-peer networking.
 type P2P struct {
 	Listen         []string `toml:"listen" comment:"Addresses to listen on. If empty, this peer only dials out. Port 0 picks a free port."`
 	Announce       []string `toml:"announce" comment:"Addresses to advertise instead of the listen addresses, for a peer behind NAT."`
@@ -54,18 +53,17 @@ type P2P struct {
 	CertificateKey string   `toml:"certificate_key" comment:"Key file for that certificate. If empty, the key is read from the certificate file."`
 	Peers          []string `toml:"peers" comment:"Peers to stay connected to, in addition to the validators in network.toml. Each address ends in /p2p/PEER_ID."`
 	Public         bool     `toml:"public" comment:"Set this if unknown peers can reach this one. Under overload it then drops gossip from IP addresses that send mostly useless messages."`
-	// Connections beside those with members and configured peers.
-	Connections int `toml:"connections" comment:"Maximum number of connections, not counting validators and the peers above. 0 allows as many as fit in half of the file descriptors and an eighth of the memory."`
+	Connections    int      `toml:"connections" comment:"Maximum number of connections, not counting validators and the peers above. 0 allows as many as fit in half of the file descriptors and an eighth of the memory."`
 }
 
-// Chain is the peer's own node, and what takes its place.
+// Chain configures the peer's chain node and its backups.
 type Chain struct {
 	RPC     string   `toml:"rpc" comment:"JSON-RPC URL of the node: http, https, ws or wss."`
 	Heads   string   `toml:"heads" comment:"WebSocket URL (ws or wss) for new blocks, if it uses another port, such as 8546 on Tempo nodes. If empty, the address of rpc is used. Without WebSocket the node is polled twice a second."`
 	Backups []string `toml:"backups" comment:"URLs of fallback nodes on the same chain, tried in order while the main node does not respond. They are trusted like the main node."`
 }
 
-// Client is what only a client needs.
+// Client holds the settings of the client role.
 type Client struct {
 	Account     netfile.Address `toml:"account" comment:"Account in keystore/ that sends and receives payments. The zero address means none."`
 	AllAccounts bool            `toml:"all_accounts" comment:"Also send and receive with all other accounts in keystore/, for example one account per customer."`
@@ -73,7 +71,7 @@ type Client struct {
 	MaxFee      string          `toml:"max_fee" comment:"Highest network fee that the wallet adds to one payment, in tokens. It refuses a payment that requires more."`
 }
 
-// Delivery says how a client tells of its orders.
+// Delivery configures a client's notifications about incoming orders.
 type Delivery struct {
 	Webhook    string   `toml:"webhook" comment:"URL that receives each notification as a POST: https, or http on this machine. Empty disables the webhook."`
 	SecretFile string   `toml:"secret_file" comment:"File with the secret that signs webhook requests (whsec_ followed by base64), relative to this directory."`
@@ -81,7 +79,7 @@ type Delivery struct {
 	PaidInFull bool     `toml:"paid_in_full" comment:"Also send a paid_in_full notification when a payment completes an invoice. The receiver must support that kind."`
 }
 
-// Aggregator is what only an aggregator needs.
+// Aggregator holds the settings of the aggregator role.
 type Aggregator struct {
 	Listen        string   `toml:"listen" comment:"HOST:PORT for the web page and the HTTP API. Empty disables both; port 0 picks a free port."`
 	Hosts         []string `toml:"hosts" comment:"Host names that requests may use, in addition to this machine's own. Other names are rejected to prevent DNS rebinding."`
@@ -90,17 +88,17 @@ type Aggregator struct {
 	RetentionSize Size     `toml:"retention_size" comment:"Maximum total size of stored payments, such as 500MB or 10GB. Final payments are pruned first, oldest first. The database needs a few times this much disk space."`
 }
 
-// Keystore says how accounts are unlocked.
+// Keystore configures how accounts are unlocked.
 type Keystore struct {
 	PasswordFile string `toml:"password_file" comment:"File with the password of the accounts, relative to this directory. If empty, the password is prompted for at the terminal."`
 }
 
-// Metrics says where /metrics is served.
+// Metrics configures the /metrics endpoint.
 type Metrics struct {
 	Listen string `toml:"listen" comment:"HOST:PORT to listen on. Empty disables metrics; port 0 picks a free port."`
 }
 
-// Log says what is logged.
+// Log configures logging.
 type Log struct {
 	Level  string `toml:"level" comment:"debug, info, warn or error; set subsystems separately as in \"info,p2p=debug\"."`
 	Format string `toml:"format" comment:"auto, text or json. auto selects text at a terminal and json otherwise."`
@@ -114,7 +112,7 @@ const (
 	LogJSON = "json"
 )
 
-// DefaultConfig returns the config of a role before anybody set anything.
+// DefaultConfig returns the default config for a role.
 func DefaultConfig(role p2p.Role) Config {
 	c := Config{
 		Node:       Node{Name: string(role), Role: role},
@@ -140,13 +138,13 @@ func DefaultConfig(role p2p.Role) Config {
 	return c
 }
 
-// secretFile is where a webhook's secret is looked for.
+// secretFile is the default path of the webhook secret.
 const secretFile = "keys/webhook"
 
-// passwordFile is where init puts a keystore's password.
+// passwordFile is the default path of the keystore password.
 const passwordFile = "keys/password"
 
-// Validate reports the first fault of c, with its key and the remedy.
+// Validate returns an error for the first invalid key. The error names the key and the remedy.
 func (c *Config) Validate() error {
 	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.Client.check, c.checkAccept, c.SelfSettle.check, c.Delivery.check, c.API.check, c.Validator.check, c.Aggregator.check, c.Metrics.check, c.Log.check} {
 		if err := check(); err != nil {
@@ -156,7 +154,7 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-// fault is what is wrong with the value of one key. Its text starts with the key.
+// keyError reports an invalid value. Its text starts with the key.
 type fault struct {
 	key string
 	err error
@@ -165,16 +163,16 @@ type fault struct {
 func (f *fault) Error() string { return f.key + f.err.Error() }
 func (f *fault) Unwrap() error { return f.err }
 
-// faulty makes a fault of a text that goes on behind the key.
+// keyErrorf returns a keyError whose text is the key followed directly by the formatted message.
 func faulty(key, format string, args ...any) error {
 	return &fault{key, fmt.Errorf(format, args...)}
 }
 
-// maxName bounds a peer's name in bytes, as the network file bounds a member's.
+// maxName limits a peer's name, in bytes. The network file has the same limit for validators.
 const maxName = 64
 
 func (n Node) check() error {
-	// Whatever a terminal, a path or a table could choke on.
+	// These characters could break a terminal, a path or a table.
 	unfit := func(r rune) bool { return !unicode.IsGraphic(r) || unicode.IsSpace(r) || r == '/' || r == '\\' }
 	if n.Name == "" || len(n.Name) > maxName || !utf8.ValidString(n.Name) || strings.ContainsFunc(n.Name, unfit) {
 		return faulty("node.name", " is %q: must be 1 to %d bytes without spaces, slashes or invisible characters", n.Name, maxName)
@@ -231,11 +229,10 @@ func (c Chain) check() error {
 	return nil
 }
 
-// maxBackups bounds the nodes that are tried one after another: with more, the next
-// one that answers would be found too late.
+// maxBackups limits the backup nodes. They are tried in turn, so with more of them failover would take too long.
 const maxBackups = 8
 
-// checkNode checks the URL of a node, which may hold an access token and is not repeated.
+// checkNode validates a node's URL. The error omits the URL, which may contain an access token.
 func checkNode(key, rawURL string) error {
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Host == "" {
@@ -308,7 +305,7 @@ func checkHosts(key string, hosts []string) error {
 	return nil
 }
 
-// checkListen refuses what is neither empty nor HOST:PORT.
+// checkListen requires address to be empty or HOST:PORT.
 func checkListen(key, address string) error {
 	if address == "" {
 		return nil
@@ -323,7 +320,7 @@ func checkListen(key, address string) error {
 	return nil
 }
 
-// Levels splits log.level into the level of everything and those of single parts.
+// Levels splits log.level into the default level and the levels of individual subsystems.
 func (l Log) Levels() (all string, parts map[string]string, err error) {
 	all, parts = "info", make(map[string]string)
 	for _, item := range strings.Split(l.Level, ",") {
@@ -353,14 +350,14 @@ func (l Log) check() error {
 	return err
 }
 
-// parseConfig reads a config file over the defaults of its role.
+// parseConfig parses a config file. Missing keys get the defaults of the file's role.
 func parseConfig(data []byte) (Config, error) {
 	var role struct {
 		Node struct {
 			Role p2p.Role `toml:"role"`
 		} `toml:"node"`
 	}
-	// What is wrong is said below, where unknown keys are too.
+	// The strict decoder below reports any error, including unknown keys.
 	_ = toml.Unmarshal(data, &role)
 	c := DefaultConfig(role.Node.Role)
 	if err := strict.Decode(data, &c); err != nil {

@@ -25,8 +25,8 @@ func TestDefaultConfigIsValid(t *testing.T) {
 	}
 }
 
-// The file of a role has the tables and keys that the role uses, each with what it means
-// and its default above it, and is read back as it was written.
+// A role's file has exactly the tables and keys that the role uses, each with a description and default, and it parses
+// back to the same config.
 func TestConfigFile(t *testing.T) {
 	tables := map[p2p.Role]string{
 		p2p.RoleValidator:  "node p2p chain validator keystore metrics log",
@@ -86,7 +86,7 @@ func TestConfigFile(t *testing.T) {
 	}
 }
 
-// The defaults that comments name are TOML that stands for the default.
+// The defaults in the file's comments are valid TOML and equal the real defaults.
 func TestConfigFileNamesDefaults(t *testing.T) {
 	for _, role := range roles {
 		c := DefaultConfig(role)
@@ -96,7 +96,7 @@ func TestConfigFileNamesDefaults(t *testing.T) {
 		c.Node.Role = role
 		data, err := c.encode()
 		require.NoError(t, err)
-		// Each default takes the place of the value below it.
+		// Replace each value with the default from the comment above it.
 		var file []string
 		for line := range strings.Lines(string(data)) {
 			line = strings.TrimSpace(line)
@@ -119,7 +119,7 @@ func TestConfigFileNamesDefaults(t *testing.T) {
 	}
 }
 
-// A key of another role is refused where it would be written and have no effect.
+// A key that belongs to another role is rejected, because it would have no effect.
 func TestCheckUse(t *testing.T) {
 	c := DefaultConfig(p2p.RoleClient)
 	for key, want := range map[string]string{
@@ -138,7 +138,7 @@ func TestCheckUse(t *testing.T) {
 	}
 }
 
-// What a file leaves out has the default of its role.
+// Keys missing from the file get the role's defaults.
 func TestConfigFileOverDefaults(t *testing.T) {
 	c, err := parseConfig([]byte("[node]\nrole = 'validator'\n[log]\nlevel = 'debug'\n"))
 	require.NoError(t, err)
@@ -170,7 +170,7 @@ func TestConfigValidate(t *testing.T) {
 	const id = "/p2p/12D3KooWBHvsSSKHeragACma3HUodK5FcPUpXccLu2vHooNsDf9k"
 	for _, c := range []struct {
 		key, text string
-		want      string // "" is valid
+		want      string // empty if the value is valid
 	}{
 		{"node.name", "dave-2.example", ""},
 		{"node.name", "Þór", ""},
@@ -245,7 +245,7 @@ func TestConfigValidate(t *testing.T) {
 	}
 }
 
-// A node's URL may hold an access token: an error does not repeat it.
+// Errors omit a node's URL, which may contain an access token.
 func TestConfigErrorHidesURL(t *testing.T) {
 	for _, url := range []string{"https://:secret@", "secret", "https://node.example\x00secret"} {
 		c := DefaultConfig(p2p.RoleClient)

@@ -10,8 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/contacts"
 )
 
-// Contacts reads the names that the peer's owner gave to accounts; none if there is no file.
-// They stay in this home.
+// Contacts reads the address book, which is local to this home. It returns an empty book if the file is missing.
 func (h *Home) Contacts() (contacts.Book, error) {
 	path := filepath.Join(h.dir, contacts.FileName)
 	data, err := os.ReadFile(path)

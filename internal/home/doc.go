@@ -1,17 +1,16 @@
-// Package home is one peer's directory: its configuration, its keys, its data, and
-// what a running process leaves there for commands to find.
+// Package home manages a peer's home directory: its configuration, keys and data, and the files through which commands
+// find a running peer.
 //
-//	config.toml   what is the peer's own: role, addresses, node, accounts
-//	network.toml  what all peers of the network share
-//	contacts.toml names of accounts to pay to
-//	keys/         p2p.key (transport), validator.key (votes), password (of keystore/)
-//	keystore/     accounts, go-ethereum keystore v3
+//	config.toml   this peer's settings: role, addresses, chain node, accounts
+//	network.toml  settings shared by all peers of the network
+//	contacts.toml names for payees' accounts
+//	keys/         p2p.key (transport), validator.key (votes), password (for keystore/)
+//	keystore/     accounts in go-ethereum's keystore v3 format
 //	data/         the peer's database
-//	run/          node.lock, api.json and the API's socket while a process runs;
-//	              config.lock, which one changes config.toml with; in a testnet also
+//	run/          node.lock, api.json and the API socket while a process runs;
+//	              config.lock, held while editing config.toml; in a testnet also
 //	              allegro.log
 //
-// Private files are for their owner, and one that others can read is refused. What root makes in a
-// home belongs to the home's owner. The package knows files only: it starts nothing and speaks
-// to nobody.
+// A private file that other users can read is rejected. Files that root creates in a home are assigned to the home's
+// owner. The package only handles files: it starts no process and opens no connection.
 package home

@@ -15,14 +15,14 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-// editWait is how long an edit waits for others: each takes as long as the disk.
+// editWait is how long an edit waits for concurrent edits, each of which waits for a disk sync.
 const editWait = 10 * time.Second
 
-// Set changes one key in the file, and returns it as the file then has it. All else there
-// stays as people wrote it, and what the environment or a flag sets does not get into it. A
-// valid file stays valid, and one with several faults can be mended key by key; the config in
-// force stays as it is. Of several processes that do this at once, each finds what the others
-// have set.
+// Set changes one key in config.toml and returns the stored setting. It preserves the rest of the file, including
+// comments, and never writes overrides from the environment or flags. The effective config does not change.
+//
+// Set does not make a valid file invalid, and lets a file with several errors be fixed key by key. Concurrent calls
+// from different processes are serialized.
 func (h *Home) Set(key, text string) (_ Setting, err error) {
 	l, _, err := h.lock(context.Background(), editWait, editName, h.holder("", true))
 	if errors.Is(err, ErrInUse) {
@@ -50,13 +50,13 @@ func (h *Home) Set(key, text string) (_ Setting, err error) {
 	if file, err = edited(file, key, v.Interface()); err != nil {
 		return Setting{}, fmt.Errorf("%s: %w", h.ConfigPath(), err)
 	}
-	// The next start reads this text, in which another role can have other defaults.
+	// Validate the text that the next start will read: a changed role changes the defaults.
 	next, err := parseConfig(file)
 	if err != nil {
 		return Setting{}, fmt.Errorf("%s: %w", h.ConfigPath(), err)
 	}
 	err = next.Validate()
-	if err != nil && before != nil { // perhaps of another key: what counts is this one by itself
+	if err != nil && before != nil { // the error may concern another key, so validate this one alone
 		alone := DefaultConfig(next.Node.Role)
 		err = errors.Join(alone.Set(key, text), alone.Validate())
 	}
@@ -70,7 +70,7 @@ func (h *Home) Set(key, text string) (_ Setting, err error) {
 	return Setting{key, textOf(v), OriginFile}, write(h.ConfigPath(), file, keptMode(info), h.dir)
 }
 
-// readConfig reads a config file, as text and as what it says.
+// readConfig returns the text of a config file and its parsed content.
 func readConfig(path string) ([]byte, Config, error) {
 	file, err := os.ReadFile(path)
 	if err != nil {
@@ -86,7 +86,7 @@ func readConfig(path string) ([]byte, Config, error) {
 	return file, c, nil
 }
 
-// edited returns a file in which a key has a value, and all else is as it was.
+// replaceValue returns file with key set to value and everything else unchanged.
 func edited(file []byte, key string, value any) ([]byte, error) {
 	at, err := find(file, key)
 	if err != nil {
@@ -99,23 +99,23 @@ func edited(file []byte, key string, value any) ([]byte, error) {
 	return slices.Concat(file[:at.from], []byte(at.before+text+at.behind), file[at.to:]), nil
 }
 
-// spot is where a key's value stands in a file, or where it is to be put.
+// valueSpan is the byte range of a key's value in a file, or the position at which to insert it.
 type spot struct {
 	from, to       int
-	before, behind string // what a value needs around it that is not there yet
+	before, behind string // text to add around the value if the key is new
 }
 
-// find finds the spot of a key. The file is one that parseConfig takes.
+// findValue locates a key's value in a file that parseConfig accepts.
 func find(file []byte, key string) (spot, error) {
 	table, name, _ := strings.Cut(key, ".")
-	// Without its table it is put at the end.
+	// If the table is missing, append it to the file.
 	at := spot{len(file), len(file), "\n[" + table + "]\n" + name + " = ", "\n"}
 	if len(file) > 0 && !bytes.HasSuffix(file, []byte("\n")) {
 		at.before = "\n" + at.before
 	}
-	var p unstable.Parser // the only one that tells where a value stands
+	var p unstable.Parser // the only parser that reports offsets
 	p.Reset(file)
-	header := "" // of the table that the keys below it are of
+	header := "" // the current table
 	for p.NextExpression() {
 		e := p.Expression()
 		if e.Kind != unstable.KeyValue {
@@ -150,7 +150,7 @@ func find(file []byte, key string) (spot, error) {
 	return at, p.Error()
 }
 
-// dotted is the key of a line or of a table's header, and where it ends.
+// dottedKey returns the key of a key-value pair or table header, and the offset of its end.
 func dotted(n *unstable.Node) (key string, end int) {
 	var parts []string
 	for it := n.Key(); it.Next(); {
@@ -160,10 +160,10 @@ func dotted(n *unstable.Node) (key string, end int) {
 	return strings.Join(parts, "."), end
 }
 
-// end is where a key with its value ends.
+// nodeEnd returns the offset at which a node ends.
 func end(n *unstable.Node) int { return int(n.Raw.Offset + n.Raw.Length) }
 
-// valueOf is where the value behind a key stands.
+// valueOf returns the span of the value in a key-value pair.
 func valueOf(file []byte, n *unstable.Node) spot {
 	_, from := dotted(n)
 	from += bytes.IndexByte(file[from:], '=') + 1
@@ -171,7 +171,7 @@ func valueOf(file []byte, n *unstable.Node) spot {
 	return spot{from: from, to: end(n)}
 }
 
-// lineBelow is a new line for a key below the one in which something ends.
+// lineBelow returns the span for inserting key on a new line, after the line that contains the offset end.
 func lineBelow(file []byte, end int, key string) spot {
 	if line := bytes.IndexByte(file[end:], '\n'); line >= 0 {
 		end += line
@@ -181,7 +181,7 @@ func lineBelow(file []byte, end int, key string) spot {
 	return spot{end, end, "\n" + key + " = ", ""}
 }
 
-// valueText writes a value that takes the place of another one, or of none.
+// valueText encodes a value that replaces old, which may be empty.
 func valueText(old []byte, value any) (string, error) {
 	if items, list := value.([]string); list {
 		return listText(old, items)
@@ -190,8 +190,8 @@ func valueText(old []byte, value any) (string, error) {
 	return strings.TrimSuffix(strings.TrimPrefix(string(line), "v = "), "\n"), err
 }
 
-// listText writes a list in the place of another one, whose comments stay where they are: also
-// those of items that are gone, since they may speak of more.
+// listText encodes a list that replaces old, and keeps old's comments in place. It also keeps the comments of removed
+// items, since they may apply to other items too.
 func listText(old []byte, items []string) (string, error) {
 	var text strings.Builder
 	written := 0
@@ -209,7 +209,7 @@ func listText(old []byte, items []string) (string, error) {
 		return nil
 	}
 	file := slices.Concat([]byte("v = "), old)
-	itemEnd := -1 // of the item that was written last, if it is the one before in the old list
+	itemEnd := -1 // end offset in old of the last item written, if that is the preceding node
 	comment := func(n *unstable.Node) {
 		if itemEnd >= 0 && !bytes.Contains(file[itemEnd:n.Raw.Offset], []byte("\n")) {
 			text.WriteByte(' ')

@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// byHand is a config file as somebody keeps it.
+// editedConfig is a config file with an operator's comments and formatting.
 const byHand = `# dave's wallet, ask him before you change it
 [node]
 role = 'client'   # it pays the bills
@@ -36,7 +36,7 @@ level   =   'warn' # 'info' fills the disk
 at = 'included' # never less
 `
 
-// An edit changes the value, and nothing else that people wrote.
+// An edit changes the value and preserves the rest of the file.
 func TestSetKeepsWhatPeopleWrote(t *testing.T) {
 	for _, c := range []struct{ name, file, key, value, old, new string }{
 		{"a value", byHand, "log.level", "info", `'warn' # 'info'`, `'info' # 'info'`},
@@ -57,7 +57,7 @@ func TestSetKeepsWhatPeopleWrote(t *testing.T) {
 		{"an empty table", "[node]\nrole = 'client'\n[log]\n[p2p]\n", "log.format", "json", "[log]\n", "[log]\nformat = 'json'\n"},
 		{"no last line", "[node]\nrole = 'client'", "node.name", "bob", "'client'", "'client'\nname = 'bob'"},
 		{"no last line and no table", "[node]\nrole = 'client'", "log.format", "json", "'client'", "'client'\n\n[log]\nformat = 'json'\n"},
-		{"lines of another system", "[node]\r\nrole = 'client'\r\n[log]\r\nlevel = 'warn' # w\r\n", "log.level", "info", "'warn'", "'info'"},
+		{"CRLF line endings", "[node]\r\nrole = 'client'\r\n[log]\r\nlevel = 'warn' # w\r\n", "log.level", "info", "'warn'", "'info'"},
 		{"the same value", byHand, "node.role", "client", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestSetKeepsWhatPeopleWrote(t *testing.T) {
 	}
 }
 
-// What several set at once is all there.
+// Concurrent edits are all saved.
 func TestSetAtOnce(t *testing.T) {
 	dir := newHome(t, p2p.RoleClient).Dir()
 	texts := map[string]string{

@@ -12,7 +12,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// tablesOf has the tables that only some roles have a use for.
+// tableRoles lists the tables that only some roles use.
 var tablesOf = map[string][]p2p.Role{
 	"validator":   {p2p.RoleValidator},
 	"client":      {p2p.RoleClient},
@@ -24,14 +24,13 @@ var tablesOf = map[string][]p2p.Role{
 	"keystore":    {p2p.RoleValidator, p2p.RoleClient},
 }
 
-// uses reports whether the role of c has a use for a table.
+// uses reports whether the config's role uses a table.
 func (c *Config) uses(table string) bool {
 	roles, restricted := tablesOf[table]
 	return !restricted || slices.Contains(roles, c.Node.Role)
 }
 
-// CheckUse reports an error if a key is none, or is one that the role of c has no use
-// for: the file does not keep it then.
+// CheckUse returns an error if key is unknown or unused by the config's role. Such a key is not written to the file.
 func (c *Config) CheckUse(key string) error {
 	if _, err := c.field(key); err != nil {
 		return err
@@ -43,8 +42,7 @@ func (c *Config) CheckUse(key string) error {
 	return nil
 }
 
-// encode returns c as a file: the tables that its role uses, and above each key what it
-// means and its default.
+// encode returns the tables that the role uses as TOML, with a description and the default above each key.
 func (c *Config) encode() ([]byte, error) {
 	var file bytes.Buffer
 	file.WriteString("# Settings of this peer. Flags override ALLEGRO_… environment variables, which override this file.\n" +
@@ -81,7 +79,7 @@ func encodeTable(file *bytes.Buffer, table, defaults reflect.Value) error {
 			return err
 		}
 		fmt.Fprintf(file, "# %s\n", field.Tag.Get("comment"))
-		if _, value, _ := strings.Cut(string(normal), " = "); key != "role" { // which decides the others, and has none
+		if _, value, _ := strings.Cut(string(normal), " = "); key != "role" { // the role has no default; it selects the other defaults
 			file.WriteString("# Default: " + value)
 		}
 		e := toml.NewEncoder(file)

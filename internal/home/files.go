@@ -10,16 +10,14 @@ import (
 	"github.com/allegro-p2p/allegro/internal/private"
 )
 
-// WriteFile writes a file so that it appears whole or not at all, and survives a
-// crash once it has returned. A link stays one: the file that it leads to is written. What is
-// no file, such as a device or a pipe, stays what it is and is written into. What is there keeps
-// its owner.
+// WriteFile writes a file atomically and durably. It follows symbolic links and replaces their target. A special file,
+// such as a device or pipe, is written in place. An existing file keeps its owner.
 func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, path)
 }
 
-// write is WriteFile with a file that belongs to whom like belongs, unless a link leads to one
-// elsewhere.
+// write is like WriteFile, but assigns the file to the owner of ownerRef. The target of a symbolic link keeps its
+// owner.
 func write(path string, data []byte, mode fs.FileMode, like string) error {
 	at, replaced, err := behind(path)
 	if at != path {
@@ -38,10 +36,10 @@ func write(path string, data []byte, mode fs.FileMode, like string) error {
 	return nil
 }
 
-// maxLinks is how many links may lead to each other.
+// maxLinks limits the length of a chain of symbolic links.
 const maxLinks = 40
 
-// behind follows links to where a file is or is to be, and reports whether that can be replaced.
+// resolveLinks follows symbolic links to a path that may not exist yet, and reports whether a rename can replace it.
 func behind(path string) (at string, replaced bool, err error) {
 	for range maxLinks {
 		info, err := os.Lstat(path)
@@ -49,7 +47,7 @@ func behind(path string) (at string, replaced bool, err error) {
 			return path, true, nil
 		}
 		if err != nil || info.Mode()&fs.ModeSymlink == 0 {
-			return path, err == nil && (info.Mode().IsRegular() || info.IsDir()), err // a folder says what is wrong
+			return path, err == nil && (info.Mode().IsRegular() || info.IsDir()), err // for a directory, let the rename fail
 		}
 		to, err := os.Readlink(path)
 		if err != nil {
@@ -63,7 +61,7 @@ func behind(path string) (at string, replaced bool, err error) {
 	return path, false, errors.New("too many levels of symbolic links")
 }
 
-// writeInto writes to what is no file.
+// writeSpecial writes to a device or pipe.
 func writeInto(path string, data []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -73,19 +71,18 @@ func writeInto(path string, data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// WriteNew writes a private file that must not exist yet, whole or not at all, so
-// that it survives a crash once it has returned. The error wraps [fs.ErrExist] if
-// something is there.
+// WriteNew creates a private file atomically and durably. The error wraps [fs.ErrExist] if the path exists.
 func WriteNew(path string, data []byte) error {
-	return writeNew(path, data, path) // which nobody owns yet
+	return writeNew(path, data, path) // path does not exist, so the owner is not changed
 }
 
-// writeNew is WriteNew with a file that belongs to whom like belongs.
+// writeNew is like WriteNew, but assigns the file to the owner of ownerRef.
 func writeNew(path string, data []byte, like string) error {
 	return place(path, data, 0o600, like, putNew)
 }
 
-// place writes a file beside its place, for whom like belongs to, and then puts it there.
+// writeAtomic writes and syncs a temporary file next to path, assigns it to the owner of ownerRef, and moves it to path
+// with put.
 func place(path string, data []byte, mode fs.FileMode, like string, put func(from, to string) error) error {
 	create := os.CreateTemp
 	if mode&0o077 == 0 {
@@ -112,11 +109,11 @@ func place(path string, data []byte, mode fs.FileMode, like string, put func(fro
 	return put(f.Name(), path)
 }
 
-// maxPrivate bounds what is read of a private file, in bytes: a key or a password.
+// maxPrivate limits the size of a key or password file, in bytes.
 const maxPrivate = 64 << 10
 
-// ReadPrivate reads a small file that nobody else may read: a key or a password. The
-// error says how to close one that others can read.
+// ReadPrivate reads a key or password file. If other users can read the file, the error includes the command that fixes
+// its permissions.
 func ReadPrivate(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -35,13 +35,13 @@ func TestWriteFileIsAtomic(t *testing.T) {
 		got, err := os.ReadFile(path)
 		require.NoError(t, err)
 		if !bytes.Equal(got, contents[0]) && !bytes.Equal(got, contents[1]) {
-			t.Fatalf("read %d bytes that nobody wrote", len(got))
+			t.Fatalf("read %d bytes that match neither version", len(got))
 		}
 	}
 	onlyFile(t, path)
 }
 
-// onlyFile checks that nothing is beside a file.
+// onlyFile checks that path is the only entry in its directory.
 func onlyFile(t *testing.T, path string) {
 	t.Helper()
 	entries, err := os.ReadDir(filepath.Dir(path))
@@ -50,7 +50,7 @@ func onlyFile(t *testing.T, path string) {
 	}
 }
 
-// Output replaces a file and nothing else: a link stays a link, a device a device.
+// WriteFile does not replace symbolic links or special files.
 func TestWriteFileLeavesLinksAndDevices(t *testing.T) {
 	dir := t.TempDir()
 	file, link, far, none := filepath.Join(dir, "file"), filepath.Join(dir, "link"), filepath.Join(dir, "far"), filepath.Join(dir, "none")
@@ -65,7 +65,7 @@ func TestWriteFileLeavesLinksAndDevices(t *testing.T) {
 	}
 	for _, path := range []string{link, far, none} {
 		if info, err := os.Lstat(path); err != nil || info.Mode()&fs.ModeSymlink == 0 {
-			t.Errorf("%s is no link any more: %v", path, err)
+			t.Errorf("%s is no longer a link: %v", path, err)
 		}
 	}
 	if err := WriteFile(filepath.Join(dir, "loop"), nil, 0o600); err == nil {
@@ -80,11 +80,11 @@ func TestWriteFileLeavesLinksAndDevices(t *testing.T) {
 		}
 		read <- string(data)
 	}()
-	require.NoError(t, WriteFile(pipe, []byte("told"), 0o600))
+	require.NoError(t, WriteFile(pipe, []byte("text"), 0o600))
 	if info, err := os.Lstat(pipe); err != nil || info.Mode()&fs.ModeNamedPipe == 0 {
 		t.Fatalf("the pipe was replaced: %v", err)
 	}
-	if got := <-read; got != "told" {
+	if got := <-read; got != "text" {
 		t.Errorf("the pipe gave %q", got)
 	}
 }
@@ -94,7 +94,7 @@ func TestWriteFileFails(t *testing.T) {
 	err := WriteFile(filepath.Join(dir, "none", "file"), nil, 0o600)
 	wantError(t, err, fs.ErrNotExist, "writing "+filepath.Join(dir, "none", "file"))
 
-	// A folder with something in it cannot be replaced.
+	// A non-empty directory cannot be replaced.
 	path := filepath.Join(dir, "folder")
 	require.NoError(t, os.MkdirAll(filepath.Join(path, "sub"), 0o700))
 	wantError(t, WriteFile(path, []byte("x"), 0o600), nil, "writing "+path)

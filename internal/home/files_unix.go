@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 )
 
-// replace puts a file in the place of another one, so that it survives a crash.
+// replace renames a file durably, overwriting the target.
 func replace(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
@@ -16,7 +16,7 @@ func replace(from, to string) error {
 	return syncDir(filepath.Dir(to))
 }
 
-// putNew is replace for a place that must be free. The file may keep its old name too.
+// renameNew is like replace, but fails if the target exists. The caller must remove the old name.
 func putNew(from, to string) error {
 	// A link fails where a rename would overwrite.
 	if err := os.Link(from, to); err != nil {
@@ -25,7 +25,7 @@ func putNew(from, to string) error {
 	return syncDir(filepath.Dir(to))
 }
 
-// syncDir makes the names in a folder survive a crash: syncing a file does not.
+// syncDir makes a directory's entries durable, which syncing a file does not.
 func syncDir(dir string) error {
 	f, err := os.Open(dir)
 	if err != nil {
@@ -34,11 +34,11 @@ func syncDir(dir string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// whenFree does something to a file that others may have open, which is no obstacle on Unix.
+// retryWhileBusy calls do once. On Unix it does not matter whether another process has the file open.
 func whenFree(do func() error) error { return do() }
 
-// holderPath is the file that says who has a lock: the lock itself.
+// holderPath returns the file that records a lock's holder. On Unix it is the lock file itself.
 func holderPath(lock string) string { return lock }
 
-// keptMode is the mode with which a file is written again: its own.
+// keptMode returns the mode for rewriting a file.
 func keptMode(info os.FileInfo) os.FileMode { return info.Mode().Perm() }

@@ -8,13 +8,13 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// replace puts a file in the place of another one, so that it survives a crash.
+// replace renames a file durably, overwriting the target.
 func replace(from, to string) error { return move(from, to, windows.MOVEFILE_REPLACE_EXISTING) }
 
 // renameNew is replace for a place that must be free.
 func renameNew(from, to string) error { return move(from, to, 0) }
 
-// move renames a file and writes that through to the disk, where Unix would sync the folder.
+// move renames a file with write-through, the equivalent of syncing the directory on Unix.
 func move(from, to string, flags uint32) error {
 	source, errFrom := windows.UTF16PtrFromString(from)
 	target, errTo := windows.UTF16PtrFromString(to)
@@ -28,7 +28,7 @@ func move(from, to string, flags uint32) error {
 	return nil
 }
 
-// A file that is open elsewhere is tried this often, with this pause between.
+// Attempts and pause for a file that another process has open.
 const (
 	busyTries = 200
 	busyPause = 10 * time.Millisecond
@@ -46,10 +46,10 @@ func retryWhileBusy(do func() error) error {
 	return do()
 }
 
-// holderPath is the file that says who has a lock. It is beside the lock, since Windows lets nobody
-// read a locked file.
+// holderPath returns the file that records a lock's holder. It is a separate file because Windows does not allow
+// reading a locked file.
 func holderPath(lock string) string { return lock + ".holder" }
 
-// keptMode is the mode with which a file is written again. It is a private one, since the mode that
-// Windows reports says nothing of other users.
+// keptMode returns the mode for rewriting a file. It is always private, because the mode that Windows reports says
+// nothing about other users.
 func keptMode(os.FileInfo) os.FileMode { return 0o600 }

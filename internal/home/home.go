@@ -17,7 +17,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// Names in a home.
+// File and directory names in a home.
 const (
 	configName  = "config.toml"
 	networkName = "network.toml"
@@ -27,31 +27,32 @@ const (
 	runName     = "run"
 )
 
-// ErrNoHome means that a directory is no home.
+// ErrNoHome means that a directory has no config.toml.
 var ErrNoHome = errors.New("is not a peer's home directory")
 
-// ErrTaken means that a directory cannot become a home.
+// ErrTaken means that a home cannot be created because the directory is not empty.
 var ErrTaken = errors.New("is not empty: choose another directory with --home")
 
-// Home is an opened home. Not safe for concurrent use.
+// Home is an open home directory. It is not safe for concurrent use.
 type Home struct {
 	dir    string
 	config Config
-	read   Config            // as the file had it
-	origin map[string]string // of the keys that are not at their default
+	read   Config            // without overrides
+	origin map[string]string // by key; absent for defaults
 	env    func(string) (string, bool)
-	made   []string // paths that Create made, a folder before what is in it
+	made   []string // paths made by Create, parents first
 }
 
-// DefaultDir is the home of a person who names none: ALLEGRO_HOME, else the peer
-// "default" where the system keeps a user's data.
+// DefaultDir returns the default home directory: ALLEGRO_HOME if set, otherwise allegro/default in the system's
+// directory for user data.
 func DefaultDir(getenv func(string) string) (string, error) {
 	if dir := getenv("ALLEGRO_HOME"); dir != "" {
 		return dir, nil
 	}
 	base := getenv("XDG_DATA_HOME")
 	if runtime.GOOS == "windows" {
-		// The roaming folder is copied between machines, and two copies of a wallet contradict each other.
+		// Avoid the roaming folder: it is copied between machines, and two copies of a wallet sign conflicting
+		// payments.
 		if base = getenv("LOCALAPPDATA"); base == "" {
 			return "", errors.New("no default home directory, specify one with --home: LOCALAPPDATA is not set")
 		}
@@ -69,9 +70,8 @@ func DefaultDir(getenv func(string) string) (string, error) {
 	return filepath.Join(base, "allegro", "default"), nil
 }
 
-// Create makes a home in a directory that does not exist or is empty, with a new
-// transport key, and for a validator a new vote key. The error wraps [ErrTaken] if
-// something is there; whatever the error, nothing of the home is left.
+// Create creates a home in a missing or empty directory, with a new transport key and, for a validator, a new vote key.
+// The error wraps [ErrTaken] if the directory is not empty. A failed call leaves nothing behind.
 func Create(dir string, config Config) (*Home, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func Create(dir string, config Config) (*Home, error) {
 	if err := private.Adopt(dir); err != nil {
 		return nil, fmt.Errorf("creating home directory: %w", err)
 	}
-	// Of two processes that make the same home, one makes this folder.
+	// If two processes create the same home, only one succeeds here.
 	if err := private.Mkdir(filepath.Join(dir, keysName)); errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("%s %w", dir, ErrTaken)
 	} else if err != nil {
@@ -106,7 +106,7 @@ func Create(dir string, config Config) (*Home, error) {
 	return h, nil
 }
 
-// fill makes what is in a new home.
+// populate creates the directories, keys and config of a new home.
 func (h *Home) fill() error {
 	for _, sub := range []string{storeName, dataName, runName} {
 		if err := MakeFolder(filepath.Join(h.dir, sub)); err != nil {
@@ -121,12 +121,12 @@ func (h *Home) fill() error {
 			return err
 		}
 	}
-	// Last: a home that a crash left half made is none.
+	// Write the config last, so that a crash cannot leave an incomplete home that opens.
 	return h.SaveConfig()
 }
 
-// Discard removes a home that [Create] has just made, for a caller that cannot
-// finish what it is for. A home that was opened keeps everything.
+// Discard removes a home that [Create] has just made. Callers use it when the rest of their setup fails. It does
+// nothing for a home returned by [Open].
 func (h *Home) Discard() error {
 	for _, path := range slices.Backward(h.made) {
 		if err := os.RemoveAll(path); err != nil {
@@ -137,8 +137,8 @@ func (h *Home) Discard() error {
 	return nil
 }
 
-// Open reads a home's config, and what the environment sets over it. The error wraps
-// [ErrNoHome] if there is none, and [ErrTaken] if [Create] could not make one there either.
+// Open reads a home's config and applies overrides from the environment. The error wraps [ErrNoHome] if dir is not a
+// home, and also [ErrTaken] if dir is not empty.
 func Open(dir string, lookupEnv func(string) (string, bool)) (*Home, error) {
 	path := filepath.Join(dir, configName)
 	data, config, err := readConfig(path)
@@ -161,7 +161,7 @@ func Open(dir string, lookupEnv func(string) (string, bool)) (*Home, error) {
 	return h, nil
 }
 
-// reread takes up what was changed in the file since the home was opened. Flags still win.
+// reload reads the config file again and reapplies the overrides.
 func (h *Home) reread() error {
 	now, err := Open(h.dir, h.env)
 	if err != nil {
@@ -183,13 +183,13 @@ func (h *Home) reread() error {
 	return nil
 }
 
-// Edited reports whether config.toml says something else by now than when the home was opened.
+// Edited reports whether the settings in config.toml have changed since the home was opened.
 func (h *Home) Edited() bool {
 	_, config, err := readConfig(h.ConfigPath())
 	return err != nil || !reflect.DeepEqual(config, h.read)
 }
 
-// noteFile notes which keys the file sets.
+// recordFileOrigins records which keys the file sets.
 func (h *Home) noteFile(data []byte) error {
 	var tables map[string]any
 	if err := toml.Unmarshal(data, &tables); err != nil {
@@ -197,9 +197,9 @@ func (h *Home) noteFile(data []byte) error {
 	}
 	eachField(&h.config, func(key string, _ reflect.Value) {
 		for table, content := range tables {
-			keys, _ := content.(map[string]any) // or a list of tables
+			keys, _ := content.(map[string]any) // nil for an array of tables
 			for name := range keys {
-				if strings.EqualFold(table+"."+name, key) { // as the decoder takes it
+				if strings.EqualFold(table+"."+name, key) { // the decoder ignores case too
 					h.origin[key] = OriginFile
 				}
 			}
@@ -208,11 +208,11 @@ func (h *Home) noteFile(data []byte) error {
 	return nil
 }
 
-// Config is the config in force. The caller may change it before it runs the peer.
+// Config returns the effective config. The caller may change it before running the peer.
 func (h *Home) Config() *Config { return &h.config }
 
-// Validate reports the first fault of the config in force, and where that comes
-// from: the file, a variable or a flag.
+// Validate returns an error for the first invalid key of the effective config. The error names the value's source: the
+// file, a variable or a flag.
 func (h *Home) Validate() error {
 	err := h.config.Validate()
 	if err == nil {
@@ -227,8 +227,8 @@ func (h *Home) Validate() error {
 	return fmt.Errorf("%s: %w", where, err)
 }
 
-// SaveConfig writes the config in force as a new file, whole or not at all, and with it what
-// the environment or a flag has set: what people have written there is gone, see [Home.Set].
+// SaveConfig atomically replaces config.toml with the effective config, including overrides. The operator's comments
+// are lost; [Home.Set] preserves them.
 func (h *Home) SaveConfig() error {
 	data, err := h.config.encode()
 	if err != nil {
@@ -241,19 +241,19 @@ func (h *Home) SaveConfig() error {
 	return err
 }
 
-// Dir is the home's directory.
+// Dir returns the home directory.
 func (h *Home) Dir() string { return h.dir }
 
-// ConfigPath is where the config file is.
+// ConfigPath returns the path of config.toml.
 func (h *Home) ConfigPath() string { return filepath.Join(h.dir, configName) }
 
-// DataDir is where the peer's database is.
+// DataDir returns the directory of the peer's database.
 func (h *Home) DataDir() string { return filepath.Join(h.dir, dataName) }
 
-// SecretPath is the file with the secret of the webhook; empty if none is named.
+// SecretPath returns the path of the webhook secret, or "" if none is configured.
 func (h *Home) SecretPath() string { return h.relative(h.config.Delivery.SecretFile) }
 
-// relative completes a path of the config, which may be relative to the home.
+// resolve interprets a configured path relative to the home directory.
 func (h *Home) relative(path string) string {
 	if path == "" || filepath.IsAbs(path) {
 		return path
@@ -261,10 +261,10 @@ func (h *Home) relative(path string) string {
 	return filepath.Join(h.dir, path)
 }
 
-// NetworkPath is where the network file is.
+// NetworkPath returns the path of network.toml.
 func (h *Home) NetworkPath() string { return filepath.Join(h.dir, networkName) }
 
-// Network reads the network file, with the committees that have followed by what the home's peer has learnt.
+// Network reads the network file and adds the later committees that the peer has stored.
 func (h *Home) Network() (*netfile.File, error) {
 	f, err := netfile.Load(h.NetworkPath())
 	if err != nil {
@@ -273,7 +273,7 @@ func (h *Home) Network() (*netfile.File, error) {
 	return f.Continue(h.DataDir())
 }
 
-// SaveNetwork writes the network file, whole or not at all.
+// SaveNetwork writes the network file atomically.
 func (h *Home) SaveNetwork(f *netfile.File) error {
 	data, err := f.Encode()
 	if err != nil {

@@ -17,10 +17,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// noEnv is an environment in which nothing is set.
+// noEnv is an empty environment.
 func noEnv(string) (string, bool) { return "", false }
 
-// env is an environment.
 func env(vars map[string]string) func(string) (string, bool) {
 	return func(name string) (string, bool) {
 		text, set := vars[name]
@@ -28,7 +27,6 @@ func env(vars map[string]string) func(string) (string, bool) {
 	}
 }
 
-// newHome makes a home of a role.
 func newHome(t *testing.T, role p2p.Role) *Home {
 	t.Helper()
 	h, err := Create(filepath.Join(t.TempDir(), "home"), DefaultConfig(role))
@@ -36,8 +34,7 @@ func newHome(t *testing.T, role p2p.Role) *Home {
 	return h
 }
 
-// wantError checks that an error wraps a sentinel, if one is named, and says some
-// things.
+// wantError checks that err wraps sentinel, if not nil, and contains each of the substrings.
 func wantError(t *testing.T, err, sentinel error, says ...string) {
 	t.Helper()
 	if err == nil {
@@ -54,7 +51,6 @@ func wantError(t *testing.T, err, sentinel error, says ...string) {
 	}
 }
 
-// mode returns the permissions of a file of a home.
 func mode(t *testing.T, path string) fs.FileMode {
 	t.Helper()
 	info, err := os.Stat(path)
@@ -118,7 +114,7 @@ func TestCreateRefuses(t *testing.T) {
 	}
 }
 
-// An error in the middle leaves nothing, except a folder that was there before.
+// Discard removes everything except a directory that existed before.
 func TestCreateLeavesNothingBehind(t *testing.T) {
 	there := t.TempDir()
 	for _, dir := range []string{there, filepath.Join(t.TempDir(), "new")} {
@@ -146,7 +142,7 @@ func TestDiscardKeepsAnOpenedHome(t *testing.T) {
 	}
 }
 
-// Of several that make the same home at once, one succeeds and no other one harms it.
+// Exactly one of several concurrent calls to Create succeeds, and the others do not damage its home.
 func TestCreateAtOnce(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "home")
 	var wg sync.WaitGroup
@@ -215,7 +211,7 @@ func TestDefaultDir(t *testing.T) {
 	wantError(t, err, nil, "no default home directory, specify one with --home")
 }
 
-// Validate names what set the value that is wrong.
+// Validate names the source of an invalid value.
 func TestValidateNamesTheOrigin(t *testing.T) {
 	made := newHome(t, p2p.RoleClient)
 	h, err := Open(made.Dir(), env(map[string]string{"ALLEGRO_LOG_FORMAT": "xml"}))
@@ -229,7 +225,7 @@ func TestValidateNamesTheOrigin(t *testing.T) {
 	}
 }
 
-// What the environment or a flag sets never gets into the file.
+// Set never writes overrides from the environment or flags to the file.
 func TestSetChangesTheFileAlone(t *testing.T) {
 	dir := newHome(t, p2p.RoleClient).Dir()
 	h, err := Open(dir, env(map[string]string{"ALLEGRO_CHAIN_RPC": "https://secret.example", "ALLEGRO_LOG_LEVEL": "debug"}))
@@ -249,7 +245,7 @@ func TestSetChangesTheFileAlone(t *testing.T) {
 		t.Errorf("the file says %+v", c)
 	}
 	if c := h.Config(); c.Log != (Log{"debug", "auto", ""}) {
-		t.Errorf("the config in force changed: %+v", c.Log)
+		t.Errorf("the effective config changed: %+v", c.Log)
 	}
 
 	require.NoError(t, os.WriteFile(h.ConfigPath(), []byte("x"), 0o600))

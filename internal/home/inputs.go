@@ -18,21 +18,21 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Inputs are what a home has for its peer beside the config, read and checked. Nothing is
-// opened for them, so that who only checks a home finds what would stop its peer.
+// Inputs holds everything that a peer needs from its home besides the config, read and validated. Reading them opens no
+// database or connection, so a command can find startup errors without starting the peer.
 type Inputs struct {
 	Identity   p2p.Identity
-	VoteKey    ed25519.PrivateKey // a validator's
-	Account    *common.Address    // a client's, or a validator's sponsor
+	VoteKey    ed25519.PrivateKey // validators only
+	Account    *common.Address    // a client's account or a validator's sponsor
 	AccountKey *ecdsa.PrivateKey
-	OtherKeys  []*ecdsa.PrivateKey // of a client's further accounts
-	Deliverer  orders.Deliverer    // a client's; nil if nobody is told
-	PaidInFull bool                // the Deliverer is told that kind of message too
+	OtherKeys  []*ecdsa.PrivateKey // a client's other accounts
+	Deliverer  orders.Deliverer    // clients only; nil if notifications are off
+	PaidInFull bool                // also deliver paid_in_full notifications
 
 	File   *netfile.File
 	Rules  *fastpay.Rules
-	Policy acceptance.Policy // a client's
-	// DailyLimit bounds what a client's HTTP API pays, in units by token.
+	Policy acceptance.Policy // clients only
+	// DailyLimit limits payments through a client's HTTP API, in units per token.
 	DailyLimit map[common.Address]uint256.Int
 	// MaxFee is the highest fee that a client signs, in units.
 	MaxFee *uint256.Int
@@ -40,8 +40,8 @@ type Inputs struct {
 	SelfSettleFee uint256.Int
 }
 
-// Inputs reads what is the peer's own. The network file is read by [Inputs.ReadNetwork], and the account
-// opened by [Inputs.OpenAccount].
+// Inputs validates the config and reads the peer's keys and secrets. Call [Inputs.ReadNetwork] and [Inputs.OpenAccount]
+// to complete the result.
 func (h *Home) Inputs(now func() time.Time) (in Inputs, err error) {
 	if err := h.Validate(); err != nil {
 		return in, err
@@ -72,8 +72,8 @@ func (h *Home) Inputs(now func() time.Time) (in Inputs, err error) {
 	return in, err
 }
 
-// ReadNetwork reads the network file, and what depends on it. The error wraps [fs.ErrNotExist]
-// if there is none.
+// ReadNetwork reads the network file and the settings that depend on it. The error wraps [fs.ErrNotExist] if the file
+// is missing.
 func (in *Inputs) ReadNetwork(h *Home) (err error) {
 	file, err := h.Network()
 	if err != nil {
@@ -108,8 +108,8 @@ func (h *Home) parseAmount(key, text string, asset netfile.Asset) (uint256.Int, 
 	return units, nil
 }
 
-// checkSponsor refuses a sponsor that the network file does not list: peers would
-// take a payment of its account for an ordinary one, and its balance with it.
+// checkSponsor rejects a sponsor other than the one in the network file. Peers would treat an unlisted sponsor as an
+// ordinary payer and count on its balance, which gas costs reduce.
 func (in *Inputs) checkSponsor(h *Home) error {
 	key, sponsor := netfile.Key(in.VoteKey.Public().(ed25519.PublicKey)), netfile.Address(*in.Account)
 	for _, c := range in.File.AllCommittees() {
@@ -123,7 +123,7 @@ func (in *Inputs) checkSponsor(h *Home) error {
 	return nil
 }
 
-// OpenAccount opens the account, if the role has one, and all others if the config wants that.
+// OpenAccount decrypts the role's account, if it has one, and all other accounts if client.all_accounts is set.
 func (in *Inputs) OpenAccount(h *Home, password func(common.Address) (string, error)) error {
 	if in.Account == nil {
 		return nil
@@ -138,7 +138,7 @@ func (in *Inputs) OpenAccount(h *Home, password func(common.Address) (string, er
 	return err
 }
 
-// deliverer tells a client's orders as the config has it; nil if nobody is told.
+// deliverer returns the configured webhook or command for notifications, or nil if there is none.
 func deliverer(h *Home, now func() time.Time) (orders.Deliverer, error) {
 	cfg := h.Config().Delivery
 	switch {

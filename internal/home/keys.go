@@ -17,20 +17,20 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
 
-// Names in keys/.
+// File names in keys/.
 const (
 	identityName = "p2p.key"
 	voteKeyName  = "validator.key"
 	nextVoteName = "validator.next.key"
 )
 
-// ErrKeyExists means that a key is there already: keys are never overwritten.
+// ErrKeyExists means that a key already exists. Keys are never overwritten.
 var ErrKeyExists = errors.New("already exists: move it away first, there is no other copy")
 
 // ErrNoKey means that a home lacks a key.
 var ErrNoKey = errors.New("is missing")
 
-// IdentityPath is where the transport key is.
+// IdentityPath returns the path of the transport key.
 func (h *Home) IdentityPath() string { return filepath.Join(h.dir, keysName, identityName) }
 
 // Identity reads the transport key.
@@ -42,7 +42,7 @@ func (h *Home) Identity() (p2p.Identity, error) {
 	return id, err
 }
 
-// NewIdentity makes a transport key. The error wraps [ErrKeyExists] if there is one.
+// NewIdentity generates a transport key. The error wraps [ErrKeyExists] if the home has one.
 func (h *Home) NewIdentity() (p2p.Identity, error) {
 	id, err := p2p.NewIdentity()
 	if err != nil {
@@ -51,8 +51,7 @@ func (h *Home) NewIdentity() (p2p.Identity, error) {
 	return id, h.saveIdentity(id)
 }
 
-// ImportIdentity takes the transport key in a file. The error wraps [ErrKeyExists] if
-// the home has one.
+// ImportIdentity copies a transport key from a file. The error wraps [ErrKeyExists] if the home has one.
 func (h *Home) ImportIdentity(path string) (p2p.Identity, error) {
 	id, err := p2p.LoadIdentity(path)
 	if err != nil {
@@ -72,7 +71,7 @@ func (h *Home) saveIdentity(id p2p.Identity) error {
 	return h.Own(h.IdentityPath())
 }
 
-// VoteKeyPath is where the vote key is.
+// VoteKeyPath returns the path of the vote key.
 func (h *Home) VoteKeyPath() string { return filepath.Join(h.dir, keysName, voteKeyName) }
 
 // pemType is the type of a PEM block with a PKCS #8 key.
@@ -115,8 +114,8 @@ func parseVoteKey(data []byte) (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-// NewVoteKey makes a vote key. The error wraps [ErrKeyExists] if there is one. A next key is removed: it was to
-// replace the key that is gone, and may have voted on the disk that was lost with it.
+// NewVoteKey generates a vote key. The error wraps [ErrKeyExists] if the home has one. Otherwise any next vote key is
+// removed: it was meant to replace the lost key, and may have cast votes that were lost with the same disk.
 func (h *Home) NewVoteKey() error {
 	if _, err := os.Stat(h.VoteKeyPath()); errors.Is(err, fs.ErrNotExist) {
 		if err := os.Remove(filepath.Join(h.dir, keysName, nextVoteName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -130,7 +129,7 @@ func (h *Home) NewVoteKey() error {
 	return h.writeVoteKey(data)
 }
 
-// newVoteKey returns a new vote key as files have it.
+// newVoteKey returns a new vote key in PEM format.
 func newVoteKey() ([]byte, error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -143,7 +142,7 @@ func newVoteKey() ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: der}), nil
 }
 
-// NextVoteKey returns the vote key that is to replace the present one, and makes it if there is none.
+// NextVoteKey returns the key that will replace the current vote key, and generates it if necessary.
 func (h *Home) NextVoteKey() (ed25519.PrivateKey, error) {
 	path := filepath.Join(h.dir, keysName, nextVoteName)
 	data, err := ReadPrivate(path)
@@ -162,8 +161,8 @@ func (h *Home) NextVoteKey() (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-// ReplaceVoteKey puts the next vote key into the place of the present one, if a committee has a seat for that one
-// and none for this one. The present key is gone then: nobody can be led astray with it.
+// ReplaceVoteKey switches to the next vote key if committee c contains that key but not the current one. It overwrites
+// the current key, so that the key cannot be misused later.
 func (h *Home) ReplaceVoteKey(c *fastpay.Committee) (replaced bool, err error) {
 	path := filepath.Join(h.dir, keysName, nextVoteName)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
@@ -186,8 +185,7 @@ func (h *Home) ReplaceVoteKey(c *fastpay.Committee) (replaced bool, err error) {
 	return true, os.Rename(path, h.VoteKeyPath())
 }
 
-// ImportVoteKey takes the vote key in a file. The error wraps [ErrKeyExists] if the
-// home has one.
+// ImportVoteKey copies a vote key from a file. The error wraps [ErrKeyExists] if the home has one.
 func (h *Home) ImportVoteKey(path string) error {
 	data, err := ReadPrivate(path)
 	if err != nil {

@@ -25,7 +25,7 @@ func privatePEM(t *testing.T, key any) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: der})
 }
 
-// put writes a private file of a home anew.
+// writePrivate writes a file and resets its mode to 0600.
 func put(t *testing.T, path string, data []byte) {
 	t.Helper()
 	require.NoError(t, os.WriteFile(path, data, 0o600))
@@ -153,7 +153,7 @@ func TestImportIdentity(t *testing.T) {
 	}
 }
 
-// A vote key is made anew where a disk was lost. What was to replace the old one may have voted there.
+// A new vote key implies a lost disk. The old next key may have voted from that disk, so it is discarded.
 func TestNewVoteKeyHasNoNext(t *testing.T) {
 	h, err := Create(filepath.Join(t.TempDir(), "dave"), DefaultConfig(p2p.RoleValidator))
 	require.NoError(t, err)
@@ -167,6 +167,6 @@ func TestNewVoteKeyHasNoNext(t *testing.T) {
 	}
 	require.NoError(t, errors.Join(os.Remove(h.VoteKeyPath()), h.NewVoteKey()))
 	if other, err := h.NextVoteKey(); err != nil || other.Equal(next) {
-		t.Fatalf("the next key of the lost one is still there: %v", err)
+		t.Fatalf("the lost key's successor was kept: %v", err)
 	}
 }

@@ -25,22 +25,22 @@ import (
 	"github.com/google/uuid"
 )
 
-// ErrWrongPassword means that an account's file does not open with the password.
+// ErrWrongPassword means that the password does not decrypt an account's file.
 var ErrWrongPassword = errors.New("wrong password")
 
-// KDF is what it costs to try a password on an account's file.
+// KDF holds the scrypt parameters, which set the cost of guessing a password.
 type KDF struct{ n, p int }
 
-// The two costs that go-ethereum uses are a second and 256 MiB, or a tenth of a second
-// and 4 MiB for accounts that hold no money. A password that is as random as a key needs none.
+// StandardKDF (a second and 256 MiB) and LightKDF (a tenth of a second and 4 MiB, for accounts without real money) are
+// go-ethereum's settings. RandomKDF costs almost nothing, and is for passwords that are as random as a key.
 var (
 	StandardKDF = KDF{keystore.StandardScryptN, keystore.StandardScryptP}
 	LightKDF    = KDF{keystore.LightScryptN, keystore.LightScryptP}
 	RandomKDF   = KDF{n: 2, p: 1}
 )
 
-// KDF is what the accounts in keystore/ cost; ok is false if there are none. They have one password, so that
-// a further account is no safer for costing more.
+// KDF returns the scrypt parameters of the accounts in keystore/; ok is false if there are none. All accounts share one
+// password, so a higher cost would not make a new account safer.
 func (h *Home) KDF() (cost KDF, ok bool, err error) {
 	accounts, err := h.Accounts()
 	if err != nil || len(accounts) == 0 {
@@ -56,12 +56,12 @@ func (h *Home) KDF() (cost KDF, ok bool, err error) {
 		} `json:"crypto"`
 	}
 	if data, err = strict.Text(data); err != nil || json.Unmarshal(data, &file) != nil || file.Crypto.Params.N == 0 {
-		return StandardKDF, true, nil // of another kind, or damaged, which who opens it is told
+		return StandardKDF, true, nil // another KDF, or a damaged file, which decryption reports
 	}
 	return KDF{file.Crypto.Params.N, file.Crypto.Params.P}, true, nil
 }
 
-// NewAccount makes an account and puts it into keystore/.
+// NewAccount generates an account and stores it in keystore/.
 func (h *Home) NewAccount(password string, cost KDF) (common.Address, error) {
 	key, err := crypto.GenerateKey()
 	if err != nil {
@@ -70,8 +70,7 @@ func (h *Home) NewAccount(password string, cost KDF) (common.Address, error) {
 	return h.ImportAccount(key, password, cost)
 }
 
-// ImportAccount puts a key into keystore/. The error wraps [ErrKeyExists] if it is
-// there.
+// ImportAccount stores a key in keystore/. The error wraps [ErrKeyExists] if the account is already there.
 func (h *Home) ImportAccount(key *ecdsa.PrivateKey, password string, cost KDF) (common.Address, error) {
 	address := crypto.PubkeyToAddress(key.PublicKey)
 	if path, err := h.accountPath(address); err == nil {
@@ -88,7 +87,7 @@ func (h *Home) ImportAccount(key *ecdsa.PrivateKey, password string, cost KDF) (
 	return address, nil
 }
 
-// EncryptKey returns a key as a file of keystore v3.
+// EncryptKey encrypts a key in keystore v3 format.
 func EncryptKey(key *ecdsa.PrivateKey, password string, cost KDF) ([]byte, error) {
 	id, err := uuid.NewRandom()
 	if err != nil {
@@ -101,15 +100,13 @@ func EncryptKey(key *ecdsa.PrivateKey, password string, cost KDF) ([]byte, error
 	return data, nil
 }
 
-// unmarked is a password without the byte-order mark that some editors put before it in its
-// file: who types the password elsewhere has none.
+// trimBOM removes the byte-order mark that some editors add to a password file. A typed password has none.
 func unmarked(password string) string { return strings.TrimPrefix(password, byteOrderMark) }
 
 const byteOrderMark = "\ufeff"
 
-// onceRead is what earlier versions took for the password in a file that begins with a byte-order
-// mark, and encrypted accounts with: the mark was part of it, and UTF-16 was read byte by byte up to
-// the end of the line.
+// legacyPasswords returns the passwords that older versions derived from a file with a byte-order mark, and may have
+// encrypted accounts with. They kept the mark, and read UTF-16 as raw bytes up to the newline.
 func onceRead(marked string) []string {
 	var sixteen []byte
 	for _, unit := range utf16.Encode([]rune(marked)) {
@@ -118,8 +115,7 @@ func onceRead(marked string) []string {
 	return []string{marked, string(sixteen) + "\r\x00", string(sixteen)}
 }
 
-// DecryptKey opens a file of keystore v3. The error wraps [ErrWrongPassword] if the
-// password is wrong.
+// DecryptKey decrypts a keystore v3 file. The error wraps [ErrWrongPassword] if the password is wrong.
 func DecryptKey(data []byte, password string) (_ *ecdsa.PrivateKey, err error) {
 	// The library panics on a file whose parameters are missing or of another type.
 	defer func() {
@@ -151,7 +147,7 @@ func DecryptKey(data []byte, password string) (_ *ecdsa.PrivateKey, err error) {
 	return key.PrivateKey, nil
 }
 
-// AccountKey opens an account of keystore/.
+// AccountKey decrypts an account in keystore/.
 func (h *Home) AccountKey(address common.Address, password string) (*ecdsa.PrivateKey, error) {
 	path, err := h.accountPath(address)
 	if err != nil {
@@ -160,8 +156,8 @@ func (h *Home) AccountKey(address common.Address, password string) (*ecdsa.Priva
 	return openAccount(path, address, password)
 }
 
-// otherKeys opens all accounts of keystore/ but one, in the order in which they were made, which their
-// files' names tell.
+// otherKeys decrypts all accounts in keystore/ except one. They are sorted by file name, which is the order of
+// creation.
 func (h *Home) otherKeys(but common.Address, password string) ([]*ecdsa.PrivateKey, error) {
 	files, err := h.accountFiles()
 	if err != nil {
@@ -202,13 +198,13 @@ func (h *Home) AccountFile(address common.Address) ([]byte, error) {
 	return ReadPrivate(path)
 }
 
-// Accounts returns the accounts in keystore/, ascending.
+// Accounts returns the accounts in keystore/ in ascending order.
 func (h *Home) Accounts() ([]common.Address, error) {
 	files, err := h.accountFiles()
 	return slices.SortedFunc(maps.Keys(files), common.Address.Cmp), err
 }
 
-// accountPath returns the file of an account. The error wraps [ErrNoKey].
+// accountPath returns the path of an account's file. The error wraps [ErrNoKey] if there is none.
 func (h *Home) accountPath(address common.Address) (string, error) {
 	files, err := h.accountFiles()
 	if err != nil {
@@ -221,11 +217,12 @@ func (h *Home) accountPath(address common.Address) (string, error) {
 	return path, nil
 }
 
-// namedFile is a file's name as go-ethereum's wallets give it, with the account at its end: a keystore can
-// have thousands of them.
+// namedFile matches go-ethereum's file names, which end in the address. Using the name avoids reading what may be
+// thousands of files.
 var namedFile = regexp.MustCompile(`^UTC--[0-9TZ.-]+--([0-9a-f]{40})$`)
 
-// accountFiles finds the files of keystore/ by the address that their name or they themselves tell.
+// accountFiles maps addresses to files in keystore/. The address comes from the file's name or, failing that, its
+// content.
 func (h *Home) accountFiles() (map[common.Address]string, error) {
 	dir := filepath.Join(h.dir, storeName)
 	entries, err := os.ReadDir(dir)
@@ -250,7 +247,7 @@ func (h *Home) accountFiles() (map[common.Address]string, error) {
 			Address string `json:"address"`
 		}
 		if data, err = strict.Text(data); err != nil || json.Unmarshal(data, &file) != nil {
-			continue // something else that was put there
+			continue // not an account file
 		}
 		if raw, err := hex.DecodeString(strings.TrimPrefix(file.Address, "0x")); err == nil && len(raw) == common.AddressLength {
 			out[common.BytesToAddress(raw)] = path
@@ -259,8 +256,8 @@ func (h *Home) accountFiles() (map[common.Address]string, error) {
 	return out, nil
 }
 
-// Password reads the password of keystore/ from the file that the config names; ok is
-// false if it names none, as that of a role without accounts.
+// Password reads the keystore password from the configured file. ok is false if no file is configured or the role has
+// no accounts.
 func (h *Home) Password() (password string, ok bool, err error) {
 	path := h.PasswordPath()
 	if path == "" || !h.config.uses("keystore") {
@@ -273,7 +270,7 @@ func (h *Home) Password() (password string, ok bool, err error) {
 	return password, err == nil, err
 }
 
-// SavePassword writes the file that the config names for the password, which must not exist.
+// SavePassword creates the configured password file, which must not exist.
 func (h *Home) SavePassword(password string) error {
 	if err := writeNew(h.PasswordPath(), []byte(password+"\n"), h.dir); err != nil {
 		return fmt.Errorf("writing the password: %w", err)
@@ -281,11 +278,11 @@ func (h *Home) SavePassword(password string) error {
 	return nil
 }
 
-// PasswordPath is the file that the config names for the password; empty if none.
+// PasswordPath returns the path of the password file, or "" if none is configured.
 func (h *Home) PasswordPath() string { return h.relative(h.config.Keystore.PasswordFile) }
 
-// ReadPassword reads a password file: its first line, which must not be empty. One that is saved as
-// UTF-16 is read as if it were UTF-8 with a byte-order mark.
+// ReadPassword returns the first line of a password file, which must not be empty. A UTF-16 file is converted to UTF-8
+// and keeps its byte-order mark.
 func ReadPassword(path string) (string, error) {
 	data, err := ReadPrivate(path)
 	if err != nil {

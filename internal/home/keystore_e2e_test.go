@@ -28,7 +28,7 @@ func TestAccounts(t *testing.T) {
 	if name := filepath.Base(path); !strings.HasPrefix(name, "UTC--") || !strings.HasSuffix(name, strings.ToLower(first.Hex()[2:])) {
 		t.Errorf("the file is called %s, other tools want UTC--TIME--ADDRESS", name)
 	}
-	// What else lies there is no account.
+	// Other files in the keystore are ignored.
 	put(t, filepath.Join(h.Dir(), storeName, "README"), []byte("hello"))
 	put(t, filepath.Join(h.Dir(), storeName, "other.json"), []byte(`{"address":"12"}`))
 	put(t, filepath.Join(h.Dir(), storeName, ".hidden"), []byte(`{"address":"17605184e34932acec2f404573fdfe7b831c54a9"}`))
@@ -50,7 +50,7 @@ func TestAccounts(t *testing.T) {
 	}
 }
 
-// No file can crash the program, whatever of it is damaged.
+// A damaged file causes an error, never a panic.
 func TestDecryptDamagedKey(t *testing.T) {
 	key, err := crypto.GenerateKey()
 	require.NoError(t, err)
@@ -78,7 +78,7 @@ func TestDecryptDamagedKey(t *testing.T) {
 			damaged, err := json.Marshal(doc)
 			require.NoError(t, err)
 			if _, err := DecryptKey(damaged, "secret"); err == nil {
-				t.Errorf("%v = %v was taken", path, value)
+				t.Errorf("%v = %v was accepted", path, value)
 			}
 		}
 	}

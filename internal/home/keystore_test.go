@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// newAccount makes an account and returns its file too.
+// newAccount creates an account and returns its address and path.
 func newAccount(t *testing.T, h *Home, password string) (common.Address, string) {
 	t.Helper()
 	address, err := h.NewAccount(password, LightKDF)
@@ -36,7 +36,7 @@ func TestAccountRefuses(t *testing.T) {
 	_, err = h.AccountKey(address, "Secret")
 	wantError(t, err, ErrWrongPassword, path)
 
-	// A file under the name of another account.
+	// A file whose address field names another account.
 	data, err := os.ReadFile(path)
 	require.NoError(t, err)
 	renamed := filepath.Join(h.Dir(), storeName, "renamed")
@@ -53,10 +53,10 @@ func TestAccountRefuses(t *testing.T) {
 	wantError(t, err, os.ErrNotExist, "keystore")
 }
 
-// mark is what some editors put before the text that they save.
+// bom is the byte-order mark that some editors add.
 const mark = "\ufeff"
 
-// An account's file and the one with its password are read as editors save them.
+// Account files and password files may have a byte-order mark.
 func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	address, path := newAccount(t, h, "secret")
@@ -73,7 +73,7 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	if _, err := h.AccountKey(address, marked); err != nil {
 		t.Errorf("with a mark before the password: %v", err)
 	}
-	// Other wallets ask for what stands behind the mark.
+	// Other wallets use the password without the mark.
 	key, err := crypto.GenerateKey()
 	require.NoError(t, err)
 	if data, err = EncryptKey(key, marked, RandomKDF); err != nil {
@@ -82,13 +82,13 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	if _, err := DecryptKey(data, "secret"); err != nil {
 		t.Errorf("without the mark: %v", err)
 	}
-	// An account that was made when the mark was a part of the password.
+	// An account from a version that kept the mark in the password.
 	old, err := keystore.EncryptKey(&keystore.Key{PrivateKey: key}, marked, RandomKDF.n, RandomKDF.p)
 	require.NoError(t, err)
 	if _, err := DecryptKey(old, marked); err != nil {
 		t.Errorf("an old account: %v", err)
 	}
-	// And one that was made when UTF-16 was read byte by byte.
+	// An account from a version that read UTF-16 as raw bytes.
 	passwordFile = filepath.Join(h.Dir(), keysName, "wide")
 	put(t, passwordFile, []byte("\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00\n\x00"))
 	wide, err := ReadPassword(passwordFile)
@@ -101,7 +101,7 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 		}
 	}
 	if _, err := DecryptKey(older, "secret "); !errors.Is(err, ErrWrongPassword) || !strings.Contains(err.Error(), "trailing spaces") {
-		t.Errorf("with a space behind the password: %v", err)
+		t.Errorf("with a trailing space: %v", err)
 	}
 	if _, err := DecryptKey(old, mark+"other"); !errors.Is(err, ErrWrongPassword) {
 		t.Errorf("with a wrong password: %v", err)
@@ -166,6 +166,6 @@ func TestReadPassword(t *testing.T) {
 	_, err := ReadPassword(path)
 	wantError(t, err, nil, "password file", "has mode 0644, others can read it")
 	if strings.Contains(err.Error(), "secret") {
-		t.Error("the error tells the password")
+		t.Error("the error contains the password")
 	}
 }

@@ -16,24 +16,24 @@ import (
 	"github.com/gofrs/flock"
 )
 
-// ErrInUse means that another process has the home, or its vote key.
+// ErrInUse means that another process has locked the home or its vote key.
 var ErrInUse = errors.New("is in use")
 
-// ErrOneVoter means that it is the vote key which another process has. That one may vote from
-// another home: who only waits for its end would go on with data that lacks its votes.
+// ErrOneVoter means that another process has locked the vote key. Do not wait for that process and then continue: it
+// may be voting from another home, so this home's database would lack its votes.
 var ErrOneVoter = errors.New("only one process may vote with a key: give this validator its own key")
 
-// Holder says who has a home.
+// Holder describes the process that holds a lock.
 type Holder struct {
 	PID     int       `json:"pid"`
 	Command string    `json:"command"` // without flags, which may be long
 	Home    string    `json:"home"`
 	Since   time.Time `json:"since"`
-	// Momentary: it is a command that gives the home back by itself, no peer that stays.
+	// Momentary is true for a command that will soon release the lock, and false for a long-running peer.
 	Momentary bool `json:"momentary"`
 }
 
-// is reports whether two reports are of the same holding.
+// equal reports whether both records describe the same acquisition of a lock.
 func (h Holder) is(other Holder) bool { return h.PID == other.PID && h.Since.Equal(other.Since) }
 
 // String names the holder for a message.
@@ -44,15 +44,14 @@ func (h Holder) String() string {
 	return fmt.Sprintf("pid %d (%s, since %s)", h.PID, h.Command, Clock(h.Since))
 }
 
-// Clock writes a moment as people read it everywhere: to the millisecond, with its date, in UTC.
+// Clock formats a time for messages: date and time in UTC, with milliseconds.
 func Clock(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.000Z07:00") }
 
-// Lock keeps other processes from a home, or from a vote key. The kernel frees it
-// when the process ends, however that happens.
+// Lock is an exclusive lock on a home or a vote key. The kernel releases it when the process exits for any reason.
 type Lock struct{ file *flock.Flock }
 
-// Lock takes the home for a command that soon gives it back. The error wraps [ErrInUse] and
-// names the holder.
+// Lock locks the home for a short-lived command. If it is already locked, the error wraps [ErrInUse] and names the
+// holder.
 func (h *Home) Lock(command string) (*Lock, error) {
 	l, holder, err := h.lock(context.Background(), lockWait, lockName, h.holder(command, true))
 	if errors.Is(err, ErrInUse) {
@@ -61,10 +60,9 @@ func (h *Home) Lock(command string) (*Lock, error) {
 	return l, err
 }
 
-// LockToStay takes the home for a peer that runs until it is stopped. Commands that have it for
-// a moment are waited for, and told to waits, until ctx ends, and what they have set in the file
-// meanwhile is in force then. They see that by [Home.Wanted]. For another peer that stays the error
-// is that of [Home.Lock].
+// LockToStay locks the home for a long-running peer. It waits for short-lived commands until ctx ends, calls onWait
+// once for each, and afterwards reloads the config, which they may have edited. Commands detect the waiting peer with
+// [Home.Wanted]. If another long-running peer holds the lock, the error is the same as from [Home.Lock].
 func (h *Home) LockToStay(ctx context.Context, command string, waits func(Holder)) (_ *Lock, err error) {
 	var last *Holder
 	var next *Lock
@@ -88,12 +86,12 @@ func (h *Home) LockToStay(ctx context.Context, command string, waits func(Holder
 		}
 		if next == nil && holder.Momentary {
 			next, _, err = h.lock(ctx, lockWait, nextName, h.holder(command, false))
-			if err != nil && !errors.Is(err, ErrInUse) && ctx.Err() == nil { // in use by another peer that waits
+			if err != nil && !errors.Is(err, ErrInUse) && ctx.Err() == nil { // ErrInUse: another peer is also waiting
 				return nil, err
 			}
 		}
-		// Who has just taken the home may not have written that yet: only what is read a second
-		// time tells who has it.
+		// A process that has just taken the lock may not have written its record yet, so trust a record only after
+		// reading it twice.
 		again := last != nil && holder.is(*last)
 		switch {
 		case again && !holder.Momentary:
@@ -105,15 +103,15 @@ func (h *Home) LockToStay(ctx context.Context, command string, waits func(Holder
 	}
 }
 
-// lock takes a lock of run/.
+// lock takes the named lock in run/.
 func (h *Home) lock(ctx context.Context, wait time.Duration, name string, as Holder) (*Lock, Holder, error) {
-	if err := MakeFolder(filepath.Join(h.dir, runName)); err != nil { // copies lose empty folders
+	if err := MakeFolder(filepath.Join(h.dir, runName)); err != nil { // copying a home can lose empty directories
 		return nil, Holder{}, fmt.Errorf("locking home: %w", err)
 	}
 	return lock(ctx, wait, filepath.Join(h.dir, runName, name), as)
 }
 
-// holder is this process as it is told to others.
+// holder returns the record that describes this process.
 func (h *Home) holder(command string, momentary bool) Holder {
 	return Holder{PID: os.Getpid(), Command: command, Home: h.dir, Since: time.Now(), Momentary: momentary}
 }
@@ -122,8 +120,8 @@ func (h *Home) inUseBy(holder Holder) error {
 	return fmt.Errorf("home %s %w by %s: stop it, or choose another home with --home", h.dir, ErrInUse, holder)
 }
 
-// LockFolder takes a folder that is no home: that of a chain for development, which others look for by
-// [Held] with its file lock. The error wraps [ErrInUse] and names the holder.
+// LockFolder locks a directory that is not a home, such as a development chain's. Other processes can test the file
+// "lock" in it with [Held]. If it is already locked, the error wraps [ErrInUse] and names the holder.
 func LockFolder(dir, command string) (*Lock, error) {
 	as := Holder{PID: os.Getpid(), Command: command, Since: time.Now()}
 	l, holder, err := lock(context.Background(), lockWait, filepath.Join(dir, "lock"), as)
@@ -133,9 +131,8 @@ func LockFolder(dir, command string) (*Lock, error) {
 	return l, err
 }
 
-// voteLocks is the folder of the locks on vote keys: one for all processes of a user,
-// whatever their TMPDIR, and closed to others, who could otherwise block a validator or
-// lead what is written there elsewhere.
+// voteLocks returns the directory for vote key locks. All processes of a user share it, whatever their TMPDIR. It must
+// be private, or another user could block a validator or redirect its writes with a link.
 func voteLocks() (string, error) {
 	base, err := os.UserCacheDir()
 	if err != nil {
@@ -159,9 +156,8 @@ func voteLocks() (string, error) {
 	return dir, nil
 }
 
-// LockVoteKey takes a vote key for a command, so that no second process of this user
-// votes with it from a copy of the home: two signers of one key can
-// contradict each other, and the proof of that costs the validator its seat. The
+// LockVoteKey locks a vote key, so that no other process of this user can vote with it from a copy of the home. Two
+// signers with one key can equivocate, and the evidence costs the validator its seat. If the key is already locked, the
 // error wraps [ErrInUse] and [ErrOneVoter] and names the holder.
 func (h *Home) LockVoteKey(public []byte, command string) (*Lock, error) {
 	dir, err := voteLocks()
@@ -182,22 +178,21 @@ func (h *Home) LockVoteKey(public []byte, command string) (*Lock, error) {
 
 // Locks in run/.
 const (
-	lockName = "node.lock"   // of whom the home is
-	nextName = "next.lock"   // of the peer that waits to have the home for good
-	editName = "config.lock" // of who changes config.toml
+	lockName = "node.lock"   // held by the process that uses the home
+	nextName = "next.lock"   // held by a peer that is waiting for node.lock
+	editName = "config.lock" // held while editing config.toml
 )
 
 func (h *Home) lockPath() string { return filepath.Join(h.dir, runName, lockName) }
 
-// A command that looks who has a home shares its lock for a moment. A process that
-// wants the lock then must not take the command for a holder.
+// [Held] takes a shared lock briefly. Retrying for lockWait keeps a process from mistaking that for a holder.
 const (
 	lockWait  = 200 * time.Millisecond
 	lockPause = 5 * time.Millisecond
 )
 
-// lock takes a file that says who has it. If another process still does after a while, the
-// error is [ErrInUse].
+// lock locks a file and records the holder. If the file is still locked after wait, it returns the other holder and
+// [ErrInUse].
 func lock(ctx context.Context, wait time.Duration, path string, as Holder) (*Lock, Holder, error) {
 	file := flock.New(path, flock.SetPermissions(0o600))
 	ctx, cancel := context.WithTimeout(ctx, wait)
@@ -219,15 +214,15 @@ func lock(ctx context.Context, wait time.Duration, path string, as Holder) (*Loc
 	return &Lock{file}, Holder{}, nil
 }
 
-// readHolder reads who has a lock; what is not said is empty.
+// readHolder reads a lock's holder. Fields that cannot be read are zero.
 func readHolder(path string) (h Holder) {
 	if data, err := os.ReadFile(holderPath(path)); err == nil {
-		_ = json.Unmarshal(data, &h) // it may be in the middle of being written
+		_ = json.Unmarshal(data, &h) // the holder may still be writing it
 	}
 	return h
 }
 
-// Holder returns who has the home, false if nobody.
+// Holder returns the process that has locked the home, or false if it is not locked.
 func (h *Home) Holder() (Holder, bool, error) {
 	held, err := Held(h.lockPath())
 	if !held {
@@ -236,15 +231,15 @@ func (h *Home) Holder() (Holder, bool, error) {
 	return readHolder(h.lockPath()), true, nil
 }
 
-// Wanted reports whether a peer waits to have the home for good, see [Home.LockToStay].
+// Wanted reports whether a peer is waiting for the lock in [Home.LockToStay].
 func (h *Home) Wanted() (bool, error) { return Held(filepath.Join(h.dir, runName, nextName)) }
 
-// Held reports whether a process has the lock that a file is.
+// Held reports whether a process has locked the file at path.
 func Held(path string) (bool, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	// Shared: two commands that look at once must not see each other.
+	// Use a shared lock, so that two concurrent checks do not see each other as holders.
 	file := flock.New(path, flock.SetPermissions(0o600))
 	free, err := file.TryRLock()
 	if err != nil {
@@ -256,7 +251,7 @@ func Held(path string) (bool, error) {
 	return true, nil
 }
 
-// Free gives the lock back.
+// Free releases the lock.
 func (l *Lock) Free() error {
 	if err := l.file.Unlock(); err != nil {
 		return fmt.Errorf("unlocking %s: %w", l.file.Path(), err)
@@ -264,8 +259,7 @@ func (l *Lock) Free() error {
 	return nil
 }
 
-// CommandName is a command as a lock and a log name it: the words before the first
-// flag.
+// CommandName returns a command's name for locks and logs: the words before the first flag.
 func CommandName(args []string) string {
 	words := []string{"allegro"}
 	for _, a := range args[1:] {

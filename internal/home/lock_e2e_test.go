@@ -12,8 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// A peer that is to stay waits for a command that has its home for a moment, but not for
-// another peer that stays.
+// A long-running peer waits for a short-lived command, but not for another long-running peer.
 func TestPeerWaitsForACommand(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	pays, err := h.Lock("allegro pay")
@@ -41,7 +40,7 @@ func TestPeerWaitsForACommand(t *testing.T) {
 		t.Fatalf("waited for %d commands: %v", waited, err)
 	}
 	if got := h.Config().Log; got != (Log{"debug", LogJSON, ""}) {
-		t.Errorf("what was set meanwhile is not in force, or a flag is not: %+v", got)
+		t.Errorf("the edit or the flag was not applied: %+v", got)
 	}
 	if wanted, err := h.Wanted(); wanted || err != nil {
 		t.Errorf("a peer still waits: %v", err)
@@ -53,7 +52,7 @@ func TestPeerWaitsForACommand(t *testing.T) {
 	wantError(t, err, ErrInUse, "(allegro client run, since")
 	require.NoError(t, stays.Free())
 
-	// Who waits can be stopped.
+	// The wait can be cancelled.
 	if pays, err = h.Lock("allegro pay"); err != nil {
 		t.Fatal(err)
 	}

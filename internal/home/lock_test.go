@@ -19,12 +19,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// holdVariable makes the test program the other process of TestLockOfAnotherProcess:
-// it names the home to lock.
+// holdVariable names the home that the child process of TestLockOfAnotherProcess locks.
 const holdVariable = "HOME_TEST_HOLD"
 
-// TestHold is the other process: it holds a home and its vote key until standard
-// input ends.
+// TestHold is that child process. It locks a home and its vote key until standard input is closed.
 func TestHold(t *testing.T) {
 	dir := os.Getenv(holdVariable)
 	if dir == "" {
@@ -46,7 +44,7 @@ func TestHold(t *testing.T) {
 
 var testVoteKey = []byte{0xde, 0xad, 0xbe, 0xef, 0x05}
 
-// hold starts a process that holds a home.
+// hold starts a process that locks a home.
 func hold(t *testing.T, dir string) (process *exec.Cmd, stop func()) {
 	t.Helper()
 	program, err := os.Executable()
@@ -73,10 +71,9 @@ func hold(t *testing.T, dir string) (process *exec.Cmd, stop func()) {
 	return process, stop
 }
 
-// The errors about a home and a vote key that another process has name that process,
-// and a process that is killed leaves nothing locked.
+// Lock errors name the holding process, and killing that process releases its locks.
 func TestLockOfAnotherProcess(t *testing.T) {
-	t.Setenv("TMPDIR", t.TempDir()) // of the vote key's lock
+	t.Setenv("TMPDIR", t.TempDir()) // for the vote key's lock
 	h, copied := newHome(t, p2p.RoleValidator), newHome(t, p2p.RoleValidator)
 	process, stop := hold(t, h.Dir())
 	pid := process.Process.Pid
@@ -118,14 +115,13 @@ func TestLockOfAnotherProcess(t *testing.T) {
 	}
 }
 
-// Commands that look who has a home, many at once, neither see each other nor keep a
-// process from starting.
+// Concurrent calls to Holder neither see each other as holders nor prevent a process from locking.
 func TestLookingIsNotHolding(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	if holder, held, err := h.Holder(); held || err != nil {
 		t.Fatalf("a new home is held by %+v, %v", holder, err)
 	}
-	l, err := h.Lock("allegro client run") // the file says who had it from now on
+	l, err := h.Lock("allegro client run") // leaves a stale holder record
 	require.NoError(t, err)
 	require.NoError(t, l.Free())
 	var wg sync.WaitGroup
@@ -140,7 +136,7 @@ func TestLookingIsNotHolding(t *testing.T) {
 	}
 	wg.Wait()
 
-	// A look of the length of a breath.
+	// A brief shared lock, as Holder takes.
 	look := flock.New(h.lockPath())
 	if shared, err := look.TryRLock(); !shared || err != nil {
 		t.Fatal(shared, err)
@@ -157,7 +153,7 @@ func TestLookingIsNotHolding(t *testing.T) {
 	}
 }
 
-// A holder that has not said yet who it is.
+// The holder has not written its record yet.
 func TestLockOfAnUnknownHolder(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	silent := flock.New(h.lockPath())

@@ -9,11 +9,11 @@ import (
 	"syscall"
 )
 
-// LogPath is the file that the config names for logs; empty if none.
+// LogPath returns the path of the log file, or "" if none is configured.
 func (h *Home) LogPath() string { return h.relative(h.config.Log.File) }
 
-// CheckLog reports why the file for logs cannot be one. It may be missing. A folder would be put
-// aside like a full file, and the peer's database with it if it is that.
+// CheckLog returns an error if the configured log path is unusable. A missing file is fine. A directory is rejected
+// because log rotation would rename it, even if it held the peer's database.
 func (h *Home) CheckLog() error {
 	path := h.LogPath()
 	if path == "" {
@@ -32,8 +32,7 @@ func (h *Home) CheckLog() error {
 	return nil
 }
 
-// MakeLog makes the file for logs unless it is there, and returns its path; empty if the config
-// names none.
+// MakeLog creates the log file if it is missing and returns its path, or "" if none is configured.
 func (h *Home) MakeLog() (string, error) {
 	path := h.LogPath()
 	if path == "" {

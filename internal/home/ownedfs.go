@@ -8,8 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// ownedFS has the files of a database, each of which is given to the home's owner as it is made:
-// see [Home.Own].
+// ownedFS is a file system that assigns each new file to the home's owner. See [Home.Own].
 type ownedFS struct {
 	vfs.FS
 	own func(path string) error
@@ -36,7 +35,7 @@ func (f ownedFS) Lock(name string) (io.Closer, error) {
 	return owned(f, name, lock, err)
 }
 
-// MkdirAll implements [vfs.FS]. The folders above exist: the store makes one at a time.
+// MkdirAll implements [vfs.FS]. Only dir needs a new owner, because the store creates one level at a time.
 func (f ownedFS) MkdirAll(dir string, mode os.FileMode) error {
 	if err := f.FS.MkdirAll(dir, mode); err != nil {
 		return err
@@ -44,7 +43,7 @@ func (f ownedFS) MkdirAll(dir string, mode os.FileMode) error {
 	return f.own(dir)
 }
 
-// owned gives away what was opened, or closes it.
+// chownOpened assigns an opened file to the home's owner, and closes the file if that fails.
 func owned[T io.Closer](f ownedFS, name string, opened T, err error) (T, error) {
 	if err != nil {
 		return opened, err

@@ -9,17 +9,16 @@ import (
 	"github.com/allegro-p2p/allegro/internal/private"
 )
 
-// What root makes in the home of another user is given to that user, whose peer could not open
-// it otherwise: the next start would fail, and each one after it.
+// When root creates a file in another user's home, the file is assigned to that user. Otherwise the user's peer could
+// not open it and would fail on every start.
 
-// Own gives a file that this process has made for the home to whom the home belongs.
+// Own assigns a file that this process has created to the home's owner.
 func (h *Home) Own(path string) error { return give(path, h.dir) }
 
-// Inherit gives a file or folder that this process has made to whom the folder belongs that it is
-// in: what belongs to homes, but is beside them.
+// Inherit assigns a new file or directory to the owner of its parent. It is for files that are stored next to homes.
 func Inherit(path string) error { return give(path, filepath.Dir(path)) }
 
-// InheritAll is [Inherit] for all that is in a folder.
+// InheritAll applies [Inherit] to everything below dir.
 func InheritAll(dir string) error {
 	if os.Geteuid() != 0 {
 		return nil
@@ -32,8 +31,8 @@ func InheritAll(dir string) error {
 	})
 }
 
-// MakeFolder makes a folder for its owner alone, and those above it that are missing. They
-// belong to whom the one belongs that they are in.
+// MakeFolder creates a private directory and any missing parents. They are assigned to the owner of the nearest
+// existing parent.
 func MakeFolder(dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -43,7 +42,7 @@ func MakeFolder(dir string) error {
 	above := dir
 	for ; ; above = filepath.Dir(above) {
 		if _, err := os.Stat(above); !errors.Is(err, fs.ErrNotExist) {
-			break // what else is wrong is told when the folder is made
+			break // MkdirAll reports any other error
 		}
 		missing = append(missing, above)
 	}

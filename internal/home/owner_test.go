@@ -16,10 +16,10 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// another is a user who is not root.
+// otherUser is the id of a user other than root.
 const another = 65534
 
-// giveAll gives a folder with all that is in it to another user.
+// chownAll assigns a directory tree to otherUser.
 func giveAll(t *testing.T, dir string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -31,7 +31,7 @@ func giveAll(t *testing.T, dir string) {
 	require.NoError(t, err)
 }
 
-// allOf checks that a folder and all that is in it belong to another user.
+// requireOtherOwner checks that a directory tree belongs to otherUser.
 func allOf(t *testing.T, dir string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -50,7 +50,7 @@ func allOf(t *testing.T, dir string) {
 	require.NoError(t, err)
 }
 
-// What root does in the home of another user leaves nothing there that this user cannot open.
+// Everything that root creates in another user's home belongs to that user.
 func TestRootLeavesAHomeToItsOwner(t *testing.T) {
 	users := t.TempDir()
 	giveAll(t, users)
@@ -101,8 +101,7 @@ func TestRootLeavesAHomeToItsOwner(t *testing.T) {
 	allOf(t, users)
 }
 
-// A config that a link leads to stays what its owner made it: a service may read it as a member
-// of its group.
+// A config behind a symbolic link keeps its owner and mode, since a service may read it through its group.
 func TestSetKeepsOwnerAndModeBehindALink(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	elsewhere := filepath.Join(t.TempDir(), "dave.toml")
@@ -119,14 +118,14 @@ func TestSetKeepsOwnerAndModeBehindALink(t *testing.T) {
 	}
 }
 
-// Who is not let into a home is told whose it is.
+// Stranger names the owner of an inaccessible home.
 func TestStranger(t *testing.T) {
 	dir := t.TempDir()
 	denied := func(path string) error {
 		return fmt.Errorf("config: %w", &fs.PathError{Op: "open", Path: path, Err: syscall.EACCES})
 	}
 	if path, owner := Stranger(denied(dir)); path != "" || owner != "" {
-		t.Errorf("one's own %s belongs to %s", path, owner)
+		t.Errorf("this user's %s is reported as belonging to %s", path, owner)
 	}
 	giveAll(t, dir)
 	for _, path := range []string{dir, filepath.Join(dir, "client", configName)} {
@@ -135,11 +134,11 @@ func TestStranger(t *testing.T) {
 		}
 	}
 	if path, _ := Stranger(&fs.PathError{Op: "open", Path: dir, Err: syscall.EIO}); path != "" {
-		t.Errorf("a broken disk is a matter of the owner of %s", path)
+		t.Errorf("an I/O error was blamed on the owner of %s", path)
 	}
 }
 
-// What was made without a thought of its owner is given away afterwards.
+// InheritAll assigns an existing tree to the owner of its root.
 func TestAFullFolderIsGivenAway(t *testing.T) {
 	users := t.TempDir()
 	giveAll(t, users)

@@ -13,9 +13,9 @@ import (
 	"syscall"
 )
 
-// give gives a file or folder to whom another one belongs. Only root can; everybody else has
-// made it as that owner. It stays root's if the other one does not exist, or is a folder for
-// everybody such as /tmp.
+// chownLike assigns path to the owner of ownerRef. It does nothing unless the process runs as root, since any other
+// user already owns the files that it creates. It also does nothing if ownerRef is missing or is a world-writable
+// directory such as /tmp.
 func give(path, like string) error {
 	if os.Geteuid() != 0 {
 		return nil
@@ -32,7 +32,7 @@ func give(path, like string) error {
 		return err
 	}
 	uid, gid := ids(to)
-	if u, g := ids(is); u == uid && (g == gid || to.IsDir()) { // a folder's group is no rule for what is in it
+	if u, g := ids(is); u == uid && (g == gid || to.IsDir()) { // files need not have their directory's group
 		return nil
 	}
 	if err := os.Lchown(path, int(uid), int(gid)); err != nil {
@@ -41,13 +41,13 @@ func give(path, like string) error {
 	return nil
 }
 
-// ids are the user and the group to whom a file belongs.
+// ids returns a file's user and group ids.
 func ids(info fs.FileInfo) (uid, gid uint32) {
 	system := info.Sys().(*syscall.Stat_t)
 	return system.Uid, system.Gid
 }
 
-// Owner names the user to whom a file belongs.
+// Owner returns the name of a file's owner.
 func Owner(info fs.FileInfo) string {
 	uid, _ := ids(info)
 	id := strconv.FormatUint(uint64(uid), 10)
@@ -57,8 +57,8 @@ func Owner(info fs.FileInfo) string {
 	return "user " + id
 }
 
-// Stranger returns what of another user's a process was not let into, and who that is; nothing
-// if that is not what an error is about.
+// Stranger explains a permission error: it returns the inaccessible path and the other user who owns it. For any other
+// error it returns empty strings.
 func Stranger(err error) (path, owner string) {
 	denied := new(fs.PathError)
 	if !errors.Is(err, fs.ErrPermission) || !errors.As(err, &denied) {
@@ -67,7 +67,7 @@ func Stranger(err error) (path, owner string) {
 	path = denied.Path
 	info, err := os.Stat(path)
 	for ; err != nil && path != filepath.Dir(path); info, err = os.Stat(path) {
-		path = filepath.Dir(path) // one of the folders above is closed
+		path = filepath.Dir(path) // a parent directory is inaccessible
 	}
 	if err != nil {
 		return "", ""

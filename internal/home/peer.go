@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Peer is what the peer of the home is made of. version is the program's, and fs is where the database is.
+// Peer returns the configuration for the home's peer. version is the program's version, and fs holds the database.
 func (h *Home) Peer(in *Inputs, version string, fs vfs.FS) peer.Config {
 	cfg := h.config.P2P
 	node := p2p.DefaultConfig(h.config.Node.Role)
@@ -33,5 +33,5 @@ func (h *Home) Peer(in *Inputs, version string, fs vfs.FS) peer.Config {
 	}
 }
 
-// DataFS is a file system for the home's database: what is made in it belongs to the home's owner.
+// DataFS wraps fs so that new database files are assigned to the home's owner.
 func (h *Home) DataFS(fs vfs.FS) vfs.FS { return ownedFS{fs, h.Own} }

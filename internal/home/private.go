@@ -5,13 +5,13 @@ import (
 	"path/filepath"
 )
 
-// PrivatePath is a file or folder that is for its owner alone.
+// PrivatePath is a file or directory that only its owner may access.
 type PrivatePath struct {
 	Path   string
 	Secret bool // it holds a key or a password
 }
 
-// PrivatePaths are what in a home is for its owner alone, whether it is there or not.
+// PrivatePaths returns the home's private paths, including those that do not exist.
 func (h *Home) PrivatePaths() []PrivatePath {
 	out := []PrivatePath{{h.dir, false}, {h.ConfigPath(), false}}
 	for _, name := range []string{keysName, storeName, dataName, runName} {
@@ -23,7 +23,7 @@ func (h *Home) PrivatePaths() []PrivatePath {
 	if path := h.PasswordPath(); path != "" {
 		out = append(out, PrivatePath{path, true})
 	}
-	// A keystore that cannot be read is told when its account is needed.
+	// An unreadable keystore is reported when an account is opened.
 	entries, _ := os.ReadDir(filepath.Join(h.dir, storeName))
 	for _, e := range entries {
 		if e.Type().IsRegular() {

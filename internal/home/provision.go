@@ -9,9 +9,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// Furnish puts into a new home what its peer needs: the network file if there is one,
-// and an account unless its role has none. Without a password a random one is made
-// and kept in the home.
+// Furnish completes a new home: it saves the network file, if not nil, and creates an account if the role needs one. If
+// password is empty, it generates one and stores it in the home.
 func (h *Home) Furnish(network *netfile.File, password string, cost KDF) error {
 	if network != nil {
 		if err := h.SaveNetwork(network); err != nil {
@@ -40,7 +39,6 @@ func (h *Home) Furnish(network *netfile.File, password string, cost KDF) error {
 	return h.SaveConfig()
 }
 
-// randomPassword is one that nobody guesses.
 func randomPassword() (string, error) {
 	raw := make([]byte, 16)
 	if _, err := rand.Read(raw); err != nil {
@@ -54,8 +52,7 @@ func (c *Config) UsesAllAccounts() bool {
 	return c.Node.Role == p2p.RoleClient && c.Client.AllAccounts
 }
 
-// AccountSetting returns the key and the field of a config that name the account in
-// use, nil for a role that has none.
+// AccountSetting returns the key and the config field for the role's account. account is nil if the role has none.
 func (c *Config) AccountSetting() (key string, account *netfile.Address) {
 	switch c.Node.Role {
 	case p2p.RoleValidator:

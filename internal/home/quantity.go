@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Duration is a span of time, written like 720h or 1h30m.
+// Duration is a duration in the config, such as 720h or 1h30m.
 type Duration time.Duration
 
-// String writes the span without parts that are zero.
+// String formats the duration without trailing zero units.
 func (d Duration) String() string {
 	text := time.Duration(d).String()
 	if strings.HasSuffix(text, "m0s") {
@@ -36,23 +36,23 @@ func (d *Duration) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Size is a number of bytes, written like 10GB. Units are powers of a thousand.
+// Size is a number of bytes in the config, such as 10GB. Units are powers of 1000.
 type Size uint64
 
-// units are those of sizes, the largest first.
+// units lists the size units, largest first.
 var units = []struct {
 	name  string
 	bytes uint64
 }{{"TB", 1e12}, {"GB", 1e9}, {"MB", 1e6}, {"kB", 1e3}, {"B", 1}}
 
-// String writes the size in the largest unit that it is a whole number of.
+// String formats the size in the largest unit that divides it evenly.
 func (s Size) String() string {
 	for _, u := range units {
 		if uint64(s)%u.bytes == 0 && (s > 0 || u.bytes == 1) {
 			return fmt.Sprintf("%d%s", uint64(s)/u.bytes, u.name)
 		}
 	}
-	panic("home: no unit divides a size") // bytes do
+	panic("home: no unit divides a size") // unreachable: B divides every size
 }
 
 // MarshalText implements [encoding.TextMarshaler].

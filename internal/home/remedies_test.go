@@ -10,13 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever writes what the error about a value asks for is not refused again.
+// The value that an error suggests is accepted.
 func TestAKeyTakesWhatItsErrorAsksFor(t *testing.T) {
 	homes := map[p2p.Role]*Home{p2p.RoleValidator: newHome(t, p2p.RoleValidator), p2p.RoleClient: newHome(t, p2p.RoleClient), p2p.RoleAggregator: newHome(t, p2p.RoleAggregator)}
 	const id = "/p2p/12D3KooWBHvsSSKHeragACma3HUodK5FcPUpXccLu2vHooNsDf9k"
 	for _, tt := range []struct {
-		key, wrong, asked string // asked is a part of the error
-		right             string // asked if empty
+		key, wrong, asked string // asked is a substring of the error
+		right             string // defaults to asked
 	}{
 		{"node.name", "the shop", "without spaces, slashes", "the-shop"},
 		{"node.name", "", "1 to 64 bytes", strings.Repeat("n", 64)},
@@ -67,7 +67,7 @@ func TestAKeyTakesWhatItsErrorAsksFor(t *testing.T) {
 	}
 }
 
-// A file with several faults is mended as their errors say, one after the other.
+// A file with several errors can be fixed one key at a time.
 func TestFaultsAreMendedOneByOne(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	require.NoError(t, os.WriteFile(h.ConfigPath(), []byte("[node]\nrole = 'client'\n[chain]\nrpc = 'node'\n[log]\nlevel = 'loud'\nformat = 'xml'\n"), 0o600))
@@ -84,7 +84,7 @@ func TestFaultsAreMendedOneByOne(t *testing.T) {
 	require.Error(t, err, "a valid file stays valid")
 }
 
-// Of two ways to tell of orders one is chosen as the error says.
+// Following the error's advice switches from the webhook to a command.
 func TestOneOfTwoDeliveriesIsChosen(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	set := func(key, text string) error { _, err := h.Set(key, text); return err }
@@ -94,7 +94,7 @@ func TestOneOfTwoDeliveriesIsChosen(t *testing.T) {
 	require.NoError(t, set("delivery.command", "cat"))
 }
 
-// What is said of a file of the home is done to it, and the file is taken.
+// Following the advice in an error about a file makes the file usable.
 func TestAFileIsTakenOnceItIsAsItsErrorSays(t *testing.T) {
 	h := newHome(t, p2p.RoleValidator)
 	require.NoError(t, os.WriteFile(h.PasswordPath(), []byte("\nsecret"), 0o644))

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// runningName is the file of [Running] in run/.
+// runningName is the file in run/ that stores [Running].
 const runningName = "api.json"
 
-// Running is what a running process tells commands: run/api.json.
+// Running describes a running peer, so that commands can reach it. It is stored in run/api.json.
 type Running struct {
 	PID       int       `json:"pid"`
 	API       string    `json:"api"` // path of the Unix socket or named pipe
@@ -24,10 +24,10 @@ type Running struct {
 	Started   time.Time `json:"started"`
 }
 
-// ErrNotRunning means that no process runs in the home.
+// ErrNotRunning means that no peer is running in the home.
 var ErrNotRunning = errors.New("no peer is running in this home")
 
-// SaveRunning tells commands of this process.
+// SaveRunning writes run/api.json.
 func (h *Home) SaveRunning(r Running) error {
 	data, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
@@ -36,8 +36,7 @@ func (h *Home) SaveRunning(r Running) error {
 	return write(filepath.Join(h.dir, runName, runningName), data, 0o600, h.dir)
 }
 
-// Running reads what the running process has told. The error wraps [ErrNotRunning] if
-// there is none.
+// Running reads run/api.json. The error wraps [ErrNotRunning] if the file is missing.
 func (h *Home) Running() (Running, error) {
 	var data []byte
 	err := whenFree(func() (err error) {
@@ -57,7 +56,7 @@ func (h *Home) Running() (Running, error) {
 	return r, nil
 }
 
-// ForgetRunning takes back what SaveRunning told.
+// ForgetRunning removes run/api.json.
 func (h *Home) ForgetRunning() error {
 	err := whenFree(func() error { return os.Remove(filepath.Join(h.dir, runName, runningName)) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

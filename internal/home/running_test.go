@@ -30,7 +30,7 @@ func TestRunning(t *testing.T) {
 	if got := mode(t, path); got != 0o600 {
 		t.Errorf("mode is %04o", got)
 	}
-	for range 2 { // the second time there is nothing
+	for range 2 { // the second call finds no file
 		if err := h.ForgetRunning(); err != nil {
 			t.Error(err)
 		}
@@ -43,8 +43,7 @@ func TestRunning(t *testing.T) {
 	wantError(t, err, nil, "reading api.json")
 }
 
-// The socket's path is one that a socket can have, however long the home's is, and
-// the same whenever it is asked for.
+// The socket path is stable, and short enough for any home.
 func TestSocketPath(t *testing.T) {
 	t.Setenv("TMPDIR", "/tmp")
 	short := &Home{dir: "/srv/dave"}
@@ -78,13 +77,13 @@ func TestSocketPath(t *testing.T) {
 	wantError(t, err, nil, "use a shorter home directory or a shorter TMPDIR")
 }
 
-// Whoever names the same home by another path finds the same socket.
+// Relative and absolute paths to one home give the same socket.
 func TestSocketPathIsAbsolute(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	relative, err := (&Home{dir: "home"}).SocketPath()
 	require.NoError(t, err)
-	// The working folder may be named by a link.
+	// The temporary directory's path may contain a symbolic link.
 	wd, err := os.Getwd()
 	require.NoError(t, err)
 	if absolute, err := (&Home{dir: filepath.Join(wd, "home")}).SocketPath(); absolute != relative || err != nil {

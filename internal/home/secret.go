@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/client/webhook"
 )
 
-// MakeSecret writes a new secret for the webhook and returns it. If the file exists it returns
-// nothing and leaves the file alone, since a receiver may rely on it.
+// MakeSecret generates, stores and returns a webhook secret. If the file exists, it returns "" and leaves the file
+// unchanged, since a receiver may rely on it.
 func (h *Home) MakeSecret() (string, error) {
 	path := h.SecretPath()
 	if _, err := os.Lstat(path); err == nil {

@@ -12,33 +12,32 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
 
-// Origins of a setting, beside the name of the environment variable or flag that set
-// it.
+// Origins of a setting. An overridden setting has the name of the variable or flag as its origin.
 const (
 	OriginDefault = "default"
 	OriginFile    = "config.toml"
 )
 
-// Setting is one key of a config with its value as text and where that comes from.
+// Setting is a config key with its value as text and the value's source.
 type Setting struct {
 	Key    string // dotted, such as p2p.listen
-	Value  string // lists are separated by commas; no account is empty
+	Value  string // lists are comma-separated; the zero address is empty
 	Origin string // OriginDefault, OriginFile, or the variable or flag
 }
 
-// EnvName is the environment variable of a key: ALLEGRO_P2P_LISTEN for p2p.listen.
+// EnvName returns the environment variable for a key, such as ALLEGRO_P2P_LISTEN for p2p.listen.
 func EnvName(key string) string {
 	return "ALLEGRO_" + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))
 }
 
-// Keys returns all keys of a config, in the order of the file.
+// Keys returns all config keys in file order.
 func Keys() []string {
 	var keys []string
 	eachField(&Config{}, func(key string, _ reflect.Value) { keys = append(keys, key) })
 	return keys
 }
 
-// Get returns a key's value as text. The error names the nearest key.
+// Get returns a key's value as text. For an unknown key, the error suggests the closest one.
 func (c *Config) Get(key string) (string, error) {
 	v, err := c.field(key)
 	if err != nil {
@@ -47,8 +46,7 @@ func (c *Config) Get(key string) (string, error) {
 	return textOf(v), nil
 }
 
-// Set changes a key to the value that a text stands for. The error says what the key
-// wants; the config as a whole is not checked.
+// Set parses text and assigns it to key. It checks the value's type, but does not validate the config.
 func (c *Config) Set(key, text string) error {
 	v, err := c.field(key)
 	if err != nil {
@@ -60,7 +58,6 @@ func (c *Config) Set(key, text string) error {
 	return nil
 }
 
-// field returns the field of a key.
 func (c *Config) field(key string) (found reflect.Value, err error) {
 	eachField(c, func(k string, v reflect.Value) {
 		if k == key {
@@ -85,13 +82,13 @@ func (c *Config) field(key string) (found reflect.Value, err error) {
 	return found, nil
 }
 
-// eachField visits every key of a config, those of lists of tables aside.
+// eachField calls visit for every config key, except those in arrays of tables.
 func eachField(c *Config, visit func(key string, v reflect.Value)) {
 	tables := reflect.ValueOf(c).Elem()
 	for i := range tables.NumField() {
 		table := tables.Field(i)
 		if table.Kind() != reflect.Struct {
-			continue // a list of tables: its keys have no name of their own
+			continue // an array of tables has no dotted keys
 		}
 		for j := range table.NumField() {
 			visit(strict.KeyOf(tables.Type().Field(i))+"."+strict.KeyOf(table.Type().Field(j)), table.Field(j))
@@ -99,20 +96,20 @@ func eachField(c *Config, visit func(key string, v reflect.Value)) {
 	}
 }
 
-// textOf writes a value.
+// textOf formats a value.
 func textOf(v reflect.Value) string {
 	switch value := v.Interface().(type) {
 	case []string:
 		return strings.Join(value, ",")
 	case netfile.Address:
-		if value == (netfile.Address{}) { // no account, which is zeros in the file
+		if value == (netfile.Address{}) { // no account
 			return ""
 		}
 	}
 	return fmt.Sprint(v.Interface())
 }
 
-// setText parses a value.
+// setText parses text into v.
 func setText(v reflect.Value, text string) error {
 	if _, address := v.Interface().(netfile.Address); address && text == "" {
 		v.SetZero()
@@ -150,8 +147,7 @@ func setText(v reflect.Value, text string) error {
 	return nil
 }
 
-// Settings returns every key that the peer's role has a use for, with its value and
-// origin, and each rule under [[accept]] as one setting.
+// Settings returns every key that the peer's role uses, with its value and origin. Each [[accept]] rule is one setting.
 func (h *Home) Settings() []Setting {
 	var out []Setting
 	eachField(&h.config, func(key string, v reflect.Value) {
@@ -170,8 +166,7 @@ func (h *Home) Settings() []Setting {
 	return out
 }
 
-// Override sets a key for this process, from a flag or the like that is named by
-// origin.
+// Override sets a key for this process only. origin names the flag or variable that supplied the value.
 func (h *Home) Override(key, text, origin string) error {
 	if err := h.config.Set(key, text); err != nil {
 		return fmt.Errorf("%s: %w", origin, err)
@@ -180,19 +175,17 @@ func (h *Home) Override(key, text, origin string) error {
 	return nil
 }
 
-// The environment variables that set log.level and log.format for all programs that log as
-// libp2p does. They win over the file, and the variable of the key itself over them. An
-// empty one sets nothing.
+// The environment variables of go-log, the logger of libp2p. They override log.level and log.format in the file, and
+// are overridden by the ALLEGRO_ variables. An empty value is ignored.
 const (
 	GoLogLevel  = "GOLOG_LOG_LEVEL"
 	GoLogFormat = "GOLOG_LOG_FMT"
 )
 
-// goLogFormats are the formats of libp2p's log as log.format names them: a text is never
-// coloured here.
+// goLogFormats maps go-log's formats to values of log.format. Text logs are never coloured.
 var goLogFormats = map[string]string{"json": LogJSON, "nocolor": LogText, "color": LogText}
 
-// applyGoLog takes what the environment sets of every program that logs as libp2p does.
+// applyGoLog applies go-log's environment variables.
 func (h *Home) applyGoLog(lookup func(string) (string, bool)) error {
 	if level, _ := lookup(GoLogLevel); level != "" {
 		if _, _, err := (Log{Level: level}).Levels(); err != nil {
@@ -212,7 +205,7 @@ func (h *Home) applyGoLog(lookup func(string) (string, bool)) error {
 	return nil
 }
 
-// applyEnv takes what the environment sets.
+// applyEnv applies all overrides from the environment.
 func (h *Home) applyEnv(lookup func(string) (string, bool)) error {
 	if err := h.applyGoLog(lookup); err != nil {
 		return err

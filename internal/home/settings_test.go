@@ -13,7 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// otherTexts has for each key a valid text that is no default of the role client.
+// nonDefaults has a valid value for each key that differs from the client's default.
 var otherTexts = map[string]string{
 	"node.name":                    "dave",
 	"node.role":                    "validator",
@@ -54,8 +54,7 @@ var otherTexts = map[string]string{
 	"log.file":                     "log/allegro.ndjson",
 }
 
-// Every key can be set by Set, by the environment and by the file; each wins over
-// what it should and says where it is from.
+// Every key can be set by Set, the environment and the file, with the right precedence and origin.
 func TestEveryKeyCanBeSet(t *testing.T) {
 	// Addresses are shown with their checksum.
 	shown := maps.Clone(otherTexts)
@@ -79,17 +78,17 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 		}
 		dir := newHome(t, role).Dir()
 
-		// A file that says nothing but the role: default.
+		// The file sets only the role, so the default applies.
 		bare := "[node]\nrole = '" + string(role) + "'\n"
 		require.NoError(t, os.WriteFile(filepath.Join(dir, configName), []byte(bare), 0o600))
 		if got := setting(t, dir, noEnv, key); key != "node.role" && (got.Origin != OriginDefault || got.Value == shown[key]) {
 			t.Errorf("default: %+v", got)
 		}
-		// The environment over the default.
+		// The environment overrides the default.
 		if got := setting(t, dir, byEnv, key); got != (Setting{key, shown[key], EnvName(key)}) {
 			t.Errorf("environment: %+v", got)
 		}
-		// The file over the default.
+		// The file overrides the default.
 		h, err := Open(dir, noEnv)
 		require.NoError(t, err)
 		if _, err := h.Set(key, text); err != nil {
@@ -99,7 +98,7 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 		if got := setting(t, dir, noEnv, key); got != (Setting{key, shown[key], OriginFile}) {
 			t.Errorf("file: %+v", got)
 		}
-		// The environment over the file, a flag over the environment.
+		// The environment overrides the file, and a flag overrides the environment.
 		again := DefaultConfig(role)
 		other, err := again.Get(key)
 		require.NoError(t, err)
@@ -117,8 +116,7 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 	}
 }
 
-// What sets levels and format of every program with libp2p in it sets those of a peer, unless
-// the key's own variable does.
+// go-log's variables set the log level and format, unless the ALLEGRO_ variable is also set.
 func TestGoLogVariablesAreRespected(t *testing.T) {
 	dir := newHome(t, p2p.RoleClient).Dir()
 	for _, tc := range []struct{ key, name, text, want, own string }{
@@ -149,7 +147,7 @@ func TestGoLogVariablesAreRespected(t *testing.T) {
 	}
 }
 
-// setIn sets a key in a default config and returns it as it is shown.
+// setIn sets a key in a default config and returns its formatted value.
 func setIn(t *testing.T, key, text string) string {
 	t.Helper()
 	c := DefaultConfig(p2p.RoleClient)
@@ -229,15 +227,14 @@ func TestNoAccount(t *testing.T) {
 	}
 }
 
-// A variable that cannot be read stops the program: it would run with another
-// configuration than its owner believes.
+// An invalid variable is an error. Ignoring it would run the peer with an unintended config.
 func TestBadEnvironment(t *testing.T) {
 	dir := newHome(t, p2p.RoleClient).Dir()
 	_, err := Open(dir, env(map[string]string{"ALLEGRO_P2P_PUBLIC": "maybe"}))
 	wantError(t, err, nil, `ALLEGRO_P2P_PUBLIC: p2p.public: "maybe" is neither true nor false`)
 }
 
-// The decoder takes a key in any case, and so does what is told about its origin.
+// Origins ignore the case of keys, as the decoder does.
 func TestOriginOfKeyInAnotherCase(t *testing.T) {
 	dir := newHome(t, p2p.RoleClient).Dir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, configName), []byte("[Node]\nRole = 'client'\n[LOG]\nLevel = 'debug'\n"), 0o600))

@@ -12,12 +12,11 @@ import (
 // socketName is the API's socket in run/.
 const socketName = "api.sock"
 
-// maxSocketPath is the longest path that a Unix socket can have on every system.
+// maxSocketPath is a path length that every system allows for a Unix socket.
 const maxSocketPath = 100
 
-// SocketPath is where the API's socket is: in the home, or, if that path is too long
-// for a socket, in the system's folder for temporary files under a name that follows
-// from the home's.
+// SocketPath returns the path of the API socket. It is in the home unless that path would be too long. In that case it
+// is in the temporary directory, under a name derived from the home's path.
 func (h *Home) SocketPath() (string, error) {
 	dir, err := filepath.Abs(h.dir)
 	if err != nil {

@@ -7,12 +7,11 @@ import (
 	"path/filepath"
 )
 
-// pipeSalt makes the names of this process's pipes hard to guess. All users share those names, and
-// one who took a name first would keep the peer from starting.
+// pipeSalt makes this process's pipe names hard to guess. All users share one namespace, so another user could block
+// the peer by taking a name first.
 var pipeSalt = rand.Text()
 
-// SocketPath is the named pipe on which this process serves the API. Other processes find it by
-// [Home.Running].
+// SocketPath returns the named pipe on which this process serves the API. Other processes get it from [Home.Running].
 func (h *Home) SocketPath() (string, error) {
 	dir, err := filepath.Abs(h.dir)
 	if err != nil {

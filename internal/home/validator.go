@@ -7,7 +7,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// Validator is what only a validator needs.
+// Validator holds the settings of the validator role.
 type Validator struct {
 	Sponsor      netfile.Address `toml:"sponsor" comment:"Account in keystore/ that pays the gas for this validator's settlement transactions. The zero address means none."`
 	HourlyBudget string          `toml:"hourly_budget" comment:"Dollars that the sponsor may spend on gas in an hour, net of the fees that it earns, such as 20 or 2.50, or none for no limit. Empty means 20 on Tempo's public chains and none on others."`

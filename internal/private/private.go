@@ -1,5 +1,5 @@
-// Package private keeps files and folders from the other users of a machine: by modes on Unix, by
-// access control lists on Windows, where modes mean nothing.
+// Package private protects files and directories from other users of the machine. It uses file modes on Unix and access
+// control lists on Windows, where modes have no effect.
 package private
 
 import (
@@ -7,7 +7,8 @@ import (
 	"io/fs"
 )
 
-// Check refuses a file of the given mode that others can read. The error says how to close it.
+// Check returns an error if other users can read a file with the given mode. The error includes the command that fixes
+// it.
 func Check(path string, mode fs.FileMode) error {
 	how, err := Exposure(path, mode)
 	if err != nil || how == "" {

@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/internal/shell"
 )
 
-// Exposure says what opens a file or folder to others, as words that follow its path. It is empty if
-// nothing does.
+// Exposure describes how other users can access a path, as a phrase to print after the path. It returns "" if they
+// cannot.
 func Exposure(_ string, mode fs.FileMode) (string, error) {
 	if mode.Perm()&0o077 == 0 {
 		return "", nil
@@ -19,7 +19,7 @@ func Exposure(_ string, mode fs.FileMode) (string, error) {
 	return fmt.Sprintf("has mode %04o", mode.Perm()), nil
 }
 
-// Remedy is the command that closes a file or folder to others.
+// Remedy returns the shell command that makes a file or directory private.
 func Remedy(path string, folder bool) string {
 	if folder {
 		return "chmod 700 " + shell.Word(path)
@@ -27,15 +27,14 @@ func Remedy(path string, folder bool) string {
 	return "chmod 600 " + shell.Word(path)
 }
 
-// CreateTemp makes a private file whose name begins with prefix.
+// CreateTemp creates a private file whose name begins with prefix.
 func CreateTemp(dir, prefix string) (*os.File, error) { return os.CreateTemp(dir, prefix) }
 
-// Mkdir makes a private folder. The error wraps [fs.ErrExist] if something is there.
+// Mkdir creates a private directory. The error wraps [fs.ErrExist] if the path exists.
 func Mkdir(dir string) error { return os.Mkdir(dir, 0o700) }
 
-// MkdirAll makes a private folder and those above it that are missing.
+// MkdirAll creates a private directory and any missing parents.
 func MkdirAll(dir string) error { return os.MkdirAll(dir, 0o700) }
 
-// Adopt prepares an empty folder for private files. On Unix they inherit nothing from it, so it
-// stays as it is.
+// Adopt prepares an empty directory for private files. It does nothing on Unix, where files do not inherit permissions.
 func Adopt(string) error { return nil }

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Exposure says what opens a file or folder to others, as words that follow its path. It is empty if
-// nothing does. The system and its administrators do not count: like root, they can take any file.
+// Exposure describes how other users can access a path, as a phrase to print after the path. It returns "" if they
+// cannot. The system and administrators do not count: like root, they can take over any file.
 func Exposure(path string, _ fs.FileMode) (string, error) {
 	var who string
 	sd, err := windows.GetNamedSecurityInfo(path, windows.SE_FILE_OBJECT, windows.DACL_SECURITY_INFORMATION)
@@ -31,12 +31,12 @@ func Exposure(path string, _ fs.FileMode) (string, error) {
 	return "is open to " + who, nil
 }
 
-// harmless are the rights that neither show nor change what a file holds.
+// harmless are the rights that neither reveal nor change a file's content.
 const harmless = windows.SYNCHRONIZE | windows.READ_CONTROL | windows.FILE_READ_ATTRIBUTES | windows.FILE_READ_EA
 
 // firstOtherUser names the first other user or group that a descriptor lets in; empty if there is none.
 func firstOtherUser(sd *windows.SECURITY_DESCRIPTOR) (string, error) {
-	const all = "everyone" // without a list, as on a FAT disk
+	const all = "everyone" // no access control list, as on a FAT disk
 	if sd == nil {
 		return all, nil
 	}
@@ -77,7 +77,7 @@ func firstOtherUser(sd *windows.SECURITY_DESCRIPTOR) (string, error) {
 // trusted are SYSTEM, Administrators, CREATOR OWNER and OWNER RIGHTS.
 var trusted = []string{"S-1-5-18", "S-1-5-32-544", "S-1-3-0", "S-1-3-4"}
 
-// Remedy is the PowerShell command that closes a file or folder to others.
+// Remedy returns the PowerShell command that makes a file or directory private.
 func Remedy(path string, folder bool) string {
 	rights := "F"
 	if folder {
@@ -86,7 +86,7 @@ func Remedy(path string, folder bool) string {
 	return fmt.Sprintf(`icacls %[1]s /reset; icacls %[1]s /inheritance:r /grant:r "$(whoami):%[2]s"`, shell.Word(path), rights)
 }
 
-// User is the user who runs this process.
+// User returns the user that runs this process.
 func User() (*windows.SID, error) {
 	token, err := windows.GetCurrentProcessToken().GetTokenUser()
 	if err != nil {
@@ -95,7 +95,8 @@ func User() (*windows.SID, error) {
 	return token.User.Sid, nil
 }
 
-// attributes let in this user and the system, and inherit nothing. A folder hands them down.
+// attributes grants access only to this user and the system, without inheriting from the parent. A directory passes the
+// entries on to its children.
 func attributes(folder bool) (*windows.SecurityAttributes, error) {
 	self, err := User()
 	if err != nil {
@@ -112,8 +113,8 @@ func attributes(folder bool) (*windows.SecurityAttributes, error) {
 	return &windows.SecurityAttributes{Length: uint32(unsafe.Sizeof(windows.SecurityAttributes{})), SecurityDescriptor: sd}, nil
 }
 
-// CreateTemp makes a private file whose name begins with prefix. It is private from its first
-// moment: a list that is set later does not stop those who have opened the file by then.
+// CreateTemp creates a private file whose name begins with prefix. The access control list is set at creation, because
+// a later change would not affect handles that are already open.
 func CreateTemp(dir, prefix string) (*os.File, error) {
 	path := filepath.Join(dir, prefix+rand.Text())
 	sa, err := attributes(false)
@@ -132,7 +133,7 @@ func CreateTemp(dir, prefix string) (*os.File, error) {
 	return os.NewFile(uintptr(file), path), nil
 }
 
-// MkdirAll makes a private folder and those above it that are missing.
+// MkdirAll creates a private directory and any missing parents.
 func MkdirAll(dir string) error {
 	if isFolder(dir) {
 		return nil
@@ -148,7 +149,7 @@ func MkdirAll(dir string) error {
 	return nil
 }
 
-// Mkdir makes a private folder. The error wraps [fs.ErrExist] if something is there.
+// Mkdir creates a private directory. The error wraps [fs.ErrExist] if the path exists.
 func Mkdir(dir string) error {
 	sa, err := attributes(true)
 	if err != nil {
@@ -169,8 +170,8 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// Adopt prepares an empty folder for private files by closing it to others. What is made in it
-// inherits its list, which outside a user's profile often lets every user write.
+// Adopt makes an empty directory private. New files inherit its access control list, which outside a user's profile
+// often lets every user write.
 func Adopt(dir string) error {
 	sa, err := attributes(true)
 	if err != nil {

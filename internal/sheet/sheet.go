@@ -1,8 +1,8 @@
-// Package sheet writes CSV for spreadsheets, which guess what a cell means: they run text that looks like
-// a formula, and turn 007 into 7 and MAR-7 into a date.
+// Package sheet writes CSV that is safe to open in a spreadsheet. Spreadsheets guess a cell's type: they evaluate text
+// that looks like a formula, and turn 007 into 7 and MAR-7 into a date.
 //
-// It does not use encoding/csv, which quotes a cell only for its own separator, while a spreadsheet may
-// split at commas and semicolons alike.
+// The package does not use encoding/csv, which quotes a cell only for its own separator. A spreadsheet may split at
+// both commas and semicolons.
 package sheet
 
 import (
@@ -20,24 +20,24 @@ type Cell struct {
 	number bool
 }
 
-// Number is a cell with digits and at most one decimal point.
+// Number returns a cell for a string of digits with at most one decimal point.
 func Number(decimal string) Cell { return Cell{decimal, true} }
 
-// Time is a cell with a date and a time, in UTC.
+// Time returns a cell with a date and time in UTC.
 func Time(t time.Time) Cell { return Cell{value: t.UTC().Format(time.DateTime)} }
 
 var (
-	// plain is text that a spreadsheet shows as it is, unless it is a wordValue. From 12 digits on a
-	// number gets an exponent.
+	// plain matches text that a spreadsheet displays unchanged, unless it also matches wordValue. Numbers with 12 or
+	// more digits would be shown with an exponent.
 	plain = regexp.MustCompile(`^(\pL.*|0x[0-9a-fA-F]{40,}|[1-9][0-9]{0,10}|)$`)
-	// wordValue is a date or a truth value that begins with a letter.
+	// wordValue matches dates and booleans that begin with a letter.
 	wordValue = regexp.MustCompile(`(?i)^(true|false|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\pL*[-/., ]*[0-9][-/.,: 0-9]*) *$`)
-	// inner is where a formula would begin for a spreadsheet that splits at the other separator.
+	// inner matches the start of a formula that would appear if a spreadsheet split at the other separator.
 	inner = regexp.MustCompile(`([,;])([ "]*[-=+@＝＋－＠])`)
 )
 
-// Text is a cell with anybody's text. An apostrophe stands before whatever a spreadsheet would take for
-// something else, and what cannot be printed becomes a space.
+// Text returns a cell for untrusted text. It inserts an apostrophe before anything that a spreadsheet would interpret,
+// and replaces unprintable characters with spaces.
 func Text(text string) Cell {
 	text = strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
@@ -51,16 +51,16 @@ func Text(text string) Cell {
 	return Cell{value: inner.ReplaceAllString(text, "$1'$2")}
 }
 
-// Writer writes rows. Make it with [New], and call [Writer.Flush] at the end.
+// Writer writes CSV rows. Create it with [New], and call [Writer.Flush] at the end.
 type Writer struct {
 	out              *bufio.Writer
 	separator, point string
-	start            string // what the next row begins with
+	start            string // prefix of the next row
 }
 
-// New returns a writer. With decimalComma it writes 10,50 and semicolons between the cells.
+// New returns a Writer. With decimalComma it writes numbers as 10,50 and separates cells with semicolons.
 func New(out io.Writer, decimalComma bool) *Writer {
-	// Excel reads UTF-8 only behind a byte-order mark.
+	// Excel recognizes UTF-8 only after a byte-order mark.
 	w := &Writer{out: bufio.NewWriter(out), separator: ",", point: ".", start: "\uFEFF"}
 	if decimalComma {
 		w.separator, w.point = ";", ","
@@ -85,5 +85,5 @@ func (w *Writer) Row(cells ...Cell) error {
 	return err
 }
 
-// Flush writes what is buffered.
+// Flush writes any buffered data.
 func (w *Writer) Flush() error { return w.out.Flush() }

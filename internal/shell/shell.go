@@ -1,5 +1,4 @@
-// Package shell writes what the commands that a message proposes are made of: whoever reads
-// one types it as it stands.
+// Package shell quotes arguments for commands that messages suggest, so that users can paste them unchanged.
 package shell
 
 import (
@@ -7,8 +6,7 @@ import (
 	"strings"
 )
 
-// Word quotes a text, such as a path, so that a shell reads it as one word. On Windows that shell
-// is PowerShell.
+// Word quotes s so that a shell reads it as one word. On Windows it quotes for PowerShell.
 func Word(s string) string {
 	if runtime.GOOS == "windows" {
 		return powerShellWord(s)
@@ -19,7 +17,7 @@ func Word(s string) string {
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
-// powerShellWord doubles typographic quotes too, since PowerShell ends a text at them.
+// powerShellWord also doubles typographic quotes, since PowerShell treats them as string delimiters.
 func powerShellWord(s string) string {
 	if plain(s, `\/._-+:=`) && s[0] != '-' {
 		return s
@@ -30,7 +28,7 @@ func powerShellWord(s string) string {
 	return "'" + s + "'"
 }
 
-// plain reports whether a text is a word of ASCII letters, digits and the given signs.
+// plain reports whether s is non-empty and contains only ASCII letters, digits and the characters in signs.
 func plain(s, signs string) bool {
 	return s != "" && strings.TrimFunc(s, func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune(signs, r)

@@ -22,7 +22,6 @@ type compose struct {
 	}
 }
 
-// readCompose reads the file.
 func readCompose(t *testing.T) (c compose) {
 	t.Helper()
 	data, err := os.ReadFile("../compose.yaml")
@@ -32,13 +31,12 @@ func readCompose(t *testing.T) (c compose) {
 	return c
 }
 
-// TestComposeMountsWhatIsThere: the containers find the files under the paths that their
-// settings name, and Prometheus the targets of a testnet where its configuration has them.
+// Every path in the containers' settings is mounted, including the testnet's file of Prometheus targets.
 func TestComposeMountsWhatIsThere(t *testing.T) {
 	c := readCompose(t)
-	mounted := make(map[string]string) // in any container: folder of the host
+	mounted := make(map[string]string) // container path to host directory
 	for name, s := range c.Services {
-		require.Regexp(t, `^[\w/]+:v?\d+\.\d+\.\d+$`, s.Image, "%s: an image that changes under its name is another program tomorrow", name)
+		require.Regexp(t, `^[\w/]+:v?\d+\.\d+\.\d+$`, s.Image, "%s: the image must have a pinned version", name)
 		require.Equal(t, "host", s.NetworkMode, name)
 		for _, v := range s.Volumes {
 			parts := strings.Split(v, ":")

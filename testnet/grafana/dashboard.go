@@ -1,58 +1,57 @@
 package grafana
 
-// Dashboard is one page of Grafana: rows of panels.
+// Dashboard is one Grafana dashboard: rows of panels.
 type Dashboard struct {
-	Name        string // of its file and, after "allegro-", its uid
+	Name        string // base name of the file; the uid is "allegro-" + Name
 	Title       string
 	Description string
 	Rows        []Row
 }
 
-// Row is a headed group of panels, laid out from left to right.
+// Row is a titled group of panels, laid out from left to right.
 type Row struct {
 	Title  string
 	Panels []Panel
 }
 
-// Panel shows some queries.
+// Panel displays the results of one or more queries.
 type Panel struct {
 	Title       string
-	Description string // what a bad value means
+	Description string // explains what a bad value means
 	Kind        Kind
 	Unit        Unit
-	Width       int // in columns, of which a dashboard has 24
+	Width       int // in columns, out of 24
 	Stacked     bool
 	Steps       []Step // colours of a Stat
 	Queries     []Query
 }
 
-// Query is an expression in PromQL. Legend names its series, with {{LABEL}} for the
-// value of a label.
+// Query is a PromQL expression. Legend names its series; {{LABEL}} expands to a label's value.
 type Query struct {
 	Expr   string
 	Legend string
-	// Quiet says why a network in which nothing is wrong may have no data for it. Empty:
-	// it has data once payments were made.
+	// Quiet explains why the query may have no data on a healthy network. If it is empty, the query must have data once
+	// payments have been made.
 	Quiet string
 }
 
-// Step is the colour of a value from From on.
+// Step sets the colour of values at or above From.
 type Step struct {
 	From  float64
 	Color Color
 }
 
-// Kind is how a panel draws, in Grafana's names.
+// Kind is a Grafana panel type.
 type Kind string
 
 // Kinds of panels.
 const (
-	Stat       Kind = "stat"       // the newest value, large
+	Stat       Kind = "stat"       // the latest value in large type
 	TimeSeries Kind = "timeseries" // lines over time
-	Heatmap    Kind = "heatmap"    // a histogram over time, from its buckets by le
+	Heatmap    Kind = "heatmap"    // a histogram over time, from buckets labelled le
 )
 
-// Unit is what a panel's values are in, in Grafana's names.
+// Unit is Grafana's name for the unit of a panel's values.
 type Unit string
 
 // Units of panels.
@@ -77,5 +76,5 @@ const (
 // Dashboards returns all dashboards.
 func Dashboards() []Dashboard { return []Dashboard{overview(), gossip(), validator()} }
 
-// File is the name of the dashboard's file.
+// File returns the name of the dashboard's file.
 func (d Dashboard) File() string { return d.Name + ".json" }

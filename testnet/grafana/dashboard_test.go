@@ -14,8 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/grafana"
 )
 
-// TestTheFilesAreWhatIsDeclared: the folder holds the dashboards that are declared, and
-// no others.
+// The generated files are current, and the directory has no others.
 func TestTheFilesAreWhatIsDeclared(t *testing.T) {
 	var declared []string
 	for _, d := range grafana.Dashboards() {
@@ -32,7 +31,7 @@ func TestTheFilesAreWhatIsDeclared(t *testing.T) {
 	require.ElementsMatch(t, declared, files)
 }
 
-// loaded is a dashboard as Grafana loads it, without its panels' looks.
+// loaded is a dashboard's JSON without the display options.
 type loaded struct {
 	UID, Title    string
 	SchemaVersion int
@@ -63,15 +62,14 @@ func load(t *testing.T, d grafana.Dashboard) (l loaded) {
 	require.NoError(t, err)
 	var fields map[string]json.RawMessage
 	require.NoError(t, json.Unmarshal(data, &fields))
-	require.NotContains(t, fields, "id", "the database that a dashboard is loaded into numbers it")
-	require.NotContains(t, fields, "__inputs", "provisioning asks nobody")
+	require.NotContains(t, fields, "id", "Grafana assigns the id")
+	require.NotContains(t, fields, "__inputs", "provisioning cannot prompt for inputs")
 	require.NoError(t, json.Unmarshal(data, &l))
 	return l
 }
 
-// TestDashboardsLoad: Grafana finds in each what provisioning needs, panels lie beside each
-// other on the page, and all of them ask the data source that can be chosen, first the one
-// that is provisioned.
+// Each dashboard has the fields that provisioning needs, its panels do not overlap, and they all use the selectable
+// data source, which defaults to the provisioned one.
 func TestDashboardsLoad(t *testing.T) {
 	var sources struct {
 		Datasources []struct{ UID, Type, URL string }
@@ -98,7 +96,7 @@ func TestDashboardsLoad(t *testing.T) {
 			for x := range p.GridPos.W {
 				for y := range p.GridPos.H {
 					place := [2]int{p.GridPos.X + x, p.GridPos.Y + y}
-					require.Empty(t, taken[place], "%s lies on another panel", p.Title)
+					require.Empty(t, taken[place], "%s overlaps another panel", p.Title)
 					taken[place] = p.Title
 				}
 			}
@@ -119,8 +117,7 @@ func TestDashboardsLoad(t *testing.T) {
 	}
 }
 
-// TestGrafanaFindsTheDashboards: the folder is named by a variable, which whoever starts
-// Grafana sets.
+// The dashboard directory comes from a variable that compose.yaml sets.
 func TestGrafanaFindsTheDashboards(t *testing.T) {
 	var file struct {
 		Providers []struct {
@@ -138,8 +135,7 @@ func TestGrafanaFindsTheDashboards(t *testing.T) {
 	require.NotEmpty(t, compose.Services["grafana"].Environment["ALLEGRO_DASHBOARDS"])
 }
 
-// TestPanelsThatDoNotFitAreRefused: a dashboard is made only of panels that have a place
-// and ask something.
+// Encode rejects panels with an invalid width or no query.
 func TestPanelsThatDoNotFitAreRefused(t *testing.T) {
 	asks := []grafana.Query{{Expr: "up"}}
 	for i, p := range []grafana.Panel{{Width: 25, Queries: asks}, {Width: 0, Queries: asks}, {Width: 12}} {

@@ -1,7 +1,6 @@
-// Package grafana declares the dashboards of an Allegro network. The files that Grafana
-// loads are in dashboards/, how it finds them and Prometheus in provisioning/. The
-// former are made from the declarations here by go generate, so that a panel says what it
-// shows in one place and looks like the others; a test compares them.
+// Package grafana declares the Grafana dashboards for an Allegro network. go generate writes them to dashboards/, and a
+// test checks that those files are current. Declaring panels in Go keeps each in one place and gives all the same look.
+// provisioning/ configures Grafana to find the dashboards and Prometheus.
 package grafana
 
 //go:generate go run ./generate

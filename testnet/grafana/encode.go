@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// What Grafana reads, as far as it is used here. No dashboard has an id or inputs: those
-// belong to one database, and provisioning fails with them.
+// The parts of Grafana's dashboard JSON that are used here. Dashboards have no id or inputs: those are specific to one
+// Grafana database, and make provisioning fail.
 type (
 	dashboardJSON struct {
 		UID           string      `json:"uid"`
@@ -100,7 +100,7 @@ type (
 	}
 	threshold struct {
 		Color Color    `json:"color"`
-		Value *float64 `json:"value"` // null: from the lowest on
+		Value *float64 `json:"value"` // null for the lowest step
 	}
 )
 
@@ -110,22 +110,21 @@ const (
 	statHeight  = 4
 	graphHeight = 8
 
-	// schemaVersion is that of Grafana 10, which newer ones migrate from.
+	// schemaVersion is that of Grafana 10. Newer versions migrate it.
 	schemaVersion = 39
 
-	// datasourceUID is the one in provisioning/datasources; the variable lets a dashboard
-	// be used with another.
+	// datasourceUID matches provisioning/datasources. Users can select another source with the dashboard's variable.
 	datasourceUID = "allegro-prom"
 
-	// peersMetric is one that every peer has: its instances are the peers to choose from.
+	// peersMetric is exported by every peer, so its instances are the list of peers.
 	peersMetric = "allegro_chain_height"
 )
 
-// chosen is the data source that the variable names.
+// selectedSource refers to the data source selected in the dashboard's variable.
 var selectedSource = datasource{"prometheus", "${datasource}"}
 
-// Encode returns the dashboard as Grafana reads it. It is an error if panels are wider
-// than the page, or if one has no query.
+// Encode returns the dashboard in Grafana's JSON format. It returns an error if a panel has an invalid width or no
+// query.
 func (d Dashboard) Encode() ([]byte, error) {
 	p := dashboardJSON{
 		UID: "allegro-" + d.Name, Title: d.Title, Description: d.Description, Tags: []string{"allegro"},
@@ -177,7 +176,7 @@ func (d Dashboard) Encode() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// encode returns the panel at no place yet.
+// encode converts the panel. The caller sets its position.
 func (p Panel) encode() panelJSON {
 	b := panelJSON{
 		Type: string(p.Kind), Title: p.Title, Description: p.Description, Datasource: &selectedSource,
@@ -217,8 +216,7 @@ func (p Panel) encode() panelJSON {
 	return b
 }
 
-// encodeSteps returns the colours of a panel's values. The first is also that of all
-// lower values.
+// encodeSteps converts colour steps to thresholds. The first step also applies to all lower values.
 func encodeSteps(steps []Step) *thresholds {
 	t := &thresholds{Mode: "absolute", Steps: []threshold{}}
 	for i, s := range steps {

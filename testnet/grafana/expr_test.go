@@ -31,17 +31,16 @@ func setOf(names ...string) labels {
 	return s
 }
 
-// metrics are the names of series with their labels, the bounds of buckets aside.
+// metrics maps metric names to their labels, excluding le.
 type metrics map[string]labels
 
-// ofTarget are the labels that Prometheus gives every series.
+// targetLabels are the labels that Prometheus adds to every series.
 var targetLabels = []string{"instance", "job"}
 
-// described is how a registry's descriptions print: it is the only way to get at a
-// series that has no sample yet.
+// described parses the text form of a metric's descriptor, the only way to find a metric that has no sample yet.
 var described = regexp.MustCompile(`^Desc\{fqName: "(\w+)", .*, variableLabels: \{([^}]*)\}\}$`)
 
-// registered returns the metrics that the peers of a network have, of all roles.
+// registered returns the metrics that peers of all roles register.
 func registered(t *testing.T) metrics {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -67,7 +66,7 @@ func registered(t *testing.T) metrics {
 	return all
 }
 
-// of returns the labels of a metric, or of a part of a histogram.
+// of returns the labels of a metric, or of a histogram's _bucket, _count or _sum series.
 func (m metrics) of(name string) (found labels, ok bool) {
 	if found, ok = m[name]; ok {
 		return found, true
@@ -84,8 +83,8 @@ func (m metrics) of(name string) (found labels, ok bool) {
 	return nil, false
 }
 
-// check returns the labels that the result of an expression has. The error names a
-// metric or label that the expression asks for and that no peer has.
+// check returns the labels of an expression's result. It returns an error if the expression uses a metric or label that
+// no peer has.
 func (m metrics) check(expr metricsql.Expr) (labels, error) {
 	switch e := expr.(type) {
 	case *metricsql.NumberExpr, *metricsql.StringExpr:
@@ -105,7 +104,7 @@ func (m metrics) check(expr metricsql.Expr) (labels, error) {
 	}
 }
 
-// text is an expression as it is written.
+// text formats an expression.
 func text(e metricsql.Expr) string { return string(e.AppendString(nil)) }
 
 func (m metrics) checkSeries(e *metricsql.MetricExpr) (labels, error) {
@@ -160,7 +159,7 @@ func (m metrics) checkBinary(e *metricsql.BinaryOpExpr) (labels, error) {
 	if e.Op != "or" {
 		return left, nil
 	}
-	both := make(labels) // a series is of one side or of the other
+	both := make(labels) // a series may come from either side
 	for name := range left {
 		both[name] = right[name]
 	}
@@ -174,7 +173,7 @@ func (m metrics) checkCall(e *metricsql.FuncExpr) (labels, error) {
 		if err != nil {
 			return nil, err
 		}
-		maps.Copy(found, inner) // one argument has series
+		maps.Copy(found, inner) // only one argument has series
 	}
 	switch e.Name {
 	case "histogram_quantile":
@@ -188,23 +187,23 @@ func (m metrics) checkCall(e *metricsql.FuncExpr) (labels, error) {
 	return found, nil
 }
 
-// dashboardWords stand for the words of a dashboard in what Prometheus evaluates. The
-// time is longer than a test.
+// expandVariables replaces Grafana's variables so that Prometheus can evaluate a query. The interval is longer than any
+// test.
 var expandVariables = strings.NewReplacer("$__rate_interval", "10m", "$instance", ".*")
 
-// shownLabel is a label in a legend or in a text of an alert.
+// shownLabel matches a label in a legend or an alert annotation.
 var shownLabel = regexp.MustCompile(`(?:\{\{|\$labels\.)(\w+)`)
 
-// labelValues is how the variable of a dashboard asks for its choices.
+// labelValues matches the query of a dashboard variable.
 var labelValues = regexp.MustCompile(`^label_values\((\w+), (\w+)\)$`)
 
-// rule is a recording or alerting rule as its file has it.
+// rule is a recording or alerting rule.
 type rule struct {
 	Record, Alert, Expr string
 	Annotations         map[string]string
 }
 
-// rules reads the rules of a file of Prometheus.
+// rules reads a Prometheus rule file.
 func rules(t *testing.T, path string) (all []rule) {
 	t.Helper()
 	data, err := os.ReadFile(path)
@@ -218,10 +217,9 @@ func rules(t *testing.T, path string) (all []rule) {
 	return all
 }
 
-// TestEveryExpressionNamesWhatPeersHave: each expression of the rules, the alerts and the
-// dashboards parses, and the metrics and labels that it, its legend or its text names are
-// those of peers or of a recording rule. The parser is that of another database, which
-// takes more than Prometheus does: its own would bring the libraries of three clouds along.
+// Every expression in the rules, alerts and dashboards parses. The metrics and labels that it, its legend and its
+// annotations use exist in a peer or a recording rule. The test uses VictoriaMetrics' more permissive parser, because
+// Prometheus's own would pull in three cloud SDKs.
 func TestEveryExpressionNamesWhatPeersHave(t *testing.T) {
 	known := registered(t)
 	check := func(where, expr string, legends ...string) labels {
@@ -268,7 +266,6 @@ func TestEveryExpressionNamesWhatPeersHave(t *testing.T) {
 	}
 }
 
-// panels are all panels of a dashboard.
 func panels(d grafana.Dashboard) (all []grafana.Panel) {
 	for _, row := range d.Rows {
 		all = append(all, row.Panels...)

@@ -1,7 +1,7 @@
 package grafana
 
-// gossip is the dashboard of the gossip mesh and of what repairs its losses. go-libp2p
-// ships dashboards of hosts and connections, but none of pubsub.
+// gossip returns the dashboard for the gossip mesh and the recovery of lost messages. go-libp2p provides dashboards for
+// hosts and connections, but none for pubsub.
 func gossip() Dashboard {
 	return Dashboard{
 		Name: "gossip", Title: "Allegro gossip",

@@ -24,11 +24,10 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/prometheus/prometheustest"
 )
 
-// pollInterval is how often Prometheus is asked again: nothing tells when it has scraped.
+// pollInterval is how often to repeat a query, since Prometheus does not signal a scrape.
 const pollInterval = 200 * time.Millisecond
 
-// configure writes a configuration like the repository's for the peers of a network, and
-// returns its path.
+// configure adapts the repository's Prometheus configuration to a network's peers and returns its path.
 func configure(t *testing.T, urls map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -42,11 +41,11 @@ func configure(t *testing.T, urls map[string]string) string {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.json"), data, 0o600))
 	config := prometheusConfig(t)
 	discovery(t, config)["files"] = []string{"prometheus.json"}
-	config["global"] = map[string]string{"scrape_interval": "2s", "scrape_timeout": "2s", "evaluation_interval": "2s"} // a busy machine answers late
+	config["global"] = map[string]string{"scrape_interval": "2s", "scrape_timeout": "2s", "evaluation_interval": "2s"} // a busy machine responds slowly
 	for _, file := range config["rule_files"].([]any) {
 		rules, err := os.ReadFile(filepath.Join(prometheusFolder, file.(string)))
 		require.NoError(t, err)
-		// How long a fault has to last is tested beside the rules, in no time.
+		// alerts_test.yml tests the real durations in simulated time.
 		rules = bytes.ReplaceAll(rules, []byte("for: 15s"), []byte("for: 1s"))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, file.(string)), rules, 0o600))
 	}
@@ -57,7 +56,7 @@ func configure(t *testing.T, urls map[string]string) string {
 	return path
 }
 
-// until asks again until nothing is lacking. ask may outlive ctx: what lacks is told then.
+// until polls until ask returns "". If ctx ends first, the test fails with ask's last result.
 func until(t *testing.T, ctx context.Context, ask func() (missing string)) {
 	t.Helper()
 	for {
@@ -73,11 +72,11 @@ func until(t *testing.T, ctx context.Context, ask func() (missing string)) {
 	}
 }
 
-// scraped starts a network of four validators and a Prometheus that scrapes all of its
-// peers, and returns them once it does. Both end with the test.
+// startScraped starts a network of four validators and a Prometheus, and returns once every peer has been scraped. Both
+// stop when the test ends.
 func startScraped(t *testing.T, ctx context.Context) (*testnet.Network, *prometheustest.Server) {
 	t.Helper()
-	prometheustest.Path(t, "prometheus") // else nothing is started
+	prometheustest.Path(t, "prometheus") // fail before starting the network
 	cfg := testnet.DefaultConfig()
 	cfg.Dir, cfg.BlockTime, cfg.Validators = t.TempDir(), time.Second, 4
 	n, err := testnet.Start(ctx, cfg)
@@ -99,18 +98,17 @@ func startScraped(t *testing.T, ctx context.Context) (*testnet.Network, *prometh
 	return n, server
 }
 
-// TestPrometheusShowsALiveNetwork: Prometheus scrapes a network in which people pay, and
-// evaluates every rule and every expression of the dashboards. What needs nothing bad to
-// happen has data then, and no alert fires.
+// Prometheus scrapes a network with payments and evaluates every rule and dashboard query. All queries that are not
+// marked Quiet have data, and no alert fires.
 func TestPrometheusShowsALiveNetwork(t *testing.T) {
-	t.Parallel() // it waits for scrapes, most of the time
+	t.Parallel() // mostly waits for scrapes
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	n, server := startScraped(t, ctx)
 	_, err := n.Play(ctx, func(testnet.Event) {})
 	require.NoError(t, err)
 
-	// What is counted from its first time on grows with the second one.
+	// A counter that appears with its first event shows an increase only after the second.
 	missing := expressions(t)
 	until(t, ctx, func() string {
 		_, err := n.Replay(t.Context(), func(testnet.Event) {})
@@ -150,7 +148,7 @@ func TestPrometheusShowsALiveNetwork(t *testing.T) {
 	})
 }
 
-// expressions are the queries of all dashboards, by where they are.
+// expressions returns the queries of all dashboards, keyed by dashboard and panel.
 func expressions(t *testing.T) map[string]grafana.Query {
 	t.Helper()
 	all := make(map[string]grafana.Query)
@@ -166,7 +164,7 @@ func expressions(t *testing.T) map[string]grafana.Query {
 	return all
 }
 
-// isNumber reports whether a sample can be drawn. A quantile of nothing is no number.
+// isNumber reports whether a sample is finite. A quantile of an empty histogram is NaN.
 func isNumber(s prometheustest.Sample) bool {
 	return s.Value != "NaN" && s.Value != "+Inf" && s.Value != "-Inf"
 }

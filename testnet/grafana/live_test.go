@@ -9,7 +9,6 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// prometheusFolder has what Prometheus is configured with.
 const prometheusFolder = "../prometheus"
 
 // prometheusConfig reads prometheus.yml.
@@ -22,7 +21,7 @@ func prometheusConfig(t *testing.T) map[string]any {
 	return config
 }
 
-// discovery is where a configuration says in which file the targets are.
+// discovery returns a configuration's file_sd_configs entry.
 func discovery(t *testing.T, config map[string]any) map[string]any {
 	t.Helper()
 	jobs := config["scrape_configs"].([]any)
@@ -30,7 +29,7 @@ func discovery(t *testing.T, config map[string]any) map[string]any {
 	return jobs[0].(map[string]any)["file_sd_configs"].([]any)[0].(map[string]any)
 }
 
-// targetsOf is the file in which a configuration finds targets.
+// targetsOf returns the path of a configuration's target file.
 func targetsOf(t *testing.T, config map[string]any) string {
 	t.Helper()
 	return discovery(t, config)["files"].([]any)[0].(string)

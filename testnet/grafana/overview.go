@@ -1,6 +1,6 @@
 package grafana
 
-// Reasons why a query may have no data while nothing is wrong.
+// Reasons why a query may have no data on a healthy network.
 const (
 	noConditions    = "all peers are healthy"
 	noRejections    = "no payment is rejected"
@@ -11,8 +11,7 @@ const (
 	noSubmits       = "votes arrive by gossip, so none is requested"
 )
 
-// overview is the dashboard that answers whether the network keeps its promise: a
-// payment is certified before the next block.
+// overview returns the dashboard that shows whether payments are certified before the next block.
 func overview() Dashboard {
 	margin := by("min", series("allegro_committee_reachable")+" - "+series("allegro_committee_threshold"), "instance", "epoch")
 	return Dashboard{

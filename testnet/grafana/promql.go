@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// The words of the expressions. All look at the peers that the variable of a dashboard
-// chooses. A rate is taken over what Grafana takes for wide enough: some scrapes.
+// Helpers that build PromQL. All expressions are limited to the peers selected in the dashboard's variable. Rates use
+// Grafana's $__rate_interval, which spans several scrapes.
 
 // series selects the series of a metric.
 func series(metric string, matchers ...string) string {
 	return metric + "{" + strings.Join(append([]string{`instance=~"$instance"`}, matchers...), ", ") + "}"
 }
 
-// rate is how fast a counter grows, per second.
+// rate returns a counter's increase per second.
 func rate(metric string, matchers ...string) string {
 	return "rate(" + series(metric, matchers...) + "[$__rate_interval])"
 }
 
-// by folds an expression's series into one for each combination of some labels' values.
+// by aggregates expr with an operator such as sum, grouped by labels.
 func by(operator, expr string, labels ...string) string {
 	if len(labels) == 0 {
 		return operator + "(" + expr + ")"
@@ -31,8 +31,7 @@ func quantile(q float64, histogram string, labels ...string) string {
 	return fmt.Sprintf("histogram_quantile(%g, %s)", q, by("sum", rate(histogram+"_bucket"), append([]string{"le"}, labels...)...))
 }
 
-// quantiles are the queries of the median and the 99th percentile of a histogram, for
-// each combination of some labels' values.
+// quantiles returns queries for the median and the 99th percentile of a histogram, grouped by labels.
 func quantiles(histogram string, labels ...string) []Query {
 	var legend string
 	for _, l := range labels {
@@ -44,7 +43,7 @@ func quantiles(histogram string, labels ...string) []Query {
 	}
 }
 
-// buckets is what a heat map of a histogram shows: how much fell into each bucket.
+// buckets returns the query for a histogram's heat map: the increase of each bucket.
 func buckets(histogram string) []Query {
 	return []Query{{Expr: "sum by (le) (increase(" + series(histogram+"_bucket") + "[$__rate_interval]))", Legend: "{{le}}"}}
 }

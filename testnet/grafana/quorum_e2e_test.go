@@ -19,14 +19,14 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/prometheus/prometheustest"
 )
 
-// watcher reads a dashboard as its file has it from a Prometheus.
+// watcher evaluates the queries of a dashboard file in Prometheus.
 type watcher struct {
 	t      *testing.T
 	server *prometheustest.Server
-	panels map[string][]string // as panelsOf returns them
+	panels map[string][]string // from panelsOf
 }
 
-// shows is what a panel draws now, with all of its queries.
+// shows returns the current samples of all of a panel's queries.
 func (w *watcher) shows(title string) (drawn []prometheustest.Sample) {
 	w.t.Helper()
 	require.NotEmpty(w.t, w.panels[title], "there is no panel %q", title)
@@ -42,7 +42,7 @@ func (w *watcher) shows(title string) (drawn []prometheustest.Sample) {
 	return drawn
 }
 
-// above0 are the values of a label whose lines are above 0 in a panel.
+// above0 returns the values of a label for the panel's non-zero series.
 func (w *watcher) above0(title, label string) (values []string) {
 	w.t.Helper()
 	for _, s := range w.shows(title) {
@@ -54,7 +54,7 @@ func (w *watcher) above0(title, label string) (values []string) {
 	return values
 }
 
-// margins waits until each of some peers, and no other, draws a quorum margin.
+// margins waits until exactly the given peers show the given quorum margin.
 func (w *watcher) margins(ctx context.Context, margin string, peers []string) {
 	w.t.Helper()
 	until(w.t, ctx, func() string {
@@ -73,7 +73,7 @@ func (w *watcher) margins(ctx context.Context, margin string, peers []string) {
 	})
 }
 
-// alert waits until an alert has a state at each of some peers and at no other.
+// alert waits until an alert has the given state at exactly the given peers.
 func (w *watcher) alert(ctx context.Context, name, state string, peers []string) {
 	w.t.Helper()
 	until(w.t, ctx, func() string {
@@ -91,7 +91,7 @@ func (w *watcher) alert(ctx context.Context, name, state string, peers []string)
 	})
 }
 
-// running are the peers that run, by name.
+// running returns the sorted names of the running peers.
 func running(n *testnet.Network) (names []string) {
 	for _, p := range n.Peers {
 		select {
@@ -104,12 +104,11 @@ func running(n *testnet.Network) (names []string) {
 	return names
 }
 
-// TestPrometheusShowsAStoppedQuorum: of four validators one is stopped, and a second one.
-// The dashboard's margin goes from 1 to 0 and to -1 at every peer, and the alerts follow
-// it. What is paid then is accepted, and no panel shows that it is certified; once one of
-// the two is back it is, and all of them do.
+// Two of four validators stop, one after the other. The quorum margin drops from 1 to 0 to -1 at every peer, and the
+// alerts follow. A payment made then shows as accepted but not certified. After one validator restarts, all panels show
+// it as certified.
 func TestPrometheusShowsAStoppedQuorum(t *testing.T) {
-	t.Parallel() // it waits for an alert, most of the time
+	t.Parallel() // mostly waits for an alert
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	n, server := startScraped(t, ctx)
@@ -163,5 +162,5 @@ func TestPrometheusShowsAStoppedQuorum(t *testing.T) {
 	overview.alert(ctx, "AllegroQuorumLost", "firing", nil)
 }
 
-// ofCertified are panels that draw nothing before something is certified.
+// certifiedPanels are the panels that are empty until a payment is certified.
 var certifiedPanels = []string{"QCs before the next block", "Lead, median", "Time to QC, 99th percentile", "Time to QC"}

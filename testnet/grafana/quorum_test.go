@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/grafana"
 )
 
-// panelsOf are the expressions in a dashboard's file by the title of their panel.
+// panelsOf returns the expressions in a dashboard's file, keyed by panel title.
 func panelsOf(t *testing.T, name string) map[string][]string {
 	t.Helper()
 	all := grafana.Dashboards()
@@ -27,8 +27,7 @@ func panelsOf(t *testing.T, name string) map[string][]string {
 	return panels
 }
 
-// TestOperatorsGuideAsksWhatThePanelAsks: the expression that docs/operators.md asks
-// Prometheus for is that of the panel that it names, for all peers.
+// The query in docs/operators.md equals that of the panel it names, without the filter on peers.
 func TestOperatorsGuideAsksWhatThePanelAsks(t *testing.T) {
 	guide, err := os.ReadFile("../../docs/operators.md")
 	require.NoError(t, err)

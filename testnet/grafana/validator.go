@@ -1,7 +1,6 @@
 package grafana
 
-// validator is the dashboard of what validators do: verify, decide, persist, sign and
-// settle.
+// validator returns the dashboard for a validator's work: verifying, deciding, persisting, signing and settling.
 func validator() Dashboard {
 	return Dashboard{
 		Name: "validator", Title: "Allegro validator",

@@ -12,8 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/prometheus/prometheustest"
 )
 
-// TestPromtool: Prometheus takes the configuration and the rules, and every alert fires
-// and stays silent when alerts_test.yml says so.
+// promtool accepts the configuration and the rules, and every alert behaves as alerts_test.yml specifies.
 func TestPromtool(t *testing.T) {
 	promtool := prometheustest.Path(t, "promtool")
 	for _, args := range []string{"check config prometheus.yml", "check rules rules.yml alerts.yml", "test rules alerts_test.yml"} {

@@ -1,4 +1,4 @@
-// Package prometheus_test has the tests of the files in this folder.
+// Package prometheus_test tests the files in this directory.
 package prometheus_test
 
 import (
@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// alerts are the rules of alerts.yml.
+// alerts returns the rules in alerts.yml.
 func alerts(t *testing.T) (all []alert) {
 	var file struct{ Groups []struct{ Rules []alert } }
 	read(t, "alerts.yml", &file)
@@ -35,8 +35,7 @@ func read(t *testing.T, path string, into any) {
 	require.NoError(t, yaml.Unmarshal(data, into), path)
 }
 
-// TestEveryAlertIsProvoked: for each alert there is a case in which it fires and one in
-// which it does not.
+// Each alert has a test case in which it fires and one in which it does not.
 func TestEveryAlertIsProvoked(t *testing.T) {
 	var file struct {
 		Tests []struct {
@@ -60,8 +59,7 @@ func TestEveryAlertIsProvoked(t *testing.T) {
 	}
 }
 
-// TestEveryAlertSaysWhatToDo: each has a severity, a summary and the place that says what
-// to do about it.
+// Each alert has a severity, a summary and a valid link to the runbook.
 func TestEveryAlertSaysWhatToDo(t *testing.T) {
 	for _, a := range alerts(t) {
 		require.Contains(t, []string{"warning", "critical"}, a.Labels["severity"], a.Alert)
@@ -74,7 +72,7 @@ func TestEveryAlertSaysWhatToDo(t *testing.T) {
 	}
 }
 
-// anchors are the anchors of a Markdown text's headings, as GitHub makes them.
+// anchors returns the anchors that GitHub generates for a Markdown text's headings.
 func anchors(text string) (all []string) {
 	for line := range strings.Lines(text) {
 		if heading := strings.TrimLeft(line, "#"); heading != line {

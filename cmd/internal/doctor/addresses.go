@@ -10,27 +10,26 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// dialTimeout bounds one attempt to reach an address.
+// dialTimeout limits one connection attempt.
 const dialTimeout = 2 * time.Second
 
-// AddressState is an address that a peer listens on, or is to.
+// AddressState is the result of testing one listen address.
 type AddressState struct {
-	Text    string // as the config or the peer has it
-	Setting string // key of the config
-	Tried   bool   // false if this cannot be found out from here
-	Err     error  // why it cannot be listened on or, of a running peer, reached
+	Text    string // from the config or the running peer
+	Setting string // config key
+	Tried   bool   // false if it cannot be tested from here
+	Err     error  // from listening or, if the peer is running, from connecting
 }
 
-// AddressesState are a peer's addresses.
+// AddressesState holds the test results for all of a peer's addresses.
 type AddressesState struct {
 	Running   bool
 	Validator bool
-	Announced bool // its addresses are those of p2p.announce
+	Announced bool // the peer advertises p2p.announce
 	All       []AddressState
 }
 
-// measureAddresses tries to listen where a stopped peer will, and to reach where a
-// running one does.
+// measureAddresses tries to listen on the addresses of a stopped peer, or to connect to those of a running one.
 func (e *examination) measureAddresses() AddressesState {
 	cfg := e.home.Config()
 	s := AddressesState{Running: e.Running != nil, Validator: cfg.Node.Role == p2p.RoleValidator, Announced: len(cfg.P2P.Announce) > 0}
@@ -65,7 +64,7 @@ func (e *examination) measureAddresses() AddressesState {
 	return s
 }
 
-// hostOf is the HOST:PORT of a URL that may not be there.
+// hostOf returns the HOST:PORT of an optional URL.
 func hostOf(u *string) string {
 	if u == nil {
 		return ""
@@ -77,7 +76,7 @@ func hostOf(u *string) string {
 	return parsed.Host
 }
 
-// listen tries to listen for a moment.
+// listen opens and closes a listener.
 func (e *examination) listen(network, hostport string) (tried bool, err error) {
 	if network == "udp" {
 		c, err := new(net.ListenConfig).ListenPacket(e.ctx, network, hostport)
@@ -93,7 +92,7 @@ func (e *examination) listen(network, hostport string) (tried bool, err error) {
 	return true, l.Close()
 }
 
-// reach tries to connect. Over UDP only the peer's own protocol tells.
+// reach tries to connect. It skips UDP, which could only be tested with the peer's own protocol.
 func (e *examination) reach(network, hostport string) (tried bool, err error) {
 	if network == "udp" {
 		return false, nil
@@ -101,7 +100,7 @@ func (e *examination) reach(network, hostport string) (tried bool, err error) {
 	return true, connect(e.ctx, hostport)
 }
 
-// connect opens a TCP connection for a moment.
+// connect opens and closes a TCP connection.
 func connect(ctx context.Context, hostport string) error {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -112,7 +111,7 @@ func connect(ctx context.Context, hostport string) error {
 	return c.Close()
 }
 
-// Addresses judges a peer's addresses.
+// Addresses evaluates a peer's listen addresses.
 func Addresses(s AddressesState) []Finding {
 	const check = "listen"
 	var out []Finding

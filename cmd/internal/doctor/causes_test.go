@@ -13,16 +13,14 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/doctor"
 )
 
-// causedElsewhere are findings that no test causes: only root can give a file to another user.
+// causedElsewhere returns the findings that this test cannot provoke, because only root can change a file's owner.
 func causedElsewhere() []doctor.Finding {
 	return []doctor.Finding{
 		doctor.Permissions([]doctor.Private{{Path: "config.toml", Mode: 0o600, Owner: "root"}})[0],
 	}
 }
 
-// Each finding that is not green is found in a home, a
-// chain or a network where its cause was brought about. A finding that is added needs a
-// row of its own.
+// Every yellow or red finding is provoked in a real home, chain or network. A new finding needs its own cause.
 func TestEveryFindingHasACause(t *testing.T) {
 	var mu sync.Mutex
 	var found []doctor.Finding
@@ -64,12 +62,12 @@ func TestEveryFindingHasACause(t *testing.T) {
 		}
 	})
 	if t.Failed() || len(found) < len(causes)+2 {
-		return // some rows alone say nothing of the others
+		return // coverage can be checked only if all causes ran
 	}
 	kinds := kindsOf(t)
 	for _, f := range append(found, causedElsewhere()...) {
 		if n := kinds.match(&f); n != 1 {
-			t.Errorf("%d places of the package make the finding %+v: let each say something else", n, f)
+			t.Errorf("%d calls of bad match the finding %+v: give each its own text", n, f)
 		}
 	}
 	for _, k := range kinds {

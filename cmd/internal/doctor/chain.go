@@ -13,33 +13,30 @@ import (
 )
 
 const (
-	// headPatience is how many block times the next block is waited for, and headLook
-	// how often it is looked for.
+	// headWaitBlocks is how many block times to wait for the next block.
 	headWaitBlocks   = 2
 	headPollInterval = 100 * time.Millisecond
 )
 
-// ChainState is what the chain node of a stopped peer shows.
+// ChainState is the state of a stopped peer's chain node.
 type ChainState struct {
 	Node       string
-	Err        error // why it shows nothing
+	Err        error // why the node could not be queried
 	ID, WantID uint64
-	// Head is the newest block, and HeadSeen when it was first seen; zero if it was there
-	// before anybody looked.
+	// Head is the latest block. HeadSeen is when it arrived, or zero if no block arrived during the check.
 	Head      tempo.Header
 	HeadSeen  time.Time
-	Newest    []health.Block // up to the head, for how often blocks come
+	Newest    []health.Block // recent blocks, to measure the block time
 	Finalized tempo.Header
-	// Uncertified is set for a node that repeats what another one calls final.
+	// Uncertified is set if the node takes finality from its upstream node without verifying it.
 	Uncertified bool
 	NoFinal     error // why there is no finalized block
-	Prunes      bool  // it lacks receipts that a peer may ask for
+	Prunes      bool  // the node has pruned receipts that a peer may need
 	Now         time.Time
 	BlockTime   time.Duration
-	MinSettle   time.Duration // of the network file
+	MinSettle   time.Duration // from the network file
 }
 
-// measureChain asks the node.
 func (e *examination) measureChain(file *netfile.File) ChainState {
 	s := ChainState{
 		WantID: file.Chain.ID, BlockTime: time.Duration(file.Chain.BlockTimeSeconds) * time.Second,
@@ -50,7 +47,7 @@ func (e *examination) measureChain(file *netfile.File) ChainState {
 	return s
 }
 
-// ofNode asks a node, and waits a moment for its next block.
+// queryNode fills s from the node at url, waiting briefly for the next block.
 func (s *ChainState) queryNode(ctx context.Context, url string, of netfile.Chain, now func() time.Time) error {
 	chain, err := tempo.Dial(ctx, url, tempo.Options{})
 	if err != nil {
@@ -92,10 +89,9 @@ func (s *ChainState) queryNode(ctx context.Context, url string, of netfile.Chain
 	return err
 }
 
-// blockOf is what judgements want of a block.
 func blockOf(h tempo.Header) health.Block { return health.Block{Number: h.Number, Time: h.Time} }
 
-// Chain judges the chain node.
+// Chain evaluates the chain node.
 func Chain(s ChainState) []Finding {
 	const check = "chain"
 	if s.Err != nil {
@@ -105,7 +101,7 @@ func Chain(s ChainState) []Finding {
 		return []Finding{bad(Red, check, "set chain.rpc to a node on the network's chain", "the node at %s is on chain %d, but network.toml is for chain %d", s.Node, s.ID, s.WantID)}
 	}
 	seen := s.HeadSeen
-	if seen.IsZero() { // it was there before; by the two clocks
+	if seen.IsZero() { // no block arrived, so use the head's timestamp
 		seen = timeOf(s.Head.Time)
 	}
 	out := []Finding{
@@ -125,20 +121,20 @@ func Chain(s ChainState) []Finding {
 	return append(out, fromHealth("finality", finality))
 }
 
-// BackupState is a node that takes the place of the own one.
+// BackupState is the state of one node in chain.backups.
 type BackupState struct {
 	Node       string
 	Err        error
 	ID, WantID uint64
 }
 
-// measureBackups asks each backup by itself.
+// measureBackups queries each backup node separately.
 func (e *examination) measureBackups(file *netfile.File) (out []BackupState) {
 	for _, url := range e.home.Config().Chain.Backups {
 		s := BackupState{WantID: file.Chain.ID}
 		chain, err := tempo.Dial(e.ctx, url, tempo.Options{})
 		if err != nil {
-			s.Err = err // a URL that cannot be used, which the config's check tells too
+			s.Err = err // an invalid URL, which the config check also reports
 		} else {
 			s.Node, _ = chain.Node()
 			s.ID, s.Err = chain.ChainID(e.ctx)
@@ -149,7 +145,7 @@ func (e *examination) measureBackups(file *netfile.File) (out []BackupState) {
 	return out
 }
 
-// Backups judges the nodes that take the place of the own one.
+// Backups evaluates the backup nodes.
 func Backups(all []BackupState) []Finding {
 	const check = "backup"
 	var out []Finding

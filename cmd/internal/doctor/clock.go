@@ -2,7 +2,7 @@ package doctor
 
 import "github.com/allegro-p2p/allegro/p2p/health"
 
-// Clock judges this machine's clock by the newest block that was seen to come.
+// Clock compares this machine's clock with the timestamp of a block that arrived during the check.
 func Clock(s ChainState) Finding {
 	const check = "clock"
 	if s.Err != nil || s.HeadSeen.IsZero() {

@@ -9,11 +9,11 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// maxDials is the number of members that are tried at once.
+// maxDials limits concurrent connection attempts.
 const maxDials = 16
 
-// measureMembers tries to connect to the members of a committee, at the TCP addresses in the network
-// file. That shows that somebody listens there, and not who.
+// measureMembers connects to each validator's TCP addresses from the network file. Success shows that a process listens
+// there, but not which one.
 func (e *examination) measureMembers(file *netfile.File, c *fastpay.Committee) []health.Member {
 	members := file.MembersOf(c.ID())
 	out := make([]health.Member, len(members))
@@ -24,7 +24,7 @@ func (e *examination) measureMembers(file *netfile.File, c *fastpay.Committee) [
 		state := &out[i]
 		*state = health.Member{Name: m.Name, Weight: m.Weight, Self: own != nil && netfile.Key(own[32:]) == m.Key}
 		if state.Self {
-			continue // it does not run, or does not answer
+			continue // this peer is stopped or unresponsive
 		}
 		wg.Go(func() {
 			slots <- struct{}{}

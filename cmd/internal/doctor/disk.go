@@ -15,32 +15,30 @@ import (
 const (
 	// syncs is the number of synced writes that are timed.
 	syncs = 16
-	// syncPatience ends that early on a slow disk.
+	// syncTimeLimit ends the measurement early on a slow disk.
 	syncTimeLimit = 2 * time.Second
-	// syncSize is what is written each time, in bytes: a small batch of votes.
+	// syncSize is the size of each write in bytes, about one small batch of votes.
 	syncSize = 4 << 10
-	// A vote leaves only after a sync: the payer waits for one of each validator of the
-	// quorum. slowSync is what a solid-state disk stays below by far, stuckSync what
-	// makes certifying as slow as a fast block.
+	// A validator sends a vote only after a sync, so a payer waits for a sync at each validator in the quorum. A
+	// solid-state disk stays far below slowSync. At stuckSync, certifying takes as long as a block on a fast chain.
 	slowSync  = 20 * time.Millisecond
 	stuckSync = 200 * time.Millisecond
 )
 
-// SyncTimes is how long synced writes took.
+// SyncTimes holds the durations of synced writes.
 type SyncTimes struct {
 	Dir   string
 	Times []time.Duration
 	Err   error
 }
 
-// scratch is a file that is written to for a moment.
+// tempFile lets tests simulate a slow disk.
 type tempFile interface {
 	io.WriteCloser
 	Name() string
 	Sync() error
 }
 
-// newScratch makes one in a folder.
 func createTempFile(dir string) (tempFile, error) { return os.CreateTemp(dir, ".doctor-*") }
 
 func measureSync(dir string, create func(dir string) (tempFile, error)) (s SyncTimes) {
@@ -67,7 +65,7 @@ func measureSync(dir string, create func(dir string) (tempFile, error)) (s SyncT
 	return s
 }
 
-// Sync judges the time of a synced write.
+// Sync evaluates the duration of synced writes.
 func Sync(s SyncTimes) Finding {
 	const check = "sync"
 	if s.Err != nil {
@@ -86,7 +84,7 @@ func Sync(s SyncTimes) Finding {
 	return green(check, "%s", measured)
 }
 
-// round leaves three digits or so.
+// round rounds d to about three significant digits.
 func round(d time.Duration) time.Duration {
 	switch {
 	case d >= time.Second:
@@ -97,7 +95,7 @@ func round(d time.Duration) time.Duration {
 	return d.Round(time.Microsecond)
 }
 
-// FreeSpace is what is left on the disk of a folder.
+// FreeSpace is the space available on a directory's disk.
 type FreeSpace struct {
 	Dir   string
 	Bytes uint64
@@ -112,7 +110,7 @@ func measureSpace(dir string) FreeSpace {
 	return FreeSpace{Dir: dir, Bytes: usage.AvailBytes}
 }
 
-// Space judges the free space.
+// Space evaluates the free disk space.
 func Space(s FreeSpace) Finding {
 	const check = "space"
 	if s.Err != nil {

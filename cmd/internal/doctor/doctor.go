@@ -1,6 +1,5 @@
-// Package doctor examines a peer, whether it runs or not: each check measures something
-// and judges what it has measured. The judgements are pure, so that tests cause each of
-// them.
+// Package doctor diagnoses a running or stopped peer. Each check first measures some state and then evaluates it. The
+// evaluations are pure functions, so tests can produce every finding.
 package doctor
 
 import (
@@ -17,16 +16,16 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/peer"
 )
 
-// Level says how bad a finding is.
+// Level is the severity of a finding.
 type Level string
 
 const (
-	Green  Level = "green"  // as it should be
-	Yellow Level = "yellow" // payments go on, and somebody should look
-	Red    Level = "red"    // the peer does not do its work, or soon will not
+	Green  Level = "green"  // healthy
+	Yellow Level = "yellow" // payments continue, but the peer needs attention
+	Red    Level = "red"    // the peer is not working, or will soon stop working
 )
 
-// Finding is what one check came to.
+// Finding is the result of one check.
 type Finding struct {
 	Check    string  `json:"check"`
 	Level    Level   `json:"level"`
@@ -42,7 +41,7 @@ func bad(level Level, check, remedy, format string, args ...any) Finding {
 	return Finding{Check: check, Level: level, Measured: fmt.Sprintf(format, args...), Remedy: &remedy}
 }
 
-// judged is the finding about something that a peer which runs judges itself.
+// fromHealth converts the result of a health check, which running peers also use, to a Finding.
 func fromHealth(check string, f health.Finding) Finding {
 	out := Finding{Check: check, Level: levels[f.Severity], Measured: f.Text}
 	if f.Remedy != "" {
@@ -51,29 +50,28 @@ func fromHealth(check string, f health.Finding) Finding {
 	return out
 }
 
-// levels are those of severities.
 var levels = map[health.Severity]Level{health.OK: Green, health.Degraded: Yellow, health.Down: Red}
 
-// Peer is what the running peer of a home says of itself.
+// Peer is the status that a running peer reports through its API.
 type Peer struct {
 	Self   api.Self
 	Peers  document.Peers
 	Health document.Health
 }
 
-// Options are what an examination needs beside a home.
+// Options configures [Examine].
 type Options struct {
-	// Running is what the peer says that runs in the home; nil if none does, or it does
-	// not answer, and NoAnswer says why it does not.
+	// Running is the status of the home's peer, or nil if it is stopped or does not respond. NoAnswer is the error in
+	// the latter case.
 	Running  *Peer
 	NoAnswer error
 	Now      func() time.Time
 	Version  string // of this program
-	Flag     string // --home, for commands in remedies: empty or with a space before it
+	Flag     string // --home flag for suggested commands: empty, or with a leading space
 }
 
-// Examine examines the peer of a home. Nothing of it is changed; a file is written to its
-// data folder for a moment.
+// Examine runs all checks on a home and its peer. It changes nothing, apart from a temporary file in the data
+// directory.
 func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 	e := &examination{ctx: ctx, home: h, Options: o}
 	e.add(Config(h.Validate(), o.Flag))
@@ -104,7 +102,7 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 		e.add(Space(measureSpace(h.DataDir())))
 	}
 	if err != nil {
-		return e.findings // what follows compares with the network file
+		return e.findings // the remaining checks need the network file
 	}
 	e.add(Backups(e.measureBackups(file))...)
 	e.add(FeeToken(e.measureFeeToken(file, rules), o.Flag)...)
@@ -114,7 +112,7 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 	return e.findings
 }
 
-// examineStopped measures what a peer that runs knows of itself.
+// examineStopped runs the health checks that a running peer would report itself.
 func (e *examination) examineStopped(file *netfile.File, rules *fastpay.Rules) {
 	now := e.unixNow()
 	e.add(fromHealth("term", peer.Term(rules, now)))
@@ -128,7 +126,7 @@ func (e *examination) examineStopped(file *netfile.File, rules *fastpay.Rules) {
 	e.add(fromHealth("quorum", health.Quorum(members, c.Quorum())))
 }
 
-// examination is one in the making.
+// examination is the state of one call to Examine.
 type examination struct {
 	Options
 	ctx      context.Context
@@ -140,7 +138,7 @@ func (e *examination) add(f ...Finding) { e.findings = append(e.findings, f...) 
 
 func (e *examination) unixNow() uint64 { return uint64(max(e.Now().Unix(), 0)) }
 
-// Config judges the config in force.
+// Config evaluates the result of validating the effective config.
 func Config(err error, flag string) Finding {
 	if err != nil {
 		return bad(Red, "config", "allegro config show --origin"+flag+" shows the source of each value", "%v", err)
@@ -148,7 +146,7 @@ func Config(err error, flag string) Finding {
 	return green("config", "config.toml and the environment are valid")
 }
 
-// Network judges the network file.
+// Network evaluates the result of loading the network file.
 func Network(f *netfile.File, err error) Finding {
 	if err != nil {
 		return bad(Red, "network", "copy the network.toml of another peer into the home directory", "%v", err)
@@ -156,7 +154,7 @@ func Network(f *netfile.File, err error) Finding {
 	return green("network", "%s", f)
 }
 
-// Worst is the worst level of findings.
+// Worst returns the most severe level among findings.
 func Worst(findings []Finding) Level {
 	worst := Green
 	for _, f := range findings {

@@ -19,8 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestMain runs more tests at a time than there are processors, unless -parallel says
-// otherwise: they wait for what does not answer.
+// TestMain raises the default of -parallel, because the tests mostly wait for timeouts.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "16"); err != nil {
 		panic(err)
@@ -28,13 +27,11 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// now is the time of the tests.
 var now = time.Unix(1_900_000_000, 0).UTC()
 
 var errFault = errors.New("it broke")
 
-// verdict is what a check is to come to: the level, the check and what is
-// measured of one of the worst findings, and part of its remedy.
+// expectation describes one of the most severe findings of a check. measured and remedy are substrings.
 type expectation struct {
 	name     string
 	findings []Finding
@@ -44,11 +41,9 @@ type expectation struct {
 	remedy   string
 }
 
-// one makes a list of one finding.
 func one(f Finding) []Finding { return []Finding{f} }
 
-// verify checks that the findings are as bad as they should be, and that the worst one says
-// what was measured and what to do.
+// verify checks the worst level of each case, and that a finding of that level has the expected text and remedy.
 func verify(t *testing.T, cases []expectation) {
 	t.Helper()
 	for _, c := range cases {
@@ -88,8 +83,8 @@ func TestLockIsJudged(t *testing.T) {
 		{"nobody", one(Lock(LockState{})), Green, "lock", "no peer is running", ""},
 		{"a peer runs", one(Lock(LockState{Held: true, Holder: holder, Answers: true, Stale: left})), Green, "lock", "pid 7 (allegro client run, since 2026-12-24T17:30:00.000Z)", ""},
 		{"a peer that hangs", one(Lock(LockState{Held: true, Holder: holder, NoAnswer: errFault})), Red, "lock", "pid 7 (allegro client run", "stop that process"},
-		{"what a killed peer left", one(Lock(LockState{Stale: left})), Yellow, "lock", "remains from pid 9, started 2026-12-24T17:30:00.000Z", "restart the peer"},
-		{"not to be looked at", one(Lock(LockState{Err: errFault})), Red, "lock", "it broke", "run/"},
+		{"stale api.json", one(Lock(LockState{Stale: left})), Yellow, "lock", "remains from pid 9, started 2026-12-24T17:30:00.000Z", "restart the peer"},
+		{"unreadable", one(Lock(LockState{Err: errFault})), Red, "lock", "it broke", "run/"},
 	})
 }
 
@@ -139,10 +134,10 @@ func TestSeatIsJudged(t *testing.T) {
 		return Seat(s, " --home h")
 	}
 	verify(t, []expectation{
-		{"in office", of(func(*SeatState) {}), Green, "seat", "in the active committee (epoch 3)", ""},
+		{"active", of(func(*SeatState) {}), Green, "seat", "in the active committee (epoch 3)", ""},
 		{"in no committee", of(func(s *SeatState) { s.Entries = nil }), Red, "seat", "in no committee", "allegro id -o json --home h"},
-		{"not yet in office", of(func(s *SeatState) { s.Entries[0].Start = now.Add(time.Hour) }), Yellow, "seat", "epoch 3 lasts from 2030-03-17T18:46:40Z", "wait"},
-		{"no more in office", of(func(s *SeatState) { s.Entries[0].End = now }), Yellow, "seat", "not in the active committee", "next committee"},
+		{"not yet active", of(func(s *SeatState) { s.Entries[0].Start = now.Add(time.Hour) }), Yellow, "seat", "epoch 3 lasts from 2030-03-17T18:46:40Z", "wait"},
+		{"no longer active", of(func(s *SeatState) { s.Entries[0].End = now }), Yellow, "seat", "not in the active committee", "next committee"},
 		{"another sponsor", of(func(s *SeatState) { s.Entries[0].Sponsor = netfile.Address{2} }), Red, "seat", "lists sponsor 0x02", "the same"},
 		{"another peer id", of(func(s *SeatState) { s.Entries[0].Addresses = []string{"/ip4/192.0.2.1/tcp/1/p2p/" + other} }), Red, "seat", "lists this validator at /ip4/192.0.2.1/tcp/1/p2p/" + other, "transport key"},
 		{"no address", of(func(s *SeatState) { s.Entries[0].Addresses = nil }), Yellow, "seat", "other peers cannot dial it", "allegro committee propose"},
@@ -154,8 +149,8 @@ func TestAStoppedPeerIsJudged(t *testing.T) {
 	later := seat
 	later.Now = now.Add(time.Hour)
 	verify(t, []expectation{
-		{"in office", one(Stopped(seat, " --home h")), Red, "running", "active committee (epoch 3) but is not running", "allegro validator run --home h"},
-		{"no more in office", one(Stopped(later, "")), Green, "running", "does not depend on it", ""},
+		{"active", one(Stopped(seat, " --home h")), Red, "running", "active committee (epoch 3) but is not running", "allegro validator run --home h"},
+		{"no longer active", one(Stopped(later, "")), Green, "running", "does not depend on it", ""},
 		{"no validator", one(Stopped(SeatState{Now: now}, "")), Green, "running", "no peer is running", ""},
 	})
 	for _, s := range []LockState{{Held: true}, {Answers: true}, {Err: errFault}} {
@@ -199,7 +194,7 @@ func TestDiskIsJudged(t *testing.T) {
 	})
 }
 
-// chainState is a node that is as it should be.
+// chainState returns the state of a healthy node, modified by change.
 func chainState(change func(*ChainState)) ChainState {
 	s := ChainState{
 		Node: "127.0.0.1:8545", ID: 31337, WantID: 31337, BlockTime: 5 * time.Second, MinSettle: 10 * time.Minute, Now: now, HeadSeen: now.Add(-2 * time.Second),
@@ -212,12 +207,12 @@ func chainState(change func(*ChainState)) ChainState {
 func TestChainIsJudged(t *testing.T) {
 	of := func(change func(*ChainState)) []Finding { return Chain(chainState(change)) }
 	verify(t, []expectation{
-		{"as it should be", of(func(*ChainState) {}), Green, "chain", "at height 50, whose block came 2s ago", ""},
+		{"healthy", of(func(*ChainState) {}), Green, "chain", "at height 50, whose block came 2s ago", ""},
 		{"no answer", of(func(s *ChainState) { s.Err = errFault }), Red, "chain", "127.0.0.1:8545 does not respond: it broke", "chain.rpc"},
 		{"another chain", of(func(s *ChainState) { s.ID = 1 }), Red, "chain", "is on chain 1, but network.toml is for chain 31337", "chain.rpc"},
 		{"an old block and no new one", of(func(s *ChainState) { s.HeadSeen, s.Head.Time = time.Time{}, uint64(now.Unix())-200 }), Red, "chain", "no new block for 3m20s", "chain node"},
 		{"pruned receipts", of(func(s *ChainState) { s.Prunes = true }), Yellow, "history", "has pruned the receipts", "--full"},
-		{"finality by hearsay", of(func(s *ChainState) { s.Uncertified = true }), Yellow, "finality", "is the word of the node that it follows", "--follow.nocertify"},
+		{"unverified finality", of(func(s *ChainState) { s.Uncertified = true }), Yellow, "finality", "is the word of the node that it follows", "--follow.nocertify"},
 		{"no finality", of(func(s *ChainState) { s.NoFinal = errFault }), Red, "finality", "it broke", "chain node"},
 	})
 }
@@ -270,12 +265,12 @@ func TestARunningPeerIsJudged(t *testing.T) {
 	})
 }
 
-// A running peer's conditions are findings as they are.
+// A running peer's health conditions become findings unchanged.
 func TestConditionsAreFindings(t *testing.T) {
 	const broken = "it broke"
 	verify(t, []expectation{
 		{"ok", Conditions(&document.Health{Conditions: []document.Condition{{Name: "store", Severity: "ok", Text: "stored"}}}), Green, "store", "stored", ""},
-		{"degraded", Conditions(&document.Health{Conditions: []document.Condition{{Name: "gossip", Severity: "degraded", Text: broken, Remedy: new("mend it")}}}), Yellow, "gossip", broken, "mend it"},
-		{"down", Conditions(&document.Health{Conditions: []document.Condition{{Name: "quorum", Severity: "down", Text: broken, Remedy: new("mend it")}}}), Red, "quorum", broken, "mend it"},
+		{"degraded", Conditions(&document.Health{Conditions: []document.Condition{{Name: "gossip", Severity: "degraded", Text: broken, Remedy: new("fix it")}}}), Yellow, "gossip", broken, "fix it"},
+		{"down", Conditions(&document.Health{Conditions: []document.Condition{{Name: "quorum", Severity: "down", Text: broken, Remedy: new("fix it")}}}), Red, "quorum", broken, "fix it"},
 	})
 }

@@ -24,18 +24,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// world is the stopped home of a validator, one of two, with a chain and somebody who
-// listens at the other one's address.
+// fixture has the home of a stopped validator in a committee of two, a chain, and a listener at the other validator's
+// address.
 type fixture struct {
 	t         *testing.T
 	home      *home.Home
 	file      *netfile.File
 	other     net.Listener
-	stopChain func() // no more blocks come
+	stopChain func() // stops block production
 	opts      doctor.Options
 }
 
-// newWorld makes the world, with a chain as change makes it.
+// newFixture creates a fixture. change, if not nil, modifies the chain's config.
 func newFixture(t *testing.T, change func(*devchain.Config)) *fixture {
 	t.Helper()
 	sponsor := newKey(t)
@@ -62,9 +62,9 @@ func newFixture(t *testing.T, change func(*devchain.Config)) *fixture {
 	return w
 }
 
-// serveChain serves a chain until the test ends. stop ends its blocks before. They come
-// faster than the network file says, so that nobody waits for one. front, if there is one,
-// stands before the chain, and change changes it.
+// serveChain serves a chain until the test ends; stop halts block production earlier. Blocks come faster than the
+// network file says, to keep tests short. front optionally wraps the handler, and change optionally modifies the
+// config.
 func serveChain(t *testing.T, front func(http.Handler) http.Handler, change func(*devchain.Config)) (url string, stop func()) {
 	t.Helper()
 	cfg := devchain.DefaultConfig()
@@ -99,7 +99,7 @@ func serveChain(t *testing.T, front func(http.Handler) http.Handler, change func
 	return server.URL, stop
 }
 
-// sponsorHolds is what dave's sponsor has of the fee token, in units.
+// sponsorBalance is the fee token balance of dave's sponsor, in units.
 const sponsorBalance = 1_000_000_000
 
 func newKey(t *testing.T) *ecdsa.PrivateKey {
@@ -109,7 +109,7 @@ func newKey(t *testing.T) *ecdsa.PrivateKey {
 	return key
 }
 
-// create makes a home with an account that its role does not use yet.
+// create creates a home with an account that is not yet set in its config.
 func (w *fixture) create(role p2p.Role, name, chainURL string, key *ecdsa.PrivateKey) (*home.Home, netfile.Address) {
 	w.t.Helper()
 	c := home.DefaultConfig(role)
@@ -122,7 +122,7 @@ func (w *fixture) create(role p2p.Role, name, chainURL string, key *ecdsa.Privat
 	return h, netfile.Address(account)
 }
 
-// validator makes the home of a validator, with a seat in the network file.
+// validator creates a validator's home and adds the validator to the committee.
 func (w *fixture) validator(name, chainURL string, sponsor *ecdsa.PrivateKey) *home.Home {
 	w.t.Helper()
 	h, account := w.create(p2p.RoleValidator, name, chainURL, sponsor)
@@ -134,7 +134,7 @@ func (w *fixture) validator(name, chainURL string, sponsor *ecdsa.PrivateKey) *h
 	return h
 }
 
-// seat gives a key a seat in the committee.
+// seat adds a key to the committee.
 func (w *fixture) seat(key netfile.Key, name string, addresses ...string) {
 	c := &w.file.Committees[0]
 	c.Members = append(c.Members, netfile.Member{Name: name, Key: key, Weight: 1, Sponsor: netfile.Address{byte(len(c.Members)), 9}, Addresses: addresses})
@@ -157,34 +157,32 @@ func (w *fixture) peerID(h *home.Home) string {
 	return identity.PeerID().String()
 }
 
-// at is the multiaddr of a validator, were it the one who listens.
+// address returns a multiaddr with the listener's port and the named validator's peer id.
 func (w *fixture) address(name string) string {
 	_, port, err := net.SplitHostPort(w.other.Addr().String())
 	require.NoError(w.t, err)
 	return "/ip4/127.0.0.1/tcp/" + port + "/p2p/" + p2p.IdentityFromSeed(name).PeerID().String()
 }
 
-// examine examines the home.
 func (w *fixture) examine() []doctor.Finding {
 	return doctor.Examine(w.t.Context(), w.home, w.opts)
 }
 
-// lookAt lets the home be examined at one moment, however long that takes.
+// freezeClock fixes the time that the checks see, however long they take.
 func (w *fixture) freezeClock(now time.Time) { w.opts.Now = func() time.Time { return now } }
 
-// notGreen examines the home, and returns the findings that say that something is not as
-// it should be. Disk and space are this machine's.
+// notGreen returns the yellow and red findings. It omits sync and space, which depend on the test machine.
 func (w *fixture) notGreen() []doctor.Finding {
 	return slices.DeleteFunc(w.examine(), func(f doctor.Finding) bool {
 		return f.Level == doctor.Green || f.Check == "sync" || f.Check == "space"
 	})
 }
 
-// Of the stopped home of a validator, all that is not green is that it does not run, and so
-// does not vote. Nothing is left in it.
+// A stopped validator's only problems are that it is not running and that the quorum lacks its vote. The examination
+// leaves no file behind.
 func TestStoppedHomeIsExamined(t *testing.T) {
 	w := newFixture(t, nil)
-	w.freezeClock(time.Now()) // blocks are new, however busy the machine
+	w.freezeClock(time.Now()) // keeps blocks recent on a busy machine
 	before, err := os.ReadDir(w.home.DataDir())
 	require.NoError(t, err)
 	var red []string
@@ -198,7 +196,7 @@ func TestStoppedHomeIsExamined(t *testing.T) {
 	require.Equal(t, len(before), len(after))
 }
 
-// Nobody misses a client that does not run, nor a validator that is not in office.
+// A stopped client has no findings.
 func TestWhoMayStop(t *testing.T) {
 	w := newFixture(t, nil)
 	w.member(0).Addresses = []string{w.address("dave")}

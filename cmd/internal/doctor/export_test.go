@@ -2,7 +2,7 @@ package doctor
 
 import "os"
 
-// SyncOn judges the disk of a folder on which each sync takes as long as wait does.
+// SyncOn evaluates a directory in which each sync first calls wait.
 func SyncOn(dir string, wait func()) Finding {
 	return Sync(measureSync(dir, func(dir string) (tempFile, error) {
 		f, err := os.CreateTemp(dir, ".doctor-*")

@@ -6,15 +6,15 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// KeyState is what of a home's keys can be used.
+// KeyState is the result of loading a home's keys.
 type KeyState struct {
 	Role     p2p.Role
-	Identity error // why the transport key cannot be used
-	VoteKey  error // the same of a validator's vote key
-	// Account is the one that the role needs; zero if the config names none.
+	Identity error // error from loading the transport key
+	VoteKey  error // error from loading a validator's vote key
+	// Account is the role's account, or zero if none is configured.
 	Account common.Address
-	// NoPassword: the config names no file with the account's password. Password is why
-	// that cannot be used, AccountKey why the account cannot be opened with it.
+	// NoPassword is set if no password file is configured. Password is the error from reading that file, and AccountKey
+	// the error from opening the account.
 	NoPassword bool
 	Password   error
 	AccountKey error
@@ -45,7 +45,7 @@ func measureKeys(h *home.Home) KeyState {
 	return s
 }
 
-// Keys judges a home's keys.
+// Keys evaluates a home's keys.
 func Keys(s KeyState, flag string) []Finding {
 	const check = "keys"
 	var out []Finding

@@ -16,18 +16,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// kind is a place in the package's sources that makes a finding which is not green.
+// kind is a call in the package's source that creates a yellow or red finding.
 type kind struct {
 	at    token.Position
 	level doctor.Level
-	// What its findings say. What the sources leave open is open here.
+	// Patterns for the finding's text. Parts that are not constant match anything.
 	check, remedy, measured *regexp.Regexp
 	covered                 bool
 }
 
 type kinds []*kind
 
-// meet marks the kinds that a finding can be of, and returns how many there are.
+// match marks the kinds that match a finding as covered, and returns their number.
 func (all kinds) match(f *doctor.Finding) (n int) {
 	for _, k := range all {
 		if f.Level == k.level && f.Remedy != nil && k.check.MatchString(f.Check) && k.remedy.MatchString(*f.Remedy) && k.measured.MatchString(f.Measured) {
@@ -38,7 +38,7 @@ func (all kinds) match(f *doctor.Finding) (n int) {
 	return n
 }
 
-// kindsOf reads the package's sources: whatever is not green is made by calls of bad.
+// kindsOf parses the package's source and returns all calls of bad.
 func kindsOf(t *testing.T) kinds {
 	t.Helper()
 	paths, err := filepath.Glob("*.go")
@@ -61,7 +61,7 @@ func kindsOf(t *testing.T) kinds {
 				switch n := n.(type) {
 				case *ast.CompositeLit:
 					if name, ok := n.Type.(*ast.Ident); ok && name.Name == "Finding" {
-						t.Errorf("%s: a finding is made by green or bad, so that this test finds it", files.Position(n.Pos()))
+						t.Errorf("%s: create findings with green or bad, so that this test sees them", files.Position(n.Pos()))
 					}
 				case *ast.CallExpr:
 					if name, ok := n.Fun.(*ast.Ident); !ok || name.Name != "bad" {
@@ -69,7 +69,7 @@ func kindsOf(t *testing.T) kinds {
 					}
 					level, known := map[string]doctor.Level{"Red": doctor.Red, "Yellow": doctor.Yellow}[n.Args[0].(*ast.Ident).Name]
 					if !known {
-						t.Errorf("%s: the level is not a constant, so that two findings look like one", files.Position(n.Pos()))
+						t.Errorf("%s: the level must be a constant, or two findings look like one", files.Position(n.Pos()))
 					}
 					out = append(out, &kind{
 						at: files.Position(n.Pos()), level: level,
@@ -84,8 +84,7 @@ func kindsOf(t *testing.T) kinds {
 	return out
 }
 
-// scope is what the names of a function stand for. It lacks those that are given another
-// value later.
+// scope maps a function's local names to their values. It omits variables that are reassigned.
 type scope map[string]ast.Expr
 
 func scopeOf(f *ast.FuncDecl) scope {
@@ -116,15 +115,14 @@ func scopeOf(f *ast.FuncDecl) scope {
 	return named
 }
 
-// whole matches a whole text.
+// whole compiles a pattern that must match the entire text.
 func whole(pattern string) *regexp.Regexp { return regexp.MustCompile("(?s)^" + pattern + "$") }
 
 func (s scope) regexp(e ast.Expr) *regexp.Regexp { return whole(s.pattern(e)) }
 
-// open is what can be anything.
 const anyText = ".*"
 
-// pattern is what an expression can come to.
+// pattern returns a regular expression for the possible values of e.
 func (s scope) pattern(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.BasicLit:
@@ -149,7 +147,7 @@ func (s scope) pattern(e ast.Expr) string {
 
 var verb = regexp.MustCompile(`%[-+# 0]*[0-9.]*[a-zA-Z]`)
 
-// format is what a format comes to with its arguments.
+// format returns a regular expression for the result of a format string and its arguments.
 func (s scope) format(args []ast.Expr) string {
 	literal, ok := args[0].(*ast.BasicLit)
 	if !ok {

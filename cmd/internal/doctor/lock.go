@@ -6,16 +6,15 @@ import (
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
-// LockState is who has a home.
+// LockState describes the lock on a home.
 type LockState struct {
 	Held     bool
 	Holder   home.Holder
-	Answers  bool  // its API does
-	NoAnswer error // why not
-	// Left is what a process has left in run/ that tells of a running peer; nil if
-	// there is nothing.
+	Answers  bool  // the holder's API responds
+	NoAnswer error // why it does not
+	// Stale is the content of run/api.json, or nil if the file is missing. It is stale unless Held is set.
 	Stale *home.Running
-	Err   error // why this could not be found out
+	Err   error // error from reading the lock or that file
 }
 
 func measureLock(h *home.Home, o Options) LockState {
@@ -30,10 +29,10 @@ func measureLock(h *home.Home, o Options) LockState {
 	return s
 }
 
-// free reports whether it is certain that no peer runs in the home.
+// free reports whether it is certain that no peer is running in the home.
 func (s *LockState) free() bool { return s.Err == nil && !s.Held && !s.Answers }
 
-// Lock judges who has the home.
+// Lock evaluates the lock on a home.
 func Lock(s LockState) Finding {
 	switch {
 	case s.Err != nil:

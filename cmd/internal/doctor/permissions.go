@@ -8,13 +8,13 @@ import (
 	"github.com/allegro-p2p/allegro/internal/private"
 )
 
-// Private is a file or folder that is for its owner alone.
+// Private describes a file or directory that only its owner may access.
 type Private struct {
 	Path   string
-	Secret bool // it holds a key or a password; else it may
+	Secret bool // certainly holds a key or password; other paths may
 	Mode   fs.FileMode
-	Owner  string // to whom it belongs, if that is not the home's owner
-	Err    error  // why it could not be looked at; one that is missing is told elsewhere
+	Owner  string // set if it differs from the home's owner
+	Err    error  // error from stat; other checks report missing files
 }
 
 func measurePermissions(h *home.Home) []Private {
@@ -40,7 +40,7 @@ func measurePermissions(h *home.Home) []Private {
 	return out
 }
 
-// Permissions judges who can read what is private.
+// Permissions evaluates who can read the private files.
 func Permissions(all []Private) []Finding {
 	var out []Finding
 	for _, p := range all {

@@ -10,11 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What a finding about the chain or the committee says to do is done, and the finding is gone.
+// Applying the remedy for a finding about the chain or the committee clears the finding.
 func TestAPeerFindsItsChainAndItsCommitteeAsItsFindingsSay(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, nil)
-	w.freezeClock(time.Now()) // blocks are new, however busy the machine
+	w.freezeClock(time.Now()) // keeps blocks recent on a busy machine
 	other, _ := serveChain(t, nil, otherChain)
 	chain := &w.home.Config().Chain
 	own := chain.RPC

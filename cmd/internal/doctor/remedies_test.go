@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What a finding about keys and who can read them says to do is done, and the finding is gone.
+// Applying the remedy for a finding about keys or permissions clears the finding.
 func TestAHomeIsMendedAsItsFindingsSay(t *testing.T) {
 	h, err := home.Create(filepath.Join(t.TempDir(), "home"), home.DefaultConfig(p2p.RoleValidator))
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/health"
 )
 
-// Versions judges whether everybody runs the same program. version is this program's.
+// Versions checks that this program, the running peer and its neighbours all have the same version.
 func Versions(p *Peer, version string) []Finding {
 	const check = "version"
 	var out []Finding
@@ -39,7 +39,7 @@ func Versions(p *Peer, version string) []Finding {
 	return out
 }
 
-// Conditions are what a running peer says of itself.
+// Conditions converts a running peer's health conditions to findings.
 func Conditions(h *document.Health) []Finding {
 	var out []Finding
 	for _, c := range h.Conditions {

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// until waits until what the process says of itself is so, and lets it be examined.
+// until polls the peer's status until it satisfies so, and keeps it for the examination.
 func (w *fixture) until(p *process, so func(*doctor.Peer) bool) {
 	w.t.Helper()
 	waitFor(w.t, func() bool {
@@ -24,7 +24,7 @@ func (w *fixture) until(p *process, so func(*doctor.Peer) bool) {
 	})
 }
 
-// runningCauses are what happens to a peer that runs.
+// runningCauses returns the faults that doctor detects in a running peer.
 func runningCauses() []cause {
 	const red, yellow = doctor.Red, doctor.Yellow
 	return []cause{
@@ -42,12 +42,12 @@ func runningCauses() []cause {
 		{"listen", red, "cannot be reached from this machine", nil, func(w *fixture) {
 			p := w.dave()
 			w.opts.Running = p.peer()
-			p.stop() // after it said where it listens
+			p.stop() // after it reported its addresses
 		}},
 	}
 }
 
-// conditionCauses are what happens to a peer that runs and says so itself.
+// conditionCauses returns the faults that a running peer reports as health conditions.
 func conditionCauses() []cause {
 	const red, yellow = doctor.Red, doctor.Yellow
 	finding := func(p *doctor.Peer, name string, level doctor.Level) bool {

@@ -64,7 +64,7 @@ func (w *fixture) run(h *home.Home, version string, fs vfs.FS) *process {
 	return p
 }
 
-// peer is what the process says of itself.
+// peer returns the status that the process reports.
 func (p *process) peer() *doctor.Peer {
 	p.t.Helper()
 	var out doctor.Peer
@@ -76,10 +76,10 @@ func (p *process) peer() *doctor.Peer {
 	return &out
 }
 
-// dave runs the home as it is.
+// dave runs the fixture's own validator.
 func (w *fixture) dave() *process { return w.run(w.home, "test", vfs.Default) }
 
-// edgar runs the other validator, in place of whoever listens at its address.
+// edgar runs the other validator and replaces the listener's address with its own.
 func (w *fixture) edgar(chainURL, version string) *process {
 	w.t.Helper()
 	w.file.Committees[0].Members = w.members()[:1]
@@ -88,7 +88,7 @@ func (w *fixture) edgar(chainURL, version string) *process {
 	return p
 }
 
-// payer makes the home of a client with one of the chain's development accounts.
+// payer creates a client's home with a funded development account.
 func (w *fixture) payer(name, chainURL string) *home.Home {
 	w.t.Helper()
 	key, err := crypto.HexToECDSA(devKey)
@@ -98,17 +98,18 @@ func (w *fixture) payer(name, chainURL string) *home.Home {
 	return h
 }
 
-// devKey is that of the first account of the public mnemonic "test test … junk".
+// devKey is the first key of the public mnemonic "test test … junk".
 const devKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 
-// ready waits until a process is.
+// ready waits until the process reaches the named state.
 func (w *fixture) ready(p *process, what string) {
 	w.t.Helper()
 	require.NoError(w.t, p.api.Get(w.t.Context(), api.RouteWait, "", url.Values{"for": {what}, "timeout": {waitLimit.String()}}, new(api.Self)))
 	w.opts.Running = p.peer()
 }
 
-// A validator that runs as it should is all green. This one first dials whom its findings say.
+// A healthy running validator is all green. This one starts without a neighbour and follows the finding's advice to
+// dial one.
 func TestRunningPeerIsExamined(t *testing.T) {
 	w := newFixture(t, nil)
 	w.edgar(w.home.Config().Chain.RPC, "test")
@@ -121,7 +122,7 @@ func TestRunningPeerIsExamined(t *testing.T) {
 	}))
 	require.NoError(t, p.api.Post(t.Context(), api.RoutePeers, "", api.ConnectRequest{Address: address}, new(document.Peers)))
 	w.ready(p, "quorum")
-	waitFor(t, func() bool { // a busy machine may hold blocks up for a moment
+	waitFor(t, func() bool { // a busy machine may delay blocks briefly
 		w.opts.Running = p.peer()
 		return len(w.notGreen()) == 0
 	})

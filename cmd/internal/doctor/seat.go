@@ -10,20 +10,20 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// SeatState is a peer's place in the network file.
+// SeatState describes a peer's committee memberships in the network file.
 type SeatState struct {
 	Now time.Time
-	// Known is false if keys are missing that a validator's place goes by.
+	// Known is false if a validator's keys are missing, so that it cannot be looked up.
 	Known bool
-	Seat  bool // the peer is a validator; what follows is about it
-	// Key is its vote key, PeerID and Sponsor are those of its home.
+	Seat  bool // the peer is a validator; the fields below are used only then
+	// Key (the vote key), PeerID and Sponsor come from the home.
 	Key     netfile.Key
 	PeerID  string
 	Sponsor netfile.Address
 	Entries []SeatEntry
 }
 
-// SeatEntry is a committee with the validator as a member.
+// SeatEntry is the validator's entry in one committee.
 type SeatEntry struct {
 	Epoch      uint64
 	Start, End time.Time
@@ -40,14 +40,14 @@ func measureSeat(h *home.Home, file *netfile.File, o Options) SeatState {
 	identity, err := h.Identity()
 	key, kerr := h.VoteKey()
 	if err != nil || kerr != nil {
-		return s // missing keys are told elsewhere
+		return s // the keys check reports missing keys
 	}
 	s.Known, s.Seat, s.PeerID, s.Key = true, true, identity.PeerID().String(), netfile.Key(key.Public().(ed25519.PublicKey))
 	all := file.AllCommittees()
 	for i, c := range all {
 		end := c.End
 		if i+1 < len(all) {
-			end = min(end, all[i+1].Start) // which relieves it
+			end = min(end, all[i+1].Start) // the next committee takes over then
 		}
 		for _, m := range c.Members {
 			if m.Key == s.Key {
@@ -58,7 +58,7 @@ func measureSeat(h *home.Home, file *netfile.File, o Options) SeatState {
 	return s
 }
 
-// office is the committee in office with the validator; nil if there is none.
+// activeEntry returns the validator's entry in the active committee, or nil if it is not a member.
 func (s *SeatState) activeEntry() *SeatEntry {
 	for i := range s.Entries {
 		if e := &s.Entries[i]; !s.Now.Before(e.Start) && s.Now.Before(e.End) {
@@ -68,10 +68,10 @@ func (s *SeatState) activeEntry() *SeatEntry {
 	return nil
 }
 
-// timeOf is a moment of the chain's clock.
+// timeOf converts a chain timestamp.
 func timeOf(seconds uint64) time.Time { return time.Unix(int64(min(seconds, 1<<40)), 0).UTC() }
 
-// Seat judges a peer's place in the network file.
+// Seat evaluates a validator's entry in the network file.
 func Seat(s SeatState, flag string) []Finding {
 	if !s.Seat {
 		return nil
@@ -102,8 +102,7 @@ func Seat(s SeatState, flag string) []Finding {
 	return out
 }
 
-// Stopped judges whether a peer that does not run is missed: others count on a validator
-// in office.
+// Stopped evaluates a peer that is not running. That is a problem only for a validator in the active committee.
 func Stopped(s SeatState, flag string) Finding {
 	const check = "running"
 	if active := s.activeEntry(); active != nil {
@@ -112,7 +111,7 @@ func Stopped(s SeatState, flag string) Finding {
 	return green(check, "no peer is running, and the active committee does not depend on it")
 }
 
-// foreign returns the addresses that name another peer.
+// otherPeers returns the addresses that have a different peer id.
 func otherPeers(addresses []string, peerID string) (out []string) {
 	for _, a := range addresses {
 		if !strings.HasSuffix(a, "/p2p/"+peerID) {

@@ -44,7 +44,7 @@ func (e *examination) measureFeeToken(file *netfile.File, rules *fastpay.Rules) 
 	return s
 }
 
-// FeeToken judges whether a wallet could settle an accepted payment without the validators.
+// FeeToken evaluates whether a wallet could settle an accepted payment without the validators.
 func FeeToken(s *FeeTokenState, flag string) []Finding {
 	const check, risk = "fee-token", "if the validators fail, accepted payments can expire"
 	if s == nil {

@@ -11,17 +11,17 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// SponsorState is what the account holds that pays a validator's fees.
+// SponsorState is the balance of the account that pays a validator's gas.
 type SponsorState struct {
 	Account, Token common.Address
 	Held           uint256.Int
-	Fee            *uint256.Int // what it must hold for a payment of a wallet
-	Err            error        // why it could not be read
-	Tokenless      bool         // the chain does not have the token
+	Fee            *uint256.Int // balance needed to settle one payment
+	Err            error        // error from reading the balance
+	Tokenless      bool         // the token does not exist on the chain
 }
 
-// measureSponsor asks the validator's chain node; nil for other roles, and where the
-// account or the chain is missing, which is told elsewhere.
+// measureSponsor reads the sponsor's balance. It returns nil for other roles, and if the account or the chain has a
+// problem that another check reports.
 func (e *examination) measureSponsor(file *netfile.File, rules *fastpay.Rules, chain *ChainState) *SponsorState {
 	cfg, cost := e.home.Config(), validator.PaymentCost(rules, rules.CommitteeAt(e.unixNow()))
 	s := &SponsorState{Account: common.Address(cfg.Validator.Sponsor), Token: common.Address(file.Fees.FeeToken), Fee: cost}
@@ -52,7 +52,7 @@ func (e *examination) readBalance(token, account common.Address) (balance uint25
 	return balance, noToken, err
 }
 
-// Sponsor judges whether a validator can pay for settling a payment. If it cannot, it gives no votes.
+// Sponsor evaluates whether a validator can pay for settling a payment. If it cannot, it refuses to vote.
 func Sponsor(s *SponsorState) []Finding {
 	const check = "sponsor"
 	if s == nil {

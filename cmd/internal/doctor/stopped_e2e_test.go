@@ -24,33 +24,32 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// cause is something that is done to a home, its chain or its network, and what the
-// examination is to find then.
+// cause is a fault in a home, chain or network, with the finding that it must produce.
 type cause struct {
 	check    string
 	level    doctor.Level
-	measured string // part of it
+	measured string // a substring
 	chain    func(*devchain.Config)
 	do       func(w *fixture)
 }
 
-// nodes are chains that are not as they should be.
+// Configurations of faulty chains.
 var (
-	// manual makes no blocks.
+	// manual produces no blocks.
 	manual = func(age time.Duration) func(*devchain.Config) {
 		return func(c *devchain.Config) { c.Manual, c.GenesisTime = true, time.Now().Add(-age) }
 	}
-	// lagging calls blocks final late, and is older than what it calls final.
+	// lagging finalizes blocks late, and has a genesis block of the given age.
 	lagging = func(blocks uint64, age time.Duration) func(*devchain.Config) {
 		return func(c *devchain.Config) { c.FinalityLag, c.GenesisTime = blocks, time.Now().Add(-age) }
 	}
 	otherChain = func(c *devchain.Config) { c.ChainID = 5 }
 )
 
-// nowhere is the URL of a node that is off.
+// deadURL is the URL of a node that is down.
 const deadURL = "http://127.0.0.1:1"
 
-// clockOff is a clock that is wrong.
+// clockOff offsets the clock.
 func clockOff(by time.Duration) func(*fixture) {
 	return func(w *fixture) { w.opts.Now = func() time.Time { return time.Now().Add(by) } }
 }
@@ -70,7 +69,7 @@ func network(change func(*fixture)) func(*fixture) {
 	return func(w *fixture) { w.edit(func() { change(w) }) }
 }
 
-// stoppedCauses are what happens to the home of a peer that does not run.
+// stoppedCauses returns the faults that doctor detects in a stopped peer's home.
 func stoppedCauses() []cause {
 	const red, yellow = doctor.Red, doctor.Yellow
 	return []cause{
@@ -141,8 +140,7 @@ func shop(change func(*fixture)) func(*fixture) {
 	}
 }
 
-// measuredCauses are what is judged for a stopped peer as a running one judges it itself: package
-// health has what it says.
+// measuredCauses returns the faults of a stopped peer that are evaluated by package health.
 func measuredCauses() []cause {
 	const red, yellow = doctor.Red, doctor.Yellow
 	return []cause{
@@ -163,7 +161,7 @@ func measuredCauses() []cause {
 		{"committee", yellow, "no TCP address", nil, network(func(w *fixture) {
 			w.member(1).Addresses = []string{"/ip4/127.0.0.1/udp/1/quic-v1/p2p/" + p2p.IdentityFromSeed("edgar").PeerID().String()}
 		})},
-		{"quorum", red, "weight 1 of 2", nil, func(*fixture) {}}, // it does not run itself
+		{"quorum", red, "weight 1 of 2", nil, func(*fixture) {}}, // this validator is stopped
 	}
 }
 
@@ -173,16 +171,16 @@ func expensiveGas(w *fixture) {
 	w.file.Fees.MaxFeePerGas = []netfile.Amount{netfile.Amount(*price)}
 }
 
-// often is a chain with many blocks a second.
+// fastBlocks configures many blocks per second.
 func fastBlocks(c *devchain.Config) { c.BlockTime = 10 * time.Millisecond }
 
-// slowFile has a network file that expects a block every five seconds, on a chain that has some.
+// slowFile sets a block time of five seconds in the network file, and waits for enough blocks to measure the real one.
 func slowFile(w *fixture) {
 	w.edit(func() { w.file.Chain.BlockTimeSeconds, w.file.Limits.MinSettleSeconds = 5, 50 })
 	untilHeight(health.BlocksOfPace)(w)
 }
 
-// untilHeight waits until the chain has some blocks.
+// untilHeight waits until the chain reaches a height.
 func untilHeight(height uint64) func(*fixture) {
 	return func(w *fixture) {
 		chain, err := tempo.Dial(w.t.Context(), w.home.Config().Chain.RPC, tempo.Options{})
@@ -196,7 +194,7 @@ func untilHeight(height uint64) func(*fixture) {
 	}
 }
 
-// refusing is in front of a node that cannot say what is asked for with some words.
+// refusing wraps a node so that requests containing words fail.
 func refusing(words string) func(node http.Handler) http.Handler {
 	return func(node http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// patience is when a test gives up: far beyond what it waits for on any machine.
+// waitLimit is far longer than any wait takes on a slow machine.
 const waitLimit = 2 * time.Minute
 
-// waitFor looks until a condition holds.
+// waitFor polls until a condition holds.
 func waitFor(t *testing.T, holds func() bool) {
 	t.Helper()
 	for began := time.Now(); !holds(); time.Sleep(20 * time.Millisecond) {
 		if time.Since(began) > waitLimit {
-			t.Fatalf("what is waited for did not come within %s", waitLimit)
+			t.Fatalf("the condition was not met within %s", waitLimit)
 		}
 	}
 }

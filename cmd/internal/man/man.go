@@ -1,5 +1,5 @@
-// Package man writes the manual of a program from its commands: a page in roff for the
-// program and one for each command below it, with the texts that --help has.
+// Package man generates manual pages in roff from a command tree: one for the program and one for each subcommand, with
+// the same text as --help.
 package man
 
 import (
@@ -11,39 +11,37 @@ import (
 	"github.com/urfave/cli/v3"
 )
 
-// Manual is the pages of one program. Safe for concurrent use as long as nobody changes
-// the commands.
+// Manual holds the pages of one program. It is safe for concurrent use as long as the commands are not modified.
 type Manual struct {
 	version  string
 	date     string
 	sections []Section
-	pages    []*page // the program's own first
+	pages    []*page // the main page comes first
 }
 
-// Section is a part of the program's own page that its commands do not say.
+// Section is an additional section of the main page.
 type Section struct {
-	Title string // in capitals, as manuals have them
-	Text  string // above the terms; may be empty
+	Title string // in capitals, by convention
+	Text  string // printed above the terms; may be empty
 	Terms []Term // listed below the text
 }
 
-// Term is something with its meaning.
+// Term is an entry in a definition list.
 type Term struct{ Name, Meaning string }
 
-// page is about one command.
+// page documents one command.
 type page struct {
-	words   []string // as they are typed
+	words   []string // the full command name
 	command *cli.Command
-	above   *page // nil for the program's own
+	above   *page // nil for the main page
 	below   []*page
 }
 
-// name is what the manual calls the page: words with dashes between.
+// name returns the page's name: the command's words joined by dashes.
 func (p *page) name() string { return strings.Join(p.words, "-") }
 
-// New returns the manual of a program whose commands are complete, which they are once
-// it runs. Hidden commands have no page. The date is that of the version, as 2027-01-31;
-// empty if it is not known.
+// New returns the manual for a command tree. The tree must be fully set up, which it is once the program runs. Hidden
+// commands get no page. date is the release date, such as 2027-01-31, or empty if unknown.
 func New(root *cli.Command, version, date string, sections ...Section) *Manual {
 	m := &Manual{version: version, date: date, sections: sections}
 	m.add(&page{words: []string{root.Name}, command: root})
@@ -59,7 +57,7 @@ func (m *Manual) add(p *page) {
 	}
 }
 
-// Pages are the names of all pages, such as allegro-qc-verify.
+// Pages returns the names of all pages, such as allegro-qc-verify.
 func (m *Manual) Pages() []string {
 	var names []string
 	for _, p := range m.pages {
@@ -68,7 +66,7 @@ func (m *Manual) Pages() []string {
 	return names
 }
 
-// Write writes the page of a name in roff. It is an error if there is none.
+// Write writes the named page in roff. It returns an error if there is no such page.
 func (m *Manual) Write(w io.Writer, name string) error {
 	for _, p := range m.pages {
 		if p.name() == name {
@@ -79,7 +77,6 @@ func (m *Manual) Write(w io.Writer, name string) error {
 	return fmt.Errorf("the manual has no page %s", name)
 }
 
-// roff is a page.
 func (m *Manual) roff(p *page) string {
 	var r roff
 	r.macro("TH", strings.ToUpper(p.name()), "1", m.date, p.words[0]+" "+m.version, "Manual for "+p.words[0])
@@ -122,7 +119,7 @@ func (m *Manual) roff(p *page) string {
 	return r.String()
 }
 
-// synopsis is what follows the words of a command.
+// synopsis returns the part of the usage line after the command's name.
 func synopsis(c *cli.Command) string {
 	var parts []string
 	if len(c.VisibleFlags()) > 0 {
@@ -137,13 +134,13 @@ func synopsis(c *cli.Command) string {
 	return strings.Join(parts, " ")
 }
 
-// seeAlso names the pages of all commands above, and of those beside.
+// seeAlso lists the pages of the command's ancestors and siblings.
 func (p *page) seeAlso() []string {
 	var pages []string
 	for above := p.above; above != nil; above = above.above {
 		pages = append(pages, above.name()+"(1)")
 	}
-	if p.above.above != nil { // the program's own page lists the commands right below it
+	if p.above.above != nil { // the main page already lists the top-level commands
 		for _, beside := range p.above.below {
 			if beside != p {
 				pages = append(pages, beside.name()+"(1)")

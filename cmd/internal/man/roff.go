@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// roff is a text in the language of manual pages, of which it uses the man macros.
+// roff builds a manual page with the man macros.
 type roff struct{ strings.Builder }
 
-// escaped lets every character of a text stand for itself: a dash that can be copied, no
-// escape sequence, no macro.
+// escaped makes every character of text literal: dashes stay ASCII so that they can be copied, and nothing is read as
+// an escape sequence or macro.
 func escaped(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`, "`", `\(ga`, "'", `\(aq`, "^", `\(ha`, "~", `\(ti`).Replace(text)
 	if strings.HasPrefix(text, ".") {
@@ -18,7 +18,6 @@ func escaped(text string) string {
 	return text
 }
 
-// macro begins something.
 func (r *roff) macro(name string, args ...string) {
 	r.WriteString("." + name)
 	for _, a := range args {
@@ -27,28 +26,27 @@ func (r *roff) macro(name string, args ...string) {
 	r.WriteString("\n")
 }
 
-// line is one line of a paragraph.
+// line writes one line of a paragraph.
 func (r *roff) line(text string) {
 	if text = strings.TrimSpace(text); text != "" {
 		r.WriteString(escaped(text) + "\n")
 	}
 }
 
-// bold is a line in bold.
 func (r *roff) bold(text string) { r.WriteString(`\fB` + escaped(text) + `\fR` + "\n") }
 
-// term is an entry of a list.
+// term writes an entry of a definition list.
 func (r *roff) term(name, meaning string) {
 	r.macro("TP")
 	r.bold(name)
 	r.line(meaning)
 }
 
-// wrapWidth is where the lines of descriptions are full at the latest.
+// wrapWidth is the column at which command descriptions are wrapped.
 const wrapWidth = 80
 
-// text is paragraphs with an empty line between. Their lines flow, but one that the next
-// word would have fitted on was ended on purpose, and stays one.
+// text writes paragraphs separated by blank lines. Lines are reflowed, except that a line break is kept if the next
+// word would have fitted before it, since such a break is deliberate.
 func (r *roff) text(text string) {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	for i, line := range lines {

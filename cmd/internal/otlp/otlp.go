@@ -1,8 +1,6 @@
-// Package otlp exports the spans of a peer to the collector that the environment
-// names, by the variables that the OpenTelemetry specification gives: nothing is
-// exported, nor recorded, unless OTEL_EXPORTER_OTLP_ENDPOINT or
-// OTEL_EXPORTER_OTLP_TRACES_ENDPOINT is set. It knows HTTP with protobuf alone, which
-// every collector takes.
+// Package otlp exports a peer's spans to an OpenTelemetry collector, configured by the standard environment variables.
+// Nothing is recorded or exported unless OTEL_EXPORTER_OTLP_ENDPOINT or OTEL_EXPORTER_OTLP_TRACES_ENDPOINT is set. Only
+// protobuf over HTTP is supported, which every collector accepts.
 package otlp
 
 import (
@@ -25,8 +23,8 @@ import (
 
 var logger = log.Logger("allegro/otlp")
 
-// Variables of the OpenTelemetry specification. The exporter and the SDK read more of
-// them: headers, timeouts, samplers, the size of batches and of the queue.
+// Variables from the OpenTelemetry specification. The exporter and the SDK read others, for headers, timeouts,
+// samplers, and batch and queue sizes.
 const (
 	Endpoint       = "OTEL_EXPORTER_OTLP_ENDPOINT"
 	TracesEndpoint = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"
@@ -36,22 +34,22 @@ const (
 	exporters      = "OTEL_TRACES_EXPORTER"
 )
 
-// closeTimeout is how long the last spans may take to leave.
+// closeTimeout limits the final flush.
 const closeTimeout = 2 * time.Second
 
-// Peer is whose spans they are.
+// Peer identifies the source of the spans.
 type Peer struct {
 	Name, Role, Version string
 }
 
-// Export is a running export; nil: the environment wants none.
+// Export is a running exporter. A nil Export is valid and exports nothing.
 type Export struct {
 	provider *sdk.TracerProvider
 }
 
-// Open returns the export of a peer's spans, or nil if the environment wants none. It
-// does not connect: a collector that is away costs spans and a warning, never a
-// payment. The error names a variable that asks for what this program cannot do.
+// Open starts an exporter, or returns nil if the environment does not enable one. It does not connect: an unreachable
+// collector causes lost spans and a warning, but never affects payments. The error names any variable with an
+// unsupported value.
 func Open(ctx context.Context, peer Peer) (*Export, error) {
 	if os.Getenv(Endpoint) == "" && os.Getenv(TracesEndpoint) == "" || strings.EqualFold(os.Getenv(disabled), "true") {
 		return nil, nil
@@ -77,7 +75,7 @@ func Open(ctx context.Context, peer Peer) (*Export, error) {
 			attribute.String("service.name", "allegro"), attribute.String("service.version", peer.Version),
 			attribute.String("service.instance.id", peer.Name), attribute.String("allegro.role", peer.Role),
 		),
-		resource.WithFromEnv(), // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES win
+		resource.WithFromEnv(), // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence
 	)
 	if err != nil {
 		return nil, fmt.Errorf("OTEL_RESOURCE_ATTRIBUTES: %w", err)
@@ -86,14 +84,14 @@ func Open(ctx context.Context, peer Peer) (*Export, error) {
 	return &Export{tracing.NewProvider(sdk.WithBatcher(exporter), sdk.WithResource(who))}, nil
 }
 
-// warn sends what goes wrong with exporting to the log, once per process.
+// warn routes export errors to the log. The handler is global, so it is installed only once.
 var warn = sync.OnceFunc(func() {
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {
 		logger.Warnw("spans were not exported, payments go on", "error", err)
 	}))
 })
 
-// Tracer records the peer's spans; nil if nothing is exported.
+// Tracer returns the tracer for the peer's spans, or nil if nothing is exported.
 func (e *Export) Tracer() *tracing.Tracer {
 	if e == nil {
 		return nil
@@ -101,7 +99,7 @@ func (e *Export) Tracer() *tracing.Tracer {
 	return tracing.New(e.provider)
 }
 
-// Close exports what is left, for a moment. It says in the log what was lost.
+// Close flushes the remaining spans, and logs a warning if that fails or times out.
 func (e *Export) Close() {
 	if e == nil {
 		return

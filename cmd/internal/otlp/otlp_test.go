@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// collect runs a collector and returns where it is and what it gets.
+// collect runs a collector and returns its URL and the requests that it receives.
 func collect(t *testing.T) (string, <-chan *collector.ExportTraceServiceRequest) {
 	t.Helper()
 	got := make(chan *collector.ExportTraceServiceRequest, 8)
@@ -45,8 +45,7 @@ func collect(t *testing.T) (string, <-chan *collector.ExportTraceServiceRequest)
 
 var peer = otlp.Peer{Name: "dave", Role: "validator", Version: "v1"}
 
-// A payment's spans reach a collector under the payment's own trace id, with the name
-// of the peer.
+// A payment's spans reach the collector with the payment's trace id and the peer's name.
 func TestSpansReachACollector(t *testing.T) {
 	url, got := collect(t)
 	t.Setenv(otlp.Endpoint, url)
@@ -74,8 +73,7 @@ func TestSpansReachACollector(t *testing.T) {
 	require.Equal(t, id.Hex(), span.Attributes[0].Value.GetStringValue())
 }
 
-// Nothing is exported unless the environment asks for it, and what cannot be done is
-// said.
+// Only the environment enables exporting, and unsupported settings are errors.
 func TestOnlyTheEnvironmentTurnsItOn(t *testing.T) {
 	for name, test := range map[string]struct {
 		env  map[string]string
@@ -109,12 +107,12 @@ func TestOnlyTheEnvironmentTurnsItOn(t *testing.T) {
 	}
 }
 
-// A collector that is away costs spans, and nothing else.
+// An unreachable collector loses spans but does not block the caller.
 func TestACollectorThatIsAwayHoldsUpNobody(t *testing.T) {
 	t.Setenv(otlp.Endpoint, "http://127.0.0.1:1")
 	export, err := otlp.Open(t.Context(), peer)
 	require.NoError(t, err)
-	for range 10_000 { // several times what the queue holds
+	for range 10_000 { // several times the queue's capacity
 		export.Tracer().Record(fastpay.ID{1}, tracing.Span{End: time.Unix(1, 0)})
 	}
 	export.Close()

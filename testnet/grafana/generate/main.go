@@ -1,5 +1,5 @@
-// Command generate writes the dashboards that package grafana declares into the folder
-// dashboards below the working directory: run it by go generate in testnet/grafana.
+// Command generate writes the dashboards of package grafana to the directory dashboards. Run it with go generate in
+// testnet/grafana.
 package main
 
 import (
@@ -17,7 +17,6 @@ func main() {
 	}
 }
 
-// write writes every dashboard into a folder.
 func write(dir string) error {
 	for _, d := range grafana.Dashboards() {
 		data, err := d.Encode()

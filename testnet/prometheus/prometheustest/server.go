@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	// pollInterval is how often a starting Prometheus is asked whether it is ready.
+	// pollInterval is how often Start checks whether Prometheus is ready.
 	pollInterval = 50 * time.Millisecond
-	// stopGrace is how long it may take to end when it is asked to.
+	// stopGrace is how long Prometheus may take to exit after SIGTERM.
 	stopGrace = 15 * time.Second
-	// attempts is how often another port is tried: Prometheus does not tell which port
-	// it was given, so it is told one, which somebody may take first.
+	// attempts is the number of ports to try. Prometheus does not report an automatically assigned port, so Start picks
+	// one, and another process may take it first.
 	attempts = 3
 )
 
@@ -33,8 +33,7 @@ type Server struct {
 	url string
 }
 
-// Start runs Prometheus with a configuration file until the end of the test, and
-// returns when it answers.
+// Start runs Prometheus with a configuration file until the test ends. It returns once Prometheus is ready.
 func Start(t testing.TB, config string) *Server {
 	t.Helper()
 	program := Path(t, "prometheus")
@@ -56,7 +55,7 @@ func start(t testing.TB, program, config string) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context())) // it ends after the test's own parts
+	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context())) // outlive the test's other cleanups
 	out := new(bytes.Buffer)                                              // read only after the process has exited
 	cmd := exec.CommandContext(ctx, program, "--config.file", config, "--storage.tsdb.path", t.TempDir(),
 		"--web.listen-address", address, "--log.level", "warn")
@@ -70,7 +69,7 @@ func start(t testing.TB, program, config string) (*Server, error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = cmd.Wait() // ended by a signal, or its output tells
+		_ = cmd.Wait() // killed by a signal, or its output explains the failure
 	}()
 	stop := func() { cancel(); <-done }
 	s := &Server{url: "http://" + address}
@@ -92,7 +91,7 @@ func start(t testing.TB, program, config string) (*Server, error) {
 	}
 }
 
-// freeAddress is a loopback address that nobody listens on now.
+// freeAddress returns a loopback address that is currently unused.
 func freeAddress() (string, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -114,13 +113,13 @@ func (s *Server) ready(ctx context.Context) (bool, error) {
 	return response.StatusCode == http.StatusOK, response.Body.Close()
 }
 
-// Sample is one series of an answer with its newest value.
+// Sample is one series of a query result, with its latest value.
 type Sample struct {
 	Labels map[string]string
-	Value  string // as Prometheus writes it: a number, NaN, +Inf or -Inf
+	Value  string // in Prometheus's format: a number, NaN, +Inf or -Inf
 }
 
-// Query evaluates an expression now. Its result must be a vector.
+// Query evaluates an expression at the current time. The result must be a vector.
 func (s *Server) Query(ctx context.Context, expr string) ([]Sample, error) {
 	var data struct {
 		ResultType string `json:"resultType"`
@@ -168,7 +167,7 @@ func (s *Server) Rules(ctx context.Context) ([]Rule, error) {
 	return all, nil
 }
 
-// get asks the API for data.
+// get calls an API route and decodes the data of the response.
 func (s *Server) get(ctx context.Context, route string, into any) (err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+route, nil)
 	if err != nil {
