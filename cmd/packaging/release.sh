@@ -99,7 +99,7 @@ for target in "${targets[@]}"; do
   name=allegro-$version-${target%/*}-${target#*/}
   if [ "${target%/*}" = windows ]; then
     # Older commits do not build for Windows. That is an error only if the target was requested.
-    [ -e cmd/allegro/system_windows.go ] || [ $# -gt 2 ] || continue
+    [ -e cmd/allegro/system_windows.go ] || [ -e cmd/internal/cli/system_windows.go ] || [ $# -gt 2 ] || continue
     build windows "${target#*/}" "$work/$name/allegro.exe"
     cp LICENSE "$work/$name"
     # If the script were next to the program, PowerShell would run it instead.

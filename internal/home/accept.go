@@ -37,14 +37,14 @@ var stages = map[string]fastpay.Stage{
 // checkAccept validates the rules as far as possible without the network file.
 func (c *Config) checkAccept() error {
 	if len(c.Accept) > maxAccept {
-		return faulty("accept", " has %d rules: the limit is %d", len(c.Accept), maxAccept)
+		return keyErrorf("accept", " has %d rules: the limit is %d", len(c.Accept), maxAccept)
 	}
 	if len(c.Accept) > 0 && !c.uses("accept") {
-		return faulty("accept", " has no effect here: this peer's role is %s", c.Node.Role)
+		return keyErrorf("accept", " has no effect here: this peer's role is %s", c.Node.Role)
 	}
 	for i, a := range c.Accept {
 		if _, known := stages[a.At]; !known {
-			return faulty("accept", ": rule %d: at is %q: must be certified, included or finalized", i+1, a.At)
+			return keyErrorf("accept", ": rule %d: at is %q: must be certified, included or finalized", i+1, a.At)
 		}
 	}
 	return nil

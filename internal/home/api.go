@@ -28,7 +28,7 @@ const limitDecimals = 18
 
 func (a API) check() error {
 	if _, err := netfile.ParseAmount(a.DailyLimit, limitDecimals); err != nil {
-		return faulty("api.daily_limit", ": %w", err)
+		return keyErrorf("api.daily_limit", ": %w", err)
 	}
 	return cmp.Or(checkListen("api.listen", a.Listen), checkHosts("api.hosts", a.Hosts))
 }

@@ -155,17 +155,17 @@ func (c *Config) Validate() error {
 }
 
 // keyError reports an invalid value. Its text starts with the key.
-type fault struct {
+type keyError struct {
 	key string
 	err error
 }
 
-func (f *fault) Error() string { return f.key + f.err.Error() }
-func (f *fault) Unwrap() error { return f.err }
+func (f *keyError) Error() string { return f.key + f.err.Error() }
+func (f *keyError) Unwrap() error { return f.err }
 
 // keyErrorf returns a keyError whose text is the key followed directly by the formatted message.
-func faulty(key, format string, args ...any) error {
-	return &fault{key, fmt.Errorf(format, args...)}
+func keyErrorf(key, format string, args ...any) error {
+	return &keyError{key, fmt.Errorf(format, args...)}
 }
 
 // maxName limits a peer's name, in bytes. The network file has the same limit for validators.
@@ -175,33 +175,33 @@ func (n Node) check() error {
 	// These characters could break a terminal, a path or a table.
 	unfit := func(r rune) bool { return !unicode.IsGraphic(r) || unicode.IsSpace(r) || r == '/' || r == '\\' }
 	if n.Name == "" || len(n.Name) > maxName || !utf8.ValidString(n.Name) || strings.ContainsFunc(n.Name, unfit) {
-		return faulty("node.name", " is %q: must be 1 to %d bytes without spaces, slashes or invisible characters", n.Name, maxName)
+		return keyErrorf("node.name", " is %q: must be 1 to %d bytes without spaces, slashes or invisible characters", n.Name, maxName)
 	}
 	switch n.Role {
 	case p2p.RoleValidator, p2p.RoleClient, p2p.RoleAggregator:
 		return nil
 	}
-	return faulty("node.role", " is %q: must be validator, client or aggregator", n.Role)
+	return keyErrorf("node.role", " is %q: must be validator, client or aggregator", n.Role)
 }
 
 func (c P2P) check() error {
 	for _, a := range c.Listen {
 		if _, err := p2p.ParseListen(a); err != nil {
-			return faulty("p2p.listen", ": %w", err)
+			return keyErrorf("p2p.listen", ": %w", err)
 		}
 	}
 	for _, a := range c.Announce {
 		if _, err := p2p.ParseAnnounce(a); err != nil {
-			return faulty("p2p.announce", ": %w", err)
+			return keyErrorf("p2p.announce", ": %w", err)
 		}
 	}
 	for _, a := range c.Peers {
 		if _, err := p2p.ParsePeer(a); err != nil {
-			return faulty("p2p.peers", ": %w", err)
+			return keyErrorf("p2p.peers", ": %w", err)
 		}
 	}
 	if c.Connections < 0 {
-		return faulty("p2p.connections", " is %d: must not be negative", c.Connections)
+		return keyErrorf("p2p.connections", " is %d: must not be negative", c.Connections)
 	}
 	return nil
 }
@@ -215,11 +215,11 @@ func (c Chain) check() error {
 			return err
 		}
 		if !strings.HasPrefix(c.Heads, "ws") {
-			return faulty("chain.heads", " is not a WebSocket URL such as ws://127.0.0.1:8546")
+			return keyErrorf("chain.heads", " is not a WebSocket URL such as ws://127.0.0.1:8546")
 		}
 	}
 	if len(c.Backups) > maxBackups {
-		return faulty("chain.backups", " has %d URLs: the limit is %d", len(c.Backups), maxBackups)
+		return keyErrorf("chain.backups", " has %d URLs: the limit is %d", len(c.Backups), maxBackups)
 	}
 	for _, backup := range c.Backups {
 		if err := checkNode("chain.backups", backup); err != nil {
@@ -236,24 +236,24 @@ const maxBackups = 8
 func checkNode(key, rawURL string) error {
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Host == "" {
-		return faulty(key, " is not a URL such as http://127.0.0.1:8545")
+		return keyErrorf(key, " is not a URL such as http://127.0.0.1:8545")
 	}
 	switch u.Scheme {
 	case "http", "https", "ws", "wss":
 		return nil
 	}
-	return faulty(key, " has the scheme %q: must be http, https, ws or wss", u.Scheme)
+	return keyErrorf(key, " has the scheme %q: must be http, https, ws or wss", u.Scheme)
 }
 
 func (c Client) check() error {
 	if _, err := netfile.ParseAmount(c.MaxFee, limitDecimals); err != nil {
-		return faulty("client.max_fee", ": %w", err)
+		return keyErrorf("client.max_fee", ": %w", err)
 	}
 	if c.Page == "" {
 		return nil
 	}
 	if err := request.CheckPage(c.Page); err != nil {
-		return faulty("client.page", ": %w", err)
+		return keyErrorf("client.page", ": %w", err)
 	}
 	return nil
 }
@@ -261,12 +261,12 @@ func (c Client) check() error {
 func (d Delivery) check() error {
 	switch {
 	case d.Webhook != "" && len(d.Command) > 0:
-		return faulty("delivery.command", " and delivery.webhook are both set, but each notification is sent only once: clear one of them")
+		return keyErrorf("delivery.command", " and delivery.webhook are both set, but each notification is sent only once: clear one of them")
 	case d.Webhook != "" && d.SecretFile == "":
-		return faulty("delivery.secret_file", " is empty: set it to the file with the secret that signs webhook requests")
+		return keyErrorf("delivery.secret_file", " is empty: set it to the file with the secret that signs webhook requests")
 	case d.Webhook != "":
 		if err := webhook.CheckURL(d.Webhook); err != nil {
-			return faulty("delivery.webhook", ": %w", err)
+			return keyErrorf("delivery.webhook", ": %w", err)
 		}
 	}
 	return nil
@@ -282,14 +282,14 @@ func (a Aggregator) check() error {
 	for _, origin := range a.CORS {
 		u, err := url.Parse(origin)
 		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || origin != u.Scheme+"://"+u.Host || strings.Contains(origin, "*") {
-			return faulty("aggregator.cors", ": %q is not an origin such as https://wallet.example, without a path or *", origin)
+			return keyErrorf("aggregator.cors", ": %q is not an origin such as https://wallet.example, without a path or *", origin)
 		}
 	}
 	switch {
 	case a.RetentionTime <= 0:
-		return faulty("aggregator.retention_time", " is %s: must be positive", a.RetentionTime)
+		return keyErrorf("aggregator.retention_time", " is %s: must be positive", a.RetentionTime)
 	case a.RetentionSize == 0:
-		return faulty("aggregator.retention_size", " is 0: must be positive")
+		return keyErrorf("aggregator.retention_size", " is 0: must be positive")
 	}
 	return nil
 }
@@ -299,7 +299,7 @@ func (m Metrics) check() error { return checkListen("metrics.listen", m.Listen) 
 func checkHosts(key string, hosts []string) error {
 	for _, h := range hosts {
 		if netfile.CheckHost(h) != nil {
-			return faulty(key, ": %q is not a host name such as board.example, without a port or *", h)
+			return keyErrorf(key, ": %q is not a host name such as board.example, without a port or *", h)
 		}
 	}
 	return nil
@@ -315,7 +315,7 @@ func checkListen(key, address string) error {
 		_, err = strconv.ParseUint(port, 10, 16)
 	}
 	if err != nil {
-		return faulty(key, " is %q: must be HOST:PORT such as 127.0.0.1:9460, or empty", address)
+		return keyErrorf(key, " is %q: must be HOST:PORT such as 127.0.0.1:9460, or empty", address)
 	}
 	return nil
 }
@@ -329,7 +329,7 @@ func (l Log) Levels() (all string, parts map[string]string, err error) {
 			part, level = "", part
 		}
 		if !slices.Contains([]string{"debug", "info", "warn", "error"}, level) || single && part == "" {
-			return "", nil, faulty("log.level", " is %q: must be debug, info, warn or error, or a list such as info,p2p=debug", l.Level)
+			return "", nil, keyErrorf("log.level", " is %q: must be debug, info, warn or error, or a list such as info,p2p=debug", l.Level)
 		}
 		if single {
 			parts[part] = level
@@ -344,7 +344,7 @@ func (l Log) check() error {
 	switch l.Format {
 	case LogAuto, LogText, LogJSON:
 	default:
-		return faulty("log.format", " is %q: must be auto, text or json", l.Format)
+		return keyErrorf("log.format", " is %q: must be auto, text or json", l.Format)
 	}
 	_, _, err := l.Levels()
 	return err

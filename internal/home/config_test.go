@@ -91,7 +91,7 @@ func TestConfigFileNamesDefaults(t *testing.T) {
 	for _, role := range roles {
 		c := DefaultConfig(role)
 		for _, key := range Keys() {
-			require.NoError(t, c.Set(key, otherTexts[key]))
+			require.NoError(t, c.Set(key, nonDefaults[key]))
 		}
 		c.Node.Role = role
 		data, err := c.encode()

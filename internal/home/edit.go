@@ -47,7 +47,7 @@ func (h *Home) Set(key, text string) (_ Setting, err error) {
 	if err != nil {
 		return Setting{}, err
 	}
-	if file, err = edited(file, key, v.Interface()); err != nil {
+	if file, err = replaceValue(file, key, v.Interface()); err != nil {
 		return Setting{}, fmt.Errorf("%s: %w", h.ConfigPath(), err)
 	}
 	// Validate the text that the next start will read: a changed role changes the defaults.
@@ -87,8 +87,8 @@ func readConfig(path string) ([]byte, Config, error) {
 }
 
 // replaceValue returns file with key set to value and everything else unchanged.
-func edited(file []byte, key string, value any) ([]byte, error) {
-	at, err := find(file, key)
+func replaceValue(file []byte, key string, value any) ([]byte, error) {
+	at, err := findValue(file, key)
 	if err != nil {
 		return nil, err
 	}
@@ -96,22 +96,22 @@ func edited(file []byte, key string, value any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(file[:at.from], []byte(at.before+text+at.behind), file[at.to:]), nil
+	return slices.Concat(file[:at.from], []byte(at.prefix+text+at.suffix), file[at.to:]), nil
 }
 
 // valueSpan is the byte range of a key's value in a file, or the position at which to insert it.
-type spot struct {
+type valueSpan struct {
 	from, to       int
-	before, behind string // text to add around the value if the key is new
+	prefix, suffix string // text to add around the value if the key is new
 }
 
 // findValue locates a key's value in a file that parseConfig accepts.
-func find(file []byte, key string) (spot, error) {
+func findValue(file []byte, key string) (valueSpan, error) {
 	table, name, _ := strings.Cut(key, ".")
 	// If the table is missing, append it to the file.
-	at := spot{len(file), len(file), "\n[" + table + "]\n" + name + " = ", "\n"}
+	at := valueSpan{len(file), len(file), "\n[" + table + "]\n" + name + " = ", "\n"}
 	if len(file) > 0 && !bytes.HasSuffix(file, []byte("\n")) {
-		at.before = "\n" + at.before
+		at.prefix = "\n" + at.prefix
 	}
 	var p unstable.Parser // the only parser that reports offsets
 	p.Reset(file)
@@ -119,14 +119,14 @@ func find(file []byte, key string) (spot, error) {
 	for p.NextExpression() {
 		e := p.Expression()
 		if e.Kind != unstable.KeyValue {
-			header, _ = dotted(e)
+			header, _ = dottedKey(e)
 			if strings.EqualFold(header, table) {
-				_, end := dotted(e)
+				_, end := dottedKey(e)
 				at = lineBelow(file, end, name)
 			}
 			continue
 		}
-		path, _ := dotted(e)
+		path, _ := dottedKey(e)
 		full, here := path, table+"."+name
 		if header != "" {
 			full, here = header+"."+path, name
@@ -136,22 +136,22 @@ func find(file []byte, key string) (spot, error) {
 			return valueOf(file, e), nil
 		case strings.EqualFold(full, table): // table = { … }
 			from := int(e.Value().Raw.Offset) + 1
-			at = spot{from, from, name + " = ", ""}
+			at = valueSpan{from, from, name + " = ", ""}
 			for inner := e.Value().Child(); inner != nil; inner = inner.Next() {
-				if path, _ := dotted(inner); strings.EqualFold(path, name) {
+				if path, _ := dottedKey(inner); strings.EqualFold(path, name) {
 					return valueOf(file, inner), nil
 				}
-				at = spot{end(inner), end(inner), ", " + name + " = ", ""}
+				at = valueSpan{nodeEnd(inner), nodeEnd(inner), ", " + name + " = ", ""}
 			}
 		case len(full) > len(table) && strings.EqualFold(full[:len(table)+1], table+"."):
-			at = lineBelow(file, end(e), here)
+			at = lineBelow(file, nodeEnd(e), here)
 		}
 	}
 	return at, p.Error()
 }
 
 // dottedKey returns the key of a key-value pair or table header, and the offset of its end.
-func dotted(n *unstable.Node) (key string, end int) {
+func dottedKey(n *unstable.Node) (key string, end int) {
 	var parts []string
 	for it := n.Key(); it.Next(); {
 		parts = append(parts, string(it.Node().Data))
@@ -161,24 +161,24 @@ func dotted(n *unstable.Node) (key string, end int) {
 }
 
 // nodeEnd returns the offset at which a node ends.
-func end(n *unstable.Node) int { return int(n.Raw.Offset + n.Raw.Length) }
+func nodeEnd(n *unstable.Node) int { return int(n.Raw.Offset + n.Raw.Length) }
 
 // valueOf returns the span of the value in a key-value pair.
-func valueOf(file []byte, n *unstable.Node) spot {
-	_, from := dotted(n)
+func valueOf(file []byte, n *unstable.Node) valueSpan {
+	_, from := dottedKey(n)
 	from += bytes.IndexByte(file[from:], '=') + 1
 	from += len(file[from:]) - len(bytes.TrimLeft(file[from:], " \t"))
-	return spot{from: from, to: end(n)}
+	return valueSpan{from: from, to: nodeEnd(n)}
 }
 
 // lineBelow returns the span for inserting key on a new line, after the line that contains the offset end.
-func lineBelow(file []byte, end int, key string) spot {
+func lineBelow(file []byte, end int, key string) valueSpan {
 	if line := bytes.IndexByte(file[end:], '\n'); line >= 0 {
 		end += line
 	} else {
 		end = len(file)
 	}
-	return spot{end, end, "\n" + key + " = ", ""}
+	return valueSpan{end, end, "\n" + key + " = ", ""}
 }
 
 // valueText encodes a value that replaces old, which may be empty.
@@ -235,7 +235,7 @@ func listText(old []byte, items []string) (string, error) {
 				if err := write(written + i + 1); err != nil {
 					return "", err
 				}
-				itemEnd = end(n)
+				itemEnd = nodeEnd(n)
 			}
 		}
 	}

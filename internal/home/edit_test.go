@@ -13,7 +13,7 @@ import (
 )
 
 // editedConfig is a config file with an operator's comments and formatting.
-const byHand = `# dave's wallet, ask him before you change it
+const editedConfig = `# dave's wallet, ask him before you change it
 [node]
 role = 'client'   # it pays the bills
 name = "dave"
@@ -39,14 +39,14 @@ at = 'included' # never less
 // An edit changes the value and preserves the rest of the file.
 func TestSetKeepsWhatPeopleWrote(t *testing.T) {
 	for _, c := range []struct{ name, file, key, value, old, new string }{
-		{"a value", byHand, "log.level", "info", `'warn' # 'info'`, `'info' # 'info'`},
-		{"a value in another table", byHand, "node.name", "alice", `name = "dave"`, `name = 'alice'`},
-		{"a key that is not there", byHand, "log.format", "json", "the disk\n", "the disk\nformat = 'json'\n"},
-		{"a table that is not there", byHand, "chain.rpc", "http://127.0.0.1:1", "never less\n", "never less\n\n[chain]\nrpc = 'http://127.0.0.1:1'\n"},
-		{"an item more", byHand, "p2p.listen", "/ip4/127.0.0.1/tcp/7101,/ip4/127.0.0.1/tcp/7102,/ip4/127.0.0.1/tcp/7103",
+		{"a value", editedConfig, "log.level", "info", `'warn' # 'info'`, `'info' # 'info'`},
+		{"a value in another table", editedConfig, "node.name", "alice", `name = "dave"`, `name = 'alice'`},
+		{"a key that is not there", editedConfig, "log.format", "json", "the disk\n", "the disk\nformat = 'json'\n"},
+		{"a table that is not there", editedConfig, "chain.rpc", "http://127.0.0.1:1", "never less\n", "never less\n\n[chain]\nrpc = 'http://127.0.0.1:1'\n"},
+		{"an item more", editedConfig, "p2p.listen", "/ip4/127.0.0.1/tcp/7101,/ip4/127.0.0.1/tcp/7102,/ip4/127.0.0.1/tcp/7103",
 			"  \"/ip4/127.0.0.1/tcp/7101\", # by cable\n  # on the way\n  \"/ip4/127.0.0.1/tcp/7102\",\n  # as of May\n",
 			"  '/ip4/127.0.0.1/tcp/7101', # by cable\n  # on the way\n  '/ip4/127.0.0.1/tcp/7102',\n  # as of May\n  '/ip4/127.0.0.1/tcp/7103'\n"},
-		{"an item less", byHand, "p2p.listen", "/ip4/127.0.0.1/tcp/7102",
+		{"an item less", editedConfig, "p2p.listen", "/ip4/127.0.0.1/tcp/7102",
 			"  \"/ip4/127.0.0.1/tcp/7101\", # by cable\n  # on the way\n  \"/ip4/127.0.0.1/tcp/7102\",\n",
 			"  # by cable\n  # on the way\n  '/ip4/127.0.0.1/tcp/7102'\n"},
 		{"no comments", "node.role = 'client'\nlog.level = 'warn'\np2p.listen = ['/ip4/127.0.0.1/tcp/1']", "p2p.listen", "", "['/ip4/127.0.0.1/tcp/1']", "[]"},
@@ -58,7 +58,7 @@ func TestSetKeepsWhatPeopleWrote(t *testing.T) {
 		{"no last line", "[node]\nrole = 'client'", "node.name", "bob", "'client'", "'client'\nname = 'bob'"},
 		{"no last line and no table", "[node]\nrole = 'client'", "log.format", "json", "'client'", "'client'\n\n[log]\nformat = 'json'\n"},
 		{"CRLF line endings", "[node]\r\nrole = 'client'\r\n[log]\r\nlevel = 'warn' # w\r\n", "log.level", "info", "'warn'", "'info'"},
-		{"the same value", byHand, "node.role", "client", "", ""},
+		{"the same value", editedConfig, "node.role", "client", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := newHome(t, p2p.RoleClient)

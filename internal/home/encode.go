@@ -13,7 +13,7 @@ import (
 )
 
 // tableRoles lists the tables that only some roles use.
-var tablesOf = map[string][]p2p.Role{
+var tableRoles = map[string][]p2p.Role{
 	"validator":   {p2p.RoleValidator},
 	"client":      {p2p.RoleClient},
 	"accept":      {p2p.RoleClient},
@@ -26,7 +26,7 @@ var tablesOf = map[string][]p2p.Role{
 
 // uses reports whether the config's role uses a table.
 func (c *Config) uses(table string) bool {
-	roles, restricted := tablesOf[table]
+	roles, restricted := tableRoles[table]
 	return !restricted || slices.Contains(roles, c.Node.Role)
 }
 

@@ -18,17 +18,17 @@ func WriteFile(path string, data []byte, mode fs.FileMode) error {
 
 // write is like WriteFile, but assigns the file to the owner of ownerRef. The target of a symbolic link keeps its
 // owner.
-func write(path string, data []byte, mode fs.FileMode, like string) error {
-	at, replaced, err := behind(path)
+func write(path string, data []byte, mode fs.FileMode, ownerRef string) error {
+	at, replaced, err := resolveLinks(path)
 	if at != path {
-		like = at
+		ownerRef = at
 	}
 	switch {
 	case err != nil:
 	case replaced:
-		err = place(at, data, mode, like, replace)
+		err = writeAtomic(at, data, mode, ownerRef, replace)
 	default:
-		err = writeInto(at, data)
+		err = writeSpecial(at, data)
 	}
 	if err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
@@ -40,7 +40,7 @@ func write(path string, data []byte, mode fs.FileMode, like string) error {
 const maxLinks = 40
 
 // resolveLinks follows symbolic links to a path that may not exist yet, and reports whether a rename can replace it.
-func behind(path string) (at string, replaced bool, err error) {
+func resolveLinks(path string) (at string, replaced bool, err error) {
 	for range maxLinks {
 		info, err := os.Lstat(path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -62,7 +62,7 @@ func behind(path string) (at string, replaced bool, err error) {
 }
 
 // writeSpecial writes to a device or pipe.
-func writeInto(path string, data []byte) error {
+func writeSpecial(path string, data []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
@@ -77,13 +77,13 @@ func WriteNew(path string, data []byte) error {
 }
 
 // writeNew is like WriteNew, but assigns the file to the owner of ownerRef.
-func writeNew(path string, data []byte, like string) error {
-	return place(path, data, 0o600, like, putNew)
+func writeNew(path string, data []byte, ownerRef string) error {
+	return writeAtomic(path, data, 0o600, ownerRef, renameNew)
 }
 
 // writeAtomic writes and syncs a temporary file next to path, assigns it to the owner of ownerRef, and moves it to path
 // with put.
-func place(path string, data []byte, mode fs.FileMode, like string, put func(from, to string) error) error {
+func writeAtomic(path string, data []byte, mode fs.FileMode, ownerRef string, put func(from, to string) error) error {
 	create := os.CreateTemp
 	if mode&0o077 == 0 {
 		create = private.CreateTemp
@@ -98,7 +98,7 @@ func place(path string, data []byte, mode fs.FileMode, like string, put func(fro
 		err = f.Chmod(mode)
 	}
 	if err == nil {
-		err = give(f.Name(), like)
+		err = chownLike(f.Name(), ownerRef)
 	}
 	if err == nil {
 		err = f.Sync()

@@ -17,7 +17,7 @@ func replace(from, to string) error {
 }
 
 // renameNew is like replace, but fails if the target exists. The caller must remove the old name.
-func putNew(from, to string) error {
+func renameNew(from, to string) error {
 	// A link fails where a rename would overwrite.
 	if err := os.Link(from, to); err != nil {
 		return err
@@ -35,7 +35,7 @@ func syncDir(dir string) error {
 }
 
 // retryWhileBusy calls do once. On Unix it does not matter whether another process has the file open.
-func whenFree(do func() error) error { return do() }
+func retryWhileBusy(do func() error) error { return do() }
 
 // holderPath returns the file that records a lock's holder. On Unix it is the lock file itself.
 func holderPath(lock string) string { return lock }

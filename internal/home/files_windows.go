@@ -11,7 +11,7 @@ import (
 // replace renames a file durably, overwriting the target.
 func replace(from, to string) error { return move(from, to, windows.MOVEFILE_REPLACE_EXISTING) }
 
-// renameNew is replace for a place that must be free.
+// renameNew is like replace, but fails if the target exists.
 func renameNew(from, to string) error { return move(from, to, 0) }
 
 // move renames a file with write-through, the equivalent of syncing the directory on Unix.
@@ -34,8 +34,8 @@ const (
 	busyPause = 10 * time.Millisecond
 )
 
-// retryWhileBusy does something to a file that others may have open. Windows refuses while a command or
-// a virus scanner reads it, and nothing tells when that is over.
+// retryWhileBusy retries a file operation while another process, such as a command or a virus scanner, has the file
+// open. Windows rejects the operation during that time and offers no way to wait.
 func retryWhileBusy(do func() error) error {
 	for range busyTries {
 		if err := do(); !errors.Is(err, windows.ERROR_SHARING_VIOLATION) && !errors.Is(err, windows.ERROR_ACCESS_DENIED) {

@@ -35,12 +35,12 @@ var ErrTaken = errors.New("is not empty: choose another directory with --home")
 
 // Home is an open home directory. It is not safe for concurrent use.
 type Home struct {
-	dir    string
-	config Config
-	read   Config            // without overrides
-	origin map[string]string // by key; absent for defaults
-	env    func(string) (string, bool)
-	made   []string // paths made by Create, parents first
+	dir        string
+	config     Config
+	fileConfig Config            // without overrides
+	origin     map[string]string // by key; absent for defaults
+	env        func(string) (string, bool)
+	created    []string // paths made by Create, parents first
 }
 
 // DefaultDir returns the default home directory: ALLEGRO_HOME if set, otherwise allegro/default in the system's
@@ -79,7 +79,7 @@ func Create(dir string, config Config) (*Home, error) {
 	h := &Home{dir: dir, config: config, origin: make(map[string]string), env: func(string) (string, bool) { return "", false }}
 	switch entries, err := os.ReadDir(dir); {
 	case errors.Is(err, fs.ErrNotExist):
-		h.made = append(h.made, dir)
+		h.created = append(h.created, dir)
 	case err != nil:
 		return nil, fmt.Errorf("creating home directory: %w", err)
 	case len(entries) > 0:
@@ -98,16 +98,16 @@ func Create(dir string, config Config) (*Home, error) {
 		return nil, fmt.Errorf("creating home directory: %w", err)
 	}
 	for _, name := range []string{keysName, storeName, dataName, runName, networkName, configName} {
-		h.made = append(h.made, filepath.Join(dir, name))
+		h.created = append(h.created, filepath.Join(dir, name))
 	}
-	if err := errors.Join(h.Own(filepath.Join(dir, keysName)), h.fill()); err != nil {
+	if err := errors.Join(h.Own(filepath.Join(dir, keysName)), h.populate()); err != nil {
 		return nil, errors.Join(err, h.Discard())
 	}
 	return h, nil
 }
 
 // populate creates the directories, keys and config of a new home.
-func (h *Home) fill() error {
+func (h *Home) populate() error {
 	for _, sub := range []string{storeName, dataName, runName} {
 		if err := MakeFolder(filepath.Join(h.dir, sub)); err != nil {
 			return fmt.Errorf("creating home directory: %w", err)
@@ -128,12 +128,12 @@ func (h *Home) fill() error {
 // Discard removes a home that [Create] has just made. Callers use it when the rest of their setup fails. It does
 // nothing for a home returned by [Open].
 func (h *Home) Discard() error {
-	for _, path := range slices.Backward(h.made) {
+	for _, path := range slices.Backward(h.created) {
 		if err := os.RemoveAll(path); err != nil {
 			return fmt.Errorf("removing the incomplete home directory: %w", err)
 		}
 	}
-	h.made = nil
+	h.created = nil
 	return nil
 }
 
@@ -151,8 +151,8 @@ func Open(dir string, lookupEnv func(string) (string, bool)) (*Home, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &Home{dir: dir, config: config, read: config, origin: make(map[string]string), env: lookupEnv}
-	if err := h.noteFile(data); err != nil {
+	h := &Home{dir: dir, config: config, fileConfig: config, origin: make(map[string]string), env: lookupEnv}
+	if err := h.recordFileOrigins(data); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if err := h.applyEnv(lookupEnv); err != nil {
@@ -162,7 +162,7 @@ func Open(dir string, lookupEnv func(string) (string, bool)) (*Home, error) {
 }
 
 // reload reads the config file again and reapplies the overrides.
-func (h *Home) reread() error {
+func (h *Home) reload() error {
 	now, err := Open(h.dir, h.env)
 	if err != nil {
 		return err
@@ -179,18 +179,18 @@ func (h *Home) reread() error {
 			return err
 		}
 	}
-	h.config, h.read, h.origin = now.config, now.read, now.origin
+	h.config, h.fileConfig, h.origin = now.config, now.fileConfig, now.origin
 	return nil
 }
 
 // Edited reports whether the settings in config.toml have changed since the home was opened.
 func (h *Home) Edited() bool {
 	_, config, err := readConfig(h.ConfigPath())
-	return err != nil || !reflect.DeepEqual(config, h.read)
+	return err != nil || !reflect.DeepEqual(config, h.fileConfig)
 }
 
 // recordFileOrigins records which keys the file sets.
-func (h *Home) noteFile(data []byte) error {
+func (h *Home) recordFileOrigins(data []byte) error {
 	var tables map[string]any
 	if err := toml.Unmarshal(data, &tables); err != nil {
 		return err
@@ -219,7 +219,7 @@ func (h *Home) Validate() error {
 		return nil
 	}
 	where := h.ConfigPath()
-	if f := new(fault); errors.As(err, &f) {
+	if f := new(keyError); errors.As(err, &f) {
 		if origin := h.origin[f.key]; origin != "" && origin != OriginFile {
 			where = origin
 		}
@@ -237,7 +237,7 @@ func (h *Home) SaveConfig() error {
 	if err := write(h.ConfigPath(), data, 0o600, h.dir); err != nil { // a node's URL may hold an access token
 		return err
 	}
-	h.read, err = parseConfig(data)
+	h.fileConfig, err = parseConfig(data)
 	return err
 }
 
@@ -251,10 +251,10 @@ func (h *Home) ConfigPath() string { return filepath.Join(h.dir, configName) }
 func (h *Home) DataDir() string { return filepath.Join(h.dir, dataName) }
 
 // SecretPath returns the path of the webhook secret, or "" if none is configured.
-func (h *Home) SecretPath() string { return h.relative(h.config.Delivery.SecretFile) }
+func (h *Home) SecretPath() string { return h.resolve(h.config.Delivery.SecretFile) }
 
 // resolve interprets a configured path relative to the home directory.
-func (h *Home) relative(path string) string {
+func (h *Home) resolve(path string) string {
 	if path == "" || filepath.IsAbs(path) {
 		return path
 	}

@@ -35,16 +35,16 @@ func newHome(t *testing.T, role p2p.Role) *Home {
 }
 
 // wantError checks that err wraps sentinel, if not nil, and contains each of the substrings.
-func wantError(t *testing.T, err, sentinel error, says ...string) {
+func wantError(t *testing.T, err, sentinel error, substrings ...string) {
 	t.Helper()
 	if err == nil {
-		t.Errorf("no error, want one that says %q", says)
+		t.Errorf("no error, want one that says %q", substrings)
 		return
 	}
 	if sentinel != nil && !errors.Is(err, sentinel) {
 		t.Errorf("error %q does not wrap %q", err, sentinel)
 	}
-	for _, s := range says {
+	for _, s := range substrings {
 		if !strings.Contains(err.Error(), s) {
 			t.Errorf("error is %q, want one that says %q", err, s)
 		}

@@ -172,11 +172,11 @@ func (h *Home) ReplaceVoteKey(c *fastpay.Committee) (replaced bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	present, err := h.VoteKey()
+	current, err := h.VoteKey()
 	if err != nil {
 		return false, err
 	}
-	if _, seat := c.Index(present.Public().(ed25519.PublicKey)); seat {
+	if _, seat := c.Index(current.Public().(ed25519.PublicKey)); seat {
 		return false, nil
 	}
 	if _, seat := c.Index(next.Public().(ed25519.PublicKey)); !seat {

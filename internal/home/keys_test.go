@@ -26,7 +26,7 @@ func privatePEM(t *testing.T, key any) []byte {
 }
 
 // writePrivate writes a file and resets its mode to 0600.
-func put(t *testing.T, path string, data []byte) {
+func writePrivate(t *testing.T, path string, data []byte) {
 	t.Helper()
 	require.NoError(t, os.WriteFile(path, data, 0o600))
 	require.NoError(t, os.Chmod(path, 0o600))
@@ -54,7 +54,7 @@ func TestVoteKeyFile(t *testing.T) {
 		{"damaged", pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: []byte("x")}), "is not a PKCS #8 key"},
 		{"another kind", privatePEM(t, foreign), "is a key of type *ecdsa.PrivateKey: a vote key must be Ed25519"},
 	} {
-		put(t, path, c.data)
+		writePrivate(t, path, c.data)
 		key, err := h.VoteKey()
 		if c.want == "" {
 			if err != nil || !key.Equal(good) {
@@ -65,7 +65,7 @@ func TestVoteKeyFile(t *testing.T) {
 		wantError(t, err, nil, path, c.want)
 	}
 
-	put(t, path, file)
+	writePrivate(t, path, file)
 	require.NoError(t, os.Chmod(path, 0o644))
 	_, err = h.VoteKey()
 	wantError(t, err, nil, "has mode 0644, others can read it: chmod 600 "+path)
@@ -81,7 +81,7 @@ func TestVoteKeyIsNeverOverwritten(t *testing.T) {
 	_, other, err := ed25519.GenerateKey(rand.Reader)
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "vote.pem")
-	put(t, file, append([]byte(mark), privatePEM(t, other)...))
+	writePrivate(t, file, append([]byte(bom), privatePEM(t, other)...))
 	wantError(t, h.NewVoteKey(), ErrKeyExists, h.VoteKeyPath(), "move it away")
 	wantError(t, h.ImportVoteKey(file), ErrKeyExists)
 	if after, err := h.VoteKey(); err != nil || !after.Equal(before) {
@@ -102,7 +102,7 @@ func TestImportVoteKeyRefuses(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	file := filepath.Join(t.TempDir(), "vote.pem")
 	wantError(t, h.ImportVoteKey(file), os.ErrNotExist, "vote key")
-	put(t, file, []byte("0x01"))
+	writePrivate(t, file, []byte("0x01"))
 	wantError(t, h.ImportVoteKey(file), nil, file, "is not a key")
 	require.NoError(t, os.Chmod(file, 0o604))
 	wantError(t, h.ImportVoteKey(file), nil, "others can read it")
@@ -124,7 +124,7 @@ func TestIdentityFile(t *testing.T) {
 	require.NoError(t, os.Chmod(h.IdentityPath(), 0o644))
 	_, err = h.Identity()
 	wantError(t, err, nil, "has mode 0644, others can read it")
-	put(t, h.IdentityPath(), []byte("no key"))
+	writePrivate(t, h.IdentityPath(), []byte("no key"))
 	_, err = h.Identity()
 	wantError(t, err, nil, "not a libp2p private key")
 

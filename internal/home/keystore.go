@@ -93,7 +93,7 @@ func EncryptKey(key *ecdsa.PrivateKey, password string, cost KDF) ([]byte, error
 	if err != nil {
 		return nil, fmt.Errorf("encrypting account: %w", err)
 	}
-	data, err := keystore.EncryptKey(&keystore.Key{Id: id, Address: crypto.PubkeyToAddress(key.PublicKey), PrivateKey: key}, unmarked(password), cost.n, cost.p)
+	data, err := keystore.EncryptKey(&keystore.Key{Id: id, Address: crypto.PubkeyToAddress(key.PublicKey), PrivateKey: key}, trimBOM(password), cost.n, cost.p)
 	if err != nil {
 		return nil, fmt.Errorf("encrypting account: %w", err)
 	}
@@ -101,13 +101,13 @@ func EncryptKey(key *ecdsa.PrivateKey, password string, cost KDF) ([]byte, error
 }
 
 // trimBOM removes the byte-order mark that some editors add to a password file. A typed password has none.
-func unmarked(password string) string { return strings.TrimPrefix(password, byteOrderMark) }
+func trimBOM(password string) string { return strings.TrimPrefix(password, byteOrderMark) }
 
 const byteOrderMark = "\ufeff"
 
 // legacyPasswords returns the passwords that older versions derived from a file with a byte-order mark, and may have
 // encrypted accounts with. They kept the mark, and read UTF-16 as raw bytes up to the newline.
-func onceRead(marked string) []string {
+func legacyPasswords(marked string) []string {
 	var sixteen []byte
 	for _, unit := range utf16.Encode([]rune(marked)) {
 		sixteen = binary.LittleEndian.AppendUint16(sixteen, unit)
@@ -126,9 +126,9 @@ func DecryptKey(data []byte, password string) (_ *ecdsa.PrivateKey, err error) {
 	if data, err = strict.Text(data); err != nil {
 		return nil, err
 	}
-	key, err := keystore.DecryptKey(data, unmarked(password))
-	if unmarked(password) != password {
-		for _, old := range onceRead(password) {
+	key, err := keystore.DecryptKey(data, trimBOM(password))
+	if trimBOM(password) != password {
+		for _, old := range legacyPasswords(password) {
 			if !errors.Is(err, keystore.ErrDecrypt) {
 				break
 			}
@@ -158,12 +158,12 @@ func (h *Home) AccountKey(address common.Address, password string) (*ecdsa.Priva
 
 // otherKeys decrypts all accounts in keystore/ except one. They are sorted by file name, which is the order of
 // creation.
-func (h *Home) otherKeys(but common.Address, password string) ([]*ecdsa.PrivateKey, error) {
+func (h *Home) otherKeys(except common.Address, password string) ([]*ecdsa.PrivateKey, error) {
 	files, err := h.accountFiles()
 	if err != nil {
 		return nil, err
 	}
-	delete(files, but)
+	delete(files, except)
 	accounts := slices.SortedFunc(maps.Keys(files), func(a, b common.Address) int { return strings.Compare(files[a], files[b]) })
 	keys := make([]*ecdsa.PrivateKey, len(accounts))
 	for i, a := range accounts {
@@ -279,7 +279,7 @@ func (h *Home) SavePassword(password string) error {
 }
 
 // PasswordPath returns the path of the password file, or "" if none is configured.
-func (h *Home) PasswordPath() string { return h.relative(h.config.Keystore.PasswordFile) }
+func (h *Home) PasswordPath() string { return h.resolve(h.config.Keystore.PasswordFile) }
 
 // ReadPassword returns the first line of a password file, which must not be empty. A UTF-16 file is converted to UTF-8
 // and keeps its byte-order mark.
@@ -296,7 +296,7 @@ func ReadPassword(path string) (string, error) {
 		data = append([]byte(byteOrderMark), text...)
 	}
 	line, _, _ := strings.Cut(string(data), "\n")
-	if line = strings.TrimSuffix(line, "\r"); unmarked(line) == "" {
+	if line = strings.TrimSuffix(line, "\r"); trimBOM(line) == "" {
 		return "", fmt.Errorf("password file: the first line of %s is empty: write the password there", path)
 	}
 	return line, nil

@@ -29,9 +29,9 @@ func TestAccounts(t *testing.T) {
 		t.Errorf("the file is called %s, other tools want UTC--TIME--ADDRESS", name)
 	}
 	// Other files in the keystore are ignored.
-	put(t, filepath.Join(h.Dir(), storeName, "README"), []byte("hello"))
-	put(t, filepath.Join(h.Dir(), storeName, "other.json"), []byte(`{"address":"12"}`))
-	put(t, filepath.Join(h.Dir(), storeName, ".hidden"), []byte(`{"address":"17605184e34932acec2f404573fdfe7b831c54a9"}`))
+	writePrivate(t, filepath.Join(h.Dir(), storeName, "README"), []byte("hello"))
+	writePrivate(t, filepath.Join(h.Dir(), storeName, "other.json"), []byte(`{"address":"12"}`))
+	writePrivate(t, filepath.Join(h.Dir(), storeName, ".hidden"), []byte(`{"address":"17605184e34932acec2f404573fdfe7b831c54a9"}`))
 	require.NoError(t, os.Mkdir(filepath.Join(h.Dir(), storeName, "old"), 0o700))
 	all, err := h.Accounts()
 	if err != nil || len(all) != 2 || all[0].Cmp(all[1]) >= 0 {

@@ -40,7 +40,7 @@ func TestAccountRefuses(t *testing.T) {
 	data, err := os.ReadFile(path)
 	require.NoError(t, err)
 	renamed := filepath.Join(h.Dir(), storeName, "renamed")
-	put(t, renamed, []byte(strings.ReplaceAll(string(data), strings.ToLower(address.Hex()[2:]), strings.ToLower(unknown.Hex()[2:]))))
+	writePrivate(t, renamed, []byte(strings.ReplaceAll(string(data), strings.ToLower(address.Hex()[2:]), strings.ToLower(unknown.Hex()[2:]))))
 	_, err = h.AccountKey(unknown, "secret")
 	wantError(t, err, nil, renamed, "contains the key of a different account")
 
@@ -54,7 +54,7 @@ func TestAccountRefuses(t *testing.T) {
 }
 
 // bom is the byte-order mark that some editors add.
-const mark = "\ufeff"
+const bom = "\ufeff"
 
 // Account files and password files may have a byte-order mark.
 func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
@@ -62,12 +62,12 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	address, path := newAccount(t, h, "secret")
 	data, err := os.ReadFile(path)
 	require.NoError(t, err)
-	put(t, path, append([]byte(mark), data...))
+	writePrivate(t, path, append([]byte(bom), data...))
 	if all, err := h.Accounts(); err != nil || len(all) != 1 || all[0] != address {
 		t.Errorf("accounts are %v, %v", all, err)
 	}
 	passwordFile := filepath.Join(h.Dir(), keysName, "marked")
-	put(t, passwordFile, []byte(mark+"secret\r\n"))
+	writePrivate(t, passwordFile, []byte(bom+"secret\r\n"))
 	marked, err := ReadPassword(passwordFile)
 	require.NoError(t, err)
 	if _, err := h.AccountKey(address, marked); err != nil {
@@ -90,7 +90,7 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	}
 	// An account from a version that read UTF-16 as raw bytes.
 	passwordFile = filepath.Join(h.Dir(), keysName, "wide")
-	put(t, passwordFile, []byte("\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00\n\x00"))
+	writePrivate(t, passwordFile, []byte("\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00\n\x00"))
 	wide, err := ReadPassword(passwordFile)
 	require.NoError(t, err)
 	older, err := keystore.EncryptKey(&keystore.Key{PrivateKey: key}, "\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00", RandomKDF.n, RandomKDF.p)
@@ -103,7 +103,7 @@ func TestFilesOfAccountsMayBeginWithAByteOrderMark(t *testing.T) {
 	if _, err := DecryptKey(older, "secret "); !errors.Is(err, ErrWrongPassword) || !strings.Contains(err.Error(), "trailing spaces") {
 		t.Errorf("with a trailing space: %v", err)
 	}
-	if _, err := DecryptKey(old, mark+"other"); !errors.Is(err, ErrWrongPassword) {
+	if _, err := DecryptKey(old, bom+"other"); !errors.Is(err, ErrWrongPassword) {
 		t.Errorf("with a wrong password: %v", err)
 	}
 }
@@ -134,7 +134,7 @@ func TestPassword(t *testing.T) {
 	if ok {
 		t.Error("there is a password without a file")
 	}
-	put(t, path, []byte("correct horse\nbattery\n"))
+	writePrivate(t, path, []byte("correct horse\nbattery\n"))
 	if got, ok, err := h.Password(); got != "correct horse" || !ok || err != nil {
 		t.Errorf("%q %v %v", got, ok, err)
 	}
@@ -151,17 +151,17 @@ func TestPassword(t *testing.T) {
 func TestReadPassword(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "password")
 	for text, want := range map[string]string{"a": "a", "a\n": "a", "a\r\n": "a", " a \nb": " a ", "ä\n\n": "ä"} {
-		put(t, path, []byte(text))
+		writePrivate(t, path, []byte(text))
 		if got, err := ReadPassword(path); got != want || err != nil {
 			t.Errorf("%q is read as %q, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{"", "\n", "\r\nsecret"} {
-		put(t, path, []byte(text))
+		writePrivate(t, path, []byte(text))
 		_, err := ReadPassword(path)
 		wantError(t, err, nil, "the first line of "+path+" is empty")
 	}
-	put(t, path, []byte("secret"))
+	writePrivate(t, path, []byte("secret"))
 	require.NoError(t, os.Chmod(path, 0o644))
 	_, err := ReadPassword(path)
 	wantError(t, err, nil, "password file", "has mode 0644, others can read it")

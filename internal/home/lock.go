@@ -34,7 +34,7 @@ type Holder struct {
 }
 
 // equal reports whether both records describe the same acquisition of a lock.
-func (h Holder) is(other Holder) bool { return h.PID == other.PID && h.Since.Equal(other.Since) }
+func (h Holder) equal(other Holder) bool { return h.PID == other.PID && h.Since.Equal(other.Since) }
 
 // String names the holder for a message.
 func (h Holder) String() string {
@@ -63,7 +63,7 @@ func (h *Home) Lock(command string) (*Lock, error) {
 // LockToStay locks the home for a long-running peer. It waits for short-lived commands until ctx ends, calls onWait
 // once for each, and afterwards reloads the config, which they may have edited. Commands detect the waiting peer with
 // [Home.Wanted]. If another long-running peer holds the lock, the error is the same as from [Home.Lock].
-func (h *Home) LockToStay(ctx context.Context, command string, waits func(Holder)) (_ *Lock, err error) {
+func (h *Home) LockToStay(ctx context.Context, command string, onWait func(Holder)) (_ *Lock, err error) {
 	var last *Holder
 	var next *Lock
 	defer func() {
@@ -74,7 +74,7 @@ func (h *Home) LockToStay(ctx context.Context, command string, waits func(Holder
 	for {
 		l, holder, err := h.lock(ctx, lockWait, lockName, h.holder(command, false))
 		if err == nil && last != nil {
-			if err := h.reread(); err != nil {
+			if err := h.reload(); err != nil {
 				return nil, errors.Join(err, l.Free())
 			}
 		}
@@ -92,28 +92,28 @@ func (h *Home) LockToStay(ctx context.Context, command string, waits func(Holder
 		}
 		// A process that has just taken the lock may not have written its record yet, so trust a record only after
 		// reading it twice.
-		again := last != nil && holder.is(*last)
+		again := last != nil && holder.equal(*last)
 		switch {
 		case again && !holder.Momentary:
 			return nil, h.inUseBy(holder)
 		case !again && holder.Momentary:
-			waits(holder)
+			onWait(holder)
 		}
 		last = &holder
 	}
 }
 
 // lock takes the named lock in run/.
-func (h *Home) lock(ctx context.Context, wait time.Duration, name string, as Holder) (*Lock, Holder, error) {
+func (h *Home) lock(ctx context.Context, wait time.Duration, name string, self Holder) (*Lock, Holder, error) {
 	if err := MakeFolder(filepath.Join(h.dir, runName)); err != nil { // copying a home can lose empty directories
 		return nil, Holder{}, fmt.Errorf("locking home: %w", err)
 	}
-	return lock(ctx, wait, filepath.Join(h.dir, runName, name), as)
+	return lock(ctx, wait, filepath.Join(h.dir, runName, name), self)
 }
 
 // holder returns the record that describes this process.
-func (h *Home) holder(command string, momentary bool) Holder {
-	return Holder{PID: os.Getpid(), Command: command, Home: h.dir, Since: time.Now(), Momentary: momentary}
+func (h *Home) holder(command string, temporary bool) Holder {
+	return Holder{PID: os.Getpid(), Command: command, Home: h.dir, Since: time.Now(), Momentary: temporary}
 }
 
 func (h *Home) inUseBy(holder Holder) error {
@@ -123,8 +123,8 @@ func (h *Home) inUseBy(holder Holder) error {
 // LockFolder locks a directory that is not a home, such as a development chain's. Other processes can test the file
 // "lock" in it with [Held]. If it is already locked, the error wraps [ErrInUse] and names the holder.
 func LockFolder(dir, command string) (*Lock, error) {
-	as := Holder{PID: os.Getpid(), Command: command, Since: time.Now()}
-	l, holder, err := lock(context.Background(), lockWait, filepath.Join(dir, "lock"), as)
+	self := Holder{PID: os.Getpid(), Command: command, Since: time.Now()}
+	l, holder, err := lock(context.Background(), lockWait, filepath.Join(dir, "lock"), self)
 	if errors.Is(err, ErrInUse) {
 		return nil, fmt.Errorf("%s %w by %s", dir, ErrInUse, holder)
 	}
@@ -187,26 +187,26 @@ func (h *Home) lockPath() string { return filepath.Join(h.dir, runName, lockName
 
 // [Held] takes a shared lock briefly. Retrying for lockWait keeps a process from mistaking that for a holder.
 const (
-	lockWait  = 200 * time.Millisecond
-	lockPause = 5 * time.Millisecond
+	lockWait         = 200 * time.Millisecond
+	lockPollInterval = 5 * time.Millisecond
 )
 
 // lock locks a file and records the holder. If the file is still locked after wait, it returns the other holder and
 // [ErrInUse].
-func lock(ctx context.Context, wait time.Duration, path string, as Holder) (*Lock, Holder, error) {
+func lock(ctx context.Context, wait time.Duration, path string, self Holder) (*Lock, Holder, error) {
 	file := flock.New(path, flock.SetPermissions(0o600))
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	taken, err := file.TryLockContext(ctx, lockPause)
+	taken, err := file.TryLockContext(ctx, lockPollInterval)
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		return nil, Holder{}, fmt.Errorf("locking %s: %w", path, err)
 	}
 	if !taken {
 		return nil, readHolder(path), ErrInUse
 	}
-	data, err := json.Marshal(as)
+	data, err := json.Marshal(self)
 	if err == nil {
-		err = errors.Join(give(path, filepath.Dir(path)), os.WriteFile(holderPath(path), data, 0o600))
+		err = errors.Join(chownLike(path, filepath.Dir(path)), os.WriteFile(holderPath(path), data, 0o600))
 	}
 	if err != nil {
 		return nil, Holder{}, errors.Join(fmt.Errorf("locking %s: %w", path, err), file.Unlock())

@@ -15,11 +15,11 @@ import (
 // A long-running peer waits for a short-lived command, but not for another long-running peer.
 func TestPeerWaitsForACommand(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
-	pays, err := h.Lock("allegro pay")
+	command, err := h.Lock("allegro pay")
 	require.NoError(t, err)
 	require.NoError(t, h.Override("log.format", "json", "--log-format"))
 	waited := 0
-	stays, err := h.LockToStay(t.Context(), "allegro client run", func(holder Holder) {
+	peer, err := h.LockToStay(t.Context(), "allegro client run", func(holder Holder) {
 		waited++
 		if holder.PID != os.Getpid() || holder.Command != "allegro pay" {
 			t.Errorf("waits for %s", holder)
@@ -32,7 +32,7 @@ func TestPeerWaitsForACommand(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		if err := pays.Free(); err != nil {
+		if err := command.Free(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -50,16 +50,16 @@ func TestPeerWaitsForACommand(t *testing.T) {
 	wantError(t, err, ErrInUse, "is in use by pid", "(allegro client run, since")
 	_, err = h.Lock("allegro pay")
 	wantError(t, err, ErrInUse, "(allegro client run, since")
-	require.NoError(t, stays.Free())
+	require.NoError(t, peer.Free())
 
 	// The wait can be cancelled.
-	if pays, err = h.Lock("allegro pay"); err != nil {
+	if command, err = h.Lock("allegro pay"); err != nil {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	_, err = h.LockToStay(ctx, "allegro client run", func(Holder) { stop() })
 	wantError(t, err, context.Canceled)
-	if err := pays.Free(); err != nil {
+	if err := command.Free(); err != nil {
 		t.Error(err)
 	}
 }

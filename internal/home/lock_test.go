@@ -180,7 +180,7 @@ func TestLockFaults(t *testing.T) {
 		t.Error(err)
 	}
 	require.NoError(t, os.RemoveAll(run))
-	put(t, run, nil)
+	writePrivate(t, run, nil)
 	_, err = h.Lock("allegro client run")
 	wantError(t, err, nil, "locking home")
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // LogPath returns the path of the log file, or "" if none is configured.
-func (h *Home) LogPath() string { return h.relative(h.config.Log.File) }
+func (h *Home) LogPath() string { return h.resolve(h.config.Log.File) }
 
 // CheckLog returns an error if the configured log path is unusable. A missing file is fine. A directory is rejected
 // because log rotation would rename it, even if it held the peer's database.

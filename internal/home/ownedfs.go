@@ -20,19 +20,19 @@ func (f ownedFS) Unwrap() vfs.FS { return f.FS }
 // Create implements [vfs.FS].
 func (f ownedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := f.FS.Create(name, category)
-	return owned(f, name, file, err)
+	return chownOpened(f, name, file, err)
 }
 
 // OpenReadWrite implements [vfs.FS].
 func (f ownedFS) OpenReadWrite(name string, category vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
 	file, err := f.FS.OpenReadWrite(name, category, opts...)
-	return owned(f, name, file, err)
+	return chownOpened(f, name, file, err)
 }
 
 // Lock implements [vfs.FS].
 func (f ownedFS) Lock(name string) (io.Closer, error) {
 	lock, err := f.FS.Lock(name)
-	return owned(f, name, lock, err)
+	return chownOpened(f, name, lock, err)
 }
 
 // MkdirAll implements [vfs.FS]. Only dir needs a new owner, because the store creates one level at a time.
@@ -44,7 +44,7 @@ func (f ownedFS) MkdirAll(dir string, mode os.FileMode) error {
 }
 
 // chownOpened assigns an opened file to the home's owner, and closes the file if that fails.
-func owned[T io.Closer](f ownedFS, name string, opened T, err error) (T, error) {
+func chownOpened[T io.Closer](f ownedFS, name string, opened T, err error) (T, error) {
 	if err != nil {
 		return opened, err
 	}

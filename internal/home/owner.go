@@ -13,10 +13,10 @@ import (
 // not open it and would fail on every start.
 
 // Own assigns a file that this process has created to the home's owner.
-func (h *Home) Own(path string) error { return give(path, h.dir) }
+func (h *Home) Own(path string) error { return chownLike(path, h.dir) }
 
 // Inherit assigns a new file or directory to the owner of its parent. It is for files that are stored next to homes.
-func Inherit(path string) error { return give(path, filepath.Dir(path)) }
+func Inherit(path string) error { return chownLike(path, filepath.Dir(path)) }
 
 // InheritAll applies [Inherit] to everything below dir.
 func InheritAll(dir string) error {
@@ -50,7 +50,7 @@ func MakeFolder(dir string) error {
 		return err
 	}
 	for _, made := range missing {
-		if err := give(made, above); err != nil {
+		if err := chownLike(made, above); err != nil {
 			return err
 		}
 	}

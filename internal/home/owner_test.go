@@ -17,22 +17,22 @@ import (
 )
 
 // otherUser is the id of a user other than root.
-const another = 65534
+const otherUser = 65534
 
 // chownAll assigns a directory tree to otherUser.
-func giveAll(t *testing.T, dir string) {
+func chownAll(t *testing.T, dir string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Fatal("this test changes file owners: run it as root")
 	}
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-		return errors.Join(err, os.Lchown(path, another, another))
+		return errors.Join(err, os.Lchown(path, otherUser, otherUser))
 	})
 	require.NoError(t, err)
 }
 
 // requireOtherOwner checks that a directory tree belongs to otherUser.
-func allOf(t *testing.T, dir string) {
+func requireOtherOwner(t *testing.T, dir string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -42,7 +42,7 @@ func allOf(t *testing.T, dir string) {
 		if err != nil {
 			return err
 		}
-		if uid, gid := ids(info); uid != another || gid != another {
+		if uid, gid := ids(info); uid != otherUser || gid != otherUser {
 			t.Errorf("%s belongs to %d:%d", path, uid, gid)
 		}
 		return nil
@@ -53,7 +53,7 @@ func allOf(t *testing.T, dir string) {
 // Everything that root creates in another user's home belongs to that user.
 func TestRootLeavesAHomeToItsOwner(t *testing.T) {
 	users := t.TempDir()
-	giveAll(t, users)
+	chownAll(t, users)
 	t.Setenv("HOME", users)
 	t.Setenv("XDG_CACHE_HOME", "")
 	dir := filepath.Join(users, "homes", "dave")
@@ -61,7 +61,7 @@ func TestRootLeavesAHomeToItsOwner(t *testing.T) {
 	c.Log.File = "log/allegro.ndjson"
 	h, err := Create(dir, c)
 	require.NoError(t, err)
-	allOf(t, users)
+	requireOtherOwner(t, users)
 
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, runName)))
 	for _, key := range []string{h.IdentityPath(), h.VoteKeyPath()} {
@@ -98,7 +98,7 @@ func TestRootLeavesAHomeToItsOwner(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	allOf(t, users)
+	requireOtherOwner(t, users)
 }
 
 // A config behind a symbolic link keeps its owner and mode, since a service may read it through its group.
@@ -106,14 +106,14 @@ func TestSetKeepsOwnerAndModeBehindALink(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	elsewhere := filepath.Join(t.TempDir(), "dave.toml")
 	require.NoError(t, errors.Join(os.Rename(h.ConfigPath(), elsewhere), os.Symlink(elsewhere, h.ConfigPath()), os.Chmod(elsewhere, 0o640)))
-	giveAll(t, h.Dir())
-	require.NoError(t, os.Chown(elsewhere, 0, another))
+	chownAll(t, h.Dir())
+	require.NoError(t, os.Chown(elsewhere, 0, otherUser))
 	if _, err := h.Set("log.level", "debug"); err != nil {
 		t.Fatal(err)
 	}
 	info, err := os.Stat(elsewhere)
 	require.NoError(t, err)
-	if uid, gid := ids(info); uid != 0 || gid != another || info.Mode().Perm() != 0o640 {
+	if uid, gid := ids(info); uid != 0 || gid != otherUser || info.Mode().Perm() != 0o640 {
 		t.Errorf("it belongs to %d:%d with mode %04o", uid, gid, info.Mode().Perm())
 	}
 }
@@ -127,7 +127,7 @@ func TestStranger(t *testing.T) {
 	if path, owner := Stranger(denied(dir)); path != "" || owner != "" {
 		t.Errorf("this user's %s is reported as belonging to %s", path, owner)
 	}
-	giveAll(t, dir)
+	chownAll(t, dir)
 	for _, path := range []string{dir, filepath.Join(dir, "client", configName)} {
 		if got, owner := Stranger(denied(path)); got != dir || owner == "" || owner == "root" {
 			t.Errorf("%s: %s belongs to %s", path, got, owner)
@@ -141,9 +141,9 @@ func TestStranger(t *testing.T) {
 // InheritAll assigns an existing tree to the owner of its root.
 func TestAFullFolderIsGivenAway(t *testing.T) {
 	users := t.TempDir()
-	giveAll(t, users)
+	chownAll(t, users)
 	require.NoError(t, os.MkdirAll(filepath.Join(users, "demo", "alice", "data"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(users, "demo", "alice", "data", "log"), nil, 0o600))
 	require.NoError(t, InheritAll(users))
-	allOf(t, users)
+	requireOtherOwner(t, users)
 }

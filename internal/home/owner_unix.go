@@ -16,27 +16,27 @@ import (
 // chownLike assigns path to the owner of ownerRef. It does nothing unless the process runs as root, since any other
 // user already owns the files that it creates. It also does nothing if ownerRef is missing or is a world-writable
 // directory such as /tmp.
-func give(path, like string) error {
+func chownLike(path, ownerRef string) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}
-	to, err := os.Stat(like)
+	to, err := os.Stat(ownerRef)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil || to.IsDir() && to.Mode().Perm()&0o002 != 0 {
 		return err
 	}
-	is, err := os.Lstat(path)
+	current, err := os.Lstat(path)
 	if err != nil {
 		return err
 	}
 	uid, gid := ids(to)
-	if u, g := ids(is); u == uid && (g == gid || to.IsDir()) { // files need not have their directory's group
+	if u, g := ids(current); u == uid && (g == gid || to.IsDir()) { // files need not have their directory's group
 		return nil
 	}
 	if err := os.Lchown(path, int(uid), int(gid)); err != nil {
-		return fmt.Errorf("%s belongs to %s, and new files cannot be assigned to that user; run the command as that user: %w", like, Owner(to), err)
+		return fmt.Errorf("%s belongs to %s, and new files cannot be assigned to that user; run the command as that user: %w", ownerRef, Owner(to), err)
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ import "io/fs"
 
 // On Windows a file's access control list decides who can open it, and its owner does not matter.
 
-// chownLike leaves a file with its maker.
+// chownLike does nothing on Windows.
 func chownLike(_, _ string) error { return nil }
 
 // Owner is empty on Windows.

@@ -18,7 +18,7 @@ func (h *Home) Peer(in *Inputs, version string, fs vfs.FS) peer.Config {
 	node.Listen, node.Announce, node.Browser = cfg.Listen, cfg.Announce, cfg.Browser
 	node.Peers, node.Public = cfg.Peers, cfg.Public
 	if cfg.Certificate != "" {
-		node.Certificate, node.CertificateKey = h.relative(cfg.Certificate), h.relative(cmp.Or(cfg.CertificateKey, cfg.Certificate))
+		node.Certificate, node.CertificateKey = h.resolve(cfg.Certificate), h.resolve(cmp.Or(cfg.CertificateKey, cfg.Certificate))
 	}
 	if cfg.Connections > 0 {
 		node.Limits.SetConnections(cfg.Connections)

@@ -73,8 +73,8 @@ func TestFaultsAreMendedOneByOne(t *testing.T) {
 	require.NoError(t, os.WriteFile(h.ConfigPath(), []byte("[node]\nrole = 'client'\n[chain]\nrpc = 'node'\n[log]\nlevel = 'loud'\nformat = 'xml'\n"), 0o600))
 	_, err := h.Set("log.format", "yaml")
 	require.ErrorContains(t, err, `log.format is "yaml"`)
-	for _, mend := range [][2]string{{"log.format", "json"}, {"chain.rpc", "http://127.0.0.1:8545"}, {"log.level", "info"}} {
-		_, err := h.Set(mend[0], mend[1])
+	for _, fix := range [][2]string{{"log.format", "json"}, {"chain.rpc", "http://127.0.0.1:8545"}, {"log.level", "info"}} {
+		_, err := h.Set(fix[0], fix[1])
 		require.NoError(t, err)
 	}
 	h, err = Open(h.Dir(), noEnv)

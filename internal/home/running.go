@@ -39,7 +39,7 @@ func (h *Home) SaveRunning(r Running) error {
 // Running reads run/api.json. The error wraps [ErrNotRunning] if the file is missing.
 func (h *Home) Running() (Running, error) {
 	var data []byte
-	err := whenFree(func() (err error) {
+	err := retryWhileBusy(func() (err error) {
 		data, err = os.ReadFile(filepath.Join(h.dir, runName, runningName))
 		return err
 	})
@@ -58,7 +58,7 @@ func (h *Home) Running() (Running, error) {
 
 // ForgetRunning removes run/api.json.
 func (h *Home) ForgetRunning() error {
-	err := whenFree(func() error { return os.Remove(filepath.Join(h.dir, runName, runningName)) })
+	err := retryWhileBusy(func() error { return os.Remove(filepath.Join(h.dir, runName, runningName)) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing %s: %w", runningName, err)
 	}

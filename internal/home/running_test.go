@@ -38,7 +38,7 @@ func TestRunning(t *testing.T) {
 	_, err = h.Running()
 	wantError(t, err, ErrNotRunning)
 
-	put(t, path, []byte("{"))
+	writePrivate(t, path, []byte("{"))
 	_, err = h.Running()
 	wantError(t, err, nil, "reading api.json")
 }

@@ -15,7 +15,7 @@ type SelfSettle struct {
 func (s SelfSettle) MaxFee() (uint256.Int, error) {
 	units, err := netfile.ParseAmount(s.MaxFeePerHour, tempo.Decimals)
 	if err != nil {
-		return units, faulty("self_settle.max_fee_per_hour", ": %w", err)
+		return units, keyErrorf("self_settle.max_fee_per_hour", ": %w", err)
 	}
 	return units, nil
 }

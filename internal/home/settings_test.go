@@ -14,7 +14,7 @@ import (
 )
 
 // nonDefaults has a valid value for each key that differs from the client's default.
-var otherTexts = map[string]string{
+var nonDefaults = map[string]string{
 	"node.name":                    "dave",
 	"node.role":                    "validator",
 	"p2p.listen":                   "/ip4/127.0.0.1/tcp/7101,/ip4/127.0.0.1/udp/7101/quic-v1",
@@ -57,15 +57,15 @@ var otherTexts = map[string]string{
 // Every key can be set by Set, the environment and the file, with the right precedence and origin.
 func TestEveryKeyCanBeSet(t *testing.T) {
 	// Addresses are shown with their checksum.
-	shown := maps.Clone(otherTexts)
+	shown := maps.Clone(nonDefaults)
 	for _, key := range []string{"validator.sponsor", "client.account"} {
-		shown[key] = setIn(t, key, otherTexts[key])
+		shown[key] = setIn(t, key, nonDefaults[key])
 	}
-	if keys := slices.Sorted(maps.Keys(otherTexts)); !slices.Equal(keys, slices.Sorted(slices.Values(Keys()))) {
+	if keys := slices.Sorted(maps.Keys(nonDefaults)); !slices.Equal(keys, slices.Sorted(slices.Values(Keys()))) {
 		t.Fatalf("the texts are of the keys %v, the config has %v", keys, Keys())
 	}
 	for _, key := range Keys() {
-		text := otherTexts[key]
+		text := nonDefaults[key]
 		if got := setIn(t, key, text); got != shown[key] {
 			t.Errorf("Set(%s, %q) makes %q, want %q", key, text, got, shown[key])
 		}

@@ -26,7 +26,7 @@ func (v Validator) Budget(fallback uint64) (uint64, error) {
 		err = errors.New("must be above 0 and below 2^64 units: use none for no limit")
 	}
 	if err != nil {
-		return 0, faulty("validator.hourly_budget", ": %w", err)
+		return 0, keyErrorf("validator.hourly_budget", ": %w", err)
 	}
 	return units.Uint64(), nil
 }

@@ -34,7 +34,7 @@ func Exposure(path string, _ fs.FileMode) (string, error) {
 // harmless are the rights that neither reveal nor change a file's content.
 const harmless = windows.SYNCHRONIZE | windows.READ_CONTROL | windows.FILE_READ_ATTRIBUTES | windows.FILE_READ_EA
 
-// firstOtherUser names the first other user or group that a descriptor lets in; empty if there is none.
+// firstOtherUser returns the first other user or group to which a descriptor grants access, or "" if there is none.
 func firstOtherUser(sd *windows.SECURITY_DESCRIPTOR) (string, error) {
 	const all = "everyone" // no access control list, as on a FAT disk
 	if sd == nil {

@@ -29,16 +29,16 @@ func TestAPeerFindsItsChainAndItsCommitteeAsItsFindingsSay(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		remedy      string
-		spoil, mend func()
+		damage, fix func()
 	}{
 		{"whether chain.rpc in config.toml names it", func() { chain.RPC = deadURL }, func() { chain.RPC = own }},
 		{"set chain.rpc to a node on the network's chain", func() { chain.RPC = other }, func() { chain.RPC = own }},
 		{"remove it from chain.backups", func() { chain.Backups = []string{deadURL, other} }, func() { chain.Backups = nil }},
 		{"compare their addresses in network.toml", func() { w.edit(func() { w.member(1).Addresses = nil }) }, func() { w.edit(func() { w.member(1).Addresses = []string{w.address("edgar")} }) }},
 	} {
-		tt.spoil()
+		tt.damage()
 		require.Contains(t, remedies(), tt.remedy)
-		tt.mend()
+		tt.fix()
 		require.Empty(t, remedies(), tt.remedy)
 	}
 }

@@ -28,7 +28,7 @@ func TestAHomeIsMendedAsItsFindingsSay(t *testing.T) {
 	back := func(path string) { must(os.Rename(copied, path)) }
 	for _, tt := range []struct {
 		remedy      string
-		spoil, mend func()
+		damage, fix func()
 	}{
 		{"restore it from a backup, or", func() { away(h.IdentityPath()) }, func() { back(h.IdentityPath()) }},
 		{"or create one with allegro key new --kind p2p", func() { must(os.Remove(h.IdentityPath())) }, func() { _, err := h.NewIdentity(); must(err) }},
@@ -49,9 +49,9 @@ func TestAHomeIsMendedAsItsFindingsSay(t *testing.T) {
 			}
 			return all
 		}
-		tt.spoil()
+		tt.damage()
 		require.Contains(t, remedies(), tt.remedy)
-		tt.mend()
+		tt.fix()
 		require.Empty(t, remedies(), tt.remedy)
 	}
 }

@@ -31,10 +31,10 @@ type Term struct{ Name, Meaning string }
 
 // page documents one command.
 type page struct {
-	words   []string // the full command name
-	command *cli.Command
-	above   *page // nil for the main page
-	below   []*page
+	words    []string // the full command name
+	command  *cli.Command
+	parent   *page // nil for the main page
+	children []*page
 }
 
 // name returns the page's name: the command's words joined by dashes.
@@ -51,9 +51,9 @@ func New(root *cli.Command, version, date string, sections ...Section) *Manual {
 func (m *Manual) add(p *page) {
 	m.pages = append(m.pages, p)
 	for _, c := range p.command.VisibleCommands() {
-		below := &page{words: append(slices.Clone(p.words), c.Name), command: c, above: p}
-		p.below = append(p.below, below)
-		m.add(below)
+		child := &page{words: append(slices.Clone(p.words), c.Name), command: c, parent: p}
+		p.children = append(p.children, child)
+		m.add(child)
 	}
 }
 
@@ -89,9 +89,9 @@ func (m *Manual) roff(p *page) string {
 		r.macro("SH", "DESCRIPTION")
 		r.text(p.command.Description)
 	}
-	if len(p.below) > 0 {
+	if len(p.children) > 0 {
 		r.macro("SH", "COMMANDS")
-		for _, b := range p.below {
+		for _, b := range p.children {
 			r.term(b.name()+"(1)", b.command.Usage)
 		}
 	}
@@ -102,7 +102,7 @@ func (m *Manual) roff(p *page) string {
 			r.term(names, usage)
 		}
 	}
-	if p.above == nil {
+	if p.parent == nil {
 		for _, s := range m.sections {
 			r.macro("SH", s.Title)
 			if s.Text != "" {
@@ -137,13 +137,13 @@ func synopsis(c *cli.Command) string {
 // seeAlso lists the pages of the command's ancestors and siblings.
 func (p *page) seeAlso() []string {
 	var pages []string
-	for above := p.above; above != nil; above = above.above {
-		pages = append(pages, above.name()+"(1)")
+	for ancestor := p.parent; ancestor != nil; ancestor = ancestor.parent {
+		pages = append(pages, ancestor.name()+"(1)")
 	}
-	if p.above.above != nil { // the main page already lists the top-level commands
-		for _, beside := range p.above.below {
-			if beside != p {
-				pages = append(pages, beside.name()+"(1)")
+	if p.parent.parent != nil { // the main page already lists the top-level commands
+		for _, sibling := range p.parent.children {
+			if sibling != p {
+				pages = append(pages, sibling.name()+"(1)")
 			}
 		}
 	}

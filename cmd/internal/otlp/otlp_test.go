@@ -76,25 +76,25 @@ func TestSpansReachACollector(t *testing.T) {
 // Only the environment enables exporting, and unsupported settings are errors.
 func TestOnlyTheEnvironmentTurnsItOn(t *testing.T) {
 	for name, test := range map[string]struct {
-		env  map[string]string
-		on   bool
-		says string
+		env     map[string]string
+		on      bool
+		wantErr string
 	}{
 		"nothing set":          {},
 		"an endpoint":          {env: map[string]string{otlp.Endpoint: "http://127.0.0.1:4318"}, on: true},
 		"an endpoint of spans": {env: map[string]string{otlp.TracesEndpoint: "http://127.0.0.1:4318/v1/traces"}, on: true},
 		"disabled":             {env: map[string]string{otlp.Endpoint: "http://127.0.0.1:4318", "OTEL_SDK_DISABLED": "true"}},
 		"no exporter":          {env: map[string]string{otlp.Endpoint: "http://127.0.0.1:4318", "OTEL_TRACES_EXPORTER": "none"}},
-		"another exporter":     {env: map[string]string{otlp.Endpoint: "http://127.0.0.1:4318", "OTEL_TRACES_EXPORTER": "zipkin"}, says: "OTEL_TRACES_EXPORTER"},
-		"gRPC":                 {env: map[string]string{otlp.Endpoint: "http://127.0.0.1:4317", "OTEL_EXPORTER_OTLP_PROTOCOL": "grpc"}, says: "http/protobuf"},
+		"another exporter":     {env: map[string]string{otlp.Endpoint: "http://127.0.0.1:4318", "OTEL_TRACES_EXPORTER": "zipkin"}, wantErr: "OTEL_TRACES_EXPORTER"},
+		"gRPC":                 {env: map[string]string{otlp.Endpoint: "http://127.0.0.1:4317", "OTEL_EXPORTER_OTLP_PROTOCOL": "grpc"}, wantErr: "http/protobuf"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, key := range []string{otlp.Endpoint, otlp.TracesEndpoint, "OTEL_SDK_DISABLED", "OTEL_TRACES_EXPORTER", "OTEL_EXPORTER_OTLP_PROTOCOL", "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"} {
 				t.Setenv(key, test.env[key])
 			}
 			export, err := otlp.Open(t.Context(), peer)
-			if test.says != "" {
-				require.ErrorContains(t, err, test.says)
+			if test.wantErr != "" {
+				require.ErrorContains(t, err, test.wantErr)
 				return
 			}
 			require.NoError(t, err)
