@@ -28,25 +28,6 @@ type Account struct {
 // know.
 var errProtocolNonce = errors.New("nonce key 0 is the account's protocol nonce: use the lane's nonce key")
 
-// pin is a block parameter that names a block by hash (EIP-1898), and only as
-// long as it is canonical.
-type pin struct {
-	BlockHash        common.Hash `json:"blockHash"`
-	RequireCanonical bool        `json:"requireCanonical"`
-}
-
-// callMsg is the transaction object of eth_call.
-type callMsg struct {
-	From *common.Address `json:"from,omitempty"`
-	To   common.Address  `json:"to"`
-	Data hexutil.Bytes   `json:"input"`
-}
-
-// pinnedTo returns the block parameter that names block.
-func pinnedTo(block Header) pin {
-	return pin{BlockHash: block.Hash, RequireCanonical: true}
-}
-
 // Account reads the lane of owner for token at block. Balance and nonce are
 // pinned to the block's hash and come in one exchange. The last outcome is
 // remembered, so that it costs a search of the logs only once.
@@ -115,14 +96,4 @@ func (a *Account) decode(token common.Address, lane tx76.Lane, balance, nonce []
 		return fmt.Errorf("nonce: %w: %v", ErrBadAnswer, err)
 	}
 	return nil
-}
-
-// balanceQuery asks what owner holds of token at block.
-func balanceQuery(block Header, token, owner common.Address, into *hexutil.Bytes) query {
-	return query{"eth_call", []any{callMsg{To: token, Data: EncodeBalanceOf(owner)}, pinnedTo(block)}, into}
-}
-
-// nonceQuery asks for the next position of a lane at block.
-func nonceQuery(block Header, lane tx76.Lane, into *hexutil.Bytes) query {
-	return query{"eth_call", []any{callMsg{To: NoncePrecompile, Data: EncodeGetNonce(lane.Owner, &lane.NonceKey)}, pinnedTo(block)}, into}
 }

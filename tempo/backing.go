@@ -52,7 +52,7 @@ func (c *Chain) Backing(ctx context.Context, block Header, token common.Address)
 		return b, nil
 	}
 	var answer hexutil.Bytes
-	err := c.call(ctx, query{"eth_call", []any{callMsg{To: c.opts.Vault, Data: encodeCall(selectorBacking, addressWord(token))}, pinnedTo(block)}, &answer})
+	err := c.call(ctx, callQuery(block, c.opts.Vault, encodeCall(selectorBacking, addressWord(token)), &answer))
 	if err == nil {
 		err = b.decode(answer)
 	}

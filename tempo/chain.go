@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/rpc"
 	lru "github.com/hashicorp/golang-lru/v2"
@@ -72,33 +73,36 @@ func New(client *rpc.Client, opts Options) *Chain {
 // newChain assembles a Chain of the own node and its backups.
 func newChain(all []*node, opts Options) *Chain {
 	opts = opts.withDefaults()
-	outcomes, err := lru.New[tx76.Slot, remembered](opts.OutcomeCache)
-	if err != nil {
-		panic(err) // the size is positive
-	}
-	lostOnes, err := lru.New[tx76.Slot, lost](maxLost)
-	if err != nil {
-		panic(err) // the size is positive
-	}
-	backings, err := lru.New[backingKey, Backing](maxBackings)
-	if err != nil {
-		panic(err) // the size is positive
-	}
-	c := &Chain{opts: opts, metrics: newMetrics(opts.Registerer, opts.Now), outcomes: outcomes, known: newKnownAccounts(), lost: lostOnes,
-		receive: receivePolicies{asking: make(chan struct{}, 1)}, backings: backings,
+	c := &Chain{
+		opts:     opts,
+		metrics:  newMetrics(opts.Registerer, opts.Now),
+		receive:  receivePolicies{asking: make(chan struct{}, 1)},
+		outcomes: newCache[tx76.Slot, remembered](opts.OutcomeCache),
+		backings: newCache[backingKey, Backing](maxBackings),
+		known:    &knownAccounts{recent: newCache[common.Address, struct{}](maxKnown)},
+		lost:     newCache[tx76.Slot, lost](maxLost),
 	}
 	for _, n := range all {
 		n.logRange.Store(opts.LogRange)
 	}
-	c.nodes = newNodes(all, &c.opts, c.metrics)
+	c.nodes = &nodes{all: all, opts: &c.opts, m: c.metrics}
 	return c
+}
+
+// newCache returns an LRU cache. size must be positive.
+func newCache[K comparable, V any](size int) *lru.Cache[K, V] {
+	cache, err := lru.New[K, V](size)
+	if err != nil {
+		panic(err)
+	}
+	return cache
 }
 
 // connect dials the own node once, ahead of the first request.
 func (c *Chain) connect(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.RequestTimeout)
 	defer cancel()
-	n, _ := c.nodes.inUse()
+	n := c.nodes.inUse()
 	if err := n.calls.connect(ctx); err != nil {
 		c.opts.Logger.Warnw("chain node is not reachable yet", "host", n.host, "error", err)
 	}
@@ -107,7 +111,7 @@ func (c *Chain) connect(ctx context.Context) {
 // Node returns the host of the node in use, without what else its URL may hold,
 // and whether that is a backup.
 func (c *Chain) Node() (host string, backup bool) {
-	n, _ := c.nodes.inUse()
+	n := c.nodes.inUse()
 	return n.host, n != c.nodes.all[0]
 }
 

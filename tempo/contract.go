@@ -13,13 +13,14 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
 // CodeHash returns the hash of a contract's code at the newest block; zeros if there is none.
 func (c *Chain) CodeHash(ctx context.Context, contract common.Address) (common.Hash, error) {
 	var code hexutil.Bytes
-	if err := c.call(ctx, query{"eth_getCode", []any{contract, Latest}, &code}); err != nil || len(code) == 0 {
+	if err := c.call(ctx, codeQuery(contract, Latest, &code)); err != nil || len(code) == 0 {
 		return common.Hash{}, err
 	}
 	return crypto.Keccak256Hash(code), nil
@@ -28,7 +29,7 @@ func (c *Chain) CodeHash(ctx context.Context, contract common.Address) (common.H
 // IsContract tells whether an account has code of its own at the newest block. One that borrows code (EIP-7702) has not.
 func (c *Chain) IsContract(ctx context.Context, account common.Address) (bool, error) {
 	var code hexutil.Bytes
-	err := c.call(ctx, query{"eth_getCode", []any{account, Latest}, &code})
+	err := c.call(ctx, codeQuery(account, Latest, &code))
 	_, borrowed := types.ParseDelegation(code)
 	return len(code) > 0 && !borrowed, err
 }
@@ -46,7 +47,7 @@ func (c *Chain) View(ctx context.Context, contract common.Address, input []byte)
 // ViewAt returns what a contract answers at a block.
 func (c *Chain) ViewAt(ctx context.Context, block Header, contract common.Address, input []byte) ([]byte, error) {
 	var answer hexutil.Bytes
-	err := c.call(ctx, query{"eth_call", []any{callMsg{To: contract, Data: input}, pinnedTo(block)}, &answer})
+	err := c.call(ctx, callQuery(block, contract, input, &answer))
 	return answer, err
 }
 
@@ -101,7 +102,7 @@ func (c *Chain) FeePaid(ctx context.Context, tx common.Hash) (uint256.Int, error
 		Gas   *hexutil.Uint64 `json:"gasUsed"`
 		Price *hexutil.U256   `json:"effectiveGasPrice"`
 	}
-	if err := c.call(ctx, query{"eth_getTransactionReceipt", []any{tx}, &r}); err != nil {
+	if err := c.call(ctx, receiptQuery(tx, &r)); err != nil {
 		return uint256.Int{}, err
 	}
 	if r.Gas == nil || r.Price == nil {
@@ -113,7 +114,7 @@ func (c *Chain) FeePaid(ctx context.Context, tx common.Hash) (uint256.Int, error
 // Transferred returns how much of a token an executed transaction has moved from one account to another.
 func (c *Chain) Transferred(ctx context.Context, tx common.Hash, token, from, to common.Address) (sum uint256.Int, err error) {
 	var r receipt
-	if err := c.call(ctx, query{"eth_getTransactionReceipt", []any{tx}, &r}); err != nil {
+	if err := c.call(ctx, receiptQuery(tx, &r)); err != nil {
 		return sum, err
 	}
 	if !r.found {
@@ -138,13 +139,11 @@ func (c *Chain) execute(ctx context.Context, tx *tx76.Transaction) (common.Hash,
 
 // await waits until a block has a transaction that expires, or until none can any more.
 func (c *Chain) await(ctx context.Context, hash common.Hash, expiry uint64) error {
-	ticker := time.NewTicker(transactPoll)
-	defer ticker.Stop()
 	for {
 		head, err := c.Header(ctx, Latest) // before the receipt: it could be in the block between
 		var r receipt
 		if err == nil {
-			err = c.call(ctx, query{"eth_getTransactionReceipt", []any{hash}, &r})
+			err = c.call(ctx, receiptQuery(hash, &r))
 		}
 		switch {
 		case err != nil && !errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrUnavailable):
@@ -157,10 +156,8 @@ func (c *Chain) await(ctx context.Context, hash common.Hash, expiry uint64) erro
 		case head.Time >= expiry:
 			return fmt.Errorf("transaction %s: %w", hash, ErrNotIncluded)
 		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return fmt.Errorf("transaction %s is still pending: %w", hash, ctx.Err())
+		if err := wake.Sleep(ctx, transactPoll); err != nil {
+			return fmt.Errorf("transaction %s is still pending: %w", hash, err)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (c *Chain) firstBlockWithCode(ctx context.Context, contract common.Address)
 	for low < high {
 		middle := low + (high-low)/2
 		var code hexutil.Bytes
-		switch err := c.call(ctx, query{"eth_getCode", []any{contract, hexutil.Uint64(middle)}, &code}); {
+		switch err := c.call(ctx, codeQuery(contract, hexutil.Uint64(middle), &code)); {
 		case err != nil && !errors.Is(err, ErrUnavailable):
 			return 0, false, err
 		case err == nil && len(code) > 0:

@@ -28,7 +28,7 @@ func (c *Chain) BaseFee(ctx context.Context) (uint64, error) {
 	var block struct {
 		BaseFee *hexutil.Uint64 `json:"baseFeePerGas"`
 	}
-	if err := c.call(ctx, query{"eth_getBlockByNumber", []any{Latest, false}, &block}); err != nil {
+	if err := c.call(ctx, blockQuery(Latest, &block)); err != nil {
 		return 0, fmt.Errorf("reading the base fee: %w", err)
 	}
 	if block.BaseFee == nil {
@@ -41,7 +41,7 @@ func (c *Chain) BaseFee(ctx context.Context) (uint64, error) {
 // network. Errors are [ErrUnreachable], [ErrBadAnswer] and [ErrUnavailable].
 func (c *Chain) HasToken(ctx context.Context, token common.Address) (bool, error) {
 	var code hexutil.Bytes
-	if err := c.call(ctx, query{"eth_getCode", []any{token, Latest}, &code}); err != nil {
+	if err := c.call(ctx, codeQuery(token, Latest, &code)); err != nil {
 		return false, fmt.Errorf("checking token %s: %w", token, err)
 	}
 	return IsTIP20(token) && len(code) > 0, nil

@@ -186,7 +186,7 @@ func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads 
 	pause := backoff{min: f.cfg.MinBackoff, max: f.cfg.MaxBackoff, jitter: f.cfg.Jitter}
 	var announced answeredHeader
 	for {
-		_, moved := f.chain.nodes.inUse()
+		moved := f.chain.nodes.moved.Next()
 		update, err := f.look(ctx, announced)
 		announced = answeredHeader{}
 		wait := f.cfg.PollInterval

@@ -123,7 +123,7 @@ func (c *Chain) tagged(ctx context.Context, tags ...Tag) ([]answeredHeader, erro
 	headers := make([]answeredHeader, len(tags))
 	queries := make([]query, len(tags))
 	for i, tag := range tags {
-		queries[i] = query{"eth_getBlockByNumber", []any{tag, false}, &headers[i]}
+		queries[i] = blockQuery(tag, &headers[i])
 	}
 	if err := c.batch(ctx, queries); err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (c *Chain) numbered(ctx context.Context, from, to uint64) ([]answeredHeader
 	headers := make([]answeredHeader, to-from+1)
 	queries := make([]query, len(headers))
 	for i := range headers {
-		queries[i] = query{"eth_getBlockByNumber", []any{hexutil.Uint64(from + uint64(i)), false}, &headers[i]}
+		queries[i] = blockQuery(hexutil.Uint64(from+uint64(i)), &headers[i])
 	}
 	if err := c.batch(ctx, queries); err != nil {
 		return nil, err

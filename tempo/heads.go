@@ -22,7 +22,7 @@ func (f *Follower) watchHeads(ctx context.Context, announced chan answeredHeader
 	logger := f.chain.opts.Logger
 	renewal := false
 	for {
-		_, moved := f.chain.nodes.inUse()
+		moved := f.chain.nodes.moved.Next()
 		err := f.chain.watchHeads(ctx, func() {
 			if renewal {
 				f.chain.metrics.reconnects.Inc()
@@ -63,8 +63,8 @@ func (f *Follower) watchHeads(ctx context.Context, announced chan answeredHeader
 // in use.
 func (c *Chain) watchHeads(ctx context.Context, began func(), announced chan answeredHeader) error {
 	heads := make(chan json.RawMessage, headBuffer)
-	n, moved := c.nodes.inUse()
-	subscription, err := c.subscribe(ctx, n, heads)
+	moved := c.nodes.moved.Next()
+	subscription, err := c.subscribe(ctx, c.nodes.inUse(), heads)
 	c.metrics.request("eth_subscribe", err)
 	if err != nil {
 		return err

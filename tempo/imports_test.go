@@ -18,7 +18,7 @@ func TestImports(t *testing.T) {
 	for _, path := range strings.Fields(string(out)) {
 		require.False(t, strings.HasPrefix(path, "github.com/libp2p/"), path)
 		if own, ok := strings.CutPrefix(path, module); ok {
-			require.Contains(t, []string{"tempo", "tempo/internal/wire", "tempo/tx76"}, own)
+			require.Contains(t, []string{"internal/wake", "tempo", "tempo/internal/wire", "tempo/tx76"}, own)
 		}
 	}
 }

@@ -20,14 +20,6 @@ type knownAccounts struct {
 	set    *tx76.Accounts // nil: it has changed since
 }
 
-func newKnownAccounts() *knownAccounts {
-	recent, err := lru.New[common.Address, struct{}](maxKnown)
-	if err != nil {
-		panic(err) // the size is positive
-	}
-	return &knownAccounts{recent: recent}
-}
-
 // add puts in an account, in place of the one that was read the longest ago if there are too many.
 func (k *knownAccounts) add(account common.Address) {
 	k.mu.Lock()

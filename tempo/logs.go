@@ -55,7 +55,7 @@ func (f *logFilter) possible(bloom *types.Bloom) bool {
 // the range, the size of the answer and the time for it, each by its own rule,
 // code and text. [Chain.logRange] is shorter then.
 func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (found logList, refused bool, err error) {
-	n, _ := c.nodes.inUse()
+	n := c.nodes.inUse()
 	span := to - from + 1
 	err = c.call(ctx, query{"eth_getLogs", []any{filter.within(from, to)}, &found})
 	if err != nil {
@@ -79,8 +79,7 @@ func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (fo
 
 // logRange is how many blocks the node in use is asked about at once.
 func (c *Chain) logRange() uint64 {
-	n, _ := c.nodes.inUse()
-	return n.logRange.Load()
+	return c.nodes.inUse().logRange.Load()
 }
 
 // allLogs returns the logs that match filter in the blocks from..to, in their

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
 // metrics are the instruments of one Chain and its Follower.
@@ -25,49 +26,47 @@ type metrics struct {
 // newMetrics makes the instruments and registers them, if registerer is not
 // nil. It panics if the registerer holds those of another Chain.
 func newMetrics(registerer prometheus.Registerer, now func() time.Time) *metrics {
+	factory := promauto.With(registerer)
 	m := &metrics{
-		height: prometheus.NewGauge(prometheus.GaugeOpts{
+		height: factory.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_chain_height",
 			Help: "Number of the latest block that the peer has processed.",
 		}),
-		finalized: prometheus.NewGauge(prometheus.GaugeOpts{
+		finalized: factory.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_chain_finalized_height",
 			Help: "Number of the latest finalized block that the peer has processed.",
 		}),
-		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
+		requests: factory.NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_chain_rpc_requests_total",
 			Help: "JSON-RPC calls to the chain node by method and result. Each call in a batch is counted.",
 		}, []string{"method", "result"}),
-		reconnects: prometheus.NewCounter(prometheus.CounterOpts{
+		reconnects: factory.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_chain_reconnects_total",
 			Help: "Recoveries from a chain node outage, and renewals of the head subscription.",
 		}),
-		reorgs: prometheus.NewCounter(prometheus.CounterOpts{
+		reorgs: factory.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_chain_reorgs_total",
 			Help: "Chain reorganisations that replaced unfinalized blocks.",
 		}),
-		node: prometheus.NewGauge(prometheus.GaugeOpts{
+		node: factory.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_chain_node",
 			Help: "Index of the active chain node: 0 is the primary node, 1 the first backup, and so on.",
 		}),
-		switches: prometheus.NewCounter(prometheus.CounterOpts{
+		switches: factory.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_chain_node_switches_total",
 			Help: "Switches to a backup chain node or back to the primary node.",
 		}),
 	}
-	if registerer != nil {
-		age := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "allegro_chain_head_age_seconds",
-			Help: "Seconds since the latest chain head was first seen; 0 before the first head.",
-		}, func() float64 {
-			seen := m.headSeen.Load()
-			if seen == nil {
-				return 0
-			}
-			return now().Sub(*seen).Seconds()
-		})
-		registerer.MustRegister(m.height, m.finalized, m.requests, m.reconnects, m.reorgs, m.node, m.switches, age)
-	}
+	factory.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "allegro_chain_head_age_seconds",
+		Help: "Seconds since the latest chain head was first seen; 0 before the first head.",
+	}, func() float64 {
+		seen := m.headSeen.Load()
+		if seen == nil {
+			return 0
+		}
+		return now().Sub(*seen).Seconds()
+	})
 	return m
 }
 

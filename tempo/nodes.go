@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
+
+	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
 const (
@@ -31,32 +33,21 @@ type nodes struct {
 	opts *Options
 	m    *metrics
 
+	moved wake.Broadcast // notified when the active node changes
+
 	mu       sync.Mutex // guards what follows
 	current  int
 	failing  time.Time // since when the current node gives no answer; zero if it does
 	answered time.Time // when it last did; zero if it never has since it is in use
 	told     bool      // that the node before it gives no answer
-	moved    chan struct{}
-	chain    identity // of the node that answered first
+	chain    identity  // of the node that answered first
 }
 
-func newNodes(all []*node, opts *Options, m *metrics) *nodes {
-	return &nodes{all: all, opts: opts, m: m, moved: make(chan struct{})}
-}
-
-// inUse returns the node to ask, and a channel that is closed when another one
-// takes its place.
-func (s *nodes) inUse() (*node, <-chan struct{}) {
+// inUse returns the node that receives requests.
+func (s *nodes) inUse() *node {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.all[s.current], s.moved
-}
-
-// onBackup reports whether the own node is not in use.
-func (s *nodes) onBackup() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.current > 0
+	return s.all[s.current]
 }
 
 // note takes the outcome of an exchange with a node that began at a moment. A node
@@ -99,8 +90,7 @@ func (s *nodes) note(n *node, began time.Time, err error) {
 // moveLocked puts another node in use.
 func (s *nodes) moveLocked(next int) {
 	s.current, s.failing, s.answered = next, time.Time{}, time.Time{}
-	close(s.moved)
-	s.moved = make(chan struct{})
+	s.moved.Notify()
 	s.m.node.Set(float64(next))
 	s.m.switches.Inc()
 }
@@ -141,7 +131,7 @@ func (c *Chain) identify(ctx context.Context, n *node) error {
 	var genesis answeredHeader
 	for _, q := range []query{
 		{"eth_chainId", nil, &id},
-		{"eth_getBlockByNumber", []any{hexutil.Uint64(0), false}, &genesis},
+		blockQuery(hexutil.Uint64(0), &genesis),
 	} {
 		if _, errs := c.ask(ctx, n, []query{q}); errs[0] != nil {
 			return errs[0]
@@ -160,9 +150,9 @@ func (c *Chain) watchOwnNode(ctx context.Context) {
 		return
 	}
 	for {
-		_, moved := c.nodes.inUse()
+		moved := c.nodes.moved.Next()
 		var again <-chan time.Time
-		if c.nodes.onBackup() {
+		if c.nodes.inUse() != c.nodes.all[0] {
 			again = time.After(c.opts.tryOwnEvery)
 		}
 		select {
@@ -182,7 +172,7 @@ func (c *Chain) watchOwnNode(ctx context.Context) {
 // tryOwnNode returns why the own node should not be used.
 func (c *Chain) tryOwnNode(ctx context.Context) error {
 	var latest answeredHeader
-	if _, errs := c.exchangeWith(ctx, c.nodes.all[0], []query{{"eth_getBlockByNumber", []any{Latest, false}, &latest}}); errs[0] != nil {
+	if _, errs := c.exchangeWith(ctx, c.nodes.all[0], []query{blockQuery(Latest, &latest)}); errs[0] != nil {
 		return errs[0]
 	}
 	if err := latest.check("the latest block"); err != nil {

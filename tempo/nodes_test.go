@@ -311,8 +311,8 @@ func TestWhenANodeIsReplaced(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			now := start
 			opts := Options{Now: func() time.Time { return now }}.withDefaults()
-			s := newNodes([]*node{{host: "own"}, {host: "backup"}}, &opts, newMetrics(nil, opts.Now))
-			own, _ := s.inUse()
+			s := &nodes{all: []*node{{host: "own"}, {host: "backup"}}, opts: &opts, m: newMetrics(nil, opts.Now)}
+			own := s.inUse()
 			for _, n := range tt.notes {
 				now = start.Add(time.Duration(n.ended) * time.Second)
 				s.note(own, start.Add(time.Duration(n.began)*time.Second), n.err)

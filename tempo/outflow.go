@@ -2,6 +2,7 @@ package tempo
 
 import (
 	"context"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
@@ -47,12 +48,7 @@ func (c *Chain) outflow(ctx context.Context, o *tx76.Outcome, token common.Addre
 // logged tells whether the logs, which were read by number, are of the chain that o
 // is in.
 func logged(logs []types.Log, o *tx76.Outcome) bool {
-	for i := range logs {
-		if logs[i].TxHash == o.TxHash && logs[i].BlockHash == o.BlockHash {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(logs, func(l types.Log) bool { return l.TxHash == o.TxHash && l.BlockHash == o.BlockHash })
 }
 
 // lastOutflow returns the last transaction before that of o which moved money

@@ -91,7 +91,7 @@ func (payeeRefusal) Is(target error) bool {
 
 // validateQuery asks whether a payee's receive policy takes a transfer.
 func validateQuery(block Header, token, from, to common.Address, into *hexutil.Bytes) query {
-	return query{"eth_call", []any{callMsg{To: PolicyRegistry, Data: EncodeValidateReceivePolicy(token, from, to)}, pinnedTo(block)}, into}
+	return callQuery(block, PolicyRegistry, EncodeValidateReceivePolicy(token, from, to), into)
 }
 
 // receivePolicies knows whether the chain has receive policies, which came with hardfork T6.

@@ -70,7 +70,7 @@ func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
 			continue
 		}
 		var r receipt
-		err = c.call(ctx, query{"eth_getTransactionReceipt", []any{tx}, &r})
+		err = c.call(ctx, receiptQuery(tx, &r))
 		if _, answered := errors.AsType[*answerError](err); answered && errors.Is(err, ErrUnavailable) {
 			return false, nil // other nodes say so
 		}
@@ -84,7 +84,7 @@ func (c *Chain) firstTransactionIn(ctx context.Context, number, count uint64) (c
 	blocks := make([]firstTransaction, count)
 	queries := make([]query, count)
 	for i := range blocks {
-		queries[i] = query{"eth_getBlockByNumber", []any{hexutil.Uint64(number + uint64(i)), false}, &blocks[i]}
+		queries[i] = blockQuery(hexutil.Uint64(number+uint64(i)), &blocks[i])
 	}
 	err := c.batch(ctx, queries)
 	return common.Hash(cmp.Or(blocks...)), err
@@ -98,14 +98,13 @@ type lost struct {
 
 // isLost tells whether the node in use is known not to have an outcome.
 func (c *Chain) isLost(slot tx76.Slot) bool {
-	n, _ := c.nodes.inUse()
 	known, ok := c.lost.Get(slot)
-	return ok && known.node == n && c.opts.Now().Before(known.until)
+	return ok && known.node == c.nodes.inUse() && c.opts.Now().Before(known.until)
 }
 
 // lose notes that the node in use has no receipt of what used a slot.
 func (c *Chain) lose(slot tx76.Slot) {
-	n, _ := c.nodes.inUse()
+	n := c.nodes.inUse()
 	c.lost.Add(slot, lost{n, c.opts.Now().Add(lostFor)})
 	c.opts.Logger.Warnw("cannot find an account's last transaction: the node has pruned its receipt", "account", slot.Owner, "node", n.host)
 }

@@ -79,7 +79,7 @@ func (c *Chain) readReceipts(ctx context.Context, outcomes []*tx76.Outcome) erro
 	receipts := make([]receipt, len(outcomes))
 	queries := make([]query, len(outcomes))
 	for i, o := range outcomes {
-		queries[i] = query{"eth_getTransactionReceipt", []any{o.TxHash}, &receipts[i]}
+		queries[i] = receiptQuery(o.TxHash, &receipts[i])
 	}
 	if err := c.batch(ctx, queries); err != nil {
 		return err
@@ -108,7 +108,7 @@ func (c *Chain) Receipts(ctx context.Context, txs []common.Hash) ([]TxResult, er
 	read := make([]receipt, len(txs))
 	queries := make([]query, len(txs))
 	for i, tx := range txs {
-		queries[i] = query{"eth_getTransactionReceipt", []any{tx}, &read[i]}
+		queries[i] = receiptQuery(tx, &read[i])
 	}
 	if err := c.batch(ctx, queries); err != nil {
 		return nil, fmt.Errorf("reading %d receipts: %w", len(txs), err)

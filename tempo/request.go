@@ -1,6 +1,7 @@
 package tempo
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -89,10 +90,8 @@ func (c *Chain) call(ctx context.Context, q query) error {
 func (c *Chain) batch(ctx context.Context, queries []query) error {
 	for len(queries) > 0 {
 		asked, errs := c.exchange(ctx, queries)
-		for _, err := range errs {
-			if err != nil {
-				return err
-			}
+		if err := cmp.Or(errs...); err != nil {
+			return err
 		}
 		queries = queries[asked:]
 	}
@@ -116,15 +115,10 @@ func (c *Chain) each(ctx context.Context, queries []query) []error {
 // exchange makes as many of the queries as fit one request to the node in use, and
 // returns how many these are and an error for each of them.
 func (c *Chain) exchange(ctx context.Context, queries []query) (int, []error) {
-	n, _ := c.nodes.inUse()
+	n := c.nodes.inUse()
 	began := c.opts.Now()
 	asked, errs := c.exchangeWith(ctx, n, queries)
-	first := slices.IndexFunc(errs, func(err error) bool { return err != nil })
-	if first < 0 {
-		c.nodes.note(n, began, nil)
-	} else {
-		c.nodes.note(n, began, errs[first])
-	}
+	c.nodes.note(n, began, cmp.Or(errs...))
 	return asked, errs
 }
 
@@ -177,12 +171,7 @@ func (c *Chain) ask(ctx context.Context, n *node, queries []query) (int, []error
 // refused tells whether a node did not take a batch because it has too many queries. There
 // is no rule how nodes say so: some answer the first query, some none at all.
 func refused(answers []answer) bool {
-	for _, a := range answers {
-		if errors.Is(a.err, errNoAnswer) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(answers, func(a answer) bool { return errors.Is(a.err, errNoAnswer) })
 }
 
 // errText answers a result that is not what the method returns.

@@ -103,7 +103,7 @@ func TestWhoReadsOnceIsToldTheRest(t *testing.T) {
 
 // What was read the longest ago is told of no more once too much was read.
 func TestKnownAccountsAreBounded(t *testing.T) {
-	k := newKnownAccounts()
+	k := newChain(nil, Options{}).known
 	first := k.now()
 	require.False(t, first.Has(account(1)))
 	k.add(account(1))

@@ -59,7 +59,7 @@ func (c *Chain) inVault() bool { return c.opts.Vault != (common.Address{}) }
 
 // vaultQuery asks for an account in the vault.
 func (c *Chain) vaultQuery(block Header, token, owner common.Address, into *hexutil.Bytes) query {
-	return query{"eth_call", []any{callMsg{To: c.opts.Vault, Data: encodeCall(selectorVaultAccounts, addressWord(token), addressWord(owner))}, pinnedTo(block)}, into}
+	return callQuery(block, c.opts.Vault, encodeCall(selectorVaultAccounts, addressWord(token), addressWord(owner)), into)
 }
 
 // decodeVault takes over an account as the vault tells it: balance, next position, and when an exit is due.
@@ -169,8 +169,8 @@ func (c *Chain) canPayInVault(ctx context.Context, block Header, token, from, to
 	var allowed, code hexutil.Bytes
 	input := encodeCall(selectorIsAuthorizedSender, word(backing.policy), addressWord(from))
 	err = c.batch(ctx, []query{
-		{"eth_call", []any{callMsg{To: PolicyRegistry, Data: input}, pinnedTo(block)}, &allowed},
-		{"eth_getCode", []any{to, pinnedTo(block)}, &code},
+		callQuery(block, PolicyRegistry, input, &allowed),
+		codeQuery(to, pinnedTo(block), &code),
 	})
 	switch {
 	case err != nil:

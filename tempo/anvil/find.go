@@ -2,11 +2,12 @@ package anvil
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+
+	"github.com/allegro-p2p/allegro/tempo/internal/program"
 )
 
 // Folder is where the repository pins anvil's version, and where npm installs it.
@@ -25,12 +26,8 @@ var ErrNotFound = errors.New("anvil not found: run npm ci --ignore-scripts in " 
 //
 // The error is ErrNotFound, or tells that ALLEGRO_ANVIL names no program.
 func Find() (string, error) {
-	if named := os.Getenv(environment); named != "" {
-		path, err := exec.LookPath(named)
-		if err != nil {
-			return "", fmt.Errorf("invalid program in %s: %w", environment, err)
-		}
-		return path, nil
+	if path, set, err := program.FromEnv(environment); set {
+		return path, err
 	}
 	// The package for the platform has the program itself. What npm links to is a
 	// script in front of it, which needs node.

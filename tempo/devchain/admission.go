@@ -47,7 +47,7 @@ func admit(cfg Config, head *block, w *world, s *signed) error {
 		return fmt.Errorf("valid_after %d is more than %d s ahead of chain time %d", tx.ValidAfter, maxValidAfter, now)
 	}
 	token := w.feeToken(s)
-	if _, ok := nameOf(token); !ok {
+	if _, ok := tokenNames[token]; !ok {
 		return fmt.Errorf("fee token %s is not a token of this chain", token)
 	}
 	if s.isSubBlock() {

@@ -3,7 +3,6 @@ package devchain
 import (
 	"context"
 
-	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
@@ -21,17 +20,13 @@ func (a *ethAPI) Logs(ctx context.Context, filter logFilter) (*rpc.Subscription,
 		return nil, coded(codeInvalidParams, err)
 	}
 	return a.subscribe(ctx, func(b *block, notify func(any) error) error {
-		return notifyLogs(filter.in(b), notify)
-	})
-}
-
-func notifyLogs(logs []*types.Log, notify func(any) error) error {
-	for _, l := range logs {
-		if err := notify(l); err != nil {
-			return err
+		for _, l := range filter.in(b) {
+			if err := notify(l); err != nil {
+				return err
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // subscribe calls tell for every new block until the subscriber goes away or

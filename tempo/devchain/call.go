@@ -93,7 +93,7 @@ func exact(input []byte, arguments int) []byte {
 
 // callToken runs a call of a TIP-20 token.
 func (f frame) callToken(token common.Address, input []byte) ([]byte, error) {
-	name, ok := nameOf(token)
+	name, ok := tokenNames[token]
 	if !ok {
 		return nil, errUninitialized(token)
 	}

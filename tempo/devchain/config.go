@@ -128,7 +128,7 @@ func (c Config) Validate() error {
 		return err
 	}
 	for token, balances := range c.Alloc {
-		if _, ok := nameOf(token); !ok {
+		if _, ok := tokenNames[token]; !ok {
 			return fmt.Errorf("devchain: Alloc contains unknown token %s: this chain has only pathUSD, AlphaUSD, BetaUSD and ThetaUSD", token)
 		}
 		for account, amount := range balances {

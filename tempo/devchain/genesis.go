@@ -44,12 +44,6 @@ var tokenNames = map[common.Address]string{
 	tempo.ThetaUSD: "ThetaUSD",
 }
 
-// nameOf returns a token's name, or false if this chain has no such token.
-func nameOf(token common.Address) (string, bool) {
-	name, ok := tokenNames[token]
-	return name, ok
-}
-
 // devBalance is what each development account holds of each token: 2^64-1
 // units, as on anvil.
 const devBalance = 1<<64 - 1

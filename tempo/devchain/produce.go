@@ -10,6 +10,8 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
 // Run produces a block at every whole multiple of BlockTime from genesis until
@@ -29,12 +31,8 @@ func (c *Chain) Run(ctx context.Context) error {
 			edge = last.Add(c.cfg.BlockTime)
 		}
 		last = edge
-		timer := time.NewTimer(edge.Sub(c.now()))
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if wake.Sleep(ctx, edge.Sub(c.now())) != nil {
 			return nil
-		case <-timer.C:
 		}
 		_, err := c.mine(edge, nil)
 		if errors.Is(err, ErrClosed) && ctx.Err() != nil {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -135,23 +134,20 @@ func logValidators(cfg Config) []common.Hash {
 // does shows in the hash of the genesis block.
 func (h *logHeader) adopt(cfg Config, path string) (Config, error) {
 	began := time.Unix(int64(h.GenesisSeconds), int64(h.GenesisNanos))
-	mismatch := &MismatchError{Path: path}
+	mismatch := func(field string, kept, given any) error {
+		return &MismatchError{Path: path, Field: field, Kept: fmt.Sprint(kept), Given: fmt.Sprint(given)}
+	}
 	switch {
 	case h.ChainID != cfg.ChainID:
-		mismatch.Field, mismatch.Kept, mismatch.Given = "ChainID", strconv.FormatUint(h.ChainID, 10), strconv.FormatUint(cfg.ChainID, 10)
-		return cfg, mismatch
+		return cfg, mismatch("ChainID", h.ChainID, cfg.ChainID)
 	case h.BaseFee != cfg.BaseFee:
-		mismatch.Field, mismatch.Kept, mismatch.Given = "BaseFee", strconv.FormatUint(h.BaseFee, 10), strconv.FormatUint(cfg.BaseFee, 10)
-		return cfg, mismatch
+		return cfg, mismatch("BaseFee", h.BaseFee, cfg.BaseFee)
 	case cmp.Or(h.Fork, T4) != cfg.Fork:
-		mismatch.Field, mismatch.Kept, mismatch.Given = "Fork", string(cmp.Or(h.Fork, T4)), string(cfg.Fork)
-		return cfg, mismatch
+		return cfg, mismatch("Fork", cmp.Or(h.Fork, T4), cfg.Fork)
 	case !slices.Equal(h.Validators, logValidators(cfg)):
-		mismatch.Field, mismatch.Kept, mismatch.Given = "Validators", fmt.Sprint(h.Validators), fmt.Sprint(logValidators(cfg))
-		return cfg, mismatch
+		return cfg, mismatch("Validators", h.Validators, logValidators(cfg))
 	case !cfg.GenesisTime.IsZero() && !cfg.GenesisTime.Equal(began):
-		mismatch.Field, mismatch.Kept, mismatch.Given = "GenesisTime", began.UTC().Format(time.RFC3339Nano), cfg.GenesisTime.UTC().Format(time.RFC3339Nano)
-		return cfg, mismatch
+		return cfg, mismatch("GenesisTime", began.UTC().Format(time.RFC3339Nano), cfg.GenesisTime.UTC().Format(time.RFC3339Nano))
 	}
 	cfg.GenesisTime = began
 	if cfg.Alloc == nil {

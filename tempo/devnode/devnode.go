@@ -22,6 +22,7 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/rpc"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo/internal/program"
 )
 
@@ -37,12 +38,8 @@ var ErrNotFound = errors.New("the Tempo node was not found: install tempo from T
 // Find returns the path of the program: the one that ALLEGRO_TEMPO names, else tempo in PATH. The error is
 // ErrNotFound, or tells that ALLEGRO_TEMPO names no program.
 func Find() (string, error) {
-	if named := os.Getenv(environment); named != "" {
-		path, err := exec.LookPath(named)
-		if err != nil {
-			return "", fmt.Errorf("invalid program in %s: %w", environment, err)
-		}
-		return path, nil
+	if path, set, err := program.FromEnv(environment); set {
+		return path, err
 	}
 	if path, err := exec.LookPath("tempo"); err == nil {
 		return path, nil
@@ -165,8 +162,6 @@ func Start(ctx context.Context, opts Options) (_ *Process, err error) {
 
 // answers asks a node until it answers; false after the end of ctx.
 func answers(ctx context.Context, url string) bool {
-	ticker := time.NewTicker(startPoll)
-	defer ticker.Stop()
 	for {
 		if client, err := rpc.DialContext(ctx, url); err == nil {
 			var id hexutil.Uint64
@@ -176,9 +171,7 @@ func answers(ctx context.Context, url string) bool {
 				return true
 			}
 		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
+		if wake.Sleep(ctx, startPoll) != nil {
 			return false
 		}
 	}

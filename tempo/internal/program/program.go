@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"sync"
 	"time"
@@ -18,6 +19,18 @@ const (
 	// maxTail is how much of the end of what it printed an error quotes, in bytes.
 	maxTail = 2 << 10
 )
+
+// FromEnv returns the path of the program in an environment variable. set is false if the variable is empty.
+func FromEnv(variable string) (path string, set bool, err error) {
+	name := os.Getenv(variable)
+	if name == "" {
+		return "", false, nil
+	}
+	if path, err = exec.LookPath(name); err != nil {
+		return "", true, fmt.Errorf("invalid program in %s: %w", variable, err)
+	}
+	return path, true, nil
+}
 
 // Process is a running program. Its methods are safe for concurrent use.
 type Process struct {

@@ -1,0 +1,56 @@
+package tempo
+
+import (
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+)
+
+// pin is a block parameter that names a block by hash (EIP-1898), and only as
+// long as it is canonical.
+type pin struct {
+	BlockHash        common.Hash `json:"blockHash"`
+	RequireCanonical bool        `json:"requireCanonical"`
+}
+
+// callMsg is the transaction object of eth_call.
+type callMsg struct {
+	From *common.Address `json:"from,omitempty"`
+	To   common.Address  `json:"to"`
+	Data hexutil.Bytes   `json:"input"`
+}
+
+// pinnedTo returns the block parameter that selects block.
+func pinnedTo(block Header) pin {
+	return pin{BlockHash: block.Hash, RequireCanonical: true}
+}
+
+// callQuery calls a contract at block.
+func callQuery(block Header, contract common.Address, input []byte, into *hexutil.Bytes) query {
+	return query{"eth_call", []any{callMsg{To: contract, Data: input}, pinnedTo(block)}, into}
+}
+
+// blockQuery reads a block without its transaction bodies. ref is a [Tag] or a [hexutil.Uint64].
+func blockQuery(ref, into any) query {
+	return query{"eth_getBlockByNumber", []any{ref, false}, into}
+}
+
+func receiptQuery(tx common.Hash, into any) query {
+	return query{"eth_getTransactionReceipt", []any{tx}, into}
+}
+
+// codeQuery reads an account's code. ref is a [Tag], a [hexutil.Uint64] or the result of pinnedTo.
+func codeQuery(account common.Address, ref any, into *hexutil.Bytes) query {
+	return query{"eth_getCode", []any{account, ref}, into}
+}
+
+// balanceQuery asks what owner holds of token at block.
+func balanceQuery(block Header, token, owner common.Address, into *hexutil.Bytes) query {
+	return callQuery(block, token, EncodeBalanceOf(owner), into)
+}
+
+// nonceQuery asks for the next position of a lane at block.
+func nonceQuery(block Header, lane tx76.Lane, into *hexutil.Bytes) query {
+	return callQuery(block, NoncePrecompile, EncodeGetNonce(lane.Owner, &lane.NonceKey), into)
+}
