@@ -2,11 +2,9 @@ package tempo
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/holiman/uint256"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -24,10 +22,6 @@ type Account struct {
 	Last *tx76.Outcome
 }
 
-// errProtocolNonce answers a nonce key that the nonce precompile does not
-// know.
-var errProtocolNonce = errors.New("nonce key 0 is the account's protocol nonce: use the lane's nonce key")
-
 // Account reads the lane of owner for token at block. Balance and nonce are
 // pinned to the block's hash and come in one exchange. The last outcome is
 // remembered, so that it costs a search of the logs only once.
@@ -43,26 +37,13 @@ func (c *Chain) Account(ctx context.Context, block Header, token, owner common.A
 // returns an account and an error for each of them; where the error is not nil, the account
 // says nothing.
 func (c *Chain) Accounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
-	accounts, errs := make([]Account, len(lanes)), make([]error, len(lanes))
-	words := make([]struct{ balance, nonce hexutil.Bytes }, len(lanes))
-	queries := make([]query, 0, 2*len(lanes))
 	for i := range lanes {
-		c.known.add(lanes[i].Owner) // before the answer, so that no later block goes untold
-		if c.inVault() {
-			queries = append(queries, c.vaultQuery(block, token, lanes[i].Owner, &words[i].balance))
-		} else {
-			queries = append(queries, balanceQuery(block, token, lanes[i].Owner, &words[i].balance), nonceQuery(block, lanes[i], &words[i].nonce))
-		}
+		c.known.add(lanes[i].Owner) // before the read, so that the follower misses no later block
 	}
-	failed := c.each(ctx, queries)
+	accounts, errs := c.source.accounts(ctx, block, token, lanes)
 	var last []tx76.Slot
 	var places []int // in lanes, of the slots in last
 	for i, lane := range lanes {
-		if !c.inVault() {
-			errs[i] = accounts[i].decode(token, lane, words[i].balance, words[i].nonce, failed[2*i], failed[2*i+1])
-		} else if errs[i] = failed[i]; errs[i] == nil {
-			errs[i] = accounts[i].decodeVault(words[i].balance)
-		}
 		if errs[i] == nil && accounts[i].Nonce > 0 {
 			last, places = append(last, tx76.Slot{Lane: lane, Nonce: accounts[i].Nonce - 1}), append(places, i)
 		}
@@ -77,23 +58,4 @@ func (c *Chain) Accounts(ctx context.Context, block Header, token common.Address
 		}
 	}
 	return accounts, errs
-}
-
-// decode takes over what the node answered about balance and nonce, or why it did not.
-func (a *Account) decode(token common.Address, lane tx76.Lane, balance, nonce []byte, noBalance, noNonce error) (err error) {
-	switch {
-	case lane.NonceKey.IsZero():
-		return errProtocolNonce
-	case noBalance != nil:
-		return noBalance
-	case noNonce != nil:
-		return noNonce
-	}
-	if a.Balance, err = DecodeUint256(balance); err != nil {
-		return fmt.Errorf("balance in token %s: %w: %v", token, ErrBadAnswer, err)
-	}
-	if a.Nonce, err = DecodeUint64(nonce); err != nil {
-		return fmt.Errorf("nonce: %w: %v", ErrBadAnswer, err)
-	}
-	return nil
 }

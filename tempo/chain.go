@@ -24,6 +24,7 @@ import (
 type Chain struct {
 	opts    Options
 	metrics *metrics
+	source  accountSource
 
 	nodes *nodes
 
@@ -85,6 +86,7 @@ func newChain(all []*node, opts Options) *Chain {
 	for _, n := range all {
 		n.logRange.Store(opts.LogRange)
 	}
+	c.source = newAccountSource(c)
 	c.nodes = &nodes{all: all, opts: &c.opts, m: c.metrics}
 	return c
 }

@@ -86,11 +86,7 @@ func (f *Follower) contents(ctx context.Context, headers []answeredHeader, fork,
 		questions = append(questions, f.eventsOf(b)...)
 	}
 	for b := range f.becomingFinal(blocks, fork, final) {
-		if f.chain.inVault() {
-			continue // what moved came with the block
-		}
-		b.holders, b.touched, b.balances = known, nil, nil // those of a look that failed
-		questions = append(questions, f.transfersIn(b)...)
+		questions = append(questions, f.chain.source.finalBlockQueries(f, b, known)...)
 	}
 	if err := f.chain.answerAll(ctx, questions); err != nil {
 		return nil, err
@@ -98,10 +94,8 @@ func (f *Follower) contents(ctx context.Context, headers []answeredHeader, fork,
 	if err := takeAnswers(questions); err != nil {
 		return nil, err
 	}
-	if !f.chain.inVault() { // which tells all at once
-		if err := f.readEffects(ctx, blocks); err != nil {
-			return nil, err
-		}
+	if err := f.chain.source.completeBlocks(ctx, f, blocks); err != nil {
+		return nil, err
 	}
 	for i := range blocks {
 		f.chain.remember(blocks[i].outcomes, final)
@@ -134,52 +128,15 @@ func (f *Follower) becomingFinal(added []block, fork, final uint64) iter.Seq[*bl
 
 // eventsOf asks for the uses of nonces in a block, and whether policies may have changed.
 func (f *Follower) eventsOf(b *block) []question {
-	uses := nonceUses()
-	if f.cfg.NonceKeys != nil {
-		var keys []common.Hash
-		for _, key := range f.cfg.NonceKeys() {
-			keys = append(keys, key.Bytes32())
-		}
-		uses.Topics = append(uses.Topics, nil, keys)
-	}
-	first := question{of: b, about: usesOfNonces, logFilter: uses}
-	if f.chain.inVault() {
-		first.about, first.logFilter = vaultMoves, f.chain.vaultMoves(nil)
-	}
-	questions := []question{
-		first,
-		// Whatever the registry logs is a change, and hardforks have added kinds of them.
-		{of: b, about: policyChanges, logFilter: logFilter{Address: []common.Address{PolicyRegistry}, Topics: [][]common.Hash{}}},
-	}
-	if f.chain.inVault() { // an address that could be paid so far may have become a vault
-		questions = append(questions, question{of: b, about: newVaults, logFilter: logFilter{Topics: [][]common.Hash{{topicAppointed}}}})
-	}
+	// Every log of the registry counts as a change, because hardforks add new events.
+	registry := logFilter{Address: []common.Address{PolicyRegistry}, Topics: [][]common.Hash{}}
+	questions := append(f.chain.source.newBlockQueries(f, b), question{of: b, about: policyChanges, logFilter: registry})
 	if len(f.cfg.Tokens) > 0 {
 		questions = append(questions, question{of: b, about: tokenPolicies, logFilter: logFilter{
 			Address: f.cfg.Tokens, Topics: [][]common.Hash{{TopicTransferPolicyUpdate, TopicPauseStateUpdate}},
 		}})
 	}
 	return questions
-}
-
-// transfersIn asks for the transfers of the followed tokens in a block, as far as they concern the
-// accounts that the follower tells of.
-func (f *Follower) transfersIn(b *block) []question {
-	filter := logFilter{Address: f.cfg.Tokens, Topics: [][]common.Hash{{TopicTransfer}}}
-	switch {
-	case len(f.cfg.Tokens) == 0:
-		return nil
-	case b.holders == nil:
-		return []question{{of: b, about: sentBy, logFilter: filter}}
-	}
-	holders := make([]common.Hash, len(b.holders.List()))
-	for i, a := range b.holders.List() {
-		holders[i] = addressWord(a)
-	}
-	sent, received := filter, filter
-	sent.Topics = append(slices.Clip(sent.Topics), holders)
-	received.Topics = append(slices.Clip(received.Topics), nil, holders)
-	return append(b.ask(sentBy, sent, 1), b.ask(receivedBy, received, 2)...)
 }
 
 // maxNamed is the number of accounts that one filter names: nodes take no more than a thousand.
@@ -262,79 +219,6 @@ func (b *block) take(about int, log *types.Log, touched *touches) error {
 		if about == receivedBy || b.holders == nil {
 			touched.received(&t)
 		}
-	}
-	return nil
-}
-
-// readEffects completes the outcomes that matter. The logs do not tell that of a transaction that
-// moved no money of its sender's with a memo, as a reverted one: its receipt does.
-func (f *Follower) readEffects(ctx context.Context, blocks []block) error {
-	var questions []question
-	for i := range blocks {
-		b := &blocks[i]
-		var senders []common.Hash
-		for j := range b.outcomes {
-			if o := &b.outcomes[j]; f.cfg.Holds == nil || f.cfg.Holds(o.Slot().Lane) {
-				senders = append(senders, addressWord(o.Sender))
-			} else {
-				o.Partial = true
-			}
-		}
-		memos := logFilter{Topics: [][]common.Hash{{TopicTransferWithMemo}}}
-		if len(senders) > 0 && memos.possible(b.bloom) {
-			questions = append(questions, b.ask(effectsOf, logFilter{Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, distinct(senders)}}, 1)...)
-		}
-	}
-	if err := f.chain.answerAll(ctx, questions); err != nil {
-		return err
-	}
-	for i := range questions {
-		if err := questions[i].of.readEffects(questions[i].text); err != nil {
-			return err
-		}
-	}
-	var unread []*tx76.Outcome
-	for i := range blocks {
-		for j := range blocks[i].outcomes {
-			if o := &blocks[i].outcomes[j]; !o.Success && !o.Partial {
-				unread = append(unread, o)
-			}
-		}
-	}
-	if err := f.chain.readReceipts(ctx, unread); err != nil {
-		return err
-	}
-	return f.chain.explain(ctx, unread)
-}
-
-// readEffects takes over the transfers that senders of the block's outcomes have logged.
-func (b *block) readEffects(text json.RawMessage) error {
-	logs := newLogCursor(text)
-	var did effects
-	at := 0
-	for more := logs.next(); more; {
-		tx, hash := logs.log.TxIndex, logs.log.TxHash
-		for did.reset(); more && logs.log.TxIndex == tx; more = logs.next() {
-			if logs.log.BlockHash != b.Hash || logs.log.TxHash != hash {
-				return fmt.Errorf("logs of block %s include a log of block %s, or two transactions with the same index: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
-			}
-			did.add(&logs.log)
-		}
-		for at < len(b.outcomes) && b.outcomes[at].TxIndex < uint64(tx) {
-			at++
-		}
-		if at == len(b.outcomes) || b.outcomes[at].TxIndex != uint64(tx) || b.outcomes[at].Partial {
-			continue // it used no nonce that is followed, or one that matters to nobody
-		}
-		if o := &b.outcomes[at]; o.TxHash != hash {
-			return fmt.Errorf("logs of block %s include two transactions with the same index: %w", b.Hash, ErrBadAnswer)
-		} else if did.moved(o.Sender) {
-			o.Success = true // a revert would have taken the logs back
-			did.describe(o)
-		}
-	}
-	if !logs.End() {
-		return fmt.Errorf("logs of block %s: %w: %w", b.Hash, ErrBadAnswer, errText)
 	}
 	return nil
 }

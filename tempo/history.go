@@ -206,7 +206,7 @@ func (c *Chain) search(ctx context.Context, block Header, slots map[tx76.Slot][]
 		if err != nil {
 			return found, c.orPruned(ctx, from, err)
 		}
-		outcomes, err := c.outcomesOf(ctx, asked(logs, slots), settled)
+		outcomes, err := c.outcomesOf(ctx, c.source, c.asked(logs, slots), settled)
 		if err == nil && len(outcomes) > 0 {
 			err = c.confirm(ctx, block, settled)
 		}
@@ -258,12 +258,7 @@ func (c *Chain) usesOf(slots map[tx76.Slot][]int, found map[tx76.Slot]*tx76.Outc
 			keys = append(keys, slot.NonceKey.Bytes32())
 		}
 	}
-	if c.inVault() {
-		return c.vaultMoves(distinct(owners))
-	}
-	filter := nonceUses()
-	filter.Topics = append(filter.Topics, distinct(owners), distinct(keys))
-	return filter
+	return c.source.outcomeFilter(distinct(owners), distinct(keys))
 }
 
 // distinct returns words in their order, each once.
@@ -272,25 +267,12 @@ func distinct(words []common.Hash) []common.Hash {
 	return slices.Compact(words)
 }
 
-// asked returns the logs that tell of the use of one of the slots.
-func asked(logs []types.Log, slots map[tx76.Slot][]int) []types.Log {
-	kept := logs[:0]
-	for _, log := range logs {
-		if m, ok := parseVaultMove(&log); ok {
-			if m.id != (common.Hash{}) && slots[tx76.Slot{Lane: tx76.Lane{Owner: m.from, NonceKey: VaultKey(m.token)}, Nonce: m.seq}] != nil {
-				kept = append(kept, log)
-			}
-			continue
-		}
-		use, ok := ParseNonceIncremented(&log)
-		if !ok || use.NewNonce == 0 {
-			continue
-		}
-		if slots[tx76.Slot{Lane: tx76.Lane{Owner: use.Account, NonceKey: use.NonceKey}, Nonce: use.NewNonce - 1}] != nil {
-			kept = append(kept, log)
-		}
-	}
-	return kept
+// asked returns the logs that record the use of one of the slots. It modifies logs.
+func (c *Chain) asked(logs []types.Log, slots map[tx76.Slot][]int) []types.Log {
+	return slices.DeleteFunc(logs, func(log types.Log) bool {
+		o, ok := c.source.parseOutcome(&log, Header{})
+		return !ok || slots[o.Slot()] == nil
+	})
 }
 
 // confirm tells whether block is canonical still after logs were searched by

@@ -41,11 +41,7 @@ func (c *Chain) HoldingsAt(ctx context.Context, number uint64, hash common.Hash,
 	words := make([]hexutil.Bytes, len(lanes))
 	queries := make([]query, len(lanes))
 	for i, lane := range lanes {
-		if token, inside := c.vaultToken(lane); inside {
-			queries[i] = c.vaultQuery(Header{Number: number, Hash: hash}, token, lane.Owner, &words[i])
-		} else {
-			queries[i] = nonceQuery(Header{Number: number, Hash: hash}, lane, &words[i])
-		}
+		queries[i] = c.source.holdingQuery(Header{Number: number, Hash: hash}, lane, &words[i])
 	}
 	if err := c.batch(ctx, queries); err != nil {
 		return nil, fmt.Errorf("reading nonces of %d lanes at block %d: %w", len(lanes), number, err)
@@ -53,15 +49,8 @@ func (c *Chain) HoldingsAt(ctx context.Context, number uint64, hash common.Hash,
 	holdings := make([]tx76.Holding, len(lanes))
 	for i, lane := range lanes {
 		var err error
-		if _, inside := c.vaultToken(lane); inside {
-			var a Account
-			if err = a.decodeVault(words[i]); err == nil {
-				holdings[i] = tx76.Holding{Nonce: a.Nonce, Balance: a.Balance, Exiting: a.Exiting}
-				continue
-			}
-		}
-		if holdings[i].Nonce, err = DecodeUint64(words[i]); err != nil {
-			return nil, fmt.Errorf("nonce of %s: %w: %v", lane.Owner, ErrBadAnswer, err)
+		if holdings[i], err = c.source.decodeHolding(lane, words[i]); err != nil {
+			return nil, fmt.Errorf("nonce of %s: %w", lane.Owner, err)
 		}
 	}
 	return holdings, nil

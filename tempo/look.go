@@ -48,8 +48,8 @@ func (f *Follower) look(ctx context.Context, announced answeredHeader) (*Update,
 		return nil, err
 	}
 	update := f.take(fork, added, latest.Number, final.Number)
-	if update != nil && f.chain.inVault() {
-		update.PoliciesOf = append(update.PoliciesOf, f.readBackings(ctx, update.Finalized)...)
+	if update != nil {
+		update.PoliciesOf = append(update.PoliciesOf, f.chain.source.changedTokens(ctx, f, update.Finalized)...)
 	}
 	return update, nil
 }

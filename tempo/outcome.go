@@ -34,7 +34,7 @@ func (c *Chain) Outcomes(ctx context.Context, from, to uint64) ([]tx76.Outcome, 
 		if err != nil {
 			return nil, err
 		}
-		outcomes, err := c.outcomesOf(ctx, logs, settled)
+		outcomes, err := c.outcomesOf(ctx, c.source, logs, settled)
 		if err == nil {
 			err = c.explain(ctx, pointers(outcomes))
 		}
@@ -51,29 +51,19 @@ func (c *Chain) Outcomes(ctx context.Context, from, to uint64) ([]tx76.Outcome, 
 // in the order of the logs, and remembers them. Every log must be a
 // NonceIncremented log. settled is the number of a block that was final when the logs
 // were read, or 0.
-func (c *Chain) outcomesOf(ctx context.Context, logs []types.Log, settled uint64) ([]tx76.Outcome, error) {
+func (c *Chain) outcomesOf(ctx context.Context, source accountSource, logs []types.Log, settled uint64) ([]tx76.Outcome, error) {
 	headers, err := c.headersOf(ctx, logs)
 	if err != nil {
 		return nil, err
 	}
 	outcomes := make([]tx76.Outcome, len(logs))
-	unread := make([]*tx76.Outcome, len(logs))
-	if c.inVault() {
-		for i := range logs {
-			m, _ := parseVaultMove(&logs[i]) // it was parsed before
-			outcomes[i] = m.outcome(&logs[i], headers[logs[i].BlockHash])
-		}
-		c.remember(outcomes, settled)
-		return outcomes, nil
-	}
 	for i := range logs {
 		var ok bool
-		if outcomes[i], ok = useOf(&logs[i], headers[logs[i].BlockHash]); !ok {
-			return nil, fmt.Errorf("log %d of block %d is not a NonceIncremented log: %w", logs[i].Index, logs[i].BlockNumber, ErrBadAnswer)
+		if outcomes[i], ok = source.parseOutcome(&logs[i], headers[logs[i].BlockHash]); !ok {
+			return nil, fmt.Errorf("log %d of block %d does not record the use of a nonce: %w", logs[i].Index, logs[i].BlockNumber, ErrBadAnswer)
 		}
-		unread[i] = &outcomes[i]
 	}
-	if err := c.readReceipts(ctx, unread); err != nil {
+	if err := source.completeOutcomes(ctx, outcomes); err != nil {
 		return nil, err
 	}
 	c.remember(outcomes, settled)

@@ -8,7 +8,6 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
-	"github.com/holiman/uint256"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
@@ -48,34 +47,7 @@ func (e *RevertError) Error() string {
 // In a vault it asks for the token's [Backing], whether the issuer lets the payer pay, and whether
 // the payee is a vault.
 func (c *Chain) CanTransfer(ctx context.Context, block Header, token, from, to common.Address, memo common.Hash) error {
-	if c.inVault() {
-		return c.canPayInVault(ctx, block, token, from, to)
-	}
-	var result, refusal hexutil.Bytes
-	queries := []query{{"eth_call", []any{callMsg{From: &from, To: token, Data: EncodeTransferWithMemo(to, new(uint256.Int), memo)}, pinnedTo(block)}, &result}}
-	known, err := c.receive.known(ctx, c, block)
-	if err != nil {
-		return err
-	}
-	if known {
-		queries = append(queries, validateQuery(block, token, from, to, &refusal))
-	}
-	errs := c.each(ctx, queries)
-	if revert, ok := revertOf(errs[0]); ok {
-		return fmt.Errorf("%w: %w", ErrPolicy, revert)
-	}
-	if err := errors.Join(errs...); err != nil || !known {
-		return err
-	}
-	switch why, err := DecodeValidateReceivePolicy(refusal); {
-	case err != nil:
-		return fmt.Errorf("receive policy of %s: %w: %v", to, ErrBadAnswer, err)
-	case why == RefusesToken:
-		return payeeRefusal(fmt.Sprintf("the receive policy of %s refuses token %s", to, token))
-	case why == RefusesPayer:
-		return payeeRefusal(fmt.Sprintf("the receive policy of %s refuses money from %s", to, from))
-	}
-	return nil
+	return c.source.canTransfer(ctx, block, token, from, to, memo)
 }
 
 // payeeRefusal is what a payee's receive policy refuses, for people.

@@ -1,7 +1,6 @@
 package tempo
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 
@@ -34,11 +33,11 @@ func VaultKey(token common.Address) (key uint256.Int) {
 	return *key.SetBytes32(word[:])
 }
 
-// vaultToken returns the token whose lane in the vault it is.
-func (c *Chain) vaultToken(lane tx76.Lane) (common.Address, bool) {
+// vaultToken returns the token of a vault lane, and false for any other lane.
+func vaultToken(lane tx76.Lane) (common.Address, bool) {
 	key := lane.NonceKey.Bytes32()
 	token := common.Address(key[12:])
-	return token, c.inVault() && lane.NonceKey == VaultKey(token)
+	return token, lane.NonceKey == VaultKey(token)
 }
 
 var (
@@ -53,9 +52,6 @@ var (
 
 	selectorIsAuthorizedSender = selectorOf("isAuthorizedSender(uint64,address)")
 )
-
-// inVault tells whether accounts have their money in a vault.
-func (c *Chain) inVault() bool { return c.opts.Vault != (common.Address{}) }
 
 // vaultQuery asks for an account in the vault.
 func (c *Chain) vaultQuery(block Header, token, owner common.Address, into *hexutil.Bytes) query {
@@ -86,15 +82,6 @@ func (c *Chain) ExitingAt(ctx context.Context, number uint64, hash common.Hash, 
 	var a Account
 	err := a.decodeVault(answer)
 	return a.Exiting, err
-}
-
-// vaultMoves matches everything that moves in the vault, but for payments of others if owners are named.
-func (c *Chain) vaultMoves(owners []common.Hash) logFilter {
-	filter := logFilter{Address: []common.Address{c.opts.Vault}, Topics: [][]common.Hash{{topicMoved, topicMovedV2, topicExiting}}}
-	if owners != nil {
-		filter.Topics = [][]common.Hash{{topicMoved, topicMovedV2}, nil, owners}
-	}
-	return filter
 }
 
 // vaultMove is what a Moved log says.
@@ -156,41 +143,3 @@ func (b *block) takeMove(log *types.Log, touched *touches) error {
 	touched.received(&t)
 	return nil
 }
-
-// canPayInVault is [Chain.CanTransfer] inside the vault, where neither the issuer nor the payee is asked about the payee.
-func (c *Chain) canPayInVault(ctx context.Context, block Header, token, from, to common.Address) error {
-	backing, err := c.Backing(ctx, block, token)
-	if err != nil {
-		return err
-	}
-	if fault := backing.Fault(); fault != "" {
-		return vaultRefusal{tx76.ErrUnbacked, fault}
-	}
-	var allowed, code hexutil.Bytes
-	input := encodeCall(selectorIsAuthorizedSender, word(backing.policy), addressWord(from))
-	err = c.batch(ctx, []query{
-		callQuery(block, PolicyRegistry, input, &allowed),
-		codeQuery(to, pinnedTo(block), &code),
-	})
-	switch {
-	case err != nil:
-		return fmt.Errorf("checking whether %s can pay %s: %w", from, to, err)
-	case bytes.Contains(code, vaultMark):
-		return vaultRefusal{tx76.ErrVaultPayee, fmt.Sprintf("money paid to %s would have no owner; withdraw the money and deposit it there", to)}
-	case len(allowed) != 32 || allowed[31] != 1:
-		return fmt.Errorf("%w: %w", ErrPolicy, &RevertError{Data: SelectorPolicyForbids[:]})
-	}
-	return nil
-}
-
-// vaultRefusal is why no payment is to be certified although the contract would settle it.
-type vaultRefusal struct {
-	kind   error
-	detail string
-}
-
-// Error returns the text.
-func (r vaultRefusal) Error() string { return r.kind.Error() + ": " + r.detail }
-
-// Is tells the kind, and that the transfer cannot be made.
-func (r vaultRefusal) Is(target error) bool { return target == r.kind || target == ErrPolicy }

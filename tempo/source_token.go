@@ -1,0 +1,213 @@
+package tempo
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/holiman/uint256"
+
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+)
+
+// tokenSource is the accountSource of a network without a vault. Balances are in the TIP-20 tokens, and nonces in the
+// nonce precompile.
+type tokenSource struct{ chain *Chain }
+
+// errProtocolNonce answers a nonce key that the nonce precompile does not
+// know.
+var errProtocolNonce = errors.New("nonce key 0 is the account's protocol nonce: use the lane's nonce key")
+
+func (s tokenSource) accounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
+	results := make([]struct{ balance, nonce hexutil.Bytes }, len(lanes))
+	queries := make([]query, 0, 2*len(lanes))
+	for i, lane := range lanes {
+		queries = append(queries, balanceQuery(block, token, lane.Owner, &results[i].balance), nonceQuery(block, lane, &results[i].nonce))
+	}
+	failed := s.chain.each(ctx, queries)
+	accounts, errs := make([]Account, len(lanes)), make([]error, len(lanes))
+	for i, lane := range lanes {
+		if lane.NonceKey.IsZero() {
+			errs[i] = errProtocolNonce
+		} else if errs[i] = cmp.Or(failed[2*i], failed[2*i+1]); errs[i] == nil {
+			errs[i] = accounts[i].decode(token, results[i].balance, results[i].nonce)
+		}
+	}
+	return accounts, errs
+}
+
+// decode fills a from the results of balanceOf and getNonce.
+func (a *Account) decode(token common.Address, balance, nonce []byte) (err error) {
+	if a.Balance, err = DecodeUint256(balance); err != nil {
+		return fmt.Errorf("balance in token %s: %w: %v", token, ErrBadAnswer, err)
+	}
+	if a.Nonce, err = DecodeUint64(nonce); err != nil {
+		return fmt.Errorf("nonce: %w: %v", ErrBadAnswer, err)
+	}
+	return nil
+}
+
+func (tokenSource) holdingQuery(block Header, lane tx76.Lane, into *hexutil.Bytes) query {
+	return nonceQuery(block, lane, into)
+}
+
+func (tokenSource) decodeHolding(_ tx76.Lane, result []byte) (h tx76.Holding, err error) {
+	if h.Nonce, err = DecodeUint64(result); err != nil {
+		return h, fmt.Errorf("%w: %v", ErrBadAnswer, err)
+	}
+	return h, nil
+}
+
+func (s tokenSource) canTransfer(ctx context.Context, block Header, token, from, to common.Address, memo common.Hash) error {
+	var result, refusal hexutil.Bytes
+	queries := []query{{"eth_call", []any{callMsg{From: &from, To: token, Data: EncodeTransferWithMemo(to, new(uint256.Int), memo)}, pinnedTo(block)}, &result}}
+	known, err := s.chain.receive.known(ctx, s.chain, block)
+	if err != nil {
+		return err
+	}
+	if known {
+		queries = append(queries, validateQuery(block, token, from, to, &refusal))
+	}
+	errs := s.chain.each(ctx, queries)
+	if revert, ok := revertOf(errs[0]); ok {
+		return fmt.Errorf("%w: %w", ErrPolicy, revert)
+	}
+	if err := errors.Join(errs...); err != nil || !known {
+		return err
+	}
+	switch why, err := DecodeValidateReceivePolicy(refusal); {
+	case err != nil:
+		return fmt.Errorf("receive policy of %s: %w: %v", to, ErrBadAnswer, err)
+	case why == RefusesToken:
+		return payeeRefusal(fmt.Sprintf("the receive policy of %s refuses token %s", to, token))
+	case why == RefusesPayer:
+		return payeeRefusal(fmt.Sprintf("the receive policy of %s refuses money from %s", to, from))
+	}
+	return nil
+}
+
+func (tokenSource) outcomeFilter(owners, keys []common.Hash) logFilter {
+	filter := nonceUses()
+	filter.Topics = append(filter.Topics, owners, keys)
+	return filter
+}
+
+func (tokenSource) parseOutcome(log *types.Log, block Header) (tx76.Outcome, bool) {
+	return useOf(log, block)
+}
+
+func (s tokenSource) completeOutcomes(ctx context.Context, outcomes []tx76.Outcome) error {
+	return s.chain.readReceipts(ctx, pointers(outcomes))
+}
+
+func (tokenSource) newBlockQueries(f *Follower, b *block) []question {
+	uses := nonceUses()
+	if f.cfg.NonceKeys != nil {
+		var keys []common.Hash
+		for _, key := range f.cfg.NonceKeys() {
+			keys = append(keys, key.Bytes32())
+		}
+		uses.Topics = append(uses.Topics, nil, keys)
+	}
+	return []question{{of: b, about: usesOfNonces, logFilter: uses}}
+}
+
+func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []question {
+	b.holders, b.touched, b.balances = accounts, nil, nil // discard the results of a failed poll
+	filter := logFilter{Address: f.cfg.Tokens, Topics: [][]common.Hash{{TopicTransfer}}}
+	switch {
+	case len(f.cfg.Tokens) == 0:
+		return nil
+	case b.holders == nil:
+		return []question{{of: b, about: sentBy, logFilter: filter}}
+	}
+	holders := make([]common.Hash, len(b.holders.List()))
+	for i, a := range b.holders.List() {
+		holders[i] = addressWord(a)
+	}
+	sent, received := filter, filter
+	sent.Topics = append(slices.Clip(sent.Topics), holders)
+	received.Topics = append(slices.Clip(received.Topics), nil, holders)
+	return append(b.ask(sentBy, sent, 1), b.ask(receivedBy, received, 2)...)
+}
+
+// completeBlocks reads the transfers of the outcomes in the lanes that this peer holds. If the logs show no transfer
+// with a memo from the sender, as after a revert, it reads the transaction's receipt.
+func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []block) error {
+	var questions []question
+	for i := range blocks {
+		b := &blocks[i]
+		var senders []common.Hash
+		for j := range b.outcomes {
+			if o := &b.outcomes[j]; f.cfg.Holds == nil || f.cfg.Holds(o.Slot().Lane) {
+				senders = append(senders, addressWord(o.Sender))
+			} else {
+				o.Partial = true
+			}
+		}
+		memos := logFilter{Topics: [][]common.Hash{{TopicTransferWithMemo}}}
+		if len(senders) > 0 && memos.possible(b.bloom) {
+			questions = append(questions, b.ask(effectsOf, logFilter{Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, distinct(senders)}}, 1)...)
+		}
+	}
+	if err := s.chain.answerAll(ctx, questions); err != nil {
+		return err
+	}
+	for i := range questions {
+		if err := questions[i].of.readEffects(questions[i].text); err != nil {
+			return err
+		}
+	}
+	var unread []*tx76.Outcome
+	for i := range blocks {
+		for j := range blocks[i].outcomes {
+			if o := &blocks[i].outcomes[j]; !o.Success && !o.Partial {
+				unread = append(unread, o)
+			}
+		}
+	}
+	if err := s.chain.readReceipts(ctx, unread); err != nil {
+		return err
+	}
+	return s.chain.explain(ctx, unread)
+}
+
+// readEffects takes over the transfers that senders of the block's outcomes have logged.
+func (b *block) readEffects(text json.RawMessage) error {
+	logs := newLogCursor(text)
+	var did effects
+	at := 0
+	for more := logs.next(); more; {
+		tx, hash := logs.log.TxIndex, logs.log.TxHash
+		for did.reset(); more && logs.log.TxIndex == tx; more = logs.next() {
+			if logs.log.BlockHash != b.Hash || logs.log.TxHash != hash {
+				return fmt.Errorf("logs of block %s include a log of block %s, or two transactions with the same index: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
+			}
+			did.add(&logs.log)
+		}
+		for at < len(b.outcomes) && b.outcomes[at].TxIndex < uint64(tx) {
+			at++
+		}
+		if at == len(b.outcomes) || b.outcomes[at].TxIndex != uint64(tx) || b.outcomes[at].Partial {
+			continue // it used no nonce that is followed, or one that matters to nobody
+		}
+		if o := &b.outcomes[at]; o.TxHash != hash {
+			return fmt.Errorf("logs of block %s include two transactions with the same index: %w", b.Hash, ErrBadAnswer)
+		} else if did.moved(o.Sender) {
+			o.Success = true // a revert would have taken the logs back
+			did.describe(o)
+		}
+	}
+	if !logs.End() {
+		return fmt.Errorf("logs of block %s: %w: %w", b.Hash, ErrBadAnswer, errText)
+	}
+	return nil
+}
+
+func (tokenSource) changedTokens(context.Context, *Follower, Header) []common.Address { return nil }

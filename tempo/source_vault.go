@@ -1,0 +1,114 @@
+package tempo
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+)
+
+// vaultSource is the accountSource of a network with a vault. The contract holds balances and nonces, and one of its
+// logs describes a payment completely, so no receipts or token logs are read.
+type vaultSource struct{ chain *Chain }
+
+func (s vaultSource) accounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
+	results, queries := make([]hexutil.Bytes, len(lanes)), make([]query, len(lanes))
+	for i, lane := range lanes {
+		queries[i] = s.chain.vaultQuery(block, token, lane.Owner, &results[i])
+	}
+	accounts, errs := make([]Account, len(lanes)), s.chain.each(ctx, queries)
+	for i := range accounts {
+		if errs[i] == nil {
+			errs[i] = accounts[i].decodeVault(results[i])
+		}
+	}
+	return accounts, errs
+}
+
+// holdingQuery also accepts ordinary nonce keys, such as the key of sponsored transactions.
+func (s vaultSource) holdingQuery(block Header, lane tx76.Lane, into *hexutil.Bytes) query {
+	if token, ok := vaultToken(lane); ok {
+		return s.chain.vaultQuery(block, token, lane.Owner, into)
+	}
+	return nonceQuery(block, lane, into)
+}
+
+func (s vaultSource) decodeHolding(lane tx76.Lane, result []byte) (tx76.Holding, error) {
+	if _, ok := vaultToken(lane); !ok {
+		return tokenSource(s).decodeHolding(lane, result)
+	}
+	var a Account
+	err := a.decodeVault(result)
+	return tx76.Holding{Nonce: a.Nonce, Balance: a.Balance, Exiting: a.Exiting}, err
+}
+
+// canTransfer does not check the payee against the issuer's policy or a receive policy, because no token moves.
+func (s vaultSource) canTransfer(ctx context.Context, block Header, token, from, to common.Address, _ common.Hash) error {
+	backing, err := s.chain.Backing(ctx, block, token)
+	if err != nil {
+		return err
+	}
+	if fault := backing.Fault(); fault != "" {
+		return vaultRefusal{tx76.ErrUnbacked, fault}
+	}
+	var allowed, code hexutil.Bytes
+	input := encodeCall(selectorIsAuthorizedSender, word(backing.policy), addressWord(from))
+	err = s.chain.batch(ctx, []query{
+		callQuery(block, PolicyRegistry, input, &allowed),
+		codeQuery(to, pinnedTo(block), &code),
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("checking whether %s can pay %s: %w", from, to, err)
+	case bytes.Contains(code, vaultMark):
+		return vaultRefusal{tx76.ErrVaultPayee, fmt.Sprintf("money paid to %s would have no owner; withdraw the money and deposit it there", to)}
+	case len(allowed) != 32 || allowed[31] != 1:
+		return fmt.Errorf("%w: %w", ErrPolicy, &RevertError{Data: SelectorPolicyForbids[:]})
+	}
+	return nil
+}
+
+// vaultRefusal is why no payment is to be certified although the contract would settle it.
+type vaultRefusal struct {
+	kind   error
+	detail string
+}
+
+// Error returns the text.
+func (r vaultRefusal) Error() string { return r.kind.Error() + ": " + r.detail }
+
+// Is tells the kind, and that the transfer cannot be made.
+func (r vaultRefusal) Is(target error) bool { return target == r.kind || target == ErrPolicy }
+
+func (s vaultSource) outcomeFilter(owners, _ []common.Hash) logFilter {
+	return logFilter{Address: []common.Address{s.chain.opts.Vault}, Topics: [][]common.Hash{{topicMoved, topicMovedV2}, nil, owners}}
+}
+
+func (vaultSource) parseOutcome(log *types.Log, block Header) (tx76.Outcome, bool) {
+	m, ok := parseVaultMove(log)
+	return m.outcome(log, block), ok && m.id != common.Hash{}
+}
+
+func (vaultSource) completeOutcomes(context.Context, []tx76.Outcome) error { return nil }
+
+// newBlockQueries also looks for new vaults anywhere on the chain, because a valid payee may have become a vault.
+func (s vaultSource) newBlockQueries(_ *Follower, b *block) []question {
+	moves := logFilter{Address: []common.Address{s.chain.opts.Vault}, Topics: [][]common.Hash{{topicMoved, topicMovedV2, topicExiting}}}
+	return []question{
+		{of: b, about: vaultMoves, logFilter: moves},
+		{of: b, about: newVaults, logFilter: logFilter{Topics: [][]common.Hash{{topicAppointed}}}},
+	}
+}
+
+func (vaultSource) finalBlockQueries(*Follower, *block, *tx76.Accounts) []question { return nil }
+
+func (vaultSource) completeBlocks(context.Context, *Follower, []block) error { return nil }
+
+func (vaultSource) changedTokens(ctx context.Context, f *Follower, final Header) []common.Address {
+	return f.readBackings(ctx, final)
+}
