@@ -187,6 +187,7 @@ func TestOutcomes(t *testing.T) {
 		{"as the node allows", 0, 20, 3, Options{}},
 		{"more than there is", 18, 30, 0, Options{}},
 		{"none", 9, 8, 0, Options{}},
+		{"in a network with a vault", 0, 20, 0, Options{Vault: account(99)}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			n.script(func() { n.maxRange = tt.maxRange })

@@ -34,7 +34,7 @@ func (c *Chain) Outcomes(ctx context.Context, from, to uint64) ([]tx76.Outcome, 
 		if err != nil {
 			return nil, err
 		}
-		outcomes, err := c.outcomesOf(ctx, c.source, logs, settled)
+		outcomes, err := c.outcomesOf(ctx, tokenSource{c}, logs, settled)
 		if err == nil {
 			err = c.explain(ctx, pointers(outcomes))
 		}
