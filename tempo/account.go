@@ -38,18 +38,18 @@ func (c *Chain) Account(ctx context.Context, block Header, token, owner common.A
 // says nothing.
 func (c *Chain) Accounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
 	for i := range lanes {
-		c.known.add(lanes[i].Owner) // before the read, so that the follower misses no later block
+		c.recent.add(lanes[i].Owner) // before the read, so that the follower misses no later block
 	}
 	accounts, errs := c.source.accounts(ctx, block, token, lanes)
 	var last []tx76.Slot
-	var places []int // in lanes, of the slots in last
+	var indexes []int // in lanes, of the slots in last
 	for i, lane := range lanes {
 		if errs[i] == nil && accounts[i].Nonce > 0 {
-			last, places = append(last, tx76.Slot{Lane: lane, Nonce: accounts[i].Nonce - 1}), append(places, i)
+			last, indexes = append(last, tx76.Slot{Lane: lane, Nonce: accounts[i].Nonce - 1}), append(indexes, i)
 		}
 	}
 	outcomes, missing := c.outcomesAt(ctx, block, last)
-	for j, i := range places {
+	for j, i := range indexes {
 		accounts[i].Last, errs[i] = outcomes[j], missing[j]
 	}
 	for i, lane := range lanes {

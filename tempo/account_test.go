@@ -261,12 +261,12 @@ func TestPlain(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			var did effects
+			var transfers txTransfers
 			for _, log := range tt.logs {
-				did.add(log)
+				transfers.add(log)
 			}
 			got := tx76.Outcome{Sender: a}
-			did.describe(&got)
+			transfers.fillOutcome(&got)
 			require.Len(t, got.Transfers, tt.transfers)
 			require.Equal(t, tt.plain, got.Plain)
 		})
@@ -294,9 +294,9 @@ func TestReceiptCheck(t *testing.T) {
 func TestLargeOutcomesAreNotKept(t *testing.T) {
 	c := newFakeNode(t).inProcess(t, Options{})
 	small, large := tx76.Outcome{Nonce: 1}, tx76.Outcome{Nonce: 2}
-	small.Transfers = make([]tx76.MemoTransfer, maxRemembered)
-	large.Transfers = make([]tx76.MemoTransfer, maxRemembered+1)
-	c.remember([]tx76.Outcome{small, large}, 0)
+	small.Transfers = make([]tx76.MemoTransfer, maxCachedTransfers)
+	large.Transfers = make([]tx76.MemoTransfer, maxCachedTransfers+1)
+	c.cacheOutcomes([]tx76.Outcome{small, large}, 0)
 	require.True(t, c.outcomes.Contains(small.Slot()))
 	require.False(t, c.outcomes.Contains(large.Slot()))
 }

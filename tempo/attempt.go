@@ -42,7 +42,7 @@ func paymentMemo(calls []wireCall) (memo common.Hash, ok bool) {
 // explain fills in what reverted transactions tried to do, and what had taken their money. A
 // receipt does not say it, since a revert leaves no log of the transfer. It costs a search of the
 // logs of each sender.
-func (c *Chain) explain(ctx context.Context, outcomes []*tx76.Outcome) error {
+func (c *Chain) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) error {
 	var reverted []*tx76.Outcome
 	for _, o := range outcomes {
 		if !o.Success {

@@ -96,10 +96,10 @@ func (f *Follower) Backing(token common.Address) (Backing, error) {
 // fails does not hold up the follower, which may be catching up through blocks whose state the node no longer has:
 // that token is returned, so that nobody relies on what was known of it.
 func (f *Follower) readBackings(ctx context.Context, final Header) (changed []common.Address) {
-	if f.backed == final.Hash {
+	if f.backingsAt == final.Hash {
 		return nil // whoever takes updates looks for changes only when the final block moves
 	}
-	f.backed = final.Hash
+	f.backingsAt = final.Hash
 	for _, token := range f.cfg.Tokens {
 		now, err := f.chain.Backing(ctx, final, token)
 		f.mu.Lock()

@@ -26,13 +26,13 @@ type Chain struct {
 	metrics *metrics
 	source  accountSource
 
-	nodes *nodes
+	failover *failover
 
-	receive   receivePolicies
-	outcomes  *lru.Cache[tx76.Slot, remembered]
+	receive   receivePolicySupport
+	outcomes  *lru.Cache[tx76.Slot, cachedOutcome]
 	backings  *lru.Cache[backingKey, Backing]
-	known     *knownAccounts
-	lost      *lru.Cache[tx76.Slot, lost]
+	recent    *recentAccounts
+	pruned    *lru.Cache[tx76.Slot, prunedOutcome]
 	finalized atomic.Uint64 // highest number seen under the finalized tag
 	height    atomic.Uint64 // highest number seen under any
 }
@@ -47,11 +47,11 @@ type Chain struct {
 // within ctx, but a node that is down is dialled again by the requests that
 // need it.
 func Dial(ctx context.Context, rawURL string, opts Options) (*Chain, error) {
-	own, err := newNode(rawURL, opts.Heads)
+	primary, err := newNode(rawURL, opts.Heads)
 	if err != nil {
 		return nil, err
 	}
-	all := []*node{own}
+	all := []*node{primary}
 	for i, backup := range opts.Backups {
 		n, err := newNode(backup, "")
 		if err != nil {
@@ -77,17 +77,17 @@ func newChain(all []*node, opts Options) *Chain {
 	c := &Chain{
 		opts:     opts,
 		metrics:  newMetrics(opts.Registerer, opts.Now),
-		receive:  receivePolicies{asking: make(chan struct{}, 1)},
-		outcomes: newCache[tx76.Slot, remembered](opts.OutcomeCache),
+		receive:  receivePolicySupport{lock: make(chan struct{}, 1)},
+		outcomes: newCache[tx76.Slot, cachedOutcome](opts.OutcomeCache),
 		backings: newCache[backingKey, Backing](maxBackings),
-		known:    &knownAccounts{recent: newCache[common.Address, struct{}](maxKnown)},
-		lost:     newCache[tx76.Slot, lost](maxLost),
+		recent:   &recentAccounts{recent: newCache[common.Address, struct{}](maxRecentAccounts)},
+		pruned:   newCache[tx76.Slot, prunedOutcome](maxPrunedOutcomes),
 	}
 	for _, n := range all {
 		n.logRange.Store(opts.LogRange)
 	}
 	c.source = newAccountSource(c)
-	c.nodes = &nodes{all: all, opts: &c.opts, m: c.metrics}
+	c.failover = &failover{all: all, opts: &c.opts, metrics: c.metrics}
 	return c
 }
 
@@ -104,7 +104,7 @@ func newCache[K comparable, V any](size int) *lru.Cache[K, V] {
 func (c *Chain) connect(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.RequestTimeout)
 	defer cancel()
-	n := c.nodes.inUse()
+	n := c.failover.active()
 	if err := n.calls.connect(ctx); err != nil {
 		c.opts.Logger.Warnw("chain node is not reachable yet", "host", n.host, "error", err)
 	}
@@ -113,21 +113,21 @@ func (c *Chain) connect(ctx context.Context) {
 // Node returns the host of the node in use, without what else its URL may hold,
 // and whether that is a backup.
 func (c *Chain) Node() (host string, backup bool) {
-	n := c.nodes.inUse()
-	return n.host, n != c.nodes.all[0]
+	n := c.failover.active()
+	return n.host, n != c.failover.all[0]
 }
 
 // Silent returns since when the node in use gives no answer; zero while it does.
 func (c *Chain) Silent() time.Time {
-	c.nodes.mu.Lock()
-	defer c.nodes.mu.Unlock()
-	return c.nodes.failing
+	c.failover.mu.Lock()
+	defer c.failover.mu.Unlock()
+	return c.failover.failingSince
 }
 
 // Close ends the connections and with them every request under way. Requests
 // made later fail.
 func (c *Chain) Close() {
-	for _, n := range c.nodes.all {
+	for _, n := range c.failover.all {
 		n.close()
 	}
 }

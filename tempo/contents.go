@@ -16,16 +16,16 @@ import (
 
 // read returns the headers of the blocks after the fork point, as many as span
 // and MaxUnfinalized allow, each the parent of the next.
-func (f *Follower) read(ctx context.Context, fork uint64, latest, final answeredHeader) ([]answeredHeader, error) {
+func (f *Follower) readNewHeaders(ctx context.Context, fork uint64, latest, final rpcHeader) ([]rpcHeader, error) {
 	from := fork + 1
 	to := min(latest.Number, fork+uint64(f.span), max(final.Number, f.window.finalized().Number)+uint64(f.cfg.MaxUnfinalized))
 	if to < from {
 		return nil, nil
 	}
-	headers := []answeredHeader{latest}
+	headers := []rpcHeader{latest}
 	if from < latest.Number {
 		var err error
-		if headers, err = f.chain.numbered(ctx, from, to); err != nil {
+		if headers, err = f.chain.headersByNumber(ctx, from, to); err != nil {
 			return nil, err
 		}
 	}
@@ -34,7 +34,7 @@ func (f *Follower) read(ctx context.Context, fork uint64, latest, final answered
 		h := &headers[i]
 		// The chain may have changed since the fork point was looked for.
 		if h.Parent != parent || h.Number == latest.Number && h.Hash != latest.Hash || h.Number == final.Number && h.Hash != final.Hash {
-			return nil, moved(h.Number)
+			return nil, errReplaced(h.Number)
 		}
 		parent = h.Hash
 	}
@@ -54,61 +54,61 @@ const (
 
 // What a question asks for.
 const (
-	usesOfNonces  = iota
-	vaultMoves    // all that moves in the vault
-	newVaults     // anywhere on the chain
-	policyChanges // in the registry
-	tokenPolicies // which token has which policy
-	sentBy        // transfers from the followed accounts, or from anybody to anybody
-	receivedBy    // transfers to them
-	effectsOf     // transfers by those who used a nonce
+	nonceLogs          = iota
+	vaultLogs          // all that moves in the vault
+	newVaultLogs       // anywhere on the chain
+	registryLogs       // in the registry
+	tokenPolicyLogs    // which token has which policy
+	sentLogs           // transfers from the followed accounts, or from anybody to anybody
+	receivedLogs       // transfers to them
+	senderTransferLogs // transfers by those who used a nonce
 )
 
 // question asks for some logs of a block.
-type question struct {
-	of    *block
-	about int
+type logQuery struct {
+	block *block
+	kind  int
 	logFilter
-	text json.RawMessage // the answer; none where the block can have no such logs
+	result json.RawMessage // the answer; none where the block can have no such logs
 }
 
 // contents returns the blocks with those headers, seen now, with what used the followed nonces in
 // them. In the same exchange it reads how balances changed in the blocks that become final, which
 // are some of these and of the window up to the fork point. How much it reads depends on the
 // followed accounts alone, whatever else the blocks hold.
-func (f *Follower) contents(ctx context.Context, headers []answeredHeader, fork, final uint64, now time.Time) ([]block, error) {
-	known := f.followed()
+func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, final uint64, now time.Time) ([]block, error) {
+	known := f.followedAccounts()
 	blocks := make([]block, len(headers))
-	var questions []question
+	var queries []logQuery
 	for i := range blocks {
 		b := &blocks[i]
 		*b = block{Header: headers[i].Header, seen: now, bloom: headers[i].bloom}
-		questions = append(questions, f.eventsOf(b)...)
+		queries = append(queries, f.queriesForNewBlock(b)...)
 	}
 	for b := range f.becomingFinal(blocks, fork, final) {
-		questions = append(questions, f.chain.source.finalBlockQueries(f, b, known)...)
+		queries = append(queries, f.chain.source.finalBlockQueries(f, b, known)...)
 	}
-	if err := f.chain.answerAll(ctx, questions); err != nil {
+	if err := f.chain.runLogQueries(ctx, queries); err != nil {
 		return nil, err
 	}
-	if err := takeAnswers(questions); err != nil {
+	if err := applyResults(queries); err != nil {
 		return nil, err
 	}
 	if err := f.chain.source.completeBlocks(ctx, f, blocks); err != nil {
 		return nil, err
 	}
 	for i := range blocks {
-		f.chain.remember(blocks[i].outcomes, final)
+		f.chain.cacheOutcomes(blocks[i].outcomes, final)
 	}
 	return blocks, nil
 }
 
 // followed are the accounts that the follower tells of now; nil stands for everybody.
-func (f *Follower) followed() *tx76.Accounts {
+func (f *Follower) followedAccounts() *tx76.Accounts {
 	if f.cfg.Scope == Everybody {
 		return nil
 	}
-	return f.chain.known.now()
+	return f.chain.recent.snapshot()
 }
 
 // becomingFinal are the blocks up to final that were not final before: of the window, up to the
@@ -127,61 +127,61 @@ func (f *Follower) becomingFinal(added []block, fork, final uint64) iter.Seq[*bl
 }
 
 // eventsOf asks for the uses of nonces in a block, and whether policies may have changed.
-func (f *Follower) eventsOf(b *block) []question {
+func (f *Follower) queriesForNewBlock(b *block) []logQuery {
 	// Every log of the registry counts as a change, because hardforks add new events.
 	registry := logFilter{Address: []common.Address{PolicyRegistry}, Topics: [][]common.Hash{}}
-	questions := append(f.chain.source.newBlockQueries(f, b), question{of: b, about: policyChanges, logFilter: registry})
+	queries := append(f.chain.source.newBlockQueries(f, b), logQuery{block: b, kind: registryLogs, logFilter: registry})
 	if len(f.cfg.Tokens) > 0 {
-		questions = append(questions, question{of: b, about: tokenPolicies, logFilter: logFilter{
+		queries = append(queries, logQuery{block: b, kind: tokenPolicyLogs, logFilter: logFilter{
 			Address: f.cfg.Tokens, Topics: [][]common.Hash{{TopicTransferPolicyUpdate, TopicPauseStateUpdate}},
 		}})
 	}
-	return questions
+	return queries
 }
 
 // maxNamed is the number of accounts that one filter names: nodes take no more than a thousand.
-const maxNamed = 1_000
+const maxFilterAccounts = 1_000
 
 // ask returns the questions with a filter that names accounts in one place. Accounts that the block's
 // logs cannot name are left out, and what nodes do not take at once is asked for in parts.
-func (b *block) ask(about int, filter logFilter, place int) []question {
-	if !filter.possible(b.bloom) {
+func (b *block) accountQueries(kind int, filter logFilter, position int) []logQuery {
+	if !filter.mayMatch(b.bloom) {
 		return nil
 	}
-	var questions []question
-	named := filter.Topics[place]
+	var queries []logQuery
+	named := filter.Topics[position]
 	if b.bloom != nil {
 		named = slices.DeleteFunc(slices.Clone(named), func(a common.Hash) bool { return !types.BloomLookup(*b.bloom, a) })
 	}
-	for some := range slices.Chunk(named, maxNamed) {
+	for some := range slices.Chunk(named, maxFilterAccounts) {
 		part := filter
 		part.Topics = slices.Clone(filter.Topics)
-		part.Topics[place] = some
-		questions = append(questions, question{of: b, about: about, logFilter: part})
+		part.Topics[position] = some
+		queries = append(queries, logQuery{block: b, kind: kind, logFilter: part})
 	}
-	return questions
+	return queries
 }
 
 // takeAnswers takes over what the logs say, but for effects.
-func takeAnswers(questions []question) error {
-	touched := make(map[*block]*touches)
-	for i := range questions {
-		q := &questions[i]
-		b := q.of
+func applyResults(queries []logQuery) error {
+	touched := make(map[*block]*accountChanges)
+	for i := range queries {
+		q := &queries[i]
+		b := q.block
 		if touched[b] == nil {
-			touched[b] = new(touches)
+			touched[b] = new(accountChanges)
 		}
-		logs := newLogCursor(q.text)
+		logs := newLogCursor(q.result)
 		for logs.next() {
 			if logs.log.BlockHash != b.Hash {
 				return fmt.Errorf("logs of block %s include a log of block %s: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
 			}
-			if err := b.take(q.about, &logs.log, touched[b]); err != nil {
+			if err := b.applyLog(q.kind, &logs.log, touched[b]); err != nil {
 				return err
 			}
 		}
 		if !logs.End() {
-			return fmt.Errorf("logs of block %s: %w: %w", b.Hash, ErrBadAnswer, errText)
+			return fmt.Errorf("logs of block %s: %w: %w", b.Hash, ErrBadAnswer, errResultFormat)
 		}
 	}
 	for b, t := range touched {
@@ -193,10 +193,10 @@ func takeAnswers(questions []question) error {
 }
 
 // take takes over one log.
-func (b *block) take(about int, log *types.Log, touched *touches) error {
-	switch about {
-	case usesOfNonces:
-		use, ok := useOf(log, b.Header)
+func (b *block) applyLog(kind int, log *types.Log, touched *accountChanges) error {
+	switch kind {
+	case nonceLogs:
+		use, ok := parseNonceOutcome(log, b.Header)
 		if !ok {
 			return fmt.Errorf("block %s has a nonce precompile log that is not a NonceIncremented event: %w", b.Hash, ErrBadAnswer)
 		}
@@ -204,19 +204,19 @@ func (b *block) take(about int, log *types.Log, touched *touches) error {
 			return fmt.Errorf("logs of block %s are out of order: %w", b.Hash, ErrBadAnswer)
 		}
 		b.outcomes = append(b.outcomes, use)
-	case vaultMoves:
-		return b.takeMove(log, touched)
-	case policyChanges, tokenPolicies, newVaults:
-		b.policies.note(log)
-	case sentBy, receivedBy:
+	case vaultLogs:
+		return b.applyVaultLog(log, touched)
+	case registryLogs, tokenPolicyLogs, newVaultLogs:
+		b.policies.add(log)
+	case sentLogs, receivedLogs:
 		t, ok := ParseTransfer(log)
 		if !ok {
 			return nil
 		}
-		if about == sentBy {
+		if kind == sentLogs {
 			touched.sent(&t)
 		}
-		if about == receivedBy || b.holders == nil {
+		if kind == receivedLogs || b.accounts == nil {
 			touched.received(&t)
 		}
 	}

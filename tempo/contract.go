@@ -30,8 +30,8 @@ func (c *Chain) CodeHash(ctx context.Context, contract common.Address) (common.H
 func (c *Chain) IsContract(ctx context.Context, account common.Address) (bool, error) {
 	var code hexutil.Bytes
 	err := c.call(ctx, codeQuery(account, Latest, &code))
-	_, borrowed := types.ParseDelegation(code)
-	return len(code) > 0 && !borrowed, err
+	_, delegated := types.ParseDelegation(code)
+	return len(code) > 0 && !delegated, err
 }
 
 // View returns what a contract answers at the newest block. The error is a [RevertError] if it reverts.
@@ -78,7 +78,7 @@ func (c *Chain) Transact(ctx context.Context, by Payer, gas uint64, calls ...tx7
 	if err != nil {
 		return common.Hash{}, err
 	}
-	return c.execute(ctx, tx)
+	return c.sendAndWait(ctx, tx)
 }
 
 // TransactBefore is like [Chain.Transact], but the transaction expires at the given chain time, which must be at most 30
@@ -88,11 +88,11 @@ func (c *Chain) TransactBefore(ctx context.Context, by Payer, expiry, gas uint64
 	if err != nil {
 		return common.Hash{}, err
 	}
-	tx, err := by.Sign(id, expiry-payerLife, gas, calls...)
+	tx, err := by.Sign(id, expiry-payerTxLifetime, gas, calls...)
 	if err != nil {
 		return common.Hash{}, err
 	}
-	return c.execute(ctx, tx)
+	return c.sendAndWait(ctx, tx)
 }
 
 // FeePaid returns the fee of an executed transaction, in units of its fee token. The error wraps [ErrUnavailable] if the
@@ -120,7 +120,7 @@ func (c *Chain) Transferred(ctx context.Context, tx common.Hash, token, from, to
 	if !r.found {
 		return sum, fmt.Errorf("transaction %s has no receipt: %w", tx, ErrUnavailable)
 	}
-	for _, t := range r.effects.plain {
+	for _, t := range r.transfers.plain {
 		if t.Token == token && t.From == from && t.To == to {
 			sum.Add(&sum, &t.Amount)
 		}
@@ -129,16 +129,16 @@ func (c *Chain) Transferred(ctx context.Context, tx common.Hash, token, from, to
 }
 
 // execute sends a transaction that expires, and returns when a block has it.
-func (c *Chain) execute(ctx context.Context, tx *tx76.Transaction) (common.Hash, error) {
+func (c *Chain) sendAndWait(ctx context.Context, tx *tx76.Transaction) (common.Hash, error) {
 	hash, err := c.Send(ctx, tx.Encode())
 	if err != nil && !errors.Is(err, ErrCheckNonce) {
 		return hash, err
 	}
-	return hash, c.await(ctx, hash, tx.ValidBefore)
+	return hash, c.waitIncluded(ctx, hash, tx.ValidBefore)
 }
 
 // await waits until a block has a transaction that expires, or until none can any more.
-func (c *Chain) await(ctx context.Context, hash common.Hash, expiry uint64) error {
+func (c *Chain) waitIncluded(ctx context.Context, hash common.Hash, expiry uint64) error {
 	for {
 		head, err := c.Header(ctx, Latest) // before the receipt: it could be in the block between
 		var r receipt

@@ -10,7 +10,7 @@ import (
 )
 
 // effects are the transfers of TIP-20 tokens that one transaction logged.
-type effects struct {
+type txTransfers struct {
 	plain   []Transfer
 	memos   []tx76.MemoTransfer
 	blocked []tx76.Blocked
@@ -18,7 +18,7 @@ type effects struct {
 
 // add takes a log if it is one of a transfer. Any contract can emit logs of that form,
 // so only those of tokens count, and of the guard.
-func (e *effects) add(log *types.Log) {
+func (e *txTransfers) add(log *types.Log) {
 	if blocked, ok := ParseTransferBlocked(log); ok {
 		e.blocked = append(e.blocked, blocked)
 		return
@@ -34,15 +34,15 @@ func (e *effects) add(log *types.Log) {
 }
 
 // moved tells whether an account's own money moved with a memo.
-func (e *effects) moved(from common.Address) bool {
+func (e *txTransfers) hasMemoFrom(from common.Address) bool {
 	return slices.ContainsFunc(e.memos, func(m tx76.MemoTransfer) bool { return m.From == from })
 }
 
 // reset forgets all transfers and keeps the room for others.
-func (e *effects) reset() { e.plain, e.memos, e.blocked = e.plain[:0], e.memos[:0], e.blocked[:0] }
+func (e *txTransfers) reset() { e.plain, e.memos, e.blocked = e.plain[:0], e.memos[:0], e.blocked[:0] }
 
 // describe puts the transfers of the sender's own money into an outcome.
-func (e *effects) describe(o *tx76.Outcome) {
+func (e *txTransfers) fillOutcome(o *tx76.Outcome) {
 	o.Transfers, o.Plain, o.Blocked = nil, 0, nil
 	for _, b := range e.blocked {
 		if b.Transfer.From == o.Sender {
@@ -58,7 +58,7 @@ func (e *effects) describe(o *tx76.Outcome) {
 	case 0:
 		return
 	case 1: // a payment
-		if slices.Contains(e.plain, twin(&o.Transfers[0])) {
+		if slices.Contains(e.plain, plainTransfer(&o.Transfers[0])) {
 			o.Plain = 1
 		}
 		return
@@ -70,7 +70,7 @@ func (e *effects) describe(o *tx76.Outcome) {
 		plain[transfer]++
 	}
 	for i := range o.Transfers {
-		if t := twin(&o.Transfers[i]); plain[t] > 0 {
+		if t := plainTransfer(&o.Transfers[i]); plain[t] > 0 {
 			plain[t]--
 			o.Plain++
 		}
@@ -78,6 +78,6 @@ func (e *effects) describe(o *tx76.Outcome) {
 }
 
 // twin is the Transfer log that stands beside a TransferWithMemo log.
-func twin(m *tx76.MemoTransfer) Transfer {
+func plainTransfer(m *tx76.MemoTransfer) Transfer {
 	return Transfer{Token: m.Token, From: m.From, To: m.To, Amount: m.Amount}
 }

@@ -374,7 +374,7 @@ func (s *fakeEth) GetBlockByHash(hash common.Hash, _ bool) (*wireHeader, error) 
 	return wireOf(s.n.known[hash]), nil
 }
 
-func (s *fakeEth) Call(msg callMsg, at pin) (hexutil.Bytes, error) {
+func (s *fakeEth) Call(msg callMsg, at blockRef) (hexutil.Bytes, error) {
 	if err := s.n.enter("eth_call"); err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ const (
 
 // patience is the number of looks in a row that may find the chain changing
 // under them before the node counts as down.
-const patience = 3
+const maxReorgRetries = 3
 
 // FollowerConfig configures a [Follower]. The zero value of each field, and a
 // negative one where it makes no sense, means its default.
@@ -132,11 +132,11 @@ type Follower struct {
 	cfg   FollowerConfig
 
 	// Owned by the goroutine of Run.
-	window    *window     // nil until the first look succeeded
-	announced bool        // an update was reported
-	backed    common.Hash // the final block at which backings were read last
-	span      int         // blocks read at once, 1 to cfg.MaxRange
-	proven    int         // up to so many span grows fast: more were too many before
+	window          *window     // nil until the first look succeeded
+	reported        bool        // an update was reported
+	backingsAt      common.Hash // the final block at which backings were read last
+	span            int         // blocks read at once, 1 to cfg.MaxRange
+	fastGrowthLimit int         // up to so many span grows fast: more were too many before
 
 	mu       sync.Mutex // guards what follows
 	status   Status
@@ -150,7 +150,7 @@ func NewFollower(chain *Chain, cfg FollowerConfig) (*Follower, error) {
 	if err != nil {
 		return nil, fmt.Errorf("chain follower: %w", err)
 	}
-	return &Follower{chain: chain, cfg: cfg, span: cfg.MaxRange, proven: cfg.MaxRange, backings: make(map[common.Address]backingRead)}, nil
+	return &Follower{chain: chain, cfg: cfg, span: cfg.MaxRange, fastGrowthLimit: cfg.MaxRange, backings: make(map[common.Address]backingRead)}, nil
 }
 
 // Run follows the chain until ctx ends and calls handle with each update, one
@@ -160,13 +160,13 @@ func NewFollower(chain *Chain, cfg FollowerConfig) (*Follower, error) {
 // hangs, leaving the head subscription takes up to ten seconds.
 func (f *Follower) Run(ctx context.Context, handle func(Update) error) error {
 	group, ctx := errgroup.WithContext(ctx)
-	heads := make(chan answeredHeader, 1) // the newest one is enough
+	heads := make(chan rpcHeader, 1) // the newest one is enough
 	group.Go(func() error {
 		f.watchHeads(ctx, heads)
 		return nil
 	})
 	group.Go(func() error {
-		f.chain.watchOwnNode(ctx)
+		f.chain.watchPrimary(ctx)
 		return nil
 	})
 	group.Go(func() error { return f.follow(ctx, handle, heads) })
@@ -182,33 +182,33 @@ func (f *Follower) Status() Status {
 }
 
 // follow looks at the chain, again and again, until an error ends it.
-func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads <-chan answeredHeader) error {
+func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads <-chan rpcHeader) error {
 	pause := backoff{min: f.cfg.MinBackoff, max: f.cfg.MaxBackoff, jitter: f.cfg.Jitter}
-	var announced answeredHeader
+	var notified rpcHeader
 	for {
-		moved := f.chain.nodes.moved.Next()
-		update, err := f.look(ctx, announced)
-		announced = answeredHeader{}
+		switched := f.chain.failover.switched.Next()
+		update, err := f.poll(ctx, notified)
+		notified = rpcHeader{}
 		wait := f.cfg.PollInterval
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, ErrFinalityViolated):
-			f.failed(err)
+			f.pollFailed(err)
 			f.chain.opts.Logger.Errorw("finality violated", "error", err)
 			return err
 		case err != nil:
 			// A reorganisation in the middle of a look is no outage, unless it
 			// goes on.
-			if !errors.Is(err, ErrUnavailable) || pause.failures >= patience {
-				f.failed(err)
+			if !errors.Is(err, ErrUnavailable) || pause.failures >= maxReorgRetries {
+				f.pollFailed(err)
 			}
 			f.span = max(1, f.span/2)
-			f.proven = f.span
+			f.fastGrowthLimit = f.span
 			wait = pause.next()
 		default:
-			f.answered()
-			f.span = min(f.cfg.MaxRange, max(f.span+1, min(2*f.span, f.proven)))
+			f.pollSucceeded()
+			f.span = min(f.cfg.MaxRange, max(f.span+1, min(2*f.span, f.fastGrowthLimit)))
 			pause.reset()
 		}
 		if update != nil {
@@ -219,7 +219,7 @@ func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads 
 				continue
 			}
 		}
-		if announced, err = await(ctx, wait, heads, moved); err != nil {
+		if notified, err = waitForHead(ctx, wait, heads, switched); err != nil {
 			return err
 		}
 	}
@@ -227,21 +227,21 @@ func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads 
 
 // await waits for a head, which it returns, another node, or until the time is over, or
 // returns the error of ctx.
-func await(ctx context.Context, wait time.Duration, heads <-chan answeredHeader, moved <-chan struct{}) (head answeredHeader, err error) {
+func waitForHead(ctx context.Context, wait time.Duration, heads <-chan rpcHeader, switched <-chan struct{}) (head rpcHeader, err error) {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return head, ctx.Err()
 	case head = <-heads:
-	case <-moved:
+	case <-switched:
 	case <-timer.C:
 	}
 	return head, nil
 }
 
 // failed notes that a look at the chain failed.
-func (f *Follower) failed(err error) {
+func (f *Follower) pollFailed(err error) {
 	f.mu.Lock()
 	first := f.status.DownSince.IsZero()
 	f.status.Connected = false
@@ -256,7 +256,7 @@ func (f *Follower) failed(err error) {
 }
 
 // answered notes that a look at the chain succeeded.
-func (f *Follower) answered() {
+func (f *Follower) pollSucceeded() {
 	f.mu.Lock()
 	since := f.status.DownSince
 	f.status.Connected = true
@@ -269,7 +269,7 @@ func (f *Follower) answered() {
 }
 
 // sighted notes the newest block that the node reports.
-func (f *Follower) sighted(head Header, now time.Time) {
+func (f *Follower) recordHead(head Header, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.status.Head.Hash != head.Hash {
@@ -279,7 +279,7 @@ func (f *Follower) sighted(head Header, now time.Time) {
 }
 
 // subscribed notes whether the node announces heads.
-func (f *Follower) subscribed(yes bool) {
+func (f *Follower) setSubscribed(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.status.Subscribed = yes

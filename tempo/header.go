@@ -32,7 +32,7 @@ type Header struct {
 }
 
 // answeredHeader is a block as eth_getBlockBy… answers it, other fields ignored.
-type answeredHeader struct {
+type rpcHeader struct {
 	Header
 	found    bool // the node has the block
 	complete bool // nothing of Header is missing
@@ -42,8 +42,8 @@ type answeredHeader struct {
 }
 
 // read implements [textReader].
-func (h *answeredHeader) read(c *wire.Cursor) {
-	*h = answeredHeader{}
+func (h *rpcHeader) read(c *wire.Cursor) {
+	*h = rpcHeader{}
 	if c.Null() {
 		return
 	}
@@ -74,7 +74,7 @@ func (h *answeredHeader) read(c *wire.Cursor) {
 }
 
 // check tells what is wrong with the answer for a block, which what describes.
-func (h *answeredHeader) check(what string) error {
+func (h *rpcHeader) check(what string) error {
 	switch {
 	case !h.found:
 		return fmt.Errorf("%s not found on this node: %w", what, ErrUnavailable)
@@ -87,7 +87,7 @@ func (h *answeredHeader) check(what string) error {
 // Header returns the header of the block that tag names now. A node that has
 // finalized nothing yet answers the finalized tag with [ErrUnavailable].
 func (c *Chain) Header(ctx context.Context, tag Tag) (Header, error) {
-	headers, err := c.tagged(ctx, tag)
+	headers, err := c.headersByTag(ctx, tag)
 	if err != nil {
 		return Header{}, err
 	}
@@ -97,7 +97,7 @@ func (c *Chain) Header(ctx context.Context, tag Tag) (Header, error) {
 // HeaderByNumber returns the header of the canonical block with that number,
 // or [ErrUnavailable] if the chain is shorter.
 func (c *Chain) HeaderByNumber(ctx context.Context, number uint64) (Header, error) {
-	headers, err := c.numbered(ctx, number, number)
+	headers, err := c.headersByNumber(ctx, number, number)
 	if err != nil {
 		return Header{}, err
 	}
@@ -107,20 +107,20 @@ func (c *Chain) HeaderByNumber(ctx context.Context, number uint64) (Header, erro
 // HeadersUpTo returns the headers of the canonical blocks up to a number, which ascend: so many, or
 // all if the chain is younger.
 func (c *Chain) HeadersUpTo(ctx context.Context, last uint64, count int) ([]Header, error) {
-	answers, err := c.numbered(ctx, last-min(last, uint64(count-1)), last)
+	responses, err := c.headersByNumber(ctx, last-min(last, uint64(count-1)), last)
 	if err != nil {
 		return nil, err
 	}
-	headers := make([]Header, len(answers))
-	for i := range answers {
-		headers[i] = answers[i].Header
+	headers := make([]Header, len(responses))
+	for i := range responses {
+		headers[i] = responses[i].Header
 	}
 	return headers, nil
 }
 
 // tagged returns the headers that the tags name, read in one exchange.
-func (c *Chain) tagged(ctx context.Context, tags ...Tag) ([]answeredHeader, error) {
-	headers := make([]answeredHeader, len(tags))
+func (c *Chain) headersByTag(ctx context.Context, tags ...Tag) ([]rpcHeader, error) {
+	headers := make([]rpcHeader, len(tags))
 	queries := make([]query, len(tags))
 	for i, tag := range tags {
 		queries[i] = blockQuery(tag, &headers[i])
@@ -132,9 +132,9 @@ func (c *Chain) tagged(ctx context.Context, tags ...Tag) ([]answeredHeader, erro
 		if err := headers[i].check("the " + string(tag) + " block"); err != nil {
 			return nil, err
 		}
-		raise(&c.height, headers[i].Number)
+		storeMax(&c.height, headers[i].Number)
 		if tag == Finalized {
-			raise(&c.finalized, headers[i].Number)
+			storeMax(&c.finalized, headers[i].Number)
 		}
 	}
 	return headers, nil
@@ -143,8 +143,8 @@ func (c *Chain) tagged(ctx context.Context, tags ...Tag) ([]answeredHeader, erro
 // numbered returns the canonical headers of the numbers from..to, both
 // included. Whether each is the parent of the next is for the caller to check:
 // the chain may change while they are read.
-func (c *Chain) numbered(ctx context.Context, from, to uint64) ([]answeredHeader, error) {
-	headers := make([]answeredHeader, to-from+1)
+func (c *Chain) headersByNumber(ctx context.Context, from, to uint64) ([]rpcHeader, error) {
+	headers := make([]rpcHeader, to-from+1)
 	queries := make([]query, len(headers))
 	for i := range headers {
 		queries[i] = blockQuery(hexutil.Uint64(from+uint64(i)), &headers[i])
@@ -165,8 +165,8 @@ func (c *Chain) numbered(ctx context.Context, from, to uint64) ([]answeredHeader
 }
 
 // hashed returns the headers of the blocks with those hashes, canonical or not.
-func (c *Chain) hashed(ctx context.Context, hashes []common.Hash) ([]answeredHeader, error) {
-	headers := make([]answeredHeader, len(hashes))
+func (c *Chain) headersByHash(ctx context.Context, hashes []common.Hash) ([]rpcHeader, error) {
+	headers := make([]rpcHeader, len(hashes))
 	queries := make([]query, len(hashes))
 	for i, hash := range hashes {
 		queries[i] = query{"eth_getBlockByHash", []any{hash, false}, &headers[i]}
@@ -186,7 +186,7 @@ func (c *Chain) hashed(ctx context.Context, hashes []common.Hash) ([]answeredHea
 }
 
 // raise notes that a block of that number was seen.
-func raise(highest *atomic.Uint64, number uint64) {
+func storeMax(highest *atomic.Uint64, number uint64) {
 	for {
 		known := highest.Load()
 		if number <= known || highest.CompareAndSwap(known, number) {

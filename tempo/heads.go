@@ -17,22 +17,22 @@ const headBuffer = 16
 // watchHeads keeps a subscription to new heads until ctx ends and hands each to the
 // follower. It waits for another node where the connection cannot carry
 // one: the follower polls in any case.
-func (f *Follower) watchHeads(ctx context.Context, announced chan answeredHeader) {
+func (f *Follower) watchHeads(ctx context.Context, notified chan rpcHeader) {
 	pause := backoff{min: f.cfg.MinBackoff, max: f.cfg.MaxBackoff, jitter: f.cfg.Jitter}
 	logger := f.chain.opts.Logger
 	renewal := false
 	for {
-		moved := f.chain.nodes.moved.Next()
+		switched := f.chain.failover.switched.Next()
 		err := f.chain.watchHeads(ctx, func() {
 			if renewal {
 				f.chain.metrics.reconnects.Inc()
 			}
 			renewal = true
 			pause.reset()
-			f.subscribed(true)
+			f.setSubscribed(true)
 			logger.Infow("subscribed to new heads")
-		}, announced)
-		f.subscribed(false)
+		}, notified)
+		f.setSubscribed(false)
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -41,7 +41,7 @@ func (f *Follower) watchHeads(ctx context.Context, announced chan answeredHeader
 			select {
 			case <-ctx.Done():
 				return
-			case <-moved: // another node may
+			case <-switched: // another node may
 			}
 			continue
 		}
@@ -50,7 +50,7 @@ func (f *Follower) watchHeads(ctx context.Context, announced chan answeredHeader
 		select {
 		case <-ctx.Done():
 			return
-		case <-moved:
+		case <-switched:
 			pause.reset()
 		case <-time.After(wait):
 		}
@@ -61,32 +61,32 @@ func (f *Follower) watchHeads(ctx context.Context, announced chan answeredHeader
 // announced for the beginning, and each head, in place of one that is still there. It
 // returns when ctx ends or, with the reason, when the subscription does or another node is
 // in use.
-func (c *Chain) watchHeads(ctx context.Context, began func(), announced chan answeredHeader) error {
+func (c *Chain) watchHeads(ctx context.Context, began func(), notified chan rpcHeader) error {
 	heads := make(chan json.RawMessage, headBuffer)
-	moved := c.nodes.moved.Next()
-	subscription, err := c.subscribe(ctx, c.nodes.inUse(), heads)
+	switched := c.failover.switched.Next()
+	subscription, err := c.subscribe(ctx, c.failover.active(), heads)
 	c.metrics.request("eth_subscribe", err)
 	if err != nil {
 		return err
 	}
 	defer subscription.Unsubscribe()
 	began()
-	for head := (answeredHeader{}); ; {
+	for head := (rpcHeader{}); ; {
 		select {
-		case <-announced: // nobody puts in another one
+		case <-notified: // nobody puts in another one
 		default:
 		}
-		announced <- head
+		notified <- head
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case lost := <-subscription.Err():
 			return fmt.Errorf("%w: the head subscription ended: %v", ErrUnreachable, lost)
-		case <-moved:
+		case <-switched:
 			return fmt.Errorf("%w: switched to another node", ErrUnreachable)
 		case text := <-heads:
 			if decode(text, &head) != nil {
-				head = answeredHeader{} // there is one, whatever it is
+				head = rpcHeader{} // there is one, whatever it is
 			}
 		}
 	}

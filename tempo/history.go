@@ -21,42 +21,42 @@ const (
 	windowGrowth = 4
 	// maxSearched is the number of slots that are searched for together, and so that
 	// of accounts in a filter, which nodes limit.
-	maxSearched = 256
+	maxSearchSlots = 256
 	// maxRemembered is the largest number of transfers of an outcome that is
 	// remembered. A payment has one; a foreign transaction with thousands must
 	// not fill the memory.
-	maxRemembered = 16
+	maxCachedTransfers = 16
 )
 
 // remembered is an outcome in memory.
-type remembered struct {
+type cachedOutcome struct {
 	tx76.Outcome
 	// settled: its block is final, so it is canonical for ever. Otherwise a
 	// reorganisation may have replaced it.
-	settled bool
+	final bool
 }
 
 // remember keeps outcomes for the reads to come. Those in blocks up to the
 // number settled are known to be in the final chain.
-func (c *Chain) remember(outcomes []tx76.Outcome, settled uint64) {
+func (c *Chain) cacheOutcomes(outcomes []tx76.Outcome, finalized uint64) {
 	for i := range outcomes {
-		if o := &outcomes[i]; memorable(o) {
-			c.outcomes.Add(o.Slot(), remembered{Outcome: *o, settled: o.BlockNumber <= settled})
+		if o := &outcomes[i]; cacheable(o) {
+			c.outcomes.Add(o.Slot(), cachedOutcome{Outcome: *o, final: o.BlockNumber <= finalized})
 		}
 	}
 }
 
 // memorable reports whether an outcome is kept: it is known, and not too long.
-func memorable(o *tx76.Outcome) bool {
-	return !o.Partial && len(o.Transfers)+len(o.Blocked) <= maxRemembered
+func cacheable(o *tx76.Outcome) bool {
+	return !o.Partial && len(o.Transfers)+len(o.Blocked) <= maxCachedTransfers
 }
 
 // settle notes that the block of outcomes is final.
-func (c *Chain) settle(outcomes []tx76.Outcome) {
+func (c *Chain) markFinal(outcomes []tx76.Outcome) {
 	for i := range outcomes {
 		o := &outcomes[i]
-		if known, ok := c.outcomes.Peek(o.Slot()); !ok || !known.settled || known.BlockHash != o.BlockHash {
-			c.remember(outcomes[i:i+1], o.BlockNumber)
+		if known, ok := c.outcomes.Peek(o.Slot()); !ok || !known.final || known.BlockHash != o.BlockHash {
+			c.cacheOutcomes(outcomes[i:i+1], o.BlockNumber)
 		}
 	}
 }
@@ -65,34 +65,34 @@ func (c *Chain) settle(outcomes []tx76.Outcome) {
 // if they are canonical still, else by searching the logs. Where there is none, the error
 // at the same place says why.
 func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
-	outcomes, errs := c.recall(ctx, block, slots)
+	outcomes, errs := c.cachedOutcomes(ctx, block, slots)
 	missing := make(map[tx76.Slot][]int) // to the places that ask for it
 	search := func() {
-		found, err := c.search(ctx, block, missing)
-		for slot, places := range missing {
-			for _, i := range places {
+		found, err := c.searchOutcomes(ctx, block, missing)
+		for slot, indexes := range missing {
+			for _, i := range indexes {
 				if outcomes[i] = found[slot]; outcomes[i] == nil {
 					errs[i] = err
 				}
 			}
 			if found[slot] == nil && errors.Is(err, ErrPruned) {
-				c.lose(slot)
+				c.markPruned(slot)
 			}
 		}
 		clear(missing)
 	}
 	for i, slot := range slots {
 		if outcomes[i] == nil && errs[i] == nil {
-			outcomes[i] = c.kept(block, slot)
+			outcomes[i] = c.storedOutcome(block, slot)
 		}
 		switch {
 		case outcomes[i] != nil || errs[i] != nil:
-		case c.isLost(slot):
+		case c.isPruned(slot):
 			errs[i] = ErrPruned
 		default:
 			missing[slot] = append(missing[slot], i)
 		}
-		if len(missing) == maxSearched {
+		if len(missing) == maxSearchSlots {
 			search()
 		}
 	}
@@ -104,7 +104,7 @@ func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot)
 
 // kept returns the outcome at a slot from the store, nil if it does not have it. It is in a final block, and
 // so in the chain of every later one.
-func (c *Chain) kept(block Header, slot tx76.Slot) *tx76.Outcome {
+func (c *Chain) storedOutcome(block Header, slot tx76.Slot) *tx76.Outcome {
 	if c.opts.Outcomes == nil {
 		return nil
 	}
@@ -116,18 +116,18 @@ func (c *Chain) kept(block Header, slot tx76.Slot) *tx76.Outcome {
 	if o == nil || o.Slot() != slot || o.BlockNumber > block.Number {
 		return nil
 	}
-	c.remember([]tx76.Outcome{*o}, o.BlockNumber)
+	c.cacheOutcomes([]tx76.Outcome{*o}, o.BlockNumber)
 	return o
 }
 
 // keep stores outcomes in final blocks, of which the last one of a lane counts.
-func (c *Chain) keep(outcomes []tx76.Outcome) {
+func (c *Chain) storeOutcomes(outcomes []tx76.Outcome) {
 	if c.opts.Outcomes == nil {
 		return
 	}
 	whole := make([]tx76.Outcome, 0, len(outcomes))
 	for i := range outcomes {
-		if o := &outcomes[i]; memorable(o) {
+		if o := &outcomes[i]; cacheable(o) {
 			whole = append(whole, *o)
 		}
 	}
@@ -141,24 +141,24 @@ func (c *Chain) keep(outcomes []tx76.Outcome) {
 
 // explainAll explains outcomes. Where that fails, the error takes the outcome's place.
 // settled is the number of a block that was final when they were read, or 0.
-func (c *Chain) explainAll(ctx context.Context, outcomes []*tx76.Outcome, errs []error, settled uint64) {
+func (c *Chain) describeEachRevert(ctx context.Context, outcomes []*tx76.Outcome, errs []error, finalized uint64) {
 	for i, o := range outcomes {
 		if o == nil || o.Success || o.Attempted != (common.Hash{}) {
 			continue
 		}
-		if err := c.explain(ctx, []*tx76.Outcome{o}); err != nil {
+		if err := c.describeReverts(ctx, []*tx76.Outcome{o}); err != nil {
 			outcomes[i], errs[i] = nil, err
 			continue
 		}
-		c.remember([]tx76.Outcome{*o}, settled)
+		c.cacheOutcomes([]tx76.Outcome{*o}, finalized)
 	}
 }
 
 // recall returns the outcomes at slots from memory, nil for one that is not there or
 // no longer in the chain of block.
-func (c *Chain) recall(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
+func (c *Chain) cachedOutcomes(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
 	outcomes, errs := make([]*tx76.Outcome, len(slots)), make([]error, len(slots))
-	settled := c.finalized.Load()
+	finalized := c.finalized.Load()
 	type branch struct {
 		hash common.Hash // of the canonical block
 		err  error
@@ -169,7 +169,7 @@ func (c *Chain) recall(ctx context.Context, block Header, slots []tx76.Slot) ([]
 		if !ok || known.BlockNumber > block.Number {
 			continue
 		}
-		if !known.settled && known.BlockHash != block.Hash {
+		if !known.final && known.BlockHash != block.Hash {
 			now, ok := checked[known.BlockNumber]
 			if !ok {
 				header, err := c.HeaderByNumber(ctx, known.BlockNumber)
@@ -179,7 +179,7 @@ func (c *Chain) recall(ctx context.Context, block Header, slots []tx76.Slot) ([]
 			if errs[i] = now.err; now.err != nil || now.hash != known.BlockHash {
 				continue
 			}
-			c.remember([]tx76.Outcome{known.Outcome}, settled)
+			c.cacheOutcomes([]tx76.Outcome{known.Outcome}, finalized)
 		}
 		outcomes[i] = &known.Outcome
 	}
@@ -188,8 +188,8 @@ func (c *Chain) recall(ctx context.Context, block Header, slots []tx76.Slot) ([]
 
 // search looks for the outcomes at slots from block backwards, in windows that
 // grow, or shrink where the node refuses them. The error says why some were not found.
-func (c *Chain) search(ctx context.Context, block Header, slots map[tx76.Slot][]int) (map[tx76.Slot]*tx76.Outcome, error) {
-	settled := c.finalized.Load()
+func (c *Chain) searchOutcomes(ctx context.Context, block Header, slots map[tx76.Slot][]int) (map[tx76.Slot]*tx76.Outcome, error) {
+	finalized := c.finalized.Load()
 	found := make(map[tx76.Slot]*tx76.Outcome, len(slots))
 	first := min(c.opts.FirstBlock, block.Number)
 	window := uint64(firstWindow)
@@ -199,16 +199,16 @@ func (c *Chain) search(ctx context.Context, block Header, slots map[tx76.Slot][]
 		if to-first >= window {
 			from = to - window + 1
 		}
-		logs, refused, err := c.logs(ctx, c.usesOf(slots, found), from, to)
+		logs, refused, err := c.logs(ctx, c.missingSlotsFilter(slots, found), from, to)
 		if refused {
 			continue
 		}
 		if err != nil {
 			return found, c.orPruned(ctx, from, err)
 		}
-		outcomes, err := c.outcomesOf(ctx, c.source, c.asked(logs, slots), settled)
+		outcomes, err := c.outcomesOf(ctx, c.source, c.logsOfSlots(logs, slots), finalized)
 		if err == nil && len(outcomes) > 0 {
-			err = c.confirm(ctx, block, settled)
+			err = c.checkCanonical(ctx, block, finalized)
 		}
 		if err != nil {
 			return found, err
@@ -216,8 +216,8 @@ func (c *Chain) search(ctx context.Context, block Header, slots map[tx76.Slot][]
 		for i := range outcomes {
 			found[outcomes[i].Slot()] = &outcomes[i]
 		}
-		if block.Number <= settled {
-			c.keep(outcomes)
+		if block.Number <= finalized {
+			c.storeOutcomes(outcomes)
 		}
 		if len(found) == len(slots) {
 			return found, nil
@@ -250,7 +250,7 @@ func (c *Chain) orPruned(ctx context.Context, number uint64, err error) error {
 
 // usesOf matches the uses of the slots that are not found yet, and others of the same
 // accounts.
-func (c *Chain) usesOf(slots map[tx76.Slot][]int, found map[tx76.Slot]*tx76.Outcome) logFilter {
+func (c *Chain) missingSlotsFilter(slots map[tx76.Slot][]int, found map[tx76.Slot]*tx76.Outcome) logFilter {
 	var owners, keys []common.Hash
 	for slot := range slots {
 		if found[slot] == nil {
@@ -268,7 +268,7 @@ func distinct(words []common.Hash) []common.Hash {
 }
 
 // asked returns the logs that record the use of one of the slots. It modifies logs.
-func (c *Chain) asked(logs []types.Log, slots map[tx76.Slot][]int) []types.Log {
+func (c *Chain) logsOfSlots(logs []types.Log, slots map[tx76.Slot][]int) []types.Log {
 	return slices.DeleteFunc(logs, func(log types.Log) bool {
 		o, ok := c.source.parseOutcome(&log, Header{})
 		return !ok || slots[o.Slot()] == nil
@@ -278,8 +278,8 @@ func (c *Chain) asked(logs []types.Log, slots map[tx76.Slot][]int) []types.Log {
 // confirm tells whether block is canonical still after logs were searched by
 // number: a reorganisation meanwhile would show those of another branch. Up to
 // the block settled there is none.
-func (c *Chain) confirm(ctx context.Context, block Header, settled uint64) error {
-	if block.Number <= settled {
+func (c *Chain) checkCanonical(ctx context.Context, block Header, finalized uint64) error {
+	if block.Number <= finalized {
 		return nil
 	}
 	header, err := c.HeaderByNumber(ctx, block.Number)
@@ -287,7 +287,7 @@ func (c *Chain) confirm(ctx context.Context, block Header, settled uint64) error
 		return err
 	}
 	if header.Hash != block.Hash {
-		return moved(block.Number)
+		return errReplaced(block.Number)
 	}
 	return nil
 }

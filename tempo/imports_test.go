@@ -17,8 +17,8 @@ func TestImports(t *testing.T) {
 	const module = "github.com/allegro-p2p/allegro/"
 	for _, path := range strings.Fields(string(out)) {
 		require.False(t, strings.HasPrefix(path, "github.com/libp2p/"), path)
-		if own, ok := strings.CutPrefix(path, module); ok {
-			require.Contains(t, []string{"internal/wake", "tempo", "tempo/internal/wire", "tempo/tx76"}, own)
+		if primary, ok := strings.CutPrefix(path, module); ok {
+			require.Contains(t, []string{"internal/wake", "tempo", "tempo/internal/wire", "tempo/tx76"}, primary)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 // chain with less effort than what [New] returns.
 func NewInProcess(handler http.Handler, client *rpc.Client, opts Options) *Chain {
 	n := connectedNode(client)
-	n.calls = newPoster("http://"+inProcess, direct{handler})
+	n.calls = newHTTPTransport("http://"+inProcess, handlerTransport{handler})
 	return newChain([]*node{n}, opts)
 }
 
@@ -23,33 +23,33 @@ func NewInProcess(handler http.Handler, client *rpc.Client, opts Options) *Chain
 const inProcess = "in-process"
 
 // direct hands requests to a handler.
-type direct struct{ handler http.Handler }
+type handlerTransport struct{ handler http.Handler }
 
 // RoundTrip implements [http.RoundTripper].
-func (d direct) RoundTrip(r *http.Request) (*http.Response, error) {
-	w := &written{header: make(http.Header), status: http.StatusOK}
+func (d handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := &responseBuffer{header: make(http.Header), status: http.StatusOK}
 	d.handler.ServeHTTP(w, r)
 	return &http.Response{
 		StatusCode: w.status, Status: http.StatusText(w.status), Header: w.header, Request: r,
-		Body: textBody{bytes.NewReader(w.text), w.text}, ContentLength: int64(len(w.text)),
+		Body: bufferedBody{bytes.NewReader(w.text), w.text}, ContentLength: int64(len(w.text)),
 	}, nil
 }
 
 // written is what a handler answers.
-type written struct {
+type responseBuffer struct {
 	header http.Header
 	status int
 	text   []byte
 }
 
 // Header implements [http.ResponseWriter].
-func (w *written) Header() http.Header { return w.header }
+func (w *responseBuffer) Header() http.Header { return w.header }
 
 // WriteHeader implements [http.ResponseWriter].
-func (w *written) WriteHeader(status int) { w.status = status }
+func (w *responseBuffer) WriteHeader(status int) { w.status = status }
 
 // Write implements [http.ResponseWriter].
-func (w *written) Write(text []byte) (int, error) {
+func (w *responseBuffer) Write(text []byte) (int, error) {
 	if size, err := strconv.Atoi(w.header.Get("Content-Length")); w.text == nil && err == nil && size > len(text) {
 		w.text = make([]byte, 0, size)
 	}
@@ -58,10 +58,10 @@ func (w *written) Write(text []byte) (int, error) {
 }
 
 // textBody is an answer that is all there.
-type textBody struct {
+type bufferedBody struct {
 	io.Reader
 	text []byte
 }
 
 // Close implements [io.Closer].
-func (textBody) Close() error { return nil }
+func (bufferedBody) Close() error { return nil }

@@ -11,17 +11,17 @@ import (
 
 // maxKnown bounds the accounts that a [Follower] asks about in each block. Who pays after as many
 // others were read is read again, which costs two queries.
-const maxKnown = 4_096
+const maxRecentAccounts = 4_096
 
 // knownAccounts are those that were read lately. Safe for concurrent use.
-type knownAccounts struct {
+type recentAccounts struct {
 	mu     sync.Mutex // guards what follows
 	recent *lru.Cache[common.Address, struct{}]
 	set    *tx76.Accounts // nil: it has changed since
 }
 
 // add puts in an account, in place of the one that was read the longest ago if there are too many.
-func (k *knownAccounts) add(account common.Address) {
+func (k *recentAccounts) add(account common.Address) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if _, known := k.recent.Get(account); !known {
@@ -31,7 +31,7 @@ func (k *knownAccounts) add(account common.Address) {
 }
 
 // now returns the accounts there are.
-func (k *knownAccounts) now() *tx76.Accounts {
+func (k *recentAccounts) snapshot() *tx76.Accounts {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.set == nil {

@@ -80,9 +80,9 @@ func (c *Chain) OutcomeAt(ctx context.Context, number uint64, hash common.Hash, 
 // OutcomesAt is [Chain.OutcomeAt] for many positions, whose blocks are searched for
 // together. It returns an outcome and an error for each of them, one of which is nil.
 func (c *Chain) OutcomesAt(ctx context.Context, number uint64, hash common.Hash, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
-	settled := c.finalized.Load()
+	finalized := c.finalized.Load()
 	outcomes, errs := c.outcomesAt(ctx, Header{Number: number, Hash: hash}, slots)
-	c.explainAll(ctx, outcomes, errs, settled)
+	c.describeEachRevert(ctx, outcomes, errs, finalized)
 	for i, slot := range slots {
 		if errs[i] != nil {
 			errs[i] = fmt.Errorf("reading the outcome at position %d of %s: %w", slot.Nonce, slot.Owner, errs[i])

@@ -13,32 +13,32 @@ var errClosed = errors.New("the chain client is closed")
 // link is one connection to the node, dialled when it is first needed: a node
 // that is down when its peer starts is an outage like any other. Once dialled,
 // the rpc client renews a lost connection by itself. Safe for concurrent use.
-type link struct {
+type rpcConn struct {
 	dial func(context.Context) (*rpc.Client, error)
 
 	// turn holds one token; its holder owns the fields below. A channel rather
 	// than a mutex, because dialling may take as long as the caller's context.
-	turn   chan struct{}
+	lock   chan struct{}
 	client *rpc.Client
 	closed bool
 }
 
 // newLink returns a link that dials with dial, which is not needed where client
 // is set.
-func newLink(dial func(context.Context) (*rpc.Client, error)) *link {
-	l := &link{dial: dial, turn: make(chan struct{}, 1)}
-	l.turn <- struct{}{}
+func newRPCConn(dial func(context.Context) (*rpc.Client, error)) *rpcConn {
+	l := &rpcConn{dial: dial, lock: make(chan struct{}, 1)}
+	l.lock <- struct{}{}
 	return l
 }
 
 // get returns the client, dialling if there is none yet.
-func (l *link) get(ctx context.Context) (*rpc.Client, error) {
+func (l *rpcConn) get(ctx context.Context) (*rpc.Client, error) {
 	select {
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	case <-l.turn:
+	case <-l.lock:
 	}
-	defer func() { l.turn <- struct{}{} }()
+	defer func() { l.lock <- struct{}{} }()
 	if l.closed {
 		return nil, errClosed
 	}
@@ -54,9 +54,9 @@ func (l *link) get(ctx context.Context) (*rpc.Client, error) {
 
 // close ends the connection and every request on it. It waits for a dialling
 // in progress.
-func (l *link) close() {
-	<-l.turn
-	defer func() { l.turn <- struct{}{} }()
+func (l *rpcConn) close() {
+	<-l.lock
+	defer func() { l.lock <- struct{}{} }()
 	l.closed = true
 	if l.client != nil {
 		l.client.Close()

@@ -137,13 +137,13 @@ func (l *load) settle(b *testing.B, from, to int) {
 	var group errgroup.Group
 	for s, sender := range l.senders {
 		group.Go(func() error {
-			var own [][]byte
+			var primary [][]byte
 			for i := from; i < to; i++ {
 				if i%loadAccounts%loadSenders == s {
-					own = append(own, l.payments[i])
+					primary = append(primary, l.payments[i])
 				}
 			}
-			_, errs := sender.SendAll(context.Background(), own)
+			_, errs := sender.SendAll(context.Background(), primary)
 			return errors.Join(errs...)
 		})
 	}

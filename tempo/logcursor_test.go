@@ -23,7 +23,7 @@ func blockOfLogs(t testing.TB, payments int) (block Header, uses, moves []byte) 
 	for i := range payments {
 		from, to := common.Address{1, byte(i), byte(i >> 8)}, common.Address{2, byte(i), byte(i >> 8)}
 		m := tx76.MemoTransfer{Token: PathUSD, From: from, To: to, Amount: *uint256.NewInt(uint64(i)), Memo: common.Hash{3, byte(i)}}
-		plain := twin(&m)
+		plain := plainTransfer(&m)
 		for j, log := range []*types.Log{NonceIncremented{Account: from, NonceKey: laneKey, NewNonce: 7}.Log(), plain.Log(), TransferWithMemoLog(m)} {
 			log.BlockHash, log.BlockNumber, log.TxHash, log.TxIndex = block.Hash, block.Number, common.Hash{8, byte(i), byte(i >> 8)}, uint(i)
 			all[(j+1)/2] = append(all[(j+1)/2], log)
@@ -39,9 +39,9 @@ func blockOfLogs(t testing.TB, payments int) (block Header, uses, moves []byte) 
 // readBlock returns what a follower makes of the logs of a block.
 func readBlock(header Header, uses, moves, registry []byte) (*block, error) {
 	b := &block{Header: header}
-	err := takeAnswers([]question{{of: b, about: usesOfNonces, text: uses}, {of: b, about: policyChanges, text: registry}})
+	err := applyResults([]logQuery{{block: b, kind: nonceLogs, result: uses}, {block: b, kind: registryLogs, result: registry}})
 	if err == nil {
-		err = b.readEffects(moves)
+		err = b.applyTransferLogs(moves)
 	}
 	return b, err
 }

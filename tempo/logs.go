@@ -35,15 +35,15 @@ func (f logFilter) in(hash common.Hash) logFilter {
 
 // possible tells whether a block with that bloom can have logs that match the filter. A
 // nil bloom tells nothing.
-func (f *logFilter) possible(bloom *types.Bloom) bool {
+func (f *logFilter) mayMatch(bloom *types.Bloom) bool {
 	if bloom == nil {
 		return true
 	}
 	if len(f.Address) > 0 && !slices.ContainsFunc(f.Address, func(a common.Address) bool { return types.BloomLookup(*bloom, a) }) {
 		return false
 	}
-	for _, place := range f.Topics {
-		if len(place) > 0 && !slices.ContainsFunc(place, func(t common.Hash) bool { return types.BloomLookup(*bloom, t) }) {
+	for _, position := range f.Topics {
+		if len(position) > 0 && !slices.ContainsFunc(position, func(t common.Hash) bool { return types.BloomLookup(*bloom, t) }) {
 			return false
 		}
 	}
@@ -55,11 +55,11 @@ func (f *logFilter) possible(bloom *types.Bloom) bool {
 // the range, the size of the answer and the time for it, each by its own rule,
 // code and text. [Chain.logRange] is shorter then.
 func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (found logList, refused bool, err error) {
-	n := c.nodes.inUse()
+	n := c.failover.active()
 	span := to - from + 1
 	err = c.call(ctx, query{"eth_getLogs", []any{filter.within(from, to)}, &found})
 	if err != nil {
-		_, answered := errors.AsType[*answerError](err)
+		_, answered := errors.AsType[*nodeError](err)
 		refused = answered && from < to && !errors.Is(err, errUnsupported)
 		if refused {
 			n.logRange.Store(span / 2)
@@ -79,7 +79,7 @@ func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (fo
 
 // logRange is how many blocks the node in use is asked about at once.
 func (c *Chain) logRange() uint64 {
-	return c.nodes.inUse().logRange.Load()
+	return c.failover.active().logRange.Load()
 }
 
 // allLogs returns the logs that match filter in the blocks from..to, in their
@@ -101,12 +101,12 @@ func (c *Chain) allLogs(ctx context.Context, filter logFilter, from, to uint64) 
 
 // answerAll asks for the logs of each block by its hash, so that a reorganisation cannot mix two
 // branches. Nothing is asked that a block cannot have by its bloom filter.
-func (c *Chain) answerAll(ctx context.Context, questions []question) error {
-	queries := make([]query, 0, len(questions))
-	for i := range questions {
-		if q := &questions[i]; q.possible(q.of.bloom) {
-			queries = append(queries, query{"eth_getLogs", []any{q.in(q.of.Hash)}, &q.text})
+func (c *Chain) runLogQueries(ctx context.Context, queries []logQuery) error {
+	calls := make([]query, 0, len(queries))
+	for i := range queries {
+		if q := &queries[i]; q.mayMatch(q.block.bloom) {
+			calls = append(calls, query{"eth_getLogs", []any{q.in(q.block.Hash)}, &q.result})
 		}
 	}
-	return c.batch(ctx, queries)
+	return c.batch(ctx, calls)
 }

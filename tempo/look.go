@@ -14,16 +14,16 @@ import (
 // update, nil if there is nothing. Either all of it is taken over into the
 // window or, with an error, nothing. announced is the head that the node just announced, if
 // that is the reason to look.
-func (f *Follower) look(ctx context.Context, announced answeredHeader) (*Update, error) {
-	latest, final, err := f.tips(ctx, announced)
+func (f *Follower) poll(ctx context.Context, notified rpcHeader) (*Update, error) {
+	latest, final, err := f.tips(ctx, notified)
 	if err != nil {
 		return nil, err
 	}
 	// Whatever is read from here on existed when the tips were answered.
 	now := f.chain.opts.Now()
-	f.sighted(latest.Header, now)
+	f.recordHead(latest.Header, now)
 	if f.window == nil {
-		if f.window, err = f.begin(ctx, final.Header, now); err != nil {
+		if f.window, err = f.initialWindow(ctx, final.Header, now); err != nil {
 			return nil, err
 		}
 	}
@@ -37,17 +37,17 @@ func (f *Follower) look(ctx context.Context, announced answeredHeader) (*Update,
 		return nil, err
 	}
 	if known, ok := f.window.hash(final.Number); ok && final.Number <= fork && known != final.Hash {
-		return nil, moved(final.Number)
+		return nil, errReplaced(final.Number)
 	}
-	headers, err := f.read(ctx, fork, latest, final)
+	headers, err := f.readNewHeaders(ctx, fork, latest, final)
 	if err != nil {
 		return nil, err
 	}
-	added, err := f.contents(ctx, headers, fork, final.Number, now)
+	added, err := f.readBlocks(ctx, headers, fork, final.Number, now)
 	if err != nil {
 		return nil, err
 	}
-	update := f.take(fork, added, latest.Number, final.Number)
+	update := f.advance(fork, added, latest.Number, final.Number)
 	if update != nil {
 		update.PoliciesOf = append(update.PoliciesOf, f.chain.source.changedTokens(ctx, f, update.Finalized)...)
 	}
@@ -56,21 +56,21 @@ func (f *Follower) look(ctx context.Context, announced answeredHeader) (*Update,
 
 // tips returns the latest block, which is the announced one if there is one, and the one that
 // counts as final.
-func (f *Follower) tips(ctx context.Context, announced answeredHeader) (latest, final answeredHeader, err error) {
+func (f *Follower) tips(ctx context.Context, notified rpcHeader) (latest, final rpcHeader, err error) {
 	var tags []Tag
-	if !announced.complete {
+	if !notified.complete {
 		tags = append(tags, Latest)
 	}
 	if f.cfg.Finality != Latest {
 		tags = append(tags, Finalized)
 	}
-	headers, err := f.chain.tagged(ctx, tags...)
+	headers, err := f.chain.headersByTag(ctx, tags...)
 	if err != nil {
 		return latest, final, err
 	}
-	if announced.complete {
-		raise(&f.chain.height, announced.Number)
-		headers = append([]answeredHeader{announced}, headers...)
+	if notified.complete {
+		storeMax(&f.chain.height, notified.Number)
+		headers = append([]rpcHeader{notified}, headers...)
 	}
 	latest, final = headers[0], headers[len(headers)-1]
 	// The two are read one after the other and a block may come between them.
@@ -81,7 +81,7 @@ func (f *Follower) tips(ctx context.Context, announced answeredHeader) (latest, 
 }
 
 // begin returns the window that the first look starts from.
-func (f *Follower) begin(ctx context.Context, final Header, now time.Time) (*window, error) {
+func (f *Follower) initialWindow(ctx context.Context, final Header, now time.Time) (*window, error) {
 	if anchor := f.cfg.Anchor; anchor != (Header{}) {
 		if final.Number < anchor.Number {
 			return nil, fmt.Errorf("the node has only finalized block %d, but block %d was already final: wait until it has caught up: %w", final.Number, anchor.Number, ErrUnavailable)
@@ -91,7 +91,7 @@ func (f *Follower) begin(ctx context.Context, final Header, now time.Time) (*win
 			return nil, err
 		}
 		if found.Hash != anchor.Hash {
-			return nil, violation(anchor.Number, anchor.Hash, found.Hash)
+			return nil, errFinalityViolation(anchor.Number, anchor.Hash, found.Hash)
 		}
 	}
 	base := final
@@ -108,18 +108,18 @@ func (f *Follower) begin(ctx context.Context, final Header, now time.Time) (*win
 // that was final.
 func (f *Follower) checkFinal(h Header) error {
 	if known, ok := f.window.hash(h.Number); ok && h.Number <= f.window.finalized().Number && known != h.Hash {
-		return violation(h.Number, known, h.Hash)
+		return errFinalityViolation(h.Number, known, h.Hash)
 	}
 	return nil
 }
 
 // violation reports that a final block has another hash.
-func violation(number uint64, was, is common.Hash) error {
+func errFinalityViolation(number uint64, was, is common.Hash) error {
 	return fmt.Errorf("the hash of block %d changed from %s to %s: %w", number, was, is, ErrFinalityViolated)
 }
 
 // moved reports that the chain changed while it was read.
-func moved(number uint64) error {
+func errReplaced(number uint64) error {
 	return fmt.Errorf("block %d was replaced while it was read: %w", number, ErrUnavailable)
 }
 
@@ -173,14 +173,14 @@ func (f *Follower) forkPoint(ctx context.Context, latest Header) (uint64, error)
 
 // take puts the added blocks into the window in place of those above the fork
 // point, moves finality on, and returns what changed, nil if nothing did.
-func (f *Follower) take(fork uint64, added []block, latest, final uint64) *Update {
+func (f *Follower) advance(fork uint64, added []block, latest, final uint64) *Update {
 	cut := f.window.replace(fork, added)
 	head := f.window.head()
 	finalized := f.window.finalize(min(final, head.Number))
-	if len(cut)+len(added)+len(finalized) == 0 && f.announced {
+	if len(cut)+len(added)+len(finalized) == 0 && f.reported {
 		return nil
 	}
-	f.announced = true
+	f.reported = true
 
 	update := &Update{
 		Latest: head.Header, LatestSeen: head.seen,
@@ -199,13 +199,13 @@ func (f *Follower) take(fork uint64, added []block, latest, final uint64) *Updat
 	update.FinalOutcomes = finalOutcomes(finalized)
 	update.Touched, update.Balances = changesIn(finalized)
 	for _, b := range finalized {
-		update.PoliciesChanged = update.PoliciesChanged || b.policies.any
-		update.PoliciesOf = append(update.PoliciesOf, b.policies.of...)
+		update.PoliciesChanged = update.PoliciesChanged || b.policies.global
+		update.PoliciesOf = append(update.PoliciesOf, b.policies.addresses...)
 		update.Leaving = append(update.Leaving, b.leaving...)
-		update.Followed = update.Followed.And(b.holders)
+		update.Followed = update.Followed.And(b.accounts)
 		update.blooms = append(update.blooms, b.bloom)
-		f.chain.settle(b.outcomes)
-		f.chain.keep(b.outcomes)
+		f.chain.markFinal(b.outcomes)
+		f.chain.storeOutcomes(b.outcomes)
 	}
 	f.window.trim()
 	f.chain.metrics.height.Set(float64(update.Latest.Number))
@@ -233,7 +233,7 @@ func finalOutcomes(blocks []block) []tx76.Outcome {
 
 // changesIn returns which accounts such blocks touched and how balances changed in them.
 func changesIn(blocks []block) ([]common.Address, []tx76.BalanceChange) {
-	var all touches
+	var all accountChanges
 	for _, b := range blocks {
 		for i := range b.outcomes {
 			all.accounts.add(b.outcomes[i].Sender)

@@ -20,7 +20,7 @@ const maxMessage = 160 << 20
 type node struct {
 	host  string    // for people: the URL itself may hold an access token
 	calls transport // requests
-	heads *link     // the subscription to new heads; may be the same as calls
+	heads *rpcConn  // the subscription to new heads; may be the same as calls
 
 	// batch is the number of queries that the node takes in one request, as far as is
 	// known: it is halved when the node refuses a batch and grows with each that it takes.
@@ -54,19 +54,19 @@ func newNode(rawURL, announceURL string) (*node, error) {
 	default:
 		return nil, fmt.Errorf("the node's URL has the unsupported scheme %q: use http, https, ws or wss", target.Scheme)
 	}
-	announced := heads.String()
+	notified := heads.String()
 	if announceURL != "" {
 		elsewhere, err := url.Parse(announceURL)
 		if err != nil || elsewhere.Host == "" || elsewhere.Scheme != "ws" && elsewhere.Scheme != "wss" {
 			return nil, errors.New("the URL for head subscriptions is invalid: use a URL like ws://127.0.0.1:8546")
 		}
-		announced = announceURL
+		notified = announceURL
 	}
-	n := &node{host: target.Host, heads: socketAt(announced)}
+	n := &node{host: target.Host, heads: socketAt(notified)}
 	n.batch.Store(maxBatch)
 	switch {
 	case heads.Scheme != target.Scheme:
-		n.calls = newPoster(rawURL, http.DefaultTransport.(*http.Transport).Clone())
+		n.calls = newHTTPTransport(rawURL, http.DefaultTransport.(*http.Transport).Clone())
 	case announceURL != "":
 		n.calls = socketAt(rawURL)
 	default:
@@ -76,15 +76,15 @@ func newNode(rawURL, announceURL string) (*node, error) {
 }
 
 // socketAt returns a WebSocket connection, which is not open yet.
-func socketAt(rawURL string) *link {
-	return newLink(func(ctx context.Context) (*rpc.Client, error) {
+func socketAt(rawURL string) *rpcConn {
+	return newRPCConn(func(ctx context.Context) (*rpc.Client, error) {
 		return rpc.DialOptions(ctx, rawURL, rpc.WithWebsocketMessageSizeLimit(maxMessage))
 	})
 }
 
 // connectedNode returns the node behind an existing connection.
 func connectedNode(client *rpc.Client) *node {
-	l := newLink(nil)
+	l := newRPCConn(nil)
 	l.client = client
 	n := &node{host: "this process", calls: l, heads: l}
 	n.batch.Store(maxBatch)
@@ -100,7 +100,7 @@ func (n *node) close() {
 }
 
 // identity tells one chain from another.
-type identity struct {
+type chainIdentity struct {
 	chainID uint64
 	genesis common.Hash
 }

@@ -136,13 +136,13 @@ func TestBackupTakesTheOwnNodesPlace(t *testing.T) {
 		require.EqualValues(t, 4, a.Nonce)
 
 		before := c.own.count("eth_chainId") + c.own.count("eth_getBlockByNumber")
-		time.Sleep(10 * ownNodeInterval)
+		time.Sleep(10 * primaryCheckInterval)
 		tried := c.own.count("eth_chainId") + c.own.count("eth_getBlockByNumber") - before
 		require.InDelta(t, 10, tried, 1, "the own node is tried now and then")
 		c.requireNode("backup", 1)
 
 		c.own.down(false)
-		time.Sleep(ownNodeInterval + time.Second)
+		time.Sleep(primaryCheckInterval + time.Second)
 		c.requireNode("own", 2)
 		require.Equal(t, 1, c.logs.FilterMessage(backText).Len())
 		c.backup.down(true)
@@ -256,7 +256,7 @@ func TestOwnNodeThatMustCatchUp(t *testing.T) {
 		c.own.announce()
 		settle()
 		c.requireNode("backup", 1)
-		c.backup.extendBy(ownNodeLag + 1)
+		c.backup.extendBy(maxPrimaryLag + 1)
 		settle()
 		c.own.down(false)
 		settle()
@@ -311,11 +311,11 @@ func TestWhenANodeIsReplaced(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			now := start
 			opts := Options{Now: func() time.Time { return now }}.withDefaults()
-			s := &nodes{all: []*node{{host: "own"}, {host: "backup"}}, opts: &opts, m: newMetrics(nil, opts.Now)}
-			own := s.inUse()
+			s := &failover{all: []*node{{host: "own"}, {host: "backup"}}, opts: &opts, metrics: newMetrics(nil, opts.Now)}
+			primary := s.active()
 			for _, n := range tt.notes {
 				now = start.Add(time.Duration(n.ended) * time.Second)
-				s.note(own, start.Add(time.Duration(n.began)*time.Second), n.err)
+				s.record(primary, start.Add(time.Duration(n.began)*time.Second), n.err)
 			}
 			require.Equal(t, tt.want, s.current)
 		})
@@ -349,10 +349,10 @@ func TestBackupURL(t *testing.T) {
 // Over sockets, a node that is gone is replaced by its backup, whose heads are
 // announced too, and takes its place again.
 func TestBackupOverSockets(t *testing.T) {
-	own, backup := newFakeNode(t), newFakeNode(t)
-	ownSocket, backupSocket := listen(t, own, true), listen(t, backup, true)
+	primary, backup := newFakeNode(t), newFakeNode(t)
+	ownSocket, backupSocket := listen(t, primary, true), listen(t, backup, true)
 	c, err := Dial(t.Context(), "http://"+ownSocket.addr, Options{
-		Backups: []string{"ws://" + backupSocket.addr}, SwitchAfter: 50 * time.Millisecond, tryOwnEvery: 50 * time.Millisecond,
+		Backups: []string{"ws://" + backupSocket.addr}, SwitchAfter: 50 * time.Millisecond, checkPrimaryEvery: 50 * time.Millisecond,
 	})
 	require.NoError(t, err)
 	f, err := NewFollower(c, quick())
@@ -372,14 +372,14 @@ func TestBackupOverSockets(t *testing.T) {
 		c.Close()
 	}()
 	block := func() {
-		head := own.extend(payment{from: account(1), to: account(2), amount: 1})
-		backup.take(own, head.Number)
+		head := primary.extend(payment{from: account(1), to: account(2), amount: 1})
+		backup.take(primary, head.Number)
 		w.await(t, head)
 	}
 	block()
 	ownSocket.setDown(true)
 	require.Eventually(t, func() bool {
-		own.announce()
+		primary.announce()
 		_, err := c.Header(t.Context(), Latest)
 		return err == nil
 	}, deadline, 10*time.Millisecond)
@@ -391,5 +391,5 @@ func TestBackupOverSockets(t *testing.T) {
 	require.Eventually(t, func() bool { _, onBackup := c.Node(); return !onBackup }, deadline, 10*time.Millisecond)
 	backupSocket.setDown(true)
 	block()
-	w.requireAt(own, 1)
+	w.requireAt(primary, 1)
 }

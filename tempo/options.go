@@ -49,7 +49,7 @@ type Options struct {
 	SwitchAfter time.Duration
 
 	// tryOwnEvery is shorter where a test does not want to wait for ownNodeInterval.
-	tryOwnEvery time.Duration
+	checkPrimaryEvery time.Duration
 
 	// LogRange is the largest number of blocks that one eth_getLogs covers.
 	// Nodes refuse more than a limit of their own, commonly 10,000 or more;
@@ -100,8 +100,8 @@ func (o Options) withDefaults() Options {
 	if o.SwitchAfter <= 0 {
 		o.SwitchAfter = defaultSwitchAfter
 	}
-	if o.tryOwnEvery <= 0 {
-		o.tryOwnEvery = ownNodeInterval
+	if o.checkPrimaryEvery <= 0 {
+		o.checkPrimaryEvery = primaryCheckInterval
 	}
 	if o.LogRange == 0 {
 		o.LogRange = defaultLogRange

@@ -11,7 +11,7 @@ import (
 )
 
 // nonceUses matches every use of a 2D nonce.
-func nonceUses() logFilter {
+func nonceFilter() logFilter {
 	return logFilter{
 		Address: []common.Address{NoncePrecompile},
 		Topics:  [][]common.Hash{{TopicNonceIncremented}},
@@ -29,14 +29,14 @@ func (c *Chain) Outcomes(ctx context.Context, from, to uint64) ([]tx76.Outcome, 
 	var all []tx76.Outcome
 	for from <= to {
 		end := min(to, from+c.opts.LogRange-1)
-		settled := c.finalized.Load()
-		logs, err := c.allLogs(ctx, nonceUses(), from, end)
+		finalized := c.finalized.Load()
+		logs, err := c.allLogs(ctx, nonceFilter(), from, end)
 		if err != nil {
 			return nil, err
 		}
-		outcomes, err := c.outcomesOf(ctx, tokenSource{c}, logs, settled)
+		outcomes, err := c.outcomesOf(ctx, tokenSource{c}, logs, finalized)
 		if err == nil {
-			err = c.explain(ctx, pointers(outcomes))
+			err = c.describeReverts(ctx, pointers(outcomes))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("outcomes of blocks %d to %d: %w", from, end, err)
@@ -51,7 +51,7 @@ func (c *Chain) Outcomes(ctx context.Context, from, to uint64) ([]tx76.Outcome, 
 // in the order of the logs, and remembers them. Every log must be a
 // NonceIncremented log. settled is the number of a block that was final when the logs
 // were read, or 0.
-func (c *Chain) outcomesOf(ctx context.Context, source accountSource, logs []types.Log, settled uint64) ([]tx76.Outcome, error) {
+func (c *Chain) outcomesOf(ctx context.Context, source accountSource, logs []types.Log, finalized uint64) ([]tx76.Outcome, error) {
 	headers, err := c.headersOf(ctx, logs)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (c *Chain) outcomesOf(ctx context.Context, source accountSource, logs []typ
 	if err := source.completeOutcomes(ctx, outcomes); err != nil {
 		return nil, err
 	}
-	c.remember(outcomes, settled)
+	c.cacheOutcomes(outcomes, finalized)
 	return outcomes, nil
 }
 
@@ -80,7 +80,7 @@ func pointers(outcomes []tx76.Outcome) []*tx76.Outcome {
 
 // useOf returns what a NonceIncremented log of a block says about the outcome of its
 // transaction: everything but whether it succeeded and what it did.
-func useOf(log *types.Log, block Header) (o tx76.Outcome, ok bool) {
+func parseNonceOutcome(log *types.Log, block Header) (o tx76.Outcome, ok bool) {
 	use, ok := ParseNonceIncremented(log)
 	if !ok || use.NewNonce == 0 {
 		return o, false
@@ -108,7 +108,7 @@ func (c *Chain) headersOf(ctx context.Context, logs []types.Log) (map[common.Has
 			hashes = append(hashes, hash)
 		}
 	}
-	read, err := c.hashed(ctx, hashes)
+	read, err := c.headersByHash(ctx, hashes)
 	if err != nil {
 		return nil, err
 	}

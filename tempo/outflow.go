@@ -32,8 +32,8 @@ func (c *Chain) outflow(ctx context.Context, o *tx76.Outcome, token common.Addre
 		if err != nil {
 			return common.Hash{}, err
 		}
-		if to == o.BlockNumber && !logged(logs, o) {
-			return common.Hash{}, moved(o.BlockNumber)
+		if to == o.BlockNumber && !containsOutcome(logs, o) {
+			return common.Hash{}, errReplaced(o.BlockNumber)
 		}
 		if hash, found := lastOutflow(logs, o); found {
 			return hash, nil
@@ -47,7 +47,7 @@ func (c *Chain) outflow(ctx context.Context, o *tx76.Outcome, token common.Addre
 
 // logged tells whether the logs, which were read by number, are of the chain that o
 // is in.
-func logged(logs []types.Log, o *tx76.Outcome) bool {
+func containsOutcome(logs []types.Log, o *tx76.Outcome) bool {
 	return slices.ContainsFunc(logs, func(l types.Log) bool { return l.TxHash == o.TxHash && l.BlockHash == o.BlockHash })
 }
 

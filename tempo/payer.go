@@ -15,7 +15,7 @@ const (
 	// MaxRaise is how often validators and payees double that at most.
 	MaxRaise = 8
 	// payerLife is how long the chain may execute a payer's transaction, in seconds. Without a nonce, 30 are possible.
-	payerLife = 25
+	payerTxLifetime = 25
 )
 
 // Payer is an account that makes transactions of its own, and pays their fees.
@@ -64,7 +64,7 @@ func (p *Payer) Fee(gas uint64) *uint256.Int {
 func (p *Payer) Sign(chainID, now, gas uint64, calls ...tx76.Call) (tx *tx76.Transaction, err error) {
 	tx = &tx76.Transaction{
 		ChainID: chainID, Gas: gas, Calls: calls, FeeToken: new(p.FeeToken),
-		NonceKey: *new(uint256.Int).SetAllOne(), ValidAfter: p.validAfter, ValidBefore: now + payerLife,
+		NonceKey: *new(uint256.Int).SetAllOne(), ValidAfter: p.validAfter, ValidBefore: now + payerTxLifetime,
 	}
 	tx.MaxPriorityFeePerGas, tx.MaxFeePerGas = p.prices()
 	tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), p.Key)

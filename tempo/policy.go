@@ -67,26 +67,26 @@ func validateQuery(block Header, token, from, to common.Address, into *hexutil.B
 }
 
 // receivePolicies knows whether the chain has receive policies, which came with hardfork T6.
-type receivePolicies struct {
-	asking chan struct{} // held by who uses what follows
-	have   bool
-	lacked uint64 // time of a block that had none
+type receivePolicySupport struct {
+	lock          chan struct{} // held by who uses what follows
+	supported     bool
+	unsupportedAt uint64 // time of a block that had none
 }
 
 // recheck is after how many seconds of chain time a chain without receive policies is asked
 // again whether it has them by now.
-const recheck = 60
+const receivePolicyRecheck = 60
 
 // known tells whether the chain has receive policies at a block.
-func (r *receivePolicies) known(ctx context.Context, c *Chain, block Header) (bool, error) {
+func (r *receivePolicySupport) check(ctx context.Context, c *Chain, block Header) (bool, error) {
 	select {
-	case r.asking <- struct{}{}:
-		defer func() { <-r.asking }()
+	case r.lock <- struct{}{}:
+		defer func() { <-r.lock }()
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
-	if r.have || r.lacked > 0 && block.Time < r.lacked+recheck {
-		return r.have, nil
+	if r.supported || r.unsupportedAt > 0 && block.Time < r.unsupportedAt+receivePolicyRecheck {
+		return r.supported, nil
 	}
 	var result hexutil.Bytes
 	err := c.call(ctx, validateQuery(block, common.Address{}, common.Address{}, common.Address{}, &result))
@@ -96,16 +96,16 @@ func (r *receivePolicies) known(ctx context.Context, c *Chain, block Header) (bo
 	if err != nil {
 		return false, fmt.Errorf("checking whether the chain supports receive policies: %w", err)
 	}
-	if r.have = len(result) > 0; !r.have {
-		r.lacked = block.Time
+	if r.supported = len(result) > 0; !r.supported {
+		r.unsupportedAt = block.Time
 	}
-	return r.have, nil
+	return r.supported, nil
 }
 
 // policyUpdates are what logs say about who may pay whom.
 type policyUpdates struct {
-	any bool             // nobody can say whom it concerns
-	of  []common.Address // accounts and tokens whose transfers it concerns
+	global    bool             // nobody can say whom it concerns
+	addresses []common.Address // accounts and tokens whose transfers it concerns
 }
 
 // maxPolicyUpdates bounds the accounts and tokens of a block. Beyond it all transfers count.
@@ -114,30 +114,30 @@ const maxPolicyUpdates = 1024
 // note takes over a log of the policy registry, or one by which a token changed its policy, was
 // stopped or goes on, or that of a new vault. What hardforks to come may have the registry log can
 // concern anybody.
-func (p *policyUpdates) note(log *types.Log) {
+func (p *policyUpdates) add(log *types.Log) {
 	kind := common.Hash{}
 	if log.Address == PolicyRegistry && len(log.Topics) > 0 {
 		kind = log.Topics[0]
 	}
 	switch {
 	case len(log.Topics) > 0 && log.Topics[0] == topicAppointed:
-		p.of = append(p.of, log.Address)
+		p.addresses = append(p.addresses, log.Address)
 	case kind == TopicPolicyCreated, kind == TopicPolicyAdminUpdated, kind == TopicCompoundPolicyCreated:
 	case kind == TopicReceivePolicyUpdated && len(log.Topics) == 2:
-		p.of = append(p.of, topicAddress(log, 1))
+		p.addresses = append(p.addresses, topicAddress(log, 1))
 	case (kind == TopicWhitelistUpdated || kind == TopicBlacklistUpdated) && len(log.Topics) == 4:
-		p.of = append(p.of, topicAddress(log, 3))
+		p.addresses = append(p.addresses, topicAddress(log, 3))
 	default:
-		p.any = true
+		p.global = true
 	}
-	if len(p.of) > maxPolicyUpdates {
-		p.any, p.of = true, nil
+	if len(p.addresses) > maxPolicyUpdates {
+		p.global, p.addresses = true, nil
 	}
 }
 
 // revertOf returns the revert that a failed eth_call ended in.
 func revertOf(err error) (*RevertError, bool) {
-	answer, ok := errors.AsType[*answerError](err)
+	answer, ok := errors.AsType[*nodeError](err)
 	if !ok || answer.code != codeRevert {
 		return nil, false
 	}

@@ -11,20 +11,20 @@ import (
 func TestReceivePoliciesAreLookedForOnceAMinute(t *testing.T) {
 	n := newFakeNode(t)
 	c := n.inProcess(t, Options{})
-	asked := func(block Header) int {
+	sent := func(block Header) int {
 		before := n.count("eth_call")
 		require.NoError(t, c.CanTransfer(t.Context(), block, token, account(1), account(2), common.Hash{}))
 		return n.count("eth_call") - before
 	}
 	first := n.extend()
-	require.Equal(t, 2, asked(first))
-	require.Equal(t, 1, asked(first))
+	require.Equal(t, 2, sent(first))
+	require.Equal(t, 1, sent(first))
 	var last Header
-	for range recheck - 1 {
+	for range receivePolicyRecheck - 1 {
 		last = n.extend()
 	}
-	require.Equal(t, 1, asked(last))
-	require.Equal(t, 2, asked(n.extend()))
+	require.Equal(t, 1, sent(last))
+	require.Equal(t, 2, sent(n.extend()))
 }
 
 // Whoever cannot read the answer must not take it for a yes.

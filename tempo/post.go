@@ -19,7 +19,7 @@ import (
 // poster is the transport to a node that is asked by HTTP. go-ethereum's client can do that
 // too, but it goes through an answer several times before it hands it over, which for the
 // blocks of a busy chain takes longer than all that is done with them.
-type poster struct {
+type httpTransport struct {
 	url    string
 	client *http.Client
 
@@ -28,23 +28,23 @@ type poster struct {
 }
 
 // newPoster returns a transport to the node at an URL.
-func newPoster(url string, through http.RoundTripper) *poster {
-	p := &poster{url: url, client: &http.Client{Transport: through}}
+func newHTTPTransport(url string, through http.RoundTripper) *httpTransport {
+	p := &httpTransport{url: url, client: &http.Client{Transport: through}}
 	p.closing, p.stop = context.WithCancel(context.Background())
 	return p
 }
 
 // connect implements [transport]: a connection is made with the first request.
-func (p *poster) connect(context.Context) error { return nil }
+func (p *httpTransport) connect(context.Context) error { return nil }
 
 // close implements [transport].
-func (p *poster) close() {
+func (p *httpTransport) close() {
 	p.stop()
 	p.client.CloseIdleConnections()
 }
 
 // roundTrip implements [transport].
-func (p *poster) roundTrip(ctx context.Context, queries []query, answers []answer) error {
+func (p *httpTransport) roundTrip(ctx context.Context, queries []query, responses []response) error {
 	if p.closing.Err() != nil {
 		return errClosed
 	}
@@ -62,14 +62,14 @@ func (p *poster) roundTrip(ctx context.Context, queries []query, answers []answe
 	if err != nil {
 		return err
 	}
-	return readAnswers(text, answers)
+	return readResponses(text, responses)
 }
 
 // errTooLarge means that a node does not take so long a request. Fewer queries may fit.
 var errTooLarge = errors.New("the request is too large for the node")
 
 // post sends a request and returns the answer's text.
-func (p *poster) post(ctx context.Context, request []byte) ([]byte, error) {
+func (p *httpTransport) post(ctx context.Context, request []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url, bytes.NewReader(request))
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (p *poster) post(ctx context.Context, request []byte) ([]byte, error) {
 
 // readBody reads an answer to its end. What is left unread costs the connection.
 func readBody(response *http.Response) ([]byte, error) {
-	if whole, ok := response.Body.(textBody); ok {
+	if whole, ok := response.Body.(bufferedBody); ok {
 		return whole.text, nil
 	}
 	if response.ContentLength > maxMessage {
@@ -146,17 +146,17 @@ func writeRequest(queries []query) ([]byte, error) {
 
 // readAnswers takes the answers out of the text that came back for as many queries. The
 // results stay part of the text.
-func readAnswers(text []byte, answers []answer) error {
+func readResponses(text []byte, responses []response) error {
 	cursor := wire.NewCursor(text)
 	c := &cursor
-	for i := range answers {
-		answers[i] = answer{err: errNoAnswer}
+	for i := range responses {
+		responses[i] = response{err: errMissingResult}
 	}
 	switch {
-	case len(answers) == 1:
+	case len(responses) == 1:
 		// An error without an id is one of the request as a whole, which is the query.
-		if id, a := readAnswer(c); id == 1 || a.result == nil {
-			answers[0] = a
+		if id, a := readResponse(c); id == 1 || a.result == nil {
+			responses[0] = a
 		}
 	case c.Peek() == '{':
 		c.Skip() // an error of the batch as a whole
@@ -165,8 +165,8 @@ func readAnswers(text []byte, answers []answer) error {
 			if c.Null() {
 				continue
 			}
-			if id, a := readAnswer(c); id >= 1 && id <= uint64(len(answers)) {
-				answers[id-1] = a
+			if id, a := readResponse(c); id >= 1 && id <= uint64(len(responses)) {
+				responses[id-1] = a
 			}
 		}
 	}
@@ -176,12 +176,12 @@ func readAnswers(text []byte, answers []answer) error {
 	case c.Cut():
 		return io.ErrUnexpectedEOF
 	default:
-		return errText
+		return errResultFormat
 	}
 }
 
 // readAnswer takes one answer and its id, 0 if that is none of ours.
-func readAnswer(c *wire.Cursor) (id uint64, a answer) {
+func readResponse(c *wire.Cursor) (id uint64, a response) {
 	a.err = rpc.ErrNoResult
 	for more := c.Begin('{'); more; more = c.More('}') {
 		switch string(c.Key()) {
@@ -211,5 +211,5 @@ func readError(text []byte) error {
 	if err := json.Unmarshal(text, &object); err != nil {
 		return err
 	}
-	return &answerError{code: object.Code, message: object.Message, data: object.Data}
+	return &nodeError{code: object.Code, message: object.Message, data: object.Data}
 }

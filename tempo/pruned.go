@@ -20,9 +20,9 @@ const (
 	searchedBlocks = 256
 	// lostFor is how long nobody asks again for an outcome that the node has lost, unless another node is
 	// in use: payers try again each second.
-	lostFor = 10 * time.Minute
+	prunedRetryDelay = 10 * time.Minute
 	// maxLost bounds the outcomes that are remembered to be lost.
-	maxLost = 4_096
+	maxPrunedOutcomes = 4_096
 )
 
 // firstTransaction is the hash of a block's first transaction, zero if there is none.
@@ -71,7 +71,7 @@ func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
 		}
 		var r receipt
 		err = c.call(ctx, receiptQuery(tx, &r))
-		if _, answered := errors.AsType[*answerError](err); answered && errors.Is(err, ErrUnavailable) {
+		if _, answered := errors.AsType[*nodeError](err); answered && errors.Is(err, ErrUnavailable) {
 			return false, nil // other nodes say so
 		}
 		return r.found, err
@@ -91,28 +91,28 @@ func (c *Chain) firstTransactionIn(ctx context.Context, number, count uint64) (c
 }
 
 // lost is an outcome that a node has no receipt of.
-type lost struct {
+type prunedOutcome struct {
 	node  *node
 	until time.Time
 }
 
 // isLost tells whether the node in use is known not to have an outcome.
-func (c *Chain) isLost(slot tx76.Slot) bool {
-	known, ok := c.lost.Get(slot)
-	return ok && known.node == c.nodes.inUse() && c.opts.Now().Before(known.until)
+func (c *Chain) isPruned(slot tx76.Slot) bool {
+	known, ok := c.pruned.Get(slot)
+	return ok && known.node == c.failover.active() && c.opts.Now().Before(known.until)
 }
 
 // lose notes that the node in use has no receipt of what used a slot.
-func (c *Chain) lose(slot tx76.Slot) {
-	n := c.nodes.inUse()
-	c.lost.Add(slot, lost{n, c.opts.Now().Add(lostFor)})
+func (c *Chain) markPruned(slot tx76.Slot) {
+	n := c.failover.active()
+	c.pruned.Add(slot, prunedOutcome{n, c.opts.Now().Add(prunedRetryDelay)})
 	c.opts.Logger.Warnw("cannot find an account's last transaction: the node has pruned its receipt", "account", slot.Owner, "node", n.host)
 }
 
 // Lost is how many outcomes were asked for lately that the node in use no longer has.
 func (c *Chain) Lost() (count int) {
-	for _, slot := range c.lost.Keys() {
-		if c.isLost(slot) {
+	for _, slot := range c.pruned.Keys() {
+		if c.isPruned(slot) {
 			count++
 		}
 	}

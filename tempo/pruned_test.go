@@ -76,7 +76,7 @@ func TestPrunedNode(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	fresh := tempo.New(s.chain.Client(), tempo.Options{Registerer: registry, Now: func() time.Time { return now }})
 	defer fresh.Close()
-	asked := func() (queries float64) {
+	sent := func() (queries float64) {
 		families, err := registry.Gather()
 		require.NoError(t, err)
 		for _, f := range families {
@@ -90,12 +90,12 @@ func TestPrunedNode(t *testing.T) {
 	}
 	_, err = fresh.Account(t.Context(), head, tempo.PathUSD, s.alice.address, laneKey)
 	require.ErrorIs(t, err, tempo.ErrPruned)
-	require.Less(t, asked(), 20.0)
+	require.Less(t, sent(), 20.0)
 	require.Equal(t, 1, fresh.Lost())
-	before := asked()
+	before := sent()
 	_, err = fresh.Account(t.Context(), head, tempo.PathUSD, s.alice.address, laneKey)
 	require.ErrorIs(t, err, tempo.ErrPruned)
-	require.Equal(t, before+2, asked(), "balance and nonce, and no search")
+	require.Equal(t, before+2, sent(), "balance and nonce, and no search")
 	now = now.Add(time.Hour)
 	require.Zero(t, fresh.Lost(), "another time it is asked again")
 	_, err = fresh.Account(t.Context(), head, tempo.PathUSD, s.carol.address, laneKey)

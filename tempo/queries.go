@@ -9,7 +9,7 @@ import (
 
 // pin is a block parameter that names a block by hash (EIP-1898), and only as
 // long as it is canonical.
-type pin struct {
+type blockRef struct {
 	BlockHash        common.Hash `json:"blockHash"`
 	RequireCanonical bool        `json:"requireCanonical"`
 }
@@ -22,8 +22,8 @@ type callMsg struct {
 }
 
 // pinnedTo returns the block parameter that selects block.
-func pinnedTo(block Header) pin {
-	return pin{BlockHash: block.Hash, RequireCanonical: true}
+func pinnedTo(block Header) blockRef {
+	return blockRef{BlockHash: block.Hash, RequireCanonical: true}
 }
 
 // callQuery calls a contract at block.

@@ -12,14 +12,14 @@ import (
 
 // receipt is what Allegro needs of a transaction's receipt.
 type receipt struct {
-	found    bool // the node has one
-	complete bool // with a status and the hashes
-	tx       common.Hash
-	block    common.Hash
-	number   uint64 // of the block
-	success  bool
-	gas      uint64 // that was used
-	effects  effects
+	found     bool // the node has one
+	complete  bool // with a status and the hashes
+	tx        common.Hash
+	block     common.Hash
+	number    uint64 // of the block
+	success   bool
+	gas       uint64 // that was used
+	transfers txTransfers
 }
 
 // read implements [textReader] for the answer of eth_getTransactionReceipt.
@@ -48,7 +48,7 @@ func (r *receipt) read(c *wire.Cursor) {
 		case "logs":
 			logs := newLogCursor(c.Skip())
 			for logs.next() {
-				r.effects.add(&logs.log)
+				r.transfers.add(&logs.log)
 			}
 			if !logs.End() {
 				c.Fail()
@@ -91,7 +91,7 @@ func (c *Chain) readReceipts(ctx context.Context, outcomes []*tx76.Outcome) erro
 		if o.Success = receipts[i].success; !o.Success {
 			o.GasUsed = receipts[i].gas
 		}
-		receipts[i].effects.describe(o)
+		receipts[i].transfers.fillOutcome(o)
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (c *Chain) Received(ctx context.Context, f ReceivedFilter) ([]Received, err
 			return nil, err
 		}
 		found = append(found, slices.DeleteFunc(transfersOf(logs), func(r Received) bool {
-			return !payees.Has(r.To) || !c.pays(&r) || len(f.Memos) > 0 && !slices.Contains(f.Memos, r.Memo)
+			return !payees.Has(r.To) || !c.isIncomingPayment(&r) || len(f.Memos) > 0 && !slices.Contains(f.Memos, r.Memo)
 		})...)
 	}
 	slices.SortFunc(found, compareReceived)
@@ -75,7 +75,7 @@ func (c *Chain) Received(ctx context.Context, f ReceivedFilter) ([]Received, err
 			return nil, fmt.Errorf("block %d has two logs with the same index: %w", found[i].Block.Number, ErrBadAnswer)
 		}
 	}
-	if err := c.describeReceived(ctx, found); err != nil {
+	if err := c.completeReceived(ctx, found); err != nil {
 		return nil, err
 	}
 	return found, nil
@@ -88,19 +88,19 @@ func compareReceived(a, b Received) int {
 // logFilters match the logs of the selected transfers, each once, and perhaps those of others.
 func (f *ReceivedFilter) logFilters() (filters []logFilter) {
 	to := func(payees []common.Hash) logFilter {
-		if len(f.Memos) > 0 && len(f.Memos) <= maxNamed {
+		if len(f.Memos) > 0 && len(f.Memos) <= maxFilterAccounts {
 			return logFilter{Address: f.Tokens, Topics: [][]common.Hash{{TopicTransferWithMemo}, nil, payees, f.Memos}}
 		}
 		return logFilter{Address: f.Tokens, Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, nil, payees}}
 	}
-	if len(f.Payees) > maxPayeeFilters*maxNamed {
+	if len(f.Payees) > maxPayeeFilters*maxFilterAccounts {
 		return []logFilter{to(nil)}
 	}
 	words := make([]common.Hash, len(f.Payees))
 	for i, payee := range f.Payees {
 		words[i] = addressWord(payee)
 	}
-	for some := range slices.Chunk(distinct(words), maxNamed) {
+	for some := range slices.Chunk(distinct(words), maxFilterAccounts) {
 		filters = append(filters, to(some))
 	}
 	return filters
@@ -116,7 +116,7 @@ func transfersOf(logs []types.Log) (found []Received) {
 			continue
 		}
 		if withMemo {
-			t = twin(&m)
+			t = plainTransfer(&m)
 		}
 		if withMemo && i > 0 && logs[i-1].TxHash == log.TxHash {
 			if before, ok := ParseTransfer(&logs[i-1]); ok && before == t {
@@ -133,13 +133,13 @@ func transfersOf(logs []types.Log) (found []Received) {
 
 // pays reports whether a transfer is money from somebody else. Any contract can emit logs of that form, and a
 // token pays rewards from its own address.
-func (c *Chain) pays(r *Received) bool {
-	nobody := []common.Address{{}, r.To, c.opts.Vault, FeeManager, ReceivePolicyGuard, stablecoinExchange}
-	return IsTIP20(r.Token) && !r.Amount.IsZero() && !IsTIP20(r.From) && !slices.Contains(nobody, r.From)
+func (c *Chain) isIncomingPayment(r *Received) bool {
+	excluded := []common.Address{{}, r.To, c.opts.Vault, FeeManager, ReceivePolicyGuard, stablecoinExchange}
+	return IsTIP20(r.Token) && !r.Amount.IsZero() && !IsTIP20(r.From) && !slices.Contains(excluded, r.From)
 }
 
 // describeReceived completes the headers of transfers, and adds the nonces that their payers have used.
-func (c *Chain) describeReceived(ctx context.Context, found []Received) error {
+func (c *Chain) completeReceived(ctx context.Context, found []Received) error {
 	var hashes []common.Hash
 	payers := make(map[common.Hash][]common.Hash) // by block
 	for i := range found {
@@ -149,24 +149,24 @@ func (c *Chain) describeReceived(ctx context.Context, found []Received) error {
 		}
 		payers[hash] = append(payers[hash], addressWord(found[i].From))
 	}
-	headers, err := c.hashed(ctx, hashes)
+	headers, err := c.headersByHash(ctx, hashes)
 	if err != nil {
 		return err
 	}
-	var questions []question
+	var queries []logQuery
 	blocks := make(map[common.Hash]*block, len(headers))
 	for i, hash := range hashes {
 		blocks[hash] = &block{Header: headers[i].Header, bloom: headers[i].bloom}
-		filter := nonceUses()
-		if named := distinct(payers[hash]); len(named) <= maxNamed {
+		filter := nonceFilter()
+		if named := distinct(payers[hash]); len(named) <= maxFilterAccounts {
 			filter.Topics = append(filter.Topics, named)
 		}
-		questions = append(questions, question{of: blocks[hash], about: usesOfNonces, logFilter: filter})
+		queries = append(queries, logQuery{block: blocks[hash], kind: nonceLogs, logFilter: filter})
 	}
-	if err := c.answerAll(ctx, questions); err != nil {
+	if err := c.runLogQueries(ctx, queries); err != nil {
 		return err
 	}
-	if err := takeAnswers(questions); err != nil {
+	if err := applyResults(queries); err != nil {
 		return err
 	}
 	used := make(map[common.Hash]tx76.Slot) // by transaction

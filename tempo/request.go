@@ -35,13 +35,13 @@ type query struct {
 
 // textReader is a result that takes itself from the text of an answer. It keeps nothing
 // of the text.
-type textReader interface {
+type resultReader interface {
 	read(*wire.Cursor)
 }
 
 // answer is what came back for one query: the text of its result, or an error. Both are
 // missing where the node said nothing about the query.
-type answer struct {
+type response struct {
 	result json.RawMessage
 	err    error
 }
@@ -49,14 +49,14 @@ type answer struct {
 // answerError is an error object that the node answered with. Its kind is
 // ErrUnavailable, ErrUnreachable if the node only has no time, or ErrBadAnswer if it
 // takes the request for none, unless the method gives it another meaning.
-type answerError struct {
+type nodeError struct {
 	code    int
 	message string
 	data    any // of the error object, nil if it has none
 }
 
 // kind returns the sentinel for the error.
-func (e *answerError) kind() error {
+func (e *nodeError) kind() error {
 	switch e.code {
 	case codeTimeout, codeLimitExceeded:
 		return ErrUnreachable
@@ -67,17 +67,17 @@ func (e *answerError) kind() error {
 }
 
 // Error tells what the node said.
-func (e *answerError) Error() string {
+func (e *nodeError) Error() string {
 	return fmt.Sprintf("%v: node says %q (code %d)", e.kind(), e.message, e.code)
 }
 
 // Is makes errors.Is find the kind, and errUnsupported by the code.
-func (e *answerError) Is(target error) bool {
+func (e *nodeError) Is(target error) bool {
 	return target == e.kind() || target == errUnsupported && e.code == codeUnknownMethod
 }
 
 // errNoAnswer means that the node answered, but not to this query.
-var errNoAnswer = errors.New("the node's response has no result for this call")
+var errMissingResult = errors.New("the node's response has no result for this call")
 
 // call makes one request. Its error wraps a sentinel and names the method.
 func (c *Chain) call(ctx context.Context, q query) error {
@@ -89,18 +89,18 @@ func (c *Chain) call(ctx context.Context, q query) error {
 // it is not nil, nothing may be assumed about any result.
 func (c *Chain) batch(ctx context.Context, queries []query) error {
 	for len(queries) > 0 {
-		asked, errs := c.exchange(ctx, queries)
+		sent, errs := c.exchange(ctx, queries)
 		if err := cmp.Or(errs...); err != nil {
 			return err
 		}
-		queries = queries[asked:]
+		queries = queries[sent:]
 	}
 	return nil
 }
 
 // each makes all queries like batch, and returns an error for each of them, nil where
 // its result is there. Once the node gives no answer, the rest is not asked.
-func (c *Chain) each(ctx context.Context, queries []query) []error {
+func (c *Chain) batchEach(ctx context.Context, queries []query) []error {
 	all := make([]error, 0, len(queries))
 	for len(all) < len(queries) {
 		_, errs := c.exchange(ctx, queries[len(all):])
@@ -115,11 +115,11 @@ func (c *Chain) each(ctx context.Context, queries []query) []error {
 // exchange makes as many of the queries as fit one request to the node in use, and
 // returns how many these are and an error for each of them.
 func (c *Chain) exchange(ctx context.Context, queries []query) (int, []error) {
-	n := c.nodes.inUse()
+	n := c.failover.active()
 	began := c.opts.Now()
-	asked, errs := c.exchangeWith(ctx, n, queries)
-	c.nodes.note(n, began, cmp.Or(errs...))
-	return asked, errs
+	sent, errs := c.exchangeWith(ctx, n, queries)
+	c.failover.record(n, began, cmp.Or(errs...))
+	return sent, errs
 }
 
 // exchangeWith is exchange with a certain node, once that is known to be of the right
@@ -128,19 +128,19 @@ func (c *Chain) exchangeWith(ctx context.Context, n *node, queries []query) (int
 	if err := c.identify(ctx, n); err != nil {
 		return len(queries), slices.Repeat([]error{err}, len(queries))
 	}
-	return c.ask(ctx, n, queries)
+	return c.sendBatch(ctx, n, queries)
 }
 
 // ask makes as many of the queries as a node takes in one request.
-func (c *Chain) ask(ctx context.Context, n *node, queries []query) (int, []error) {
+func (c *Chain) sendBatch(ctx context.Context, n *node, queries []query) (int, []error) {
 	limited, cancel := context.WithTimeout(ctx, c.opts.RequestTimeout)
 	defer cancel()
 	size := int(n.batch.Load())
 	for {
 		queries = queries[:min(len(queries), size)]
-		answers := make([]answer, len(queries))
-		failed := n.calls.roundTrip(limited, queries, answers)
-		if failed == nil && len(queries) > 1 && refused(answers) {
+		responses := make([]response, len(queries))
+		failed := n.calls.roundTrip(limited, queries, responses)
+		if failed == nil && len(queries) > 1 && batchRejected(responses) {
 			size = len(queries) / 2
 			n.batch.Store(int32(size))
 			continue
@@ -152,10 +152,10 @@ func (c *Chain) ask(ctx context.Context, n *node, queries []query) (int, []error
 		for i, q := range queries {
 			err := failed
 			if err == nil {
-				err = answers[i].err
+				err = responses[i].err
 			}
 			if err == nil {
-				err = decode(answers[i].result, q.into)
+				err = decode(responses[i].result, q.into)
 			} else {
 				err = classify(ctx, err)
 			}
@@ -170,12 +170,12 @@ func (c *Chain) ask(ctx context.Context, n *node, queries []query) (int, []error
 
 // refused tells whether a node did not take a batch because it has too many queries. There
 // is no rule how nodes say so: some answer the first query, some none at all.
-func refused(answers []answer) bool {
-	return slices.ContainsFunc(answers, func(a answer) bool { return errors.Is(a.err, errNoAnswer) })
+func batchRejected(responses []response) bool {
+	return slices.ContainsFunc(responses, func(a response) bool { return errors.Is(a.err, errMissingResult) })
 }
 
 // errText answers a result that is not what the method returns.
-var errText = errors.New("the result has an unexpected format")
+var errResultFormat = errors.New("the result has an unexpected format")
 
 // decode fills into with a result.
 func decode(result json.RawMessage, into any) error {
@@ -183,10 +183,10 @@ func decode(result json.RawMessage, into any) error {
 	case *json.RawMessage:
 		*into = result
 		return nil
-	case textReader:
+	case resultReader:
 		text := wire.NewCursor(result)
 		if into.read(&text); !text.End() {
-			return fmt.Errorf("%w: %w", ErrBadAnswer, errText)
+			return fmt.Errorf("%w: %w", ErrBadAnswer, errResultFormat)
 		}
 		return nil
 	}

@@ -103,17 +103,17 @@ func TestWhoReadsOnceIsToldTheRest(t *testing.T) {
 
 // What was read the longest ago is told of no more once too much was read.
 func TestKnownAccountsAreBounded(t *testing.T) {
-	k := newChain(nil, Options{}).known
-	first := k.now()
+	k := newChain(nil, Options{}).recent
+	first := k.snapshot()
 	require.False(t, first.Has(account(1)))
 	k.add(account(1))
-	require.Same(t, k.now(), k.now())
-	for i := range maxKnown {
+	require.Same(t, k.snapshot(), k.snapshot())
+	for i := range maxRecentAccounts {
 		k.add(common.Address{1, byte(i), byte(i >> 8)})
 	}
-	require.Len(t, k.now().List(), maxKnown)
-	require.False(t, k.now().Has(account(1)))
-	require.True(t, k.now().Has(common.Address{1}))
+	require.Len(t, k.snapshot().List(), maxRecentAccounts)
+	require.False(t, k.snapshot().Has(account(1)))
+	require.True(t, k.snapshot().Has(common.Address{1}))
 	require.Empty(t, first.List(), "a set does not change")
 }
 
@@ -121,26 +121,26 @@ func TestKnownAccountsAreBounded(t *testing.T) {
 // all.
 func TestAccountsAreAskedForInParts(t *testing.T) {
 	var all []common.Hash
-	for i := range maxKnown {
+	for i := range maxRecentAccounts {
 		all = append(all, addressWord(common.Address{1, byte(i), byte(i >> 8)}))
 	}
 	filter := logFilter{Topics: [][]common.Hash{{TopicTransfer}, all}}
-	parts := new(block).ask(sentBy, filter, 1)
+	parts := new(block).accountQueries(sentLogs, filter, 1)
 	require.Len(t, parts, 5)
-	asked := 0
+	sent := 0
 	for _, q := range parts {
-		require.LessOrEqual(t, len(q.Topics[1]), maxNamed)
-		asked += len(q.Topics[1])
+		require.LessOrEqual(t, len(q.Topics[1]), maxFilterAccounts)
+		sent += len(q.Topics[1])
 	}
-	require.Equal(t, maxKnown, asked)
+	require.Equal(t, maxRecentAccounts, sent)
 
 	n := newFakeNode(t)
 	n.extend(payment{from: common.Address{1, 7}, to: common.Address{1, 8}, amount: 1})
-	named := (&block{bloom: &wireOf(n.canonical[1]).LogsBloom}).ask(sentBy, filter, 1)
+	named := (&block{bloom: &wireOf(n.canonical[1]).LogsBloom}).accountQueries(sentLogs, filter, 1)
 	require.Len(t, named, 1)
 	require.Contains(t, named[0].Topics[1], addressWord(common.Address{1, 7}))
 	require.Less(t, len(named[0].Topics[1]), 10)
-	require.Empty(t, new(block).ask(sentBy, logFilter{Topics: [][]common.Hash{{TopicTransfer}, {}}}, 1), "nobody")
+	require.Empty(t, new(block).accountQueries(sentLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer}, {}}}, 1), "nobody")
 }
 
 // Sets of accounts stand for what is known by all of them.

@@ -56,10 +56,10 @@ func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []er
 		hashes[i] = crypto.Keccak256Hash(raw)
 		queries[i] = query{"eth_sendRawTransaction", []any{hexutil.Bytes(raw)}, &got[i]}
 	}
-	errs := c.each(ctx, queries)
+	errs := c.batchEach(ctx, queries)
 	for i, err := range errs {
-		if answer, ok := errors.AsType[*answerError](err); ok && answer.kind() != ErrUnreachable {
-			errs[i] = fmt.Errorf("transaction %s: %w: node says %q", hashes[i], refusal(answer), answer.message)
+		if answer, ok := errors.AsType[*nodeError](err); ok && answer.kind() != ErrUnreachable {
+			errs[i] = fmt.Errorf("transaction %s: %w: node says %q", hashes[i], classifyRejection(answer), answer.message)
 		} else if err == nil && got[i] != hashes[i] {
 			errs[i] = fmt.Errorf("submitted transaction %s but the node returned hash %s: %w", hashes[i], got[i], ErrBadAnswer)
 		}
@@ -68,7 +68,7 @@ func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []er
 }
 
 // refusal returns the sentinel for what a node answers to a transaction.
-func refusal(answer *answerError) error {
+func classifyRejection(answer *nodeError) error {
 	text := strings.ToLower(answer.message)
 	says := func(known string) bool { return strings.Contains(text, known) }
 	switch {

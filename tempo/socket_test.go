@@ -176,8 +176,8 @@ func TestHeadsFromElsewhere(t *testing.T) {
 	for _, scheme := range []string{"ws://", "http://"} {
 		t.Run(scheme, func(t *testing.T) {
 			n := newFakeNode(t)
-			asked, announces := listen(t, n, scheme == "ws://"), listen(t, n, true)
-			w := watchBy(t, scheme+asked.addr, Options{Heads: "ws://" + announces.addr}, quick())
+			sent, announces := listen(t, n, scheme == "ws://"), listen(t, n, true)
+			w := watchBy(t, scheme+sent.addr, Options{Heads: "ws://" + announces.addr}, quick())
 			for range 3 {
 				w.await(t, n.extend(payment{from: account(1), to: account(2), amount: 1}))
 			}

@@ -29,9 +29,9 @@ type accountSource interface {
 	completeOutcomes(ctx context.Context, outcomes []tx76.Outcome) error
 
 	// newBlockQueries returns the log queries for the outcomes of a block that the follower has just added.
-	newBlockQueries(f *Follower, b *block) []question
+	newBlockQueries(f *Follower, b *block) []logQuery
 	// finalBlockQueries returns the log queries for the balance changes of accounts in a block that becomes final.
-	finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []question
+	finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []logQuery
 	// completeBlocks adds to the outcomes of new blocks the details that newBlockQueries did not provide.
 	completeBlocks(ctx context.Context, f *Follower, blocks []block) error
 	// changedTokens returns the tokens whose transfers may have become allowed or forbidden without a policy log.

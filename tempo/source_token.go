@@ -30,7 +30,7 @@ func (s tokenSource) accounts(ctx context.Context, block Header, token common.Ad
 	for i, lane := range lanes {
 		queries = append(queries, balanceQuery(block, token, lane.Owner, &results[i].balance), nonceQuery(block, lane, &results[i].nonce))
 	}
-	failed := s.chain.each(ctx, queries)
+	failed := s.chain.batchEach(ctx, queries)
 	accounts, errs := make([]Account, len(lanes)), make([]error, len(lanes))
 	for i, lane := range lanes {
 		if lane.NonceKey.IsZero() {
@@ -67,14 +67,14 @@ func (tokenSource) decodeHolding(_ tx76.Lane, result []byte) (h tx76.Holding, er
 func (s tokenSource) canTransfer(ctx context.Context, block Header, token, from, to common.Address, memo common.Hash) error {
 	var result, refusal hexutil.Bytes
 	queries := []query{{"eth_call", []any{callMsg{From: &from, To: token, Data: EncodeTransferWithMemo(to, new(uint256.Int), memo)}, pinnedTo(block)}, &result}}
-	known, err := s.chain.receive.known(ctx, s.chain, block)
+	known, err := s.chain.receive.check(ctx, s.chain, block)
 	if err != nil {
 		return err
 	}
 	if known {
 		queries = append(queries, validateQuery(block, token, from, to, &refusal))
 	}
-	errs := s.chain.each(ctx, queries)
+	errs := s.chain.batchEach(ctx, queries)
 	if revert, ok := revertOf(errs[0]); ok {
 		return fmt.Errorf("%w: %w", ErrPolicy, revert)
 	}
@@ -93,21 +93,21 @@ func (s tokenSource) canTransfer(ctx context.Context, block Header, token, from,
 }
 
 func (tokenSource) outcomeFilter(owners, keys []common.Hash) logFilter {
-	filter := nonceUses()
+	filter := nonceFilter()
 	filter.Topics = append(filter.Topics, owners, keys)
 	return filter
 }
 
 func (tokenSource) parseOutcome(log *types.Log, block Header) (tx76.Outcome, bool) {
-	return useOf(log, block)
+	return parseNonceOutcome(log, block)
 }
 
 func (s tokenSource) completeOutcomes(ctx context.Context, outcomes []tx76.Outcome) error {
 	return s.chain.readReceipts(ctx, pointers(outcomes))
 }
 
-func (tokenSource) newBlockQueries(f *Follower, b *block) []question {
-	uses := nonceUses()
+func (tokenSource) newBlockQueries(f *Follower, b *block) []logQuery {
+	uses := nonceFilter()
 	if f.cfg.NonceKeys != nil {
 		var keys []common.Hash
 		for _, key := range f.cfg.NonceKeys() {
@@ -115,32 +115,32 @@ func (tokenSource) newBlockQueries(f *Follower, b *block) []question {
 		}
 		uses.Topics = append(uses.Topics, nil, keys)
 	}
-	return []question{{of: b, about: usesOfNonces, logFilter: uses}}
+	return []logQuery{{block: b, kind: nonceLogs, logFilter: uses}}
 }
 
-func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []question {
-	b.holders, b.touched, b.balances = accounts, nil, nil // discard the results of a failed poll
+func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []logQuery {
+	b.accounts, b.touched, b.balances = accounts, nil, nil // discard the results of a failed poll
 	filter := logFilter{Address: f.cfg.Tokens, Topics: [][]common.Hash{{TopicTransfer}}}
 	switch {
 	case len(f.cfg.Tokens) == 0:
 		return nil
-	case b.holders == nil:
-		return []question{{of: b, about: sentBy, logFilter: filter}}
+	case b.accounts == nil:
+		return []logQuery{{block: b, kind: sentLogs, logFilter: filter}}
 	}
-	holders := make([]common.Hash, len(b.holders.List()))
-	for i, a := range b.holders.List() {
+	holders := make([]common.Hash, len(b.accounts.List()))
+	for i, a := range b.accounts.List() {
 		holders[i] = addressWord(a)
 	}
 	sent, received := filter, filter
 	sent.Topics = append(slices.Clip(sent.Topics), holders)
 	received.Topics = append(slices.Clip(received.Topics), nil, holders)
-	return append(b.ask(sentBy, sent, 1), b.ask(receivedBy, received, 2)...)
+	return append(b.accountQueries(sentLogs, sent, 1), b.accountQueries(receivedLogs, received, 2)...)
 }
 
 // completeBlocks reads the transfers of the outcomes in the lanes that this peer holds. If the logs show no transfer
 // with a memo from the sender, as after a revert, it reads the transaction's receipt.
 func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []block) error {
-	var questions []question
+	var queries []logQuery
 	for i := range blocks {
 		b := &blocks[i]
 		var senders []common.Hash
@@ -152,15 +152,15 @@ func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []b
 			}
 		}
 		memos := logFilter{Topics: [][]common.Hash{{TopicTransferWithMemo}}}
-		if len(senders) > 0 && memos.possible(b.bloom) {
-			questions = append(questions, b.ask(effectsOf, logFilter{Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, distinct(senders)}}, 1)...)
+		if len(senders) > 0 && memos.mayMatch(b.bloom) {
+			queries = append(queries, b.accountQueries(senderTransferLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, distinct(senders)}}, 1)...)
 		}
 	}
-	if err := s.chain.answerAll(ctx, questions); err != nil {
+	if err := s.chain.runLogQueries(ctx, queries); err != nil {
 		return err
 	}
-	for i := range questions {
-		if err := questions[i].of.readEffects(questions[i].text); err != nil {
+	for i := range queries {
+		if err := queries[i].block.applyTransferLogs(queries[i].result); err != nil {
 			return err
 		}
 	}
@@ -175,21 +175,21 @@ func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []b
 	if err := s.chain.readReceipts(ctx, unread); err != nil {
 		return err
 	}
-	return s.chain.explain(ctx, unread)
+	return s.chain.describeReverts(ctx, unread)
 }
 
 // readEffects takes over the transfers that senders of the block's outcomes have logged.
-func (b *block) readEffects(text json.RawMessage) error {
+func (b *block) applyTransferLogs(text json.RawMessage) error {
 	logs := newLogCursor(text)
-	var did effects
+	var transfers txTransfers
 	at := 0
 	for more := logs.next(); more; {
 		tx, hash := logs.log.TxIndex, logs.log.TxHash
-		for did.reset(); more && logs.log.TxIndex == tx; more = logs.next() {
+		for transfers.reset(); more && logs.log.TxIndex == tx; more = logs.next() {
 			if logs.log.BlockHash != b.Hash || logs.log.TxHash != hash {
 				return fmt.Errorf("logs of block %s include a log of block %s, or two transactions with the same index: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
 			}
-			did.add(&logs.log)
+			transfers.add(&logs.log)
 		}
 		for at < len(b.outcomes) && b.outcomes[at].TxIndex < uint64(tx) {
 			at++
@@ -199,13 +199,13 @@ func (b *block) readEffects(text json.RawMessage) error {
 		}
 		if o := &b.outcomes[at]; o.TxHash != hash {
 			return fmt.Errorf("logs of block %s include two transactions with the same index: %w", b.Hash, ErrBadAnswer)
-		} else if did.moved(o.Sender) {
+		} else if transfers.hasMemoFrom(o.Sender) {
 			o.Success = true // a revert would have taken the logs back
-			did.describe(o)
+			transfers.fillOutcome(o)
 		}
 	}
 	if !logs.End() {
-		return fmt.Errorf("logs of block %s: %w: %w", b.Hash, ErrBadAnswer, errText)
+		return fmt.Errorf("logs of block %s: %w: %w", b.Hash, ErrBadAnswer, errResultFormat)
 	}
 	return nil
 }

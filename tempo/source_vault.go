@@ -21,7 +21,7 @@ func (s vaultSource) accounts(ctx context.Context, block Header, token common.Ad
 	for i, lane := range lanes {
 		queries[i] = s.chain.vaultQuery(block, token, lane.Owner, &results[i])
 	}
-	accounts, errs := make([]Account, len(lanes)), s.chain.each(ctx, queries)
+	accounts, errs := make([]Account, len(lanes)), s.chain.batchEach(ctx, queries)
 	for i := range accounts {
 		if errs[i] == nil {
 			errs[i] = accounts[i].decodeVault(results[i])
@@ -65,7 +65,7 @@ func (s vaultSource) canTransfer(ctx context.Context, block Header, token, from,
 	switch {
 	case err != nil:
 		return fmt.Errorf("checking whether %s can pay %s: %w", from, to, err)
-	case bytes.Contains(code, vaultMark):
+	case bytes.Contains(code, vaultCodeMarker):
 		return vaultRefusal{tx76.ErrVaultPayee, fmt.Sprintf("money paid to %s would have no owner; withdraw the money and deposit it there", to)}
 	case len(allowed) != 32 || allowed[31] != 1:
 		return fmt.Errorf("%w: %w", ErrPolicy, &RevertError{Data: SelectorPolicyForbids[:]})
@@ -97,15 +97,15 @@ func (vaultSource) parseOutcome(log *types.Log, block Header) (tx76.Outcome, boo
 func (vaultSource) completeOutcomes(context.Context, []tx76.Outcome) error { return nil }
 
 // newBlockQueries also looks for new vaults anywhere on the chain, because a valid payee may have become a vault.
-func (s vaultSource) newBlockQueries(_ *Follower, b *block) []question {
+func (s vaultSource) newBlockQueries(_ *Follower, b *block) []logQuery {
 	moves := logFilter{Address: []common.Address{s.chain.opts.Vault}, Topics: [][]common.Hash{{topicMoved, topicMovedV2, topicExiting}}}
-	return []question{
-		{of: b, about: vaultMoves, logFilter: moves},
-		{of: b, about: newVaults, logFilter: logFilter{Topics: [][]common.Hash{{topicAppointed}}}},
+	return []logQuery{
+		{block: b, kind: vaultLogs, logFilter: moves},
+		{block: b, kind: newVaultLogs, logFilter: logFilter{Topics: [][]common.Hash{{topicAppointed}}}},
 	}
 }
 
-func (vaultSource) finalBlockQueries(*Follower, *block, *tx76.Accounts) []question { return nil }
+func (vaultSource) finalBlockQueries(*Follower, *block, *tx76.Accounts) []logQuery { return nil }
 
 func (vaultSource) completeBlocks(context.Context, *Follower, []block) error { return nil }
 

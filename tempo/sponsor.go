@@ -15,7 +15,7 @@ import (
 
 const (
 	// unpaidLife is how long a transaction can wait for its sponsor, in seconds: people hand it over.
-	unpaidLife = 24 * 60 * 60
+	unpaidTxLifetime = 24 * 60 * 60
 	// firstNonceGas is what the first use of a nonce key costs.
 	firstNonceGas = 250_000
 )
@@ -54,7 +54,7 @@ func (c *Chain) SignForSponsor(ctx context.Context, by Payer, gas uint64, calls 
 		return nil, err
 	}
 	u := &Unpaid{
-		Transaction: tx76.Transaction{ChainID: id, Calls: calls, NonceKey: unpaidKey, ValidBefore: head.Time + unpaidLife, Sponsored: true},
+		Transaction: tx76.Transaction{ChainID: id, Calls: calls, NonceKey: unpaidKey, ValidBefore: head.Time + unpaidTxLifetime, Sponsored: true},
 		Sender:      crypto.PubkeyToAddress(by.Key.PublicKey),
 	}
 	if u.Nonce, err = c.NonceAt(ctx, head.Number, head.Hash, u.Sender, unpaidKey); err != nil {
@@ -113,5 +113,5 @@ func (c *Chain) Sponsor(ctx context.Context, by Payer, u *Unpaid) (common.Hash, 
 	if err := tx.SignSponsor(u.Sender, by.Key); err != nil {
 		return common.Hash{}, err
 	}
-	return c.execute(ctx, &tx)
+	return c.sendAndWait(ctx, &tx)
 }

@@ -9,11 +9,11 @@ import (
 // balanceChanges sums up transfers, each account and token once, in the order they came.
 type balanceChanges struct {
 	list  []tx76.BalanceChange
-	index map[holding]int // into list
+	index map[balanceKey]int // into list
 }
 
 // holding names one balance.
-type holding struct{ account, token common.Address }
+type balanceKey struct{ account, token common.Address }
 
 // add counts what came to a balance and what left it. The zero address, where tokens come
 // from and go to that are minted and burnt, has none.
@@ -21,13 +21,13 @@ func (c *balanceChanges) add(account, token common.Address, in, out *uint256.Int
 	if account == (common.Address{}) {
 		return
 	}
-	i, known := c.index[holding{account, token}]
+	i, known := c.index[balanceKey{account, token}]
 	if !known {
 		if c.index == nil {
-			c.index = make(map[holding]int)
+			c.index = make(map[balanceKey]int)
 		}
 		i = len(c.list)
-		c.index[holding{account, token}] = i
+		c.index[balanceKey{account, token}] = i
 		c.list = append(c.list, tx76.BalanceChange{Account: account, Token: token})
 	}
 	change := &c.list[i]
@@ -36,18 +36,18 @@ func (c *balanceChanges) add(account, token common.Address, in, out *uint256.Int
 }
 
 // touches gathers what the logs of a block changed.
-type touches struct {
+type accountChanges struct {
 	accounts addressSet // whose balance changed, in the order of the logs
 	balances balanceChanges
 }
 
 // sent notes what a transfer changed for whom it is from, and received for whom it is to.
-func (t *touches) sent(transfer *Transfer) {
+func (t *accountChanges) sent(transfer *Transfer) {
 	t.accounts.add(transfer.From)
 	t.balances.add(transfer.From, transfer.Token, new(uint256.Int), &transfer.Amount)
 }
 
-func (t *touches) received(transfer *Transfer) {
+func (t *accountChanges) received(transfer *Transfer) {
 	t.accounts.add(transfer.To)
 	t.balances.add(transfer.To, transfer.Token, &transfer.Amount, new(uint256.Int))
 }

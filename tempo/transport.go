@@ -17,26 +17,26 @@ type transport interface {
 	connect(context.Context) error
 	// roundTrip sends the queries as one request, a batch if there are several, and
 	// fills in what came back for each. An error of its own means that nothing did.
-	roundTrip(ctx context.Context, queries []query, answers []answer) error
+	roundTrip(ctx context.Context, queries []query, responses []response) error
 	// close ends the requests under way and refuses others.
 	close()
 }
 
 // connect implements [transport].
-func (l *link) connect(ctx context.Context) error {
+func (l *rpcConn) connect(ctx context.Context) error {
 	_, err := l.get(ctx)
 	return err
 }
 
 // roundTrip implements [transport] for a connection of go-ethereum's client.
-func (l *link) roundTrip(ctx context.Context, queries []query, answers []answer) error {
+func (l *rpcConn) roundTrip(ctx context.Context, queries []query, responses []response) error {
 	client, err := l.get(ctx)
 	if err != nil {
 		return err
 	}
 	elems := make([]rpc.BatchElem, len(queries))
 	for i, q := range queries {
-		elems[i] = rpc.BatchElem{Method: q.method, Args: q.args, Result: &answers[i].result}
+		elems[i] = rpc.BatchElem{Method: q.method, Args: q.args, Result: &responses[i].result}
 	}
 	if len(elems) > 1 {
 		err = client.BatchCallContext(ctx, elems)
@@ -44,9 +44,9 @@ func (l *link) roundTrip(ctx context.Context, queries []query, answers []answer)
 		elems[0].Error = client.CallContext(ctx, elems[0].Result, elems[0].Method, elems[0].Args...)
 	}
 	for i := range elems {
-		answers[i].err = elems[i].Error
-		if errors.Is(answers[i].err, rpc.ErrMissingBatchResponse) {
-			answers[i].err = errNoAnswer
+		responses[i].err = elems[i].Error
+		if errors.Is(responses[i].err, rpc.ErrMissingBatchResponse) {
+			responses[i].err = errMissingResult
 		}
 	}
 	return err
@@ -58,17 +58,17 @@ func classify(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if answer, ok := errors.AsType[*answerError](err); ok {
+	if answer, ok := errors.AsType[*nodeError](err); ok {
 		return answer
 	}
 	if answer, ok := errors.AsType[rpc.Error](err); ok {
-		out := &answerError{code: answer.ErrorCode(), message: answer.Error()}
+		out := &nodeError{code: answer.ErrorCode(), message: answer.Error()}
 		if detail, ok := errors.AsType[rpc.DataError](err); ok {
 			out.data = detail.ErrorData()
 		}
 		return out
 	}
-	if nonsense(err) {
+	if isInvalidResponse(err) {
 		return fmt.Errorf("%w: %v", ErrBadAnswer, err)
 	}
 	// The URL that net/http puts into its errors may hold an access token.
@@ -79,11 +79,11 @@ func classify(ctx context.Context, err error) error {
 }
 
 // nonsense reports whether err says that bytes arrived but were no answer.
-func nonsense(err error) bool {
+func isInvalidResponse(err error) bool {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return false // cut off on the way
 	}
 	_, syntax := errors.AsType[*json.SyntaxError](err)
 	_, kind := errors.AsType[*json.UnmarshalTypeError](err)
-	return syntax || kind || errors.Is(err, rpc.ErrNoResult) || errors.Is(err, errNoAnswer) || errors.Is(err, errText)
+	return syntax || kind || errors.Is(err, rpc.ErrNoResult) || errors.Is(err, errMissingResult) || errors.Is(err, errResultFormat)
 }

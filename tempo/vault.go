@@ -48,7 +48,7 @@ var (
 	topicAppointed        = crypto.Keccak256Hash([]byte("Appointed(bytes32,bytes32,uint64,uint64)"))
 
 	// vaultMark is in the code of every vault. A hash of the code would tell one version alone.
-	vaultMark = crypto.Keccak256([]byte("allegro/vault"))
+	vaultCodeMarker = crypto.Keccak256([]byte("allegro/vault"))
 
 	selectorIsAuthorizedSender = selectorOf("isAuthorizedSender(uint64,address)")
 )
@@ -121,7 +121,7 @@ func (m *vaultMove) outcome(log *types.Log, block Header) tx76.Outcome {
 }
 
 // takeMove takes over a log of the vault.
-func (b *block) takeMove(log *types.Log, touched *touches) error {
+func (b *block) applyVaultLog(log *types.Log, touched *accountChanges) error {
 	if len(log.Topics) == 3 && log.Topics[0] == topicExiting {
 		b.leaving = append(b.leaving, topicAddress(log, 2))
 		touched.accounts.add(topicAddress(log, 2))

@@ -22,7 +22,7 @@ type block struct {
 	touched  []common.Address
 	balances []tx76.BalanceChange
 	leaving  []common.Address // who asked for an exit from the vault, or left it
-	holders  *tx76.Accounts   // whose balances are here
+	accounts *tx76.Accounts   // whose balances are here
 	policies policyUpdates    // of followed tokens, and of payees
 	bloom    *types.Bloom     // which logs it can have; nil if the node does not say
 }

@@ -32,7 +32,7 @@ func Find() (string, error) {
 	// The package for the platform has the program itself. What npm links to is a
 	// script in front of it, which needs node.
 	installed := filepath.Join(Folder, "node_modules", "@foundry-rs", "anvil-"+runtime.GOOS+"-"+runtime.GOARCH, "bin", "anvil")
-	for _, from := range origins() {
+	for _, from := range searchRoots() {
 		for dir := from; ; dir = filepath.Dir(dir) {
 			if path, err := exec.LookPath(filepath.Join(dir, installed)); err == nil {
 				return path, nil
@@ -50,7 +50,7 @@ func Find() (string, error) {
 
 // origins returns the folders from which the checkout is looked for, upwards. One
 // that cannot be told is left out.
-func origins() (folders []string) {
+func searchRoots() (folders []string) {
 	if dir, err := os.Getwd(); err == nil {
 		folders = append(folders, dir)
 	}

@@ -96,7 +96,7 @@ func Start(ctx context.Context, opts Options) (*Process, error) {
 			return nil, err
 		}
 	}
-	out := &announcement{next: opts.Output, url: make(chan string, 1)}
+	out := &listenWatcher{next: opts.Output, url: make(chan string, 1)}
 	process, err := program.Start(ctx, "anvil", opts.Path, opts.args(), out)
 	if err != nil {
 		return nil, err
@@ -120,20 +120,20 @@ func (p *Process) Done() <-chan struct{} { return p.process.Done() }
 func (p *Process) Stop() error { return p.process.Stop() }
 
 // announcement takes what anvil prints, and finds the line that says where anvil listens.
-type announcement struct {
-	next  io.Writer   // is given everything; nil for none
-	url   chan string // holds one: where anvil listens
-	heard []byte      // until it was sent
-	sent  bool
+type listenWatcher struct {
+	next     io.Writer   // is given everything; nil for none
+	url      chan string // holds one: where anvil listens
+	buffered []byte      // until it was sent
+	sent     bool
 }
 
 // Write implements [io.Writer].
-func (a *announcement) Write(data []byte) (int, error) {
+func (a *listenWatcher) Write(data []byte) (int, error) {
 	if !a.sent {
-		a.heard = append(a.heard, data...)
-		if address, ok := listening(a.heard); ok {
+		a.buffered = append(a.buffered, data...)
+		if address, ok := listenAddress(a.buffered); ok {
 			a.url <- "http://" + address
-			a.heard, a.sent = nil, true
+			a.buffered, a.sent = nil, true
 		}
 	}
 	if a.next != nil {
@@ -144,7 +144,7 @@ func (a *announcement) Write(data []byte) (int, error) {
 
 // listening returns the address from the line that says where anvil listens, once
 // the whole of it is there.
-func listening(text []byte) (address string, ok bool) {
+func listenAddress(text []byte) (address string, ok bool) {
 	_, rest, ok := bytes.Cut(text, []byte("Listening on "))
 	if !ok {
 		return "", false

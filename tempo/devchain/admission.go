@@ -20,7 +20,7 @@ const (
 // run the calls: like a node, the chain takes transactions that will revert, and
 // into a sub-block also those whose fee cannot be paid. Before T12 it takes nonces
 // that were used, as anvil does.
-func admit(cfg Config, head *block, w *world, s *signed) error {
+func admit(cfg Config, head *block, w *world, s *signedTx) error {
 	if err := checkSupported(cfg.Fork, s); err != nil {
 		return err
 	}
@@ -41,8 +41,8 @@ func admit(cfg Config, head *block, w *world, s *signed) error {
 		return fmt.Errorf("intrinsic gas too low: have %d, need %d before the first call", tx.Gas, intrinsicGas(s))
 	case tx.ValidBefore != 0 && tx.ValidBefore <= now+minTimeLeft:
 		return fmt.Errorf("transaction expires too soon: valid_before %d, chain time %d, must be more than %d s later", tx.ValidBefore, now, minTimeLeft)
-	case s.expiring() && tx.ValidBefore > now+expiringLife(cfg.Fork):
-		return fmt.Errorf("expiring-nonce transaction expires too late: valid_before %d, chain time %d, must be at most %d s later", tx.ValidBefore, now, expiringLife(cfg.Fork))
+	case s.expiring() && tx.ValidBefore > now+maxExpiringLifetime(cfg.Fork):
+		return fmt.Errorf("expiring-nonce transaction expires too late: valid_before %d, chain time %d, must be at most %d s later", tx.ValidBefore, now, maxExpiringLifetime(cfg.Fork))
 	case tx.ValidAfter > now+maxValidAfter:
 		return fmt.Errorf("valid_after %d is more than %d s ahead of chain time %d", tx.ValidAfter, maxValidAfter, now)
 	}
@@ -65,7 +65,7 @@ func admit(cfg Config, head *block, w *world, s *signed) error {
 
 // checkSupported refuses what a node refuses for its form and what this chain
 // leaves out.
-func checkSupported(fork Fork, s *signed) error {
+func checkSupported(fork Fork, s *signedTx) error {
 	tx := s.tx
 	switch {
 	case s.kind == tx76.Keychain:

@@ -22,7 +22,7 @@ var (
 const slotAllowances = 10
 
 // callForContracts runs a call of a token that contracts need, and who uses them.
-func (f frame) callForContracts(token common.Address, input []byte) ([]byte, error) {
+func (f frame) callTokenExtension(token common.Address, input []byte) ([]byte, error) {
 	args := arguments(input)
 	switch selectorOf(input) {
 	case selectorTransferPolicyID:

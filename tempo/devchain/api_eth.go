@@ -48,12 +48,12 @@ func (a *ethAPI) GetBlockByNumber(number rpc.BlockNumber, full bool) (any, error
 }
 
 // blockByNumber returns a block with the hashes of its transactions.
-func (a *ethAPI) blockByNumber(number rpc.BlockNumber) (text, error) {
+func (a *ethAPI) blockByNumber(number rpc.BlockNumber) (jsonChunks, error) {
 	b, err := a.chain.byNumber(number)
 	if err != nil || b == nil {
-		return none, err
+		return jsonNull, err
 	}
-	return b.text.headerOf(b)
+	return b.cache.headerOf(b)
 }
 
 // GetBlockByHash returns a block, or null if there is none with that hash.
@@ -86,10 +86,10 @@ func transactionCount(b *block) *hexutil.Uint {
 }
 
 // GetBlockReceipts returns the receipts of a block in order, or null.
-func (a *ethAPI) GetBlockReceipts(ref rpc.BlockNumberOrHash) (text, error) {
+func (a *ethAPI) GetBlockReceipts(ref rpc.BlockNumberOrHash) (jsonChunks, error) {
 	b, err := a.chain.resolve(&ref)
 	if err != nil || b == nil || a.chain.pruned(b) {
-		return none, err
+		return jsonNull, err
 	}
 	receipts := []byte{'['}
 	for i, tx := range b.txs {
@@ -98,16 +98,16 @@ func (a *ethAPI) GetBlockReceipts(ref rpc.BlockNumberOrHash) (text, error) {
 		}
 		receipts = appendReceipt(receipts, b, tx)
 	}
-	return text{append(receipts, ']')}, nil
+	return jsonChunks{append(receipts, ']')}, nil
 }
 
 // GetTransactionReceipt returns the receipt of an included transaction, or
 // null.
-func (a *ethAPI) GetTransactionReceipt(hash common.Hash) text {
+func (a *ethAPI) GetTransactionReceipt(hash common.Hash) jsonChunks {
 	if b, tx, _ := a.chain.find(hash); tx != nil && !a.chain.pruned(b) {
-		return text{appendReceipt(nil, b, tx)}
+		return jsonChunks{appendReceipt(nil, b, tx)}
 	}
-	return none
+	return jsonNull
 }
 
 // GetTransactionByHash returns a transaction that a block includes or that
@@ -129,7 +129,7 @@ func (a *ethAPI) GetTransactionByHash(hash common.Hash) *transactionJSON {
 // does not fit when the next block is built is dropped without a word, and since then one that others outbid.
 func (a *ethAPI) SendRawTransaction(raw hexutil.Bytes) (common.Hash, error) {
 	hashes, errs := a.chain.submit([][]byte{raw}, a.server.lane)
-	return hashes[0], coded(codeRejected, errs[0])
+	return hashes[0], withCode(codeRejected, errs[0])
 }
 
 // placeholderBalance is what Tempo answers for native balances, which do not
@@ -212,9 +212,9 @@ func (a *ethAPI) Call(args callJSON, ref *rpc.BlockNumberOrHash) (hexutil.Bytes,
 	}
 	switch {
 	case args.To == nil:
-		return nil, coded(codeInvalidParams, unsupported("contract creation"))
+		return nil, withCode(codeInvalidParams, unsupported("contract creation"))
 	case args.Value != nil && args.Value.ToInt().Sign() != 0:
-		return nil, coded(codeInvalidParams, errors.New("native value transfer not allowed in Tempo mode"))
+		return nil, withCode(codeInvalidParams, errors.New("native value transfer not allowed in Tempo mode"))
 	}
 	b, w, err := a.chain.blockAndState(ref)
 	if err != nil {
@@ -226,7 +226,7 @@ func (a *ethAPI) Call(args callJSON, ref *rpc.BlockNumberOrHash) (hexutil.Bytes,
 	}
 	result, err := f.call(*args.To, input)
 	if w.err != nil {
-		return nil, coded(codeNotFound, w.err)
+		return nil, withCode(codeNotFound, w.err)
 	}
 	return result, err
 }

@@ -32,11 +32,11 @@ type logFilter struct {
 	Topics []oneOrMore[common.Hash] `json:"topics"`
 
 	// sets have the values of a place with so many that a list is slow to search.
-	sets [topicPlaces]map[common.Hash]bool
+	sets [maxTopics]map[common.Hash]bool
 }
 
 // topicPlaces is the number of topics that a log has at most.
-const topicPlaces = 4
+const maxTopics = 4
 
 // oneOrMore is a JSON value or a list of them. null is none.
 type oneOrMore[T any] []T
@@ -72,8 +72,8 @@ func (f *logFilter) check() error {
 	if len(f.Addresses) > maxFilterAddresses {
 		return fmt.Errorf("filter has %d addresses, at most %d", len(f.Addresses), maxFilterAddresses)
 	}
-	if len(f.Topics) > topicPlaces {
-		return fmt.Errorf("filter has %d topic positions, at most %d", len(f.Topics), topicPlaces)
+	if len(f.Topics) > maxTopics {
+		return fmt.Errorf("filter has %d topic positions, at most %d", len(f.Topics), maxTopics)
 	}
 	for i, topics := range f.Topics {
 		if len(topics) > maxFilterTopics {
@@ -110,7 +110,7 @@ func (f *logFilter) matches(l *types.Log) bool {
 }
 
 // possible tells by a block's bloom whether it may have matching logs.
-func (f *logFilter) possible(bloom types.Bloom) bool {
+func (f *logFilter) mayMatch(bloom types.Bloom) bool {
 	if len(f.Addresses) > 0 && !slices.ContainsFunc(f.Addresses, func(a common.Address) bool { return types.BloomLookup(bloom, a) }) {
 		return false
 	}
@@ -124,7 +124,7 @@ func (f *logFilter) possible(bloom types.Bloom) bool {
 
 // in returns the matching logs of a block in order.
 func (f *logFilter) in(b *block) (found []*types.Log) {
-	if !f.possible(b.header.Bloom) {
+	if !f.mayMatch(b.header.Bloom) {
 		return nil
 	}
 	for _, tx := range b.txs {
@@ -139,15 +139,15 @@ func (f *logFilter) in(b *block) (found []*types.Log) {
 
 // GetLogs returns the logs that pass a filter, in order. Without a range it
 // looks into the latest block. More than maxLogs of several blocks are an error.
-func (a *ethAPI) GetLogs(filter logFilter) (text, error) {
+func (a *ethAPI) GetLogs(filter logFilter) (jsonChunks, error) {
 	if err := filter.check(); err != nil {
-		return nil, coded(codeInvalidParams, err)
+		return nil, withCode(codeInvalidParams, err)
 	}
 	blocks, err := a.chain.blocksOf(&filter)
 	if err != nil {
 		return nil, err
 	}
-	list, found := text{[]byte{'['}}, 0
+	list, found := jsonChunks{[]byte{'['}}, 0
 	for _, b := range blocks {
 		if a.chain.pruned(b) {
 			continue
@@ -156,7 +156,7 @@ func (a *ethAPI) GetLogs(filter logFilter) (text, error) {
 		list, more = list.appendLogs(b, &filter)
 		found += more
 		if found > maxLogs && len(blocks) > 1 {
-			return nil, coded(codeLimit, fmt.Errorf("query returns more than %d logs: request fewer blocks", maxLogs))
+			return nil, withCode(codeLimit, fmt.Errorf("query returns more than %d logs: request fewer blocks", maxLogs))
 		}
 	}
 	if last := len(list) - 1; found > 0 { // without the comma behind it
@@ -170,30 +170,30 @@ func (c *Chain) blocksOf(f *logFilter) ([]*block, error) {
 	if f.BlockHash != nil {
 		b := c.blockByHash(*f.BlockHash)
 		if b == nil {
-			return nil, coded(codeNotFound, fmt.Errorf("block %s not found: it does not exist or this chain no longer retains it", f.BlockHash))
+			return nil, withCode(codeNotFound, fmt.Errorf("block %s not found: it does not exist or this chain no longer retains it", f.BlockHash))
 		}
 		return []*block{b}, nil
 	}
-	from, err := c.bound(f.FromBlock)
+	from, err := c.rangeEnd(f.FromBlock)
 	if err != nil {
 		return nil, err
 	}
-	to, err := c.bound(f.ToBlock)
+	to, err := c.rangeEnd(f.ToBlock)
 	if err != nil {
 		return nil, err
 	}
 	if from > to {
-		return nil, coded(codeInvalidParams, fmt.Errorf("range from block %d to %d is empty", from, to))
+		return nil, withCode(codeInvalidParams, fmt.Errorf("range from block %d to %d is empty", from, to))
 	}
 	if latest := c.head().number(); to > latest { // anvil answers what there is, a node refuses it
-		return nil, coded(codeInvalidParams, fmt.Errorf("range ends at block %d, beyond the latest, %d", to, latest))
+		return nil, withCode(codeInvalidParams, fmt.Errorf("range ends at block %d, beyond the latest, %d", to, latest))
 	}
 	blocks, err := c.blockRange(from, to)
-	return blocks, coded(codeNotFound, err)
+	return blocks, withCode(codeNotFound, err)
 }
 
 // bound returns the block number that one end of a range means.
-func (c *Chain) bound(n *rpc.BlockNumber) (uint64, error) {
+func (c *Chain) rangeEnd(n *rpc.BlockNumber) (uint64, error) {
 	if n == nil {
 		return c.head().number(), nil
 	}

@@ -61,7 +61,7 @@ func (a *evmAPI) Mine(seconds *timestamp) (hexutil.Uint64, error) {
 		return 0, err
 	}
 	if latest := a.chain.head().header.Time; uint64(*seconds) < latest {
-		return 0, coded(codeInvalidParams, fmt.Errorf("timestamp %d is before the latest block's timestamp %d", *seconds, latest))
+		return 0, withCode(codeInvalidParams, fmt.Errorf("timestamp %d is before the latest block's timestamp %d", *seconds, latest))
 	}
 	_, err := a.chain.mine(time.Unix(int64(*seconds), 0), nil)
 	return 0, err

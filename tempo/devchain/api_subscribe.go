@@ -17,7 +17,7 @@ func (a *ethAPI) NewHeads(ctx context.Context) (*rpc.Subscription, error) {
 // filter does not matter.
 func (a *ethAPI) Logs(ctx context.Context, filter logFilter) (*rpc.Subscription, error) {
 	if err := filter.check(); err != nil {
-		return nil, coded(codeInvalidParams, err)
+		return nil, withCode(codeInvalidParams, err)
 	}
 	return a.subscribe(ctx, func(b *block, notify func(any) error) error {
 		for _, l := range filter.in(b) {
@@ -32,15 +32,15 @@ func (a *ethAPI) Logs(ctx context.Context, filter logFilter) (*rpc.Subscription,
 // subscribe calls tell for every new block until the subscriber goes away or
 // the chain is closed. A subscriber who falls too far behind is disconnected,
 // so that it notices.
-func (a *ethAPI) subscribe(ctx context.Context, tell func(*block, func(any) error) error) (*rpc.Subscription, error) {
+func (a *ethAPI) subscribe(ctx context.Context, send func(*block, func(any) error) error) (*rpc.Subscription, error) {
 	notifier, ok := rpc.NotifierFromContext(ctx)
 	if !ok {
 		return nil, rpc.ErrNotificationsUnsupported
 	}
 	sub := notifier.CreateSubscription()
 	notify := func(v any) error { return notifier.Notify(sub.ID, v) }
-	cut := func() { a.server.disconnect(ctx) }
-	err := a.chain.feed.follow(func(blocks <-chan *block) {
+	disconnect := func() { a.server.disconnect(ctx) }
+	err := a.chain.feed.subscribe(func(blocks <-chan *block) {
 		for {
 			select {
 			case <-sub.Err():
@@ -49,15 +49,15 @@ func (a *ethAPI) subscribe(ctx context.Context, tell func(*block, func(any) erro
 				if !ok {
 					return
 				}
-				if tell(b, notify) != nil { // the connection takes nothing more
-					cut()
+				if send(b, notify) != nil { // the connection takes nothing more
+					disconnect()
 					return
 				}
 			}
 		}
-	}, cut)
+	}, disconnect)
 	if err != nil {
-		return nil, coded(codeLimit, err)
+		return nil, withCode(codeLimit, err)
 	}
 	return sub, nil
 }

@@ -20,17 +20,17 @@ const blockGasLimit = 500_000_000
 // block is one block with what came of its transactions. Blocks never change
 // once they are sealed, but for what is kept of their text; they are read without locks.
 type block struct {
-	header *types.Header
-	hash   common.Hash
-	txs    []*included
-	shared uint64 // gas of sub-blocks
+	header         *types.Header
+	hash           common.Hash
+	txs            []*includedTx
+	sharedGasLimit uint64 // gas of sub-blocks
 
-	text blockText
+	cache jsonCache
 }
 
 // included is one transaction of a block.
-type included struct {
-	*signed
+type includedTx struct {
+	*signedTx
 	receipt  *types.Receipt
 	feeToken common.Address
 }
@@ -57,7 +57,7 @@ func newHeader(cfg Config, parent *types.Header) *types.Header {
 
 // seal commits the state, completes the header with roots, bloom and gas, and
 // tells receipts and logs which block they are in.
-func seal(cfg Config, db state.Database, header *types.Header, w *world, txs []*included) (*block, error) {
+func seal(cfg Config, db state.Database, header *types.Header, w *world, txs []*includedTx) (*block, error) {
 	root, err := w.commit(db, header.Number.Uint64())
 	if err != nil {
 		return nil, fmt.Errorf("devchain: committing the state of block %s: %w", header.Number, err)
@@ -71,7 +71,7 @@ func seal(cfg Config, db state.Database, header *types.Header, w *world, txs []*
 			header.Bloom[i] |= bits
 		}
 	}
-	b := &block{header: header, hash: header.Hash(), txs: txs, shared: cfg.Fork.sharedGasLimit()}
+	b := &block{header: header, hash: header.Hash(), txs: txs, sharedGasLimit: cfg.Fork.sharedGasLimit()}
 	for _, tx := range txs {
 		tx.receipt.BlockHash = b.hash
 		for _, l := range tx.receipt.Logs {
@@ -84,8 +84,8 @@ func seal(cfg Config, db state.Database, header *types.Header, w *world, txs []*
 // transactionList and receiptList give the tries of a block the encodings of
 // type 0x76, which go-ethereum's own lists do not know.
 type (
-	transactionList []*included
-	receiptList     []*included
+	transactionList []*includedTx
+	receiptList     []*includedTx
 )
 
 // Len implements [types.DerivableList].

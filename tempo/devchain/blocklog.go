@@ -151,7 +151,7 @@ func (l *blockLog) next(v any) error {
 	case errors.Is(err, io.EOF):
 		return io.EOF
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return l.cut()
+		return l.truncate()
 	case err != nil:
 		return err
 	}
@@ -206,7 +206,7 @@ func (l *blockLog) damaged(reason error) error {
 }
 
 // cut removes what follows the records read so far, and returns io.EOF.
-func (l *blockLog) cut() error {
+func (l *blockLog) truncate() error {
 	logger.Warnw("truncating an incomplete last record of the block log", "file", l.path, "offset", l.size, "block", l.records)
 	if err := l.file.Truncate(l.size); err != nil {
 		return fmt.Errorf("devchain: truncating %s at byte %d: %w", l.path, l.size, err)
@@ -219,12 +219,12 @@ func (l *blockLog) cut() error {
 
 // begin writes the first record of a new log. When it returns, the log is on
 // disk and so is its name.
-func (l *blockLog) begin(h logHeader) error {
+func (l *blockLog) writeHeader(h logHeader) error {
 	l.size = 0
 	if err := l.write([]byte(logMagic), h); err != nil {
 		return err
 	}
-	if err := syncFolder(filepath.Dir(l.path)); err != nil {
+	if err := syncDir(filepath.Dir(l.path)); err != nil {
 		return fmt.Errorf("devchain: writing %s: %w", l.path, err)
 	}
 	return nil
@@ -279,7 +279,7 @@ func (l *blockLog) close() error {
 }
 
 // syncFolder makes the names of a folder's files safe from a crash.
-func syncFolder(dir string) error {
+func syncDir(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil // it syncs names by itself and refuses to be asked
 	}

@@ -13,7 +13,7 @@ const maxBlooms = 1 << 16
 
 // bloomer makes the bloom filters of receipts. It remembers the bits of what logs name again
 // and again: events, tokens, accounts and keys. It is not safe for concurrent use.
-type bloomer map[bloomWord][3]uint16
+type bloomCache map[bloomWord][3]uint16
 
 // bloomWord is what a filter can be asked for: a topic, or the address of an emitter, which
 // is hashed without the zeros before it.
@@ -26,7 +26,7 @@ type bloomWord struct {
 const memoTopic = 3
 
 // bloomOf returns the filter for logs.
-func (b bloomer) bloomOf(logs []*types.Log) (bloom types.Bloom) {
+func (b bloomCache) bloomOf(logs []*types.Log) (bloom types.Bloom) {
 	for _, l := range logs {
 		b.add(&bloom, bloomWord{common.BytesToHash(l.Address[:]), true})
 		for i, topic := range l.Topics {
@@ -41,7 +41,7 @@ func (b bloomer) bloomOf(logs []*types.Log) (bloom types.Bloom) {
 }
 
 // add puts a word into a filter.
-func (b bloomer) add(bloom *types.Bloom, w bloomWord) {
+func (b bloomCache) add(bloom *types.Bloom, w bloomWord) {
 	bits, known := b[w]
 	if !known {
 		if len(b) >= maxBlooms {

@@ -11,7 +11,7 @@ import (
 
 // The filters are those of Ethereum, also where an address is both emitter and topic.
 func TestBloomOf(t *testing.T) {
-	blooms := make(bloomer)
+	blooms := make(bloomCache)
 	for i := range byte(100) {
 		emitter := common.Address{i, 1}
 		r := &types.Receipt{Logs: []*types.Log{

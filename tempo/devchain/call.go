@@ -49,7 +49,7 @@ func (f frame) call(to common.Address, input []byte) ([]byte, error) {
 }
 
 // batch runs the calls of a transaction in order. The first of them can make a contract, whose address is returned.
-func (f frame) batch(tx *tx76.Transaction) (made *common.Address, err error) {
+func (f frame) batch(tx *tx76.Transaction) (created *common.Address, err error) {
 	for _, c := range tx.Calls {
 		if c.To == nil {
 			var nonce *uint64
@@ -60,12 +60,12 @@ func (f frame) batch(tx *tx76.Transaction) (made *common.Address, err error) {
 			if err != nil {
 				return nil, err
 			}
-			made = &address
+			created = &address
 		} else if _, err := f.call(*c.To, c.Input); err != nil {
 			return nil, err
 		}
 	}
-	return made, nil
+	return created, nil
 }
 
 // selectorOf returns the selector of calldata, the zero selector if it is too
@@ -80,7 +80,7 @@ func selectorOf(input []byte) (s tempo.Selector) {
 // exact returns calldata whose first argument is an address in the form that package
 // tempo decodes, which is the only one for its arguments: Tempo ignores what follows
 // them, and what stands above an address.
-func exact(input []byte, arguments int) []byte {
+func canonicalInput(input []byte, arguments int) []byte {
 	const selector, word = 4, 32
 	length := selector + arguments*word
 	if len(input) < length {
@@ -99,19 +99,19 @@ func (f frame) callToken(token common.Address, input []byte) ([]byte, error) {
 	}
 	switch selectorOf(input) {
 	case tempo.SelectorTransfer:
-		to, amount, err := tempo.DecodeTransfer(exact(input, 2))
+		to, amount, err := tempo.DecodeTransfer(canonicalInput(input, 2))
 		if err != nil {
 			return nil, errBadArguments(err)
 		}
 		return encodeBool(true), f.transfer(token, to, &amount)
 	case tempo.SelectorTransferWithMemo:
-		to, amount, memo, err := tempo.DecodeTransferWithMemo(exact(input, 3))
+		to, amount, memo, err := tempo.DecodeTransferWithMemo(canonicalInput(input, 3))
 		if err != nil {
 			return nil, errBadArguments(err)
 		}
 		return nil, f.transferWithMemo(token, to, &amount, memo)
 	case tempo.SelectorBalanceOf:
-		account, err := tempo.DecodeBalanceOf(exact(input, 1))
+		account, err := tempo.DecodeBalanceOf(canonicalInput(input, 1))
 		if err != nil {
 			return nil, errBadArguments(err)
 		}
@@ -124,7 +124,7 @@ func (f frame) callToken(token common.Address, input []byte) ([]byte, error) {
 		return encodeString(name), nil
 	default:
 		if f.fork.since(T12) {
-			return f.callForContracts(token, input)
+			return f.callTokenExtension(token, input)
 		}
 		return nil, errUnknownFunction(token, input)
 	}
@@ -147,7 +147,7 @@ func (f frame) pay(token, to common.Address, amount *uint256.Int, memo common.Ha
 			return false, errAddressReserved
 		}
 		if refusal, recovery := f.refusal(token, f.caller, to); refusal != tempo.RefusesNothing {
-			return false, f.block(tempo.Receipt{Token: token, Recovery: recovery, From: f.caller, To: to, Refusal: refusal, Memo: memo}, amount)
+			return false, f.blockTransfer(tempo.Receipt{Token: token, Recovery: recovery, From: f.caller, To: to, Refusal: refusal, Memo: memo}, amount)
 		}
 	}
 	return true, f.credit(token, f.caller, to, amount)
@@ -184,7 +184,7 @@ func (f frame) callNonces(input []byte) ([]byte, error) {
 	if selectorOf(input) != tempo.SelectorGetNonce {
 		return nil, errUnknownFunction(tempo.NoncePrecompile, nil) // which says nothing more
 	}
-	account, key, err := tempo.DecodeGetNonce(exact(input, 2))
+	account, key, err := tempo.DecodeGetNonce(canonicalInput(input, 2))
 	if err != nil {
 		return nil, errBadArguments(err)
 	}

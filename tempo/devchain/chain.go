@@ -34,21 +34,21 @@ type Chain struct {
 	// building is held while a block is built, so that one block is built at a
 	// time. It is taken before mu and guards blooms and world, the state after the latest
 	// block, which is nil if it has to be read anew.
-	building sync.Mutex
-	world    *world
-	blooms   bloomer
+	buildMu sync.Mutex
+	world   *world
+	blooms  bloomCache
 
 	// admitting guards admitted, the state after the latest block that transactions are
 	// looked at by when they come in.
-	admitting sync.Mutex
-	admitted  *world
+	admissionMu    sync.Mutex
+	admissionState *world
 
 	// mu guards what follows. Blocks themselves never change.
 	mu     sync.RWMutex
 	closed bool
 	blocks []*block // oldest first, without gaps, never empty
 	byHash map[common.Hash]*block
-	byTx   map[common.Hash]place // where a transaction is included
+	byTx   map[common.Hash]txLocation // where a transaction is included
 	pool   pool
 
 	// subBlocks are the lanes of Config.Validators. The list never changes.
@@ -58,7 +58,7 @@ type Chain struct {
 }
 
 // place is where a transaction is.
-type place struct {
+type txLocation struct {
 	block *block
 	index int
 }
@@ -78,9 +78,9 @@ func New(cfg Config) (_ *Chain, err error) {
 		// The hash scheme keeps every referenced root readable and has no
 		// goroutines of its own.
 		db:     state.NewDatabase(triedb.NewDatabase(rawdb.NewMemoryDatabase(), triedb.HashDefaults), nil),
-		blooms: make(bloomer),
+		blooms: make(bloomCache),
 		byHash: make(map[common.Hash]*block),
-		byTx:   make(map[common.Hash]place),
+		byTx:   make(map[common.Hash]txLocation),
 	}
 	if cfg.Dir != "" {
 		if c.log, err = openLog(cfg.Dir); err != nil {
@@ -128,8 +128,8 @@ func (c *Chain) Close() error {
 		lane.server.rpc.Stop()
 	}
 	c.feed.workers.Wait()
-	c.building.Lock() // a block may still be on its way to the log
-	defer c.building.Unlock()
+	c.buildMu.Lock() // a block may still be on its way to the log
+	defer c.buildMu.Unlock()
 	var logErr error
 	if c.log != nil {
 		logErr = c.log.close()
@@ -146,7 +146,7 @@ func (c *Chain) Close() error {
 // validator's.
 func (c *Chain) submit(raws [][]byte, at *subBlock) ([]common.Hash, []error) {
 	hashes := make([]common.Hash, len(raws))
-	txs, errs := verifyAll(raws, func(raw []byte) (*signed, error) {
+	txs, errs := verifyAll(raws, func(raw []byte) (*signedTx, error) {
 		// Peers send again what is slow, and each other's.
 		if _, _, known := c.find(crypto.Keccak256Hash(raw)); known != nil {
 			return known, nil
@@ -155,7 +155,7 @@ func (c *Chain) submit(raws [][]byte, at *subBlock) ([]common.Hash, []error) {
 	})
 	for i, s := range txs {
 		if errs[i] == nil {
-			errs[i] = c.take(s, at)
+			errs[i] = c.enqueue(s, at)
 		}
 		if errs[i] == nil {
 			hashes[i] = s.hash
@@ -165,13 +165,13 @@ func (c *Chain) submit(raws [][]byte, at *subBlock) ([]common.Hash, []error) {
 }
 
 // take puts a transaction where it waits for a block.
-func (c *Chain) take(s *signed, at *subBlock) error {
+func (c *Chain) enqueue(s *signedTx, at *subBlock) error {
 	refused := c.admit(s)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if refused == nil {
-		refused = c.room(s, at)
+		refused = c.checkCapacity(s, at)
 	}
 	_, known := c.pending(s.hash)
 	switch {
@@ -194,25 +194,25 @@ func (c *Chain) take(s *signed, at *subBlock) error {
 }
 
 // admit says what a transaction is refused for at the latest block, nil if for nothing.
-func (c *Chain) admit(s *signed) error {
-	c.admitting.Lock()
-	defer c.admitting.Unlock()
+func (c *Chain) admit(s *signedTx) error {
+	c.admissionMu.Lock()
+	defer c.admissionMu.Unlock()
 	head := c.head()
-	if c.admitted == nil || c.admitted.root != head.header.Root {
+	if c.admissionState == nil || c.admissionState.root != head.header.Root {
 		w, err := c.open(head)
 		if err != nil {
 			return err
 		}
-		c.admitted = w
+		c.admissionState = w
 	}
-	return admit(c.cfg, head, c.admitted, s)
+	return admit(c.cfg, head, c.admissionState, s)
 }
 
 // room says why a transaction cannot wait where it was handed to, nil if it can.
 // The caller holds mu.
-func (c *Chain) room(s *signed, at *subBlock) error {
+func (c *Chain) checkCapacity(s *signedTx, at *subBlock) error {
 	if s.isSubBlock() {
-		return c.roomFor(s, at)
+		return c.checkSubBlockCapacity(s, at)
 	}
 	if len(c.pool.queue) >= c.cfg.PoolLimit && c.cfg.Fork != T12 {
 		return fmt.Errorf("txpool is full: %d transactions are pending, try again after the next block", len(c.pool.queue))
@@ -221,7 +221,7 @@ func (c *Chain) room(s *signed, at *subBlock) error {
 }
 
 // pending returns a transaction that waits for a block. The caller holds mu.
-func (c *Chain) pending(hash common.Hash) (*signed, bool) {
+func (c *Chain) pending(hash common.Hash) (*signedTx, bool) {
 	if s, ok := c.pool.known[hash]; ok {
 		return s, true
 	}
@@ -306,12 +306,12 @@ func (c *Chain) blockRange(from, to uint64) ([]*block, error) {
 
 // find returns an included transaction and its block, or the transaction that
 // waits for one, or nothing.
-func (c *Chain) find(hash common.Hash) (*block, *included, *signed) {
+func (c *Chain) find(hash common.Hash) (*block, *includedTx, *signedTx) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	if at, ok := c.byTx[hash]; ok {
 		tx := at.block.txs[at.index]
-		return at.block, tx, tx.signed
+		return at.block, tx, tx.signedTx
 	}
 	s, _ := c.pending(hash)
 	return nil, nil, s
@@ -319,29 +319,29 @@ func (c *Chain) find(hash common.Hash) (*block, *included, *signed) {
 
 // append makes a block the latest, takes settled transactions from those that
 // wait, forgets what is too old and tells the subscribers.
-func (c *Chain) append(b *block, settled map[common.Hash]bool) {
+func (c *Chain) append(b *block, done map[common.Hash]bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.blocks = append(c.blocks, b)
-	b.text.keep(true)
-	if n := len(c.blocks) - 1 - textBlocks; n >= 0 {
-		c.blocks[n].text.keep(false)
+	b.cache.reset(true)
+	if n := len(c.blocks) - 1 - cachedBlocks; n >= 0 {
+		c.blocks[n].cache.reset(false)
 	}
 	c.byHash[b.hash] = b
 	for i, tx := range b.txs {
-		c.byTx[tx.hash] = place{b, i}
+		c.byTx[tx.hash] = txLocation{b, i}
 	}
-	c.pool.remove(settled)
+	c.pool.remove(done)
 	for _, lane := range c.subBlocks {
-		lane.pool.remove(settled)
+		lane.pool.remove(done)
 	}
-	c.forget()
+	c.pruneBlocks()
 	c.feed.publish(b)
 }
 
 // forget drops the oldest blocks beyond the configured bounds, but never one
 // that finality still needs. The caller holds mu.
-func (c *Chain) forget() {
+func (c *Chain) pruneBlocks() {
 	keep := int(c.cfg.FinalityLag) + 1
 	n := 0
 	for len(c.blocks)-n > keep && (len(c.blocks)-n > c.cfg.RetainBlocks || len(c.byTx) > c.cfg.RetainTransactions) {

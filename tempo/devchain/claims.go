@@ -11,32 +11,32 @@ import (
 )
 
 // claimsAtOnce is how many signatures one goroutine checks.
-const claimsAtOnce = 16
+const checksPerGoroutine = 16
 
 // claims are the signatures that contracts ask about while a block is executed. Checking them is most of a vault's work,
 // and nearly all are good. So execution goes on as if they were, while other processors check them. A block with a bad
 // one is executed again without this.
-type claims struct {
-	waiting  []claim
+type deferredChecks struct {
+	waiting  []signatureCheck
 	checkers sync.WaitGroup
 	bad      atomic.Bool
 }
 
-type claim struct {
+type signatureCheck struct {
 	signer    common.Address
 	digest    common.Hash
 	signature []byte
 }
 
-func (c *claims) add(signer common.Address, digest common.Hash, signature []byte) {
-	if c.waiting = append(c.waiting, claim{signer, digest, bytes.Clone(signature)}); len(c.waiting) == claimsAtOnce {
+func (c *deferredChecks) add(signer common.Address, digest common.Hash, signature []byte) {
+	if c.waiting = append(c.waiting, signatureCheck{signer, digest, bytes.Clone(signature)}); len(c.waiting) == checksPerGoroutine {
 		some := c.waiting
 		c.waiting = nil
 		c.checkers.Go(func() { c.check(some) })
 	}
 }
 
-func (c *claims) check(some []claim) {
+func (c *deferredChecks) check(some []signatureCheck) {
 	for _, one := range some {
 		if signer, kind, err := tx76.Recover(one.digest, one.signature); err != nil || kind == tx76.Keychain || signer != one.signer {
 			c.bad.Store(true)
@@ -45,7 +45,7 @@ func (c *claims) check(some []claim) {
 }
 
 // hold waits until all are checked, and reports whether all are good.
-func (c *claims) hold() bool {
+func (c *deferredChecks) allValid() bool {
 	c.check(c.waiting)
 	c.checkers.Wait()
 	return !c.bad.Load()

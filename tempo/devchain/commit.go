@@ -23,7 +23,7 @@ const maxCells = 1 << 18
 // commit writes what was changed, and returns the root of the new state, which is retained
 // until somebody lets go of it.
 func (w *world) commit(db state.Database, number uint64) (common.Hash, error) {
-	changed, err := state.NewWithReader(w.root, db, origins{w.reader, w})
+	changed, err := state.NewWithReader(w.root, db, cachedReader{w.reader, w})
 	if err != nil {
 		return common.Hash{}, err
 	}
@@ -48,13 +48,13 @@ func (w *world) commit(db state.Database, number uint64) (common.Hash, error) {
 }
 
 // origins reads the state after a block and takes what it can from a world on top of it.
-type origins struct {
+type cachedReader struct {
 	state.Reader
 	world *world
 }
 
 // Storage implements [state.StateReader].
-func (o origins) Storage(contract common.Address, slot common.Hash) (common.Hash, error) {
+func (o cachedReader) Storage(contract common.Address, slot common.Hash) (common.Hash, error) {
 	if i, known := o.world.index[location{contract, slot}]; known {
 		return o.world.cells[i].origin, nil
 	}

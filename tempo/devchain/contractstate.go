@@ -18,13 +18,13 @@ import (
 type contractState struct {
 	*world
 	machine   *machine
-	moments   []moment
+	snapshots []snapshot
 	refund    uint64
 	transient map[location]common.Hash
 	warm      map[location]bool // slots; an account is warm if it is in accounts
 	accounts  map[common.Address]bool
 	before    map[int32]common.Hash // values of cells when the call began
-	made      map[common.Address]bool
+	created   map[common.Address]bool
 }
 
 var _ vm.StateDB = (*contractState)(nil)
@@ -32,25 +32,25 @@ var _ vm.StateDB = (*contractState)(nil)
 func newContractState(w *world, m *machine) *contractState {
 	return &contractState{
 		world: w, machine: m, transient: make(map[location]common.Hash), warm: make(map[location]bool),
-		accounts: make(map[common.Address]bool), before: make(map[int32]common.Hash), made: make(map[common.Address]bool),
+		accounts: make(map[common.Address]bool), before: make(map[int32]common.Hash), created: make(map[common.Address]bool),
 	}
 }
 
 // isOwn reports whether a contract is part of the chain.
-func (s *contractState) isOwn(a common.Address) bool {
-	_, own := s.machine.own[a]
+func (s *contractState) isPrecompile(a common.Address) bool {
+	_, own := s.machine.precompiles[a]
 	return own
 }
 
 // Snapshot and RevertToSnapshot implement [vm.StateDB].
 func (s *contractState) Snapshot() int {
-	s.moments = append(s.moments, s.now())
-	return len(s.moments) - 1
+	s.snapshots = append(s.snapshots, s.snapshot())
+	return len(s.snapshots) - 1
 }
 
 func (s *contractState) RevertToSnapshot(id int) {
-	s.revert(s.moments[id])
-	s.moments = s.moments[:id]
+	s.revert(s.snapshots[id])
+	s.snapshots = s.snapshots[:id]
 }
 
 // Storage.
@@ -78,7 +78,7 @@ func (s *contractState) SetState(a common.Address, slot, value common.Hash) comm
 		return was
 	}
 	if was == (common.Hash{}) && s.before[i] == was {
-		s.machine.extra += gasNewSlot
+		s.machine.extraGas += gasNewSlot
 	}
 	s.set(i, value)
 	return was
@@ -92,7 +92,7 @@ func (s *contractState) SetTransientState(a common.Address, slot, value common.H
 	at := location{a, slot}
 	was := s.transient[at]
 	s.transient[at] = value
-	s.undone(func() { s.transient[at] = was })
+	s.onRevert(func() { s.transient[at] = was })
 }
 
 // Accounts: a nonce and code.
@@ -102,7 +102,7 @@ func (s *contractState) GetNonce(a common.Address) uint64 { return s.protocolNon
 func (s *contractState) SetNonce(a common.Address, nonce uint64, _ tracing.NonceChangeReason) {
 	was, used := s.nonces[a]
 	s.nonces[a] = nonce
-	s.undone(func() {
+	s.onRevert(func() {
 		if s.nonces[a] = was; !used {
 			delete(s.nonces, a)
 		}
@@ -110,7 +110,7 @@ func (s *contractState) SetNonce(a common.Address, nonce uint64, _ tracing.Nonce
 }
 
 func (s *contractState) GetCode(a common.Address) []byte {
-	if s.isOwn(a) {
+	if s.isPrecompile(a) {
 		return precompileCode
 	}
 	return s.code(a)
@@ -126,12 +126,12 @@ func (s *contractState) GetCodeHash(a common.Address) common.Hash {
 }
 
 func (s *contractState) SetCode(a common.Address, code []byte, _ tracing.CodeChangeReason) []byte {
-	if len(s.machine.open) > 1 { // created by a contract; frame.create charges for a transaction's own creation
-		s.machine.extra += gasCreate + gasCodeByte*uint64(len(code))
+	if len(s.machine.stack) > 1 { // created by a contract; frame.create charges for a transaction's own creation
+		s.machine.extraGas += gasCreate + gasCodeByte*uint64(len(code))
 	}
 	was, deployed := s.codes[a]
 	s.codes[a] = code
-	s.undone(func() {
+	s.onRevert(func() {
 		if s.codes[a] = was; !deployed {
 			delete(s.codes, a)
 		}
@@ -146,11 +146,11 @@ func (s *contractState) Empty(a common.Address) bool {
 }
 
 func (s *contractState) CreateContract(a common.Address) {
-	s.made[a] = true
-	s.undone(func() { delete(s.made, a) })
+	s.created[a] = true
+	s.onRevert(func() { delete(s.created, a) })
 }
 
-func (s *contractState) IsNewContract(a common.Address) bool { return s.made[a] }
+func (s *contractState) IsNewContract(a common.Address) bool { return s.created[a] }
 
 // What was touched before is cheaper.
 
@@ -163,7 +163,7 @@ func (s *contractState) SlotInAccessList(a common.Address, slot common.Hash) (ad
 func (s *contractState) AddAddressToAccessList(a common.Address) {
 	if !s.accounts[a] {
 		s.accounts[a] = true
-		s.undone(func() { delete(s.accounts, a) })
+		s.onRevert(func() { delete(s.accounts, a) })
 	}
 }
 
@@ -171,7 +171,7 @@ func (s *contractState) AddSlotToAccessList(a common.Address, slot common.Hash) 
 	s.AddAddressToAccessList(a)
 	if at := (location{a, slot}); !s.warm[at] {
 		s.warm[at] = true
-		s.undone(func() { delete(s.warm, at) })
+		s.onRevert(func() { delete(s.warm, at) })
 	}
 }
 
@@ -182,7 +182,7 @@ func (s *contractState) GetRefund() uint64    { return s.refund }
 func (s *contractState) setRefund(gas uint64) {
 	was := s.refund
 	s.refund = gas
-	s.undone(func() { s.refund = was })
+	s.onRevert(func() { s.refund = was })
 }
 
 func (s *contractState) AddLog(l *types.Log) { s.log(l) }

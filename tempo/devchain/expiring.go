@@ -21,7 +21,7 @@ const (
 const expiringRing = 300_000
 
 // expiringLife is how many seconds they may live at most.
-func expiringLife(f Fork) uint64 {
+func maxExpiringLifetime(f Fork) uint64 {
 	if f.since(T12) {
 		return 300 // since T11
 	}
@@ -31,10 +31,10 @@ func expiringLife(f Fork) uint64 {
 var expiringKey = new(uint256.Int).SetAllOne()
 
 // expiring reports whether the transaction has no nonce.
-func (s *signed) expiring() bool { return s.tx.NonceKey == *expiringKey }
+func (s *signedTx) expiring() bool { return s.tx.NonceKey == *expiringKey }
 
 // identity is the hash by which the chain remembers such a transaction, whoever pays for it.
-func (s *signed) identity() common.Hash {
+func (s *signedTx) identity() common.Hash {
 	hash := s.tx.SignHash()
 	return crypto.Keccak256Hash(hash[:], s.sender[:])
 }
@@ -44,19 +44,19 @@ func (w *world) expiry(hash common.Hash) int32 {
 }
 
 // repeats reports whether a transaction without a nonce was executed and has not expired.
-func (x *executor) repeats(s *signed) bool {
+func (x *executor) isReplay(s *signedTx) bool {
 	return x.integer(x.expiry(s.identity())).GtUint64(x.header.Time)
 }
 
 // use counts a transaction that is in the block.
-func (x *executor) use(s *signed) {
+func (x *executor) consumeNonce(s *signedTx) {
 	if !s.expiring() {
 		x.useNonce(s.sender, &s.tx.NonceKey)
 		return
 	}
 	hash, next := s.identity(), x.cell(location{tempo.NoncePrecompile, wordOf(slotExpiringNext)})
-	place := x.cells[next].value
-	ring := x.cell(location{tempo.NoncePrecompile, entryOf(wordOf(slotExpiringRing), place)})
+	index := x.cells[next].value
+	ring := x.cell(location{tempo.NoncePrecompile, entryOf(wordOf(slotExpiringRing), index)})
 	if last := x.cells[ring].value; last != (common.Hash{}) {
 		x.set(x.expiry(last), common.Hash{})
 	}

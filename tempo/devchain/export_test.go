@@ -10,8 +10,8 @@ import (
 // BreakLog makes every further write to the chain's log fail, as a full disk
 // does.
 func (c *Chain) BreakLog() error {
-	c.building.Lock()
-	defer c.building.Unlock()
+	c.buildMu.Lock()
+	defer c.buildMu.Unlock()
 	unwritable, err := os.Open(c.log.path)
 	if err != nil {
 		return err
@@ -28,6 +28,6 @@ func (c *Chain) StuffSubBlock(validator [32]byte, n int) {
 	defer c.mu.Unlock()
 	lane := c.validatorLane(validator)
 	for i := range n {
-		lane.pool.add(&signed{hash: common.BigToHash(big.NewInt(int64(i)))})
+		lane.pool.add(&signedTx{hash: common.BigToHash(big.NewInt(int64(i)))})
 	}
 }

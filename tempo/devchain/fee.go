@@ -47,7 +47,7 @@ func priceOf(tx *tx76.Transaction, baseFee uint64) *uint256.Int {
 // feeToken returns the token that a transaction's fee is taken in: the one it
 // names, else the one its payer prefers, else the one it transfers if the
 // sender pays, else pathUSD.
-func (w *world) feeToken(s *signed) common.Address {
+func (w *world) feeToken(s *signedTx) common.Address {
 	if s.tx.FeeToken != nil {
 		return *s.tx.FeeToken
 	}

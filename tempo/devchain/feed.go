@@ -29,7 +29,7 @@ type feed struct {
 // too slow: then cut is called as well, which must not block and must free a
 // worker that is stuck. It runs nothing and returns an error if the feed is
 // closed already or has too many subscribers.
-func (f *feed) follow(worker func(<-chan *block), cut func()) error {
+func (f *feed) subscribe(worker func(<-chan *block), disconnect func()) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
@@ -42,16 +42,16 @@ func (f *feed) follow(worker func(<-chan *block), cut func()) error {
 		f.subs = make(map[chan *block]func())
 	}
 	ch := make(chan *block, subscriberBuffer)
-	f.subs[ch] = cut
+	f.subs[ch] = disconnect
 	f.workers.Go(func() {
-		defer f.leave(ch)
+		defer f.unsubscribe(ch)
 		worker(ch)
 	})
 	return nil
 }
 
 // leave ends a subscription.
-func (f *feed) leave(ch chan *block) {
+func (f *feed) unsubscribe(ch chan *block) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.subs, ch)
@@ -61,14 +61,14 @@ func (f *feed) leave(ch chan *block) {
 func (f *feed) publish(b *block) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for ch, cut := range f.subs {
+	for ch, disconnect := range f.subs {
 		select {
 		case ch <- b:
 		default:
 			logger.Warnw("dropped a slow subscriber", "behind", subscriberBuffer)
 			delete(f.subs, ch)
 			close(ch)
-			cut()
+			disconnect()
 		}
 	}
 }

@@ -51,7 +51,7 @@ func (m *gasMeter) charge(gas uint64) error {
 }
 
 // intrinsicGas is what a transaction costs before its first call runs.
-func intrinsicGas(s *signed) uint64 {
+func intrinsicGas(s *signedTx) uint64 {
 	gas := uint64(gasTransaction)
 	switch {
 	case s.expiring():

@@ -58,7 +58,7 @@ func newHeaderJSON(b *block) headerJSON {
 		Nonce:           h.Nonce,
 		BaseFee:         (*hexutil.Big)(h.BaseFee),
 		GeneralGasLimit: generalGasLimit,
-		SharedGasLimit:  hexutil.Uint64(b.shared),
+		SharedGasLimit:  hexutil.Uint64(b.sharedGasLimit),
 		TimestampMillis: hexutil.Uint64(h.Time * 1000),
 	}
 }
@@ -84,7 +84,7 @@ func newBlockJSON(b *block, full bool) *blockJSON {
 			out.Transactions[i] = tx.hash
 			continue
 		}
-		shown := newTransactionJSON(tx.signed)
+		shown := newTransactionJSON(tx.signedTx)
 		shown.include(b, tx)
 		out.Transactions[i] = shown
 	}
@@ -92,7 +92,7 @@ func newBlockJSON(b *block, full bool) *blockJSON {
 }
 
 // callOfJSON is one call of a transaction.
-type callOfJSON struct {
+type txCallJSON struct {
 	To    *common.Address `json:"to"`
 	Value hexutil.U256    `json:"value"`
 	Input hexutil.Bytes   `json:"input"`
@@ -118,7 +118,7 @@ type transactionJSON struct {
 	MaxFeePerGas         hexutil.U256    `json:"maxFeePerGas"`
 	GasPrice             *hexutil.Big    `json:"gasPrice,omitempty"`
 	Gas                  hexutil.Uint64  `json:"gas"`
-	Calls                []callOfJSON    `json:"calls"`
+	Calls                []txCallJSON    `json:"calls"`
 	AccessList           []tupleJSON     `json:"accessList"`
 	NonceKey             hexutil.U256    `json:"nonceKey"`
 	Nonce                hexutil.Uint64  `json:"nonce"`
@@ -131,7 +131,7 @@ type transactionJSON struct {
 	Signature            *signatureJSON  `json:"signature"`
 }
 
-func newTransactionJSON(s *signed) *transactionJSON {
+func newTransactionJSON(s *signedTx) *transactionJSON {
 	tx := s.tx
 	out := &transactionJSON{
 		Hash:                 s.hash,
@@ -141,7 +141,7 @@ func newTransactionJSON(s *signed) *transactionJSON {
 		MaxPriorityFeePerGas: hexutil.U256(tx.MaxPriorityFeePerGas),
 		MaxFeePerGas:         hexutil.U256(tx.MaxFeePerGas),
 		Gas:                  hexutil.Uint64(tx.Gas),
-		Calls:                make([]callOfJSON, len(tx.Calls)),
+		Calls:                make([]txCallJSON, len(tx.Calls)),
 		AccessList:           make([]tupleJSON, len(tx.AccessList)),
 		NonceKey:             hexutil.U256(tx.NonceKey),
 		Nonce:                hexutil.Uint64(tx.Nonce),
@@ -152,7 +152,7 @@ func newTransactionJSON(s *signed) *transactionJSON {
 		Signature:            newSignatureJSON(s.kind, tx.Signature),
 	}
 	for i, c := range tx.Calls {
-		out.Calls[i] = callOfJSON{To: c.To, Value: hexutil.U256(c.Value), Input: c.Input}
+		out.Calls[i] = txCallJSON{To: c.To, Value: hexutil.U256(c.Value), Input: c.Input}
 	}
 	for i, t := range tx.AccessList {
 		out.AccessList[i] = tupleJSON{Address: t.Address, StorageKeys: append([]common.Hash{}, t.StorageKeys...)}
@@ -165,7 +165,7 @@ func newTransactionJSON(s *signed) *transactionJSON {
 }
 
 // include adds the place in the chain.
-func (t *transactionJSON) include(b *block, tx *included) {
+func (t *transactionJSON) include(b *block, tx *includedTx) {
 	index := hexutil.Uint(tx.receipt.TransactionIndex)
 	t.BlockHash = &b.hash
 	t.BlockNumber = (*hexutil.Big)(new(big.Int).Set(b.header.Number))

@@ -28,7 +28,7 @@ func (e *rpcError) Error() string { return e.err.Error() }
 func (e *rpcError) ErrorCode() int { return e.code }
 
 // coded gives an error a JSON-RPC code. nil stays nil.
-func coded(code int, err error) error {
+func withCode(code int, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -50,7 +50,7 @@ func (c *Chain) byNumber(n rpc.BlockNumber) (*block, error) {
 		n = 0
 	}
 	b, err := c.blockByNumber(uint64(n))
-	return b, coded(codeNotFound, err)
+	return b, withCode(codeNotFound, err)
 }
 
 // resolve resolves a number, a tag or an EIP-1898 object; nil means latest. A
@@ -64,7 +64,7 @@ func (c *Chain) resolve(ref *rpc.BlockNumberOrHash) (*block, error) {
 	}
 	n, ok := ref.Number()
 	if !ok {
-		return nil, coded(codeInvalidParams, errors.New("block is neither a number, a tag nor an object with blockHash"))
+		return nil, withCode(codeInvalidParams, errors.New("block is neither a number, a tag nor an object with blockHash"))
 	}
 	return c.byNumber(n)
 }
@@ -83,8 +83,8 @@ func (c *Chain) blockAndState(ref *rpc.BlockNumberOrHash) (*block, *world, error
 		return nil, nil, err
 	}
 	if b == nil {
-		return nil, nil, coded(codeNotFound, fmt.Errorf("block %s not found: it does not exist or this chain no longer retains it", ref))
+		return nil, nil, withCode(codeNotFound, fmt.Errorf("block %s not found: it does not exist or this chain no longer retains it", ref))
 	}
 	w, err := c.open(b)
-	return b, w, coded(codeNotFound, err)
+	return b, w, withCode(codeNotFound, err)
 }

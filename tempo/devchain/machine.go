@@ -17,24 +17,24 @@ import (
 // machine runs contracts on Ethereum's virtual machine, for one call of a transaction. The chain's own contracts
 // are precompiled ones to it, which know who calls them.
 type machine struct {
-	state *contractState
-	evm   *vm.EVM
-	first frame
-	own   map[common.Address]ownContract
-	open  []callee // the calls that have not returned, the innermost last
-	extra uint64   // gas that was used beside the machine's
+	state       *contractState
+	evm         *vm.EVM
+	outer       frame
+	precompiles map[common.Address]precompile
+	stack       []callInfo // the calls that have not returned, the innermost last
+	extraGas    uint64     // gas that was used beside the machine's
 }
 
 // callee is what is known of a call on its way.
-type callee struct {
-	caller common.Address
-	static bool // it may change nothing
-	lent   bool // it runs with somebody else's storage
+type callInfo struct {
+	caller    common.Address
+	static    bool // it may change nothing
+	delegated bool // it runs with somebody else's storage
 }
 
 // newMachine returns a machine for a call of a frame.
 func newMachine(f frame) *machine {
-	m := &machine{first: f, own: make(map[common.Address]ownContract)}
+	m := &machine{outer: f, precompiles: make(map[common.Address]precompile)}
 	m.state = newContractState(f.world, m)
 	config := *params.MergedTestChainConfig
 	config.ChainID = new(big.Int).SetUint64(f.chainID)
@@ -48,9 +48,9 @@ func newMachine(f frame) *machine {
 	m.evm = vm.NewEVM(block, m.state, &config, vm.Config{Tracer: &tracing.Hooks{OnEnter: m.enter, OnExit: m.exit}})
 	rules := config.Rules(block.BlockNumber, true, block.Time)
 	contracts := vm.ActivePrecompiledContracts(rules)
-	for _, address := range ownContracts() {
-		m.own[address] = ownContract{m, address}
-		contracts[address] = m.own[address]
+	for _, address := range precompileAddresses() {
+		m.precompiles[address] = precompile{m, address}
+		contracts[address] = m.precompiles[address]
 	}
 	m.evm.SetPrecompiles(contracts)
 	m.evm.SetTxContext(vm.TxContext{Origin: f.caller, GasPrice: new(uint256.Int)})
@@ -63,11 +63,11 @@ func newMachine(f frame) *machine {
 
 func (m *machine) enter(_ int, kind byte, from, _ common.Address, _ []byte, _ uint64, _ *big.Int) {
 	op := vm.OpCode(kind)
-	static := len(m.open) > 0 && m.open[len(m.open)-1].static
-	m.open = append(m.open, callee{caller: from, static: static || op == vm.STATICCALL, lent: op == vm.DELEGATECALL || op == vm.CALLCODE})
+	static := len(m.stack) > 0 && m.stack[len(m.stack)-1].static
+	m.stack = append(m.stack, callInfo{caller: from, static: static || op == vm.STATICCALL, delegated: op == vm.DELEGATECALL || op == vm.CALLCODE})
 }
 
-func (m *machine) exit(int, []byte, uint64, error, bool) { m.open = m.open[:len(m.open)-1] }
+func (m *machine) exit(int, []byte, uint64, error, bool) { m.stack = m.stack[:len(m.stack)-1] }
 
 // run calls a contract.
 func (f frame) run(contract common.Address, input []byte) ([]byte, error) {
@@ -81,7 +81,7 @@ func (f frame) run(contract common.Address, input []byte) ([]byte, error) {
 // transaction if it is that one: it has been counted already.
 func (f frame) create(code []byte, first *uint64) (common.Address, error) {
 	if first != nil {
-		f.undone(func() { f.nonces[f.caller] = *first + 1 }) // it stays used
+		f.onRevert(func() { f.nonces[f.caller] = *first + 1 }) // it stays used
 		f.nonces[f.caller] = *first
 	}
 	if err := f.gas.charge(gasCreate); err != nil {
@@ -92,16 +92,16 @@ func (f frame) create(code []byte, first *uint64) (common.Address, error) {
 	if first != nil {
 		f.nonces[f.caller] = *first + 1
 	}
-	m.extra += gasCodeByte * uint64(len(f.code(address)))
+	m.extraGas += gasCodeByte * uint64(len(f.code(address)))
 	return address, m.end(left.Used(budget), result, err)
 }
 
 // end charges for a call, and says how it ended.
 func (m *machine) end(used uint64, result []byte, err error) error {
 	used -= min(m.state.refund, used/params.RefundQuotientEIP3529)
-	charged := m.first.gas.charge(used)
+	charged := m.outer.gas.charge(used)
 	if charged == nil {
-		charged = m.first.gas.charge(m.extra)
+		charged = m.outer.gas.charge(m.extraGas)
 	}
 	switch {
 	case errors.Is(err, vm.ErrExecutionReverted):
@@ -122,35 +122,35 @@ func (m *machine) end(used uint64, result []byte, err error) error {
 var errStaticCall = revertFor("StaticCallNotAllowed()")
 
 // ownContracts are those that are part of the chain.
-func ownContracts() []common.Address {
+func precompileAddresses() []common.Address {
 	return append(Tokens(), tempo.NoncePrecompile, tempo.FeeManager, tempo.PolicyRegistry, tempo.ReceivePolicyGuard, tempo.SignatureVerifier)
 }
 
 // ownContract is one of the chain's own contracts, as the machine sees it.
-type ownContract struct {
+type precompile struct {
 	machine *machine
 	address common.Address
 }
 
 // Name implements [vm.PrecompiledContract].
-func (c ownContract) Name() string { return c.address.Hex() }
+func (c precompile) Name() string { return c.address.Hex() }
 
 // RequiredGas implements [vm.PrecompiledContract]. What it needs is known once it has run.
-func (ownContract) RequiredGas([]byte) uint64 { return 0 }
+func (precompile) RequiredGas([]byte) uint64 { return 0 }
 
 // Run implements [vm.PrecompiledContract].
-func (c ownContract) Run(input []byte) ([]byte, error) {
+func (c precompile) Run(input []byte) ([]byte, error) {
 	m := c.machine
-	by := m.open[len(m.open)-1]
-	if by.lent {
+	by := m.stack[len(m.stack)-1]
+	if by.delegated {
 		return nil, vm.ErrExecutionReverted
 	}
-	f := m.first
+	f := m.outer
 	f.caller, f.gas = by.caller, &gasMeter{limit: callGas}
-	before := f.now()
+	before := f.snapshot()
 	result, err := f.call(c.address, input)
-	m.extra += f.gas.used - min(f.gas.used, gasCall) // the machine has charged for the call itself
-	if by.static && f.now() != before {
+	m.extraGas += f.gas.used - min(f.gas.used, gasCall) // the machine has charged for the call itself
+	if by.static && f.snapshot() != before {
 		err = errStaticCall
 	}
 	if revert, ok := errors.AsType[*revertError](err); ok {

@@ -18,7 +18,7 @@ import (
 // chain ask all the time: for the newest blocks, their logs and receipts, and to take transactions.
 // go-ethereum's server answers everything, but it copies long answers several times and takes
 // the transactions of a batch one after the other. false leaves the request to it.
-func (s *server) serveOften(w http.ResponseWriter, r *http.Request) bool {
+func (s *server) serveFastPath(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method != http.MethodPost || r.Header.Get("Content-Type") != "application/json" || r.ContentLength <= 0 || r.ContentLength > maxRequestBytes {
 		return false
 	}
@@ -27,7 +27,7 @@ func (s *server) serveOften(w http.ResponseWriter, r *http.Request) bool {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return true
 	}
-	var jobs jobs
+	var jobs fastRequest
 	if !jobs.read(s, body) {
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		return false
@@ -47,21 +47,21 @@ func (s *server) serveOften(w http.ResponseWriter, r *http.Request) bool {
 }
 
 // jobs are the calls of one request.
-type jobs struct {
+type fastRequest struct {
 	batch bool
-	calls []job
+	calls []fastCall
 	raws  [][]byte // the transactions of all calls that hand one over
 }
 
 // job is one call. It either asks something, or hands over the next one of raws.
-type job struct {
-	id  []byte
-	ask func() (text, error)
+type fastCall struct {
+	id    []byte
+	query func() (jsonChunks, error)
 }
 
 // read takes the calls out of a request, and tells whether they all are of the methods that
 // are answered here, with the arguments that they have.
-func (j *jobs) read(s *server, body []byte) bool {
+func (j *fastRequest) read(s *server, body []byte) bool {
 	c := wire.NewCursor(body)
 	if j.batch = c.Peek() == '['; !j.batch {
 		return j.readCall(s, &c) && c.End()
@@ -75,7 +75,7 @@ func (j *jobs) read(s *server, body []byte) bool {
 }
 
 // readCall takes one call.
-func (j *jobs) readCall(s *server, c *wire.Cursor) bool {
+func (j *fastRequest) readCall(s *server, c *wire.Cursor) bool {
 	var id, method, params []byte
 	for more := c.Begin('{'); more; more = c.More('}') {
 		switch string(c.Key()) {
@@ -92,7 +92,7 @@ func (j *jobs) readCall(s *server, c *wire.Cursor) bool {
 	if c.Failed() || len(id) == 0 || string(id) == "null" {
 		return false
 	}
-	call, eth := job{id: id}, &ethAPI{chain: s.chain, server: s}
+	call, eth := fastCall{id: id}, &ethAPI{chain: s.chain, server: s}
 	switch string(method) {
 	case "eth_sendRawTransaction":
 		raw, ok := readRaw(params)
@@ -105,13 +105,13 @@ func (j *jobs) readCall(s *server, c *wire.Cursor) bool {
 		if json.Unmarshal(params, &filters) != nil || len(filters) != 1 {
 			return false
 		}
-		call.ask = func() (text, error) { return eth.GetLogs(filters[0]) }
+		call.query = func() (jsonChunks, error) { return eth.GetLogs(filters[0]) }
 	case "eth_getTransactionReceipt":
 		var hashes []common.Hash
 		if json.Unmarshal(params, &hashes) != nil || len(hashes) != 1 {
 			return false
 		}
-		call.ask = func() (text, error) { return eth.GetTransactionReceipt(hashes[0]), nil }
+		call.query = func() (jsonChunks, error) { return eth.GetTransactionReceipt(hashes[0]), nil }
 	case "eth_getBlockByNumber":
 		var number rpc.BlockNumber
 		var full bool
@@ -119,7 +119,7 @@ func (j *jobs) readCall(s *server, c *wire.Cursor) bool {
 		if json.Unmarshal(params, &args) != nil || len(args) != 2 || full {
 			return false
 		}
-		call.ask = func() (text, error) { return eth.blockByNumber(number) }
+		call.query = func() (jsonChunks, error) { return eth.blockByNumber(number) }
 	default:
 		return false
 	}
@@ -139,9 +139,9 @@ func readRaw(params []byte) ([]byte, bool) {
 }
 
 // run carries the calls out and returns the answer.
-func (j *jobs) run(s *server) text {
+func (j *fastRequest) run(s *server) jsonChunks {
 	hashes, errs := s.chain.submit(j.raws, s.lane)
-	var answer text
+	var answer jsonChunks
 	var piece []byte // what comes next in answer
 	size := 0        // of the results, which a batch has a limit for
 	for i, call := range j.calls {
@@ -149,17 +149,17 @@ func (j *jobs) run(s *server) text {
 			piece = append(piece, "[,"[min(i, 1)])
 		}
 		piece = append(append(piece, `{"jsonrpc":"2.0","id":`...), call.id...)
-		var result text
+		var result jsonChunks
 		var err error
 		switch {
-		case call.ask == nil:
-			err = coded(codeRejected, errs[0])
-			result = text{wire.AppendHex(nil, hashes[0][:])}
+		case call.query == nil:
+			err = withCode(codeRejected, errs[0])
+			result = jsonChunks{wire.AppendHex(nil, hashes[0][:])}
 			hashes, errs = hashes[1:], errs[1:]
 		case size > maxBatchBytes:
-			err = coded(codeRejected, errors.New("response too large"))
+			err = withCode(codeRejected, errors.New("response too large"))
 		default:
-			result, err = call.ask()
+			result, err = call.query()
 		}
 		if err != nil {
 			piece = appendError(append(piece, `,"error":`...), err)

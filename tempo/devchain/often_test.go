@@ -99,7 +99,7 @@ func TestServeOften(t *testing.T) {
 			return r
 		}
 		got, want := httptest.NewRecorder(), httptest.NewRecorder()
-		if often := chains[0].server.serveOften(got, ask()); often != step.often {
+		if often := chains[0].server.serveFastPath(got, ask()); often != step.often {
 			t.Fatalf("%s: answered here: %t", step.body, often)
 		}
 		chains[1].server.rpc.ServeHTTP(want, ask())

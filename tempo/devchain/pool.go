@@ -13,9 +13,9 @@ import (
 // pool holds transactions that wait for a block, in order of arrival. The chain's
 // lock guards it.
 type pool struct {
-	queue []*signed
-	known map[common.Hash]*signed
-	slots map[slot]*signed // those that came by offer
+	queue []*signedTx
+	known map[common.Hash]*signedTx
+	slots map[slot]*signedTx // those that came by offer
 }
 
 // slot is what one transaction alone can use.
@@ -26,7 +26,7 @@ type slot struct {
 	hash   common.Hash // of a transaction without a nonce
 }
 
-func slotOf(s *signed) slot {
+func slotOf(s *signedTx) slot {
 	at := slot{sender: s.sender, key: s.tx.NonceKey, nonce: s.tx.Nonce}
 	if s.expiring() {
 		at.hash = s.hash
@@ -34,9 +34,9 @@ func slotOf(s *signed) slot {
 	return at
 }
 
-func (p *pool) add(s *signed) {
+func (p *pool) add(s *signedTx) {
 	if p.known == nil {
-		p.known = make(map[common.Hash]*signed)
+		p.known = make(map[common.Hash]*signedTx)
 	}
 	p.queue = append(p.queue, s)
 	p.known[s.hash] = s
@@ -71,7 +71,7 @@ const priceBump = 10
 // offer adds a transaction as a node does: in place of another one of its slot only if it offers more, and
 // at the cost of what offers the least, the newest first, if the pool is full. The error says that it is
 // not there.
-func (p *pool) offer(s *signed, limit int, baseFee uint64) error {
+func (p *pool) offer(s *signedTx, limit int, baseFee uint64) error {
 	if other := p.slots[slotOf(s)]; other != nil {
 		if !bumped(&s.tx.MaxFeePerGas, &other.tx.MaxFeePerGas) || !bumped(&s.tx.MaxPriorityFeePerGas, &other.tx.MaxPriorityFeePerGas) {
 			return errReplacement
@@ -79,7 +79,7 @@ func (p *pool) offer(s *signed, limit int, baseFee uint64) error {
 		p.remove(map[common.Hash]bool{other.hash: true})
 	}
 	if p.slots == nil {
-		p.slots = make(map[slot]*signed)
+		p.slots = make(map[slot]*signedTx)
 	}
 	p.add(s)
 	p.slots[slotOf(s)] = s
@@ -109,8 +109,8 @@ func bumped(price, other *uint256.Int) bool {
 // best returns waiting transactions in the order in which a node puts them into a block: of those that are
 // next for their nonce keys the one with the highest tip, and of these the one that came first. Each is
 // executed before the next one is asked for. Those whose nonce or time has passed are settled.
-func (x *executor) best(waiting []*signed, settled map[common.Hash]bool) iter.Seq[*signed] {
-	return func(yield func(*signed) bool) {
+func (x *executor) byPriority(waiting []*signedTx, done map[common.Hash]bool) iter.Seq[*signedTx] {
+	return func(yield func(*signedTx) bool) {
 		left := make(map[slot]candidate, len(waiting))
 		for i, s := range waiting {
 			left[slotOf(s)] = candidate{s, priceOf(s.tx, x.header.BaseFee.Uint64()), i}
@@ -119,21 +119,21 @@ func (x *executor) best(waiting []*signed, settled map[common.Hash]bool) iter.Se
 		for at, c := range left {
 			switch nonce := x.nonce(at.sender, &at.key); {
 			case at.nonce < nonce:
-				x.settle(settled, c.signed, drop, errNonceOrder)
+				x.recordVerdict(done, c.signedTx, drop, errNonceOrder)
 			case at.nonce == nonce:
 				next = append(next, c)
 			case c.tx.ValidBefore != 0 && c.tx.ValidBefore <= x.header.Time:
-				x.settle(settled, c.signed, drop, errExpired)
+				x.recordVerdict(done, c.signedTx, drop, errExpired)
 				delete(left, at)
 			}
 		}
 		heap.Init(&next)
 		for len(next) > 0 {
 			c := heap.Pop(&next).(candidate)
-			if !yield(c.signed) {
+			if !yield(c.signedTx) {
 				return
 			}
-			at := slotOf(c.signed)
+			at := slotOf(c.signedTx)
 			at.nonce++
 			if above, waits := left[at]; waits && x.nonce(at.sender, &at.key) == at.nonce {
 				heap.Push(&next, above)
@@ -144,7 +144,7 @@ func (x *executor) best(waiting []*signed, settled map[common.Hash]bool) iter.Se
 
 // candidate is a transaction that may be the next one of a block.
 type candidate struct {
-	*signed
+	*signedTx
 	price   *uint256.Int
 	arrival int
 }

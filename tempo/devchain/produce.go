@@ -69,8 +69,8 @@ type storageWrite struct {
 // mine builds a block with the transactions that wait now, keeps it in the log if there is one, and makes it the latest. The
 // writes come before the transactions.
 func (c *Chain) mine(at time.Time, writes []storageWrite) (common.Hash, error) {
-	c.building.Lock()
-	defer c.building.Unlock()
+	c.buildMu.Lock()
+	defer c.buildMu.Unlock()
 
 	c.mu.RLock()
 	closed := c.closed
@@ -83,7 +83,7 @@ func (c *Chain) mine(at time.Time, writes []storageWrite) (common.Hash, error) {
 
 	// Timestamps count seconds and never fall. Blocks within a second share one.
 	seconds := max(uint64(max(at.Unix(), 0)), parent.header.Time)
-	b, settled, err := c.build(parent, seconds, writes, waiting)
+	b, done, err := c.build(parent, seconds, writes, waiting)
 	if err != nil {
 		return common.Hash{}, err
 	}
@@ -93,7 +93,7 @@ func (c *Chain) mine(at time.Time, writes []storageWrite) (common.Hash, error) {
 			return common.Hash{}, err
 		}
 	}
-	c.append(b, settled)
+	c.append(b, done)
 	logger.Debugw("block", "number", b.number(), "hash", b.hash, "time", seconds, "transactions", len(b.txs))
 	return b.hash, nil
 }
@@ -101,11 +101,11 @@ func (c *Chain) mine(at time.Time, writes []storageWrite) (common.Hash, error) {
 // build seals a block on top of parent: first the writes, then those of the
 // transactions that can run, the ordinary ones before the sub-blocks. It also returns the hashes of the transactions
 // that are settled: included or dropped. The caller holds building.
-func (c *Chain) build(parent *block, seconds uint64, writes []storageWrite, waiting batch) (*block, map[common.Hash]bool, error) {
-	return c.buildWith(new(claims), parent, seconds, writes, waiting)
+func (c *Chain) build(parent *block, seconds uint64, writes []storageWrite, waiting pendingTxs) (*block, map[common.Hash]bool, error) {
+	return c.buildWith(new(deferredChecks), parent, seconds, writes, waiting)
 }
 
-func (c *Chain) buildWith(claimed *claims, parent *block, seconds uint64, writes []storageWrite, waiting batch) (*block, map[common.Hash]bool, error) {
+func (c *Chain) buildWith(deferred *deferredChecks, parent *block, seconds uint64, writes []storageWrite, waiting pendingTxs) (*block, map[common.Hash]bool, error) {
 	w := c.world
 	if c.world = nil; w == nil || w.root != parent.header.Root {
 		var err error
@@ -122,9 +122,9 @@ func (c *Chain) buildWith(claimed *claims, parent *block, seconds uint64, writes
 	header.Number.Add(parent.header.Number, big.NewInt(1))
 	header.Time = seconds
 
-	w.claims = claimed
-	included, settled := c.execute(w, header, waiting)
-	if claimed != nil && !claimed.hold() {
+	w.deferred = deferred
+	included, done := c.execute(w, header, waiting)
+	if deferred != nil && !deferred.allValid() {
 		return c.buildWith(nil, parent, seconds, writes, waiting)
 	}
 	if w.err != nil {
@@ -137,50 +137,50 @@ func (c *Chain) buildWith(claimed *claims, parent *block, seconds uint64, writes
 	if len(writes) == 0 { // the state does not keep writes to what is no contract
 		c.world, err = w.advance(c.db, b.header.Root)
 	}
-	return b, settled, err
+	return b, done, err
 }
 
 // execute runs waiting transactions: the ordinary ones, in order of arrival or by tip, then
 // one sub-block after the other. It returns those of the block and the hashes of
 // all that are settled: included or dropped.
-func (c *Chain) execute(w *world, header *types.Header, waiting batch) ([]*included, map[common.Hash]bool) {
+func (c *Chain) execute(w *world, header *types.Header, waiting pendingTxs) ([]*includedTx, map[common.Hash]bool) {
 	shared := c.cfg.Fork.sharedGasLimit()
 	x := &executor{world: w, blooms: c.blooms, fork: c.cfg.Fork, chainID: c.cfg.ChainID, header: header, limit: header.GasLimit - shared}
-	settled := make(map[common.Hash]bool)
+	done := make(map[common.Hash]bool)
 	order := slices.Values(waiting.ordinary)
 	if c.cfg.Fork == T12 {
-		order = x.best(waiting.ordinary, settled)
+		order = x.byPriority(waiting.ordinary, done)
 	}
 	for s := range order {
 		verdict, reason := x.run(s)
 		if verdict == full {
 			break
 		}
-		x.settle(settled, s, verdict, reason)
+		x.recordVerdict(done, s, verdict, reason)
 	}
 	for i, txs := range waiting.subBlocks {
-		left, thrown := shared/uint64(len(waiting.subBlocks)), 0
+		left, dropped := shared/uint64(len(waiting.subBlocks)), 0
 		for _, s := range txs {
 			verdict, reason := x.runSubBlock(s, &left)
 			if errors.Is(reason, errOverBudget) {
-				thrown++
+				dropped++
 			}
-			x.settle(settled, s, verdict, reason)
+			x.recordVerdict(done, s, verdict, reason)
 		}
-		if thrown > 0 {
+		if dropped > 0 {
 			logger.Warnw("dropped transactions that exceed the sub-block's gas", "block", header.Number,
-				"validator", common.Hash(c.subBlocks[i].validator), "transactions", thrown)
+				"validator", common.Hash(c.subBlocks[i].validator), "transactions", dropped)
 		}
 	}
-	return x.txs, settled
+	return x.txs, done
 }
 
 // settle notes what became of a transaction.
-func (x *executor) settle(settled map[common.Hash]bool, s *signed, verdict verdict, reason error) {
+func (x *executor) recordVerdict(done map[common.Hash]bool, s *signedTx, verdict verdict, reason error) {
 	if verdict == wait {
 		return
 	}
-	settled[s.hash] = true
+	done[s.hash] = true
 	if verdict == drop {
 		logger.Debugw("transaction dropped", "hash", s.hash, "sender", s.sender, "nonce", s.tx.Nonce, "reason", reason)
 	}

@@ -224,7 +224,7 @@ func (f frame) modifyPolicy(kind byte, topic common.Hash, args arguments) error 
 }
 
 // block sends a transfer that the payee refuses to the guard, which notes it. The call goes well.
-func (f frame) block(r tempo.Receipt, amount *uint256.Int) error {
+func (f frame) blockTransfer(r tempo.Receipt, amount *uint256.Int) error {
 	count := location{tempo.ReceivePolicyGuard, wordOf(slotReceiptCount)}
 	r.Time, r.Number = f.header.Time, max(1, f.integer(f.cell(count)).Uint64())
 	gas := uint64(gasNewBalance) // the receipt

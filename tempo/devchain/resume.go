@@ -54,16 +54,16 @@ func logBalances(alloc map[common.Address]map[common.Address]*uint256.Int) []log
 // block of that.
 func (c *Chain) start() error {
 	if c.log == nil {
-		_, err := c.begin()
+		_, err := c.createGenesis()
 		return err
 	}
 	h, err := c.log.readHeader()
 	if errors.Is(err, io.EOF) {
-		b, err := c.begin()
+		b, err := c.createGenesis()
 		if err != nil {
 			return err
 		}
-		return c.log.begin(newLogHeader(c.cfg, b))
+		return c.log.writeHeader(newLogHeader(c.cfg, b))
 	}
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (c *Chain) start() error {
 	if c.cfg, err = h.adopt(c.cfg, c.log.path); err != nil {
 		return err
 	}
-	b, err := c.begin()
+	b, err := c.createGenesis()
 	switch {
 	case err != nil:
 		return err
@@ -81,7 +81,7 @@ func (c *Chain) start() error {
 	case given != nil && !slices.EqualFunc(logBalances(given), h.Alloc, sameBalance):
 		return &MismatchError{Path: c.log.path, Field: "Alloc"}
 	default:
-		return c.otherHash(b, h.Genesis)
+		return c.hashMismatch(b, h.Genesis)
 	}
 }
 
@@ -90,7 +90,7 @@ func sameBalance(a, b logBalance) bool {
 }
 
 // begin makes the genesis block the latest and returns it.
-func (c *Chain) begin() (*block, error) {
+func (c *Chain) createGenesis() (*block, error) {
 	if c.cfg.GenesisTime.IsZero() {
 		c.cfg.GenesisTime = c.now()
 	}
@@ -188,20 +188,20 @@ func (c *Chain) replay() error {
 		if err != nil {
 			return fmt.Errorf("devchain: block %d in %s: %w", parent.number()+1, c.log.path, err)
 		}
-		b, settled, err := c.build(parent, record.Time, record.Writes, waited)
+		b, done, err := c.build(parent, record.Time, record.Writes, waited)
 		if err != nil {
 			return err
 		}
 		if b.hash != record.Hash {
-			return c.otherHash(b, record.Hash)
+			return c.hashMismatch(b, record.Hash)
 		}
-		c.append(b, settled)
+		c.append(b, done)
 	}
 }
 
 // otherHash is the error of a block that does not come out as the log says. Its
 // bytes are as they were written, so it was another program that wrote them.
-func (c *Chain) otherHash(b *block, kept common.Hash) error {
+func (c *Chain) hashMismatch(b *block, kept common.Hash) error {
 	return fmt.Errorf("devchain: block %d of %s replays to hash %s, not %s: another version of this program wrote it, use that version or use another directory",
 		b.number(), c.log.path, b.hash, kept)
 }

@@ -98,7 +98,7 @@ func (c *Chain) Handler() http.Handler {
 
 func (s *server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
-		if !s.serveOften(w, r) {
+		if !s.serveFastPath(w, r) {
 			s.rpc.ServeHTTP(w, r)
 		}
 		return

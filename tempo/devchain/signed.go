@@ -12,7 +12,7 @@ import (
 )
 
 // signed is a transaction whose signatures were verified. It never changes.
-type signed struct {
+type signedTx struct {
 	tx     *tx76.Transaction
 	raw    []byte // the wire form
 	hash   common.Hash
@@ -24,7 +24,7 @@ type signed struct {
 // verify decodes a transaction and recovers who sent it and who pays for it. Like a
 // node it keeps the one form that it would encode itself: a v of 0 or 1 becomes 27
 // or 28, and the hash is that of the result.
-func verify(raw []byte) (*signed, error) {
+func verify(raw []byte) (*signedTx, error) {
 	tx, err := tx76.Decode(raw)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func verify(raw []byte) (*signed, error) {
 		tx.Signature[v] += 27
 		raw = tx.Encode()
 	}
-	s := &signed{tx: tx, raw: raw, hash: crypto.Keccak256Hash(raw), sender: sender, kind: kind, payer: sender}
+	s := &signedTx{tx: tx, raw: raw, hash: crypto.Keccak256Hash(raw), sender: sender, kind: kind, payer: sender}
 	if tx.Sponsored {
 		if s.payer, err = tx.SponsorOf(sender); err != nil {
 			return nil, err
@@ -48,8 +48,8 @@ func verify(raw []byte) (*signed, error) {
 
 // verifyAll verifies transactions by verify, on all processors. It returns a transaction or
 // an error for each.
-func verifyAll(raws [][]byte, verify func([]byte) (*signed, error)) ([]*signed, []error) {
-	txs, errs := make([]*signed, len(raws)), make([]error, len(raws))
+func verifyAll(raws [][]byte, verify func([]byte) (*signedTx, error)) ([]*signedTx, []error) {
+	txs, errs := make([]*signedTx, len(raws)), make([]error, len(raws))
 	var next atomic.Int64
 	work := func() {
 		for i := int(next.Add(1)) - 1; i < len(raws); i = int(next.Add(1)) - 1 {

@@ -84,10 +84,10 @@ func checkValidators(fork Fork, keys [][32]byte) error {
 }
 
 // isSubBlock reports whether a transaction is one of a sub-block lane.
-func (s *signed) isSubBlock() bool { return s.tx.NonceKey.Bytes32()[0] == subBlockPrefix }
+func (s *signedTx) isSubBlock() bool { return s.tx.NonceKey.Bytes32()[0] == subBlockPrefix }
 
 // names reports whether a transaction of a sub-block lane names this validator.
-func (l *subBlock) names(s *signed) bool {
+func (l *subBlock) isTargetOf(s *signedTx) bool {
 	key := s.tx.NonceKey.Bytes32()
 	return bytes.Equal(key[1:1+validatorBytes], l.validator[:validatorBytes])
 }
@@ -105,7 +105,7 @@ func (c *Chain) validatorLane(key [32]byte) *subBlock {
 // validator: only there its sub-block lane takes transactions. The error tells that
 // Config.Validators does not have it. The caller closes the client.
 func (c *Chain) ValidatorClient(key [32]byte) (*rpc.Client, error) {
-	lane, err := c.mustHaveLane(key)
+	lane, err := c.requireLane(key)
 	if err != nil {
 		return nil, err
 	}
@@ -114,14 +114,14 @@ func (c *Chain) ValidatorClient(key [32]byte) (*rpc.Client, error) {
 
 // DialValidator is to Dial what ValidatorClient is to Client.
 func (c *Chain) DialValidator(key [32]byte, opts tempo.Options) (*tempo.Chain, error) {
-	lane, err := c.mustHaveLane(key)
+	lane, err := c.requireLane(key)
 	if err != nil {
 		return nil, err
 	}
 	return lane.server.dial(opts), nil
 }
 
-func (c *Chain) mustHaveLane(key [32]byte) (*subBlock, error) {
+func (c *Chain) requireLane(key [32]byte) (*subBlock, error) {
 	lane := c.validatorLane(key)
 	if lane == nil {
 		return nil, fmt.Errorf("devchain: 0x%x is not a validator of this chain: add it to Validators", key)
@@ -145,8 +145,8 @@ func (c *Chain) laneOf(digits string) *subBlock {
 
 // roomFor says why a transaction of a sub-block lane cannot wait at the node that it
 // was handed to, nil if it can. The caller holds the chain's lock.
-func (c *Chain) roomFor(s *signed, at *subBlock) error {
-	if at == nil || !at.names(s) {
+func (c *Chain) checkSubBlockCapacity(s *signedTx, at *subBlock) error {
+	if at == nil || !at.isTargetOf(s) {
 		return errTargetMismatch
 	}
 	stored := 0
@@ -160,14 +160,14 @@ func (c *Chain) roomFor(s *signed, at *subBlock) error {
 }
 
 // batch is what waits for one block.
-type batch struct {
-	ordinary  []*signed
-	subBlocks [][]*signed // by validator, in the order of Chain.subBlocks
+type pendingTxs struct {
+	ordinary  []*signedTx
+	subBlocks [][]*signedTx // by validator, in the order of Chain.subBlocks
 }
 
 // waiting returns what waits now. The caller holds the chain's lock.
-func (c *Chain) waiting() batch {
-	b := batch{ordinary: slices.Clone(c.pool.queue)}
+func (c *Chain) waiting() pendingTxs {
+	b := pendingTxs{ordinary: slices.Clone(c.pool.queue)}
 	for _, lane := range c.subBlocks {
 		b.subBlocks = append(b.subBlocks, slices.Clone(lane.pool.queue))
 	}
@@ -175,16 +175,16 @@ func (c *Chain) waiting() batch {
 }
 
 // split returns the batch that a block's transactions were.
-func (c *Chain) split(txs []*signed) (batch, error) {
-	b := batch{subBlocks: make([][]*signed, len(c.subBlocks))}
+func (c *Chain) split(txs []*signedTx) (pendingTxs, error) {
+	b := pendingTxs{subBlocks: make([][]*signedTx, len(c.subBlocks))}
 	for _, s := range txs {
 		if !s.isSubBlock() {
 			b.ordinary = append(b.ordinary, s)
 			continue
 		}
-		i := slices.IndexFunc(c.subBlocks, func(l *subBlock) bool { return l.names(s) })
+		i := slices.IndexFunc(c.subBlocks, func(l *subBlock) bool { return l.isTargetOf(s) })
 		if i < 0 {
-			return batch{}, errTargetMismatch
+			return pendingTxs{}, errTargetMismatch
 		}
 		b.subBlocks[i] = append(b.subBlocks[i], s)
 	}

@@ -13,54 +13,54 @@ import (
 )
 
 // textBlocks is the number of the newest blocks that are kept as text.
-const textBlocks = 4
+const cachedBlocks = 4
 
 // text is JSON in pieces, so that what several readers ask for is not copied for each.
 // Nobody may change it.
-type text [][]byte
+type jsonChunks [][]byte
 
 // none is what there is not.
-var none = text{[]byte("null")}
+var jsonNull = jsonChunks{[]byte("null")}
 
 // MarshalJSON implements [json.Marshaler].
-func (t text) MarshalJSON() ([]byte, error) { return slices.Concat(t...), nil }
+func (t jsonChunks) MarshalJSON() ([]byte, error) { return slices.Concat(t...), nil }
 
 // blockText is the JSON of a block. Every peer reads that of the newest blocks, so it is
 // written once for all.
-type blockText struct {
-	mu     sync.Mutex // guards what follows
-	wanted bool       // it is kept for the next reader
-	header []byte     // the block with the hashes of its transactions
-	logs   []byte     // each with a comma behind it
-	ends   []int      // of each log in logs
+type jsonCache struct {
+	mu      sync.Mutex // guards what follows
+	enabled bool       // it is kept for the next reader
+	header  []byte     // the block with the hashes of its transactions
+	logs    []byte     // each with a comma behind it
+	ends    []int      // of each log in logs
 }
 
 // keep makes the text one that is kept, or drops it.
-func (t *blockText) keep(yes bool) {
+func (t *jsonCache) reset(yes bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.wanted, t.header, t.logs, t.ends = yes, nil, nil, nil
+	t.enabled, t.header, t.logs, t.ends = yes, nil, nil, nil
 }
 
 // headerOf returns the block with the hashes of its transactions.
-func (t *blockText) headerOf(b *block) (text, error) {
+func (t *jsonCache) headerOf(b *block) (jsonChunks, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.header != nil {
-		return text{t.header}, nil
+		return jsonChunks{t.header}, nil
 	}
 	written, err := json.Marshal(newBlockJSON(b, false))
-	if t.wanted {
+	if t.enabled {
 		t.header = written
 	}
-	return text{written}, err
+	return jsonChunks{written}, err
 }
 
 // logsOf returns the block's logs and where each ends; nothing if they are not kept.
-func (t *blockText) logsOf(b *block) ([]byte, []int) {
+func (t *jsonCache) logsOf(b *block) ([]byte, []int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.wanted || t.logs != nil {
+	if !t.enabled || t.logs != nil {
 		return t.logs, t.ends
 	}
 	const payment = 4 * 640 // bytes
@@ -76,11 +76,11 @@ func (t *blockText) logsOf(b *block) ([]byte, []int) {
 
 // appendLogs adds the logs of a block that pass the filter, each with a comma behind it, and
 // counts them.
-func (t text) appendLogs(b *block, f *logFilter) (_ text, found int) {
-	if !f.possible(b.header.Bloom) {
+func (t jsonChunks) appendLogs(b *block, f *logFilter) (_ jsonChunks, found int) {
+	if !f.mayMatch(b.header.Bloom) {
 		return t, 0
 	}
-	kept, ends := b.text.logsOf(b)
+	kept, ends := b.cache.logsOf(b)
 	if kept == nil {
 		var written []byte
 		for _, log := range f.in(b) {
@@ -92,7 +92,7 @@ func (t text) appendLogs(b *block, f *logFilter) (_ text, found int) {
 		}
 		return t, found
 	}
-	place, begin, from := 0, 0, -1 // of the log, of its text, and of the first of a piece
+	index, begin, from := 0, 0, -1 // of the log, of its text, and of the first of a piece
 	for _, tx := range b.txs {
 		for _, log := range tx.receipt.Logs {
 			switch matches := f.matches(log); {
@@ -104,8 +104,8 @@ func (t text) appendLogs(b *block, f *logFilter) (_ text, found int) {
 			if from >= 0 {
 				found++
 			}
-			begin = ends[place]
-			place++
+			begin = ends[index]
+			index++
 		}
 	}
 	if from >= 0 {
@@ -136,14 +136,14 @@ func appendLog(text []byte, l *types.Log) []byte {
 
 // appendReceipt writes the receipt of a transaction in a block: Ethereum's fields, and who
 // paid the fee in what.
-func appendReceipt(text []byte, b *block, tx *included) []byte {
+func appendReceipt(text []byte, b *block, tx *includedTx) []byte {
 	r := tx.receipt
 	text = wire.AppendQuantity(append(text, `{"type":`...), uint64(r.Type))
 	text = wire.AppendQuantity(append(text, `,"status":`...), r.Status)
 	text = wire.AppendQuantity(append(text, `,"cumulativeGasUsed":`...), r.CumulativeGasUsed)
 	text = wire.AppendHex(append(text, `,"logsBloom":`...), r.Bloom[:])
 	text = append(text, `,"logs":[`...)
-	if kept, ends := b.text.logsOf(b); kept != nil && len(r.Logs) > 0 {
+	if kept, ends := b.cache.logsOf(b); kept != nil && len(r.Logs) > 0 {
 		first, begin := int(r.Logs[0].Index), 0
 		if first > 0 {
 			begin = ends[first-1]
@@ -165,11 +165,11 @@ func appendReceipt(text []byte, b *block, tx *included) []byte {
 	text = wire.AppendQuantity(append(text, `,"transactionIndex":`...), uint64(r.TransactionIndex))
 	text = wire.AppendHex(append(text, `,"from":`...), tx.sender[:])
 	text = appendAddress(append(text, `,"to":`...), tx.tx.Calls[0].To)
-	var made *common.Address
+	var created *common.Address
 	if r.ContractAddress != (common.Address{}) {
-		made = &r.ContractAddress
+		created = &r.ContractAddress
 	}
-	text = appendAddress(append(text, `,"contractAddress":`...), made)
+	text = appendAddress(append(text, `,"contractAddress":`...), created)
 	text = wire.AppendHex(append(text, `,"feePayer":`...), tx.payer[:])
 	text = wire.AppendHex(append(text, `,"feeToken":`...), tx.feeToken[:])
 	return append(text, '}')

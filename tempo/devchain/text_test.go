@@ -51,7 +51,7 @@ type receiptJSON struct {
 	FeeToken          common.Address  `json:"feeToken"`
 }
 
-func newReceiptJSON(tx *included) *receiptJSON {
+func newReceiptJSON(tx *includedTx) *receiptJSON {
 	r := tx.receipt
 	return &receiptJSON{
 		Type:              hexutil.Uint64(r.Type),
@@ -78,8 +78,8 @@ func TestAppendReceipt(t *testing.T) {
 	b := &block{header: &types.Header{Number: big.NewInt(300)}, hash: common.Hash{7}}
 	index := uint(0)
 	for i := range 4 {
-		tx := &included{
-			signed:   &signed{tx: &tx76.Transaction{Calls: []tx76.Call{{To: &common.Address{byte(i)}}}}, sender: common.Address{1}, payer: common.Address{2}},
+		tx := &includedTx{
+			signedTx: &signedTx{tx: &tx76.Transaction{Calls: []tx76.Call{{To: &common.Address{byte(i)}}}}, sender: common.Address{1}, payer: common.Address{2}},
 			feeToken: common.Address{3},
 			receipt: &types.Receipt{
 				Type: tx76.Type, Status: uint64(i % 2), CumulativeGasUsed: 1 << i, GasUsed: uint64(i), EffectiveGasPrice: big.NewInt(int64(1_000_000 * i)),
@@ -93,7 +93,7 @@ func TestAppendReceipt(t *testing.T) {
 		b.txs = append(b.txs, tx)
 	}
 	for _, kept := range []bool{true, false} {
-		b.text.keep(kept)
+		b.cache.reset(kept)
 		for _, tx := range b.txs {
 			want, err := json.Marshal(newReceiptJSON(tx))
 			if err != nil {

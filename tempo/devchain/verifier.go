@@ -24,8 +24,8 @@ func (f frame) callVerifier(input []byte) ([]byte, error) {
 	switch selectorOf(input) {
 	case selectorRecover:
 	case selectorVerify:
-		if f.claims != nil {
-			f.claims.add(args.address(0), args.word(1), args.bytes(2))
+		if f.deferred != nil {
+			f.deferred.add(args.address(0), args.word(1), args.bytes(2))
 			return encodeBool(true), nil
 		}
 		at = 1

@@ -21,14 +21,14 @@ type world struct {
 	reader state.Reader
 	err    error // the first one of reader
 
-	cells []cell
-	index map[location]int32 // into cells
-	named map[entry]int32    // into cells: slots of mappings are long to compute
-	dirty []int32            // the cells that were written
-	undo  []written          // since the last transaction ended
-	other []func()           // the same of what is in no cell, as functions that undo it
+	cells     []cell
+	index     map[location]int32 // into cells
+	entries   map[entry]int32    // into cells: slots of mappings are long to compute
+	dirty     []int32            // the cells that were written
+	undo      []cellWrite        // since the last transaction ended
+	undoFuncs []func()           // the same of what is in no cell, as functions that undo it
 
-	claims *claims // of the block being built; nil: signatures are checked at once
+	deferred *deferredChecks // of the block being built; nil: signatures are checked at once
 
 	precompiles []common.Address // that get their code with the next block
 
@@ -52,7 +52,7 @@ type cell struct {
 }
 
 // written is a cell as it was.
-type written struct {
+type cellWrite struct {
 	cell  int32
 	value common.Hash
 }
@@ -69,7 +69,7 @@ type entry struct {
 // newWorld returns the state with that root, which reader reads.
 func newWorld(root common.Hash, reader state.Reader) *world {
 	return &world{
-		root: root, reader: reader, index: make(map[location]int32), named: make(map[entry]int32),
+		root: root, reader: reader, index: make(map[location]int32), entries: make(map[entry]int32),
 		nonces: make(map[common.Address]uint64), codes: make(map[common.Address][]byte),
 	}
 }
@@ -117,10 +117,10 @@ func (w *world) cell(at location) int32 {
 
 // entry returns the place of a mapping's entry in cells.
 func (w *world) entry(e entry) int32 {
-	i, known := w.named[e]
+	i, known := w.entries[e]
 	if !known {
 		i = w.cell(location{e.contract, e.slot()})
-		w.named[e] = i
+		w.entries[e] = i
 	}
 	return i
 }
@@ -128,7 +128,7 @@ func (w *world) entry(e entry) int32 {
 // set writes a cell.
 func (w *world) set(i int32, value common.Hash) {
 	c := &w.cells[i]
-	w.undo = append(w.undo, written{i, c.value})
+	w.undo = append(w.undo, cellWrite{i, c.value})
 	c.value = value
 	if !c.dirty {
 		c.dirty = true
@@ -137,28 +137,28 @@ func (w *world) set(i int32, value common.Hash) {
 }
 
 // moment is a point in a transaction that can be gone back to.
-type moment struct{ undo, other, logs int }
+type snapshot struct{ undo, other, logs int }
 
-func (w *world) now() moment { return moment{len(w.undo), len(w.other), len(w.logs)} }
+func (w *world) snapshot() snapshot { return snapshot{len(w.undo), len(w.undoFuncs), len(w.logs)} }
 
 // undone notes how to undo a change that is in no cell.
-func (w *world) undone(f func()) { w.other = append(w.other, f) }
+func (w *world) onRevert(f func()) { w.undoFuncs = append(w.undoFuncs, f) }
 
 // revert undoes what was written and logged since a moment.
-func (w *world) revert(to moment) {
+func (w *world) revert(to snapshot) {
 	for i := len(w.undo) - 1; i >= to.undo; i-- {
 		w.cells[w.undo[i].cell].value = w.undo[i].value
 	}
-	for i := len(w.other) - 1; i >= to.other; i-- {
-		w.other[i]()
+	for i := len(w.undoFuncs) - 1; i >= to.other; i-- {
+		w.undoFuncs[i]()
 	}
-	w.undo, w.other, w.logs = w.undo[:to.undo], w.other[:to.other], w.logs[:to.logs]
+	w.undo, w.undoFuncs, w.logs = w.undo[:to.undo], w.undoFuncs[:to.other], w.logs[:to.logs]
 }
 
 // finish ends a transaction: what it did stays. It returns its logs.
 func (w *world) finish() []*types.Log {
 	logs := w.logs
-	w.undo, w.other, w.logs = w.undo[:0], w.other[:0], nil
+	w.undo, w.undoFuncs, w.logs = w.undo[:0], w.undoFuncs[:0], nil
 	return logs
 }
 
@@ -216,7 +216,7 @@ func (w *world) code(address common.Address) []byte {
 	if address == factory {
 		return factoryCode
 	}
-	if code, made := w.codes[address]; made {
+	if code, created := w.codes[address]; created {
 		return code
 	}
 	found := w.account(address)

@@ -150,7 +150,7 @@ func Start(ctx context.Context, opts Options) (_ *Process, err error) {
 	defer cancel()
 	ready := make(chan string, 1)
 	go func() {
-		if answers(asking, p.url) {
+		if waitReady(asking, p.url) {
 			ready <- p.url
 		}
 	}()
@@ -161,7 +161,7 @@ func Start(ctx context.Context, opts Options) (_ *Process, err error) {
 }
 
 // answers asks a node until it answers; false after the end of ctx.
-func answers(ctx context.Context, url string) bool {
+func waitReady(ctx context.Context, url string) bool {
 	for {
 		if client, err := rpc.DialContext(ctx, url); err == nil {
 			var id hexutil.Uint64

@@ -50,7 +50,7 @@ func Start(ctx context.Context, name, path string, args []string, out io.Writer)
 	cmd := exec.CommandContext(ctx, path, args...)
 	cmd.Stdout, cmd.Stderr = p.out, p.out
 	cmd.WaitDelay = stopGrace
-	if err := startApart(cmd); err != nil {
+	if err := startInSession(cmd); err != nil {
 		cancel()
 		return nil, fmt.Errorf("starting %s: %w", name, err)
 	}
@@ -60,7 +60,7 @@ func Start(ctx context.Context, name, path string, args []string, out io.Writer)
 			if err == nil {
 				err = errors.New("exit status 0")
 			}
-			p.err = fmt.Errorf("%s exited unexpectedly (%w): %s", name, err, p.out.end())
+			p.err = fmt.Errorf("%s exited unexpectedly (%w): %s", name, err, p.out.recent())
 		}
 		cancel()
 		close(p.done)
@@ -88,7 +88,7 @@ func (p *Process) Await(ctx context.Context, ready <-chan string, limit time.Dur
 		return "", fmt.Errorf("starting %s: %w", p.name, context.Cause(ctx))
 	case <-timer.C:
 		_ = p.Stop() // the limit is the error
-		return "", fmt.Errorf("%s did not start listening within %s: %s", p.name, limit, p.out.end())
+		return "", fmt.Errorf("%s did not start listening within %s: %s", p.name, limit, p.out.recent())
 	}
 }
 
@@ -124,7 +124,7 @@ func (o *output) Write(data []byte) (int, error) {
 }
 
 // end returns the end of what was printed.
-func (o *output) end() string {
+func (o *output) recent() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return string(bytes.TrimSpace(o.tail))

@@ -6,7 +6,7 @@ import (
 	"os/exec"
 )
 
-// startApart refuses, since Windows has no signal that asks a node to end.
-func startApart(*exec.Cmd) error {
+// startInSession refuses, since Windows has no signal that asks a node to end.
+func startInSession(*exec.Cmd) error {
 	return fmt.Errorf("%w: running a chain node requires Unix signals", errors.ErrUnsupported)
 }
