@@ -176,7 +176,7 @@ func TestNoAllegroPeer(t *testing.T) {
 		client := s.start("c0", -1)
 		s.until("turned away", 5*time.Second, func() bool { return client.count("allegro_hello_total", "result", "unsupported") > 0 })
 		s.until("disconnected", time.Second, func() bool { return client.ConnCount(v.ID()) == 0 })
-		if m := client.Members(s.world.Now.ID())[0]; !strings.Contains(m.Problem, "does not speak the protocol") {
+		if m := client.Members(s.world.Now.ID())[0]; !strings.Contains(m.Problem, "does not support the protocol") {
 			s.Errorf("member 0 is %+v", m)
 		}
 	})

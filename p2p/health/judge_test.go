@@ -36,19 +36,19 @@ func TestChainIsJudged(t *testing.T) {
 		return Clock(Block{50, 1_900_000_000}, time.Unix(1_900_000_000, 0).Add(d), 5*time.Second, was)
 	}
 	verify(t, map[string]judged{
-		"a new block":            {head(2*time.Second, 5*time.Second), OK, "at height 50, whose block came 2s ago"},
+		"a new block":            {head(2*time.Second, 5*time.Second), OK, "at height 50, that block arrived 2s ago"},
 		"three block times":      {head(15*time.Second, 5*time.Second), OK, ""},
 		"more than those":        {head(16*time.Second, 5*time.Second), Down, "no new block for 16s"},
 		"a slow chain":           {head(2*time.Minute, time.Minute), OK, ""},
 		"a slow chain stands":    {head(181*time.Second, time.Minute), Down, "no new block for 3m1s"},
 		"a fast chain pauses":    {head(10*time.Second, time.Second), OK, ""},
-		"no block":               {NoBlock("node:8545", "has not reported a block yet"), Down, "the chain node at node:8545 has shown"},
+		"no block":               {NoBlock("node:8545", "has not reported a block yet"), Down, "the chain node at node:8545 has not reported"},
 		"final":                  {final(47, 15, OK), OK, "by 3 in height and 15s in time"},
 		"finality is slow":       {final(46, 20, OK), Degraded, "by 4 in height"},
 		"it is nearly as it was": {final(47, 15, Degraded), Degraded, "by 3 in height"},
 		"it has caught up":       {final(48, 10, Degraded), OK, ""},
-		"finality stands":        {final(49, 600, OK), Down, "nothing that is certified now"},
-		"the clock is right":     {clock(3*time.Second, OK), OK, "came 3s after"},
+		"finality stands":        {final(49, 600, OK), Down, "payments certified now"},
+		"the clock is right":     {clock(3*time.Second, OK), OK, "arrived 3s after"},
 		"a little behind":        {clock(-time.Minute, OK), OK, ""},
 		"still behind":           {clock(-time.Minute, Degraded), Degraded, "1m0s behind the chain's"},
 		"ahead":                  {clock(66*time.Second, OK), Degraded, "1m6s ahead of the chain's"},
@@ -79,17 +79,17 @@ func TestBlockTimeIsJudged(t *testing.T) {
 	}
 	const second = time.Second
 	verify(t, map[string]judged{
-		"as it says":              {judge(of(BlocksOfPace, 5), 5*second), OK, "a block comes every 5s, network.toml says every 5s"},
+		"as it says":              {judge(of(BlocksOfPace, 5), 5*second), OK, "the block time is 5s, network.toml specifies 5s"},
 		"a dozen is too few":      {judge(of(BlocksOfPace-1, 5), second), OK, "too few blocks"},
-		"slower":                  {judge(of(BlocksOfPace, 5), second), Degraded, "a block comes every 5s, network.toml says every 1s"},
-		"faster":                  {judge(of(BlocksOfPace, 1), 5*second), Degraded, "a block comes every 1s, network.toml says every 5s"},
-		"a little slower":         {judge(of(BlocksOfPace, 7), 5*second), OK, "every 7s"},
-		"a little faster":         {judge(of(BlocksOfPace, 4), 5*second), OK, "every 4s"},
-		"faster than can be said": {judge(of(BlocksOfPace, 0, 1), second), OK, "every 400ms"},
-		"but not as it says":      {judge(of(BlocksOfPace, 0, 1), 2*second), Degraded, "every 400ms"},
-		"it stood still once":     {judge(stood, 5*second), OK, "every 5s"},
-		"some were not seen":      {judge(skipped[:BlocksOfPace], 5*second), OK, "every 5s"},
-		"nearly as it was":        {BlockTime(of(BlocksOfPace, 3), 2*second, Degraded), Degraded, "every 3s"},
+		"slower":                  {judge(of(BlocksOfPace, 5), second), Degraded, "the block time is 5s, network.toml specifies 1s"},
+		"faster":                  {judge(of(BlocksOfPace, 1), 5*second), Degraded, "the block time is 1s, network.toml specifies 5s"},
+		"a little slower":         {judge(of(BlocksOfPace, 7), 5*second), OK, "block time is 7s"},
+		"a little faster":         {judge(of(BlocksOfPace, 4), 5*second), OK, "block time is 4s"},
+		"faster than can be said": {judge(of(BlocksOfPace, 0, 1), second), OK, "block time is 400ms"},
+		"but not as it says":      {judge(of(BlocksOfPace, 0, 1), 2*second), Degraded, "block time is 400ms"},
+		"it stood still once":     {judge(stood, 5*second), OK, "block time is 5s"},
+		"some were not seen":      {judge(skipped[:BlocksOfPace], 5*second), OK, "block time is 5s"},
+		"nearly as it was":        {BlockTime(of(BlocksOfPace, 3), 2*second, Degraded), Degraded, "block time is 3s"},
 	})
 	require.Contains(t, judge(of(BlocksOfPace, 0, 1), 5*second).Remedy, "chain.block_time_seconds = 1 ")
 	require.Contains(t, judge(of(BlocksOfPace, 7), second).Remedy, "chain.block_time_seconds = 7 ")
@@ -106,15 +106,15 @@ func TestTermIsJudged(t *testing.T) {
 		return Term(3, start, start.Add(length), begins, start.Add(passed))
 	}
 	verify(t, map[string]judged{
-		"in office":               {at(day, 30*day, 0), OK, "epoch 3 is in office until 2030-04-16"},
+		"in office":               {at(day, 30*day, 0), OK, "epoch 3 is active until 2030-04-16"},
 		"it ends in a week":       {at(24*day, 30*day, 0), Degraded, "in 144h0m0s"},
 		"it ends, and has a next": {at(29*day, 30*day, 30*day), OK, ""},
 		"an hour, half of it":     {at(30*time.Minute, time.Hour, 0), OK, ""},
 		"an hour, the end of it":  {at(50*time.Minute, time.Hour, 0), Degraded, "in 10m0s"},
 		"a test, its last hour":   {Term(1, time.Unix(0, 0), start, time.Time{}, start.Add(-59*time.Minute)), Degraded, "in 59m0s"},
 		"a test, for a day":       {Term(1, time.Unix(0, 0), start, time.Time{}, start.Add(-day)), OK, ""},
-		"it has ended":            {at(30*day, 30*day, 0), Down, "nothing is certified any more"},
-		"the next begins later":   {at(30*day, 30*day, 31*day), Down, "nothing is certified until then"},
+		"it has ended":            {at(30*day, 30*day, 0), Down, "no more payments can be certified"},
+		"the next begins later":   {at(30*day, 30*day, 31*day), Down, "no payments can be certified until then"},
 	})
 }
 
@@ -132,24 +132,24 @@ func TestCommitteeIsJudged(t *testing.T) {
 		return all
 	}
 	verify(t, map[string]judged{
-		"all":                         {Quorum(of("orrr"), 3), OK, "weight 4 of 4 is reached, 3 is needed: margin 1"},
+		"all":                         {Quorum(of("orrr"), 3), OK, "weight 4 of 4 is reachable, 3 is required: margin 1"},
 		"all of two":                  {Quorum(of("or"), 2), OK, "margin 0"},
 		"no margin is left":           {Quorum(of("orrx"), 3), Degraded, "without d the margin is 0, and losing one more validator stops certification"},
 		"who abstains does not count": {Quorum(of("orra"), 3), Degraded, "without d the margin is 0"},
-		"nobody can pay":              {Quorum(of("oraa"), 3), Down, "weight 2 of 4 is reached, 3 is needed: no votes come from c, d"},
+		"nobody can pay":              {Quorum(of("oraa"), 3), Down, "weight 2 of 4 is reachable, 3 is required: no votes from c, d"},
 		"one of seven is away":        {Quorum(of("orrrrrx"), 5), OK, "margin 1"},
-		"who cannot pay is no margin": {Quorum(of("orrb"), 3), Degraded, "weight 4 of 4 is reached, 3 is needed: without d (its sponsor cannot pay) the margin is 0"},
+		"who cannot pay is no margin": {Quorum(of("orrb"), 3), Degraded, "weight 4 of 4 is reachable, 3 is required: without d (its sponsor cannot pay) the margin is 0"},
 		"two cannot pay":              {Quorum(of("orbb"), 3), Degraded, "the margin is -1"},
-		"one is away, one is dry":     {Quorum(of("orbx"), 3), Degraded, "without d, c (its sponsor cannot pay) the margin is -1, and the next"},
+		"one is away, one is dry":     {Quorum(of("orbx"), 3), Degraded, "without d, c (its sponsor cannot pay) the margin is -1, and losing"},
 		"one of seven is dry":         {Quorum(of("orrrrrb"), 5), OK, "margin 1"},
-		"all are there":               {Members(2, of("orr")), OK, "all others of the 3 validators of epoch 2"},
+		"all are there":               {Members(2, of("orr")), OK, "all other validators are reachable (3 in epoch 2)"},
 		"one is being connected to":   {Members(2, of("orc")), OK, ""},
-		"one is away":                 {Members(2, of("orx")), Degraded, "c (weight 1) is not reached: connection refused"},
-		"one abstains":                {Members(2, of("ora")), Degraded, "c (weight 1) gives no votes, as it says"},
+		"one is away":                 {Members(2, of("orx")), Degraded, "c (weight 1) is unreachable: connection refused"},
+		"one abstains":                {Members(2, of("ora")), Degraded, "c (weight 1) reports that it is not voting"},
 		"many are away":               {Members(2, of("oxxxxxxx")), Degraded, "; and 2 more"},
 		"all can pay fees":            {Settling(of("orrx")), OK, ""},
 		"one cannot":                  {Settling(of("orbr")), Degraded, "for c"},
-		"none can":                    {Settling(of("bbx")), Down, "gets into no block: a, b"},
+		"none can":                    {Settling(of("bbx")), Down, "cannot settle: a, b"},
 	})
 	// A member that is heavier than the margin is a risk, lighter ones are not.
 	heavy := []Member{{Name: "a", Weight: 5, Reached: true}, {Name: "b", Weight: 4, Reached: true}, {Name: "c", Weight: 1}}
