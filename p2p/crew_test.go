@@ -1,7 +1,6 @@
 package p2p
 
 import (
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,26 +35,5 @@ func TestCrew(t *testing.T) {
 			t.Error("an idle crew closes as busy")
 		}
 		idle.wait()
-	})
-}
-
-func TestSignal(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var s signal
-		s.broadcast() // to nobody
-		var woken atomic.Int32
-		for range 3 {
-			changed := s.wait()
-			go func() { <-changed; woken.Add(1) }()
-		}
-		synctest.Wait()
-		if n := woken.Load(); n != 0 {
-			t.Errorf("%d waiters wake by themselves", n)
-		}
-		s.broadcast()
-		synctest.Wait()
-		if n := woken.Load(); n != 3 {
-			t.Errorf("%d of 3 waiters wake", n)
-		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -27,8 +28,8 @@ type target struct {
 	own   bool                // named in Config.Peers: kept whatever committee is joined
 	texts []string            // addresses
 	addrs []ma.Multiaddr
-	wake  chan struct{} // of size 1: what is known of the peer has changed
-	heard atomic.Int64  // when its last message came, in Unix nanoseconds
+	wake  wake.Signal  // of size 1: what is known of the peer has changed
+	heard atomic.Int64 // when its last message came, in Unix nanoseconds
 
 	mu     sync.Mutex
 	failed error // why the last attempt failed; nil before one has, and from a success on
@@ -115,7 +116,7 @@ func newTargets(cfg *Config) ([]*target, error) {
 		}
 		t := byID[a.ID]
 		if t == nil {
-			t = &target{id: a.ID, name: name, wake: make(chan struct{}, 1)}
+			t = &target{id: a.ID, name: name, wake: wake.NewSignal()}
 			byID[a.ID] = t
 			targets = append(targets, t)
 		}
@@ -197,10 +198,7 @@ func (d *dialer) poke(id PeerID) {
 	if !kept {
 		return
 	}
-	select {
-	case k.wake <- struct{}{}:
-	default:
-	}
+	k.wake.Notify()
 }
 
 // hear notes that a message has come from a peer.
@@ -246,7 +244,9 @@ func (d *dialer) keep(ctx context.Context, t *target) {
 			wait = d.limits.RedialMax // its hello succeeds or the connection ends: both wake
 		}
 		if wait > 0 {
-			pause(ctx, t.wake, wait)
+			if wake.Wait(ctx, t.wake, wait) != nil {
+				return
+			}
 			continue
 		}
 		if err := d.dial(ctx, t); err != nil {
@@ -279,7 +279,9 @@ func (d *dialer) watch(ctx context.Context, t *target) {
 	next := time.Now().Add(pingEvery)
 	for ctx.Err() == nil && d.roster.isGreeted(t.id) {
 		if wait := time.Until(next); wait > 0 {
-			pause(ctx, t.wake, wait)
+			if wake.Wait(ctx, t.wake, wait) != nil {
+				return
+			}
 			continue
 		}
 		next = time.Now().Add(pingEvery)
@@ -312,17 +314,6 @@ func (d *dialer) ping(ctx context.Context, id PeerID) error {
 		return r.Error
 	case <-ctx.Done():
 		return ctx.Err()
-	}
-}
-
-// pause waits for d, for wake or for the end of ctx, whichever is first.
-func pause(ctx context.Context, wake <-chan struct{}, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-wake:
-	case <-timer.C:
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"go.uber.org/zap"
 )
 
@@ -34,13 +35,13 @@ var dropTexts = [dropQueues]struct{ name, metric, remedy string }{
 // does not take a line at once must not hold up gossip.
 type drops [dropQueues]struct {
 	lost atomic.Uint64 // since the last warning
-	wake chan struct{} // of capacity 1
+	wake wake.Signal   // of capacity 1
 }
 
 func newDrops() *drops {
 	d := new(drops)
 	for q := range d {
-		d[q].wake = make(chan struct{}, 1)
+		d[q].wake = wake.NewSignal()
 	}
 	return d
 }
@@ -48,10 +49,7 @@ func newDrops() *drops {
 // count counts one loss. It does not block.
 func (d *drops) count(q dropQueue) {
 	d[q].lost.Add(1)
-	select {
-	case d[q].wake <- struct{}{}:
-	default: // its warning is under way
-	}
+	d[q].wake.Notify()
 }
 
 // watch starts a goroutine for each queue, which warns until ctx ends: of the first
@@ -72,10 +70,8 @@ func (d *drops) watch(ctx context.Context, log *zap.SugaredLogger, start func(fu
 				text := &dropTexts[q]
 				log.Warnw("gossip queue is full: dropping messages, sync will recover them",
 					"queue", text.name, "lost", n, "metric", text.metric, "remedy", text.remedy)
-				select {
-				case <-ctx.Done():
+				if wake.Sleep(ctx, dropQuiet) != nil {
 					return
-				case <-time.After(dropQuiet):
 				}
 			}
 		})

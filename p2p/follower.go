@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -17,7 +18,7 @@ type follower struct {
 	accounts map[common.Address]struct{} // guarded by followers.mu
 	relay    bool                        // it wants the votes of all members; guarded by followers.mu
 
-	wake  chan struct{} // of size 1: something waits
+	wake  wake.Signal   // of size 1: something waits
 	ended chan struct{} // closed when it is no follower any more
 
 	mu       sync.Mutex // guards what follows
@@ -49,7 +50,7 @@ const (
 func newFollower(peer PeerID, m *metrics) *follower {
 	return &follower{
 		peer: peer, metrics: m, accounts: make(map[common.Address]struct{}),
-		wake: make(chan struct{}, 1), ended: make(chan struct{}),
+		wake: wake.NewSignal(), ended: make(chan struct{}),
 	}
 }
 
@@ -58,7 +59,7 @@ func (w *follower) confirm(accounts int) {
 	w.mu.Lock()
 	w.followed, w.confirms = accounts, true
 	w.mu.Unlock()
-	w.rouse()
+	w.wake.Notify()
 }
 
 // vote tells the follower of votes and of payments that they are for.
@@ -93,14 +94,7 @@ func (w *follower) tell(news ...told) {
 	w.payments += payments
 	w.bytes += bytes
 	w.mu.Unlock()
-	w.rouse()
-}
-
-func (w *follower) rouse() {
-	select {
-	case w.wake <- struct{}{}:
-	default: // the writer looks again anyway
-	}
+	w.wake.Notify()
 }
 
 // write sends what is queued, at once when it was idle, and together what gathered while it

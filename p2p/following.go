@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 )
@@ -23,7 +24,7 @@ type following struct {
 	relay    bool             // too few members are connected for a quorum: others relay their votes
 	sources  map[PeerID]*source
 
-	changed signal // list or relay has
+	changed wake.Broadcast // list or relay has
 }
 
 // source is a peer that is asked to tell.
@@ -66,8 +67,8 @@ func (n *Node) Follow(accounts ...common.Address) {
 	if many > maxFollowed {
 		n.log.Errorw("too many subscribed accounts: peers send updates only for the first ones", "accounts", many, "most", maxFollowed)
 	}
-	f.changed.broadcast()
-	n.changes.broadcast() // if these are the first ones, there are streams to be opened
+	f.changed.Notify()
+	n.changes.Notify() // if these are the first ones, there are streams to be opened
 }
 
 // wants reports whether an account of a payment is followed.
@@ -91,7 +92,7 @@ func (f *following) told(id PeerID) bool {
 func (n *Node) follow(ctx context.Context) {
 	f := n.following
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		greeted, relay := n.roster.greetedPeers(), !n.reachesQuorum()
 		f.mu.Lock()
 		turned := relay != f.relay
@@ -105,7 +106,7 @@ func (n *Node) follow(ctx context.Context) {
 		}
 		f.mu.Unlock()
 		if turned {
-			f.changed.broadcast()
+			f.changed.Notify()
 		}
 		select {
 		case <-changed:
@@ -143,7 +144,7 @@ func (n *Node) keepFollowing(ctx context.Context, id PeerID, s *source) {
 		f.mu.Lock()
 		s.told = 0
 		f.mu.Unlock()
-		n.changes.broadcast()
+		n.changes.Notify()
 		n.log.Debugw("account subscription ended", "peer", id, "err", err)
 		switch {
 		case errors.Is(err, ErrUnsupported): // it is no full peer
@@ -156,18 +157,20 @@ func (n *Node) keepFollowing(ctx context.Context, id PeerID, s *source) {
 		case time.Since(began) > refollowMax:
 			delay = 0
 		}
-		pause(ctx, nil, delay)
+		if wake.Sleep(ctx, delay) != nil {
+			break
+		}
 		delay = min(max(2*delay, refollowMin), refollowMax)
 	}
 	f.mu.Lock()
 	delete(f.sources, id)
 	f.mu.Unlock()
-	n.changes.broadcast() // it may be back already
+	n.changes.Notify() // it may be back already
 }
 
 // awaitLeaving returns when a peer is gone, or ctx has ended.
 func (n *Node) awaitLeaving(ctx context.Context, id PeerID) {
-	for changed := n.changes.wait(); n.roster.isGreeted(id); changed = n.changes.wait() {
+	for changed := n.changes.Next(); n.roster.isGreeted(id); changed = n.changes.Next() {
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -195,7 +198,7 @@ func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
 		defer cancel()
 		_ = f.ask(ctx, stream) // the stream is broken
 	})
-	from, changed := n.info(id), n.changes.wait()
+	from, changed := n.info(id), n.changes.Next()
 	reader := newsReader{verify: n.verify, held: n.cfg.Held, wants: f.wants}
 	in := newFrameReader(stream, maxNews+proofBytes)
 	for began := false; ; {
@@ -213,7 +216,7 @@ func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
 		s.told = int(accounts)
 		f.mu.Unlock()
 		if more {
-			n.changes.broadcast()
+			n.changes.Notify()
 		}
 		if !began {
 			began = true
@@ -227,7 +230,7 @@ func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
 		}
 		select {
 		case <-changed:
-			from, changed = n.info(id), n.changes.wait()
+			from, changed = n.info(id), n.changes.Next()
 		default:
 		}
 		n.hand(from, news)
@@ -248,7 +251,7 @@ func (n *Node) hand(from PeerInfo, news News) {
 func (f *following) ask(ctx context.Context, to io.Writer) error {
 	sent, relayed := 0, false
 	for first := true; ; first = false {
-		changed := f.changed.wait()
+		changed := f.changed.Next()
 		f.mu.Lock()
 		list, relay := f.list[sent:], f.relay
 		f.mu.Unlock()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/protocol"
@@ -49,8 +50,8 @@ func (n *Node) greet(ctx context.Context, conn network.Conn) {
 	id := conn.RemotePeer()
 	var err error
 	for attempt := range helloAttempts {
-		if attempt > 0 {
-			pause(ctx, nil, n.dialer.spread(n.cfg.Limits.RedialMin))
+		if attempt > 0 && wake.Sleep(ctx, n.dialer.spread(n.cfg.Limits.RedialMin)) != nil {
+			return
 		}
 		if err = n.hello(ctx, conn, n.cfg.Limits.HelloTimeout); err == nil {
 			n.metrics.hello.WithLabelValues(resultOK).Inc()
@@ -206,8 +207,10 @@ func (n *Node) probe(ctx context.Context, conn network.Conn) {
 // subscriptions with the gossip stream of either side, which may end alone or with one of several
 // connections. The peer, whose own stream may live, would announce them on a new one only.
 func (n *Node) heal(ctx context.Context, id PeerID, after time.Duration) {
-	pause(ctx, nil, after)
-	if committee, ok := n.roster.committeeOf(id); ok && ctx.Err() == nil {
+	if wake.Sleep(ctx, after) != nil {
+		return
+	}
+	if committee, ok := n.roster.committeeOf(id); ok {
 		if _, joined := n.gossip.room(committee); joined && !n.gossip.subscribes(id) {
 			n.log.Infow("disconnecting peer: pubsub has lost its subscriptions", "peer", id)
 			_ = n.host.Network().ClosePeer(id)

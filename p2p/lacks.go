@@ -36,7 +36,7 @@ type lacks struct {
 // Lacks says what this member cannot do from now on. It is told with the next Head.
 func (n *Node) Lacks(all ...Lack) {
 	if n.gossip.lacks.set(all) {
-		n.changes.broadcast()
+		n.changes.Notify()
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
@@ -26,9 +27,9 @@ type Node struct {
 	gossip    *gossip
 	dialer    *dialer
 	server    *server
-	following *following // what this node is told of
-	followers *followers // whom it tells
-	changes   signal     // whatever readiness depends on
+	following *following     // what this node is told of
+	followers *followers     // whom it tells
+	changes   wake.Broadcast // whatever readiness depends on
 
 	tasks     crew            // goroutines, handlers of streams aside
 	life      context.Context // ends when the node has drained
@@ -87,12 +88,12 @@ func New(cfg Config) (_ *Node, err error) {
 			err = errors.Join(err, n.Close())
 		}
 	}()
-	n.roster = newRoster(m, namesOf(targets), n.changes.broadcast)
+	n.roster = newRoster(m, namesOf(targets), n.changes.Notify)
 	n.dialer = &dialer{
 		host: h, roster: n.roster, metrics: m, limits: &n.cfg.Limits, jitter: cfg.Jitter,
-		changed: n.changes.broadcast, known: targets, active: make(map[PeerID]keeping),
+		changed: n.changes.Notify, known: targets, active: make(map[PeerID]keeping),
 	}
-	if n.gossip, err = newGossip(n.life, h, &n.cfg, n.verify, n.followers, m, n.roster.standing, n.changes.broadcast); err != nil {
+	if n.gossip, err = newGossip(n.life, h, &n.cfg, n.verify, n.followers, m, n.roster.standing, n.changes.Notify); err != nil {
 		return nil, err
 	}
 	n.gossip.lacks.speaker = n.roster.speaker
@@ -210,7 +211,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	n.redial()
 	close(n.listening) // only now: until then nobody knows which members can be dialed
-	n.changes.broadcast()
+	n.changes.Notify()
 	select {
 	case <-ctx.Done():
 	case <-n.active.Done():
@@ -303,7 +304,7 @@ func (n *Node) Join(committeeID common.Hash) error {
 		return err
 	}
 	n.redialIfRunning()
-	n.changes.broadcast()
+	n.changes.Notify()
 	return nil
 }
 
@@ -315,7 +316,7 @@ func (n *Node) Leave(committeeID common.Hash) error {
 		return err
 	}
 	n.redialIfRunning()
-	n.changes.broadcast()
+	n.changes.Notify()
 	return nil
 }
 

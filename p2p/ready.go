@@ -170,7 +170,7 @@ func (m *MemberInfo) label() string {
 
 // Changed returns a channel that is closed at the next change of the connected peers or of
 // what readiness depends on. Take it before looking, so that no change is missed.
-func (n *Node) Changed() <-chan struct{} { return n.changes.wait() }
+func (n *Node) Changed() <-chan struct{} { return n.changes.Next() }
 
 // WaitReady returns when the node is ready for a committee's work, or with an error
 // that says what it waits for when ctx ends. Missing members do not keep it: see
@@ -183,7 +183,7 @@ func (n *Node) WaitReady(ctx context.Context, committeeID common.Hash) (Readines
 // changed, or with an error that says what is missing when ctx ends.
 func (n *Node) Await(ctx context.Context, committeeID common.Hash, enough func(Readiness) bool) (Readiness, error) {
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		r := n.Readiness(committeeID)
 		if enough(r) {
 			return r, nil
@@ -209,7 +209,7 @@ func (n *Node) Twin(ctx context.Context) (PeerID, bool, error) {
 		return "", false, ctx.Err()
 	}
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		pending := false
 		for _, t := range n.dialer.list() {
 			if !t.speaksFor(n.cfg.ValidatorKey) {
@@ -238,7 +238,7 @@ func (n *Node) Twin(ctx context.Context) (PeerID, bool, error) {
 func (n *Node) report(ctx context.Context) {
 	var reported []*room
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		joined := n.gossip.joined()
 		for _, room := range reported {
 			if !slices.Contains(joined, room) {

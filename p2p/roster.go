@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 )
@@ -38,7 +39,7 @@ type roster struct {
 	lost    map[voteKey]time.Time  // since when nobody speaks for a key that somebody has proved
 	refused map[PeerID]refusal     // at most maxRefusals
 	news    map[PeerID]struct{}    // peers that the announcer must look at
-	wake    chan struct{}          // of size 1: wakes the announcer
+	wake    wake.Signal            // of size 1: wakes the announcer
 }
 
 // peerRecord is a peer with a connection.
@@ -93,7 +94,7 @@ func newRoster(m *metrics, names map[PeerID]string, changed func()) *roster {
 		lost:    make(map[voteKey]time.Time),
 		refused: make(map[PeerID]refusal),
 		news:    make(map[PeerID]struct{}),
-		wake:    make(chan struct{}, 1),
+		wake:    wake.NewSignal(),
 	}
 }
 
@@ -350,10 +351,7 @@ func (r *roster) standing(id PeerID) float64 {
 // newsLocked makes the announcer look at id.
 func (r *roster) newsLocked(id PeerID) {
 	r.news[id] = struct{}{}
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	r.wake.Notify()
 }
 
 // announce tells consumers who came and who left, one at a time and each peer's in

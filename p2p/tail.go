@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -44,7 +45,7 @@ var ErrTooManyTails = errors.New("too many gossip readers")
 // Tail is one reader's queue of what a node hears. Safe for concurrent use.
 type Tail struct {
 	gossip *gossip
-	added  signal
+	added  wake.Broadcast
 
 	mu      sync.Mutex
 	waiting []Heard // guarded by mu
@@ -106,7 +107,7 @@ func (s *tails) remove(t *Tail) {
 // error is that of ctx.
 func (t *Tail) Next(ctx context.Context) (Heard, error) {
 	for {
-		added := t.added.wait()
+		added := t.added.Next()
 		if h, ok := t.take(); ok {
 			return h, nil
 		}
@@ -144,7 +145,7 @@ func (t *Tail) put(h Heard) {
 	}
 	t.mu.Unlock()
 	if room {
-		t.added.broadcast()
+		t.added.Notify()
 	}
 }
 

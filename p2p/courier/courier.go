@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
@@ -38,7 +39,7 @@ type Node interface {
 type Courier struct {
 	cfg     Config
 	metrics *metrics
-	wake    chan struct{} // holds one: members are to be looked at
+	wake    wake.Signal // holds one: members are to be looked at
 
 	mu      sync.Mutex // guards what is below, and what members say of it
 	open    []Sent     // the oldest first
@@ -48,7 +49,7 @@ type Courier struct {
 // New returns a Courier that has nothing to hand out.
 func New(cfg Config) *Courier {
 	return &Courier{
-		cfg: cfg, metrics: newMetrics(cfg.Registerer), wake: make(chan struct{}, 1),
+		cfg: cfg, metrics: newMetrics(cfg.Registerer), wake: wake.NewSignal(),
 		members: make(map[[ed25519.PublicKeySize]byte]*member),
 	}
 }

@@ -48,7 +48,7 @@ func (c *Courier) Add(txs []*fastpay.Tx, gossiped bool) {
 	}
 	c.mu.Unlock()
 	if !gossiped {
-		c.look()
+		c.wake.Notify()
 	}
 }
 
@@ -73,15 +73,7 @@ func (c *Courier) PeerEvent(e p2p.PeerEvent) {
 		c.members[key] = m
 	}
 	m.peer, m.since = e.Peer.ID, c.cfg.Now()
-	c.look()
-}
-
-// look has Run look at once whether there is something to hand out.
-func (c *Courier) look() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	c.wake.Notify()
 }
 
 // Run hands out what was added until ctx ends.

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -22,7 +23,7 @@ type Recorder struct {
 	batches  []*fastpay.Batch
 	heads    []*fastpay.Head
 	evidence []*fastpay.Evidence
-	changed  chan struct{} // closed at the next arrival
+	changed  wake.Broadcast // closed at the next arrival
 }
 
 var (
@@ -100,16 +101,8 @@ func (r *Recorder) keep(from p2p.PeerID, v any, key string, add func()) error {
 	}
 	r.seen[key] = true
 	add()
-	r.wakeLocked()
+	r.changed.Notify()
 	return nil
-}
-
-// wakeLocked wakes who waits for an arrival.
-func (r *Recorder) wakeLocked() {
-	if r.changed != nil {
-		close(r.changed)
-		r.changed = nil
-	}
 }
 
 // Tx returns a payment that came, as [fastpay.Memory] does.
@@ -186,12 +179,7 @@ func (r *Recorder) Evidence() []*fastpay.Evidence {
 // context's error.
 func (r *Recorder) Await(ctx context.Context, done func() bool) error {
 	for {
-		r.mu.Lock()
-		if r.changed == nil {
-			r.changed = make(chan struct{})
-		}
-		changed := r.changed
-		r.mu.Unlock()
+		changed := r.changed.Next()
 		if done() {
 			return nil
 		}

@@ -36,7 +36,7 @@ func (w *Wallet) News(from p2p.PeerInfo, news p2p.News) {
 	w.news.Refusals = append(w.news.Refusals, news.Refusals...)
 	w.news.Missed += news.Missed
 	w.news.Grown = w.news.Grown || news.Grown
-	w.wakeLocked()
+	w.changed.Notify()
 }
 
 // Told returns all news so far, in order.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -69,12 +70,8 @@ func (f *Follower) Run(ctx context.Context, handle func(tempo.Update) error) err
 		if first {
 			logger.Errorw("waiting for the chain node, which is not responding", "node", f.where(), "error", err)
 		}
-		timer := time.NewTimer(chainRetry)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return ctx.Err()
+		if err := wake.Sleep(ctx, chainRetry); err != nil {
+			return err
 		}
 	}
 	if prunes, err := Prunes(ctx, f.peer.Chain); err != nil {

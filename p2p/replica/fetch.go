@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"golang.org/x/sync/errgroup"
@@ -294,7 +295,7 @@ func (r *Replica) sync(ctx context.Context, network Network, peer p2p.PeerInfo, 
 // fetch makes one request and adds what it brings to the Board.
 func (r *Replica) fetch(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	resp, err := r.sync(ctx, network, peer, req)
-	if errors.Is(err, p2p.ErrRateLimited) && pause(ctx, rateWait) == nil {
+	if errors.Is(err, p2p.ErrRateLimited) && wake.Sleep(ctx, rateWait) == nil {
 		resp, err = r.sync(ctx, network, peer, req) // a wallet of 65,536 accounts asks 128 times in a row
 	}
 	if err != nil {
@@ -373,7 +374,7 @@ func (r *Replica) runWanted(ctx context.Context, network Node) error {
 		if !gossiped {
 			wait -= time.Since(looked)
 		}
-		if err := pause(ctx, wait); err != nil {
+		if err := wake.Sleep(ctx, wait); err != nil {
 			return err
 		}
 		looked = time.Now()
@@ -391,19 +392,11 @@ func (r *Replica) runWanted(ctx context.Context, network Node) error {
 				more := r.wanted.done(e, found, r.cfg.Now())
 				r.mu.Unlock()
 				if more {
-					r.wakeWanted()
+					r.wake.Notify()
 				}
 				return nil
 			})
 		}
-	}
-}
-
-// wakeWanted says that there are payments to be asked for.
-func (r *Replica) wakeWanted() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
 	}
 }
 
@@ -547,7 +540,7 @@ func eachMember(ctx context.Context, network Network, ask func(ctx context.Conte
 func (r *Replica) runRepair(ctx context.Context, network Network) error {
 	for turn := 0; ; turn++ {
 		wait := repairInterval + time.Duration(r.cfg.Jitter()*float64(repairInterval)/5)
-		if err := pause(ctx, wait); err != nil {
+		if err := wake.Sleep(ctx, wait); err != nil {
 			return err
 		}
 		peers := Greeted(network)
@@ -588,16 +581,4 @@ func (r *Replica) repair(ctx context.Context, network Network, peer p2p.PeerInfo
 	slices.Sort(differ)
 	_, err = r.fetchNamed(ctx, network, peer, kindRepair, p2p.SyncRequest{Kind: p2p.SyncBucketNames, Buckets: differ, Limit: p2p.MaxSyncNames})
 	return err
-}
-
-// pause waits, or returns the context's error.
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

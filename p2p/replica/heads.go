@@ -96,7 +96,7 @@ func (r *Replica) GossipHead(_ p2p.PeerID, h *fastpay.Head) error {
 		return err
 	}
 	r.compareHead(h)
-	r.notifyLocked()
+	r.changed.Notify()
 	return nil
 }
 

@@ -40,7 +40,7 @@ func (r *Replica) heardOut(peer p2p.PeerInfo, all bool) {
 		return
 	}
 	h.all, h.mute = all, !all
-	r.notifyLocked()
+	r.changed.Notify()
 	if !all && h.member != nil {
 		time.AfterFunc(repairInterval, func() { r.catchUpSoon(peer) })
 	}

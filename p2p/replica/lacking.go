@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"golang.org/x/sync/errgroup"
@@ -69,7 +70,7 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) 
 		r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
 		if lack.Unread {
 			r.AskNode()
-			if err := pause(ctx, lackPause); err != nil {
+			if err := wake.Sleep(ctx, lackPause); err != nil {
 				return err
 			}
 			continue

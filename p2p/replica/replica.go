@@ -12,6 +12,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
 	"github.com/ethereum/go-ethereum/common"
@@ -98,7 +99,7 @@ type Replica struct {
 	awaiting []fastpay.Item     // QC formed, next height not seen
 	backlog  backlog
 	blocks   []BlockSeen
-	changed  chan struct{} // closed at the next change
+	changed  wake.Broadcast // closed at the next change
 	waiters  map[fastpay.ID][]*waiter
 	wanted   wants
 	forks    forks
@@ -109,10 +110,10 @@ type Replica struct {
 	full     map[p2p.PeerID]*hearing // connected full peers
 
 	joined  chan p2p.PeerInfo
-	wake    chan struct{} // wanted is not empty
-	asking  chan struct{} // holds one: a block whose questions nobody has asked
-	hurried chan struct{} // holds one: questions that do not wait for a block
-	unsaved chan struct{} // holds one: evidence that no page has
+	wake    wake.Signal // wanted is not empty
+	asking  wake.Signal // holds one: a block whose questions nobody has asked
+	hurried wake.Signal // holds one: questions that do not wait for a block
+	unsaved wake.Signal // holds one: evidence that no page has
 	cursors cursors
 	lacks   chan fastpay.ID // payments that stand on what is not known
 }
@@ -127,17 +128,16 @@ func New(cfg Config) (*Replica, error) {
 		began:   wholeMicros(cfg.Now()),
 		metrics: newMetrics(cfg.Registerer),
 		board:   fastpay.NewBoard(cfg.Rules, cfg.Limits),
-		changed: make(chan struct{}),
 		waiters: make(map[fastpay.ID][]*waiter),
 		backlog: backlog{byID: make(map[fastpay.ID]*list.Element)},
 		wanted:  newWants(),
 		forks:   forks{raised: make(map[headKey]uint64)},
 		full:    make(map[p2p.PeerID]*hearing),
 		joined:  make(chan p2p.PeerInfo, maxJoined),
-		wake:    make(chan struct{}, 1),
-		asking:  make(chan struct{}, 1),
-		hurried: make(chan struct{}, 1),
-		unsaved: make(chan struct{}, 1),
+		wake:    wake.NewSignal(),
+		asking:  wake.NewSignal(),
+		hurried: wake.NewSignal(),
+		unsaved: wake.NewSignal(),
 		lacks:   make(chan fastpay.ID, maxLacks),
 	}
 	if cfg.Registerer != nil {
@@ -255,7 +255,7 @@ func (r *Replica) commit(before uint64) error {
 			r.cfg.OnEvidence(e)
 		}
 	}
-	r.notifyLocked()
+	r.changed.Notify()
 	return r.persist(proven)
 }
 
@@ -271,10 +271,7 @@ func (r *Replica) persist(proven []*fastpay.Evidence) error {
 	if r.failed != nil {
 		return r.failed
 	}
-	select {
-	case r.unsaved <- struct{}{}:
-	default:
-	}
+	r.unsaved.Notify()
 	if len(proven) == 0 {
 		return nil
 	}
@@ -315,7 +312,7 @@ func (r *Replica) runSaver(ctx context.Context) error {
 			return ctx.Err()
 		case <-r.unsaved:
 		}
-		if err := pause(ctx, saveDelay); err != nil {
+		if err := wake.Sleep(ctx, saveDelay); err != nil {
 			return err
 		}
 		err := r.save(nil, false)
@@ -331,19 +328,11 @@ func (r *Replica) runSaver(ctx context.Context) error {
 }
 
 // Wake wakes who waits for a change: something else has changed than what the replica holds.
-func (r *Replica) Wake() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.notifyLocked()
-}
+func (r *Replica) Wake() { r.changed.Notify() }
 
 // Changed returns a channel that is closed at the next change of the Board. Take
 // it before reading, so that no change is missed.
-func (r *Replica) Changed() <-chan struct{} {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.changed
-}
+func (r *Replica) Changed() <-chan struct{} { return r.changed.Next() }
 
 // Wait blocks until done, which sees the Board under the lock, returns true.
 func (r *Replica) Wait(ctx context.Context, done func(*fastpay.Board) bool) error {
@@ -369,10 +358,7 @@ func (r *Replica) Advance(v fastpay.ChainView, seen time.Time) {
 	if err := r.applyChain(v, seen); err != nil {
 		logger.Errorw("evidence was not stored", "error", err)
 	}
-	select {
-	case r.asking <- struct{}{}:
-	default:
-	}
+	r.asking.Notify()
 }
 
 func (r *Replica) applyChain(v fastpay.ChainView, seen time.Time) error {
@@ -384,7 +370,7 @@ func (r *Replica) applyChain(v fastpay.ChainView, seen time.Time) error {
 	r.compareHeads(v.Finalized)
 	err := r.commit(before)
 	if r.board.Version() == before {
-		r.notifyLocked() // a height is news even if it changed no payment
+		r.changed.Notify() // a height is news even if it changed no payment
 	}
 	return err
 }
@@ -477,7 +463,7 @@ func (r *Replica) GossipBatch(_ p2p.PeerID, batch *fastpay.Batch) error {
 		}
 	})
 	if want {
-		r.wakeWanted()
+		r.wake.Notify()
 	}
 	return errors.Join(result, err)
 }
@@ -492,7 +478,7 @@ func (r *Replica) GossipEvidence(_ p2p.PeerID, e *fastpay.Evidence) error {
 	a, b := e.Payments()
 	logger.Warnw("equivocation proven", "kind", evidenceKind(e), "payer", a.Sender(), "tx_a", a.ID(), "tx_b", b.ID())
 	r.metrics.convicted(e)
-	r.notifyLocked()
+	r.changed.Notify()
 	return r.persist([]*fastpay.Evidence{e})
 }
 
@@ -501,10 +487,4 @@ func (r *Replica) Failed() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.failed
-}
-
-// notifyLocked wakes who waits for a change. The caller holds mu.
-func (r *Replica) notifyLocked() {
-	close(r.changed)
-	r.changed = make(chan struct{})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -135,24 +136,15 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 		if err := r.answerQuestions(ctx, most); err != nil && ctx.Err() == nil {
 			logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
 		}
-		if most == maxHurried {
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-time.After(hurryPause):
-			}
+		if most == maxHurried && wake.Sleep(ctx, hurryPause) != nil {
+			return ctx.Err()
 		}
 	}
 }
 
 // AskNode has the first of the Board's questions about lanes asked now, which else wait for
 // the next finalized block. It returns at once.
-func (r *Replica) AskNode() {
-	select {
-	case r.hurried <- struct{}{}:
-	default: // they are about to be
-	}
-}
+func (r *Replica) AskNode() { r.hurried.Notify() }
 
 // answerQuestions answers the questions of the newest finalized block until there
 // is a newer one. An error is the node's; what could be answered is.

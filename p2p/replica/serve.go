@@ -207,7 +207,7 @@ func (r *Replica) changesSince(req p2p.SyncRequest) (p2p.SyncResponse, <-chan st
 		Items: items,
 		More:  len(items) > 0 && upTo < r.board.Version(),
 		Next:  r.cursorAt(upTo),
-	}, r.changed
+	}, r.changed.Next()
 }
 
 // items collects what the Board holds of payments. Unknown ids are left out, and what may
