@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -16,13 +17,8 @@ type Cosigner interface {
 	Cosign(ctx context.Context, c *fastpay.Committee, list []fastpay.ID) ([64]byte, error)
 }
 
-const (
-	// maxCosignRequest holds [fastpay.MaxList] tx ids.
-	maxCosignRequest  = 16 << 10
-	maxCosignResponse = 1 << 10
-	// cosignTimeout bounds a request. It is short, for the list can go without the answer.
-	cosignTimeout = time.Second
-)
+// cosignTimeout bounds a request. It is short, for the list can go without the answer.
+const cosignTimeout = time.Second
 
 // cosignRate is per peer: a member makes about ten lists a second.
 var cosignRate = Rate{PerSecond: 50, Burst: 100}
@@ -47,16 +43,12 @@ func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, lis
 	if !connected {
 		return [64]byte{}, fmt.Errorf("validator %d: %w", signer, ErrNotConnected)
 	}
-	ask := call{
-		protocol: cosignProtocol, request: encodeMessage(&cosignRequest{Committee: c.ID(), List: list}),
-		limits: [2]int{maxCosignRequest, maxCosignResponse}, timeout: cosignTimeout,
-	}
-	data, err := ask.toPeer(ctx, n.host, member)
+	data, err := wire.Cosign.Call(ctx, n.host, member, cosignTimeout, wire.Encode(&cosignRequest{Committee: c.ID(), List: list}))
 	if err != nil {
 		return [64]byte{}, err
 	}
 	var answer cosignResponse
-	if err := decodeMessage("cosign response", data, &answer); err != nil {
+	if err := wire.Decode("cosign response", data, &answer); err != nil {
 		return [64]byte{}, fmt.Errorf("%s: %w: %w", member, ErrBadAnswer, err)
 	}
 	if !c.VerifyList(signer, list, answer.Signature) {
@@ -66,30 +58,28 @@ func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, lis
 }
 
 // cosignService answers such requests.
-func (n *Node) cosignService() *service {
-	return &service{
-		protocol: cosignProtocol, name: cosignService, limiter: newPeerLimiter(cosignRate),
-		request: maxCosignRequest, response: maxCosignResponse, timeout: cosignTimeout,
-		accept: n.acceptCosign,
-		count:  func(string, string) {}, // allegro_stream_seconds counts them
+func (n *Node) cosignService() *wire.Service {
+	return &wire.Service{
+		Protocol: wire.Cosign, Limiter: cosignRate.limiter(), Timeout: cosignTimeout,
+		Accept: n.acceptCosign,
 	}
 }
 
-func (n *Node) acceptCosign(from PeerID, request []byte) (job, error) {
+func (n *Node) acceptCosign(from PeerID, request []byte) (wire.Job, error) {
 	var req cosignRequest
-	if err := decodeMessage("cosign request", request, &req); err != nil {
-		return job{}, err
+	if err := wire.Decode("cosign request", request, &req); err != nil {
+		return wire.Job{}, err
 	}
 	if len(req.List) == 0 || len(req.List) > fastpay.MaxList {
-		return job{}, fmt.Errorf("%w: settlement batch has %d payments, must have 1 to %d", errFrame, len(req.List), fastpay.MaxList)
+		return wire.Job{}, fmt.Errorf("%w: settlement batch has %d payments, must have 1 to %d", wire.ErrMalformed, len(req.List), fastpay.MaxList)
 	}
 	c, known := n.cfg.Rules.Committee(req.Committee)
 	if !known || !n.speaksFor(from, c) {
-		return job{}, errNoMember
+		return wire.Job{}, errNoMember
 	}
-	return job{answer: func(ctx context.Context) ([]byte, error) {
+	return wire.Job{Answer: func(ctx context.Context) ([]byte, error) {
 		signature, err := n.cfg.Cosigner.Cosign(ctx, c, req.List)
-		return encodeMessage(&cosignResponse{Signature: signature}), err
+		return wire.Encode(&cosignResponse{Signature: signature}), err
 	}}, nil
 }
 

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -164,14 +166,14 @@ func (d *dialer) keepOnly(ctx context.Context, run func(func()), wanted func(*ta
 		case want && !kept:
 			ctx, stop := context.WithCancel(ctx)
 			d.active[t.id] = keeping{t, stop}
-			d.host.ConnManager().Protect(t.id, protectTag)
+			d.host.ConnManager().Protect(t.id, transport.ProtectTag)
 			run(func() {
 				defer stop()
 				d.keep(ctx, t)
 			})
 		case !want && kept:
 			delete(d.active, t.id)
-			d.host.ConnManager().Unprotect(t.id, protectTag)
+			d.host.ConnManager().Unprotect(t.id, transport.ProtectTag)
 			k.stop()
 		}
 	}
@@ -329,13 +331,13 @@ func (d *dialer) dial(ctx context.Context, t *target) error {
 	// Forced, because libp2p's own backoff grows to minutes.
 	err := d.host.Connect(network.WithForceDirectDial(ctx, "redial"), peer.AddrInfo{ID: t.id, Addrs: t.addrs})
 	if err != nil {
-		d.metrics.dials.WithLabelValues(resultError).Inc()
+		d.metrics.dials.WithLabelValues(wire.ResultError).Inc()
 		if errors.Is(err, context.DeadlineExceeded) {
 			return fmt.Errorf("no answer from %s within %s", strings.Join(t.texts, " or "), d.limits.DialTimeout)
 		}
 		return dialProblem(err)
 	}
-	d.metrics.dials.WithLabelValues(resultOK).Inc()
+	d.metrics.dials.WithLabelValues(wire.ResultOK).Inc()
 	return nil
 }
 

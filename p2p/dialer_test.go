@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	ma "github.com/multiformats/go-multiaddr"
 )
@@ -17,11 +19,11 @@ func TestRankDials(t *testing.T) {
 		addrs []ma.Multiaddr
 		want  []time.Duration
 	}{
-		{[]ma.Multiaddr{quic, tcp}, []time.Duration{quicAfter, 0}},
+		{[]ma.Multiaddr{quic, tcp}, []time.Duration{transport.QUICDelay, 0}},
 		{[]ma.Multiaddr{quic}, []time.Duration{0}},
 		{[]ma.Multiaddr{tcp, tcp}, []time.Duration{0, 0}},
 	} {
-		for i, r := range rankDials(c.addrs) {
+		for i, r := range transport.RankDials(c.addrs) {
 			if r.Delay != c.want[i] || !r.Addr.Equal(c.addrs[i]) {
 				t.Errorf("%v: %s after %s, want %s", c.addrs, r.Addr, r.Delay, c.want[i])
 			}
@@ -101,7 +103,7 @@ func TestRefusalsAreBounded(t *testing.T) {
 	if reason, _, refused := r.refusal(last); !refused || reason != "reason" {
 		t.Error("the latest refusal is forgotten")
 	}
-	if s := r.standing(last); s != refusedScore {
+	if s := r.standing(last); s != gossip.RefusedScore {
 		t.Errorf("a refused peer scores %v", s)
 	}
 	r.refuse("over", "reason", -1)

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
+	"github.com/allegro-p2p/allegro/p2p/internal/task"
 	"github.com/ethereum/go-ethereum/common"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"go.uber.org/zap"
@@ -19,11 +21,11 @@ import (
 func TestDropsAreWarnedOf(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		core, logs := observer.New(zap.WarnLevel)
-		tr := newTracer(must(newMetrics(nil, RoleClient, "test")), func() {})
+		tr := gossip.NewTracer(must(newMetrics(nil, RoleClient, "test")).gossip, func() {})
 		ctx, end := context.WithCancel(t.Context())
-		var tasks crew
-		tr.drops.watch(ctx, zap.New(core).Sugar(), tasks.start)
-		msg := &pubsub.Message{Message: message(topicName(common.Hash{1}, topicTx), []byte("x"))}
+		var group task.Group
+		tr.LogDrops(ctx, zap.New(core).Sugar(), group.Go)
+		msg := &pubsub.Message{Message: message(gossip.TopicName(common.Hash{1}, gossip.Tx), []byte("x"))}
 		full := func() { tr.RejectMessage(msg, pubsub.RejectValidationQueueFull) }
 		throttled := func() { tr.RejectMessage(msg, pubsub.RejectValidationThrottled) }
 		outbound := func() { tr.DropRPC(&pubsub.RPC{}, "a") }
@@ -55,11 +57,11 @@ func TestDropsAreWarnedOf(t *testing.T) {
 		throttled()
 		warned("another queue", "throttle 1")
 		tr.ThrottlePeer("a")
-		time.Sleep(dropQuiet - time.Nanosecond)
+		time.Sleep(gossip.DropLogInterval - time.Nanosecond)
 		warned("just before the minute is over")
 		time.Sleep(time.Nanosecond)
 		warned("after the minute", "throttle 1", "validate 5")
-		time.Sleep(10 * dropQuiet)
+		time.Sleep(10 * gossip.DropLogInterval)
 		warned("quiet")
 		outbound()
 		warned("a loss after that", "outbound 1")
@@ -67,12 +69,12 @@ func TestDropsAreWarnedOf(t *testing.T) {
 		warned("and of the first queue again", "validate 1")
 		tr.RejectMessage(msg, pubsub.RejectValidationIgnored)
 		tr.RejectMessage(msg, pubsub.RejectValidationFailed)
-		time.Sleep(2 * dropQuiet)
+		time.Sleep(2 * gossip.DropLogInterval)
 		warned("what is no loss")
 
 		end()
-		tasks.close()
-		tasks.wait()
+		group.Close()
+		group.Wait()
 		full()
 		full()
 		warned("nobody watches any more")

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"github.com/libp2p/go-libp2p/core/network"
@@ -20,7 +22,7 @@ import (
 func (n *Node) PublishRaw(ctx context.Context, committeeID common.Hash, kind string, data []byte) error {
 	r, _ := n.gossip.room(committeeID)
 	for k, topic := range r.topics {
-		if topicKind(k).String() == kind {
+		if gossip.Kind(k).String() == kind {
 			return topic.Publish(ctx, data, pubsub.WithValidatorData(ownMessage{}))
 		}
 	}
@@ -31,11 +33,11 @@ func (n *Node) PublishRaw(ctx context.Context, committeeID common.Hash, kind str
 func (n *Node) PublishTo(ctx context.Context, to PeerID, committeeID common.Hash, kind string, value []byte) error {
 	r, _ := n.gossip.room(committeeID)
 	for k, topic := range r.topics {
-		if topicKind(k).String() != kind {
+		if gossip.Kind(k).String() != kind {
 			continue
 		}
 		var batch pubsub.MessageBatch
-		data := encodePayload(value, r.committee.Len())
+		data := gossip.EncodePayload[Lack](value, r.committee.Len())
 		if err := topic.AddToBatch(ctx, &batch, data, pubsub.WithValidatorData(ownMessage{})); err != nil {
 			return err
 		}
@@ -87,12 +89,12 @@ func (n *Node) AnswerRaw(name string, answer network.StreamHandler) {
 }
 
 // EncodePayload puts a value into a gossip message.
-var EncodePayload = encodePayload
+var EncodePayload = gossip.EncodePayload[Lack]
 
 // WriteFrame and ReadFrame are the framing of streams.
 var (
-	WriteFrame = writeFrame
-	ReadFrame  = readFrame
+	WriteFrame = wire.WriteFrame
+	ReadFrame  = wire.ReadFrame
 )
 
 // ConnCount is the number of connections to a peer.
@@ -122,7 +124,7 @@ const (
 func (n *Node) ResetGossip(with PeerID, opened network.Direction) {
 	for _, c := range n.host.Network().ConnsToPeer(with) {
 		for _, s := range c.GetStreams() {
-			if slices.Contains(gossipProtocols, s.Protocol()) && s.Stat().Direction == opened {
+			if slices.Contains(gossip.Protocols, s.Protocol()) && s.Stat().Direction == opened {
 				_ = s.Reset()
 			}
 		}

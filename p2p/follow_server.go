@@ -1,18 +1,18 @@
 package p2p
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
 // serveFollow answers the follow protocol until ctx ends. Wallets do not: they hold no more
 // than their own.
 func (n *Node) serveFollow(ctx context.Context) {
-	n.host.SetStreamHandler(followProtocol, func(stream network.Stream) {
-		leave, ok := n.tasks.enter()
+	n.host.SetStreamHandler(wire.Follow.ID, func(stream network.Stream) {
+		leave, ok := n.tasks.Enter()
 		if !ok {
 			_ = stream.ResetWithError(network.StreamShutdown)
 			return
@@ -24,7 +24,7 @@ func (n *Node) serveFollow(ctx context.Context) {
 			return
 		}
 		log.Debugw("subscriber stream ended", "peer", stream.Conn().RemotePeer(), "err", err)
-		_ = stream.ResetWithError(resetCode(err))
+		_ = stream.ResetWithError(wire.ResetCode(err))
 	})
 }
 
@@ -36,51 +36,25 @@ func (n *Node) followed(ctx context.Context, stream network.Stream) error {
 	stop := context.AfterFunc(ctx, func() { _ = stream.ResetWithError(network.StreamShutdown) })
 	defer stop()
 	scope := stream.Scope()
-	if err := scope.SetService(followService); err != nil {
-		return fmt.Errorf("%w: %w", errOverload, err)
+	if err := scope.SetService(wire.Follow.Service); err != nil {
+		return fmt.Errorf("%w: %w", wire.ErrResourceLimit, err)
 	}
 	w := newFollower(stream.Conn().RemotePeer(), n.metrics)
 	defer n.followers.remove(w)
-	n.tasks.start(func() {
+	n.tasks.Go(func() {
 		defer cancel()
 		_ = w.write(ctx, stream) // the stream is broken, or nobody wants to write
 	})
-	in := newFrameReader(stream, maxFollow)
+	in := wire.NewFrameReader(stream, wire.Follow.MaxRequest)
 	for {
-		data, err := in.next()
+		data, err := in.Next()
 		if err != nil {
 			return err
 		}
 		var b followBody
-		if err := decodeMessage("follow", data, &b); err != nil {
+		if err := wire.Decode("follow", data, &b); err != nil {
 			return err
 		}
 		n.followers.add(w, b.Accounts, b.Relay)
 	}
-}
-
-// frameReader reads the frames of a stream that stays open.
-type frameReader struct {
-	in       *bufio.Reader
-	limit    int
-	scope    network.StreamScope
-	reserved int // for the largest frame so far
-}
-
-func newFrameReader(stream network.Stream, limit int) *frameReader {
-	return &frameReader{in: bufio.NewReader(stream), limit: limit, scope: stream.Scope()}
-}
-
-// next waits for a frame.
-func (r *frameReader) next() ([]byte, error) {
-	return readFrame(r.in, r.limit, func(size int) error {
-		if size <= r.reserved {
-			return nil
-		}
-		if err := r.scope.ReserveMemory(size-r.reserved, network.ReservationPriorityMedium); err != nil {
-			return fmt.Errorf("%w: %w", errOverload, err)
-		}
-		r.reserved = size
-		return nil
-	})
 }

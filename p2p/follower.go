@@ -7,6 +7,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -127,7 +128,7 @@ func (w *follower) take() (*newsParts, bool) {
 	p := &newsParts{missed: w.missed, accounts: uint64(w.followed)}
 	w.missed, w.confirms = 0, false
 	n, size := 0, proofBytes
-	for n < len(w.queue) && size+w.queue[n].bytes <= maxNews {
+	for n < len(w.queue) && size+w.queue[n].bytes <= wire.Follow.MaxResponse-proofBytes {
 		size += w.queue[n].bytes
 		w.payments -= w.queue[n].payments
 		w.bytes -= w.queue[n].bytes

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -26,10 +27,10 @@ func TestNewsFitTheirFrame(t *testing.T) {
 	payments, votes, frames := 0, 0, 0
 	for parts, ok := shop.take(); ok; parts, ok = shop.take() {
 		frame := parts.frame()
-		if len(frame) > frameHeader+maxNews {
+		if len(frame) > wire.HeaderSize+wire.Follow.MaxResponse-proofBytes {
 			t.Errorf("a frame has %d bytes", len(frame))
 		}
-		news, accounts, dropped, err := reader.read(frame[frameHeader:])
+		news, accounts, dropped, err := reader.read(frame[wire.HeaderSize:])
 		if err != nil || accounts != 1 || dropped != 0 {
 			t.Fatalf("a frame has %d accounts, %d dropped, %v", accounts, dropped, err)
 		}

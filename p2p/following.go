@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 )
@@ -101,7 +102,7 @@ func (n *Node) follow(ctx context.Context) {
 			if _, asked := f.sources[id]; !asked && len(f.list) > 0 {
 				s := new(source)
 				f.sources[id] = s
-				n.tasks.start(func() { n.keepFollowing(ctx, id, s) })
+				n.tasks.Go(func() { n.keepFollowing(ctx, id, s) })
 			}
 		}
 		f.mu.Unlock()
@@ -150,7 +151,7 @@ func (n *Node) keepFollowing(ctx context.Context, id PeerID, s *source) {
 		case errors.Is(err, ErrUnsupported): // it is no full peer
 			n.awaitLeaving(ctx, id)
 			continue
-		case errors.Is(err, errFrame):
+		case errors.Is(err, wire.ErrMalformed):
 			n.metrics.newsDropped.Inc()
 			n.log.Warnw("peer sent an invalid account update", "peer", id, "err", err)
 			delay = refollowMax
@@ -186,25 +187,25 @@ func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	opening, opened := context.WithTimeout(network.WithNoDial(ctx, "follow"), n.cfg.Limits.HelloTimeout)
-	stream, err := n.host.NewStream(opening, id, followProtocol)
+	stream, err := n.host.NewStream(opening, id, wire.Follow.ID)
 	opened()
 	if err != nil {
-		return requestError(ctx, err)
+		return wire.RequestError(ctx, err)
 	}
 	stop := context.AfterFunc(ctx, func() { _ = stream.Reset() })
 	defer stop()
 	defer func() { _ = stream.Reset() }()
-	n.tasks.start(func() {
+	n.tasks.Go(func() {
 		defer cancel()
 		_ = f.ask(ctx, stream) // the stream is broken
 	})
 	from, changed := n.info(id), n.changes.Next()
 	reader := newsReader{verify: n.verify, held: n.cfg.Held, wants: f.wants}
-	in := newFrameReader(stream, maxNews+proofBytes)
+	in := wire.NewFrameReader(stream, wire.Follow.MaxResponse)
 	for began := false; ; {
-		data, err := in.next()
+		data, err := in.Next()
 		if err != nil {
-			return requestError(ctx, err)
+			return wire.RequestError(ctx, err)
 		}
 		news, accounts, dropped, err := reader.read(data)
 		if err != nil {
@@ -257,7 +258,7 @@ func (f *following) ask(ctx context.Context, to io.Writer) error {
 		f.mu.Unlock()
 		for first || len(list) > 0 || relay != relayed {
 			some := list[:min(len(list), followFrame)]
-			if err := writeFrame(to, encodeMessage(&followBody{Accounts: some, Relay: relay}), maxFollow); err != nil {
+			if err := wire.WriteFrame(to, wire.Encode(&followBody{Accounts: some, Relay: relay}), wire.Follow.MaxRequest); err != nil {
 				return err
 			}
 			list, sent, relayed, first = list[len(some):], sent+len(some), relay, false

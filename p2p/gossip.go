@@ -9,16 +9,16 @@ import (
 	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"github.com/libp2p/go-libp2p/core/host"
-	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/gologshim"
 )
 
 // gossip is a node's pubsub: it joins the topics of committees, verifies what comes
 // in and publishes what the role has to say. Safe for concurrent use.
-type gossip struct {
+type gossipRouter struct {
 	rules     *fastpay.Rules
 	verify    *verifier
 	sink      Sink
@@ -27,7 +27,7 @@ type gossip struct {
 	wallet    bool           // it hears payments and votes only while somebody reads along
 	chance    func() float64 // see [Config.Jitter]
 	metrics   *metrics
-	tracer    *tracer
+	tracer    *gossip.Tracer
 	changed   func()       // called after subscriptions changed; must not block
 	silent    func(PeerID) // called with who subscribes to nothing any more; must not block
 	pubsub    *pubsub.PubSub
@@ -38,14 +38,11 @@ type gossip struct {
 	rooms []*room // joined committees, in order of joining; guarded by mu
 }
 
-// gossipProtocols are the versions of gossipsub that are spoken, the best one first.
-var gossipProtocols = []protocol.ID{pubsub.GossipSubID_v13, pubsub.GossipSubID_v12, pubsub.GossipSubID_v11}
-
 // newGossip starts pubsub on a host that nobody is connected to yet. It runs until
 // ctx ends. standing is what the node knows about a peer beside its messages.
-func newGossip(ctx context.Context, h host.Host, cfg *Config, v *verifier, f *followers, m *metrics, standing func(PeerID) float64, changed func()) (*gossip, error) {
-	g := &gossip{
-		rules: cfg.Rules, verify: v, sink: cfg.Sink, followers: f, lacks: &lacks{of: make(map[voteKey][]Lack)}, wallet: cfg.isWallet(), chance: cfg.Jitter, metrics: m, tracer: newTracer(m, changed), changed: changed,
+func newGossip(ctx context.Context, h host.Host, cfg *Config, v *verifier, f *followers, m *metrics, standing func(PeerID) float64, changed func()) (*gossipRouter, error) {
+	g := &gossipRouter{
+		rules: cfg.Rules, verify: v, sink: cfg.Sink, followers: f, lacks: &lacks{of: make(map[voteKey][]Lack)}, wallet: cfg.isWallet(), chance: cfg.Jitter, metrics: m, tracer: gossip.NewTracer(m.gossip, changed), changed: changed,
 	}
 	committee, _ := cfg.Rules.Committee(cfg.Committee)
 	opts := []pubsub.Option{
@@ -53,18 +50,18 @@ func newGossip(ctx context.Context, h host.Host, cfg *Config, v *verifier, f *fo
 		// content, or all messages would have one id.
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign),
 		pubsub.WithNoAuthor(),
-		pubsub.WithMessageIdFn(messageID),
-		pubsub.WithGossipSubParams(gossipParams(committee.Len())),
+		pubsub.WithMessageIdFn(gossip.MessageID),
+		pubsub.WithGossipSubParams(gossip.Params(committee.Len())),
 		pubsub.WithFloodPublish(true),
 		// A floodsub peer would get everything, whatever the mesh is.
-		pubsub.WithGossipSubProtocols(gossipProtocols, pubsub.GossipSubDefaultFeatures),
-		pubsub.WithMaxMessageSize(maxGossipRPC),
-		pubsub.WithSeenMessagesTTL(seenFor),
+		pubsub.WithGossipSubProtocols(gossip.Protocols, pubsub.GossipSubDefaultFeatures),
+		pubsub.WithMaxMessageSize(gossip.MaxRPCSize),
+		pubsub.WithSeenMessagesTTL(gossip.SeenTTL),
 		pubsub.WithValidateQueueSize(cfg.Limits.Queue),
 		pubsub.WithPeerOutboundQueueSize(cfg.Limits.Queue),
-		pubsub.WithSubscriptionFilter(newTopicFilter(cfg.Rules)),
-		pubsub.WithPeerScore(scoreParams(standing), scoreThresholds()),
-		pubsub.WithPeerScoreInspect(pubsub.ExtendedPeerScoreInspectFn(func(scores map[PeerID]*pubsub.PeerScoreSnapshot) { g.scores.Store(&scores) }), inspectScores),
+		pubsub.WithSubscriptionFilter(gossip.NewTopicFilter(cfg.Rules)),
+		pubsub.WithPeerScore(gossip.ScoreParams(standing), gossip.ScoreThresholds()),
+		pubsub.WithPeerScoreInspect(pubsub.ExtendedPeerScoreInspectFn(func(scores map[PeerID]*pubsub.PeerScoreSnapshot) { g.scores.Store(&scores) }), gossip.InspectInterval),
 		pubsub.WithRawTracer(g.tracer),
 		pubsub.WithLogger(slog.New(gologshim.Logger("pubsub").Handler())),
 	}
@@ -80,7 +77,7 @@ func newGossip(ctx context.Context, h host.Host, cfg *Config, v *verifier, f *fo
 }
 
 // score returns a peer's score as it was at the last inspection.
-func (g *gossip) score(p PeerID) float64 {
+func (g *gossipRouter) score(p PeerID) float64 {
 	if scores := g.scores.Load(); scores != nil && (*scores)[p] != nil {
 		return (*scores)[p].Score
 	}
@@ -89,7 +86,7 @@ func (g *gossip) score(p PeerID) float64 {
 
 // join joins the topics of a committee; watch runs the goroutines that follow its
 // subscribers until ctx ends. Joining twice is no error.
-func (g *gossip) join(ctx context.Context, committeeID common.Hash, watch func(func())) error {
+func (g *gossipRouter) join(ctx context.Context, committeeID common.Hash, watch func(func())) error {
 	c, ok := g.rules.Committee(committeeID)
 	if !ok {
 		return fmt.Errorf("p2p: joining committee %s: %w: it is not in the network file", committeeID, fastpay.WrongCommittee)
@@ -108,14 +105,14 @@ func (g *gossip) join(ctx context.Context, committeeID common.Hash, watch func(f
 		return err
 	}
 	for kind, events := range r.events {
-		watch(func() { r.follow(ctx, topicKind(kind), events, g.changed, g.left) })
+		watch(func() { r.follow(ctx, gossip.Kind(kind), events, g.changed, g.left) })
 	}
 	g.rooms = append(g.rooms, r)
 	return nil
 }
 
 // tune subscribes to the topics that this node hears, and to no others.
-func (g *gossip) tune() error {
+func (g *gossipRouter) tune() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, r := range g.rooms {
@@ -126,9 +123,9 @@ func (g *gossip) tune() error {
 	return nil
 }
 
-func (g *gossip) tuneLocked(r *room) error {
-	for kind := range topicKind(topicKinds) {
-		hears := !g.wallet || !topics[kind].ofPayments || len(g.tails.readers()) > 0
+func (g *gossipRouter) tuneLocked(r *room) error {
+	for kind := range gossip.Kind(gossip.Kinds) {
+		hears := !g.wallet || !kind.ForQuorum() || len(g.tails.readers()) > 0
 		switch {
 		case hears && r.relays[kind] == nil:
 			relay, err := r.topics[kind].Relay()
@@ -146,7 +143,7 @@ func (g *gossip) tuneLocked(r *room) error {
 
 // leave leaves the topics of a committee. Rejoining them within 10 s is penalised
 // by other peers.
-func (g *gossip) leave(committeeID common.Hash) error {
+func (g *gossipRouter) leave(committeeID common.Hash) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	r := g.roomLocked(committeeID)
@@ -158,7 +155,7 @@ func (g *gossip) leave(committeeID common.Hash) error {
 }
 
 // close leaves all topics.
-func (g *gossip) close() {
+func (g *gossipRouter) close() {
 	for _, r := range g.joined() {
 		if err := g.leave(r.committee.ID()); err != nil {
 			log.Warnw("leaving topics", "err", err)
@@ -167,21 +164,21 @@ func (g *gossip) close() {
 }
 
 // joined returns the rooms in order of joining.
-func (g *gossip) joined() []*room {
+func (g *gossipRouter) joined() []*room {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return slices.Clone(g.rooms)
 }
 
 // room returns the room of a joined committee.
-func (g *gossip) room(committeeID common.Hash) (*room, bool) {
+func (g *gossipRouter) room(committeeID common.Hash) (*room, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	r := g.roomLocked(committeeID)
 	return r, r != nil
 }
 
-func (g *gossip) roomLocked(committeeID common.Hash) *room {
+func (g *gossipRouter) roomLocked(committeeID common.Hash) *room {
 	for _, r := range g.rooms {
 		if r.committee.ID() == committeeID {
 			return r
@@ -191,14 +188,14 @@ func (g *gossip) roomLocked(committeeID common.Hash) *room {
 }
 
 // left is told that a peer has left a topic.
-func (g *gossip) left(p PeerID) {
+func (g *gossipRouter) left(p PeerID) {
 	if !g.subscribes(p) {
 		g.silent(p)
 	}
 }
 
 // subscribes reports whether p subscribes to any joined topic.
-func (g *gossip) subscribes(p PeerID) bool {
+func (g *gossipRouter) subscribes(p PeerID) bool {
 	for _, r := range g.joined() {
 		if r.subscribes(p) {
 			return true

@@ -12,12 +12,13 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	ma "github.com/multiformats/go-multiaddr"
-	manet "github.com/multiformats/go-multiaddr/net"
 )
 
 const (
@@ -54,7 +55,7 @@ func (n *Node) greet(ctx context.Context, conn network.Conn) {
 			return
 		}
 		if err = n.hello(ctx, conn, n.cfg.Limits.HelloTimeout); err == nil {
-			n.metrics.hello.WithLabelValues(resultOK).Inc()
+			n.metrics.hello.WithLabelValues(wire.ResultOK).Inc()
 			return
 		}
 		if ctx.Err() != nil || conn.IsClosed() {
@@ -88,8 +89,8 @@ func (n *Node) outdated(ctx context.Context, conn network.Conn) (version string,
 		return "", false
 	}
 	book, id := n.host.Peerstore(), conn.RemotePeer()
-	spoken, err := book.SupportsProtocols(id, helloProtocol, olderHello)
-	if err != nil || !slices.Equal(spoken, []protocol.ID{olderHello}) {
+	spoken, err := book.SupportsProtocols(id, wire.Hello.ID, wire.HelloV1)
+	if err != nil || !slices.Equal(spoken, []protocol.ID{wire.HelloV1}) {
 		return "", false
 	}
 	agent, err := book.Get(id, "AgentVersion")
@@ -103,11 +104,11 @@ func (n *Node) outdated(ctx context.Context, conn network.Conn) (version string,
 func helloResult(err error) string {
 	switch {
 	case errors.Is(err, errWrongNetwork):
-		return resultNetwork
+		return wire.ResultWrongNetwork
 	case errors.Is(err, errForged):
-		return resultForged
+		return wire.ResultForged
 	default:
-		return resultOf(err)
+		return wire.Result(err)
 	}
 }
 
@@ -146,8 +147,7 @@ func (n *Node) hello(ctx context.Context, conn network.Conn, timeout time.Durati
 		Addrs:       n.helloAddrs(),
 	}
 	rand.Read(req.Nonce[:]) // never fails
-	c := call{protocol: helloProtocol, request: req.encode(), limits: [2]int{maxHello, maxHello}, timeout: timeout}
-	data, err := c.onConn(ctx, conn)
+	data, err := wire.Hello.CallConn(ctx, conn, timeout, req.encode())
 	if err != nil {
 		return err
 	}
@@ -172,8 +172,8 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 	if key != nil && key.Equal(n.cfg.ValidatorKey) {
 		n.log.Errorw("another peer votes with this validator's key: stop one of the two", "peer", id)
 	}
-	addrs := toldAddrs(resp.Addrs, conn.RemoteMultiaddr())
-	n.learn(id, slices.DeleteFunc(slices.Clone(addrs), isForBrowser))
+	addrs := transport.Dialable(resp.Addrs, conn.RemoteMultiaddr())
+	n.learn(id, slices.DeleteFunc(slices.Clone(addrs), transport.IsForBrowser))
 	older, ok := n.roster.welcome(conn, &greeting{
 		role: resp.Role, version: resp.Version, committee: resp.CommitteeID, member: key, addrs: texts(addrs),
 	})
@@ -181,13 +181,13 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 		return
 	}
 	if key != nil {
-		n.host.ConnManager().Protect(id, protectTag)
-		n.tasks.start(func() { n.heal(ctx, id, subscribeWithin) })
+		n.host.ConnManager().Protect(id, transport.ProtectTag)
+		n.tasks.Go(func() { n.heal(ctx, id, subscribeWithin) })
 	}
 	n.dialer.poke(id)
 	n.log.Debugw("hello", "peer", id, "role", resp.Role, "version", resp.Version, "member", key != nil)
 	for _, conn := range older {
-		n.tasks.start(func() { n.probe(ctx, conn) })
+		n.tasks.Go(func() { n.probe(ctx, conn) })
 	}
 }
 
@@ -196,8 +196,7 @@ func (n *Node) probe(ctx context.Context, conn network.Conn) {
 	req := &helloRequest{
 		Version: n.cfg.Version, Role: n.cfg.Role, Parts: n.parts, CommitteeID: n.committee(),
 	}
-	c := call{protocol: helloProtocol, request: req.encode(), limits: [2]int{maxHello, maxHello}, timeout: probeTimeout}
-	if _, err := c.onConn(ctx, conn); errors.Is(err, context.DeadlineExceeded) {
+	if _, err := wire.Hello.CallConn(ctx, conn, probeTimeout, req.encode()); errors.Is(err, context.DeadlineExceeded) {
 		n.log.Debugw("closing dead connection of a peer that has a new one", "peer", conn.RemotePeer())
 		_ = conn.CloseWithError(network.ConnSupplanted)
 	}
@@ -219,22 +218,17 @@ func (n *Node) heal(ctx context.Context, id PeerID, after time.Duration) {
 }
 
 // helloService answers hellos.
-func (n *Node) helloService() *service {
-	return &service{
-		protocol: helloProtocol,
-		name:     helloService,
-		limiter:  newPeerLimiter(n.cfg.Limits.HelloRate),
-		request:  maxHello,
-		response: maxHello,
-		timeout:  n.cfg.Limits.HelloTimeout,
-		accept: func(from PeerID, request []byte) (job, error) {
+func (n *Node) helloService() *wire.Service {
+	return &wire.Service{
+		Protocol: wire.Hello, Limiter: n.cfg.Limits.HelloRate.limiter(), Timeout: n.cfg.Limits.HelloTimeout,
+		Accept: func(from PeerID, request []byte) (wire.Job, error) {
 			req, err := decodeHelloRequest(request)
 			if err != nil {
-				return job{}, err
+				return wire.Job{}, err
 			}
-			return job{answer: func(ctx context.Context) ([]byte, error) { return n.answerHello(ctx, from, req) }}, nil
+			return wire.Job{Answer: func(ctx context.Context) ([]byte, error) { return n.answerHello(ctx, from, req) }}, nil
 		},
-		count: func(_, result string) { n.metrics.helloServed.WithLabelValues(result).Inc() },
+		Count: func(_, result string) { n.metrics.helloServed.WithLabelValues(result).Inc() },
 	}
 }
 
@@ -297,35 +291,10 @@ func (n *Node) helloAddrs() [][]byte {
 	var out [][]byte
 	for _, browser := range []bool{false, true} {
 		for _, a := range addrs {
-			if b := a.Bytes(); isForBrowser(a) == browser && len(b) <= maxAddrBytes && len(out) < maxHelloAddrs {
+			if b := a.Bytes(); transport.IsForBrowser(a) == browser && len(b) <= maxAddrBytes && len(out) < maxHelloAddrs {
 				out = append(out, b)
 			}
 		}
-	}
-	return out
-}
-
-// toldAddrs returns the addresses of a hello that somebody may dial: peers those for TCP
-// and QUIC, browsers the others; loopback or private ones only from a peer that is
-// itself there.
-func toldAddrs(raw [][]byte, remote ma.Multiaddr) []ma.Multiaddr {
-	var out []ma.Multiaddr
-	for _, b := range raw {
-		a, err := ma.NewMultiaddrBytes(b)
-		if err != nil {
-			continue
-		}
-		plain, ok := plainOf(a)
-		if !ok {
-			continue
-		}
-		if _, err := ParseAnnounce(plain.String()); err != nil {
-			continue
-		}
-		if manet.IsIPLoopback(a) && !manet.IsIPLoopback(remote) || manet.IsPrivateAddr(a) && manet.IsPublicAddr(remote) {
-			continue
-		}
-		out = append(out, a)
 	}
 	return out
 }

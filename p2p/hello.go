@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -112,28 +113,28 @@ func fileDigest(parts []networkPart) string {
 	return "missing"
 }
 
-func (m *helloRequest) encode() []byte { return encodeMessage(m) }
+func (m *helloRequest) encode() []byte { return wire.Encode(m) }
 
 func decodeHelloRequest(data []byte) (*helloRequest, error) {
 	var m helloRequest
-	if err := decodeMessage("hello request", data, &m); err != nil {
+	if err := wire.Decode("hello request", data, &m); err != nil {
 		return nil, err
 	}
 	return &m, checkHello(m.Version, m.Role, m.Parts, m.Addrs)
 }
 
-func (m *helloResponse) encode() []byte { return encodeMessage(m) }
+func (m *helloResponse) encode() []byte { return wire.Encode(m) }
 
 func decodeHelloResponse(data []byte) (*helloResponse, error) {
 	var m helloResponse
-	if err := decodeMessage("hello response", data, &m); err != nil {
+	if err := wire.Decode("hello response", data, &m); err != nil {
 		return nil, err
 	}
 	if err := checkHello(m.Version, m.Role, m.Parts, m.Addrs); err != nil {
 		return nil, err
 	}
 	if member := m.SignerPlusOne != 0; member != (len(m.Signature) == ed25519.SignatureSize) || !member && len(m.Signature) != 0 {
-		return nil, fmt.Errorf("%w: hello response has a signature of %d bytes and signer index plus one %d", errFrame, len(m.Signature), m.SignerPlusOne)
+		return nil, fmt.Errorf("%w: hello response has a signature of %d bytes and signer index plus one %d", wire.ErrMalformed, len(m.Signature), m.SignerPlusOne)
 	}
 	return &m, nil
 }
@@ -141,35 +142,22 @@ func decodeHelloResponse(data []byte) (*helloResponse, error) {
 // checkHello checks the fields that both messages have.
 func checkHello(version string, role Role, parts []networkPart, addrs [][]byte) error {
 	if err := checkWord("version", version, maxVersion); err != nil {
-		return fmt.Errorf("%w: hello: %w", errFrame, err)
+		return fmt.Errorf("%w: hello: %w", wire.ErrMalformed, err)
 	}
 	if err := checkWord("role", string(role), maxRole); err != nil {
-		return fmt.Errorf("%w: hello: %w", errFrame, err)
+		return fmt.Errorf("%w: hello: %w", wire.ErrMalformed, err)
 	}
 	for _, p := range parts {
 		if err := checkWord("name of a part", p.Name, maxPartName); err != nil {
-			return fmt.Errorf("%w: hello: %w", errFrame, err)
+			return fmt.Errorf("%w: hello: %w", wire.ErrMalformed, err)
 		}
 	}
 	if len(addrs) > maxHelloAddrs {
-		return fmt.Errorf("%w: hello has %d addresses, must have at most %d", errFrame, len(addrs), maxHelloAddrs)
+		return fmt.Errorf("%w: hello has %d addresses, must have at most %d", wire.ErrMalformed, len(addrs), maxHelloAddrs)
 	}
 	for _, a := range addrs {
 		if len(a) > maxAddrBytes {
-			return fmt.Errorf("%w: hello has an address of %d bytes, must be at most %d", errFrame, len(a), maxAddrBytes)
-		}
-	}
-	return nil
-}
-
-// checkWord keeps what a peer calls itself fit for a log line and a table.
-func checkWord(what, s string, limit int) error {
-	if s == "" || len(s) > limit {
-		return fmt.Errorf("%s has %d bytes, must have 1 to %d", what, len(s), limit)
-	}
-	for _, c := range []byte(s) {
-		if c < 0x20 || c > 0x7e {
-			return fmt.Errorf("%s %q is not printable ASCII", what, s)
+			return fmt.Errorf("%w: hello has an address of %d bytes, must be at most %d", wire.ErrMalformed, len(a), maxAddrBytes)
 		}
 	}
 	return nil

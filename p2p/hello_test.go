@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	ma "github.com/multiformats/go-multiaddr"
 )
@@ -43,7 +45,7 @@ func TestHelloRequestForm(t *testing.T) {
 	} {
 		m := goodHelloRequest()
 		change(m)
-		if _, err := decodeHelloRequest(m.encode()); !errors.Is(err, errFrame) {
+		if _, err := decodeHelloRequest(m.encode()); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v, want errFrame", name, err)
 		}
 	}
@@ -52,11 +54,11 @@ func TestHelloRequestForm(t *testing.T) {
 		"trailing bytes": append(bytes.Clone(good), 0),
 		"truncated":      good[:len(good)-1],
 		"empty":          nil,
-		"a field less":   encodeMessage([]any{"v1", RoleClient, []any{}, common.Hash{}, [][]byte{}, [32]byte{}}),
-		"short nonce":    encodeMessage([]any{"v1", RoleClient, []any{}, common.Hash{}, [][]byte{}, [31]byte{}, []string{}}),
-		"version 1":      encodeMessage([]any{"v1", RoleClient, common.Hash{}, common.Hash{}, [][]byte{}, [32]byte{}}),
+		"a field less":   wire.Encode([]any{"v1", RoleClient, []any{}, common.Hash{}, [][]byte{}, [32]byte{}}),
+		"short nonce":    wire.Encode([]any{"v1", RoleClient, []any{}, common.Hash{}, [][]byte{}, [31]byte{}, []string{}}),
+		"version 1":      wire.Encode([]any{"v1", RoleClient, common.Hash{}, common.Hash{}, [][]byte{}, [32]byte{}}),
 	} {
-		if _, err := decodeHelloRequest(data); !errors.Is(err, errFrame) {
+		if _, err := decodeHelloRequest(data); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v, want errFrame", name, err)
 		}
 	}
@@ -83,7 +85,7 @@ func TestHelloResponseForm(t *testing.T) {
 	} {
 		m := goodHelloResponse()
 		c.change(m)
-		if _, err := decodeHelloResponse(m.encode()); (err == nil) != c.good || err != nil && !errors.Is(err, errFrame) {
+		if _, err := decodeHelloResponse(m.encode()); (err == nil) != c.good || err != nil && !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -173,7 +175,7 @@ func TestToldAddrs(t *testing.T) {
 		{"/ip4/10.0.0.9/tcp/9", offered[1:8]},
 		{"/ip4/9.9.9.9/udp/9/quic-v1", offered[2:8]},
 	} {
-		if got := texts(toldAddrs(raw, parse(c.remote))); strings.Join(got, " ") != strings.Join(c.want, " ") {
+		if got := texts(transport.Dialable(raw, parse(c.remote))); strings.Join(got, " ") != strings.Join(c.want, " ") {
 			t.Errorf("from %s: %v, want %v", c.remote, got, c.want)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
@@ -16,7 +18,7 @@ import (
 func TestStreamsForAll(t *testing.T) {
 	limits := DefaultConfig(RoleValidator).Limits
 	limits.SetConnections(3000)
-	resources, err := newResourceManager(&limits, true)
+	resources, err := transport.NewResourceManager(limits.ConnHigh, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +27,7 @@ func TestStreamsForAll(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	services := map[protocol.ID]string{identify.ID: identify.ServiceName, ping.ID: ping.ServiceName, gossipProtocols[0]: ""}
+	services := map[protocol.ID]string{identify.ID: identify.ServiceName, ping.ID: ping.ServiceName, gossip.Protocols[0]: ""}
 	for i := range limits.ConnHigh {
 		id := peer.ID(fmt.Sprintf("wallet %d", i))
 		for proto, service := range services {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -27,12 +28,12 @@ type TopicInfo struct {
 func (n *Node) Topics() []TopicInfo {
 	var out []TopicInfo
 	for _, r := range n.gossip.joined() {
-		for kind := range topicKind(topicKinds) {
+		for kind := range gossip.Kind(gossip.Kinds) {
 			t := TopicInfo{
-				Name: topicName(r.committee.ID(), kind), Kind: kind.String(), Committee: r.committee.ID(),
+				Name: gossip.TopicName(r.committee.ID(), kind), Kind: kind.String(), Committee: r.committee.ID(),
 				Peers: r.subscribersOf(kind),
 			}
-			t.Mesh = n.gossip.tracer.meshPeers(t.Name)
+			t.Mesh = n.gossip.tracer.MeshPeers(t.Name)
 			slices.Sort(t.Peers)
 			slices.Sort(t.Mesh)
 			out = append(out, t)
@@ -46,7 +47,7 @@ func (n *Node) Topics() []TopicInfo {
 // some later heartbeat.
 func (n *Node) Forwarded() bool {
 	for _, r := range n.gossip.joined() {
-		if len(n.gossip.tracer.meshPeers(topicName(r.committee.ID(), topicTx))) == 0 {
+		if len(n.gossip.tracer.MeshPeers(gossip.TopicName(r.committee.ID(), gossip.Tx))) == 0 {
 			return false
 		}
 	}
@@ -124,7 +125,7 @@ func (n *Node) Scores() []ScoreInfo {
 			Invalid: make(map[string]float64),
 		}
 		for topic, t := range s.Topics {
-			if _, kind, ok := parseTopic(topic); ok && t.InvalidMessageDeliveries > 0 {
+			if _, kind, ok := gossip.ParseTopic(topic); ok && t.InvalidMessageDeliveries > 0 {
 				info.Invalid[kind.String()] += t.InvalidMessageDeliveries
 			}
 		}

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/stretchr/testify/require"
-
-	"github.com/allegro-p2p/allegro/fastpay"
 )
 
 // What a member lacks stands behind what older peers read of a message, and counts only if the
@@ -21,7 +21,7 @@ func TestLacksAreTheMembersOwn(t *testing.T) {
 	head, err := rlp.EncodeToBytes([]any{uint64(31337), common.Hash{}, uint64(1), uint64(7)})
 	require.NoError(t, err)
 
-	value, reached, beside, err := splitPayload(encodePayload(head, 2, LackVotes, LackFees))
+	value, reached, beside, err := gossip.SplitPayload(gossip.EncodePayload(head, 2, LackVotes, LackFees))
 	require.NoError(t, err)
 	require.Equal(t, head, value)
 	require.EqualValues(t, 2, reached)
@@ -31,7 +31,7 @@ func TestLacksAreTheMembersOwn(t *testing.T) {
 	require.Equal(t, []Lack{LackVotes, LackFees}, l.by(c.Key(1)))
 	require.False(t, l.hear(c, "\x02", value, decodeLacks(beside)), "it is known")
 
-	value, _, beside, err = splitPayload(encodePayload(head, 2)) // also that of an older member
+	value, _, beside, err = gossip.SplitPayload(gossip.EncodePayload[Lack](head, 2)) // also that of an older member
 	require.NoError(t, err)
 	require.Empty(t, beside)
 	require.True(t, l.hear(c, "\x02", value, decodeLacks(beside)))

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"golang.org/x/time/rate"
 )
 
@@ -12,6 +14,8 @@ type Rate struct {
 	PerSecond rate.Limit
 	Burst     int
 }
+
+func (r Rate) limiter() *wire.Limiter { return wire.NewLimiter(r.PerSecond, r.Burst) }
 
 // Limits are a node's numbers. A peer that sets them otherwise stays compatible;
 // what decides validity stands in package fastpay.
@@ -75,7 +79,7 @@ func DefaultLimits(role Role) Limits {
 		SyncRate:      Rate{PerSecond: 50, Burst: 100},
 		ConnGrace:     30 * time.Second,
 	}
-	l.SetConnections(capacity())
+	l.SetConnections(transport.Capacity())
 	if role == RoleClient {
 		l.ConnLow, l.ConnHigh = 8, 16
 	}
@@ -114,3 +118,7 @@ func (l *Limits) validate() error {
 	}
 	return nil
 }
+
+// SetConnections sets how many connections a node keeps, beside those with members and configured
+// peers. Who is connected stays: a wallet that lost its place to another would only come back.
+func (l *Limits) SetConnections(n int) { l.ConnLow, l.ConnHigh = n-1, n }

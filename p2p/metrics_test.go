@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -17,16 +18,16 @@ func TestMetricNames(t *testing.T) {
 	w := NewWorld(t, 4)
 	m.setCommittee(w.Now, 3)
 	for _, vec := range []*prometheus.CounterVec{m.hello, m.helloServed, m.submitAsked, m.submitServed, m.dials} {
-		vec.WithLabelValues(resultOK)
+		vec.WithLabelValues(wire.ResultOK)
 	}
 	m.certInvalid.WithLabelValues("INVALID_FORMAT")
-	m.rejected.WithLabelValues("tx", "EXPIRED")
+	m.gossip.Rejected.WithLabelValues("tx", "EXPIRED")
 	m.submitItems.WithLabelValues("")
-	m.syncAsked.WithLabelValues("since", resultOK)
-	m.syncServed.WithLabelValues("since", resultOK)
+	m.syncAsked.WithLabelValues("since", wire.ResultOK)
+	m.syncServed.WithLabelValues("since", wire.ResultOK)
 	m.syncItems.WithLabelValues("since")
 	m.peers.WithLabelValues(string(RoleClient))
-	m.streamSeconds.WithLabelValues(string(syncProtocol))
+	m.streamSeconds.WithLabelValues(string(wire.Sync.ID))
 	got := make(map[string]bool)
 	families, err := reg.Gather()
 	if err != nil {

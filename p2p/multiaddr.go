@@ -1,6 +1,12 @@
 package p2p
 
-import "github.com/allegro-p2p/allegro/p2p/address"
+import (
+	"slices"
+
+	"github.com/allegro-p2p/allegro/p2p/address"
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
+	ma "github.com/multiformats/go-multiaddr"
+)
 
 // PeerAddr is a peer and where to dial it.
 type PeerAddr struct {
@@ -28,3 +34,12 @@ func ParseAnnounce(s string) (string, error) { return address.ParseAnnounce(s) }
 
 // Endpoint is [address.Endpoint].
 func Endpoint(addr string) (network, hostport string, err error) { return address.Endpoint(addr) }
+
+// ForPeers returns the addresses without those that only browsers dial, which follow
+// from the others and stand in no network file.
+func ForPeers(addrs []string) []string {
+	return slices.DeleteFunc(slices.Clone(addrs), func(s string) bool {
+		a, err := ma.NewMultiaddr(s)
+		return err == nil && transport.IsForBrowser(a)
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 )
@@ -54,14 +55,9 @@ type Refusal struct {
 //
 // at once after each of these and whenever there is news. accounts is how many it tells the
 // follower of.
-const (
-	// maxFollow holds followFrame accounts.
-	maxFollow = 256 << 10
-	// followFrame is the number of accounts that go into one message.
-	followFrame = 8192
-	// maxNews holds any single part of one: votes take up to 36 KiB, a payment 3 KiB.
-	maxNews = 256 << 10
-)
+
+// followFrame is the number of accounts that fit into one request.
+const followFrame = 8192
 
 // followBody is the RLP form of what a follower sends.
 type followBody struct {
@@ -102,15 +98,15 @@ func (p *newsParts) frame() []byte {
 	list := w.List()
 	for _, r := range p.refusals {
 		body := newRejectBody(&r.Reject)
-		_, _ = w.Write(encodeMessage(&refusalBody{ID: r.Tx.ID(), Code: body.Code, Text: body.Text, Retryable: body.Retryable}))
+		_, _ = w.Write(wire.Encode(&refusalBody{ID: r.Tx.ID(), Code: body.Code, Text: body.Text, Retryable: body.Retryable}))
 	}
 	w.ListEnd(list)
 	w.WriteUint64(p.missed)
 	w.WriteUint64(p.accounts)
 	w.ListEnd(all)
-	frame := w.AppendToBytes(make([]byte, frameHeader, frameHeader+w.Size()))
+	frame := w.AppendToBytes(make([]byte, wire.HeaderSize, wire.HeaderSize+w.Size()))
 	_ = w.Flush() // gives the buffer back
-	binary.BigEndian.PutUint32(frame, uint32(len(frame)-frameHeader))
+	binary.BigEndian.PutUint32(frame, uint32(len(frame)-wire.HeaderSize))
 	return frame
 }
 
@@ -134,9 +130,9 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 			_, _, rest, err = rlp.Split(fields)
 		}
 		if err != nil {
-			return News{}, 0, 0, fmt.Errorf("%w: account update: %w", errFrame, err)
+			return News{}, 0, 0, fmt.Errorf("%w: account update: %w", wire.ErrMalformed, err)
 		}
-		if lists[i], err = splitList("list in an account update", fields[:len(fields)-len(rest)], len(fields)); err != nil {
+		if lists[i], err = wire.SplitList("list in an account update", fields[:len(fields)-len(rest)], len(fields)); err != nil {
 			return News{}, 0, 0, err
 		}
 		fields = rest
@@ -145,12 +141,12 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 		accounts, _, err = rlp.SplitUint64(fields)
 	}
 	if err != nil {
-		return News{}, 0, 0, fmt.Errorf("%w: account update: %w", errFrame, err)
+		return News{}, 0, 0, fmt.Errorf("%w: account update: %w", wire.ErrMalformed, err)
 	}
 	payments, votes, refusals := lists[0], lists[1], lists[2]
 	txs, excerpts := make([]*fastpay.Tx, len(payments)), make([]*fastpay.Excerpt, len(votes))
 	errs := make([]error, len(payments)+len(votes))
-	r.verify.cores.each(len(errs), func(i int) {
+	r.verify.cores.Each(len(errs), func(i int) {
 		if i < len(payments) {
 			txs[i], errs[i] = r.verify.tx(payments[i])
 		} else {
@@ -160,7 +156,7 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 	for i, err := range errs {
 		switch {
 		case fastpay.Classify(err).Verdict == fastpay.VerdictReject:
-			return News{}, 0, 0, fmt.Errorf("%w: account update: %w", errFrame, err)
+			return News{}, 0, 0, fmt.Errorf("%w: account update: %w", wire.ErrMalformed, err)
 		case err != nil: // of a committee, say, that only the peer knows
 			dropped++
 		case i >= len(payments):
@@ -183,7 +179,7 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 
 func (r *newsReader) refusal(raw []byte) (Refusal, error) {
 	var b refusalBody
-	if err := decodeMessage("refusal", raw, &b); err != nil {
+	if err := wire.Decode("refusal", raw, &b); err != nil {
 		return Refusal{}, err
 	}
 	body := rejectBody{Code: b.Code, Text: b.Text, Retryable: b.Retryable}

@@ -8,11 +8,17 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/task"
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
+	logging "github.com/ipfs/go-log/v2"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"go.uber.org/zap"
 )
+
+var log = logging.Logger("allegro/p2p")
 
 // Node is one peer of the network. Make it with [New] and run it with [Node.Run].
 // Its methods are safe for concurrent use.
@@ -24,14 +30,14 @@ type Node struct {
 	host      host.Host
 	metrics   *metrics
 	roster    *roster
-	gossip    *gossip
+	gossip    *gossipRouter
 	dialer    *dialer
-	server    *server
+	server    *wire.Server
 	following *following     // what this node is told of
 	followers *followers     // whom it tells
 	changes   wake.Broadcast // whatever readiness depends on
 
-	tasks     crew            // goroutines, handlers of streams aside
+	tasks     task.Group      // goroutines, handlers of streams aside
 	life      context.Context // ends when the node has drained
 	end       context.CancelFunc
 	active    context.Context // ends when the node begins to stop
@@ -69,7 +75,12 @@ func New(cfg Config) (_ *Node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := newHost(&cfg, m.connsRefused)
+	h, err := transport.NewHost(&transport.Config{
+		Key: cfg.Identity.key, UserAgent: fmt.Sprintf("allegro/%s/%s", cfg.Version, cfg.Role), Announce: cfg.Announce,
+		Browser: cfg.Browser, Certificate: cfg.Certificate, CertificateKey: cfg.CertificateKey, Transport: cfg.Transport,
+		ConnLow: cfg.Limits.ConnLow, ConnHigh: cfg.Limits.ConnHigh, ConnGrace: cfg.Limits.ConnGrace,
+		Registerer: cfg.Registerer, Refused: m.connsRefused,
+	})
 	if err != nil {
 		m.unregister()
 		return nil, err
@@ -79,7 +90,7 @@ func New(cfg Config) (_ *Node, err error) {
 		parts: networkParts(&cfg), verify: newVerifier(cfg.Rules, cfg.Held), following: newFollowing(&cfg), followers: newFollowers(m, cfg.Held),
 		members: cfg.Members,
 		log:     log.With("self", shortID(h.ID())),
-		server:  &server{host: h, metrics: m},
+		server:  &wire.Server{Host: h, Seconds: m.streamSeconds},
 	}
 	n.life, n.end = context.WithCancel(context.Background())
 	n.active, n.quiesce = context.WithCancel(n.life)
@@ -97,39 +108,39 @@ func New(cfg Config) (_ *Node, err error) {
 		return nil, err
 	}
 	n.gossip.lacks.speaker = n.roster.speaker
-	n.gossip.tracer.heard = n.dialer.hear
+	n.gossip.tracer.OnMessage = n.dialer.hear
 	n.gossip.silent = func(id PeerID) {
 		if n.roster.isGreeted(id) {
-			n.tasks.start(func() { n.heal(n.active, id, healAfter) })
+			n.tasks.Go(func() { n.heal(n.active, id, healAfter) })
 		}
 	}
-	n.gossip.tracer.drops.watch(n.active, n.log, n.tasks.start)
-	n.server.serve(n.life, n.helloService())
-	n.server.serve(n.life, n.submitService())
-	n.server.serve(n.active, n.syncService()) // a waiting sync ends at once
+	n.gossip.tracer.LogDrops(n.active, n.log, n.tasks.Go)
+	n.server.Serve(n.life, n.helloService())
+	n.server.Serve(n.life, n.submitService())
+	n.server.Serve(n.active, n.syncService()) // a waiting sync ends at once
 	if n.following.sink == nil {
 		n.serveFollow(n.life)
 	}
 	if cfg.Cosigner != nil {
-		n.server.serve(n.active, n.cosignService())
+		n.server.Serve(n.active, n.cosignService())
 	}
 	if cfg.NoteKeeper != nil {
-		n.server.serve(n.active, n.notesService())
+		n.server.Serve(n.active, n.notesService())
 	}
 	if cfg.Successions != nil {
-		n.server.serve(n.life, n.successionsService())
+		n.server.Serve(n.life, n.successionsService())
 	}
 	h.Network().Notify(&network.NotifyBundle{
 		ConnectedF: func(_ network.Network, c network.Conn) {
 			n.roster.connected(c)
-			n.tasks.start(func() { n.greet(n.active, c) })
+			n.tasks.Go(func() { n.greet(n.active, c) })
 		},
 		DisconnectedF: func(_ network.Network, c network.Conn) {
 			n.roster.disconnected(c)
 			n.dialer.poke(c.RemotePeer())
 		},
 	})
-	if err := n.gossip.join(n.active, cfg.Committee, n.tasks.start); err != nil {
+	if err := n.gossip.join(n.active, cfg.Committee, n.tasks.Go); err != nil {
 		return nil, err
 	}
 	return n, nil
@@ -171,7 +182,7 @@ func (n *Node) SetMembers(members []Member) error {
 // greetAgain asks a connected peer once more who it is.
 func (n *Node) greetAgain(id PeerID) {
 	for _, conn := range n.host.Network().ConnsToPeer(id) {
-		n.tasks.start(func() { n.greet(n.active, conn) })
+		n.tasks.Go(func() { n.greet(n.active, conn) })
 	}
 }
 
@@ -194,10 +205,10 @@ func (n *Node) Run(ctx context.Context) error {
 	if again {
 		return ErrRunning
 	}
-	if err := n.listen(); err != nil {
+	if err := transport.Listen(n.host, n.cfg.Listen, n.cfg.Browser, n.cfg.Certificate != ""); err != nil {
 		return errors.Join(err, n.Close())
 	}
-	n.tasks.start(func() {
+	n.tasks.Go(func() {
 		n.roster.announce(n.active, func(e PeerEvent) {
 			e.Peer = n.measured(e.Peer)
 			for _, f := range tell {
@@ -205,9 +216,9 @@ func (n *Node) Run(ctx context.Context) error {
 			}
 		})
 	})
-	n.tasks.start(func() { n.report(n.active) })
+	n.tasks.Go(func() { n.report(n.active) })
 	if n.following.sink != nil {
-		n.tasks.start(func() { n.follow(n.active) })
+		n.tasks.Go(func() { n.follow(n.active) })
 	}
 	n.redial()
 	close(n.listening) // only now: until then nobody knows which members can be dialed
@@ -219,34 +230,10 @@ func (n *Node) Run(ctx context.Context) error {
 	return n.Close()
 }
 
-// listen opens the configured addresses, all of them, and those for browsers, which
-// share ports that the system may have chosen.
-func (n *Node) listen() error {
-	addrs, err := multiaddrs(n.cfg.Listen)
-	if err != nil {
-		return fmt.Errorf("p2p: listen %w", err)
-	}
-	for _, a := range addrs {
-		if err := n.host.Network().Listen(a); err != nil {
-			return fmt.Errorf("p2p: listening on %s: %w: stop the program that uses the port, or choose another port", a, err)
-		}
-	}
-	if n.cfg.Browser {
-		for _, a := range n.host.Network().ListenAddresses() {
-			for _, b := range forBrowser(a, n.cfg.Certificate != "") {
-				if err := n.host.Network().Listen(b); err != nil {
-					return fmt.Errorf("p2p: listening for browsers on %s: %w: choose another port, or set p2p.browser to false", b, err)
-				}
-			}
-		}
-	}
-	return nil
-}
-
 // redial makes the dialer keep Config.Peers and the members of joined committees.
 func (n *Node) redial() {
 	rooms := n.gossip.joined()
-	n.dialer.keepOnly(n.active, n.tasks.start, func(t *target) bool {
+	n.dialer.keepOnly(n.active, n.tasks.Go, func(t *target) bool {
 		if t.own {
 			return true
 		}
@@ -267,9 +254,9 @@ func (n *Node) redial() {
 func (n *Node) Close() error {
 	n.closing.Do(func() {
 		n.quiesce()
-		n.tasks.close()
-		if n.server.handlers.close() {
-			n.server.handlers.waitFor(n.cfg.Limits.DrainTimeout)
+		n.tasks.Close()
+		if n.server.Handlers.Close() {
+			n.server.Handlers.WaitFor(n.cfg.Limits.DrainTimeout)
 			time.Sleep(linger)
 		}
 		if n.gossip != nil {
@@ -277,8 +264,8 @@ func (n *Node) Close() error {
 		}
 		n.end()
 		n.closed = n.host.Close()
-		n.server.handlers.wait()
-		n.tasks.wait()
+		n.server.Handlers.Wait()
+		n.tasks.Wait()
 		n.metrics.unregister()
 	})
 	return n.closed
@@ -300,7 +287,7 @@ func (n *Node) OnPeer(f func(PeerEvent)) {
 // before. Joining twice is no error. The error wraps [fastpay.WrongCommittee] if the
 // network file does not have the committee.
 func (n *Node) Join(committeeID common.Hash) error {
-	if err := n.gossip.join(n.active, committeeID, n.tasks.start); err != nil {
+	if err := n.gossip.join(n.active, committeeID, n.tasks.Go); err != nil {
 		return err
 	}
 	n.redialIfRunning()

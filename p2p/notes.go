@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -18,9 +19,7 @@ const (
 	MaxNoteText = 512
 	// sealedNoteSize is HPKE's key, the text's length, the padded text and HPKE's tag.
 	sealedNoteSize = 32 + 2 + MaxNoteText + 16
-	// maxNotesFrame holds a message whose lists are all full.
-	maxNotesFrame = 64 << 10
-	notesTimeout  = 5 * time.Second
+	notesTimeout   = 5 * time.Second
 )
 
 // notesRate is per peer, and twice the rate at which a wallet asks.
@@ -91,8 +90,7 @@ type NoteKeeper interface {
 // AskNotes sends a request to a full peer. The caller verifies what the response holds. The error
 // wraps [ErrUnsupported] if the peer keeps no notes.
 func (n *Node) AskNotes(ctx context.Context, peer PeerID, req *NotesRequest) (NotesResponse, error) {
-	ask := call{protocol: notesProtocol, request: encodeMessage(req), limits: [2]int{maxNotesFrame, maxNotesFrame}, timeout: notesTimeout}
-	data, err := ask.toPeer(ctx, n.host, peer)
+	data, err := wire.Notes.Call(ctx, n.host, peer, notesTimeout, wire.Encode(req))
 	if err != nil {
 		return NotesResponse{}, err
 	}
@@ -104,35 +102,33 @@ func (n *Node) AskNotes(ctx context.Context, peer PeerID, req *NotesRequest) (No
 }
 
 // notesService answers such requests.
-func (n *Node) notesService() *service {
-	return &service{
-		protocol: notesProtocol, name: notesService, limiter: newPeerLimiter(notesRate),
-		request: maxNotesFrame, response: maxNotesFrame, timeout: notesTimeout,
-		accept: n.acceptNotes,
-		count:  func(string, string) {}, // allegro_stream_seconds counts them
+func (n *Node) notesService() *wire.Service {
+	return &wire.Service{
+		Protocol: wire.Notes, Limiter: notesRate.limiter(), Timeout: notesTimeout,
+		Accept: n.acceptNotes,
 	}
 }
 
-func (n *Node) acceptNotes(_ PeerID, request []byte) (job, error) {
+func (n *Node) acceptNotes(_ PeerID, request []byte) (wire.Job, error) {
 	req, err := parseNotesRequest(request)
 	if err != nil {
-		return job{}, err
+		return wire.Job{}, err
 	}
-	return job{answer: func(ctx context.Context) ([]byte, error) {
+	return wire.Job{Answer: func(ctx context.Context) ([]byte, error) {
 		res, err := n.cfg.NoteKeeper.Answer(ctx, &req)
-		return encodeMessage(&res), err
+		return wire.Encode(&res), err
 	}}, nil
 }
 
 func parseNotesRequest(data []byte) (r NotesRequest, err error) {
-	if err := decodeMessage("notes request", data, &r); err != nil {
+	if err := wire.Decode("notes request", data, &r); err != nil {
 		return r, err
 	}
 	return r, checkNoteItems(max(len(r.Offered), len(r.Keys), len(r.WantKeys), len(r.Notes), len(r.WantNotes)))
 }
 
 func parseNotesResponse(data []byte) (r NotesResponse, err error) {
-	if err := decodeMessage("notes response", data, &r); err != nil {
+	if err := wire.Decode("notes response", data, &r); err != nil {
 		return r, err
 	}
 	return r, checkNoteItems(max(len(r.Lacking), len(r.Keys), len(r.Kept), len(r.Notes)))
@@ -140,7 +136,7 @@ func parseNotesResponse(data []byte) (r NotesResponse, err error) {
 
 func checkNoteItems(longest int) error {
 	if longest > MaxNoteItems {
-		return fmt.Errorf("%w: list has %d items, must have at most %d", errFrame, longest, MaxNoteItems)
+		return fmt.Errorf("%w: list has %d items, must have at most %d", wire.ErrMalformed, longest, MaxNoteItems)
 	}
 	return nil
 }

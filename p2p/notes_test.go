@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
 )
@@ -12,13 +13,13 @@ import (
 func notesMessages(n int) (request, response []byte) {
 	accounts, keys, ids, notes := make([]common.Address, n), make([]NoteKey, n), make([]fastpay.ID, n), make([]SealedNote, n)
 	later := further{{7}}
-	return encodeMessage(&NotesRequest{accounts, keys, accounts, notes, ids, later}), encodeMessage(&NotesResponse{accounts, keys, ids, notes, later})
+	return wire.Encode(&NotesRequest{accounts, keys, accounts, notes, ids, later}), wire.Encode(&NotesResponse{accounts, keys, ids, notes, later})
 }
 
 func TestNotesMessagesAreBounded(t *testing.T) {
-	for n, want := range map[int]error{MaxNoteItems: nil, MaxNoteItems + 1: errFrame} {
+	for n, want := range map[int]error{MaxNoteItems: nil, MaxNoteItems + 1: wire.ErrMalformed} {
 		request, response := notesMessages(n)
-		require.LessOrEqual(t, max(len(request), len(response)), maxNotesFrame)
+		require.LessOrEqual(t, max(len(request), len(response)), wire.Notes.MaxRequest)
 		_, err := parseNotesRequest(request)
 		require.ErrorIs(t, err, want)
 		_, err = parseNotesResponse(response)
@@ -35,14 +36,14 @@ func FuzzNotesMessages(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if res, err := parseNotesResponse(data); err == nil {
-			require.Equal(t, data, encodeMessage(&res))
+			require.Equal(t, data, wire.Encode(&res))
 		}
 		req, err := parseNotesRequest(data)
 		if err != nil {
-			require.ErrorIs(t, err, errFrame)
+			require.ErrorIs(t, err, wire.ErrMalformed)
 			return
 		}
-		require.Equal(t, data, encodeMessage(&req))
+		require.Equal(t, data, wire.Encode(&req))
 		for _, key := range req.Keys {
 			require.False(t, key.Verify(1))
 		}

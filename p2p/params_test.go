@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 )
 
 func TestGossipParams(t *testing.T) {
@@ -20,7 +21,7 @@ func TestGossipParams(t *testing.T) {
 		{51, 8, 6, 12, 3, 6, 12},
 		{1024, 8, 6, 12, 3, 6, 12},
 	} {
-		p := gossipParams(c.n)
+		p := gossip.Params(c.n)
 		got := []int{p.D, p.Dlo, p.Dhi, p.Dout, p.Dscore, p.Dlazy}
 		if want := []int{c.d, c.dlo, c.dhi, c.dout, c.dscore, c.dlazy}; !slices.Equal(got, want) {
 			t.Errorf("n = %d: D, Dlo, Dhi, Dout, Dscore, Dlazy = %v, want %v", c.n, got, want)
@@ -31,7 +32,7 @@ func TestGossipParams(t *testing.T) {
 	}
 	for n := range fastpay.MaxMembers + 1 {
 		// What pubsub demands, and refuses to start without.
-		if p := gossipParams(n); p.Dout >= p.Dlo || p.Dout >= p.D/2 || p.Dlo > p.D || p.D > p.Dhi || p.Dscore > p.Dhi {
+		if p := gossip.Params(n); p.Dout >= p.Dlo || p.Dout >= p.D/2 || p.Dlo > p.D || p.D > p.Dhi || p.Dscore > p.Dhi {
 			t.Errorf("n = %d: pubsub refuses %+v", n, p)
 		}
 	}
@@ -39,39 +40,39 @@ func TestGossipParams(t *testing.T) {
 
 // TestScoresOfOffences holds the numbers that the comments in score.go promise.
 func TestScoresOfOffences(t *testing.T) {
-	offence := func(kind topicKind, rejected float64) float64 {
-		p := topicScoreParams(kind)
+	offence := func(kind gossip.Kind, rejected float64) float64 {
+		p := gossip.TopicScoreParams(kind)
 		return p.TopicWeight * p.InvalidMessageDeliveriesWeight * rejected * rejected
 	}
-	if s := offence(topicCert, 1); s != gossipThreshold {
-		t.Errorf("one rejected CertBatch costs %v, want %v", s, gossipThreshold)
+	if s := offence(gossip.Cert, 1); s != gossip.GossipThreshold {
+		t.Errorf("one rejected CertBatch costs %v, want %v", s, gossip.GossipThreshold)
 	}
-	if s := offence(topicTx, 5); s != gossipThreshold {
-		t.Errorf("five rejected tx messages cost %v, want %v", s, gossipThreshold)
+	if s := offence(gossip.Tx, 5); s != gossip.GossipThreshold {
+		t.Errorf("five rejected tx messages cost %v, want %v", s, gossip.GossipThreshold)
 	}
-	if s := offence(topicCert, 3); s >= graylistThreshold {
-		t.Errorf("three rejected CertBatches cost %v, want a place on the gray list below %v", s, graylistThreshold)
+	if s := offence(gossip.Cert, 3); s >= gossip.GraylistThreshold {
+		t.Errorf("three rejected CertBatches cost %v, want a place on the gray list below %v", s, gossip.GraylistThreshold)
 	}
-	if s := offence(topicCert, 2) + committeeScore; s != 0 {
+	if s := offence(gossip.Cert, 2) + gossip.ValidatorScore; s != 0 {
 		t.Errorf("a member has %v after two rejected CertBatches, want 0", s)
 	}
 	misbehaved := func(times float64) float64 {
-		excess := max(times-behaviourThreshold, 0)
-		return behaviourWeight * excess * excess
+		excess := max(times-gossip.BehaviourThreshold, 0)
+		return gossip.BehaviourWeight * excess * excess
 	}
-	const restart = 2 * topicKinds // a graft within 10 s of a prune counts twice
+	const restart = 2 * gossip.Kinds // a graft within 10 s of a prune counts twice
 	if s := misbehaved(8 * restart); s != 0 {
 		t.Errorf("eight restarts at once cost %v, want nothing", s)
 	}
-	if s := misbehaved(8*restart + 16); s >= graylistThreshold {
-		t.Errorf("a flood of grafts costs %v, want a place on the gray list below %v", s, graylistThreshold)
+	if s := misbehaved(8*restart + 16); s >= gossip.GraylistThreshold {
+		t.Errorf("a flood of grafts costs %v, want a place on the gray list below %v", s, gossip.GraylistThreshold)
 	}
-	decay := scoreParams(nil).BehaviourPenaltyDecay
-	if peak := restart / (1 - decay*decay); peak > behaviourThreshold {
-		t.Errorf("restarts with two seconds between come to %v, beyond the %v that are forgiven", peak, behaviourThreshold)
+	decay := gossip.ScoreParams(nil).BehaviourPenaltyDecay
+	if peak := restart / (1 - decay*decay); peak > gossip.BehaviourThreshold {
+		t.Errorf("restarts with two seconds between come to %v, beyond the %v that are forgiven", peak, gossip.BehaviourThreshold)
 	}
-	for kind := range topicKind(topicKinds) {
-		p := topicScoreParams(kind)
+	for kind := range gossip.Kind(gossip.Kinds) {
+		p := gossip.TopicScoreParams(kind)
 		if p.FirstMessageDeliveriesWeight != 0 || p.MeshMessageDeliveriesWeight != 0 || p.TimeInMeshWeight != 0 {
 			t.Errorf("topic %s scores deliveries: a small network unmeshes itself", kind)
 		}

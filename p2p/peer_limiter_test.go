@@ -5,13 +5,15 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 )
 
 func TestPeerLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newPeerLimiter(Rate{PerSecond: 2, Burst: 3})
+		l := wire.NewLimiter(2, 3)
 		take := func(id PeerID) (n int) {
-			for l.allow(id) {
+			for l.Allow(id) {
 				n++
 			}
 			return n
@@ -26,12 +28,12 @@ func TestPeerLimiter(t *testing.T) {
 		if n := take("a"); n != 2 {
 			t.Errorf("%d pass a second later, want 2", n)
 		}
-		for i := range 2 * limitedPeers {
-			l.allow(PeerID(fmt.Sprint(i)))
-			l.allow("b") // stays recent
+		for i := range wire.LimiterPeers {
+			l.Allow(PeerID(fmt.Sprint(i)))
+			l.Allow("b") // stays recent
 		}
-		if len(l.byPeer) != limitedPeers || l.recent.Len() != limitedPeers {
-			t.Errorf("%d and %d peers are remembered, want %d", len(l.byPeer), l.recent.Len(), limitedPeers)
+		if n := take("a"); n != 3 {
+			t.Errorf("the least recent peer was not evicted: %d requests pass, want 3", n)
 		}
 		if n := take("b"); n != 0 {
 			t.Errorf("a peer that asks all the time lost its bucket: %d pass", n)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 )
@@ -68,7 +69,7 @@ func (r *roster) infoLocked(id PeerID, rec *peerRecord) PeerInfo {
 			}
 			i.Outbound = c.Stat().Direction == network.DirOutbound
 			i.Addr = c.RemoteMultiaddr().String()
-			i.Transport = transportOf(c.LocalMultiaddr())
+			i.Transport = transport.Name(c.LocalMultiaddr())
 		}
 	}
 	if rec.problem != nil {

@@ -2,21 +2,12 @@ package p2p
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
-)
-
-// Errors of publishing and of requests. Compare with [errors.Is].
-var (
-	// ErrNotJoined: the topics of that committee are not joined.
-	ErrNotJoined = errors.New("committee is not joined")
-	// ErrTooLarge: one value does not fit into a message. A payment with many
-	// parents' QCs fits without them: receivers fetch those by sync.
-	ErrTooLarge = errors.New("too large for one message")
 )
 
 // PublishPayments gossips verified payments of a joined committee, as many messages
@@ -28,7 +19,7 @@ func (n *Node) PublishPayments(ctx context.Context, committeeID common.Hash, pay
 		return err
 	}
 	for _, group := range groups {
-		if err := n.gossip.publish(ctx, committeeID, topicTx, fastpay.EncodePayments(group)); err != nil {
+		if err := n.gossip.publish(ctx, committeeID, gossip.Tx, fastpay.EncodePayments(group)); err != nil {
 			return err
 		}
 	}
@@ -37,21 +28,21 @@ func (n *Node) PublishPayments(ctx context.Context, committeeID common.Hash, pay
 
 // PublishBatch gossips own votes. nil means queued.
 func (n *Node) PublishBatch(ctx context.Context, b *fastpay.Batch) error {
-	return n.gossip.publish(ctx, b.CommitteeID(), topicCert, b.Encode())
+	return n.gossip.publish(ctx, b.CommitteeID(), gossip.Cert, b.Encode())
 }
 
 // PublishHead gossips the view of one's own chain node. nil means queued.
 func (n *Node) PublishHead(ctx context.Context, h *fastpay.Head) error {
-	return n.gossip.publish(ctx, h.CommitteeID(), topicHead, h.Encode(), n.gossip.lacks.told()...)
+	return n.gossip.publish(ctx, h.CommitteeID(), gossip.Head, h.Encode(), n.gossip.lacks.told()...)
 }
 
 // PublishEvidence gossips proof of an equivocation. nil means queued.
 func (n *Node) PublishEvidence(ctx context.Context, e *fastpay.Evidence) error {
-	return n.gossip.publish(ctx, e.CommitteeID(), topicEvidence, e.Encode())
+	return n.gossip.publish(ctx, e.CommitteeID(), gossip.Evidence, e.Encode())
 }
 
 // publish sends data to a topic of a joined committee, a Head with what its member lacks.
-func (g *gossip) publish(ctx context.Context, committeeID common.Hash, kind topicKind, data []byte, lacks ...Lack) error {
+func (g *gossipRouter) publish(ctx context.Context, committeeID common.Hash, kind gossip.Kind, data []byte, lacks ...Lack) error {
 	r, ok := g.room(committeeID)
 	if !ok {
 		return fmt.Errorf("publishing to topic %s of committee %s: %w: join it first", kind, committeeID, ErrNotJoined)
@@ -59,7 +50,7 @@ func (g *gossip) publish(ctx context.Context, committeeID common.Hash, kind topi
 	if len(data) > fastpay.MaxMessageSize {
 		return fmt.Errorf("publishing %d bytes to topic %s: %w: the limit is %d", len(data), kind, ErrTooLarge, fastpay.MaxMessageSize)
 	}
-	data = encodePayload(data, int(r.reach.members.Load()), lacks...)
+	data = gossip.EncodePayload(data, int(r.reach.members.Load()), lacks...)
 	if err := r.topics[kind].Publish(ctx, data, pubsub.WithValidatorData(ownMessage{})); err != nil {
 		return fmt.Errorf("publishing to topic %s: %w", kind, err)
 	}

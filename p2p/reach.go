@@ -2,6 +2,8 @@ package p2p
 
 import (
 	"sync/atomic"
+
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 )
 
 // reach says how far a message of a room goes in one hop: its publisher sends it to every
@@ -10,7 +12,7 @@ import (
 type reach struct {
 	members     atomic.Int64                   // members that subscribe to payments and are connected, this node included
 	signers     atomic.Pointer[map[PeerID]int] // by the peers that speak for them; never changed, only replaced
-	membersOnly [topicKinds]atomic.Bool        // nobody else subscribes here
+	membersOnly [gossip.Kinds]atomic.Bool      // nobody else subscribes here
 }
 
 // survey finds out how far the messages of a room go. It is called whenever a peer or a
@@ -33,7 +35,7 @@ func (n *Node) survey(r *room) {
 	}
 	r.reach.members.Store(int64(reached))
 	r.reach.signers.Store(&signers)
-	for kind := range topicKind(topicKinds) {
+	for kind := range gossip.Kind(gossip.Kinds) {
 		only := true
 		for _, id := range r.subscribersOf(kind) {
 			_, member := signers[id]
@@ -61,12 +63,12 @@ const nobody = -1
 // that got votes from their author does, on average: each decides by chance, which is a
 // number in [0,1) that the author cannot know. Votes that came from somebody else did not
 // reach this peer, whatever the author says.
-func (r *room) settled(kind topicKind, from PeerID, p provenance, chance func() float64) bool {
+func (r *room) settled(kind gossip.Kind, from PeerID, p provenance, chance func() float64) bool {
 	members := r.reach.members.Load()
-	if p.reached < uint64(members) || !r.reach.membersOnly[kind].Load() || topics[kind].forwards == forwardAll {
+	if p.reached < uint64(members) || !r.reach.membersOnly[kind].Load() || kind == gossip.Evidence {
 		return false
 	}
-	if topics[kind].forwards == forwardNone {
+	if kind != gossip.Cert {
 		return true
 	}
 	signers := r.reach.signers.Load()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -147,12 +148,12 @@ func (n *Node) Readiness(committeeID common.Hash) Readiness {
 			r.Missing = append(r.Missing, m.label()+": "+m.Problem)
 		}
 	}
-	for kind := range topicKind(topicKinds) {
-		if !topics[kind].ofPayments {
+	for kind := range gossip.Kind(gossip.Kinds) {
+		if !kind.ForQuorum() {
 			continue
 		}
-		name := topicName(committeeID, kind)
-		if !n.gossip.wallet && len(room.subscribersOf(kind)) > 0 && !n.gossip.tracer.meshed(name) {
+		name := gossip.TopicName(committeeID, kind)
+		if !n.gossip.wallet && len(room.subscribersOf(kind)) > 0 && !n.gossip.tracer.Meshed(name) {
 			r.Waiting = append(r.Waiting, "no peer in the mesh of topic "+kind.String())
 		}
 	}

@@ -3,9 +3,12 @@ package p2p
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
 
@@ -14,26 +17,26 @@ import (
 // buffer can overflow.
 type room struct {
 	committee *fastpay.Committee
-	topics    [topicKinds]*pubsub.Topic
-	relays    [topicKinds]pubsub.RelayCancelFunc // of the topics that are heard; guarded by gossip.mu
-	events    [topicKinds]*pubsub.TopicEventHandler
+	topics    [gossip.Kinds]*pubsub.Topic
+	relays    [gossip.Kinds]pubsub.RelayCancelFunc // of the topics that are heard; guarded by gossip.mu
+	events    [gossip.Kinds]*pubsub.TopicEventHandler
 
 	mu          sync.Mutex
-	subscribers [topicKinds]map[PeerID]struct{} // guarded by mu
+	subscribers [gossip.Kinds]map[PeerID]struct{} // guarded by mu
 
 	reach reach
 }
 
 // openRoom joins the topics. What was joined before an error is left again.
-func (g *gossip) openRoom(c *fastpay.Committee) (_ *room, err error) {
+func (g *gossipRouter) openRoom(c *fastpay.Committee) (_ *room, err error) {
 	r := &room{committee: c}
 	defer func() {
 		if err != nil {
 			_ = g.closeRoom(r) // the first error is the one to tell
 		}
 	}()
-	for kind := range topicKind(topicKinds) {
-		name := topicName(c.ID(), kind)
+	for kind := range gossip.Kind(gossip.Kinds) {
+		name := gossip.TopicName(c.ID(), kind)
 		r.subscribers[kind] = make(map[PeerID]struct{})
 		if err := g.pubsub.RegisterTopicValidator(name, g.validator(r, kind), pubsub.WithValidatorInline(true)); err != nil {
 			return nil, fmt.Errorf("p2p: joining topic %s: %w", name, err)
@@ -41,7 +44,7 @@ func (g *gossip) openRoom(c *fastpay.Committee) (_ *room, err error) {
 		if r.topics[kind], err = g.pubsub.Join(name); err != nil {
 			return nil, fmt.Errorf("p2p: joining topic %s: %w", name, err)
 		}
-		if err := r.topics[kind].SetScoreParams(topicScoreParams(kind)); err != nil {
+		if err := r.topics[kind].SetScoreParams(gossip.TopicScoreParams(kind)); err != nil {
 			return nil, fmt.Errorf("p2p: joining topic %s: %w", name, err)
 		}
 		if r.events[kind], err = r.topics[kind].EventHandler(); err != nil {
@@ -52,7 +55,7 @@ func (g *gossip) openRoom(c *fastpay.Committee) (_ *room, err error) {
 }
 
 // closeRoom leaves the topics and returns the first error.
-func (g *gossip) closeRoom(r *room) error {
+func (g *gossipRouter) closeRoom(r *room) error {
 	var first error
 	for kind, topic := range r.topics {
 		if topic == nil {
@@ -76,7 +79,7 @@ func (g *gossip) closeRoom(r *room) error {
 }
 
 // follow keeps the topic's subscribers until ctx ends. left is told of each that is none any more.
-func (r *room) follow(ctx context.Context, kind topicKind, events *pubsub.TopicEventHandler, changed func(), left func(PeerID)) {
+func (r *room) follow(ctx context.Context, kind gossip.Kind, events *pubsub.TopicEventHandler, changed func(), left func(PeerID)) {
 	for {
 		e, err := events.NextPeerEvent(ctx)
 		if err != nil {
@@ -102,7 +105,7 @@ func (r *room) subscribed(p PeerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for kind, subscribers := range r.subscribers {
-		if _, ok := subscribers[p]; !ok && topics[kind].ofPayments {
+		if _, ok := subscribers[p]; !ok && gossip.Kind(kind).ForQuorum() {
 			return false
 		}
 	}
@@ -122,12 +125,8 @@ func (r *room) subscribes(p PeerID) bool {
 }
 
 // subscribersOf returns who subscribes to a topic.
-func (r *room) subscribersOf(kind topicKind) []PeerID {
+func (r *room) subscribersOf(kind gossip.Kind) []PeerID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	peers := make([]PeerID, 0, len(r.subscribers[kind]))
-	for p := range r.subscribers[kind] {
-		peers = append(peers, p)
-	}
-	return peers
+	return slices.Collect(maps.Keys(r.subscribers[kind]))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 )
@@ -340,10 +341,10 @@ func (r *roster) standing(id PeerID) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if ref, ok := r.refused[id]; ok && time.Now().Before(ref.until) {
-		return refusedScore
+		return gossip.RefusedScore
 	}
 	if rec := r.peers[id]; rec != nil && rec.greeting != nil && rec.greeting.member != nil && r.members[voteKey(rec.greeting.member)] == id {
-		return committeeScore
+		return gossip.ValidatorScore
 	}
 	return 0
 }

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
+	"github.com/allegro-p2p/allegro/p2p/internal/transport"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/stretchr/testify/require"
 )
@@ -27,25 +30,23 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 	}
 	seconds := func(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " s" }
 	for _, row := range []struct {
-		protocol          string
-		request, response int
-		deadline          string
-		rate              Rate
-		streams, perPeer  int
-		memory, ofPeer    int
+		protocol *wire.Protocol
+		deadline string
+		rate     Rate
 	}{
-		{string(helloProtocol), maxHello, maxHello, seconds(l.HelloTimeout), l.HelloRate, helloStreams, helloStreamsPerPeer, helloMemory, helloMemory},
-		{string(submitProtocol), maxSubmitRequest, maxSubmitResponse, seconds(l.SubmitTimeout), l.SubmitRate, submitStreams, submitStreamsPerPeer, submitMemory, submitMemory / 4},
-		{string(syncProtocol), maxSyncRequest, maxSyncResponse, seconds(l.SyncTimeout) + " and the wait asked for", l.SyncRate, syncStreams, syncStreamsPerPeer, syncMemory, syncMemory / 4},
-		{string(notesProtocol), maxNotesFrame, maxNotesFrame, seconds(notesTimeout), notesRate, notesStreams, notesStreamsPerPeer, notesMemory, notesMemory / 4},
+		{wire.Hello, seconds(l.HelloTimeout), l.HelloRate},
+		{wire.Submit, seconds(l.SubmitTimeout), l.SubmitRate},
+		{wire.Sync, seconds(l.SyncTimeout) + " and the wait asked for", l.SyncRate},
+		{wire.Notes, seconds(notesTimeout), notesRate},
 	} {
+		p := row.protocol
 		says(fmt.Sprintf("| `%s` | %s | %s | %s | %g/s, burst %s | %s, %s | %d MiB, %d MiB |",
-			row.protocol, grouped(row.request), grouped(row.response), row.deadline, float64(row.rate.PerSecond), grouped(row.rate.Burst),
-			grouped(row.streams), grouped(row.perPeer), row.memory>>20, row.ofPeer>>20))
+			p.ID, grouped(p.MaxRequest), grouped(p.MaxResponse), row.deadline, float64(row.rate.PerSecond), grouped(row.rate.Burst),
+			grouped(p.Streams), grouped(p.PeerStreams), p.Memory>>20, p.PeerMemory>>20))
 	}
-	says(fmt.Sprintf("| `%s` | %s | %s | none: it stays open | – | %s, %s | %d MiB, %d MiB |", followProtocol, grouped(maxFollow), grouped(maxNews+proofBytes),
-		grouped(followStreams), grouped(followStreamsPerPeer), followMemory>>20, followMemory/4>>20))
-	open := gossipParams(openNetwork + 1)
+	says(fmt.Sprintf("| `%s` | %s | %s | none: it stays open | – | %s, %s | %d MiB, %d MiB |", wire.Follow.ID, grouped(wire.Follow.MaxRequest), grouped(wire.Follow.MaxResponse),
+		grouped(wire.Follow.Streams), grouped(wire.Follow.PeerStreams), wire.Follow.Memory>>20, wire.Follow.PeerMemory>>20))
+	open := gossip.Params(gossip.LargeCommittee + 1)
 	for _, want := range []string{
 		fmt.Sprintf("%#x no room,", int(network.StreamResourceLimitExceeded)),
 		fmt.Sprintf("%#x one request too many,", int(network.StreamRateLimited)),
@@ -57,7 +58,7 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 		fmt.Sprintf("`code` has 1 to %d bytes (4.6), `text` at most %d", maxRejectCode, maxRejectText),
 		fmt.Sprintf("`limit` is 1 to %d where it is used, 1 to %s for names", MaxSyncItems, grouped(MaxSyncNames)),
 		fmt.Sprintf("up to %d accounts, cursor, limit", MaxSyncAccounts),
-		fmt.Sprintf("%#x a kind of request that", int(unknownKind)),
+		fmt.Sprintf("%#x a kind of request that", int(wire.UnknownKindCode)),
 		fmt.Sprintf("others, of 1 to %d bytes", maxRole),
 		fmt.Sprintf("`file` is the whole file. At most %s.", grouped(maxParts)),
 		fmt.Sprintf("| accounts that wallets follow | %s each, %s in all |", grouped(maxFollowed), grouped(maxFollowedInAll)),
@@ -65,16 +66,16 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 		fmt.Sprintf("since | cursor, limit, wait_seconds <= %d |", MaxSyncWait/time.Second),
 		fmt.Sprintf("A cursor has at most %d bytes", MaxSyncCursor),
 		fmt.Sprintf("and %d refusals; `stage` has at most %d bytes", maxSyncRejects, maxStage),
-		fmt.Sprintf("Equal bytes are dropped as seen for %s.", seconds(seenFor)),
-		fmt.Sprintf("heartbeat %d ms; up to %d members", heartbeat/time.Millisecond, openNetwork),
+		fmt.Sprintf("Equal bytes are dropped as seen for %s.", seconds(gossip.SeenTTL)),
+		fmt.Sprintf("heartbeat %d ms; up to %d members", gossip.Heartbeat/time.Millisecond, gossip.LargeCommittee),
 		fmt.Sprintf("above %d members %d, %d, %d, %d; messages of the last %d heartbeats are offered, of the last %d served",
-			openNetwork, open.D, open.Dlo, open.Dhi, open.Dlazy, historyGossip, history),
-		fmt.Sprintf("what is above %d costs its square times %d", behaviourThreshold, -behaviourWeight),
+			gossip.LargeCommittee, open.D, open.Dlo, open.Dhi, open.Dlazy, gossip.HistoryGossip, gossip.History),
+		fmt.Sprintf("what is above %d costs its square times %d", gossip.BehaviourThreshold, -gossip.BehaviourWeight),
 		fmt.Sprintf("Below %d a peer gets no IHAVE, below %d no own messages, below %d it is not listened to",
-			gossipThreshold, publishThreshold, graylistThreshold),
+			gossip.GossipThreshold, gossip.PublishThreshold, gossip.GraylistThreshold),
 		fmt.Sprintf("again after %s, doubling to %s", seconds(l.RedialMin), seconds(l.RedialMax)),
-		fmt.Sprintf("| topics in one subscription message | %d |", maxSubscriptions),
-		fmt.Sprintf("one for each %d KiB of an eighth of the memory, at most half of the file descriptors (`p2p.connections`), clients %d; of one address %d, or a %dth of all |", connMemory>>10, DefaultLimits(RoleClient).ConnHigh, connsPerIP, connsPartPerIP),
+		fmt.Sprintf("| topics in one subscription message | %d |", gossip.MaxSubscriptions),
+		fmt.Sprintf("one for each %d KiB of an eighth of the memory, at most half of the file descriptors (`p2p.connections`), clients %d; of one address %d, or a %dth of all |", transport.ConnMemory>>10, DefaultLimits(RoleClient).ConnHigh, transport.ConnsPerIP, transport.IPShare),
 		fmt.Sprintf("at most %s refusals are remembered", grouped(maxRefusals)),
 	} {
 		says(want)
@@ -85,7 +86,7 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 	} {
 		says(fmt.Sprintf("| %d %s |", kind, name))
 	}
-	for kind := range topicKind(topicKinds) {
+	for kind := range gossip.Kind(gossip.Kinds) {
 		says("| `" + kind.String() + "` | ")
 	}
 }

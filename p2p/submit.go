@@ -2,10 +2,9 @@ package p2p
 
 import (
 	"fmt"
-	"strings"
-	"unicode"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
@@ -24,49 +23,6 @@ func (r *SubmitResult) check() error {
 		return fmt.Errorf("submit result of %s must have exactly one of Certificate and Reject", r.ID)
 	}
 	return nil
-}
-
-// maxRejectText bounds the text of a refusal on the wire, in bytes: two lines for
-// people.
-const maxRejectText = 512
-
-// maxRejectCode bounds its code, in bytes.
-const maxRejectCode = 32
-
-// rejectBody is the RLP form of a refusal: [code, text, retryable].
-type rejectBody struct {
-	Code      string
-	Text      string
-	Retryable bool
-	Further   further `rlp:"tail"`
-}
-
-func newRejectBody(r *fastpay.Reject) rejectBody {
-	text := r.Text
-	if len(text) > maxRejectText {
-		text = strings.ToValidUTF8(text[:maxRejectText], "")
-	}
-	return rejectBody{Code: string(r.Code), Text: text, Retryable: r.Retryable}
-}
-
-// reject returns the refusal that another peer sent. A code that this version
-// does not know is kept: it is told to people. Control characters are blanked, so
-// that the text cannot steer a terminal.
-func (b *rejectBody) reject() (*fastpay.Reject, error) {
-	if b.Code == "" || len(b.Code) > maxRejectCode || len(b.Text) > maxRejectText {
-		return nil, fmt.Errorf("%w: rejection has a code of %d bytes and a text of %d bytes", errFrame, len(b.Code), len(b.Text))
-	}
-	return &fastpay.Reject{Code: fastpay.Code(printable(b.Code)), Text: printable(b.Text), Retryable: b.Retryable}, nil
-}
-
-// printable blanks what is not printable.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return ' '
-		}
-		return r
-	}, s)
 }
 
 // submitBody is the RLP form of a result:
@@ -90,19 +46,19 @@ func encodeSubmitResults(results []SubmitResult) []byte {
 			bodies[i].Rejects = []rejectBody{newRejectBody(r.Reject)}
 		}
 	}
-	return encodeMessage(bodies)
+	return wire.Encode(bodies)
 }
 
 // decodeSubmitResults reads the response to items and verifies every certificate.
 // The error wraps errFrame: an answer with a single certificate that is no vote
 // for its payment is worth nothing.
 func decodeSubmitResults(v *verifier, data []byte, items []fastpay.Payment) ([]SubmitResult, error) {
-	list, err := splitList("submit response", data, fastpay.MaxPayments)
+	list, err := wire.SplitList("submit response", data, fastpay.MaxPayments)
 	if err != nil {
 		return nil, err
 	}
 	if len(list) != len(items) {
-		return nil, fmt.Errorf("%w: %d results for %d payments", errFrame, len(list), len(items))
+		return nil, fmt.Errorf("%w: %d results for %d payments", wire.ErrMalformed, len(list), len(items))
 	}
 	results := make([]SubmitResult, len(list))
 	for i, raw := range list {
@@ -115,19 +71,19 @@ func decodeSubmitResults(v *verifier, data []byte, items []fastpay.Payment) ([]S
 
 func decodeSubmitResult(v *verifier, raw []byte, tx *fastpay.Tx) (SubmitResult, error) {
 	var body submitBody
-	if err := decodeMessage("submit result", raw, &body); err != nil {
+	if err := wire.Decode("submit result", raw, &body); err != nil {
 		return SubmitResult{}, err
 	}
 	r := SubmitResult{ID: tx.ID()}
 	switch {
 	case len(body.Certificates)+len(body.Rejects) != 1:
-		return SubmitResult{}, fmt.Errorf("%w: %d certificates and %d rejections, expected one in total", errFrame, len(body.Certificates), len(body.Rejects))
+		return SubmitResult{}, fmt.Errorf("%w: %d certificates and %d rejections, expected one in total", wire.ErrMalformed, len(body.Certificates), len(body.Rejects))
 	case body.ID != tx.ID() && (len(body.Certificates) != 0 || body.ID != fastpay.ID{}):
-		return SubmitResult{}, fmt.Errorf("%w: the result is for payment %s", errFrame, body.ID)
+		return SubmitResult{}, fmt.Errorf("%w: the result is for payment %s", wire.ErrMalformed, body.ID)
 	case len(body.Certificates) == 1:
 		c, err := v.ParseCertificate(tx.CommitteeID(), tx.ID(), body.Certificates[0])
 		if err != nil {
-			return SubmitResult{}, fmt.Errorf("%w: %w", errFrame, err)
+			return SubmitResult{}, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
 		}
 		r.Certificate = c
 	default:

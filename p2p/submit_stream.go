@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 )
 
 // Submit sends verified payments, 1 to 64 of them and at most 256 KiB, to a
@@ -13,7 +14,7 @@ import (
 // [ErrTooLarge], or the context's error.
 func (n *Node) Submit(ctx context.Context, to PeerID, items []fastpay.Payment) ([]SubmitResult, error) {
 	results, err := n.submit(ctx, to, items)
-	n.metrics.submitAsked.WithLabelValues(askedResult(err)).Inc()
+	n.metrics.submitAsked.WithLabelValues(wire.CallResult(err)).Inc()
 	if err != nil {
 		return nil, fmt.Errorf("submitting %d payments: %w", len(items), err)
 	}
@@ -22,14 +23,10 @@ func (n *Node) Submit(ctx context.Context, to PeerID, items []fastpay.Payment) (
 
 func (n *Node) submit(ctx context.Context, to PeerID, items []fastpay.Payment) ([]SubmitResult, error) {
 	request := fastpay.EncodePayments(items)
-	if len(items) == 0 || len(items) > fastpay.MaxPayments || len(request) > maxSubmitRequest {
-		return nil, fmt.Errorf("%d bytes: %w: a request must have 1 to %d payments and at most %d bytes", len(request), ErrTooLarge, fastpay.MaxPayments, maxSubmitRequest)
+	if len(items) == 0 || len(items) > fastpay.MaxPayments || len(request) > wire.Submit.MaxRequest {
+		return nil, fmt.Errorf("%d bytes: %w: a request must have 1 to %d payments and at most %d bytes", len(request), ErrTooLarge, fastpay.MaxPayments, wire.Submit.MaxRequest)
 	}
-	c := call{
-		protocol: submitProtocol, request: request,
-		limits: [2]int{maxSubmitRequest, maxSubmitResponse}, timeout: n.cfg.Limits.SubmitTimeout,
-	}
-	data, err := c.toPeer(ctx, n.host, to)
+	data, err := wire.Submit.Call(ctx, n.host, to, n.cfg.Limits.SubmitTimeout, request)
 	if err != nil {
 		return nil, err
 	}
@@ -41,22 +38,17 @@ func (n *Node) submit(ctx context.Context, to PeerID, items []fastpay.Payment) (
 }
 
 // submitService answers submits.
-func (n *Node) submitService() *service {
-	return &service{
-		protocol: submitProtocol,
-		name:     submitService,
-		limiter:  newPeerLimiter(n.cfg.Limits.SubmitRate),
-		request:  maxSubmitRequest,
-		response: maxSubmitResponse,
-		timeout:  n.cfg.Limits.SubmitTimeout,
-		accept: func(from PeerID, request []byte) (job, error) {
+func (n *Node) submitService() *wire.Service {
+	return &wire.Service{
+		Protocol: wire.Submit, Limiter: n.cfg.Limits.SubmitRate.limiter(), Timeout: n.cfg.Limits.SubmitTimeout,
+		Accept: func(from PeerID, request []byte) (wire.Job, error) {
 			items, err := fastpay.SplitPayments(request)
 			if err != nil {
-				return job{}, fmt.Errorf("%w: %w", errFrame, err)
+				return wire.Job{}, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
 			}
-			return job{answer: func(ctx context.Context) ([]byte, error) { return n.answerSubmit(ctx, from, items) }}, nil
+			return wire.Job{Answer: func(ctx context.Context) ([]byte, error) { return n.answerSubmit(ctx, from, items) }}, nil
 		},
-		count: func(_, result string) { n.metrics.submitServed.WithLabelValues(result).Inc() },
+		Count: func(_, result string) { n.metrics.submitServed.WithLabelValues(result).Inc() },
 	}
 }
 

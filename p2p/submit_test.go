@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
@@ -55,7 +56,7 @@ func TestSubmitResultsRefused(t *testing.T) {
 	foreign := w.Batch(w.Later, 0, tx.ID()).Certificate(0)
 	refusal := rejectBody{Code: "EXPIRED", Text: "too late", Retryable: false}
 	one := func(id fastpay.ID, certs []rlp.RawValue, rejects ...rejectBody) []byte {
-		return encodeMessage([]submitBody{{ID: id, Certificates: certs, Rejects: rejects}})
+		return wire.Encode([]submitBody{{ID: id, Certificates: certs, Rejects: rejects}})
 	}
 	certs := func(cs ...*fastpay.Certificate) (out []rlp.RawValue) {
 		for _, c := range cs {
@@ -82,16 +83,16 @@ func TestSubmitResultsRefused(t *testing.T) {
 		"no code":                              {one(tx.ID(), nil, rejectBody{Code: "", Text: "text", Retryable: true}), false},
 		"a long code":                          {one(tx.ID(), nil, rejectBody{Code: strings.Repeat("X", maxRejectCode+1)}), false},
 		"a long text":                          {one(tx.ID(), nil, rejectBody{Code: "X", Text: strings.Repeat("x", maxRejectText+1), Retryable: true}), false},
-		"a result too many":                    {encodeMessage([]submitBody{{ID: tx.ID(), Certificates: certs(good)}, {ID: tx.ID(), Certificates: certs(good)}}), false},
-		"no results":                           {encodeMessage([]submitBody{}), false},
+		"a result too many":                    {wire.Encode([]submitBody{{ID: tx.ID(), Certificates: certs(good)}, {ID: tx.ID(), Certificates: certs(good)}}), false},
+		"no results":                           {wire.Encode([]submitBody{}), false},
 		"not a list":                           {[]byte{0x80}, false},
 		"bytes behind":                         {append(one(tx.ID(), certs(good)), 0x80), false},
-		"fields of a later version":            {encodeMessage([]any{[]any{tx.ID(), certs(good), []rejectBody{}, "more", []any{"and more"}}}), true},
-		"retryable neither true nor false":     {encodeMessage([]any{[]any{tx.ID(), certs(), []any{[]any{"X", "x", uint(2)}}}}), false},
-		"a certificate that is no certificate": {one(tx.ID(), []rlp.RawValue{encodeMessage("cert")}), false},
+		"fields of a later version":            {wire.Encode([]any{[]any{tx.ID(), certs(good), []rejectBody{}, "more", []any{"and more"}}}), true},
+		"retryable neither true nor false":     {wire.Encode([]any{[]any{tx.ID(), certs(), []any{[]any{"X", "x", uint(2)}}}}), false},
+		"a certificate that is no certificate": {one(tx.ID(), []rlp.RawValue{wire.Encode("cert")}), false},
 	} {
 		_, err := decodeSubmitResults(newVerifier(w.Rules, nil), c.data, items)
-		if (err == nil) != c.good || err != nil && !errors.Is(err, errFrame) {
+		if (err == nil) != c.good || err != nil && !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

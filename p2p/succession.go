@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -29,12 +30,6 @@ type SuccessionResponse struct {
 type SuccessionResponder interface {
 	Successors(req SuccessionRequest) SuccessionResponse
 }
-
-// maxSuccession is the largest response: one succession fits, whatever its size.
-const maxSuccession = 1 << 20
-
-// maxSuccessionRequest holds the hashes of a proposal of each member.
-const maxSuccessionRequest = 40 << 10
 
 // successionRate is per peer: while a successor takes office everybody asks a few times a second.
 var successionRate = Rate{PerSecond: 10, Burst: 40}
@@ -64,38 +59,28 @@ type successionResponseBody struct {
 // Successors asks a connected peer who has followed a committee. The error wraps one of the Err… values of
 // requests or the context's error: [ErrUnsupported] if the peer's version knows no successions.
 func (n *Node) Successors(ctx context.Context, from PeerID, req SuccessionRequest) (SuccessionResponse, error) {
-	c := call{
-		protocol: successionProtocol, request: encodeMessage(&successionRequestBody{Committee: req.Committee, Proposals: req.Proposals, Held: req.Held}),
-		limits: [2]int{maxSuccessionRequest, maxSuccession}, timeout: successionTimeout,
-	}
-	data, err := c.toPeer(ctx, n.host, from)
+	data, err := wire.Succession.Call(ctx, n.host, from, successionTimeout, wire.Encode(&successionRequestBody{Committee: req.Committee, Proposals: req.Proposals, Held: req.Held}))
 	if err != nil {
 		return SuccessionResponse{}, err
 	}
 	var b successionResponseBody
-	if err := decodeMessage("succession response", data, &b); err != nil {
+	if err := wire.Decode("succession response", data, &b); err != nil {
 		return SuccessionResponse{}, fmt.Errorf("%s: %w: %w", from, ErrBadAnswer, err)
 	}
 	return SuccessionResponse{b.Successions, b.Proposals, b.Chosen, b.Start, b.Words}, nil
 }
 
 // successionsService answers such requests.
-func (n *Node) successionsService() *service {
-	return &service{
-		protocol: successionProtocol,
-		name:     successionService,
-		limiter:  newPeerLimiter(successionRate),
-		request:  maxSuccessionRequest,
-		response: maxSuccession,
-		timeout:  successionTimeout,
-		accept: func(_ PeerID, request []byte) (job, error) {
+func (n *Node) successionsService() *wire.Service {
+	return &wire.Service{
+		Protocol: wire.Succession, Limiter: successionRate.limiter(), Timeout: successionTimeout,
+		Accept: func(_ PeerID, request []byte) (wire.Job, error) {
 			var b successionRequestBody
-			if err := decodeMessage("succession request", request, &b); err != nil {
-				return job{}, err
+			if err := wire.Decode("succession request", request, &b); err != nil {
+				return wire.Job{}, err
 			}
-			return job{answer: func(context.Context) ([]byte, error) { return n.answerSuccessors(&b), nil }}, nil
+			return wire.Job{Answer: func(context.Context) ([]byte, error) { return n.answerSuccessors(&b), nil }}, nil
 		},
-		count: func(string, string) {}, // allegro_stream_seconds counts them
 	}
 }
 
@@ -109,7 +94,7 @@ func (n *Node) answerSuccessors(req *successionRequestBody) []byte {
 	}
 	fit := func(from [][]byte) (some [][]byte) {
 		for _, raw := range from {
-			if size += len(raw) + frameHeader; size > maxSuccession {
+			if size += len(raw) + wire.HeaderSize; size > wire.Succession.MaxResponse {
 				break
 			}
 			some = append(some, raw)
@@ -118,7 +103,7 @@ func (n *Node) answerSuccessors(req *successionRequestBody) []byte {
 	}
 	b.Successions = fit(resp.Successions)
 	b.Proposals = fit(resp.Proposals)
-	return encodeMessage(&b)
+	return wire.Encode(&b)
 }
 
 const (

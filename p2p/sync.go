@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -41,7 +42,7 @@ const (
 	MaxSyncItems = 256
 	// MaxSyncBytes bounds an encoded response, so that the streams a node serves at
 	// once hold a few hundred MiB at the very worst.
-	MaxSyncBytes = 1 << 20
+	MaxSyncBytes = wire.MaxSyncBytes
 	// MaxSyncCursor bounds a cursor, which is opaque to all but its maker: a few
 	// integers or a database key fit.
 	MaxSyncCursor = 64

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 )
@@ -36,7 +37,7 @@ type syncRequestBody struct {
 
 // encode returns the request's bytes. r has been checked.
 func (r *SyncRequest) encode() []byte {
-	return encodeMessage(&syncRequestBody{
+	return wire.Encode(&syncRequestBody{
 		Kind: uint8(r.Kind), IDs: r.IDs, Lane: r.Lane, FromSeq: r.FromSeq, Account: r.Account,
 		Cursor: r.Cursor, Limit: uint64(r.Limit), WaitSeconds: uint64(r.Wait / time.Second), Bucket: r.Bucket,
 		Accounts: r.Accounts, Buckets: r.Buckets,
@@ -48,15 +49,15 @@ func (r *SyncRequest) encode() []byte {
 func decodeSyncRequest(data []byte) (SyncRequest, error) {
 	if fields, _, err := rlp.SplitList(data); err == nil {
 		if kind, _, err := rlp.SplitUint64(fields); err == nil && kind > uint64(SyncBucketNames) {
-			return SyncRequest{}, fmt.Errorf("%w: sync request of kind %d", errUnknownKind, kind)
+			return SyncRequest{}, fmt.Errorf("%w: sync request of kind %d", wire.ErrNewerKind, kind)
 		}
 	}
 	var b syncRequestBody
-	if err := decodeMessage("sync request", data, &b); err != nil {
+	if err := wire.Decode("sync request", data, &b); err != nil {
 		return SyncRequest{}, err
 	}
 	if b.Limit > MaxSyncNames || b.WaitSeconds > uint64(MaxSyncWait/time.Second) {
-		return SyncRequest{}, fmt.Errorf("%w: sync request for %d items within %d seconds", errFrame, b.Limit, b.WaitSeconds)
+		return SyncRequest{}, fmt.Errorf("%w: sync request for %d items within %d seconds", wire.ErrMalformed, b.Limit, b.WaitSeconds)
 	}
 	r := SyncRequest{
 		Kind: SyncKind(b.Kind), IDs: b.IDs, Lane: b.Lane, FromSeq: b.FromSeq, Account: b.Account,
@@ -64,7 +65,7 @@ func decodeSyncRequest(data []byte) (SyncRequest, error) {
 		Accounts: b.Accounts, Buckets: b.Buckets,
 	}
 	if err := r.check(); err != nil {
-		return SyncRequest{}, fmt.Errorf("%w: %w", errFrame, err)
+		return SyncRequest{}, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
 	}
 	return r, nil
 }
@@ -95,7 +96,7 @@ func encodeNames(names []SyncName) []byte {
 // decodeNames reads at most limit names.
 func decodeNames(b []byte, limit int) ([]SyncName, error) {
 	if len(b)%nameBytes != 0 || len(b) > nameBytes*limit {
-		return nil, fmt.Errorf("%w: sync response has %d bytes of names, must have at most %d whole names", errFrame, len(b), limit)
+		return nil, fmt.Errorf("%w: sync response has %d bytes of names, must have at most %d whole names", wire.ErrMalformed, len(b), limit)
 	}
 	names := make([]SyncName, len(b)/nameBytes)
 	for i := range names {
@@ -125,8 +126,8 @@ func (i *SyncItem) encode() []byte {
 	for n := range i.Rejects {
 		rejects[n] = newRejectBody(&i.Rejects[n])
 	}
-	return encodeMessage(&syncItemBody{
-		Tx: i.Tx.Encode(), Certificates: encodeMessage(certificates), Rejects: encodeMessage(rejects), Stage: string(i.Stage),
+	return wire.Encode(&syncItemBody{
+		Tx: i.Tx.Encode(), Certificates: wire.Encode(certificates), Rejects: wire.Encode(rejects), Stage: string(i.Stage),
 	})
 }
 
@@ -162,9 +163,9 @@ func (r *SyncResponse) encode() ([]byte, error) {
 		}
 		items[n] = r.Items[n].encode()
 	}
-	data := encodeMessage(&syncResponseBody{Items: encodeMessage(items), Next: r.Next, More: r.More, Digests: r.Digests, Names: encodeNames(r.Names)})
-	if len(data) > maxSyncResponse {
-		return nil, fmt.Errorf("sync response has %d bytes, must have at most %d: trim it with FitSync", len(data), maxSyncResponse)
+	data := wire.Encode(&syncResponseBody{Items: wire.Encode(items), Next: r.Next, More: r.More, Digests: r.Digests, Names: encodeNames(r.Names)})
+	if len(data) > wire.Sync.MaxResponse {
+		return nil, fmt.Errorf("sync response has %d bytes, must have at most %d: trim it with FitSync", len(data), wire.Sync.MaxResponse)
 	}
 	return data, nil
 }
@@ -174,7 +175,7 @@ func (r *SyncResponse) encode() ([]byte, error) {
 // which wraps errFrame, is for an answer that is none.
 func decodeSyncResponse(v *verifier, data []byte, req *SyncRequest) (SyncResponse, error) {
 	var b syncResponseBody
-	if err := decodeMessage("sync response", data, &b); err != nil {
+	if err := wire.Decode("sync response", data, &b); err != nil {
 		return SyncResponse{}, err
 	}
 	want := 0
@@ -182,9 +183,9 @@ func decodeSyncResponse(v *verifier, data []byte, req *SyncRequest) (SyncRespons
 		want = SyncBuckets
 	}
 	if len(b.Digests) != want || len(b.Next) > MaxSyncCursor {
-		return SyncResponse{}, fmt.Errorf("%w: sync response with %d digests and a cursor of %d bytes", errFrame, len(b.Digests), len(b.Next))
+		return SyncResponse{}, fmt.Errorf("%w: sync response with %d digests and a cursor of %d bytes", wire.ErrMalformed, len(b.Digests), len(b.Next))
 	}
-	items, err := splitList("items of a sync response", b.Items, req.most())
+	items, err := wire.SplitList("items of a sync response", b.Items, req.most())
 	if err != nil {
 		return SyncResponse{}, err
 	}
@@ -197,7 +198,7 @@ func decodeSyncResponse(v *verifier, data []byte, req *SyncRequest) (SyncRespons
 		return SyncResponse{}, err
 	}
 	decoded, dropped, errs := make([]SyncItem, len(items)), make([]int, len(items)), make([]error, len(items))
-	v.cores.each(len(items), func(i int) { decoded[i], dropped[i], errs[i] = decodeSyncItem(v, items[i], req) })
+	v.cores.Each(len(items), func(i int) { decoded[i], dropped[i], errs[i] = decodeSyncItem(v, items[i], req) })
 	for i, item := range decoded {
 		if errs[i] != nil {
 			return SyncResponse{}, errs[i]
@@ -214,19 +215,19 @@ func decodeSyncResponse(v *verifier, data []byte, req *SyncRequest) (SyncRespons
 // was not asked for.
 func decodeSyncItem(v *verifier, raw []byte, req *SyncRequest) (item SyncItem, dropped int, err error) {
 	var b syncItemBody
-	if err := decodeMessage("sync item", raw, &b); err != nil {
+	if err := wire.Decode("sync item", raw, &b); err != nil {
 		return SyncItem{}, 0, err
 	}
-	certificates, err := splitList("certificates of a sync item", b.Certificates, fastpay.MaxMembers)
+	certificates, err := wire.SplitList("certificates of a sync item", b.Certificates, fastpay.MaxMembers)
 	if err != nil {
 		return SyncItem{}, 0, err
 	}
-	rejects, err := splitList("rejections of a sync item", b.Rejects, maxSyncRejects)
+	rejects, err := wire.SplitList("rejections of a sync item", b.Rejects, maxSyncRejects)
 	if err != nil {
 		return SyncItem{}, 0, err
 	}
 	if len(b.Stage) > maxStage {
-		return SyncItem{}, 0, fmt.Errorf("%w: stage of %d bytes", errFrame, len(b.Stage))
+		return SyncItem{}, 0, fmt.Errorf("%w: stage of %d bytes", wire.ErrMalformed, len(b.Stage))
 	}
 	tx, err := v.tx(b.Tx)
 	if err != nil || !req.wants(tx) {
@@ -243,7 +244,7 @@ func decodeSyncItem(v *verifier, raw []byte, req *SyncRequest) (item SyncItem, d
 	}
 	for _, raw := range rejects {
 		var body rejectBody
-		if err := decodeMessage("refusal", raw, &body); err != nil {
+		if err := wire.Decode("refusal", raw, &body); err != nil {
 			return SyncItem{}, 0, err
 		}
 		reject, err := body.reject()

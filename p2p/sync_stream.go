@@ -2,8 +2,9 @@ package p2p
 
 import (
 	"context"
-	"errors"
 	"fmt"
+
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 )
 
 // Sync asks a connected peer for what it has verified. Payments and certificates in
@@ -12,7 +13,7 @@ import (
 // requests or the context's error.
 func (n *Node) Sync(ctx context.Context, from PeerID, req SyncRequest) (SyncResponse, error) {
 	resp, err := n.sync(ctx, from, &req)
-	n.metrics.syncAsked.WithLabelValues(req.Kind.String(), askedResult(err)).Inc()
+	n.metrics.syncAsked.WithLabelValues(req.Kind.String(), wire.CallResult(err)).Inc()
 	if err != nil {
 		return SyncResponse{}, fmt.Errorf("syncing %s: %w", req.Kind, err)
 	}
@@ -28,11 +29,7 @@ func (n *Node) sync(ctx context.Context, from PeerID, req *SyncRequest) (SyncRes
 	if err := req.check(); err != nil {
 		return SyncResponse{}, err
 	}
-	c := call{
-		protocol: syncProtocol, request: req.encode(),
-		limits: [2]int{maxSyncRequest, maxSyncResponse}, timeout: n.cfg.Limits.SyncTimeout + req.Wait,
-	}
-	data, err := c.toPeer(ctx, n.host, from)
+	data, err := wire.Sync.Call(ctx, n.host, from, n.cfg.Limits.SyncTimeout+req.Wait, req.encode())
 	if err != nil {
 		return SyncResponse{}, err
 	}
@@ -43,33 +40,20 @@ func (n *Node) sync(ctx context.Context, from PeerID, req *SyncRequest) (SyncRes
 	return resp, nil
 }
 
-// askedResult is the metrics label of a request's outcome at the requester.
-func askedResult(err error) string {
-	if errors.Is(err, ErrBadAnswer) {
-		return resultInvalid
-	}
-	return resultOf(err)
-}
-
 // syncService answers sync requests.
-func (n *Node) syncService() *service {
-	return &service{
-		protocol: syncProtocol,
-		name:     syncService,
-		limiter:  newPeerLimiter(n.cfg.Limits.SyncRate),
-		request:  maxSyncRequest,
-		response: maxSyncResponse,
-		timeout:  n.cfg.Limits.SyncTimeout,
-		accept: func(from PeerID, request []byte) (job, error) {
+func (n *Node) syncService() *wire.Service {
+	return &wire.Service{
+		Protocol: wire.Sync, Limiter: n.cfg.Limits.SyncRate.limiter(), Timeout: n.cfg.Limits.SyncTimeout,
+		Accept: func(from PeerID, request []byte) (wire.Job, error) {
 			req, err := decodeSyncRequest(request)
 			if err != nil {
-				return job{}, err
+				return wire.Job{}, err
 			}
-			return job{req.Kind.String(), req.Wait, func(ctx context.Context) ([]byte, error) {
+			return wire.Job{Kind: req.Kind.String(), Wait: req.Wait, Answer: func(ctx context.Context) ([]byte, error) {
 				return n.answerSync(ctx, from, req)
 			}}, nil
 		},
-		count: func(kind, result string) { n.metrics.syncServed.WithLabelValues(kind, result).Inc() },
+		Count: func(kind, result string) { n.metrics.syncServed.WithLabelValues(kind, result).Inc() },
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 )
@@ -36,7 +37,7 @@ func TestSyncRequests(t *testing.T) {
 			t.Errorf("%s: %v", want.Kind, err)
 		}
 		data := want.encode()
-		if len(data) > maxSyncRequest {
+		if len(data) > wire.Sync.MaxRequest {
 			t.Errorf("%s has %d bytes", want.Kind, len(data))
 		}
 		got, err := decodeSyncRequest(data)
@@ -58,8 +59,8 @@ func TestSyncRequests(t *testing.T) {
 		}
 	}
 	most := SyncRequest{Kind: SyncIDs, IDs: make([]fastpay.ID, MaxSyncItems)}
-	if n := len(most.encode()); n > maxSyncRequest {
-		t.Errorf("the largest request has %d bytes, above its limit of %d", n, maxSyncRequest)
+	if n := len(most.encode()); n > wire.Sync.MaxRequest {
+		t.Errorf("the largest request has %d bytes, above its limit of %d", n, wire.Sync.MaxRequest)
 	}
 }
 
@@ -98,9 +99,9 @@ func TestSyncRequestsRefused(t *testing.T) {
 		if r.Limit < 0 || r.Wait < 0 || r.Wait%time.Second != 0 {
 			continue // has no wire form
 		}
-		want := errFrame
+		want := wire.ErrMalformed
 		if r.Kind > SyncBucketNames {
-			want = errUnknownKind
+			want = wire.ErrNewerKind
 		}
 		if _, err := decodeSyncRequest(r.encode()); !errors.Is(err, want) {
 			t.Errorf("%s, on the wire: %v, want %v", name, err, want)
@@ -173,7 +174,7 @@ func TestSyncResponses(t *testing.T) {
 		t.Errorf("names come back as %v: %v", got.Names, err)
 	}
 	names.Names = make([]SyncName, MaxSyncNames)
-	if data, err = names.encode(); err != nil || len(data) > maxSyncResponse {
+	if data, err = names.encode(); err != nil || len(data) > wire.Sync.MaxResponse {
 		t.Errorf("the most names take %d bytes: %v", len(data), err)
 	}
 	names.Names = append(names.Names, SyncName{})
@@ -205,7 +206,7 @@ func TestLargestQCFitsIntoAnAnswer(t *testing.T) {
 	for i := range w.Now.Len() { // the same batch, and so the same path
 		digest := fastpay.BatchDigest(w.Now.ID(), w.Now.Key(i), len(ids), root)
 		vote.Signer, vote.Signature = uint64(i), [ed25519.SignatureSize]byte(ed25519.Sign(w.Keys[i], digest[:]))
-		item.Certificates = append(item.Certificates, must(w.Rules.ParseCertificate(w.Now.ID(), tx.ID(), encodeMessage(&vote))))
+		item.Certificates = append(item.Certificates, must(w.Rules.ParseCertificate(w.Now.ID(), tx.ID(), wire.Encode(&vote))))
 	}
 	for range maxSyncRejects {
 		item.Rejects = append(item.Rejects, fastpay.Reject{Code: fastpay.TemporaryUnavailable, Text: strings.Repeat("x", maxRejectText)})
@@ -272,7 +273,7 @@ func TestSyncDrops(t *testing.T) {
 func TestSyncResponsesRefused(t *testing.T) {
 	w := NewWorld(t, 1)
 	tx := w.Tx(w.Now, 0, 0)
-	list := func(values ...any) rlp.RawValue { return encodeMessage(values) }
+	list := func(values ...any) rlp.RawValue { return wire.Encode(values) }
 	item := func(certs, rejects rlp.RawValue, stage string) rlp.RawValue {
 		return list(rlp.RawValue(tx.Encode()), certs, rejects, stage)
 	}
@@ -288,23 +289,23 @@ func TestSyncResponsesRefused(t *testing.T) {
 		data []byte
 		req  SyncRequest
 	}{
-		"more items than asked for": {encodeMessage([]any{list(good, good, good), []byte{}, false, digests[:0], []byte{}}), since},
-		"a long cursor":             {encodeMessage([]any{list(good), make([]byte, MaxSyncCursor+1), false, digests[:0], []byte{}}), since},
-		"digests unasked":           {encodeMessage([]any{list(good), []byte{}, false, digests, []byte{}}), since},
-		"a digest missing":          {encodeMessage([]any{none, []byte{}, false, digests[1:], []byte{}}), SyncRequest{Kind: SyncDigests}},
-		"items beside digests":      {encodeMessage([]any{list(good), []byte{}, false, digests, []byte{}}), SyncRequest{Kind: SyncDigests}},
-		"too many refusals":         {encodeMessage([]any{list(item(none, list(many...), "")), []byte{}, false, digests[:0], []byte{}}), since},
-		"a long stage":              {encodeMessage([]any{list(item(none, none, "ABCDEFGHIJKLMNOPQ")), []byte{}, false, digests[:0], []byte{}}), since},
-		"a refusal without a code":  {encodeMessage([]any{list(item(none, list(rejectBody{Code: "", Text: "x", Retryable: false}), "")), []byte{}, false, digests[:0], []byte{}}), since},
-		"a field less":              {encodeMessage([]any{list(good), []byte{}, false, digests[:0]}), since},
-		"names unasked":             {encodeMessage([]any{list(good), []byte{}, false, digests[:0], make([]byte, nameBytes)}), since},
-		"half a name":               {encodeMessage([]any{none, []byte{}, false, digests[:0], make([]byte, nameBytes+1)}), SyncRequest{Kind: SyncNames, Limit: 2}},
-		"more names than asked for": {encodeMessage([]any{none, []byte{}, false, digests[:0], make([]byte, 3*nameBytes)}), SyncRequest{Kind: SyncNames, Limit: 2}},
-		"items beside names":        {encodeMessage([]any{list(good), []byte{}, false, digests[:0], []byte{}}), SyncRequest{Kind: SyncNames, Limit: 2}},
-		"more is 2":                 {encodeMessage([]any{list(good), []byte{}, uint(2), digests[:0], []byte{}}), since},
+		"more items than asked for": {wire.Encode([]any{list(good, good, good), []byte{}, false, digests[:0], []byte{}}), since},
+		"a long cursor":             {wire.Encode([]any{list(good), make([]byte, MaxSyncCursor+1), false, digests[:0], []byte{}}), since},
+		"digests unasked":           {wire.Encode([]any{list(good), []byte{}, false, digests, []byte{}}), since},
+		"a digest missing":          {wire.Encode([]any{none, []byte{}, false, digests[1:], []byte{}}), SyncRequest{Kind: SyncDigests}},
+		"items beside digests":      {wire.Encode([]any{list(good), []byte{}, false, digests, []byte{}}), SyncRequest{Kind: SyncDigests}},
+		"too many refusals":         {wire.Encode([]any{list(item(none, list(many...), "")), []byte{}, false, digests[:0], []byte{}}), since},
+		"a long stage":              {wire.Encode([]any{list(item(none, none, "ABCDEFGHIJKLMNOPQ")), []byte{}, false, digests[:0], []byte{}}), since},
+		"a refusal without a code":  {wire.Encode([]any{list(item(none, list(rejectBody{Code: "", Text: "x", Retryable: false}), "")), []byte{}, false, digests[:0], []byte{}}), since},
+		"a field less":              {wire.Encode([]any{list(good), []byte{}, false, digests[:0]}), since},
+		"names unasked":             {wire.Encode([]any{list(good), []byte{}, false, digests[:0], make([]byte, nameBytes)}), since},
+		"half a name":               {wire.Encode([]any{none, []byte{}, false, digests[:0], make([]byte, nameBytes+1)}), SyncRequest{Kind: SyncNames, Limit: 2}},
+		"more names than asked for": {wire.Encode([]any{none, []byte{}, false, digests[:0], make([]byte, 3*nameBytes)}), SyncRequest{Kind: SyncNames, Limit: 2}},
+		"items beside names":        {wire.Encode([]any{list(good), []byte{}, false, digests[:0], []byte{}}), SyncRequest{Kind: SyncNames, Limit: 2}},
+		"more is 2":                 {wire.Encode([]any{list(good), []byte{}, uint(2), digests[:0], []byte{}}), since},
 		"nothing":                   {nil, since},
 	} {
-		if _, err := decodeSyncResponse(newVerifier(w.Rules, nil), c.data, &c.req); !errors.Is(err, errFrame) {
+		if _, err := decodeSyncResponse(newVerifier(w.Rules, nil), c.data, &c.req); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v, want errFrame", name, err)
 		}
 	}

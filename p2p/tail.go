@@ -11,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -21,7 +22,7 @@ type Heard struct {
 	Topic     string // its name
 	Kind      string // as in [TopicInfo]
 	Committee common.Hash
-	ID        [messageIDLen]byte
+	ID        [gossip.MessageIDLen]byte
 	From      PeerID          // the neighbour that sent it; the node itself if Own
 	Own       bool            // published here
 	Data      []byte          // the value in it, as it came: nobody vouches for it; not to be changed
@@ -44,7 +45,7 @@ var ErrTooManyTails = errors.New("too many gossip readers")
 
 // Tail is one reader's queue of what a node hears. Safe for concurrent use.
 type Tail struct {
-	gossip *gossip
+	gossip *gossipRouter
 	added  wake.Broadcast
 
 	mu      sync.Mutex

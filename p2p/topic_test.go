@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 	pb "github.com/libp2p/go-libp2p-pubsub/pb"
 )
@@ -13,11 +14,11 @@ import (
 func TestTopicNames(t *testing.T) {
 	id := common.HexToHash("0x0123456789abcdef")
 	for kind, last := range []string{"tx", "cert", "head", "evidence"} {
-		name := topicName(id, topicKind(kind))
+		name := gossip.TopicName(id, gossip.Kind(kind))
 		if want := fastpay.TopicPrefix(id) + "/" + last; name != want {
 			t.Errorf("topic %d is %s, want %s", kind, name, want)
 		}
-		prefix, k, ok := parseTopic(name)
+		prefix, k, ok := gossip.ParseTopic(name)
 		if !ok || prefix != fastpay.TopicPrefix(id) || int(k) != kind {
 			t.Errorf("%s parses as %s, %s, %v", name, prefix, k, ok)
 		}
@@ -31,7 +32,7 @@ func FuzzParseTopic(f *testing.F) {
 	f.Add("/allegro/2//tx")
 	f.Add("/allegro/1/0123abcd/evidence")
 	f.Fuzz(func(t *testing.T, name string) {
-		prefix, kind, ok := parseTopic(name)
+		prefix, kind, ok := gossip.ParseTopic(name)
 		if !ok {
 			return
 		}
@@ -49,12 +50,12 @@ func message(topic string, data []byte) *pb.Message { return &pb.Message{Topic: 
 func TestMessageID(t *testing.T) {
 	const topic = "/allegro/2/0123abcd/tx"
 	want := sha256.Sum256([]byte("\x16" + topic + "payload"))
-	if got := messageID(message(topic, []byte("payload"))); got != string(want[:20]) {
+	if got := gossip.MessageID(message(topic, []byte("payload"))); got != string(want[:20]) {
 		t.Errorf("message id is %x, want %x", got, want[:20])
 	}
-	empty, author := messageID(message(topic, nil)), message(topic, nil)
+	empty, author := gossip.MessageID(message(topic, nil)), message(topic, nil)
 	author.From, author.Seqno = []byte("somebody"), []byte{1}
-	if messageID(author) != empty {
+	if gossip.MessageID(author) != empty {
 		t.Error("an author changes the message id")
 	}
 }
@@ -70,8 +71,8 @@ func FuzzMessageID(f *testing.F) {
 			return // no topic of ours is that long
 		}
 		same := topic1 == topic2 && string(data1) == string(data2)
-		id1, id2 := messageID(message(topic1, data1)), messageID(message(topic2, data2))
-		if len(id1) != messageIDLen || (id1 == id2) != same {
+		id1, id2 := gossip.MessageID(message(topic1, data1)), gossip.MessageID(message(topic2, data2))
+		if len(id1) != gossip.MessageIDLen || (id1 == id2) != same {
 			t.Errorf("ids %x and %x of %q %x and %q %x", id1, id2, topic1, data1, topic2, data2)
 		}
 	})
@@ -79,14 +80,14 @@ func FuzzMessageID(f *testing.F) {
 
 func TestTopicFilter(t *testing.T) {
 	w := NewWorld(t, 1)
-	filter := newTopicFilter(w.Rules)
+	filter := gossip.NewTopicFilter(w.Rules)
 	for _, c := range []struct {
 		topic string
 		want  bool
 	}{
-		{topicName(w.Now.ID(), topicTx), true},
-		{topicName(w.Later.ID(), topicEvidence), true}, // not joined yet
-		{topicName(common.Hash{1}, topicTx), false},
+		{gossip.TopicName(w.Now.ID(), gossip.Tx), true},
+		{gossip.TopicName(w.Later.ID(), gossip.Evidence), true}, // not joined yet
+		{gossip.TopicName(common.Hash{1}, gossip.Tx), false},
 		{"/eth2/beacon_block", false},
 	} {
 		if got := filter.CanSubscribe(c.topic); got != c.want {
@@ -97,13 +98,13 @@ func TestTopicFilter(t *testing.T) {
 		yes := true
 		return &pb.RPC_SubOpts{Topicid: &topic, Subscribe: &yes}
 	}
-	kept, err := filter.FilterIncomingSubscriptions("", []*pb.RPC_SubOpts{sub("foreign"), sub(topicName(w.Now.ID(), topicTx))})
+	kept, err := filter.FilterIncomingSubscriptions("", []*pb.RPC_SubOpts{sub("foreign"), sub(gossip.TopicName(w.Now.ID(), gossip.Tx))})
 	if err != nil || len(kept) != 1 {
 		t.Errorf("%d subscriptions kept, %v, want 1", len(kept), err)
 	}
 	var many []*pb.RPC_SubOpts
-	for range maxSubscriptions + 1 {
-		many = append(many, sub(topicName(w.Now.ID(), topicTx)))
+	for range gossip.MaxSubscriptions + 1 {
+		many = append(many, sub(gossip.TopicName(w.Now.ID(), gossip.Tx)))
 	}
 	if _, err := filter.FilterIncomingSubscriptions("", many); err == nil {
 		t.Error("a flood of subscriptions passes")

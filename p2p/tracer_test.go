@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	pb "github.com/libp2p/go-libp2p-pubsub/pb"
@@ -28,17 +29,17 @@ func value(t *testing.T, m prometheus.Metric) float64 {
 func TestTracerKnowsTheMesh(t *testing.T) {
 	m := must(newMetrics(nil, RoleClient, "test"))
 	changes := 0
-	tr := newTracer(m, func() { changes++ })
-	tx, cert := topicName(common.Hash{1}, topicTx), topicName(common.Hash{1}, topicCert)
+	tr := gossip.NewTracer(m.gossip, func() { changes++ })
+	tx, cert := gossip.TopicName(common.Hash{1}, gossip.Tx), gossip.TopicName(common.Hash{1}, gossip.Cert)
 	check := func(what string, txPeers, certPeers int, txMeshed bool, wantChanges int) {
 		t.Helper()
-		if got := len(tr.meshPeers(tx)); got != txPeers || value(t, m.gossip[topicTx].mesh) != float64(txPeers) {
-			t.Errorf("%s: %d peers in the mesh of tx, the gauge shows %v, want %d", what, got, value(t, m.gossip[topicTx].mesh), txPeers)
+		if got := len(tr.MeshPeers(tx)); got != txPeers || value(t, m.gossip.Topics[gossip.Tx].Mesh) != float64(txPeers) {
+			t.Errorf("%s: %d peers in the mesh of tx, the gauge shows %v, want %d", what, got, value(t, m.gossip.Topics[gossip.Tx].Mesh), txPeers)
 		}
-		if got := len(tr.meshPeers(cert)); got != certPeers {
+		if got := len(tr.MeshPeers(cert)); got != certPeers {
 			t.Errorf("%s: %d peers in the mesh of cert, want %d", what, got, certPeers)
 		}
-		if tr.meshed(tx) != txMeshed {
+		if tr.Meshed(tx) != txMeshed {
 			t.Errorf("%s: meshed is %v", what, !txMeshed)
 		}
 		if changes != wantChanges {
@@ -64,11 +65,11 @@ func TestTracerKnowsTheMesh(t *testing.T) {
 	tr.Leave(tx)
 	tr.Prune("c", tx)
 	check("the topic is left", 0, 0, false, 9)
-	if g, p := value(t, m.gossip[topicTx].graft), value(t, m.gossip[topicTx].prune); g != 4 || p != 2 {
+	if g, p := value(t, m.gossip.Topics[gossip.Tx].Graft), value(t, m.gossip.Topics[gossip.Tx].Prune); g != 4 || p != 2 {
 		t.Errorf("%v grafts and %v prunes are counted, want 4 and 2", g, p)
 	}
-	if len(tr.mesh) != 0 || len(tr.full) != 0 {
-		t.Errorf("%d meshes and %d marks are kept for topics that were left", len(tr.mesh), len(tr.full))
+	if len(tr.MeshTopics()) != 0 || tr.Meshed(tx) || tr.Meshed(cert) {
+		t.Errorf("state remains for topics that were left; meshes: %v", tr.MeshTopics())
 	}
 }
 
@@ -100,14 +101,14 @@ func gossiped(t *testing.T, registry *prometheus.Registry) map[string]float64 {
 func TestTracerCounts(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	m := must(newMetrics(registry, RoleClient, "test"))
-	tr := newTracer(m, func() {})
+	tr := gossip.NewTracer(m.gossip, func() {})
 	msg := func(topic string) *pubsub.Message {
 		return &pubsub.Message{Message: message(topic, []byte("x")), ID: "0123456789"}
 	}
 	want := make(map[string]float64)
 	n := 0.0
-	for kind := range topicKind(topicKinds) {
-		topic, own := topicName(common.Hash{1}, kind), float64(kind+1)
+	for kind := range gossip.Kind(gossip.Kinds) {
+		topic, own := gossip.TopicName(common.Hash{1}, kind), float64(kind+1)
 		n += own
 		for range kind + 1 { // no two kinds count the same
 			tr.ValidateMessage(msg(topic))
@@ -140,12 +141,12 @@ func TestTracerCounts(t *testing.T) {
 		tr.DuplicateMessage(msg(foreign))
 		tr.UndeliverableMessage(msg(foreign))
 	}
-	late := msg(topicName(common.Hash{1}, topicTx))
+	late := msg(gossip.TopicName(common.Hash{1}, gossip.Tx))
 	late.ID = "9876543210" // whose first copy is forgotten: how late it is nobody knows
 	tr.DuplicateMessage(late)
 	want["allegro_gossip_messages_total duplicate tx"]++
 
-	tx := topicName(common.Hash{1}, topicTx)
+	tx := gossip.TopicName(common.Hash{1}, gossip.Tx)
 	rpc := &pubsub.RPC{RPC: pb.RPC{Publish: []*pb.Message{message(tx, []byte("x")), message(tx, []byte("y"))}}}
 	size := float64(proto.Size(&rpc.RPC))
 	tr.ThrottlePeer("a")

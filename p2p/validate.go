@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
@@ -16,13 +17,10 @@ import (
 // it known.
 type ownMessage struct{}
 
-// settledMessage marks a message that was taken and is not forwarded, since all have it.
-type settledMessage struct{}
-
 // validator returns the function that decides on a topic's messages before they are
 // forwarded. It runs on pubsub's validation workers.
-func (g *gossip) validator(r *room, kind topicKind) pubsub.ValidatorEx {
-	m := &g.metrics.gossip[kind]
+func (g *gossipRouter) validator(r *room, kind gossip.Kind) pubsub.ValidatorEx {
+	m := &g.metrics.gossip.Topics[kind]
 	return func(ctx context.Context, from PeerID, msg *pubsub.Message) pubsub.ValidationResult {
 		if _, own := msg.ValidatorData.(ownMessage); own {
 			g.tails.tell(func() Heard { return heard(r.committee, kind, from, msg, time.Now(), true, nil) })
@@ -30,22 +28,22 @@ func (g *gossip) validator(r *room, kind topicKind) pubsub.ValidatorEx {
 		}
 		began := time.Now()
 		came, err := g.check(r.committee, kind, from, msg.GetData())
-		m.validation.Observe(time.Since(began).Seconds())
+		m.Validation.Observe(time.Since(began).Seconds())
 		if ctx.Err() != nil {
 			return pubsub.ValidationIgnore // the node stops: its answer is no judgement
 		}
 		g.tails.tell(func() Heard { return heard(r.committee, kind, from, msg, began, false, err) })
 		if err == nil {
 			if r.settled(kind, from, came, g.chance) {
-				msg.ValidatorData = settledMessage{}
+				msg.ValidatorData = gossip.Redundant{}
 				return pubsub.ValidationIgnore
 			}
 			return pubsub.ValidationAccept
 		}
 		if code := fastpay.Classify(err).Code; code != "" {
-			g.metrics.rejected.WithLabelValues(kind.String(), string(code)).Inc()
+			g.metrics.gossip.Rejected.WithLabelValues(kind.String(), string(code)).Inc()
 		}
-		result := verdict(err)
+		result := gossip.Verdict(err)
 		if result == pubsub.ValidationReject {
 			log.Debugw("rejected gossip", "topic", kind.String(), "from", from, "err", err)
 		}
@@ -54,20 +52,20 @@ func (g *gossip) validator(r *room, kind topicKind) pubsub.ValidatorEx {
 }
 
 // heard describes a message for those who read along.
-func heard(c *fastpay.Committee, kind topicKind, from PeerID, msg *pubsub.Message, at time.Time, own bool, err error) Heard {
+func heard(c *fastpay.Committee, kind gossip.Kind, from PeerID, msg *pubsub.Message, at time.Time, own bool, err error) Heard {
 	data := msg.GetData()
-	if value, _, _, err := splitPayload(data); err == nil {
+	if value, _, _, err := gossip.SplitPayload(data); err == nil {
 		data = value
 	}
 	return Heard{
-		At: at, Topic: msg.GetTopic(), Kind: kind.String(), Committee: c.ID(), ID: [messageIDLen]byte([]byte(messageID(msg.Message))),
+		At: at, Topic: msg.GetTopic(), Kind: kind.String(), Committee: c.ID(), ID: [gossip.MessageIDLen]byte([]byte(gossip.MessageID(msg.Message))),
 		From: from, Own: own, Data: data, Verdict: fastpay.Classify(err).Verdict, Problem: err,
 	}
 }
 
 // check verifies a message and hands it to the sink. A panic is a fault of this peer: the
 // message is ignored.
-func (g *gossip) check(c *fastpay.Committee, kind topicKind, from PeerID, data []byte) (came provenance, err error) {
+func (g *gossipRouter) check(c *fastpay.Committee, kind gossip.Kind, from PeerID, data []byte) (came provenance, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			log.Errorw("panic while validating gossip", "topic", kind.String(), "panic", p, "stack", string(debug.Stack()))
@@ -76,41 +74,49 @@ func (g *gossip) check(c *fastpay.Committee, kind topicKind, from PeerID, data [
 	}()
 	came.author = nobody
 	var beside []byte
-	data, came.reached, beside, err = splitPayload(data)
+	data, came.reached, beside, err = gossip.SplitPayload(data)
 	if err != nil {
 		return came, err
 	}
-	came.author, err = topics[kind].check(g, c, from, data)
-	if kind == topicHead && err == nil && g.lacks.hear(c, from, data, decodeLacks(beside)) {
-		g.changed()
+	switch kind {
+	case gossip.Tx:
+		err = g.checkPayments(c, from, data)
+	case gossip.Cert:
+		came.author, err = g.checkVotes(c, from, data)
+	case gossip.Head:
+		if err = g.checkHead(c, from, data); err == nil && g.lacks.hear(c, from, data, decodeLacks(beside)) {
+			g.changed()
+		}
+	case gossip.Evidence:
+		err = g.checkEvidence(c, from, data)
 	}
 	return came, err
 }
 
 // checkHead verifies a member's view of the chain.
-func (g *gossip) checkHead(c *fastpay.Committee, from PeerID, data []byte) (author int, err error) {
+func (g *gossipRouter) checkHead(c *fastpay.Committee, from PeerID, data []byte) error {
 	h, err := g.rules.ParseHead(data)
 	if err := inTopic(c, err, h); err != nil {
-		return nobody, err
+		return err
 	}
-	return nobody, g.sink.GossipHead(from, h)
+	return g.sink.GossipHead(from, h)
 }
 
 // checkEvidence verifies the proof of an offence.
-func (g *gossip) checkEvidence(c *fastpay.Committee, from PeerID, data []byte) (author int, err error) {
+func (g *gossipRouter) checkEvidence(c *fastpay.Committee, from PeerID, data []byte) error {
 	e, err := g.rules.ParseEvidence(data)
 	if err := inTopic(c, err, e); err != nil {
-		return nobody, err
+		return err
 	}
-	return nobody, g.sink.GossipEvidence(from, e)
+	return g.sink.GossipEvidence(from, e)
 }
 
 // checkPayments verifies a tx message. The sink sees none of its payments if one of
 // them can never be valid: whoever verified them would not have sent that.
-func (g *gossip) checkPayments(c *fastpay.Committee, from PeerID, data []byte) (author int, err error) {
+func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []byte) error {
 	items, err := fastpay.SplitPayments(data)
 	if err != nil {
-		return nobody, err
+		return err
 	}
 	payments, errs := g.verify.payments(items)
 	good := make([]fastpay.Payment, 0, len(payments))
@@ -118,11 +124,11 @@ func (g *gossip) checkPayments(c *fastpay.Committee, from PeerID, data []byte) (
 		if errs[i] = inTopic(c, errs[i], p.Tx); errs[i] == nil {
 			good = append(good, p)
 		} else if fastpay.Classify(errs[i]).Verdict == fastpay.VerdictReject {
-			return nobody, errs[i]
+			return errs[i]
 		}
 	}
 	if g.wallet {
-		return nobody, worst(errs) // somebody reads along; the wallet is told of its own payments
+		return gossip.Worst(errs) // somebody reads along; the wallet is told of its own payments
 	}
 	judged := g.take(from, good)
 	for _, p := range good {
@@ -133,11 +139,11 @@ func (g *gossip) checkPayments(c *fastpay.Committee, from PeerID, data []byte) (
 			errs[i], judged = judged[0], judged[1:]
 		}
 	}
-	return nobody, worst(errs)
+	return gossip.Worst(errs)
 }
 
 // take hands payments to the sink, and returns its word on each.
-func (g *gossip) take(from PeerID, payments []fastpay.Payment) []error {
+func (g *gossipRouter) take(from PeerID, payments []fastpay.Payment) []error {
 	if all, ok := g.sink.(PaymentsSink); ok && len(payments) > 0 {
 		errs := all.GossipPayments(from, payments)
 		if len(errs) != len(payments) {
@@ -153,7 +159,7 @@ func (g *gossip) take(from PeerID, payments []fastpay.Payment) []error {
 }
 
 // checkVotes verifies a member's votes, and returns that member's index.
-func (g *gossip) checkVotes(c *fastpay.Committee, from PeerID, data []byte) (author int, err error) {
+func (g *gossipRouter) checkVotes(c *fastpay.Committee, from PeerID, data []byte) (author int, err error) {
 	began := time.Now()
 	b, err := g.verify.ParseBatch(data)
 	g.metrics.certVerify.Observe(time.Since(began).Seconds())

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
 
@@ -42,13 +43,13 @@ func TestVerdicts(t *testing.T) {
 	rows := make(map[error]bool)
 	for _, v := range verdicts {
 		rows[v.err] = true
-		if got := verdict(v.err); got != v.want {
+		if got := gossip.Verdict(v.err); got != v.want {
 			t.Errorf("%v: verdict %d, want %d", v.err, got, v.want)
 		}
 		if v.err == nil {
 			continue
 		}
-		if got := verdict(fmt.Errorf("in a message: %w", v.err)); got != v.want {
+		if got := gossip.Verdict(fmt.Errorf("in a message: %w", v.err)); got != v.want {
 			t.Errorf("%v, wrapped: verdict %d, want %d", v.err, got, v.want)
 		}
 	}
@@ -72,7 +73,7 @@ func TestWorst(t *testing.T) {
 		{"one invalid among new", []error{nil, junk}, junk},
 		{"one invalid among known", []error{known, junk, known}, junk},
 	} {
-		if got := worst(c.errs); got != c.want {
+		if got := gossip.Worst(c.errs); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}

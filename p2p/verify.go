@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/task"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
@@ -14,7 +16,7 @@ import (
 // time, before the role can hold it. Safe for concurrent use.
 type verifier struct {
 	*fastpay.Verifier
-	cores cores
+	cores task.Pool
 
 	seed       maphash.Seed
 	mu         sync.Mutex
@@ -35,7 +37,7 @@ const maxSightings = 4096
 
 func newVerifier(rules *fastpay.Rules, held fastpay.Memory) *verifier {
 	return &verifier{
-		Verifier: fastpay.NewVerifier(rules, held), cores: newCores(), seed: maphash.MakeSeed(),
+		Verifier: fastpay.NewVerifier(rules, held), cores: task.NewPool(), seed: maphash.MakeSeed(),
 		young: make(map[uint64]*sighting),
 	}
 }
@@ -91,7 +93,7 @@ func (v *verifier) payment(item []byte) (fastpay.Payment, error) {
 		tx, err := v.tx(tx)
 		return fastpay.Payment{Tx: tx}, err
 	case ok && further:
-		item = encodeMessage([]rlp.RawValue{tx, parents})
+		item = wire.Encode([]rlp.RawValue{tx, parents})
 	}
 	return v.ParsePayment(item)
 }
@@ -99,7 +101,7 @@ func (v *verifier) payment(item []byte) (fastpay.Payment, error) {
 // payments verifies the items of a tx message. Each has a payment or an error.
 func (v *verifier) payments(items [][]byte) ([]fastpay.Payment, []error) {
 	payments, errs := make([]fastpay.Payment, len(items)), make([]error, len(items))
-	v.cores.each(len(items), func(i int) { payments[i], errs[i] = v.payment(items[i]) })
+	v.cores.Each(len(items), func(i int) { payments[i], errs[i] = v.payment(items[i]) })
 	return payments, errs
 }
 

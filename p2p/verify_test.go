@@ -8,18 +8,20 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/task"
+	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
 // TestCoresShareWork: every item is done once, whoever else works.
 func TestCoresShareWork(t *testing.T) {
-	c := make(cores, 4)
+	c := make(task.Pool, 4)
 	var callers sync.WaitGroup
 	for range 8 {
 		callers.Go(func() {
 			for n := range 20 {
 				done := make([]atomic.Int32, n)
-				c.each(n, func(i int) { done[i].Add(1) })
+				c.Each(n, func(i int) { done[i].Add(1) })
 				for i := range done {
 					if done[i].Load() != 1 {
 						t.Errorf("item %d of %d is done %d times", i, n, done[i].Load())
@@ -39,7 +41,7 @@ func TestCoresShareWork(t *testing.T) {
 					t.Errorf("a panic of item %d comes as %v", bad, p)
 				}
 			}()
-			c.each(10, func(i int) {
+			c.Each(10, func(i int) {
 				if i == bad {
 					panic("bug")
 				}
@@ -114,10 +116,10 @@ func TestItemsOfTxMessages(t *testing.T) {
 	}{
 		{"alone", fastpay.Payment{Tx: tx}.Encode(), 0},
 		{"with a parent", fastpay.Payment{Tx: tx, Parents: []*fastpay.QC{qc}}.Encode(), 1},
-		{"alone, of a later version", encodeMessage(list{raw(tx.Encode()), list{}, "note"}), 0},
-		{"with a parent, of a later version", encodeMessage(list{raw(tx.Encode()), list{raw(qc.Encode())}, "note", list{}}), 1},
-		{"without parents", encodeMessage(list{raw(tx.Encode())}), -1},
-		{"no list", encodeMessage("item"), -1},
+		{"alone, of a later version", wire.Encode(list{raw(tx.Encode()), list{}, "note"}), 0},
+		{"with a parent, of a later version", wire.Encode(list{raw(tx.Encode()), list{raw(qc.Encode())}, "note", list{}}), 1},
+		{"without parents", wire.Encode(list{raw(tx.Encode())}), -1},
+		{"no list", wire.Encode("item"), -1},
 		{"trailing", append(fastpay.Payment{Tx: tx}.Encode(), 0x80), -1},
 		{"nothing", nil, -1},
 	} {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/internal/metric"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -16,20 +17,13 @@ type metrics struct {
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
+	var set metric.Set
 	m := &metrics{
-		submits: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_client_submits_total", Help: "Submit requests to validators, by result.",
-		}, []string{"result"}),
-		answers: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_client_answers_total", Help: "Validators' responses to submitted payments: certificate, a reject code, or other for an unknown code.",
-		}, []string{"answer"}),
-		open: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_client_open_payments", Help: "This wallet's payments that have no QC yet.",
-		}),
+		submits: set.Counter("allegro_client_submits_total", "Submit requests to validators, by result.", "result"),
+		answers: set.Counter("allegro_client_answers_total", "Validators' responses to submitted payments: certificate, a reject code, or other for an unknown code.", "answer"),
+		open:    set.Gauge("allegro_client_open_payments", "This wallet's payments that have no QC yet.").WithLabelValues(),
 	}
-	if reg != nil {
-		reg.MustRegister(m.submits, m.answers, m.open)
-	}
+	set.MustRegister(reg)
 	return m
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/metric"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -13,8 +14,8 @@ type metrics struct {
 	stage      *prometheus.CounterVec
 	votes      *prometheus.CounterVec
 	qcFormed   prometheus.Counter
-	qcLatency  prometheus.Histogram
-	lead       prometheus.Histogram
+	qcLatency  prometheus.Observer
+	lead       prometheus.Observer
 	depth      prometheus.Histogram
 	recovered  *prometheus.CounterVec
 	fetches    *prometheus.CounterVec
@@ -34,64 +35,36 @@ type metrics struct {
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
+	var set metric.Set
 	m := &metrics{
-		stage: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_tx_stage_total", Help: "Payments that reached a stage, as this peer derives it.",
-		}, []string{"stage"}),
-		votes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_cert_received_total", Help: "Valid votes for known payments, counted once per validator and payment, by validator index.",
-		}, []string{"validator"}),
-		qcFormed: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_qc_formed_total", Help: "Payments whose QC this peer holds.",
-		}),
-		qcLatency: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "allegro_qc_latency_seconds", Help: "Time from when this peer first saw a payment until it had the QC.",
-			Buckets:                     []float64{.001, .002, .003, .005, .0075, .01, .015, .02, .03, .05, .1, .25, .5, 1, 2.5, 5},
-			NativeHistogramBucketFactor: 1.1,
-		}),
-		lead: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "allegro_qc_lead_seconds", Help: "Time from a QC until this peer saw the next block. At most 0 if the payment's block came first.",
+		stage:    set.Counter("allegro_tx_stage_total", "Payments that reached a stage, as this peer derives it.", "stage"),
+		votes:    set.Counter("allegro_cert_received_total", "Valid votes for known payments, counted once per validator and payment, by validator index.", "validator"),
+		qcFormed: set.Counter("allegro_qc_formed_total", "Payments whose QC this peer holds.").WithLabelValues(),
+		qcLatency: set.Histogram("allegro_qc_latency_seconds", "Time from when this peer first saw a payment until it had the QC.",
+			[]float64{.001, .002, .003, .005, .0075, .01, .015, .02, .03, .05, .1, .25, .5, 1, 2.5, 5}).WithLabelValues(),
+		lead: set.Histogram("allegro_qc_lead_seconds", "Time from a QC until this peer saw the next block. At most 0 if the payment's block came first.",
 			// Up to the bound 0 are the QCs that came too late: the share of the others
 			// is exact.
-			Buckets:                     []float64{-1, -.5, -.25, -.1, 0, .05, .1, .25, .5, 1, 1.5, 2, 2.5, 3, 3.5, 4, 4.5, 5, 6},
-			NativeHistogramBucketFactor: 1.1,
-		}),
+			[]float64{-1, -.5, -.25, -.1, 0, .05, .1, .25, .5, 1, 1.5, 2, 2.5, 3, 3.5, 4, 4.5, 5, 6}).WithLabelValues(),
 		depth: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "allegro_qc_depth", Help: "Certified but unexecuted payments that a newly certified payment depends on.",
 			Buckets: []float64{0, 1, 2, 3, 4, 6, 8, 12, 16, 24, 32},
 		}),
-		recovered: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_sync_recovered_items_total", Help: "Payments that sync fetched or added votes to, by the reason for the request.",
-		}, []string{"kind"}),
-		fetches: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_sync_fetches_total", Help: "Sync requests that this peer sent, by reason and result.",
-		}, []string{"kind", "result"}),
-		turnedAway: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_sync_turned_away_total", Help: "Unknown payments that were not fetched because the validators that voted for them exceeded their fetch quota.",
-		}),
-		evidence: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_equivocation_total", Help: "Proven equivocations, by kind of offender and, for a validator, by index.",
-		}, []string{"kind", "validator"}),
-		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_board_dropped_total", Help: "Payments and votes that the Board refused or evicted at its limits.",
-		}, []string{"what"}),
-		conflicts: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_head_conflicts_total", Help: "Finalized blocks reported by validators that differ from this peer's, counted once per validator and height.",
-		}),
-		payments: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_board_payments", Help: "Payments on the Board.",
-		}),
-		expired: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_certified_expired_total", Help: "Certified payments that expired without being executed.",
-		}),
+		recovered:  set.Counter("allegro_sync_recovered_items_total", "Payments that sync fetched or added votes to, by the reason for the request.", "kind"),
+		fetches:    set.Counter("allegro_sync_fetches_total", "Sync requests that this peer sent, by reason and result.", "kind", "result"),
+		turnedAway: set.Counter("allegro_sync_turned_away_total", "Unknown payments that were not fetched because the validators that voted for them exceeded their fetch quota.").WithLabelValues(),
+		evidence:   set.Counter("allegro_equivocation_total", "Proven equivocations, by kind of offender and, for a validator, by index.", "kind", "validator"),
+		dropped:    set.Counter("allegro_board_dropped_total", "Payments and votes that the Board refused or evicted at its limits.", "what"),
+		conflicts:  set.Counter("allegro_head_conflicts_total", "Finalized blocks reported by validators that differ from this peer's, counted once per validator and height.").WithLabelValues(),
+		payments:   set.Gauge("allegro_board_payments", "Payments on the Board.").WithLabelValues(),
+		expired:    set.Counter("allegro_certified_expired_total", "Certified payments that expired without being executed.").WithLabelValues(),
 	}
 	m.stages = map[fastpay.Stage]prometheus.Counter{fastpay.StageUnknown: prometheus.NewCounter(prometheus.CounterOpts{Name: "allegro_tx_no_stage_total"})} // shown to nobody
 	for _, s := range fastpay.Stages() {
 		m.stages[s] = m.stage.WithLabelValues(string(s)) // 0 is told: else the first payment that is stuck or lost would be no growth
 	}
-	if reg != nil {
-		reg.MustRegister(m.stage, m.votes, m.qcFormed, m.qcLatency, m.lead, m.depth, m.recovered, m.fetches, m.turnedAway, m.evidence, m.dropped, m.conflicts, m.payments, m.expired)
-	}
+	set = append(set, m.depth)
+	set.MustRegister(reg)
 	return m
 }
 

@@ -1,9 +1,10 @@
-package p2p
+package gossip
 
 import (
 	"time"
 
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
+	"github.com/libp2p/go-libp2p/core/peer"
 )
 
 // Peer scores (section 3): penalties for what no honest peer does, and trust for
@@ -13,12 +14,12 @@ import (
 const (
 	// A score below gossipThreshold gets no IHAVE, below publishThreshold no own
 	// messages, below graylistThreshold is not listened to.
-	gossipThreshold   = -500
-	publishThreshold  = -1000
-	graylistThreshold = -2500
+	GossipThreshold   = -500
+	PublishThreshold  = -1000
+	GraylistThreshold = -2500
 	// acceptPXThreshold is above what anybody can have: addresses are configured, and nobody
 	// sends this node to others.
-	acceptPXThreshold = 2 * committeeScore
+	acceptPXThreshold = 2 * ValidatorScore
 	// opportunisticGraftThreshold is the median score below which a mesh looks for
 	// better peers.
 	opportunisticGraftThreshold = 3.5
@@ -37,8 +38,8 @@ const (
 	// in which the peer is connected. The price: four broken promises or refused grafts a
 	// second cost nothing, which is little work. Beyond that the square weighs: with 16 more
 	// nobody listens to a flood of grafts any more, except to a member's.
-	behaviourWeight    = -10
-	behaviourThreshold = 8 * 2 * topicKinds
+	BehaviourWeight    = -10
+	BehaviourThreshold = 8 * 2 * Kinds
 	behaviourDecay     = time.Minute
 
 	// scoreDecay is how long the penalty for rejected messages lasts; retainScore how
@@ -48,49 +49,52 @@ const (
 
 	// committeeScore outweighs a validator's own slips while it holds a proven key:
 	// two rejected CertBatches in ten minutes leave it at nought.
-	committeeScore = 2000
+	ValidatorScore = 2000
 	// refusedScore is below every threshold.
-	refusedScore = -10_000
+	RefusedScore = -10_000
 
 	// inspectScores is how often scores are taken for [PeerInfo].
-	inspectScores = 10 * time.Second
+	InspectInterval = 10 * time.Second
 )
 
 // scoreParams returns the parameters that hold for every topic. standing is P5: what
 // this node knows about a peer beside its messages.
-func scoreParams(standing func(PeerID) float64) *pubsub.PeerScoreParams {
+func ScoreParams(standing func(peer.ID) float64) *pubsub.PeerScoreParams {
 	return &pubsub.PeerScoreParams{
 		Topics:                    make(map[string]*pubsub.TopicScoreParams),
 		AppSpecificScore:          standing,
 		AppSpecificWeight:         1,
-		BehaviourPenaltyWeight:    behaviourWeight,
-		BehaviourPenaltyThreshold: behaviourThreshold,
+		BehaviourPenaltyWeight:    BehaviourWeight,
+		BehaviourPenaltyThreshold: BehaviourThreshold,
 		BehaviourPenaltyDecay:     pubsub.ScoreParameterDecay(behaviourDecay),
 		DecayInterval:             pubsub.DefaultDecayInterval,
 		DecayToZero:               pubsub.DefaultDecayToZero,
 		RetainScore:               retainScore,
-		SeenMsgTTL:                seenFor,
+		SeenMsgTTL:                SeenTTL,
 	}
 }
 
 // scoreThresholds returns what a score means.
-func scoreThresholds() *pubsub.PeerScoreThresholds {
+func ScoreThresholds() *pubsub.PeerScoreThresholds {
 	return &pubsub.PeerScoreThresholds{
-		GossipThreshold:             gossipThreshold,
-		PublishThreshold:            publishThreshold,
-		GraylistThreshold:           graylistThreshold,
+		GossipThreshold:             GossipThreshold,
+		PublishThreshold:            PublishThreshold,
+		GraylistThreshold:           GraylistThreshold,
 		AcceptPXThreshold:           acceptPXThreshold,
 		OpportunisticGraftThreshold: opportunisticGraftThreshold,
 	}
 }
 
 // topicScoreParams returns the parameters of a topic: P4 alone.
-func topicScoreParams(kind topicKind) *pubsub.TopicScoreParams {
-	row := &topics[kind]
+func TopicScoreParams(kind Kind) *pubsub.TopicScoreParams {
+	weight, invalid := otherTopicWeight, float64(invalidMessageWeight)
+	if kind == Cert {
+		weight, invalid = batchTopicWeight, invalidBatchWeight
+	}
 	return &pubsub.TopicScoreParams{
-		TopicWeight:                    row.weight,
+		TopicWeight:                    weight,
 		TimeInMeshQuantum:              time.Second, // must not be 0; its weight is
-		InvalidMessageDeliveriesWeight: row.invalid,
+		InvalidMessageDeliveriesWeight: invalid,
 		InvalidMessageDeliveriesDecay:  pubsub.ScoreParameterDecay(scoreDecay),
 	}
 }

@@ -1,13 +1,16 @@
-package p2p
+package gossip
 
 import (
 	"encoding/binary"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"google.golang.org/protobuf/proto"
 )
@@ -16,15 +19,15 @@ import (
 // counts, has drops warned of, and knows the meshes. Its methods are called from
 // pubsub's one event loop and from the validation workers: they only count, or hold a
 // mutex that nobody keeps.
-type tracer struct {
-	metrics *metrics
-	changed func()       // called after a mesh changed; must not block
-	heard   func(PeerID) // called with whom a message comes from; must not block
-	drops   *drops
+type Tracer struct {
+	metrics   *Metrics
+	changed   func()        // called after a mesh changed; must not block
+	OnMessage func(peer.ID) // called with whom a message comes from; must not block
+	drops     *drops
 
 	mu   sync.Mutex
-	mesh map[string]map[PeerID]struct{} // by topic name; guarded by mu
-	full map[string]bool                // topics whose last mesh peer pruned us; guarded by mu
+	mesh map[string]map[peer.ID]struct{} // by topic name; guarded by mu
+	full map[string]bool                 // topics whose last mesh peer pruned us; guarded by mu
 
 	first [firstCopies]firstCopy
 }
@@ -41,42 +44,45 @@ type firstCopy struct {
 	nano atomic.Int64
 }
 
-var _ pubsub.RawTracer = (*tracer)(nil)
+var _ pubsub.RawTracer = (*Tracer)(nil)
 
-func newTracer(m *metrics, changed func()) *tracer {
-	return &tracer{metrics: m, changed: changed, heard: func(PeerID) {}, drops: newDrops(), mesh: make(map[string]map[PeerID]struct{}), full: make(map[string]bool)}
+func NewTracer(m *Metrics, changed func()) *Tracer {
+	return &Tracer{metrics: m, changed: changed, OnMessage: func(peer.ID) {}, drops: newDrops(), mesh: make(map[string]map[peer.ID]struct{}), full: make(map[string]bool)}
 }
 
 // of returns the counters of a topic; nil for one that is not ours.
-func (t *tracer) of(topic string) *topicMetrics {
-	_, kind, ok := parseTopic(topic)
+func (t *Tracer) of(topic string) *TopicMetrics {
+	_, kind, ok := ParseTopic(topic)
 	if !ok {
 		return nil
 	}
-	return &t.metrics.gossip[kind]
+	return &t.metrics.Topics[kind]
+}
+
+// MeshTopics returns the topics whose mesh has a peer.
+func (t *Tracer) MeshTopics() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Collect(maps.Keys(t.mesh))
 }
 
 // meshPeers returns the peers in a topic's mesh.
-func (t *tracer) meshPeers(topic string) []PeerID {
+func (t *Tracer) MeshPeers(topic string) []peer.ID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	peers := make([]PeerID, 0, len(t.mesh[topic]))
-	for p := range t.mesh[topic] {
-		peers = append(peers, p)
-	}
-	return peers
+	return slices.Collect(maps.Keys(t.mesh[topic]))
 }
 
 // meshed reports whether a topic's mesh has a peer, or the neighbours have no room
 // in theirs: then flood publish and IHAVE carry the messages.
-func (t *tracer) meshed(topic string) bool {
+func (t *Tracer) Meshed(topic string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.mesh[topic]) > 0 || t.full[topic]
 }
 
 // remove takes p out of a topic's mesh and reports whether it was in it.
-func (t *tracer) remove(p PeerID, topic string) bool {
+func (t *Tracer) remove(p peer.ID, topic string) bool {
 	t.mu.Lock()
 	_, in := t.mesh[topic][p]
 	delete(t.mesh[topic], p)
@@ -85,25 +91,19 @@ func (t *tracer) remove(p PeerID, topic string) bool {
 	}
 	t.mu.Unlock()
 	if m := t.of(topic); m != nil && in {
-		m.mesh.Dec()
+		m.Mesh.Dec()
 	}
 	return in
 }
 
 // OnNewOutboundStream does nothing: hello tells about peers.
-func (t *tracer) OnNewOutboundStream(PeerID, protocol.ID) {}
+func (t *Tracer) OnNewOutboundStream(peer.ID, protocol.ID) {}
 
 // OnClosedOutboundStream takes the peer out of every mesh: pubsub forgets it
 // without a Prune.
-func (t *tracer) OnClosedOutboundStream(p PeerID) {
-	t.mu.Lock()
-	topics := make([]string, 0, len(t.mesh))
-	for topic := range t.mesh {
-		topics = append(topics, topic)
-	}
-	t.mu.Unlock()
+func (t *Tracer) OnClosedOutboundStream(p peer.ID) {
 	changed := false
-	for _, topic := range topics {
+	for _, topic := range t.MeshTopics() {
 		changed = t.remove(p, topic) || changed
 	}
 	if changed {
@@ -112,11 +112,11 @@ func (t *tracer) OnClosedOutboundStream(p PeerID) {
 }
 
 // Join does nothing: pubsub grafts each peer of the mesh then.
-func (t *tracer) Join(string) {}
+func (t *Tracer) Join(string) {}
 
 // Leave empties the topic's mesh; the prunes that follow find nothing.
-func (t *tracer) Leave(topic string) {
-	for _, p := range t.meshPeers(topic) {
+func (t *Tracer) Leave(topic string) {
+	for _, p := range t.MeshPeers(topic) {
 		t.Prune(p, topic)
 	}
 	t.mu.Lock()
@@ -125,11 +125,11 @@ func (t *tracer) Leave(topic string) {
 }
 
 // Graft puts a peer into a topic's mesh.
-func (t *tracer) Graft(p PeerID, topic string) {
+func (t *Tracer) Graft(p peer.ID, topic string) {
 	t.mu.Lock()
 	peers := t.mesh[topic]
 	if peers == nil {
-		peers = make(map[PeerID]struct{})
+		peers = make(map[peer.ID]struct{})
 		t.mesh[topic] = peers
 	}
 	_, in := peers[p]
@@ -140,14 +140,14 @@ func (t *tracer) Graft(p PeerID, topic string) {
 		return
 	}
 	if m := t.of(topic); m != nil {
-		m.graft.Inc()
-		m.mesh.Inc()
+		m.Graft.Inc()
+		m.Mesh.Inc()
 	}
 	t.changed()
 }
 
 // Prune takes a peer out of a topic's mesh.
-func (t *tracer) Prune(p PeerID, topic string) {
+func (t *Tracer) Prune(p peer.ID, topic string) {
 	if !t.remove(p, topic) {
 		return
 	}
@@ -157,13 +157,13 @@ func (t *tracer) Prune(p PeerID, topic string) {
 	}
 	t.mu.Unlock()
 	if m := t.of(topic); m != nil {
-		m.prune.Inc()
+		m.Prune.Inc()
 	}
 	t.changed()
 }
 
 // slot returns where the first copy of a message is remembered.
-func (t *tracer) slot(m *pubsub.Message) (*firstCopy, uint64) {
+func (t *Tracer) slot(m *pubsub.Message) (*firstCopy, uint64) {
 	if len(m.ID) < 8 {
 		return nil, 0
 	}
@@ -172,8 +172,8 @@ func (t *tracer) slot(m *pubsub.Message) (*firstCopy, uint64) {
 }
 
 // ValidateMessage notes when the first copy of a message came.
-func (t *tracer) ValidateMessage(m *pubsub.Message) {
-	t.heard(m.ReceivedFrom)
+func (t *Tracer) ValidateMessage(m *pubsub.Message) {
+	t.OnMessage(m.ReceivedFrom)
 	if s, id := t.slot(m); s != nil {
 		s.nano.Store(time.Now().UnixNano())
 		s.id.Store(id)
@@ -181,21 +181,21 @@ func (t *tracer) ValidateMessage(m *pubsub.Message) {
 }
 
 // DeliverMessage counts a message that was accepted; most go on to others.
-func (t *tracer) DeliverMessage(m *pubsub.Message) {
+func (t *Tracer) DeliverMessage(m *pubsub.Message) {
 	if c := t.of(m.GetTopic()); c != nil {
 		c.delivered.Inc()
 	}
 }
 
 // RejectMessage counts a message that was not forwarded.
-func (t *tracer) RejectMessage(m *pubsub.Message, reason string) {
+func (t *Tracer) RejectMessage(m *pubsub.Message, reason string) {
 	c := t.of(m.GetTopic())
 	if c == nil {
 		return
 	}
 	switch reason {
 	case pubsub.RejectValidationIgnored:
-		if _, taken := m.ValidatorData.(settledMessage); taken {
+		if _, taken := m.ValidatorData.(Redundant); taken {
 			c.delivered.Inc()
 		} else {
 			c.ignored.Inc()
@@ -208,15 +208,15 @@ func (t *tracer) RejectMessage(m *pubsub.Message, reason string) {
 	default:
 		c.rejected.Inc()
 		if reason != pubsub.RejectValidationFailed { // which the validator counts, with its code
-			_, kind, _ := parseTopic(m.GetTopic())
-			t.metrics.rejected.WithLabelValues(kind.String(), strings.ReplaceAll(reason, " ", "_")).Inc()
+			_, kind, _ := ParseTopic(m.GetTopic())
+			t.metrics.Rejected.WithLabelValues(kind.String(), strings.ReplaceAll(reason, " ", "_")).Inc()
 		}
 	}
 }
 
 // DuplicateMessage counts a further copy and how late it is.
-func (t *tracer) DuplicateMessage(m *pubsub.Message) {
-	t.heard(m.ReceivedFrom)
+func (t *Tracer) DuplicateMessage(m *pubsub.Message) {
+	t.OnMessage(m.ReceivedFrom)
 	c := t.of(m.GetTopic())
 	if c == nil {
 		return
@@ -228,26 +228,26 @@ func (t *tracer) DuplicateMessage(m *pubsub.Message) {
 }
 
 // ThrottlePeer counts RPCs whose messages the overloaded node did not look at.
-func (t *tracer) ThrottlePeer(PeerID) { t.throttled() }
+func (t *Tracer) ThrottlePeer(peer.ID) { t.throttled() }
 
-func (t *tracer) throttled() {
+func (t *Tracer) throttled() {
 	t.metrics.dropThrottle.Inc()
 	t.drops.count(dropThrottle)
 }
 
 // RecvRPC counts bytes.
-func (t *tracer) RecvRPC(rpc *pubsub.RPC) { t.metrics.bytesIn.Add(float64(proto.Size(&rpc.RPC))) }
+func (t *Tracer) RecvRPC(rpc *pubsub.RPC) { t.metrics.bytesIn.Add(float64(proto.Size(&rpc.RPC))) }
 
 // SendRPC does nothing: the RPC is only queued.
-func (t *tracer) SendRPC(*pubsub.RPC, PeerID) {}
+func (t *Tracer) SendRPC(*pubsub.RPC, peer.ID) {}
 
 // SendRPCCompleted counts bytes.
-func (t *tracer) SendRPCCompleted(rpc *pubsub.RPC, _ PeerID, _ time.Duration) {
+func (t *Tracer) SendRPCCompleted(rpc *pubsub.RPC, _ peer.ID, _ time.Duration) {
 	t.metrics.bytesOut.Add(float64(proto.Size(&rpc.RPC)))
 }
 
 // DropRPC counts an RPC that did not fit into a peer's queue, and its messages.
-func (t *tracer) DropRPC(rpc *pubsub.RPC, _ PeerID) {
+func (t *Tracer) DropRPC(rpc *pubsub.RPC, _ peer.ID) {
 	t.metrics.rpcDropped.Inc()
 	t.metrics.dropOutbound.Add(float64(len(rpc.GetPublish())))
 	t.drops.count(dropOutbound)
@@ -255,7 +255,7 @@ func (t *tracer) DropRPC(rpc *pubsub.RPC, _ PeerID) {
 
 // UndeliverableMessage counts a message that no subscriber took. Topics are joined
 // without subscribers, so that a count here means a fault.
-func (t *tracer) UndeliverableMessage(m *pubsub.Message) {
+func (t *Tracer) UndeliverableMessage(m *pubsub.Message) {
 	if c := t.of(m.GetTopic()); c != nil {
 		c.undeliverable.Inc()
 	}

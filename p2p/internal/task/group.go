@@ -1,4 +1,6 @@
-package p2p
+// Package task runs a node's goroutines: a Group ties them to the node's lifetime, and a Pool spreads work over the CPU
+// cores.
+package task
 
 import (
 	"sync"
@@ -7,7 +9,7 @@ import (
 
 // crew counts a node's running functions, so that none starts after the node began
 // to stop and none outlives it. The zero crew is ready for use.
-type crew struct {
+type Group struct {
 	mu      sync.Mutex
 	running int           // guarded by mu
 	closed  bool          // guarded by mu
@@ -16,7 +18,7 @@ type crew struct {
 
 // enter counts the caller in until it calls leave. It returns false once the crew
 // is closed.
-func (c *crew) enter() (leave func(), ok bool) {
+func (c *Group) Enter() (leave func(), ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -26,7 +28,7 @@ func (c *crew) enter() (leave func(), ok bool) {
 	return c.leave, true
 }
 
-func (c *crew) leave() {
+func (c *Group) leave() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.running--
@@ -36,8 +38,8 @@ func (c *crew) leave() {
 }
 
 // start runs f in a goroutine of the crew, unless the crew is closed.
-func (c *crew) start(f func()) {
-	if leave, ok := c.enter(); ok {
+func (c *Group) Go(f func()) {
+	if leave, ok := c.Enter(); ok {
 		go func() {
 			defer leave()
 			f()
@@ -47,7 +49,7 @@ func (c *crew) start(f func()) {
 
 // close lets nobody in any more. It reports whether somebody is still in. It is
 // called once.
-func (c *crew) close() (busy bool) {
+func (c *Group) Close() (busy bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed = true
@@ -59,10 +61,10 @@ func (c *crew) close() (busy bool) {
 }
 
 // wait returns when everybody has left a closed crew.
-func (c *crew) wait() { <-c.idle }
+func (c *Group) Wait() { <-c.idle }
 
 // waitFor returns when everybody has left a closed crew, or after the timeout.
-func (c *crew) waitFor(timeout time.Duration) {
+func (c *Group) WaitFor(timeout time.Duration) {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {

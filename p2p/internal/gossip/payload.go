@@ -1,4 +1,4 @@
-package p2p
+package gossip
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ import (
 const maxPayload = fastpay.MaxMessageSize + 1<<10
 
 // encodePayload puts a value, which is a list, into a gossip message.
-func encodePayload(value []byte, reached int, lacks ...Lack) []byte {
+func EncodePayload[L ~string](value []byte, reached int, lacks ...L) []byte {
 	w := rlp.NewEncoderBuffer(nil)
 	list := w.List()
 	_, _ = w.Write(value) // a buffer takes everything
@@ -37,7 +37,7 @@ func encodePayload(value []byte, reached int, lacks ...Lack) []byte {
 
 // splitPayload returns the parts of a gossip message. The value has not been looked at, nor
 // what stands behind the number.
-func splitPayload(data []byte) (value []byte, reached uint64, beside []byte, err error) {
+func SplitPayload(data []byte) (value []byte, reached uint64, beside []byte, err error) {
 	if len(data) > maxPayload {
 		return nil, 0, nil, fmt.Errorf("%w: message has %d bytes, must have at most %d", fastpay.InvalidFormat, len(data), maxPayload)
 	}

@@ -1,4 +1,4 @@
-package p2p
+package gossip
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 )
 
 // dropQuiet is how long a queue is not warned of again after a warning.
-const dropQuiet = time.Minute
+const DropLogInterval = time.Minute
 
 // A dropQueue is one of pubsub's bounded queues, which drop silently what they have no
 // room for.
@@ -54,7 +54,8 @@ func (d *drops) count(q dropQueue) {
 
 // watch starts a goroutine for each queue, which warns until ctx ends: of the first
 // loss at once, and then at most every dropQuiet of those since.
-func (d *drops) watch(ctx context.Context, log *zap.SugaredLogger, start func(func())) {
+func (t *Tracer) LogDrops(ctx context.Context, log *zap.SugaredLogger, start func(func())) {
+	d := t.drops
 	for q := range dropQueues {
 		start(func() {
 			for {
@@ -70,7 +71,7 @@ func (d *drops) watch(ctx context.Context, log *zap.SugaredLogger, start func(fu
 				text := &dropTexts[q]
 				log.Warnw("gossip queue is full: dropping messages, sync will recover them",
 					"queue", text.name, "lost", n, "metric", text.metric, "remedy", text.remedy)
-				if wake.Sleep(ctx, dropQuiet) != nil {
+				if wake.Sleep(ctx, DropLogInterval) != nil {
 					return
 				}
 			}

@@ -1,4 +1,4 @@
-package p2p
+package gossip
 
 import (
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -8,7 +8,7 @@ import (
 // verdict is the one place where an error becomes an answer to pubsub: accept
 // forwards a message, reject costs its sender score, ignore does neither. Which
 // errors mean which is [fastpay.Classify]'s table.
-func verdict(err error) pubsub.ValidationResult {
+func Verdict(err error) pubsub.ValidationResult {
 	switch fastpay.Classify(err).Verdict {
 	case fastpay.VerdictAccept:
 		return pubsub.ValidationAccept
@@ -21,7 +21,7 @@ func verdict(err error) pubsub.ValidationResult {
 
 // worst is the error that decides on a list: any that rejects, else nil if an item
 // is new, else the first reason why none is.
-func worst(errs []error) error {
+func Worst(errs []error) error {
 	var first error
 	fresh := false
 	for _, err := range errs {
@@ -39,3 +39,7 @@ func worst(errs []error) error {
 	}
 	return first
 }
+
+// Redundant is the ValidatorData of a message that was accepted but is not forwarded, because all subscribers have it.
+// Pubsub reports such a message as ignored; the [Tracer] counts it as delivered.
+type Redundant struct{}

@@ -1,4 +1,4 @@
-package p2p
+package gossip
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	pb "github.com/libp2p/go-libp2p-pubsub/pb"
+	"github.com/libp2p/go-libp2p/core/peer"
 )
 
 const (
@@ -24,17 +25,17 @@ type topicFilter struct {
 	rules *fastpay.Rules
 
 	mu      sync.Mutex
-	strange map[PeerID][]string // prefixes of topics of unknown committees, by who announced them; guarded by mu
+	strange map[peer.ID][]string // prefixes of topics of unknown committees, by who announced them; guarded by mu
 }
 
 // newTopicFilter also bounds how many subscriptions one message may announce.
-func newTopicFilter(rules *fastpay.Rules) pubsub.SubscriptionFilter {
-	return pubsub.WrapLimitSubscriptionFilter(&topicFilter{rules: rules, strange: make(map[PeerID][]string)}, maxSubscriptions)
+func NewTopicFilter(rules *fastpay.Rules) pubsub.SubscriptionFilter {
+	return pubsub.WrapLimitSubscriptionFilter(&topicFilter{rules: rules, strange: make(map[peer.ID][]string)}, MaxSubscriptions)
 }
 
 // CanSubscribe reports whether the topic is one of ours.
 func (f *topicFilter) CanSubscribe(topic string) bool {
-	prefix, _, ok := parseTopic(topic)
+	prefix, _, ok := ParseTopic(topic)
 	return ok && f.known(prefix)
 }
 
@@ -44,15 +45,15 @@ func (f *topicFilter) known(prefix string) bool {
 
 // FilterIncomingSubscriptions keeps the topics that are ours, or may be once this node has heard of another
 // committee.
-func (f *topicFilter) FilterIncomingSubscriptions(from PeerID, subs []*pb.RPC_SubOpts) ([]*pb.RPC_SubOpts, error) {
+func (f *topicFilter) FilterIncomingSubscriptions(from peer.ID, subs []*pb.RPC_SubOpts) ([]*pb.RPC_SubOpts, error) {
 	return pubsub.FilterSubscriptions(subs, func(topic string) bool {
-		prefix, _, ok := parseTopic(topic)
+		prefix, _, ok := ParseTopic(topic)
 		return ok && (f.known(prefix) || f.admits(from, prefix))
 	}), nil
 }
 
 // admits notes that a peer takes part in an unknown committee, unless it has said so of too many.
-func (f *topicFilter) admits(from PeerID, prefix string) bool {
+func (f *topicFilter) admits(from peer.ID, prefix string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	said := f.strange[from]

@@ -1,12 +1,11 @@
-package p2p
+package transport
 
 import (
 	"sync"
 
-	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/control"
 	"github.com/libp2p/go-libp2p/core/network"
-	rcmgr "github.com/libp2p/go-libp2p/p2p/host/resource-manager"
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/p2p/net/connmgr"
 	ma "github.com/multiformats/go-multiaddr"
 	"github.com/prometheus/client_golang/prometheus"
@@ -15,42 +14,31 @@ import (
 const (
 	// connMemory is what a connection is taken to need, in bytes: docs/performance.md has what a
 	// wallet's does.
-	connMemory = 256 << 10
+	ConnMemory = 256 << 10
 	// minConns is for a machine on which next to nothing is left: a large committee fits.
 	minConns = 128
 )
 
 // capacity is how many connections this machine is good for: half of the file descriptors that the
 // process may open, or an eighth of the memory, whichever is less.
-var capacity = sync.OnceValue(func() int {
+var Capacity = sync.OnceValue(func() int {
 	machine := autoScaled().ToPartialLimitConfig().System
-	return max(minConns, min(int(machine.FD), int(machine.Memory/connMemory)))
+	return max(minConns, min(int(machine.FD), int(machine.Memory/ConnMemory)))
 })
 
-// autoScaled is what libp2p makes of the machine.
-func autoScaled() rcmgr.ConcreteLimitConfig {
-	scaling := rcmgr.DefaultLimits
-	libp2p.SetDefaultServiceLimits(&scaling)
-	return scaling.AutoScale()
-}
-
-// SetConnections sets how many connections a node keeps, beside those with members and configured
-// peers. Who is connected stays: a wallet that lost its place to another would only come back.
-func (l *Limits) SetConnections(n int) { l.ConnLow, l.ConnHigh = n-1, n }
-
 // places says whose connections are kept when there are too many.
-type places struct {
+type slots struct {
 	*connmgr.BasicConnMgr
 	refused prometheus.Counter // connections that there was no room for
 
 	mu       sync.Mutex
-	reserved map[PeerID]struct{} // members and configured peers; guarded by mu
+	reserved map[peer.ID]struct{} // members and configured peers; guarded by mu
 }
 
 // Protect reserves a place if the tag is this package's own. Pubsub protects the peers of its meshes
 // too, and goes on when they have left: there would be more of them all the time.
-func (p *places) Protect(id PeerID, tag string) {
-	if tag != protectTag {
+func (p *slots) Protect(id peer.ID, tag string) {
+	if tag != ProtectTag {
 		return
 	}
 	p.mu.Lock()
@@ -60,8 +48,8 @@ func (p *places) Protect(id PeerID, tag string) {
 }
 
 // Unprotect ends that.
-func (p *places) Unprotect(id PeerID, tag string) bool {
-	if tag == protectTag {
+func (p *slots) Unprotect(id peer.ID, tag string) bool {
+	if tag == ProtectTag {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.reserved, id)
@@ -71,7 +59,7 @@ func (p *places) Unprotect(id PeerID, tag string) bool {
 
 // InterceptSecured lets strangers in only while there is room beside the reserved places. Who they
 // are is known only now.
-func (p *places) InterceptSecured(dir network.Direction, id PeerID, _ network.ConnMultiaddrs) bool {
+func (p *slots) InterceptSecured(dir network.Direction, id peer.ID, _ network.ConnMultiaddrs) bool {
 	p.mu.Lock()
 	_, reserved := p.reserved[id]
 	others := len(p.reserved)
@@ -85,9 +73,9 @@ func (p *places) InterceptSecured(dir network.Direction, id PeerID, _ network.Co
 
 // The other hooks of [connmgr.ConnectionGater] let everybody pass.
 
-func (*places) InterceptPeerDial(PeerID) bool               { return true }
-func (*places) InterceptAddrDial(PeerID, ma.Multiaddr) bool { return true }
-func (*places) InterceptAccept(network.ConnMultiaddrs) bool { return true }
-func (*places) InterceptUpgraded(network.Conn) (bool, control.DisconnectReason) {
+func (*slots) InterceptPeerDial(peer.ID) bool               { return true }
+func (*slots) InterceptAddrDial(peer.ID, ma.Multiaddr) bool { return true }
+func (*slots) InterceptAccept(network.ConnMultiaddrs) bool  { return true }
+func (*slots) InterceptUpgraded(network.Conn) (bool, control.DisconnectReason) {
 	return true, 0
 }

@@ -1,4 +1,4 @@
-package p2p
+package task
 
 import (
 	"runtime"
@@ -13,13 +13,13 @@ const itemsPerCore = 2
 // cores share the work on the items of a message. Each value of it is one token: whoever
 // works beside a caller holds one, so that many messages at once start no more goroutines
 // than there are cores.
-type cores chan struct{}
+type Pool chan struct{}
 
-func newCores() cores { return make(cores, runtime.GOMAXPROCS(0)) }
+func NewPool() Pool { return make(Pool, runtime.GOMAXPROCS(0)) }
 
 // each calls f with 0 to n-1 and returns when all calls have. A panic of one of them is the
 // caller's.
-func (c cores) each(n int, f func(i int)) {
+func (c Pool) Each(n int, f func(i int)) {
 	var (
 		next   atomic.Int64
 		others sync.WaitGroup

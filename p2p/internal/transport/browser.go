@@ -1,8 +1,7 @@
-package p2p
+package transport
 
 import (
 	"crypto/tls"
-	"slices"
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/connmgr"
@@ -23,32 +22,11 @@ import (
 // https can dial WebSocket over TLS alone, for which the operator needs a certificate, or a
 // proxy that has one.
 
-// Names of the transports, as multiaddrs have them.
-const (
-	transportTCP    = "tcp"
-	transportQUIC   = "quic-v1"
-	transportWS     = "ws"
-	transportWebRTC = "webrtc-direct"
-)
-
-// transportOf names the transport of an address.
-func transportOf(a ma.Multiaddr) string {
-	for _, name := range []struct {
-		code int
-		name string
-	}{{ma.P_WEBRTC_DIRECT, transportWebRTC}, {ma.P_QUIC_V1, transportQUIC}, {ma.P_WS, transportWS}} {
-		if _, err := a.ValueForProtocol(name.code); err == nil {
-			return name.name
-		}
-	}
-	return transportTCP
-}
-
 // forBrowser returns the addresses on the same port at which a browser reaches a node
 // that other peers reach at a: WebSocket beside TCP, also over TLS if the node has a
 // certificate, and WebRTC beside QUIC.
 func forBrowser(a ma.Multiaddr, certified bool) []ma.Multiaddr {
-	if transportOf(a) == transportTCP {
+	if Name(a) == transportTCP {
 		all := []ma.Multiaddr{a.Encapsulate(ma.StringCast("/" + transportWS))}
 		if certified {
 			all = append(all, a.Encapsulate(ma.StringCast("/tls/"+transportWS)))
@@ -61,18 +39,9 @@ func forBrowser(a ma.Multiaddr, certified bool) []ma.Multiaddr {
 
 // isForBrowser reports whether an address is one of [forBrowser], with the hashes of
 // certificates behind it or not.
-func isForBrowser(a ma.Multiaddr) bool {
-	t := transportOf(a)
+func IsForBrowser(a ma.Multiaddr) bool {
+	t := Name(a)
 	return t == transportWS || t == transportWebRTC
-}
-
-// ForPeers returns the addresses without those that only browsers dial, which follow
-// from the others and stand in no network file.
-func ForPeers(addrs []string) []string {
-	return slices.DeleteFunc(slices.Clone(addrs), func(s string) bool {
-		a, err := ma.NewMultiaddr(s)
-		return err == nil && isForBrowser(a)
-	})
 }
 
 // plainOf returns the address that [forBrowser] made into a, or a itself if that is not
@@ -103,7 +72,7 @@ func plainOf(a ma.Multiaddr) (ma.Multiaddr, bool) {
 func withBrowser(addrs []ma.Multiaddr, certified bool) []ma.Multiaddr {
 	out := make([]ma.Multiaddr, 0, 3*len(addrs))
 	for _, a := range addrs {
-		if out = append(out, a); !isForBrowser(a) {
+		if out = append(out, a); !IsForBrowser(a) {
 			out = append(out, forBrowser(a, certified)...)
 		}
 	}
