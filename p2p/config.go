@@ -88,12 +88,6 @@ func DefaultConfig(role Role) Config {
 	return Config{Role: role, Limits: DefaultLimits(role), Jitter: rand.Float64}
 }
 
-// isWallet reports whether the node hears of its own accounts alone.
-func (c *Config) isWallet() bool {
-	_, takesNews := c.Sink.(NewsSink)
-	return takesNews && c.Role == RoleClient
-}
-
 // Validate reports the first thing in c that a node cannot run with.
 func (c *Config) Validate() error {
 	if c.Identity.key == nil {

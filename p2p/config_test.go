@@ -2,12 +2,15 @@ package p2p
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 )
 
 func TestConfigValidate(t *testing.T) {
@@ -79,4 +82,27 @@ func (nopRole) Submit(context.Context, PeerID, []fastpay.Payment) []SubmitResult
 
 func (nopRole) Sync(context.Context, PeerID, SyncRequest) (SyncResponse, error) {
 	return SyncResponse{}, nil
+}
+
+func TestMissingSinkCapabilitiesAreLogged(t *testing.T) {
+	for _, c := range []struct {
+		role    Role
+		sink    Sink
+		missing []any
+	}{
+		{RoleClient, struct{ NewsSink }{}, nil},
+		{RoleClient, struct{ PaymentsSink }{}, []any{"News"}},
+		{RoleValidator, struct{ PaymentsSink }{}, nil},
+		{RoleValidator, struct{ NewsSink }{}, []any{"GossipPayments"}},
+	} {
+		core, logs := observer.New(zap.InfoLevel)
+		resolveSinks(&Config{Role: c.role, Sink: c.sink}, zap.New(core).Sugar())
+		var missing []any
+		for _, entry := range logs.All() {
+			missing = append(missing, entry.ContextMap()["missing"])
+		}
+		if !slices.Equal(missing, c.missing) {
+			t.Errorf("%s with %T: logged %v as missing, want %v", c.role, c.sink, missing, c.missing)
+		}
+	}
 }

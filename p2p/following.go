@@ -39,12 +39,8 @@ const (
 	refollowMax = 10 * time.Second
 )
 
-func newFollowing(cfg *Config) *following {
-	f := &following{accounts: make(map[common.Address]struct{}), sources: make(map[PeerID]*source)}
-	if cfg.isWallet() {
-		f.sink = cfg.Sink.(NewsSink)
-	}
-	return f
+func newFollowing(sink NewsSink) *following {
+	return &following{sink: sink, accounts: make(map[common.Address]struct{}), sources: make(map[PeerID]*source)}
 }
 
 // Follow makes every full peer that this node is connected to, now or later, tell it of

@@ -21,7 +21,7 @@ import (
 type gossipRouter struct {
 	rules     *fastpay.Rules
 	verify    *verifier
-	sink      Sink
+	sink      sinks
 	followers *followers
 	lacks     *lacks
 	wallet    bool           // it hears payments and votes only while somebody reads along
@@ -40,9 +40,10 @@ type gossipRouter struct {
 
 // newGossip starts pubsub on a host that nobody is connected to yet. It runs until
 // ctx ends. standing is what the node knows about a peer beside its messages.
-func newGossip(ctx context.Context, h host.Host, cfg *Config, v *verifier, f *followers, m *metrics, standing func(PeerID) float64, changed func()) (*gossipRouter, error) {
+func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *verifier, f *followers, m *metrics, standing func(PeerID) float64, changed func()) (*gossipRouter, error) {
 	g := &gossipRouter{
-		rules: cfg.Rules, verify: v, sink: cfg.Sink, followers: f, lacks: &lacks{of: make(map[voteKey][]Lack)}, wallet: cfg.isWallet(), chance: cfg.Jitter, metrics: m, tracer: gossip.NewTracer(m.gossip, changed), changed: changed,
+		rules: cfg.Rules, verify: v, sink: sink, followers: f, lacks: &lacks{of: make(map[voteKey][]Lack)},
+		wallet: sink.news != nil, chance: cfg.Jitter, metrics: m, tracer: gossip.NewTracer(m.gossip, changed), changed: changed,
 	}
 	committee, _ := cfg.Rules.Committee(cfg.Committee)
 	opts := []pubsub.Option{

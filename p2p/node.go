@@ -85,11 +85,13 @@ func New(cfg Config) (_ *Node, err error) {
 		m.unregister()
 		return nil, err
 	}
+	log := log.With("self", shortID(h.ID()))
+	sink := resolveSinks(&cfg, log)
 	n := &Node{
 		cfg: cfg, host: h, metrics: m, listening: make(chan struct{}),
-		parts: networkParts(&cfg), verify: newVerifier(cfg.Rules, cfg.Held), following: newFollowing(&cfg), followers: newFollowers(m, cfg.Held),
+		parts: networkParts(&cfg), verify: newVerifier(cfg.Rules, cfg.Held), following: newFollowing(sink.news), followers: newFollowers(m, cfg.Held),
 		members: cfg.Members,
-		log:     log.With("self", shortID(h.ID())),
+		log:     log,
 		server:  &wire.Server{Host: h, Seconds: m.streamSeconds},
 	}
 	n.life, n.end = context.WithCancel(context.Background())
@@ -104,7 +106,7 @@ func New(cfg Config) (_ *Node, err error) {
 		host: h, roster: n.roster, metrics: m, limits: &n.cfg.Limits, jitter: cfg.Jitter,
 		changed: n.changes.Notify, known: targets, active: make(map[PeerID]keeping),
 	}
-	if n.gossip, err = newGossip(n.life, h, &n.cfg, n.verify, n.followers, m, n.roster.standing, n.changes.Notify); err != nil {
+	if n.gossip, err = newGossip(n.life, h, &n.cfg, sink, n.verify, n.followers, m, n.roster.standing, n.changes.Notify); err != nil {
 		return nil, err
 	}
 	n.gossip.lacks.speaker = n.roster.speaker

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"go.uber.org/zap"
 )
 
 // Sink takes verified gossip. Its methods are called concurrently from the
@@ -29,6 +30,29 @@ type Sink interface {
 type PaymentsSink interface {
 	Sink
 	GossipPayments(from PeerID, payments []fastpay.Payment) []error
+}
+
+// sinks is Config.Sink with its optional capabilities.
+type sinks struct {
+	Sink
+	news     NewsSink     // nil unless the node is a wallet
+	payments PaymentsSink // nil: payments are passed one by one
+}
+
+// resolveSinks finds the capabilities of cfg.Sink, and logs a missing one that the node would use.
+func resolveSinks(cfg *Config, log *zap.SugaredLogger) sinks {
+	s := sinks{Sink: cfg.Sink}
+	var ok bool
+	if cfg.Role == RoleClient {
+		if s.news, ok = cfg.Sink.(NewsSink); ok {
+			return s // a wallet takes no payments from gossip
+		}
+		log.Warnw("Config.Sink is not a NewsSink: this client receives all gossip, and Follow has no effect", "missing", "News")
+	}
+	if s.payments, ok = cfg.Sink.(PaymentsSink); !ok {
+		log.Infow("Config.Sink is not a PaymentsSink: passing gossiped payments one by one", "missing", "GossipPayments")
+	}
+	return s
 }
 
 // Responder answers the streams of other peers. Its methods are called

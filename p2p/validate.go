@@ -144,8 +144,8 @@ func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []b
 
 // take hands payments to the sink, and returns its word on each.
 func (g *gossipRouter) take(from PeerID, payments []fastpay.Payment) []error {
-	if all, ok := g.sink.(PaymentsSink); ok && len(payments) > 0 {
-		errs := all.GossipPayments(from, payments)
+	if g.sink.payments != nil && len(payments) > 0 {
+		errs := g.sink.payments.GossipPayments(from, payments)
 		if len(errs) != len(payments) {
 			panic(fmt.Sprintf("sink returned %d errors for %d payments", len(errs), len(payments)))
 		}

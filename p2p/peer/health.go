@@ -10,7 +10,6 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
-	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
@@ -36,9 +35,7 @@ func (p *Peer) watch(r Role) {
 	} {
 		p.Health.Register(c.name, c.judge)
 	}
-	if p.File.Chain.Vault != (netfile.Address{}) {
-		p.Health.Register("backing", w.backing)
-	}
+	custodyOf(p.Rules.Committees()[0]).registerConditions(w)
 }
 
 // blockTime is that of the network's chain.

@@ -58,6 +58,13 @@ func Node(url string, backups ...string) func(context.Context, tempo.Options) (*
 	}
 }
 
+// A replica uses all of these capabilities of the chain.
+var _ interface {
+	replica.LanesReader
+	replica.HoldingsReader
+	replica.BalanceReader
+} = (*tempo.Chain)(nil)
+
 // Peer is what a role is made of. Make it with [Open].
 type Peer struct {
 	Config // with all that was left out

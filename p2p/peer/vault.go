@@ -23,20 +23,46 @@ var ErrVaultUnverified = errors.New("the creation of this version 1 vault cannot
 // errNoVault tells that the node has not come to the block with the vault yet.
 var errNoVault = errors.New("the node's newest block has no contract at chain.vault: it has not been deployed yet (allegro vault deploy), or the node still has to catch up")
 
+// custody checks where a network keeps its users' funds.
+type custody interface {
+	verifyCreation(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules) error
+	checkCommittees(ctx context.Context, chain *tempo.Chain, committees []*fastpay.Committee) error
+	registerConditions(w *watched)
+}
+
+func custodyOf(c *fastpay.Committee) custody {
+	if c.LaneKind() == fastpay.VaultLane {
+		return vaultCustody{}
+	}
+	return selfCustody{}
+}
+
+// selfCustody means that funds stay in their owners' accounts, so there is nothing to check.
+type selfCustody struct{}
+
+func (selfCustody) verifyCreation(context.Context, *tempo.Chain, *fastpay.Rules) error { return nil }
+func (selfCustody) checkCommittees(context.Context, *tempo.Chain, []*fastpay.Committee) error {
+	return nil
+}
+func (selfCustody) registerConditions(*watched) {}
+
+// vaultCustody means that a vault contract holds the funds.
+type vaultCustody struct{}
+
+func (vaultCustody) registerConditions(w *watched) { w.Health.Register("backing", w.backing) }
+
 // CheckVault compares the contract that a network file names with the rules: its code, its exit delay, how it was
 // created, and its committees (section 11). It accepts a version 1 vault whose creation cannot be verified, and logs a
 // warning.
 func CheckVault(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules, now uint64) error {
-	if rules.CommitteeAt(now).LaneKind() != fastpay.VaultLane {
-		return nil
-	}
-	switch err := VerifyVaultCreation(ctx, chain, rules); {
+	funds := custodyOf(rules.CommitteeAt(now))
+	switch err := funds.verifyCreation(ctx, chain, rules); {
 	case errors.Is(err, ErrVaultUnverified):
 		logger.Warnw("the vault's creation cannot be verified", "error", err)
 	case err != nil:
 		return err
 	}
-	return checkOffices(ctx, chain, rules.Committees())
+	return funds.checkCommittees(ctx, chain, rules.Committees())
 }
 
 // VerifyVaultCreation checks that the vault of a network was created by this program's creation code, with the network's
@@ -45,10 +71,11 @@ func CheckVault(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules, n
 // For version 2 the current state is enough. Version 1 requires the creating transaction; if the node does not provide
 // it, the error is [ErrVaultUnverified]. For a network without a vault the result is nil.
 func VerifyVaultCreation(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules) error {
+	return custodyOf(rules.Committees()[0]).verifyCreation(ctx, chain, rules)
+}
+
+func (vaultCustody) verifyCreation(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules) error {
 	first := rules.Committees()[0]
-	if first.LaneKind() != fastpay.VaultLane {
-		return nil
-	}
 	contract, version := first.Vault(), vaultlist.VersionOf(first)
 	switch code, err := chain.CodeHash(ctx, contract); {
 	case err != nil:
@@ -106,7 +133,7 @@ func checkCreatingTransaction(ctx context.Context, chain *tempo.Chain, first *fa
 
 // checkOffices refuses a vault that does not know the first committee, or has other successors. It may lack the last ones:
 // validators have to run to appoint those.
-func checkOffices(ctx context.Context, chain *tempo.Chain, committees []*fastpay.Committee) error {
+func (vaultCustody) checkCommittees(ctx context.Context, chain *tempo.Chain, committees []*fastpay.Committee) error {
 	head, err := chain.Header(ctx, tempo.Latest)
 	if err != nil {
 		return err

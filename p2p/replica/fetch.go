@@ -93,7 +93,7 @@ func (r *Replica) Run(ctx context.Context, network Node) error {
 	g.Go(func() error { return r.runRepair(ctx, network) })
 	g.Go(func() error { return r.runSaver(ctx) })
 	g.Go(func() error { return r.runLacking(ctx, network) })
-	if r.cfg.Chain != nil {
+	if r.chain != nil {
 		g.Go(func() error { return r.runQuestions(ctx) })
 	}
 	return g.Wait()

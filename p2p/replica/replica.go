@@ -87,6 +87,7 @@ func Greeted(network Network) []p2p.PeerInfo {
 type Replica struct {
 	cfg     Config
 	metrics *metrics
+	chain   *chainReader // nil without Config.Chain
 
 	pages *pages    // nil without a store
 	past  *past     // nil unless this is a wallet with a store; guarded by mu once it runs
@@ -139,6 +140,9 @@ func New(cfg Config) (*Replica, error) {
 		hurried: wake.NewSignal(),
 		unsaved: wake.NewSignal(),
 		lacks:   make(chan fastpay.ID, maxLacks),
+	}
+	if cfg.Chain != nil {
+		r.chain = newChainReader(cfg.Chain, cfg.Rules)
 	}
 	if cfg.Registerer != nil {
 		defer r.registerBacklog(cfg.Registerer) // a scrape reads the Board, so it has to be restored first

@@ -1,0 +1,123 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+// LaneReader reads single lanes at the peer's own node, for payments that were
+// decided before this peer watched.
+type LaneReader interface {
+	// NonceAt returns a lane's next nonce at a block.
+	NonceAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int) (uint64, error)
+	// OutcomeAt returns what used a lane's nonce.
+	OutcomeAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int, nonce uint64) (*tx76.Outcome, error)
+}
+
+// LanesReader is a [LaneReader] that answers for many lanes at once, in fewer
+// questions to the node.
+type LanesReader interface {
+	// NoncesAt is NonceAt for many lanes. With an error nothing is known about any.
+	NoncesAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]uint64, error)
+	// OutcomesAt is OutcomeAt for many slots: an outcome and an error for each of them, one
+	// of which is nil.
+	OutcomesAt(ctx context.Context, number uint64, hash common.Hash, slots []tx76.Slot) ([]*tx76.Outcome, []error)
+}
+
+// HoldingsReader is the capability of a [LaneReader] to read accounts in a vault. Without it, a payee in a vault network
+// cannot verify that a payment is covered, and waits for its block.
+type HoldingsReader interface {
+	// HoldingsAt returns the nonce and the balance of each lane at a block.
+	HoldingsAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]tx76.Holding, error)
+}
+
+// BalanceReader is the capability of a [LaneReader] to read ordinary accounts, in a network without a vault. Without it, a
+// payment that cites an unknown payment has an incomplete closure until that payment arrives.
+type BalanceReader interface {
+	// BalanceAt returns an account's balance of a token at a block.
+	BalanceAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (uint256.Int, error)
+}
+
+// chainReader is Config.Chain with the capabilities that the network uses.
+type chainReader struct {
+	LanesReader
+	batchSize int            // lanes to read before checking for a newer block
+	holdings  HoldingsReader // nil: the Board gets no balances in the vault
+	balances  BalanceReader  // nil: the Board gets no balances of ordinary accounts
+}
+
+// newChainReader finds the capabilities of chain, and logs the missing ones.
+func newChainReader(chain LaneReader, rules *fastpay.Rules) *chainReader {
+	c := &chainReader{batchSize: maxQuestions}
+	var ok bool
+	if c.LanesReader, ok = chain.(LanesReader); !ok {
+		c.LanesReader, c.batchSize = oneByOne{chain}, 1
+		logger.Infow("Config.Chain is not a LanesReader: reading lanes one by one", "missing", "NoncesAt or OutcomesAt")
+	}
+	if rules.LaneKind() == fastpay.VaultLane {
+		if c.holdings, ok = chain.(HoldingsReader); !ok {
+			logger.Warnw("Config.Chain is not a HoldingsReader: payees cannot verify a payment's funding before its block", "missing", "HoldingsAt")
+		}
+	} else if c.balances, ok = chain.(BalanceReader); !ok {
+		logger.Warnw("Config.Chain is not a BalanceReader: a payment that cites an unknown payment stays incomplete", "missing", "BalanceAt")
+	}
+	return c
+}
+
+// readLanes returns the nonces of lanes, and in a vault also their holdings.
+func (c *chainReader) readLanes(ctx context.Context, at fastpay.Block, lanes []tx76.Lane) (nonces []uint64, holdings []tx76.Holding, err error) {
+	if c.holdings == nil {
+		nonces, err = c.NoncesAt(ctx, at.Number, at.Hash, lanes)
+		return nonces, nil, err
+	}
+	holdings, err = c.holdings.HoldingsAt(ctx, at.Number, at.Hash, lanes)
+	for _, h := range holdings {
+		nonces = append(nonces, h.Nonce)
+	}
+	return nonces, holdings, err
+}
+
+// readBalances returns the balances of the ordinary accounts that closures wait for, by the index of the question. It stops
+// at the first error.
+func (c *chainReader) readBalances(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) (map[int]uint256.Int, error) {
+	balances := make(map[int]uint256.Int)
+	for i, q := range questions {
+		if !q.Balance || c.balances == nil {
+			continue
+		}
+		balance, err := c.balances.BalanceAt(ctx, at.Number, at.Hash, q.Lane.Asset, q.Lane.Sender)
+		if err != nil {
+			return balances, err
+		}
+		balances[i] = balance
+	}
+	return balances, nil
+}
+
+// oneByOne implements [LanesReader] with one request per lane.
+type oneByOne struct{ LaneReader }
+
+func (c oneByOne) NoncesAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]uint64, error) {
+	nonces := make([]uint64, len(lanes))
+	for i, l := range lanes {
+		nonce, err := c.NonceAt(ctx, number, hash, l.Owner, l.NonceKey)
+		if err != nil {
+			return nil, fmt.Errorf("lane of %s: %w", l.Owner, err)
+		}
+		nonces[i] = nonce
+	}
+	return nonces, nil
+}
+
+func (c oneByOne) OutcomesAt(ctx context.Context, number uint64, hash common.Hash, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
+	outcomes, errs := make([]*tx76.Outcome, len(slots)), make([]error, len(slots))
+	for i, s := range slots {
+		outcomes[i], errs[i] = c.OutcomeAt(ctx, number, hash, s.Owner, s.NonceKey, s.Nonce)
+	}
+	return outcomes, errs
+}
