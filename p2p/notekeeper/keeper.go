@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/prometheus/client_golang/prometheus"
@@ -52,8 +53,8 @@ func New(chainID uint64, payments Payments, store Store, reg prometheus.Register
 	}, []string{"reason"})
 	return &Keeper{
 		chainID: chainID, payments: payments, dropped: dropped, newKeys: rate.NewLimiter(keysPerSecond, keysPerSecond),
-		keys:  &ring[p2p.NoteKey]{store: store, prefix: "Ok", size: maxKeys, evicted: dropped.WithLabelValues("old_key")},
-		notes: &ring[p2p.SealedNote]{store: store, prefix: "On", size: maxNotes, evicted: dropped.WithLabelValues("old_note")},
+		keys:  &ring[p2p.NoteKey]{store: store, prefix: storekey.PeerNoteKeys, size: maxKeys, evicted: dropped.WithLabelValues("old_key")},
+		notes: &ring[p2p.SealedNote]{store: store, prefix: storekey.PeerSealedNotes, size: maxNotes, evicted: dropped.WithLabelValues("old_note")},
 	}
 }
 
