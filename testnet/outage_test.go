@@ -149,7 +149,7 @@ func TestValidatorsWaitForTheirNode(t *testing.T) {
 			var tx *fastpay.Tx
 			alice.Replica.Read(func(b *fastpay.Board) { tx, _ = b.Tx(id) })
 			reject := hand.refused(t, ctx, p.Name, fastpay.TemporaryUnavailable, tx)
-			require.Contains(t, reject.Text, "has not shown a finalized block")
+			require.Contains(t, reject.Text, "has not reported a finalized block")
 			resp, err := hand.Sync(ctx, p.Node.ID(), syncIDs(id))
 			require.NoError(t, err)
 			require.Len(t, resp.Items, 1)

@@ -32,7 +32,7 @@ const (
 )
 
 // errUnappointed is why a member of a successor does not sign yet.
-var errUnappointed = errors.New("no final block shows that the vault has appointed this committee")
+var errUnappointed = errors.New("the registration of this committee in the vault is not final yet")
 
 // appointments tell how far the vault has followed the successions. The goroutine of runAppointer sets them. Nothing is
 // stored: the chain tells it again after a restart. Safe for concurrent use.
@@ -84,9 +84,9 @@ func (v *Validator) judgeAppointment(c *fastpay.Committee) health.Finding {
 	}
 	overdue := c.Start() + uint64(longAppointment*v.cfg.Settlement.BlockTime/time.Second)
 	if v.latest().Time < overdue || v.cfg.Now().Sub(v.made) < longRecovery {
-		return health.Bad(health.Degraded, "wait a moment", "this validator does not sign yet: %v", reason)
+		return health.Bad(health.Degraded, "wait a few blocks", "this validator does not sign yet: %v", reason)
 	}
-	return health.Bad(health.Down, "see that one validator has fee tokens in its sponsor's account, and a chain node that takes transactions",
+	return health.Bad(health.Down, "check that at least one validator has fee tokens in its sponsor's account and a chain node that accepts transactions",
 		"this validator does not sign: %v", reason)
 }
 
@@ -141,7 +141,7 @@ func (a *appointment) run(ctx context.Context) error {
 		}
 		done, err := a.shownBy(ctx, final)
 		if done {
-			logger.Infow("the vault has appointed the committee", "epoch", a.succession.Proposal().Committee().Epoch())
+			logger.Infow("the vault has registered the committee", "epoch", a.succession.Proposal().Committee().Epoch())
 			a.v.appointments.set(a.place+1, nil)
 			return nil
 		}
@@ -167,7 +167,7 @@ func (a *appointment) shownBy(ctx context.Context, at fastpay.Block) (bool, erro
 	c := a.succession.Proposal().Committee()
 	answer, err := a.v.caps.vault.ViewAt(ctx, tempo.Header(at), c.Vault(), vault.EncodeOffice(c.ID()))
 	if err != nil {
-		return false, fmt.Errorf("asking the vault at block %d: %w", at.Number, err)
+		return false, fmt.Errorf("querying the vault at block %d: %w", at.Number, err)
 	}
 	end, _, err := vault.DecodeOffice(answer)
 	return err == nil && end != 0, err
@@ -208,7 +208,7 @@ func (a *appointment) call(ctx context.Context, latest fastpay.Block) error {
 	input, gas := vaultlist.Appointment(predecessor, a.succession)
 	_, err := a.v.caps.vault.ViewAt(ctx, tempo.Header(latest), contract, input)
 	if err != nil {
-		return fmt.Errorf("trying appoint at block %d: %w", latest.Number, err)
+		return fmt.Errorf("simulating the call appoint at block %d: %w", latest.Number, err)
 	}
 	// The tip doubles with each call and then begins anew, since the sponsor may be unable to pay the highest.
 	payer := a.v.settler.Payer(a.calls % (tempo.MaxRaise + 1))
@@ -218,7 +218,7 @@ func (a *appointment) call(ctx context.Context, latest fastpay.Block) error {
 		return err
 	}
 	if _, err := cfg.Chain.Send(ctx, tx.Encode()); err != nil {
-		return fmt.Errorf("sending appoint: %w", err)
+		return fmt.Errorf("sending the call appoint: %w", err)
 	}
 	return nil
 }

@@ -135,27 +135,27 @@ type Signer interface {
 func (c *Config) Validate() error {
 	switch {
 	case c.Rules == nil:
-		return errors.New("validator: config has no rules: load the network file")
+		return errors.New("validator: Config.Rules is required: load the network file")
 	case c.Signer == nil:
-		return errors.New("validator: config has no signer")
+		return errors.New("validator: Config.Signer is required")
 	case c.Store == nil:
-		return errors.New("validator: config has no store: votes must be durable")
+		return errors.New("validator: Config.Store is required, because votes must be durable")
 	case c.Chain == nil || c.Follower == nil:
-		return errors.New("validator: config has no chain")
+		return errors.New("validator: Config.Chain and Config.Follower are required")
 	case c.Now == nil || c.Jitter == nil:
-		return errors.New("validator: config has no clock or no jitter")
+		return errors.New("validator: Config.Now and Config.Jitter are required")
 	case c.Settlement.Sponsor == nil:
-		return errors.New("validator: config has no sponsor key: certified payments could not be settled")
+		return errors.New("validator: Settlement.Sponsor is required to settle certified payments")
 	case c.Settlement.BlockTime <= 0 || c.Settlement.PerPayer <= 0:
-		return errors.New("validator: block time and sponsored payments per payer must be positive")
+		return errors.New("validator: Settlement.BlockTime and Settlement.PerPayer must be positive")
 	case c.Limits.Intake <= 0 || c.Limits.Pool <= 0 || c.Limits.Readers <= 0 || c.Limits.Waiting <= 0:
-		return errors.New("validator: limits must be positive: start from DefaultLimits")
+		return errors.New("validator: all Limits must be positive: start from DefaultLimits")
 	}
 	if _, err := resolveCapabilities(c); err != nil {
 		return err
 	}
 	if len(c.seats()) == 0 && c.Successions == nil {
-		return fmt.Errorf("validator: key 0x%x is in no committee of the network file", c.Signer.Key())
+		return fmt.Errorf("validator: key 0x%x is not in any committee of the network file", c.Signer.Key())
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (s cosigner) Cosign(ctx context.Context, c *fastpay.Committee, list []fastp
 		return len(unknown) == 0
 	})
 	if err != nil {
-		return [64]byte{}, fmt.Errorf("payment %s is neither voted for nor certified here: %w", unknown[0], err)
+		return [64]byte{}, fmt.Errorf("payment %s has neither a vote of this validator nor a QC: %w", unknown[0], err)
 	}
 	if _, reason := s.v.MaySign(c.ID()); reason != nil {
 		return [64]byte{}, reason
@@ -56,7 +56,7 @@ func (s cosigner) collect(ctx context.Context, own settle.Seat, list []fastpay.I
 			if i != own.Index {
 				a.signature, a.err = s.v.node.Cosign(ctx, c, i, list)
 			} else if a.signature, a.err = s.Cosign(ctx, c, list); a.err == nil && !c.VerifyList(i, list, a.signature) {
-				a.err = errors.New("the signer's signature of a list does not verify")
+				a.err = errors.New("the signer's signature of a settlement batch does not verify")
 			}
 			answers <- a
 		}()
@@ -72,7 +72,7 @@ func (s cosigner) collect(ctx context.Context, own settle.Seat, list []fastpay.I
 		}
 		refusals = append(refusals, a.err)
 		if possible -= c.Weight(a.signer); possible < c.Quorum() {
-			return nil, fmt.Errorf("no quorum signs the list: %w", errors.Join(refusals...))
+			return nil, fmt.Errorf("no quorum signed the settlement batch: %w", errors.Join(refusals...))
 		}
 	}
 	return signatures, nil

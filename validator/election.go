@@ -101,11 +101,11 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 		case e.committee != e.book.Last().ID():
 			return e.follow(ctx, u) // the others have settled it meanwhile
 		case e.read == 0 && attempt > maxHistory && !errors.Is(err, tempo.ErrUnreachable):
-			logger.Errorw("the node does not have the logs since this committee took office: what its operators approved before is believed from other members",
+			logger.Errorw("the chain node lacks the logs since the start of this epoch: earlier approvals are skipped, and this validator relies on the other validators' succession votes",
 				"block", u.Finalized.Number, "error", err)
 			e.read = u.Finalized.Number
 		case attempt == 1:
-			logger.Warnw("this validator does not know which successor the operators have chosen, and decides by an older block until it does",
+			logger.Warnw("reading the operators' approvals failed: this validator votes on the state of an older block until it succeeds",
 				"block", u.Finalized.Number, "error", err)
 		}
 		if err := wake.Wait(ctx, e.book.Changed(), chainRetry); err != nil {
@@ -159,12 +159,12 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 		}
 		chosen, lacking := e.election.Read(block.Time, approvals, e.book.Proposal)
 		if lacking != (common.Hash{}) {
-			return fmt.Errorf("members have approved proposal %s, which no peer has told yet", lacking)
+			return fmt.Errorf("operators have approved proposal %s, which this validator has not received yet", lacking)
 		}
 		e.read, changed = block.Number, true
 		e.book.Approved(e.election.State().Approvals)
 		if chosen != nil {
-			logger.Infow("the operators have chosen a successor of the committee", "proposal", chosen.Hash(), "start", chosen.Committee().Start())
+			logger.Infow("the operators have chosen the next committee", "proposal", chosen.Hash(), "start", chosen.Committee().Start())
 		}
 	}
 	e.read = u.Finalized.Number
@@ -225,7 +225,7 @@ func (e *election) giveWord(ctx context.Context, final tempo.Header) error {
 	index, _ := e.book.Last().Index(key[:])
 	signature, err := e.caps.signSuccession(ctx, p)
 	if err != nil {
-		logger.Errorw("this member could not sign for the new committee, the others do", "error", err)
+		logger.Errorw("signing the succession failed: the other validators must sign it", "error", err)
 		return nil
 	}
 	e.said = p.Hash()
@@ -247,7 +247,7 @@ func (v *Validator) Propose(ctx context.Context, next netfile.Committee, proofs 
 	last, key := v.cfg.Successions.Last(), v.cfg.Signer.Key()
 	index, member := last.Index(key[:])
 	if !member {
-		return nil, fmt.Errorf("proposing a committee: %w in office", ErrNoSeat)
+		return nil, fmt.Errorf("proposing a committee: %w of the current epoch", ErrNoSeat)
 	}
 	committee, seats, err := v.cfg.Successions.Network().Propose(next, proofs)
 	if err != nil {
@@ -266,7 +266,7 @@ func (v *Validator) Propose(ctx context.Context, next netfile.Committee, proofs 
 
 // errNoSuccessions says that a validator was made without [Config.Successions], or with a signer that cannot
 // sign for them.
-var errNoSuccessions = errors.New("this validator takes no part in successions")
+var errNoSuccessions = errors.New("this validator takes no part in committee changes: Config.Successions is nil")
 
 // Approve lets the operator of this validator stand by a proposal for the successor of the last committee: its
 // sponsor's account sends a unit of the fee token with the proposal's hash. The last approval counts. It returns
@@ -277,7 +277,7 @@ func (v *Validator) Approve(ctx context.Context, hash common.Hash) (common.Hash,
 	}
 	p := v.cfg.Successions.Proposal(hash)
 	if p == nil {
-		return common.Hash{}, fmt.Errorf("proposal %s is not known here", hash)
+		return common.Hash{}, fmt.Errorf("this validator has not received proposal %s", hash)
 	}
 	if err := v.mayApprove(p); err != nil {
 		return common.Hash{}, err
@@ -318,7 +318,7 @@ func (v *Validator) mayApprove(p *fastpay.Proposal) error {
 	sponsor := crypto.PubkeyToAddress(v.cfg.Settlement.Sponsor.PublicKey)
 	now := v.latest().Time // the approval counts in a later block
 	if p.Committee().Start() <= now+v.cfg.Rules.MaxLife() {
-		return fmt.Errorf("it is to take office at chain time %d, not more than the network's max_life of %d s from now: propose it again with a later start", p.Committee().Start(), v.cfg.Rules.MaxLife())
+		return fmt.Errorf("the proposed epoch starts at chain time %d, but must start more than the network's max_life of %d s from now: propose it again with a later start", p.Committee().Start(), v.cfg.Rules.MaxLife())
 	}
 	for _, s := range v.cfg.Successions.Network().Sponsors(p.Predecessor()) {
 		if s == sponsor {
@@ -330,5 +330,5 @@ func (v *Validator) mayApprove(p *fastpay.Proposal) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("this validator's sponsor %s is neither of the committee nor of the proposed one", sponsor)
+	return fmt.Errorf("this validator's sponsor %s belongs neither to the current committee nor to the proposed one", sponsor)
 }

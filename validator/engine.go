@@ -270,7 +270,7 @@ func (e *engine) mayDecide(s *seatState) error {
 		return fmt.Errorf("%w: %w", fastpay.TemporaryUnavailable, s.closed)
 	}
 	if e.snap == nil {
-		return fmt.Errorf("%w: this validator's node has not shown a finalized block yet", fastpay.TemporaryUnavailable)
+		return fmt.Errorf("%w: this validator's node has not reported a finalized block yet", fastpay.TemporaryUnavailable)
 	}
 	return nil
 }
@@ -458,7 +458,7 @@ func (e *engine) checkOwnVote(cert *fastpay.Certificate) {
 
 // unknownVote is why a validator abstains.
 func unknownVote(id fastpay.ID) error {
-	return fmt.Errorf("this validator voted for %s, which its store does not know: the store was rolled back; take part with a new key from the next committee on", id)
+	return fmt.Errorf("this validator voted for %s, but its store has no record of the vote: the store was rolled back; use a new key from the next committee on", id)
 }
 
 // open lets a recovered seat sign. What recovery brought comes first: it may hold
@@ -495,7 +495,7 @@ func (e *engine) setGate(g gate) {
 	}
 	s.closed = nil
 	e.told.set(g.committee, nil)
-	logger.Infow("may sign", "committee", g.committee, "epoch", s.committee.Epoch())
+	logger.Infow("signing is enabled", "committee", g.committee, "epoch", s.committee.Epoch())
 	e.metrics.signing.Set(1)
 	e.retry(e.pool.all())
 }

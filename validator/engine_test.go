@@ -57,7 +57,7 @@ func TestNothingIsSignedBeforeRecoveryAndBlock(t *testing.T) {
 	}
 	refusal("recovering")
 	e.open(gate{committee: w.committee.ID()})
-	refusal("has not shown a finalized block")
+	refusal("has not reported a finalized block")
 	h := w.chain.block(1, 0)
 	e.pin(tempo.Update{Latest: h, Finalized: h, FinalizedSeen: time.Now()})
 	w.settle(e)
@@ -183,7 +183,7 @@ func TestPayerIsToldThatItsPastIsUnknown(t *testing.T) {
 	require.True(t, ok)
 	require.ErrorIs(t, res.Reject, fastpay.TemporaryUnavailable)
 	require.False(t, res.Reject.Retryable)
-	require.Contains(t, res.Reject.Text, "cannot find out what your account's last payment was")
+	require.Contains(t, res.Reject.Text, "cannot determine your account's last payment")
 	require.Zero(t, e.pool.len())
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNoSeat means that this validator is no member of a committee.
-var ErrNoSeat = errors.New("this validator is no member of the committee")
+var ErrNoSeat = errors.New("this validator is not a member of the committee")
 
 // gates tell others for which committees this validator signs. The engine decides and
 // sets them. Safe for concurrent use.

@@ -33,17 +33,17 @@ func (v *Validator) judgeSigning(health.Severity) health.Finding {
 	case reason == nil:
 		return health.Good("this validator signs")
 	case errors.Is(reason, ErrNoSeat):
-		return health.Good("this validator is no member of the committee of epoch %d", c.Epoch())
+		return health.Good("this validator is not a member of the committee of epoch %d", c.Epoch())
 	case errors.Is(reason, errRecovering) && v.cfg.Now().Sub(v.made) < longRecovery:
-		return health.Bad(health.Degraded, "wait a moment", "this validator does not sign yet: %v", reason)
+		return health.Bad(health.Degraded, "wait a few seconds", "this validator does not sign yet: %v", reason)
 	case errors.Is(reason, errRecovering):
-		return health.Bad(health.Down, "start the members that are not reached: it signs when those of a quorum's weight have answered", "this validator does not sign: %v", reason)
+		return health.Bad(health.Down, "start the unreachable validators: this one signs once a quorum has responded", "this validator does not sign: %v", reason)
 	case errors.Is(reason, errUnappointed):
 		return v.judgeAppointment(c)
 	case errors.Is(reason, errAbstain):
-		return health.Bad(health.Down, "let it vote with another key from the next committee on: allegro key rotate", "this validator does not sign: %v", reason)
+		return health.Bad(health.Down, "switch to a new vote key for the next committee: allegro key rotate", "this validator does not sign: %v", reason)
 	}
-	return health.Bad(health.Down, "do what the reason says; never delete its data folder: a validator that forgets its votes can vote twice", "this validator does not sign: %v", reason)
+	return health.Bad(health.Down, "fix the reported cause, but never delete the data directory: a validator that loses its votes can vote twice", "this validator does not sign: %v", reason)
 }
 
 // lacks is what the others should know that this member cannot do. What passes by itself they

@@ -31,7 +31,7 @@ func (v *Validator) runHerald(ctx context.Context) error {
 		now := view
 		now.Time += uint64(max(v.cfg.Now().Sub(at), 0) / time.Second)
 		if err := v.publishHead(ctx, now); err != nil && ctx.Err() == nil {
-			logger.Warnw("head was not published", "height", now.Height, "error", err)
+			logger.Warnw("publishing the chain head failed", "height", now.Height, "error", err)
 		}
 	}
 }

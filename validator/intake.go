@@ -27,7 +27,7 @@ func (v *Validator) Submit(ctx context.Context, _ p2p.PeerID, items []fastpay.Pa
 		select {
 		case results[i] = <-reply:
 		case <-ctx.Done():
-			results[i].Reject = fastpay.RejectOf(fmt.Errorf("%w: no decision in time, ask again", fastpay.TemporaryUnavailable))
+			results[i].Reject = fastpay.RejectOf(fmt.Errorf("%w: the decision timed out: submit the payment again", fastpay.TemporaryUnavailable))
 		}
 	}
 	return results

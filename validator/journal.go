@@ -15,7 +15,7 @@ import (
 
 // ErrOtherChain means that the node follows another chain than the one this
 // store voted on: votes would be checked against the wrong balances.
-var ErrOtherChain = errors.New("the node follows another chain than this validator's store: use the right node, or a fresh home with a new committee")
+var ErrOtherChain = errors.New("the node follows a different chain than this validator's store: use the right node, or a new home directory with a new committee")
 
 // guardRecord ties a store to its chain (section 4.4, roll-back guard).
 type guardRecord struct {
@@ -66,7 +66,7 @@ func (j *journal) append(promises []*fastpay.Promise, now time.Time) ([]ballot, 
 	for i := range ballots {
 		committee, known := j.rules.Committee(ballots[i].committee)
 		if !known {
-			return nil, fmt.Errorf("recording votes: committee %s is not of this network", ballots[i].committee)
+			return nil, fmt.Errorf("recording votes: committee %s does not belong to this network", ballots[i].committee)
 		}
 		root, err := committee.BatchRoot(ballots[i].ids)
 		if err != nil {

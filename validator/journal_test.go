@@ -206,20 +206,20 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 		want string
 		edit func(*Config)
 	}{
-		{"no rules", func(c *Config) { c.Rules = nil }},
-		{"no signer", func(c *Config) { c.Signer = nil }},
-		{"no store", func(c *Config) { c.Store = nil }},
-		{"no chain", func(c *Config) { c.Chain = nil }},
-		{"no chain", func(c *Config) { c.Follower = nil }},
-		{"no clock", func(c *Config) { c.Now = nil }},
-		{"no jitter", func(c *Config) { c.Jitter = nil }},
-		{"no sponsor key", func(c *Config) { c.Settlement.Sponsor = nil }},
-		{"block time", func(c *Config) { c.Settlement.BlockTime = 0 }},
-		{"sponsored payments", func(c *Config) { c.Settlement.PerPayer = 0 }},
-		{"limits", func(c *Config) { c.Limits.Intake = 0 }},
-		{"limits", func(c *Config) { c.Limits.Pool = -1 }},
-		{"limits", func(c *Config) { c.Limits.Readers = 0 }},
-		{"in no committee", func(c *Config) { c.Signer = NewKeySigner(make([]byte, 64)) }},
+		{"Config.Rules", func(c *Config) { c.Rules = nil }},
+		{"Config.Signer", func(c *Config) { c.Signer = nil }},
+		{"Config.Store", func(c *Config) { c.Store = nil }},
+		{"Config.Chain", func(c *Config) { c.Chain = nil }},
+		{"Config.Follower", func(c *Config) { c.Follower = nil }},
+		{"Config.Now", func(c *Config) { c.Now = nil }},
+		{"Config.Jitter", func(c *Config) { c.Jitter = nil }},
+		{"Settlement.Sponsor", func(c *Config) { c.Settlement.Sponsor = nil }},
+		{"Settlement.BlockTime", func(c *Config) { c.Settlement.BlockTime = 0 }},
+		{"Settlement.PerPayer", func(c *Config) { c.Settlement.PerPayer = 0 }},
+		{"Limits", func(c *Config) { c.Limits.Intake = 0 }},
+		{"Limits", func(c *Config) { c.Limits.Pool = -1 }},
+		{"Limits", func(c *Config) { c.Limits.Readers = 0 }},
+		{"not in any committee", func(c *Config) { c.Signer = NewKeySigner(make([]byte, 64)) }},
 	} {
 		cfg := good
 		tc.edit(&cfg)

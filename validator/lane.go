@@ -11,7 +11,7 @@ import (
 
 // ErrNoSubBlocks means that the node's chain has no sub-block lanes, which the network
 // file says all payments settle by, or cannot tell.
-var ErrNoSubBlocks = errors.New(`the chain has no sub-block lanes, which ended with T4: use a network with lane "payment", or the node of a chain before T4`)
+var ErrNoSubBlocks = errors.New(`the chain has no sub-block lanes, which hardfork T4 removed: use a network with lane "payment", or a chain before T4`)
 
 // forker is a node that tells what its chain is at.
 type forker interface {
@@ -34,9 +34,9 @@ func CheckLane(ctx context.Context, kind fastpay.LaneKind, chain forker) error {
 	schedule, known, err := chain.ForkSchedule(ctx)
 	switch {
 	case err != nil:
-		return fmt.Errorf("asking which hardforks are active: %w", err)
+		return fmt.Errorf("reading the active hardforks: %w", err)
 	case !known || len(schedule.Forks) == 0:
-		return fmt.Errorf("%w: the node does not know tempo_forkSchedule", ErrNoSubBlocks)
+		return fmt.Errorf("%w: the node does not support tempo_forkSchedule", ErrNoSubBlocks)
 	case schedule.Reached(firstWithout):
 		return fmt.Errorf("%w: the node is at %s", ErrNoSubBlocks, schedule.Active)
 	}

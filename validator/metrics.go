@@ -25,30 +25,30 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "allegro_cert_issued_total", Help: "Votes signed and published.",
 		}),
 		rejected: f.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_tx_rejected_total", Help: "Decisions against a payment, by code.",
+			Name: "allegro_tx_rejected_total", Help: "Payments refused, by code.",
 		}, []string{"code"}),
 		pool: f.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_validator_pool_payments", Help: "Refused payments kept because they may become valid.",
+			Name: "allegro_validator_pool_payments", Help: "Refused payments that are kept because they may become valid.",
 		}),
 		dropped: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_validator_dropped_total", Help: "Payments dropped because a bounded queue was full.",
 		}, []string{"where"}),
 		batchSize: f.NewHistogram(prometheus.HistogramOpts{
-			Name: "allegro_validator_batch_votes", Help: "Votes under one signature.",
+			Name: "allegro_validator_batch_votes", Help: "Votes per signed batch.",
 			Buckets: prometheus.ExponentialBuckets(1, 2, 11),
 		}),
 		syncTime: f.NewHistogram(prometheus.HistogramOpts{
-			Name: "allegro_journal_sync_seconds", Help: "Time of one synced commit of votes.",
+			Name: "allegro_journal_sync_seconds", Help: "Duration of one synced commit of votes.",
 			Buckets: prometheus.ExponentialBuckets(50e-6, 2, 14),
 		}),
 		reads: f.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_validator_chain_reads_total", Help: "Reads of chain state for decisions, by what and result.",
+			Name: "allegro_validator_chain_reads_total", Help: "Reads of chain state, by subject and result.",
 		}, []string{"what", "result"}),
 		signing: f.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_validator_signing", Help: "1 while this validator may sign, 0 while it recovers or has stopped.",
+			Name: "allegro_validator_signing", Help: "1 while this validator may sign, 0 while it is recovering or has stopped.",
 		}),
 		pinned: f.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_validator_pinned_height", Help: "Height of the finalized block that decisions read.",
+			Name: "allegro_validator_pinned_height", Help: "Height of the finalized block on which votes are based.",
 		}),
 	}
 }

@@ -98,6 +98,6 @@ func (p *publisher) publish(ctx context.Context, last told) {
 		}
 	}
 	if err := p.gossip(ctx, votes); err != nil && ctx.Err() == nil {
-		logger.Warnw("votes were not published, sync brings them", "votes", len(votes.IDs()), "error", err)
+		logger.Warnw("publishing votes failed: peers will receive them by sync", "votes", len(votes.IDs()), "error", err)
 	}
 }

@@ -84,7 +84,7 @@ func (e *engine) takeReads(found []readResult) {
 		if res.err != nil {
 			err := fmt.Errorf("%w: reading the node at block %d: %w", fastpay.TemporaryUnavailable, res.key.block.Number, res.err)
 			if errors.Is(res.err, tempo.ErrPruned) {
-				err = fastpay.Lasting(fmt.Errorf("%w: this validator cannot find out what your account's last payment was, and so cannot vote for the next one: %w",
+				err = fastpay.Lasting(fmt.Errorf("%w: this validator cannot determine your account's last payment, so it cannot vote for the next one: %w",
 					fastpay.TemporaryUnavailable, res.err))
 			}
 			for _, req := range waiting {

@@ -17,11 +17,11 @@ import (
 )
 
 // errRecovering is why a started validator does not sign yet.
-var errRecovering = errors.New("recovering: waits for members that with this one make a quorum")
+var errRecovering = errors.New("recovering: waiting for a quorum of validators")
 
 // ErrTwin means that another peer votes with this validator's key. Two signers of one
 // key can contradict each other, which the network proves and punishes.
-var ErrTwin = errors.New("another peer votes with this validator's key: stop it, or give this validator a key of its own")
+var ErrTwin = errors.New("another peer votes with this validator's key: stop it, or give this validator a different key")
 
 // chainRetry is the pause before a node that does not answer is asked again.
 const chainRetry = time.Second
@@ -99,7 +99,7 @@ func (v *Validator) reached(ctx context.Context, final tempo.Header) (bool, erro
 	}
 	pinned, err := v.cfg.Chain.HeaderByNumber(ctx, v.floor.Number)
 	if err != nil {
-		logger.Warnw("the last pinned block could not be read, the next block tries again", "number", v.floor.Number, "error", err)
+		logger.Warnw("reading the last pinned block failed, retrying at the next block", "number", v.floor.Number, "error", err)
 		return false, nil
 	}
 	if pinned.Hash != v.floor.Hash {

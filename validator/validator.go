@@ -216,7 +216,7 @@ func (v *Validator) runEvidence(ctx context.Context) error {
 		case e = <-v.proven.payers:
 		}
 		if err := v.node.PublishEvidence(ctx, e); err != nil && ctx.Err() == nil {
-			logger.Warnw("evidence was not published", "error", err)
+			logger.Warnw("publishing evidence failed", "error", err)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (s *Settler) tell(u *unsettled, result string, err error) {
 		}
 	case len(s.told) > 0:
 		clear(s.told)
-		logger.Infow("payments are handed to the node again")
+		logger.Infow("the node accepts payments again")
 	}
 }
 

@@ -22,7 +22,7 @@ const (
 )
 
 // errReverted is the result of a payment whose batch the chain executed without effect.
-var errReverted = errors.New("its batch reverted")
+var errReverted = errors.New("the payment's batch reverted")
 
 // batch is a settlement transaction that the node has accepted.
 type batch struct {
@@ -90,7 +90,7 @@ func (l *lister) readReceipts(ctx context.Context) {
 	}
 	receipts, err := l.cfg.Blocks.Receipts(ctx, hashes)
 	if l.cfg.CountRead("receipt", err); err != nil {
-		logger.Debugw("the receipts of batches were not read", "error", err)
+		logger.Debugw("reading the receipts of batches failed", "error", err)
 		return
 	}
 	var waiting []*batch
@@ -194,7 +194,7 @@ func (l *lister) inspectBlock(ctx context.Context, gas uint64) (full, foreign bo
 	}
 	used, limit, err := l.cfg.Blocks.BlockGas(ctx, l.head.Hash)
 	if l.cfg.CountRead("block", err); err != nil {
-		logger.Debugw("the gas of the newest block was not read", "error", err)
+		logger.Debugw("reading the gas of the newest block failed", "error", err)
 		return true, true
 	}
 	space := min(limit, vaultlist.BlockGas)

@@ -67,7 +67,7 @@ func (b *books) follow(ctx context.Context, u *tempo.Update) {
 	if b.named = b.named || u.MayName(b.s.sponsor.address); b.named {
 		earned, spent, err := b.read(ctx, u)
 		if b.s.cfg.CountRead("books", err); err != nil {
-			logger.Debugw("the sponsor's fees and gas were not read", "error", err)
+			logger.Debugw("reading the sponsor's fees and gas failed", "error", err)
 			return
 		}
 		b.book(u.Finalized.Time, units(&earned), units(&spent))
@@ -129,7 +129,7 @@ func (b *books) save() {
 	rec := budgetRecord{uint64(b.used), b.time}
 	b.mu.Unlock()
 	if err := b.s.cfg.SetRecord(storekey.ValidatorBudget, &rec, false); err != nil {
-		logger.Errorw("the used budget was not stored", "error", err)
+		logger.Errorw("storing the budget usage failed", "error", err)
 	}
 }
 

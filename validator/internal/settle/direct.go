@@ -229,7 +229,7 @@ func (d *direct) prepare(ctx context.Context, h *handover, at fastpay.Block) (re
 	tx := h.u.tx
 	seat, seated := d.cfg.Seat(tx.CommitteeID())
 	if !seated {
-		return "error", fmt.Errorf("payment %s is of a committee this validator is not in", tx.ID())
+		return "error", fmt.Errorf("payment %s belongs to a committee that does not include this validator", tx.ID())
 	}
 	if err := d.checkVoided(ctx, h.u, seat.Committee); err != nil {
 		d.backOff(h.u, h)

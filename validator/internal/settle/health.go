@@ -41,12 +41,12 @@ func (s *Settler) judgeSponsor(was health.Severity) health.Finding {
 	}
 	held := s.sponsor.held.Load()
 	if held == nil {
-		return health.Good("what the sponsor's account holds was not read yet")
+		return health.Good("the sponsor's balance has not been read yet")
 	}
 	cost := PaymentCost(s.cfg.Rules, s.ActiveCommittee())
 	finding := health.Sponsor(s.sponsor.address.Hex(), held, cost, was)
 	if reserved := s.admission.status().reserved; finding.Severity == health.OK && units(held)-reserved < units(cost) {
-		return health.Bad(health.Degraded, "give it more fee tokens: this validator refuses payments until earlier ones are final",
+		return health.Bad(health.Degraded, "send the sponsor more fee tokens: this validator refuses payments until earlier ones are final",
 			"sponsor %s holds %s units of the fee token, and unsettled payments have reserved %d", s.sponsor.address, held.Dec(), reserved)
 	}
 	return finding
@@ -60,7 +60,7 @@ func (s *Settler) judgeBudget(was health.Severity) health.Finding {
 		return health.Good("the sponsor has no hourly budget")
 	}
 	if s.cfg.Transfers == nil {
-		return health.Bad(health.Degraded, "use a tempo.Chain", "the hourly budget is not enforced: the chain lacks the methods GasPaid and Income")
+		return health.Bad(health.Degraded, "make Config.Chain a validator.TransferReader, such as *tempo.Chain", "the hourly budget is not enforced: the chain lacks the methods GasPaid and Income")
 	}
 	c := s.ActiveCommittee()
 	fees := c.Fees()
@@ -87,7 +87,7 @@ func (s *Settler) judgeIncome(health.Severity) health.Finding {
 	case s.ActiveCommittee().Fees().IsZero():
 		return health.Good("the network has no fees: the sponsor has spent %d units in the last hour", spent)
 	case s.cfg.Transfers == nil:
-		return health.Bad(health.Degraded, "use a tempo.Chain", "fees and gas are not counted: the chain lacks the methods GasPaid and Income")
+		return health.Bad(health.Degraded, "make Config.Chain a validator.TransferReader, such as *tempo.Chain", "fees and gas are not counted: the chain lacks the methods GasPaid and Income")
 	case spent-earned > toleratedLoss:
 		return health.Bad(health.Degraded, "look for raised tips and failed payments; if the loss lasts, have the operators choose a committee with higher fees",
 			"the sponsor has lost %d units in the last hour: it earned %d in fees and spent %d on gas", spent-earned, earned, spent)
@@ -99,7 +99,7 @@ func (s *Settler) judgeIncome(health.Severity) health.Finding {
 func (s *Settler) judgePrice(health.Severity) health.Finding {
 	n := s.submissions.waiting()
 	if n == 0 {
-		return health.Good("the chain's node refuses no payment for its price")
+		return health.Good("the chain's node has not refused any payment for its price")
 	}
 	return health.Bad(health.Degraded, s.kind.outbidRemedy, s.kind.outbidText, n)
 }
@@ -111,7 +111,7 @@ func (l *lister) judgeBacklog(health.Severity) health.Finding {
 		load.wait.Round(time.Second), tempo.UsualTip<<raise/1_000_000_000)
 	switch {
 	case !load.admits(time.Duration(l.cfg.Rules.MinSettle())*time.Second, l.cfg.urgency()):
-		return health.Bad(health.Degraded, "payments arrive faster than blocks take them: those that would expire are refused until the backlog shrinks", "%s", text)
+		return health.Bad(health.Degraded, "payments arrive faster than blocks include them: payments that would expire are refused until the backlog shrinks", "%s", text)
 	case raise >= highRaise:
 		return health.Bad(health.Degraded, "other transactions fill the blocks: check that the sponsor can afford the tip", "%s", text)
 	}

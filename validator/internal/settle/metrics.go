@@ -19,15 +19,15 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	}
 	return &metrics{
 		submitted: f.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_settle_submissions_total", Help: "Payments handed to the node, by its answer, or why not.",
+			Name: "allegro_settle_submissions_total", Help: "Attempts to submit a payment to the chain node, by result.",
 		}, []string{"result"}),
 		lists: f.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_settle_lists_total", Help: "Lists for a vault that the node took, by how they prove their payments.",
+			Name: "allegro_settle_lists_total", Help: "Vault settlement batches that the node accepted, by kind of proof.",
 		}, []string{"votes"}),
 		sponsorBalance: gauge("allegro_settle_sponsor_balance_units",
-			"Fee token units that the sponsor's account held when it was last looked at."),
+			"The sponsor's balance at the last read, in units of the fee token."),
 		sponsorDry: gauge("allegro_settle_sponsor_dry",
-			"1 while the sponsor's account cannot pay for a payment, so that this validator gives no votes: alert on it."),
+			"1 while the sponsor's account cannot pay for a payment, so this validator does not vote. Alert on it."),
 		feesEarned: f.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_settle_fees_earned_units_total", Help: "Token units that payments in final blocks have paid to the sponsor.",
 		}),
@@ -37,7 +37,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		budget: gauge("allegro_settle_budget_remaining_units",
 			"Fee token units that further votes may reserve: the rest of the hourly budget, or of the sponsor's balance if that is less."),
 		backlog: gauge("allegro_settle_backlog_seconds",
-			"Estimated time that the chain needs for the vault payments that are voted for or certified and in no block."),
+			"Estimated time that the chain needs for the vault payments that are voted for or certified but not yet in a block."),
 		tip: gauge("allegro_settle_tip_attodollars",
 			"Tip per gas of this validator's last settlement batch."),
 	}

@@ -157,7 +157,7 @@ func (s *Settler) watchSponsor(ctx context.Context) {
 		return
 	}
 	if err := s.sponsor.look(ctx, at); err != nil && ctx.Err() == nil {
-		logger.Debugw("the sponsor's account was not read", "error", err)
+		logger.Debugw("reading the sponsor's balance failed", "error", err)
 	}
 }
 

@@ -14,11 +14,11 @@ import (
 )
 
 // errDry tells that the sponsor's account cannot pay for a transaction.
-var errDry = errors.New("the sponsor's account has run dry: give it fee tokens")
+var errDry = errors.New("the sponsor's account is out of funds: send it fee tokens")
 
 // errNextBlock tells that what the sponsor's account holds is spoken for until a
 // block shows what is left.
-var errNextBlock = errors.New("the sponsor's account pays for what was submitted since the last block, which leaves too little")
+var errNextBlock = errors.New("the sponsor's balance is reserved for transactions submitted since the last block")
 
 // sponsor pays for the transactions that this member submits, and knows what its
 // account holds. A node that is given more than the account can pay drops the rest

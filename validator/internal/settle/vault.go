@@ -19,7 +19,7 @@ import (
 )
 
 // errNoProof tells that a payment is certified only by one that stands on it.
-var errNoProof = errors.New("it has no QC of its own, and no quorum of members signs for it")
+var errNoProof = errors.New("the payment has no QC, and no quorum of validators signed a batch that contains it")
 
 // lister is the part of the settler for a vault, where payments reach the chain in batches: this member's own transactions,
 // which call the contract (section 11). This file builds and sends batches, and batches.go follows them.
@@ -194,7 +194,7 @@ func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
 			list.Cosign(signatures)
 			return list
 		}
-		logger.Debugw("payments bring their own QCs to the vault", "error", err)
+		logger.Debugw("cosigning failed, so the batch carries a QC for each payment", "error", err)
 		d.alone = true
 	}
 	list := &vaultlist.List{MaxGas: d.maxGas}
@@ -213,14 +213,14 @@ func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
 func (l *lister) try(ctx context.Context, d *draft, list *vaultlist.List) (skipped bool, err error) {
 	answer, err := l.cfg.Vault.View(ctx, list.Committee.Vault(), list.Input())
 	if revert := new(tempo.RevertError); errors.As(err, &revert) {
-		return false, fmt.Errorf("the vault fails at it: %w", err)
+		return false, fmt.Errorf("the vault reverts on this payment: %w", err)
 	}
 	var results []vault.Result
 	if err == nil {
 		results, err = vault.DecodeSettle(answer)
 	}
 	if err != nil || len(results) != len(d.payments) {
-		logger.Debugw("a list is sent untried", "results", len(results), "error", err) // an expiry costs more than a fee
+		logger.Debugw("simulation failed, sending the batch anyway", "results", len(results), "error", err) // an expiry costs more than a fee
 		return false, nil
 	}
 	// The simulation does not see pending batches, which may bring an account's earlier payments or its money.
@@ -236,7 +236,7 @@ func (l *lister) try(ctx context.Context, d *draft, list *vaultlist.List) (skipp
 		case (r == vault.Turn || r == vault.Funds) && awaited[h.u.tx.Lane()]:
 			awaited[payeeOf(h.u.tx)] = true
 		default:
-			l.skip(h, "skipped", fmt.Errorf("the vault would skip it: %s", r))
+			l.skip(h, "skipped", fmt.Errorf("the vault would skip this payment: %s", r))
 			skipped = true
 		}
 	}

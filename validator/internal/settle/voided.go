@@ -15,7 +15,7 @@ import (
 const maxUnchecked = 8
 
 // errVoided is the result of a payment that would revert.
-var errVoided = errors.New("the payer's balance no longer covers it")
+var errVoided = errors.New("the payer's balance no longer covers the payment")
 
 // outflow is what the payments of a lane that were submitted since the newest block take from its account.
 type outflow struct {
@@ -47,7 +47,7 @@ func (d *direct) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Commi
 	if o.available == nil {
 		balance, err := d.cfg.Chain.BalanceAt(ctx, d.head.Number, d.head.Hash, lane.Asset, lane.Sender)
 		if d.cfg.CountRead("payer", err); err != nil {
-			logger.Debugw("a payment is sent unchecked", "tx", tx.ID(), "error", err) // an expiry costs more than a revert
+			logger.Debugw("reading the payer's balance failed, sending the payment anyway", "tx", tx.ID(), "error", err) // an expiry costs more than a revert
 			return nil
 		}
 		o.balance, o.available = balance, balance.Clone()
