@@ -92,7 +92,7 @@ func (v *Validator) sign(ctx context.Context, b ballot) error {
 	}
 	v.node.Tell(batch, b.payments)
 	select {
-	case v.publisher.untold <- told{batch, b}:
+	case v.publisher.signed <- signedBatch{batch, b}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}

@@ -30,7 +30,7 @@ type election struct {
 	read      uint64            // the last block whose approvals were read
 	saved     uint64            // what the store has of that
 	seen      uint64            // the final block of the last update
-	said      common.Hash       // the proposal for which this member has given its word
+	signed    common.Hash       // the proposal for which this member has given its word
 }
 
 // electionRecord is what is stored of an election.
@@ -53,7 +53,7 @@ func newElection(cfg *Config, caps *capabilities, store *journal) (*election, er
 // begin turns to the successor of the last committee, if this member is in that.
 func (e *election) begin() error {
 	last := e.book.Last()
-	e.committee, e.election, e.read, e.saved, e.said = common.Hash{}, nil, 0, 0, common.Hash{}
+	e.committee, e.election, e.read, e.saved, e.signed = common.Hash{}, nil, 0, 0, common.Hash{}
 	key := e.cfg.Signer.Key()
 	if _, member := last.Index(key[:]); !member {
 		return nil
@@ -95,7 +95,7 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 		err := e.readTo(ctx, u)
 		switch {
 		case err == nil:
-			return e.giveWord(ctx, u.Finalized)
+			return e.signSuccession(ctx, u.Finalized)
 		case ctx.Err() != nil || errors.Is(err, errStore):
 			return errors.Join(err, ctx.Err())
 		case e.committee != e.book.Last().ID():
@@ -134,7 +134,7 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 	}
 	from := e.read + 1
 	if e.read == 0 {
-		first, err := e.firstOf(ctx, e.book.Last().Start(), u.Finalized)
+		first, err := e.firstBlockAt(ctx, e.book.Last().Start(), u.Finalized)
 		if err != nil {
 			return err
 		}
@@ -157,9 +157,9 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 		if len(approvals) == 0 {
 			continue
 		}
-		chosen, lacking := e.election.Read(block.Time, approvals, e.book.Proposal)
-		if lacking != (common.Hash{}) {
-			return fmt.Errorf("operators have approved proposal %s, which this validator has not received yet", lacking)
+		chosen, absent := e.election.Read(block.Time, approvals, e.book.Proposal)
+		if absent != (common.Hash{}) {
+			return fmt.Errorf("operators have approved proposal %s, which this validator has not received yet", absent)
 		}
 		e.read, changed = block.Number, true
 		e.book.Approved(e.election.State().Approvals)
@@ -198,7 +198,7 @@ func (e *election) save(sync bool) error {
 const maxUnsaved = 1000
 
 // firstOf finds the first block whose time has reached a point, up to a final one.
-func (e *election) firstOf(ctx context.Context, time uint64, final tempo.Header) (uint64, error) {
+func (e *election) firstBlockAt(ctx context.Context, time uint64, final tempo.Header) (uint64, error) {
 	below, at := uint64(0), final.Number // at is one, or the newest
 	for below < at {
 		middle := below + (at-below)/2
@@ -216,9 +216,9 @@ func (e *election) firstOf(ctx context.Context, time uint64, final tempo.Header)
 }
 
 // giveWord signs for the committee whose office has begun.
-func (e *election) giveWord(ctx context.Context, final tempo.Header) error {
+func (e *election) signSuccession(ctx context.Context, final tempo.Header) error {
 	p := e.election.Chosen()
-	if p == nil || e.caps.signSuccession == nil || final.Time < p.Committee().Start() || e.said == p.Hash() {
+	if p == nil || e.caps.signSuccession == nil || final.Time < p.Committee().Start() || e.signed == p.Hash() {
 		return nil
 	}
 	key := e.cfg.Signer.Key()
@@ -228,7 +228,7 @@ func (e *election) giveWord(ctx context.Context, final tempo.Header) error {
 		logger.Errorw("signing the succession failed: the other validators must sign it", "error", err)
 		return nil
 	}
-	e.said = p.Hash()
+	e.signed = p.Hash()
 	return e.book.Say(p.Hash(), fastpay.Word{Signer: uint64(index), Signature: signature})
 }
 

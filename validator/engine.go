@@ -18,9 +18,9 @@ import (
 
 // request is a payment to decide on.
 type request struct {
-	tx    *fastpay.Tx
-	reply chan<- p2p.SubmitResult // has room for the answer; nil if nobody waits
-	came  time.Time               // zero if it is tried again
+	tx       *fastpay.Tx
+	reply    chan<- p2p.SubmitResult // has room for the answer; nil if nobody waits
+	received time.Time               // zero if it is tried again
 }
 
 // engine decides. Its goroutine owns the ledgers, the pinned snapshot and the
@@ -44,7 +44,7 @@ type engine struct {
 	abstain  chan gate               // from gossip; holds one
 	missing  chan missing            // to the fetcher; bounded, full = later
 	views    chan fastpay.HeadView   // to the herald; holds the newest only
-	told     *gates                  // what setGate decided, for others to see
+	status   *gates                  // what setGate decided, for others to see
 	halted   func() error            // why this validator signs no more, or nil
 	stopped  <-chan struct{}         // closed when halted
 	seats    seats
@@ -59,7 +59,7 @@ type engine struct {
 	cursor   uint64             // version of the Board up to which changes were seen
 	refusals []p2p.Refusal      // of the payments being decided, for their payers
 
-	tellRefusals func([]p2p.Refusal)
+	sendRefusals func([]p2p.Refusal)
 }
 
 // seatState is a seat with its ledger.
@@ -120,20 +120,20 @@ func (e *engine) run(ctx context.Context) error {
 			e.setGate(g)
 		case <-stopped:
 			stopped = nil
-			e.dismiss()
+			e.failWaiting()
 		case <-changed:
 		}
 	}
 }
 
 // dismiss answers those who wait for votes that will not be signed any more.
-func (e *engine) dismiss() {
+func (e *engine) failWaiting() {
 	for id := range e.signing {
-		e.dismissOne(id, e.stoppedError())
+		e.failWaitingFor(id, e.stoppedError())
 	}
 }
 
-func (e *engine) dismissOne(id fastpay.ID, reason error) {
+func (e *engine) failWaitingFor(id fastpay.ID, reason error) {
 	for _, reply := range e.signing[id] {
 		e.waiting--
 		answer(reply, p2p.SubmitResult{ID: id, Reject: fastpay.RejectOf(reason)})
@@ -174,7 +174,7 @@ func (e *engine) decide(reqs []request) {
 	}
 	e.metrics.pool.Set(float64(e.pool.len()))
 	if len(e.refusals) > 0 {
-		e.tellRefusals(e.refusals)
+		e.sendRefusals(e.refusals)
 		e.refusals = nil
 	}
 }
@@ -255,7 +255,7 @@ func (e *engine) full() bool {
 // noteRefusal keeps a refusal for good beside its payment, for sync to tell. The
 // same one again is no news, although its text may name another block.
 func noteRefusal(b *fastpay.Board, id fastpay.ID, self int, r *fastpay.Reject) {
-	if told, known := b.Rejects(id)[self]; r.Retryable || known && told.Code == r.Code {
+	if previous, known := b.Rejects(id)[self]; r.Retryable || known && previous.Code == r.Code {
 		return
 	}
 	b.NoteReject(id, self, *r)
@@ -291,7 +291,7 @@ func (e *engine) refuse(req request, err error) {
 	e.metrics.rejected.WithLabelValues(string(reject.Code)).Inc()
 	e.traceDecision(req, reject.Code)
 	answer(req.reply, p2p.SubmitResult{ID: req.tx.ID(), Reject: reject})
-	if !req.came.IsZero() && req.reply == nil && lasting(reject) {
+	if !req.received.IsZero() && req.reply == nil && reportAtOnce(reject) {
 		e.refusals = append(e.refusals, p2p.Refusal{ID: req.tx.ID(), Tx: req.tx, Reject: *reject})
 	}
 	if !reject.Retryable {
@@ -320,7 +320,7 @@ func (e *engine) refuse(req request, err error) {
 
 // lasting reports whether the payer is told at once of a refusal. What it stands on may be
 // on its way, and a validator that is busy tells only who asks again.
-func lasting(r *fastpay.Reject) bool {
+func reportAtOnce(r *fastpay.Reject) bool {
 	switch r.Code {
 	case fastpay.NonceSeqTooHigh, fastpay.MissingParentQC, fastpay.TemporaryUnavailable:
 		return !r.Retryable
@@ -479,22 +479,22 @@ func (e *engine) setGate(g gate) {
 	if s == nil || errors.Is(s.closed, errAbstain) {
 		return
 	}
-	if errors.Is(g.closed, errUnappointed) {
+	if errors.Is(g.closed, errUnregistered) {
 		s.closed = g.closed
-		e.told.set(g.committee, g.closed)
+		e.status.set(g.committee, g.closed)
 		e.metrics.signing.Set(0)
 		return
 	}
 	if g.closed != nil {
 		logger.Errorw("abstaining", "committee", g.committee, "reason", g.closed)
-		e.told.abstain(g.committee, g.closed)
+		e.status.abstain(g.committee, g.closed)
 		s.closed = fmt.Errorf("%w: %w", errAbstain, g.closed)
 		e.metrics.signing.Set(0)
 		e.withdraw(s)
 		return
 	}
 	s.closed = nil
-	e.told.set(g.committee, nil)
+	e.status.set(g.committee, nil)
 	logger.Infow("signing is enabled", "committee", g.committee, "epoch", s.committee.Epoch())
 	e.metrics.signing.Set(1)
 	e.retry(e.pool.all())
@@ -506,7 +506,7 @@ func (e *engine) withdraw(s *seatState) {
 		if p.Tx.CommitteeID() != s.committee.ID() {
 			return false
 		}
-		e.dismissOne(p.Tx.ID(), fmt.Errorf("%w: %w", fastpay.TemporaryUnavailable, s.closed))
+		e.failWaitingFor(p.Tx.ID(), fmt.Errorf("%w: %w", fastpay.TemporaryUnavailable, s.closed))
 		return true
 	})
 }

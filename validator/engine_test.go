@@ -16,11 +16,11 @@ import (
 
 // ask puts a payment to the engine, whose reads are answered, and returns the
 // answer, if there is one yet.
-func (w *world) ask(e *engine, tx *fastpay.Tx) (p2p.SubmitResult, bool) {
+func (w *fixture) submit(e *engine, tx *fastpay.Tx) (p2p.SubmitResult, bool) {
 	w.t.Helper()
 	reply := make(chan p2p.SubmitResult, 1)
 	e.decide([]request{{tx: tx, reply: reply}})
-	w.settle(e)
+	w.serveReads(e)
 	select {
 	case res := <-reply:
 		return res, true
@@ -30,7 +30,7 @@ func (w *world) ask(e *engine, tx *fastpay.Tx) (p2p.SubmitResult, bool) {
 }
 
 // opened is an engine that may sign and has seen a block.
-func (w *world) opened(v *Validator) *engine {
+func (w *fixture) openEngine(v *Validator) *engine {
 	w.t.Helper()
 	e := v.engine
 	h := w.chain.block(1, 0)
@@ -43,13 +43,13 @@ func (w *world) opened(v *Validator) *engine {
 // TestNothingIsSignedBeforeRecoveryAndBlock: each thing that keeps a validator from
 // voting is told, the payment waits, and is decided when the last one is gone.
 func TestNothingIsSignedBeforeRecoveryAndBlock(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
 	e := v.engine
 	tx := w.tx(0, 0, "")
 	refusal := func(text string) {
 		t.Helper()
-		res, ok := w.ask(e, tx)
+		res, ok := w.submit(e, tx)
 		require.True(t, ok)
 		require.ErrorIs(t, res.Reject, fastpay.TemporaryUnavailable)
 		require.Contains(t, res.Reject.Text, text)
@@ -60,7 +60,7 @@ func TestNothingIsSignedBeforeRecoveryAndBlock(t *testing.T) {
 	refusal("has not reported a finalized block")
 	h := w.chain.block(1, 0)
 	e.pin(tempo.Update{Latest: h, Finalized: h, FinalizedSeen: time.Now()})
-	w.settle(e)
+	w.serveReads(e)
 	require.Len(t, e.outbox, 1)
 	require.Equal(t, tx.ID(), e.outbox[0].Tx.ID())
 	require.Zero(t, e.pool.len())
@@ -70,31 +70,31 @@ func TestNothingIsSignedBeforeRecoveryAndBlock(t *testing.T) {
 // store does not know is found before anything that waits is voted for, whichever way
 // it came.
 func TestForgottenVoteClosesTheGateFirst(t *testing.T) {
-	for name, arrive := range map[string]func(w *world, v *Validator, tx *fastpay.Tx){
-		"with its payment, by sync": func(w *world, v *Validator, tx *fastpay.Tx) {
+	for name, arrive := range map[string]func(w *fixture, v *Validator, tx *fastpay.Tx){
+		"with its payment, by sync": func(w *fixture, v *Validator, tx *fastpay.Tx) {
 			require.NoError(w.t, v.replica.Update(func(b *fastpay.Board) {
 				require.NoError(w.t, b.AddTx(tx))
 				require.NoError(w.t, b.AddCertificate(w.batch(tx.ID()).Certificate(0)))
 			}))
 		},
-		"without it, by gossip": func(w *world, v *Validator, tx *fastpay.Tx) {
+		"without it, by gossip": func(w *fixture, v *Validator, tx *fastpay.Tx) {
 			require.NoError(w.t, v.GossipBatch("peer", w.batch(tx.ID())))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			v := w.validator(w.store(vfs.NewMem()))
 			e := v.engine
 			h := w.chain.block(1, 0)
 			e.pin(tempo.Update{Latest: h, Finalized: h, FinalizedSeen: time.Now()})
 			waiting, forgotten := w.tx(0, 0, ""), w.tx(0, 0, "forgotten")
-			_, ok := w.ask(e, waiting)
+			_, ok := w.submit(e, waiting)
 			require.True(t, ok)
 			arrive(w, v, forgotten)
 			e.open(gate{committee: w.committee.ID()})
-			w.settle(e)
+			w.serveReads(e)
 			require.Empty(t, e.outbox, "it votes on")
-			res, ok := w.ask(e, waiting)
+			res, ok := w.submit(e, waiting)
 			require.True(t, ok)
 			require.Contains(t, res.Reject.Text, "rolled back")
 			e.open(gate{committee: w.committee.ID()})
@@ -106,11 +106,11 @@ func TestForgottenVoteClosesTheGateFirst(t *testing.T) {
 // TestOwnVoteComesBackUnchanged: gossip that brings a vote which the store knows
 // closes nothing.
 func TestOwnVoteComesBackUnchanged(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
-	e := w.opened(v)
+	e := w.openEngine(v)
 	tx := w.tx(0, 0, "")
-	_, answered := w.ask(e, tx)
+	_, answered := w.submit(e, tx)
 	require.False(t, answered, "nothing is said before the vote is durable")
 	_, err := v.journal.append(e.outbox, time.Now())
 	require.NoError(t, err)
@@ -124,9 +124,9 @@ func TestOwnVoteComesBackUnchanged(t *testing.T) {
 // signature is told, and so is everybody who asks later; a vote that was signed is
 // still repeated.
 func TestStopAnswersWhoWaits(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
-	e := w.opened(v)
+	e := w.openEngine(v)
 	signed, waiting := w.tx(0, 0, ""), w.tx(1, 0, "")
 	require.NoError(t, v.replica.Update(func(b *fastpay.Board) {
 		require.NoError(t, b.AddTx(signed))
@@ -134,21 +134,21 @@ func TestStopAnswersWhoWaits(t *testing.T) {
 	}))
 	reply := make(chan p2p.SubmitResult, 1)
 	e.decide([]request{{tx: waiting, reply: reply}})
-	w.settle(e)
+	w.serveReads(e)
 	require.Empty(t, reply)
 	v.halt.set(errors.New("the disk is gone"))
 	v.halt.set(errors.New("something else"))
 	<-e.stopped
-	e.dismiss()
+	e.failWaiting()
 	res := <-reply
 	require.Equal(t, waiting.ID(), res.ID)
 	require.ErrorIs(t, res.Reject, fastpay.TemporaryUnavailable)
 	require.Contains(t, res.Reject.Text, "the disk is gone", "the first reason stays")
 
-	res, ok := w.ask(e, waiting)
+	res, ok := w.submit(e, waiting)
 	require.True(t, ok)
 	require.Contains(t, res.Reject.Text, "the disk is gone")
-	res, ok = w.ask(e, signed)
+	res, ok = w.submit(e, signed)
 	require.True(t, ok)
 	require.NotNil(t, res.Certificate)
 	require.EqualError(t, v.Halted(), "the disk is gone")
@@ -157,18 +157,18 @@ func TestStopAnswersWhoWaits(t *testing.T) {
 // TestFailingReadsAreRetried: a node that does not answer makes a payment wait, and
 // the next question asks again.
 func TestFailingReadsAreRetried(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
-	e := w.opened(v)
+	e := w.openEngine(v)
 	tx := w.tx(0, 0, "")
 	w.chain.err = tempo.ErrUnreachable
-	res, ok := w.ask(e, tx)
+	res, ok := w.submit(e, tx)
 	require.True(t, ok)
 	require.ErrorIs(t, res.Reject, fastpay.TemporaryUnavailable)
 	require.True(t, res.Reject.Retryable)
 	require.Equal(t, 1, e.pool.len())
 	w.chain.err = nil
-	_, ok = w.ask(e, tx)
+	_, ok = w.submit(e, tx)
 	require.False(t, ok)
 	require.Len(t, e.outbox, 1)
 }
@@ -176,10 +176,10 @@ func TestFailingReadsAreRetried(t *testing.T) {
 // TestPayerIsToldThatItsPastIsUnknown: where the node has pruned what used the lane last, waiting does not
 // help, and the refusal says so.
 func TestPayerIsToldThatItsPastIsUnknown(t *testing.T) {
-	w := newWorld(t)
-	e := w.opened(w.validator(w.store(vfs.NewMem())))
+	w := newFixture(t)
+	e := w.openEngine(w.validator(w.store(vfs.NewMem())))
 	w.chain.err = fmt.Errorf("block 7: %w", tempo.ErrPruned)
-	res, ok := w.ask(e, w.tx(0, 0, ""))
+	res, ok := w.submit(e, w.tx(0, 0, ""))
 	require.True(t, ok)
 	require.ErrorIs(t, res.Reject, fastpay.TemporaryUnavailable)
 	require.False(t, res.Reject.Retryable)
@@ -191,14 +191,14 @@ func TestPayerIsToldThatItsPastIsUnknown(t *testing.T) {
 // while the node answers nothing, and then while its vote is not signed. Beyond the
 // bound a request is answered at once; the others get their certificate in the end.
 func TestWaitingRequestsAreBounded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	registry := prometheus.NewRegistry()
 	cfg := w.config(w.store(vfs.NewMem()))
 	cfg.Limits.Waiting, cfg.Registerer = 4, registry
 	v, err := New(cfg)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, v.node.Close()) }()
-	e, tx := w.opened(v), w.tx(0, 0, "")
+	e, tx := w.openEngine(v), w.tx(0, 0, "")
 	replies := make(chan p2p.SubmitResult, 100)
 	submit := func(n int) {
 		for range n {
@@ -225,7 +225,7 @@ func TestWaitingRequestsAreBounded(t *testing.T) {
 	require.NotContains(t, e.parked, readKey{block: e.header, lane: other.Lane()}, "what nobody waits for gathers too")
 	require.Contains(t, e.pool.items, other.ID())
 
-	w.settle(e)
+	w.serveReads(e)
 	require.Empty(t, e.parked)
 	require.Len(t, e.outbox, 1)
 	submit(2) // the disk hangs
@@ -244,9 +244,9 @@ func TestWaitingRequestsAreBounded(t *testing.T) {
 // TestRefusalsForGoodAreToldBySync: what this validator will never vote for is on
 // record with its payment, once; what may become valid is not.
 func TestRefusalsForGoodAreToldBySync(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
-	e := w.opened(v)
+	e := w.openEngine(v)
 	first, second, early := w.tx(0, 0, ""), w.tx(0, 0, "again"), w.tx(1, 3, "")
 	require.NoError(t, v.replica.Update(func(b *fastpay.Board) {
 		for _, tx := range []*fastpay.Tx{first, second, early} {
@@ -254,22 +254,22 @@ func TestRefusalsForGoodAreToldBySync(t *testing.T) {
 		}
 	}))
 	for _, tx := range []*fastpay.Tx{first, second, early} {
-		w.ask(e, tx)
+		w.submit(e, tx)
 	}
-	told := func(tx *fastpay.Tx) []fastpay.Reject {
+	rejects := func(tx *fastpay.Tx) []fastpay.Reject {
 		resp, err := v.Sync(t.Context(), "peer", p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: []fastpay.ID{tx.ID()}})
 		require.NoError(t, err)
 		return resp.Items[0].Rejects
 	}
-	require.Empty(t, told(first))
-	require.Empty(t, told(early), "it may become valid")
-	require.Len(t, told(second), 1)
-	require.Equal(t, fastpay.Equivocation, told(second)[0].Code)
-	require.False(t, told(second)[0].Retryable)
+	require.Empty(t, rejects(first))
+	require.Empty(t, rejects(early), "it may become valid")
+	require.Len(t, rejects(second), 1)
+	require.Equal(t, fastpay.Equivocation, rejects(second)[0].Code)
+	require.False(t, rejects(second)[0].Retryable)
 
 	var before, after uint64
 	v.replica.Read(func(b *fastpay.Board) { before = b.Version() })
-	res, answered := w.ask(e, second)
+	res, answered := w.submit(e, second)
 	require.True(t, answered)
 	require.Equal(t, fastpay.Equivocation, res.Reject.Code)
 	v.replica.Read(func(b *fastpay.Board) { after = b.Version() })
@@ -279,7 +279,7 @@ func TestRefusalsForGoodAreToldBySync(t *testing.T) {
 // TestSearchesForWhatIsStillMissing: a payment that has its vote or QC meanwhile is
 // not searched for; of the others the lowest slot and the parents without a QC are.
 func TestSearchesForWhatIsStillMissing(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
 	parent := w.tx(9, 0, "")
 	a, b, done := w.tx(0, 5, ""), w.tx(0, 6, "", parent.ID()), w.tx(0, 4, "")

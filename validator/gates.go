@@ -68,7 +68,7 @@ func (v *Validator) AwaitSigning(ctx context.Context, committee common.Hash) err
 		switch {
 		case reason == nil:
 			return nil
-		case !errors.Is(reason, errRecovering) && !errors.Is(reason, errUnappointed):
+		case !errors.Is(reason, errRecovering) && !errors.Is(reason, errUnregistered):
 			return fmt.Errorf("this validator does not sign: %w", reason)
 		}
 		select {

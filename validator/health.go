@@ -16,7 +16,7 @@ const longRecovery = 30 * time.Second
 func (v *Validator) Health() []health.Condition { return v.cfg.Health.Conditions() }
 
 // watch registers the conditions that a validator has.
-func (v *Validator) watch() {
+func (v *Validator) registerHealth() {
 	if v.cfg.Health == nil {
 		v.cfg.Health = health.New(v.cfg.Now, nil)
 	}
@@ -34,12 +34,12 @@ func (v *Validator) judgeSigning(health.Severity) health.Finding {
 		return health.Good("this validator signs")
 	case errors.Is(reason, ErrNoSeat):
 		return health.Good("this validator is not a member of the committee of epoch %d", c.Epoch())
-	case errors.Is(reason, errRecovering) && v.cfg.Now().Sub(v.made) < longRecovery:
+	case errors.Is(reason, errRecovering) && v.cfg.Now().Sub(v.created) < longRecovery:
 		return health.Bad(health.Degraded, "wait a few seconds", "this validator does not sign yet: %v", reason)
 	case errors.Is(reason, errRecovering):
 		return health.Bad(health.Down, "start the unreachable validators: this one signs once a quorum has responded", "this validator does not sign: %v", reason)
-	case errors.Is(reason, errUnappointed):
-		return v.judgeAppointment(c)
+	case errors.Is(reason, errUnregistered):
+		return v.judgeRegistration(c)
 	case errors.Is(reason, errAbstain):
 		return health.Bad(health.Down, "switch to a new vote key for the next committee: allegro key rotate", "this validator does not sign: %v", reason)
 	}
@@ -48,7 +48,7 @@ func (v *Validator) judgeSigning(health.Severity) health.Finding {
 
 // lacks is what the others should know that this member cannot do. What passes by itself they
 // are not told.
-func (v *Validator) lacks() (out []p2p.Lack) {
+func (v *Validator) shortages() (out []p2p.Lack) {
 	if v.judgeSigning(health.OK).Severity == health.Down {
 		out = append(out, p2p.LackVotes)
 	}

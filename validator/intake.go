@@ -16,7 +16,7 @@ func (v *Validator) Submit(ctx context.Context, _ p2p.PeerID, items []fastpay.Pa
 	replies := make([]chan p2p.SubmitResult, len(items))
 	for i, item := range items {
 		results[i].ID = item.Tx.ID()
-		if err := v.take(item, &replies[i]); err != nil {
+		if err := v.enqueue(item, &replies[i]); err != nil {
 			results[i].Reject = fastpay.RejectOf(err)
 		}
 	}
@@ -34,7 +34,7 @@ func (v *Validator) Submit(ctx context.Context, _ p2p.PeerID, items []fastpay.Pa
 }
 
 // take stores a submitted payment and queues it for the engine.
-func (v *Validator) take(p fastpay.Payment, reply *chan p2p.SubmitResult) error {
+func (v *Validator) enqueue(p fastpay.Payment, reply *chan p2p.SubmitResult) error {
 	if err := v.replica.AddPayment(p); err != nil && !errors.Is(err, fastpay.ErrKnown) {
 		return err
 	}
@@ -63,7 +63,7 @@ func (v *Validator) GossipPayments(from p2p.PeerID, payments []fastpay.Payment) 
 			continue
 		}
 		select {
-		case v.engine.requests <- request{tx: p.Tx, came: now}:
+		case v.engine.requests <- request{tx: p.Tx, received: now}:
 		default:
 			// It is on the Board and forwarded; its payer submits it again.
 			v.metrics.dropped.WithLabelValues("intake").Inc()

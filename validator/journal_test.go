@@ -15,7 +15,7 @@ import (
 )
 
 // journal is a validator's journal in a store, with what an earlier run left there.
-func (w *world) journal(store *replica.Store) *journal {
+func (w *fixture) journal(store *replica.Store) *journal {
 	w.t.Helper()
 	r, err := replica.New(replica.Config{Rules: w.rules, Limits: fastpay.DefaultBoardLimits(), Store: store})
 	require.NoError(w.t, err)
@@ -23,7 +23,7 @@ func (w *world) journal(store *replica.Store) *journal {
 }
 
 // votes makes votes durable for payments that the journal's peer holds.
-func (w *world) votes(j *journal, txs ...*fastpay.Tx) []ballot {
+func (w *fixture) votes(j *journal, txs ...*fastpay.Tx) []ballot {
 	w.t.Helper()
 	var promises []*fastpay.Promise
 	require.NoError(w.t, j.replica.Update(func(b *fastpay.Board) {
@@ -40,7 +40,7 @@ func (w *world) votes(j *journal, txs ...*fastpay.Tx) []ballot {
 // TestJournalKeepsVotesOverACrash: votes that were appended are there with all they
 // stood on after a power cut, and no others.
 func TestJournalKeepsVotesOverACrash(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	fs := vfs.NewCrashableMem()
 	j := w.journal(w.store(fs))
 	parent, a, b := w.tx(8, 0, ""), w.tx(0, 0, ""), w.tx(1, 3, "")
@@ -67,7 +67,7 @@ func TestJournalKeepsVotesOverACrash(t *testing.T) {
 // TestUnsignedVotesAreSignedOnceOpen: a vote on record without a signature is given
 // when the validator may sign again; one whose payment is long over is not.
 func TestUnsignedVotesAreSignedOnceOpen(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	store := w.store(vfs.NewMem())
 	live, signed := w.tx(0, 0, ""), w.tx(1, 0, "")
 	w.votes(w.journal(store), live, signed)
@@ -76,26 +76,26 @@ func TestUnsignedVotesAreSignedOnceOpen(t *testing.T) {
 	require.NoError(t, before.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddBatch(w.batch(signed.ID()))) }))
 	require.NoError(t, before.replica.Commit(nil), "what was taken in is stored")
 
-	e := w.opened(w.validator(store))
-	w.settle(e)
+	e := w.openEngine(w.validator(store))
+	w.serveReads(e)
 	require.Len(t, e.outbox, 1)
 	require.Equal(t, live.ID(), e.outbox[0].Tx.ID())
 
 	require.NoError(t, j.setGuard(guardRecord{Number: 1, Time: live.Envelope().ValidBefore}))
-	e = w.opened(w.validator(store))
+	e = w.openEngine(w.validator(store))
 	require.Empty(t, e.outbox)
 }
 
 // TestVoteOnRecordDecidesTheSlot: after a restart the other payment for a slot is
 // refused, and the one on record gets the same vote.
 func TestVoteOnRecordDecidesTheSlot(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	store := w.store(vfs.NewMem())
 	voted, other := w.tx(0, 0, ""), w.tx(0, 0, "other")
 	w.votes(w.journal(store), voted)
-	e := w.opened(w.validator(store))
+	e := w.openEngine(w.validator(store))
 	e.outbox = nil
-	res, ok := w.ask(e, other)
+	res, ok := w.submit(e, other)
 	require.True(t, ok)
 	require.ErrorIs(t, res.Reject, fastpay.Equivocation)
 	require.Empty(t, e.outbox)
@@ -104,7 +104,7 @@ func TestVoteOnRecordDecidesTheSlot(t *testing.T) {
 // TestStoreIsTiedToItsChain: a node with another genesis, or another block where the
 // store pinned one, is refused; one that does not answer or is behind is waited for.
 func TestStoreIsTiedToItsChain(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
 	genesis := w.chain.block(0, 0)
 	pinned := w.chain.block(5, 0)
@@ -126,7 +126,7 @@ func TestStoreIsTiedToItsChain(t *testing.T) {
 // TestHeightsNeverGoBack: after a restart nothing is pinned until the node has
 // finalized the last pinned block again, and it must be the same block.
 func TestHeightsNeverGoBack(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
 	pinned := w.chain.block(5, 0)
 	floor := func() { v.floor = &guardRecord{Number: 5, Hash: pinned.Hash} }
@@ -152,7 +152,7 @@ func TestHeightsNeverGoBack(t *testing.T) {
 
 // TestGuardRecordSurvives: what is stored is what is read; a new store has none.
 func TestGuardRecordSurvives(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	j := w.journal(w.store(vfs.NewMem()))
 	got, err := j.guard()
 	require.NoError(t, err)
@@ -167,7 +167,7 @@ func TestGuardRecordSurvives(t *testing.T) {
 // TestPoolIsBounded: the oldest payment goes first, no lane gets more than its
 // share, and what waits is found by what is below it and by its parents.
 func TestPoolIsBounded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	p := newPool(10)
 	var txs []*fastpay.Tx
 	for i := range 12 {
@@ -199,7 +199,7 @@ func TestPoolIsBounded(t *testing.T) {
 // TestConfigNamesWhatIsMissing: a validator is not made with a part missing, and the
 // error says which.
 func TestConfigNamesWhatIsMissing(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	good := w.config(w.store(vfs.NewMem()))
 	require.NoError(t, good.Validate())
 	for _, tc := range []struct {
@@ -232,7 +232,7 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 // TestSignerHashesItself: a signer is told what it signs, so that one in another
 // process can refuse what is no hello.
 func TestSignerHashesItself(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	requester, responder, nonce := []byte("requester"), []byte("responder"), [32]byte{7}
 	signature, err := w.signer.SignHello(t.Context(), w.committee.ID(), requester, responder, nonce)
 	require.NoError(t, err)
@@ -246,7 +246,7 @@ func TestPublicChainsHaveABudgetByDefault(t *testing.T) {
 }
 
 func TestVaultRequiresCapabilities(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	var c capabilities
 	require.ErrorContains(t, c.resolveVault(&Config{Signer: struct{ Signer }{w.signer}}), "SignVaultVotes")
 	require.ErrorContains(t, c.resolveVault(&Config{Signer: w.signer, Chain: w.chain}), "ViewAt")

@@ -21,7 +21,7 @@ type forker interface {
 }
 
 // firstWithout is the hardfork that ended sub-block lanes.
-const firstWithout = "T4"
+const subBlocksRemovedAt = "T4"
 
 // CheckLane refuses a chain that contradicts a network's lanes: the error wraps
 // [ErrNoSubBlocks], or is that of a node which did not answer. That a node takes a
@@ -37,7 +37,7 @@ func CheckLane(ctx context.Context, kind fastpay.LaneKind, chain forker) error {
 		return fmt.Errorf("reading the active hardforks: %w", err)
 	case !known || len(schedule.Forks) == 0:
 		return fmt.Errorf("%w: the node does not support tempo_forkSchedule", ErrNoSubBlocks)
-	case schedule.Reached(firstWithout):
+	case schedule.Reached(subBlocksRemovedAt):
 		return fmt.Errorf("%w: the node is at %s", ErrNoSubBlocks, schedule.Active)
 	}
 	return nil

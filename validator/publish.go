@@ -18,7 +18,7 @@ const (
 	// maxRound is the longest that they wait.
 	maxRound = 25 * time.Millisecond
 	// maxUntold bounds the batches that wait for the publisher.
-	maxUntold = 64
+	maxUnpublished = 64
 )
 
 // round is votes that are gossiped together, under a root of their own. It is on disk before
@@ -48,14 +48,14 @@ func (b *ballot) sameRound(other *ballot) bool {
 }
 
 // told is votes that their followers were told of.
-type told struct {
+type signedBatch struct {
 	votes  *fastpay.Batch
 	ballot ballot
 }
 
 // publisher gossips votes round by round.
 type publisher struct {
-	untold chan told // from the signer
+	signed chan signedBatch // from the signer
 	now    func() time.Time
 	sign   func(ctx context.Context, committee common.Hash, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error)
 	failed func(error) // of the signer
@@ -63,14 +63,14 @@ type publisher struct {
 }
 
 func (p *publisher) run(ctx context.Context) error {
-	var last told // of a round that is not published yet
+	var last signedBatch // of a round that is not published yet
 	var end <-chan time.Time
 	for {
 		select {
-		case next := <-p.untold:
+		case next := <-p.signed:
 			if last.votes != nil && !last.ballot.sameRound(&next.ballot) {
 				p.publish(ctx, last)
-				last = told{}
+				last = signedBatch{}
 			}
 			if last.votes == nil {
 				end = time.After(next.ballot.round.end.Sub(p.now()))
@@ -78,7 +78,7 @@ func (p *publisher) run(ctx context.Context) error {
 			last = next
 		case <-end:
 			p.publish(ctx, last)
-			last, end = told{}, nil
+			last, end = signedBatch{}, nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -86,7 +86,7 @@ func (p *publisher) run(ctx context.Context) error {
 }
 
 // publish gossips the votes of a round up to those that were told last.
-func (p *publisher) publish(ctx context.Context, last told) {
+func (p *publisher) publish(ctx context.Context, last signedBatch) {
 	votes, round := last.votes, last.ballot.round
 	if len(round.ids) > len(votes.IDs()) {
 		var err error

@@ -150,7 +150,7 @@ func (e *engine) runReader(ctx context.Context) error {
 		}
 		slices.SortStableFunc(jobs, func(a, b readJob) int { return b.key.lane.Asset.Cmp(a.key.lane.Asset) }) // policies last
 		for len(jobs) > 0 {
-			n := e.alike(jobs)
+			n := e.groupSize(jobs)
 			res := e.read(ctx, jobs[:n]...)
 			select {
 			case e.results <- res:
@@ -163,7 +163,7 @@ func (e *engine) runReader(ctx context.Context) error {
 }
 
 // alike is the number of jobs that are read together with the first one.
-func (e *engine) alike(jobs []readJob) int {
+func (e *engine) groupSize(jobs []readJob) int {
 	first := jobs[0].key
 	if e.accounts == nil || first.lane == (fastpay.Lane{}) {
 		return 1

@@ -132,13 +132,13 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 		err    error
 	}
 	answers := make(chan answer, s.committee.Len())
-	heard, asked := map[int]bool{s.index: true}, make(map[int]bool)
+	responded, asked := map[int]bool{s.index: true}, make(map[int]bool)
 	ticker := time.NewTicker(recoveryRetry)
 	defer ticker.Stop()
-	for weightOf(s.committee, heard) < s.committee.Quorum() {
+	for weightOf(s.committee, responded) < s.committee.Quorum() {
 		for _, peer := range replica.Greeted(v.node) {
 			index, ok := s.committee.Index(peer.Member)
-			if !ok || heard[index] || asked[index] {
+			if !ok || responded[index] || asked[index] {
 				continue
 			}
 			asked[index] = true
@@ -150,7 +150,7 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 		select {
 		case a := <-answers:
 			if a.err == nil {
-				heard[a.member] = true
+				responded[a.member] = true
 				continue
 			}
 			logger.Debugw("recovering", "member", a.member, "error", a.err)
@@ -168,7 +168,7 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 			return ctx.Err()
 		}
 	}
-	if err := v.awaitAppointment(ctx, s.committee); err != nil {
+	if err := v.awaitRegistration(ctx, s.committee); err != nil {
 		return err
 	}
 	switch twin, found, err := v.node.Twin(ctx); {
@@ -214,8 +214,8 @@ func (v *Validator) runFetcher(ctx context.Context) error {
 			continue
 		case <-due:
 		}
-		for lane, lacking := range waiting {
-			from, parents := v.stillMissing(lacking)
+		for lane, absent := range waiting {
+			from, parents := v.stillMissing(absent)
 			if from == nil && len(parents) == 0 {
 				continue
 			}
@@ -245,10 +245,10 @@ func (v *Validator) runFetcher(ctx context.Context) error {
 // no QC yet: the slot from which the lane is missing, and their parents without a QC. The slot is
 // nil if the payments right below them are held: those wait for their turn, as a rule, and repair
 // brings what is missing further down.
-func (v *Validator) stillMissing(lacking []missing) (from *uint64, parents []fastpay.ID) {
+func (v *Validator) stillMissing(absent []missing) (from *uint64, parents []fastpay.ID) {
 	v.replica.Read(func(b *fastpay.Board) {
 		var first, last uint64
-		for _, m := range lacking {
+		for _, m := range absent {
 			voted, certified := b.Voted(m.tx.ID(), v.engine.seats.of(m.tx.CommitteeID()).index), b.Proved(m.tx.ID())
 			if voted || certified {
 				continue
@@ -267,7 +267,7 @@ func (v *Validator) stillMissing(lacking []missing) (from *uint64, parents []fas
 			}
 		}
 		if from != nil {
-			*from = b.FirstMissing(lacking[0].tx.LaneID(), first, last)
+			*from = b.FirstMissing(absent[0].tx.LaneID(), first, last)
 		}
 	})
 	return from, parents

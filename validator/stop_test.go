@@ -15,22 +15,22 @@ import (
 // TestVotesOnTheirWayAreNotSigned: once this validator may not sign any more, it signs
 // nothing that was decided before, wherever it is on its way.
 func TestVotesOnTheirWayAreNotSigned(t *testing.T) {
-	for name, stop := range map[string]func(*world, *Validator){
-		"a forgotten vote turns up": func(w *world, v *Validator) {
+	for name, stop := range map[string]func(*fixture, *Validator){
+		"a forgotten vote turns up": func(w *fixture, v *Validator) {
 			require.NoError(w.t, v.GossipBatch("peer", w.batch(w.tx(0, 0, "forgotten").ID())))
 		},
-		"it stops for good": func(_ *world, v *Validator) { v.halt.set(errors.New("two final blocks at one height")) },
+		"it stops for good": func(_ *fixture, v *Validator) { v.halt.set(errors.New("two final blocks at one height")) },
 	} {
-		for _, place := range []string{"decided", "durable"} {
-			t.Run(name+", "+place, func(t *testing.T) {
+		for _, stage := range []string{"decided", "durable"} {
+			t.Run(name+", "+stage, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					w := newWorld(t)
+					w := newFixture(t)
 					v := w.validator(w.store(vfs.NewMem()))
-					e := w.opened(v)
-					rival := w.tx(0, 0, "")
-					w.ask(e, rival)
+					e := w.openEngine(v)
+					tx := w.tx(0, 0, "")
+					w.submit(e, tx)
 					require.Len(t, e.outbox, 1)
-					if place == "durable" {
+					if stage == "durable" {
 						ballots, err := v.journal.append(e.outbox, time.Now())
 						require.NoError(t, err)
 						e.outbox = nil
@@ -44,7 +44,7 @@ func TestVotesOnTheirWayAreNotSigned(t *testing.T) {
 					synctest.Wait()
 					require.Empty(t, v.durable)
 					v.replica.Read(func(b *fastpay.Board) {
-						require.False(t, b.Voted(rival.ID(), 0), "it has signed, and knew that it must not")
+						require.False(t, b.Voted(tx.ID(), 0), "it has signed, and knew that it must not")
 					})
 				})
 			})
@@ -54,18 +54,18 @@ func TestVotesOnTheirWayAreNotSigned(t *testing.T) {
 
 // TestWithdrawnVotesAreAnswered: who waits for a vote that is not signed any more is told.
 func TestWithdrawnVotesAreAnswered(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
-	e := w.opened(v)
+	e := w.openEngine(v)
 	tx := w.tx(0, 0, "")
-	_, answered := w.ask(e, tx)
+	_, answered := w.submit(e, tx)
 	require.False(t, answered)
 	require.NoError(t, v.GossipBatch("peer", w.batch(w.tx(0, 0, "forgotten").ID())))
 	e.setGate(<-e.abstain)
 	require.Empty(t, e.outbox)
 	require.Empty(t, e.signing)
 	require.Zero(t, e.waiting)
-	res, answered := w.ask(e, tx)
+	res, answered := w.submit(e, tx)
 	require.True(t, answered)
 	require.ErrorIs(t, res.Reject, fastpay.TemporaryUnavailable)
 }
@@ -75,10 +75,10 @@ func TestWithdrawnVotesAreAnswered(t *testing.T) {
 func TestVotesAreGossipedInRounds(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			fs := vfs.NewCrashableMem()
 			v := w.validator(w.store(fs))
-			w.opened(v)
+			w.openEngine(v)
 			var gossiped []*fastpay.Batch
 			v.publisher.gossip = func(_ context.Context, b *fastpay.Batch) error {
 				after := w.journal(w.store(fs.CrashClone(vfs.CrashCloneCfg{})))
@@ -95,7 +95,7 @@ func TestVotesAreGossipedInRounds(t *testing.T) {
 				b := w.votes(v.journal, w.tx(payer, 0, ""))[0]
 				batch, err := v.signBatch(t.Context(), b.committee, b.ids, b.root)
 				require.NoError(t, err)
-				v.publisher.untold <- told{batch, b}
+				v.publisher.signed <- signedBatch{batch, b}
 				synctest.Wait()
 				return b.ids[0]
 			}
@@ -127,7 +127,7 @@ func TestFullRoundIsNotTheNext(t *testing.T) {
 	for i := range ids {
 		ids[i] = fastpay.ID{byte(i >> 8), byte(i)}
 	}
-	full, committee := ballot{ids: ids}, newWorld(t).committee
+	full, committee := ballot{ids: ids}, newFixture(t).committee
 	var err error
 	full.round, err = round{}.with(&full, committee, now)
 	require.NoError(t, err)

@@ -11,7 +11,7 @@ import (
 // traceDecision records how long a payment waited for its decision: code is of the
 // refusal, empty if it is a vote. One that is tried again and refused again is no news.
 func (e *engine) traceDecision(req request, code fastpay.Code) {
-	if !e.cfg.Tracer.On() || code != "" && req.came.IsZero() {
+	if !e.cfg.Tracer.On() || code != "" && req.received.IsZero() {
 		return
 	}
 	decision := "vote"
@@ -19,7 +19,7 @@ func (e *engine) traceDecision(req request, code fastpay.Code) {
 		decision = string(code)
 	}
 	e.cfg.Tracer.Record(req.tx.ID(), tracing.Span{
-		Name: "validator.decide", Start: req.came, End: e.cfg.Now(),
+		Name: "validator.decide", Start: req.received, End: e.cfg.Now(),
 		Attributes: []attribute.KeyValue{attribute.String("allegro.decision", decision), attribute.Int64("allegro.height", int64(e.header.Number))},
 	})
 }
@@ -32,14 +32,14 @@ func (v *Validator) traceBatch(name string, ids []fastpay.ID, start time.Time, e
 	end := v.cfg.Now()
 	for _, id := range ids {
 		v.cfg.Tracer.Record(id, tracing.Span{
-			Name: name, Start: start, End: end, Failed: text(err),
+			Name: name, Start: start, End: end, Failed: errorText(err),
 			Attributes: []attribute.KeyValue{attribute.Int("allegro.batch_size", len(ids))},
 		})
 	}
 }
 
 // text is what an error says; nil says nothing.
-func text(err error) string {
+func errorText(err error) string {
 	if err == nil {
 		return ""
 	}

@@ -32,12 +32,12 @@ type Validator struct {
 	engine    *engine
 	halt      halt
 	settler   *settle.Settler
-	made      time.Time
-	durable   chan ballot // from the committer to the signer
-	proven    proven      // from the replica, to publish
+	created   time.Time
+	durable   chan ballot    // from the committer to the signer
+	evidence  evidenceQueues // from the replica, to publish
 	publisher *publisher
 
-	appointments appointments
+	registrations registrations
 
 	election *election // nil: this validator follows no successions; owned by followChain
 
@@ -52,13 +52,13 @@ type Validator struct {
 // proven is evidence waiting to be published, each offence once: sync does not
 // carry it. Payers convict themselves for free, so members have a queue of their
 // own.
-type proven struct{ members, payers chan *fastpay.Evidence }
+type evidenceQueues struct{ members, payers chan *fastpay.Evidence }
 
 // maxProven bounds either queue.
-const maxProven = 64
+const maxEvidence = 64
 
 // queue is the one for e.
-func (p proven) queue(e *fastpay.Evidence) chan *fastpay.Evidence {
+func (p evidenceQueues) queue(e *fastpay.Evidence) chan *fastpay.Evidence {
 	if _, member := e.Signer(); member {
 		return p.members
 	}
@@ -78,9 +78,9 @@ func New(cfg Config) (*Validator, error) {
 		caps:       caps,
 		cfg:        cfg,
 		metrics:    newMetrics(cfg.Registerer),
-		made:       cfg.Now(),
+		created:    cfg.Now(),
 		durable:    make(chan ballot, 4),
-		proven:     proven{make(chan *fastpay.Evidence, maxProven), make(chan *fastpay.Evidence, maxProven)},
+		evidence:   evidenceQueues{make(chan *fastpay.Evidence, maxEvidence), make(chan *fastpay.Evidence, maxEvidence)},
 		peerJoined: wake.NewSignal(),
 		chainKnown: make(chan struct{}),
 		gates:      newGates(),
@@ -92,13 +92,13 @@ func New(cfg Config) (*Validator, error) {
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer, VoteKey: key[:],
 		OnPayment: func(ctx context.Context, tx *fastpay.Tx) {
 			select {
-			case v.engine.requests <- request{tx: tx, came: v.cfg.Now()}:
+			case v.engine.requests <- request{tx: tx, received: v.cfg.Now()}:
 			case <-ctx.Done():
 			}
 		},
 		OnEvidence: func(e *fastpay.Evidence) {
 			select {
-			case v.proven.queue(e) <- e:
+			case v.evidence.queue(e) <- e:
 			default:
 				v.metrics.dropped.WithLabelValues("evidence").Inc()
 			}
@@ -120,28 +120,28 @@ func New(cfg Config) (*Validator, error) {
 	}
 	node := cfg.Node
 	node.ValidatorKey, node.SignHello = key[:], cfg.Signer.SignHello
-	v.appointments.final = allAppointed
+	v.registrations.final = allRegistered
 	if cfg.Rules.LaneKind() == fastpay.VaultLane {
-		node.Cosigner, v.appointments.final = cosigner{v}, 0
+		node.Cosigner, v.registrations.final = cosigner{v}, 0
 	}
 	if err := v.assembly.Connect(node, v, v); err != nil {
 		return nil, err
 	}
 	v.node = v.assembly.Node
-	v.engine.tellRefusals = v.node.TellRefusals
+	v.engine.sendRefusals = v.node.TellRefusals
 	v.publisher = &publisher{
-		untold: make(chan told, maxUntold), now: cfg.Now,
+		signed: make(chan signedBatch, maxUnpublished), now: cfg.Now,
 		sign: v.signBatch, failed: v.halt.set, gossip: v.node.PublishBatch,
 	}
 	v.node.OnPeer(func(p2p.PeerEvent) { v.peerJoined.Notify() })
-	v.watch()
+	v.registerHealth()
 	return v, nil
 }
 
 // newEngine returns the engine with the votes on record.
 func newEngine(v *Validator) (*engine, error) {
 	e := &engine{
-		cfg: &v.cfg, replica: v.replica, journal: v.journal, metrics: v.metrics, halted: v.halt.get, stopped: v.halt.stopped, told: v.gates,
+		cfg: &v.cfg, replica: v.replica, journal: v.journal, metrics: v.metrics, halted: v.halt.get, stopped: v.halt.stopped, status: v.gates,
 		settler: v.settler, accounts: v.caps.accounts,
 		requests: make(chan request, v.cfg.Limits.Intake),
 		updates:  make(chan tempo.Update),
@@ -196,8 +196,8 @@ func (v *Validator) Halted() error { return v.halt.get() }
 // fault that only forbids signing does not end it: see [Validator.Halted].
 func (v *Validator) Run(ctx context.Context) error {
 	tasks := []func(context.Context) error{
-		v.engine.run, v.runCommitter, v.runSigner, v.publisher.run, v.runHerald, v.runEvidence,
-		v.followChain, v.runSettler, v.runFetcher, v.runSeats, v.runAppointer,
+		v.engine.run, v.runCommitter, v.runSigner, v.publisher.run, v.publishHeads, v.runEvidence,
+		v.followChain, v.runSettler, v.runFetcher, v.runSeats, v.registerCommittees,
 	}
 	for range v.cfg.Limits.Readers {
 		tasks = append(tasks, v.engine.runReader)
@@ -212,8 +212,8 @@ func (v *Validator) runEvidence(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case e = <-v.proven.members:
-		case e = <-v.proven.payers:
+		case e = <-v.evidence.members:
+		case e = <-v.evidence.payers:
 		}
 		if err := v.node.PublishEvidence(ctx, e); err != nil && ctx.Err() == nil {
 			logger.Warnw("publishing evidence failed", "error", err)

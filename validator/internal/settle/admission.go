@@ -79,7 +79,7 @@ func (a *admission) admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) erro
 	if a.reservations[tx.ID()] != nil {
 		return nil
 	}
-	if a.s.sponsor.held.Load() == nil {
+	if a.s.sponsor.lastBalance.Load() == nil {
 		return ErrBalanceUnknown
 	}
 	r := a.price(c, tx)

@@ -11,9 +11,9 @@ import (
 )
 
 // admitting is a validator whose sponsor can pay for two payments, which cost one unit each.
-func admitting(t *testing.T) *fixture {
+func newAdmitting(t *testing.T) *fixture {
 	s := newSettling(t)
-	s.sponsor.held.Store(uint256.NewInt(2))
+	s.sponsor.lastBalance.Store(uint256.NewInt(2))
 	return s
 }
 
@@ -21,7 +21,7 @@ func (s *fixture) admit(tx *fastpay.Tx) error { return s.admission.admit(s.commi
 
 // Votes that get no QC hold their reservations briefly. A QC that comes later is sponsored, and counts again.
 func TestReservationWithoutAQCLapses(t *testing.T) {
-	s := admitting(t)
+	s := newAdmitting(t)
 	a, b, c := s.tx(0, 0, ""), s.tx(1, 0, ""), s.tx(2, 0, "")
 	require.NoError(t, s.admit(a))
 	require.NoError(t, s.admit(b))
@@ -40,7 +40,7 @@ func TestReservationWithoutAQCLapses(t *testing.T) {
 }
 
 func TestReservationEndsWithItsPayment(t *testing.T) {
-	s := admitting(t)
+	s := newAdmitting(t)
 	executed, forgotten := s.tx(0, 0, ""), s.tx(1, 0, "")
 	s.certify(executed, forgotten)
 	reserved := func(view fastpay.ChainView) int64 {
@@ -60,11 +60,11 @@ func TestRefusalDoesNotCountAgainstThePayer(t *testing.T) {
 	s.admission.payers.perHour = 2
 	admit := func(seq uint64) error { return s.admit(s.tx(0, seq, "")) }
 	require.ErrorIs(t, admit(0), ErrBalanceUnknown)
-	s.sponsor.held.Store(new(uint256.Int))
+	s.sponsor.lastBalance.Store(new(uint256.Int))
 	for range 3 {
 		require.ErrorIs(t, admit(0), fastpay.SponsorUnfunded)
 	}
-	s.sponsor.held.Store(uint256.NewInt(100))
+	s.sponsor.lastBalance.Store(uint256.NewInt(100))
 	require.NoError(t, admit(0))
 	require.NoError(t, admit(1))
 	require.ErrorIs(t, admit(2), fastpay.PayerLimit)

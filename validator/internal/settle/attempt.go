@@ -11,13 +11,13 @@ import (
 )
 
 // handover is a payment on its way to the node, in a group of others.
-type handover struct {
-	u *unsettled
+type attempt struct {
+	payment *unsettled
 	// wave is the place among the group's waves: a payment from another lane that this one
 	// may need the money of is with the node before this one goes there. What is below in
 	// its own lane need not be, since nonces keep the order.
 	wave   int
-	after  []*handover // what must not fail
+	after  []*attempt // what must not fail
 	raw    []byte
 	start  time.Time
 	result string // empty until it is known
@@ -25,18 +25,18 @@ type handover struct {
 }
 
 // unpaid is the result of an attempt that the sponsor did not sign.
-func unpaid(err error) string {
+func sponsorResult(err error) string {
 	switch {
-	case errors.Is(err, errDry):
+	case errors.Is(err, errSponsorEmpty):
 		return "sponsor_dry"
-	case errors.Is(err, errNextBlock):
+	case errors.Is(err, errAwaitBlock):
 		return "next_block"
 	}
 	return "error"
 }
 
 // answered takes over what the node said.
-func (h *handover) answered(err error) {
+func (h *attempt) setResult(err error) {
 	switch {
 	case err == nil:
 		h.result = "ok"
@@ -51,30 +51,30 @@ func (h *handover) answered(err error) {
 }
 
 // note counts an attempt and tells what came of it.
-func (s *Settler) note(h *handover) {
-	now, id := s.cfg.Now(), h.u.tx.ID()
+func (s *Settler) record(h *attempt) {
+	now, id := s.cfg.Now(), h.payment.tx.ID()
 	s.trace(h, now)
 	s.metrics.submitted.WithLabelValues(h.result).Inc()
-	s.submissions.note(id, now, h.result, h.err)
-	s.tell(h.u, h.result, h.err)
-	if h.u.tried = true; h.err != nil {
+	s.submissions.record(id, now, h.result, h.err)
+	s.logResult(h.payment, h.result, h.err)
+	if h.payment.tried = true; h.err != nil {
 		return
 	}
-	if h.u.backoff >= waiveAfter {
+	if h.payment.backoff >= waiveAfter {
 		s.admission.resume(id)
 	}
-	h.u.sent, h.u.backoff, h.u.obstacle = s.mark(), 0, nil
+	h.payment.sent, h.payment.backoff, h.payment.failure = s.mark(), 0, nil
 }
 
 // markQueued tells the Board what the node has.
-func (s *Settler) markQueued(group []*handover) {
+func (s *Settler) markQueued(group []*attempt) {
 	if len(group) == 0 {
 		return
 	}
 	err := s.cfg.Replica.Update(func(b *fastpay.Board) {
 		for _, h := range group {
 			if h.err == nil {
-				b.MarkQueued(h.u.tx.ID())
+				b.MarkQueued(h.payment.tx.ID())
 			}
 		}
 	})
@@ -85,22 +85,22 @@ func (s *Settler) markQueued(group []*handover) {
 
 // tell logs what keeps payments from the chain once while it lasts: they are tried
 // again every second.
-func (s *Settler) tell(u *unsettled, result string, err error) {
+func (s *Settler) logResult(u *unsettled, result string, err error) {
 	switch {
 	case result == "next_block":
 		// It is short, and ends by itself.
 	case err != nil:
-		if !s.told[result] {
-			s.told[result] = true
+		if !s.loggedFailures[result] {
+			s.loggedFailures[result] = true
 			logger.Warnw("payments are not handed to the node, they are tried again", "tx", u.tx.ID(), "error", err)
 		}
-	case len(s.told) > 0:
-		clear(s.told)
+	case len(s.loggedFailures) > 0:
+		clear(s.loggedFailures)
 		logger.Infow("the node accepts payments again")
 	}
 }
 
-func (s *Settler) trace(h *handover, end time.Time) {
+func (s *Settler) trace(h *attempt, end time.Time) {
 	span := tracing.Span{
 		Name: "validator.settle", Start: h.start, End: end,
 		Attributes: []attribute.KeyValue{attribute.String("allegro.result", h.result)},
@@ -108,5 +108,5 @@ func (s *Settler) trace(h *handover, end time.Time) {
 	if h.err != nil {
 		span.Failed = h.err.Error()
 	}
-	s.cfg.Tracer.Record(h.u.tx.ID(), span)
+	s.cfg.Tracer.Record(h.payment.tx.ID(), span)
 }

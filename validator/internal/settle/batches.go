@@ -36,7 +36,7 @@ type batch struct {
 
 // hasRoom reports whether another batch may be sent. Under congestion each member's share of the window is its share of
 // the open payments.
-func (l *lister) hasRoom() bool {
+func (l *vaultBatcher) hasRoom() bool {
 	gas, own := uint64(0), l.urgent.Len()+l.normal.Len()
 	for _, b := range l.pending {
 		gas, own = gas+b.gas, own+len(b.payments)
@@ -49,7 +49,7 @@ func (l *lister) hasRoom() bool {
 }
 
 // review ends the pending batches that a block has executed or that blocks have left out for a turn.
-func (l *lister) review(ctx context.Context) {
+func (l *vaultBatcher) review(ctx context.Context) {
 	if l.head.Number != l.reviewed {
 		l.reviewed = l.head.Number
 		l.pending = slices.DeleteFunc(l.pending, func(b *batch) bool {
@@ -60,7 +60,7 @@ func (l *lister) review(ctx context.Context) {
 			return settled
 		})
 		l.readReceipts(ctx)
-		l.excuse()
+		l.extendWait()
 	}
 	if i := slices.IndexFunc(l.pending, func(b *batch) bool { return l.turnsSince(b.since) > 0 }); i >= 0 {
 		l.missed = l.pending[i].gas
@@ -76,11 +76,11 @@ func (l *lister) review(ctx context.Context) {
 	}
 }
 
-func (l *lister) isOpen(u *unsettled) bool { return l.open[u.tx.ID()] == u }
+func (l *vaultBatcher) isOpen(u *unsettled) bool { return l.open[u.tx.ID()] == u }
 
 // readReceipts ends the batches that were executed although payments of theirs are open: they reverted, or the vault
 // skipped those payments. Either way the payments are simulated before they are sent again.
-func (l *lister) readReceipts(ctx context.Context) {
+func (l *vaultBatcher) readReceipts(ctx context.Context) {
 	if l.cfg.Blocks == nil || len(l.pending) == 0 {
 		return
 	}
@@ -111,12 +111,12 @@ func (l *lister) readReceipts(ctx context.Context) {
 }
 
 // reverted makes sure that a reverted batch is not sent again unchanged: it is split, or its only payment gets more gas.
-func (l *lister) reverted(b *batch) {
+func (l *vaultBatcher) reverted(b *batch) {
 	logger.Warnw("a settlement batch reverted", "hash", b.hash, "payments", len(b.payments), "gas", b.gas)
 	l.requeue(b)
 	if u := b.payments[0]; len(b.payments) == 1 {
 		u.reverts++
-		l.skip(&handover{u: u, start: u.turn.time}, "error", errReverted)
+		l.skip(&attempt{payment: u, start: u.turn.time}, "error", errReverted)
 		return
 	}
 	l.maxGas = min(l.maxGas, b.needs/2)
@@ -124,7 +124,7 @@ func (l *lister) reverted(b *batch) {
 
 // excuse restarts the wait of pending batches if the network's own payments took much of the newest block. That is no
 // reason to outbid them, unless time runs out.
-func (l *lister) excuse() {
+func (l *vaultBatcher) extendWait() {
 	if l.load.included < vaultlist.BlockGas/3 {
 		return
 	}
@@ -136,10 +136,12 @@ func (l *lister) excuse() {
 }
 
 // halve makes the next batches half as large as one with the given gas limit.
-func (l *lister) halve(gas uint64) { l.maxGas = min(l.maxGas, max(min(l.maxGas, gas)/2, minBatchGas)) }
+func (l *vaultBatcher) halve(gas uint64) {
+	l.maxGas = min(l.maxGas, max(min(l.maxGas, gas)/2, minBatchGas))
+}
 
 // abandon stops waiting for the pending batches from an index on.
-func (l *lister) abandon(from int) {
+func (l *vaultBatcher) abandon(from int) {
 	for _, b := range slices.Backward(l.pending[from:]) {
 		l.requeue(b)
 	}
@@ -147,11 +149,11 @@ func (l *lister) abandon(from int) {
 }
 
 // requeue returns the open payments of a batch to the front of the queue.
-func (l *lister) requeue(b *batch) {
+func (l *vaultBatcher) requeue(b *batch) {
 	for _, u := range slices.Backward(b.payments) {
 		if u.sent = (mark{}); l.isOpen(u) {
 			if l.schedule(u); u.queue != nil {
-				u.queue.MoveToFront(u.place)
+				u.queue.MoveToFront(u.element)
 			}
 		}
 	}
@@ -159,15 +161,15 @@ func (l *lister) requeue(b *batch) {
 
 // raiseOf returns how often the tip is doubled for a payment that other transactions have displaced: once for each turn that
 // it has missed, and so that the tip is highest in the last turn before its deadline.
-func raiseOf(missed, left uint64) int {
+func tipRaise(missed, left uint64) int {
 	return int(max(min(missed, tempo.MaxRaise), tempo.MaxRaise-min(left, tempo.MaxRaise)))
 }
 
 // reprice sets the tip, at most once in a turn. It rises only if a batch was left out and other people's transactions
 // have taken its space, and falls when they no longer do. first is the payment at the front of the queue.
-func (l *lister) reprice(ctx context.Context, first *unsettled) {
+func (l *vaultBatcher) reprice(ctx context.Context, first *unsettled) {
 	raise := int(l.raise.Load())
-	stalled := min(first.attempt, l.turnsSince(l.lastBlock)) // turns in which other members had no success either
+	stalled := min(first.turns, l.turnsSince(l.lastBlock)) // turns in which other members had no success either
 	leftOut := l.missed > 0 || l.outbid || stalled > 0
 	if !leftOut && raise == 0 || l.turnsSince(l.priced) == 0 {
 		return
@@ -175,7 +177,7 @@ func (l *lister) reprice(ctx context.Context, first *unsettled) {
 	full, foreign := l.inspectBlock(ctx, max(l.missed, minBatchGas))
 	switch {
 	case l.outbid || leftOut && full && (foreign || l.timeLeft(first) <= l.cfg.urgency()):
-		raise = raiseOf(max(uint64(raise)+1, stalled), uint64(max(l.timeLeft(first), 0)/l.patience()))
+		raise = tipRaise(max(uint64(raise)+1, stalled), uint64(max(l.timeLeft(first), 0)/l.turnLength()))
 		l.abandon(0) // the next batch overtakes them
 	case !full:
 		raise = 0
@@ -188,7 +190,7 @@ func (l *lister) reprice(ctx context.Context, first *unsettled) {
 
 // inspectBlock reports whether the newest block had no room for a gas limit, and whether most of its gas went to other
 // transactions than the network's payments. If the node does not tell, both are assumed: an expiry costs more than a tip.
-func (l *lister) inspectBlock(ctx context.Context, gas uint64) (full, foreign bool) {
+func (l *vaultBatcher) inspectBlock(ctx context.Context, gas uint64) (full, foreign bool) {
 	if l.cfg.Blocks == nil {
 		return true, true
 	}
@@ -203,7 +205,7 @@ func (l *lister) inspectBlock(ctx context.Context, gas uint64) (full, foreign bo
 
 // payer returns the sponsor with the current tip, or with the highest lower one that it can afford. A raised tip is paid
 // only from the part of the balance that no payment has reserved.
-func (l *lister) payer(gas uint64) tempo.Payer {
+func (l *vaultBatcher) payer(gas uint64) tempo.Payer {
 	payer, usual := l.Payer(int(l.raise.Load())), l.Payer(0)
 	spare := l.sponsor.balance() - l.admission.status().reserved
 	most := min(units(&l.sponsor.left), units(usual.Fee(gas))+spare)

@@ -19,6 +19,6 @@ func TestTipRises(t *testing.T) {
 		"the last turn":              {0, 0, tempo.MaxRaise},
 		"the higher of both reasons": {7, 3, 7},
 	} {
-		require.Equal(t, c.want, raiseOf(c.missed, c.left), name)
+		require.Equal(t, c.want, tipRaise(c.missed, c.left), name)
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 const (
 	// maxHandover is the number of payments that are handed to the node together, in addition to their closures.
-	maxHandover = 256
+	maxGroup = 256
 	// maxProbe replaces maxHandover while the node accepts nothing.
 	maxProbe = 8
 	// maxGatherTime is the longest pause after a submission. The pause is also at most a tenth of the block time.
@@ -52,7 +52,7 @@ func (d *direct) inFlight(u *unsettled) (until time.Time, ok bool) {
 	if u.sent.time.IsZero() || d.turnsSince(u.sent) > 0 {
 		return time.Time{}, false
 	}
-	return u.sent.time.Add(d.patience()), true
+	return u.sent.time.Add(d.turnLength()), true
 }
 
 func (d *direct) gatherTime() time.Duration { return min(d.cfg.BlockTime/10, maxGatherTime) }
@@ -64,7 +64,7 @@ func (d *direct) watch(*health.Registry) {}
 
 func (d *direct) submit(ctx context.Context) (accepted bool) {
 	for ctx.Err() == nil && !d.paused() {
-		limit := maxHandover
+		limit := maxGroup
 		if d.probing {
 			limit = maxProbe
 		}
@@ -79,17 +79,17 @@ func (d *direct) submit(ctx context.Context) (accepted bool) {
 
 // submitGroup sends the group that was gathered for some payments, and reschedules the payments that remain. It reports
 // whether the node accepted any transaction.
-func (d *direct) submitGroup(ctx context.Context, payments []*unsettled, group []*handover) bool {
-	accepted := d.handOver(ctx, group, d.head)
+func (d *direct) submitGroup(ctx context.Context, payments []*unsettled, group []*attempt) bool {
+	accepted := d.sendWaves(ctx, group, d.head)
 	if len(group) > 0 {
-		d.probing = !accepted && !slices.ContainsFunc(group, func(h *handover) bool { return !affectsAll(h.err) })
+		d.probing = !accepted && !slices.ContainsFunc(group, func(h *attempt) bool { return !affectsAll(h.err) })
 		if d.probing {
 			d.pauseFor(settleInterval)
 		}
 	}
 	for _, u := range payments {
 		if !d.isInFlight(u) {
-			d.lookAgain(u, u.retry)
+			d.setTimer(u, u.retry)
 		}
 	}
 	return accepted
@@ -97,26 +97,26 @@ func (d *direct) submitGroup(ctx context.Context, payments []*unsettled, group [
 
 // affectsAll reports whether the error of one submission would be that of any other payment too.
 func affectsAll(err error) bool {
-	return errors.Is(err, tempo.ErrOutbid) || errors.Is(err, tempo.ErrUnreachable) || errors.Is(err, errDry) || errors.Is(err, errNextBlock)
+	return errors.Is(err, tempo.ErrOutbid) || errors.Is(err, tempo.ErrUnreachable) || errors.Is(err, errSponsorEmpty) || errors.Is(err, errAwaitBlock)
 }
 
 // gather collects payments and their closures, in an order in which each can execute. Where the chain keeps no order, it
 // leaves out payments that wait for one of another lane. With sub-block lanes it leaves out those of other members' nodes.
-func (d *direct) gather(payments []*unsettled) []*handover {
-	var group []*handover
-	held := make(map[fastpay.ID]*handover)
+func (d *direct) gather(payments []*unsettled) []*attempt {
+	var group []*attempt
+	held := make(map[fastpay.ID]*attempt)
 	d.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, u := range payments {
 			if held[u.tx.ID()] != nil {
 				continue
 			}
-			var below []*handover
+			var below []*attempt
 			order := d.closure(b, u, func(id fastpay.ID) bool {
 				if h := held[id]; h != nil {
 					below = append(below, h)
 					return true
 				}
-				return d.lately(id)
+				return d.isInFlightID(id)
 			})
 			if len(order) == 0 {
 				continue
@@ -124,7 +124,7 @@ func (d *direct) gather(payments []*unsettled) []*handover {
 			for _, tx := range d.executable(b, order) {
 				h := d.dependent(b, tx, below)
 				held[tx.ID()] = h
-				group, below = append(group, h), []*handover{h}
+				group, below = append(group, h), []*attempt{h}
 			}
 			if held[u.tx.ID()] == nil {
 				u.retry = d.cfg.Now().Add(settleInterval) // it waits for a receipt, and so do the payments that depend on it
@@ -144,11 +144,11 @@ func (d *direct) executable(b *fastpay.Board, order []*fastpay.Tx) []*fastpay.Tx
 }
 
 // dependent returns an attempt for a payment that depends on other attempts, in the first wave that allows for them.
-func (d *direct) dependent(b *fastpay.Board, tx *fastpay.Tx, after []*handover) *handover {
-	h := &handover{u: d.track(b, tx), after: after}
+func (d *direct) dependent(b *fastpay.Board, tx *fastpay.Tx, after []*attempt) *attempt {
+	h := &attempt{payment: d.track(b, tx), after: after}
 	for _, other := range after {
 		wave := other.wave
-		if other.u.tx.LaneID() != tx.LaneID() {
+		if other.payment.tx.LaneID() != tx.LaneID() {
 			wave++
 		}
 		h.wave = max(h.wave, wave)
@@ -158,12 +158,12 @@ func (d *direct) dependent(b *fastpay.Board, tx *fastpay.Tx, after []*handover) 
 
 // handOver sends a group wave by wave, at a block, and reports whether the node has any of
 // it. What stands on a payment that the node did not take stays here.
-func (d *direct) handOver(ctx context.Context, group []*handover, at fastpay.Block) (handed bool) {
+func (d *direct) sendWaves(ctx context.Context, group []*attempt, at fastpay.Block) (accepted bool) {
 	for wave := 0; len(group) > 0; wave++ {
-		var now, rest []*handover
+		var now, rest []*attempt
 		for _, h := range group {
 			switch {
-			case h.held():
+			case h.blocked():
 			case h.wave > wave:
 				rest = append(rest, h)
 			case d.sign(ctx, h, at):
@@ -172,19 +172,19 @@ func (d *direct) handOver(ctx context.Context, group []*handover, at fastpay.Blo
 		}
 		d.send(ctx, now)
 		if ctx.Err() != nil {
-			return handed
+			return accepted
 		}
 		for _, h := range now {
 			h.checkGap()
-			if d.note(h); h.err == nil {
-				handed = true
-				d.lookAgain(h.u, d.cfg.Now().Add(d.patience()))
+			if d.record(h); h.err == nil {
+				accepted = true
+				d.setTimer(h.payment, d.cfg.Now().Add(d.turnLength()))
 			}
 		}
 		d.markQueued(now)
 		group = rest
 	}
-	return handed
+	return accepted
 }
 
 // errAboveGap means that the node holds a payment which it may drop instead of executing it.
@@ -192,20 +192,20 @@ var errAboveGap = errors.New("the node received the payment before its predecess
 
 // checkGap fails a submission that the node accepted although one below it failed. A node that executes in order of
 // arrival drops such a payment with the next block, so it counts as sent only once the node accepts it as new.
-func (h *handover) checkGap() {
+func (h *attempt) checkGap() {
 	switch {
 	case h.err != nil:
-	case h.held():
-		h.result, h.u.aboveGap = "error", true
-	case h.result == "known" && h.u.aboveGap:
+	case h.blocked():
+		h.result, h.payment.aboveGap = "error", true
+	case h.result == "known" && h.payment.aboveGap:
 		h.err = errAboveGap
 	default:
-		h.u.aboveGap = false
+		h.payment.aboveGap = false
 	}
 }
 
 // held reports whether what h stands on did not reach the node.
-func (h *handover) held() bool {
+func (h *attempt) blocked() bool {
 	for _, below := range h.after {
 		if below.err != nil {
 			h.err = below.err
@@ -216,35 +216,35 @@ func (h *handover) held() bool {
 }
 
 // sign adds the sponsor's signature to a payment, and notes why it cannot.
-func (d *direct) sign(ctx context.Context, h *handover, at fastpay.Block) bool {
+func (d *direct) sign(ctx context.Context, h *attempt, at fastpay.Block) bool {
 	h.start = d.cfg.Now()
 	h.result, h.err = d.prepare(ctx, h, at)
 	if h.err != nil && ctx.Err() == nil {
-		d.note(h)
+		d.record(h)
 	}
 	return h.err == nil
 }
 
-func (d *direct) prepare(ctx context.Context, h *handover, at fastpay.Block) (result string, err error) {
-	tx := h.u.tx
+func (d *direct) prepare(ctx context.Context, h *attempt, at fastpay.Block) (result string, err error) {
+	tx := h.payment.tx
 	seat, seated := d.cfg.Seat(tx.CommitteeID())
 	if !seated {
 		return "error", fmt.Errorf("payment %s belongs to a committee that does not include this validator", tx.ID())
 	}
-	if err := d.checkVoided(ctx, h.u, seat.Committee); err != nil {
-		d.backOff(h.u, h)
+	if err := d.checkVoided(ctx, h.payment, seat.Committee); err != nil {
+		d.backOff(h.payment, h)
 		return "skipped", err
 	}
 	chainTx := tx.Transaction(seat.Committee)
 	if err = d.sponsor.sign(ctx, chainTx, tx.Sender(), at); err != nil {
-		return unpaid(err), err
+		return sponsorResult(err), err
 	}
 	h.raw = chainTx.Encode()
 	return "", nil
 }
 
 // send submits signed payments, in order, and notes the node's answers.
-func (d *direct) send(ctx context.Context, group []*handover) {
+func (d *direct) send(ctx context.Context, group []*attempt) {
 	if len(group) == 0 {
 		return
 	}
@@ -262,6 +262,6 @@ func (d *direct) send(ctx context.Context, group []*handover) {
 		}
 	}
 	for i, h := range group {
-		h.answered(errs[i])
+		h.setResult(errs[i])
 	}
 }

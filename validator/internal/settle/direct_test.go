@@ -35,7 +35,7 @@ func TestWhatStandsOnRefusedGoesAgainWithIt(t *testing.T) {
 	for _, tx := range txs {
 		require.Equal(t, fastpay.StageQueuedOnchain, s.stage(tx))
 	}
-	s.pass(s.patience() - time.Second)
+	s.pass(s.turnLength() - time.Second)
 	require.Empty(t, s.node.took(), "they are given time")
 	s.pass(time.Second)
 	require.Equal(t, []uint64{0, 1, 2}, s.node.took(), "the node may have lost them")
@@ -58,7 +58,7 @@ func TestParentIsFollowedToo(t *testing.T) {
 
 	s.cfg.Replica.Advance(fastpay.ChainView{Latest: at(2), Outcomes: []tx76.Outcome{outcomeOf(s.committee, child, 2)}}, s.now)
 	require.Empty(t, s.follow(), "the parent is known")
-	s.pass(s.patience())
+	s.pass(s.turnLength())
 	require.Len(t, s.node.took(), 1)
 }
 
@@ -86,7 +86,7 @@ func TestOutbidPaymentsGoAgain(t *testing.T) {
 	require.Equal(t, health.OK, s.judgePrice(health.Degraded).Severity)
 
 	s.node.refuse = 2
-	s.pass(s.patience())
+	s.pass(s.turnLength())
 	require.Equal(t, health.Degraded, s.judgePrice(health.OK).Severity, "others have pushed them out of the pool")
 	s.submissions.end(txs[0].ID(), fastpay.StageIncluded)
 	s.submissions.end(txs[1].ID(), fastpay.StageExpired)

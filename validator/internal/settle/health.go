@@ -36,10 +36,10 @@ func (s *Settler) ActiveCommittee() *fastpay.Committee {
 
 // judgeSponsor judges for how many payments the sponsor can pay, by the fee that wallets name.
 func (s *Settler) judgeSponsor(was health.Severity) health.Finding {
-	if s.sponsor.tokenless.Load() {
+	if s.sponsor.tokenMissing.Load() {
 		return health.NoFeeToken(s.cfg.FeeToken.Hex())
 	}
-	held := s.sponsor.held.Load()
+	held := s.sponsor.lastBalance.Load()
 	if held == nil {
 		return health.Good("the sponsor's balance has not been read yet")
 	}
@@ -97,7 +97,7 @@ func (s *Settler) judgeIncome(health.Severity) health.Finding {
 
 // judgePrice judges whether the node takes payments at the price that they offer.
 func (s *Settler) judgePrice(health.Severity) health.Finding {
-	n := s.submissions.waiting()
+	n := s.submissions.outbidCount()
 	if n == 0 {
 		return health.Good("the chain's node has not refused any payment for its price")
 	}
@@ -105,7 +105,7 @@ func (s *Settler) judgePrice(health.Severity) health.Finding {
 }
 
 // judgeBacklog reports the vault's backlog and the tip. It fails once a payment with the shortest lifetime would be refused.
-func (l *lister) judgeBacklog(health.Severity) health.Finding {
+func (l *vaultBatcher) judgeBacklog(health.Severity) health.Finding {
 	load, raise := l.admission.status().load, l.raise.Load()
 	text := fmt.Sprintf("the chain needs about %s for the unsettled payments, and batches offer a tip of %d gwei",
 		load.wait.Round(time.Second), tempo.UsualTip<<raise/1_000_000_000)

@@ -18,7 +18,7 @@ const maxPayees = 65_536
 type payees struct {
 	chain vaultChain
 	// lasting are accounts that were seen. The contract never frees their place in its storage.
-	lasting *simplelru.LRU[fastpay.Lane, struct{}]
+	existing *simplelru.LRU[fastpay.Lane, struct{}]
 }
 
 func newPayees(chain vaultChain) (*payees, error) {
@@ -36,15 +36,15 @@ func payeeOf(tx *fastpay.Tx) fastpay.Lane {
 }
 
 // known reports whether a payment's payee is known to have an account.
-func (p *payees) known(tx *fastpay.Tx) bool { return p.lasting.Contains(payeeOf(tx)) }
+func (p *payees) known(tx *fastpay.Tx) bool { return p.existing.Contains(payeeOf(tx)) }
 
 // read asks about the payees of a group. One counts as new if the node tells nothing of it.
-func (p *payees) read(ctx context.Context, group []*handover, at fastpay.Block) (isNew func(*fastpay.Tx) bool) {
+func (p *payees) read(ctx context.Context, group []*attempt, at fastpay.Block) (isNew func(*fastpay.Tx) bool) {
 	fresh := make(map[fastpay.Lane]bool)
 	unknown := make(map[common.Address][]fastpay.Lane) // by token
 	for _, h := range group {
-		payee := payeeOf(h.u.tx)
-		if _, known := p.lasting.Get(payee); !known && !fresh[payee] {
+		payee := payeeOf(h.payment.tx)
+		if _, known := p.existing.Get(payee); !known && !fresh[payee] {
 			fresh[payee] = true
 			unknown[payee.Asset] = append(unknown[payee.Asset], payee)
 		}
@@ -58,7 +58,7 @@ func (p *payees) read(ctx context.Context, group []*handover, at fastpay.Block) 
 		for i, a := range accounts {
 			if errs[i] == nil && (a.Nonce > 0 || !a.Balance.IsZero()) {
 				delete(fresh, some[i])
-				p.lasting.Add(some[i], struct{}{})
+				p.existing.Add(some[i], struct{}{})
 			}
 		}
 	}

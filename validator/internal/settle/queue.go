@@ -22,33 +22,33 @@ func (s *Settler) schedule(u *unsettled) {
 	if s.sendable(u) {
 		s.enqueue(u, slack <= 0)
 	}
-	next := now.Add(s.patience())
+	next := now.Add(s.turnLength())
 	switch resend, _ := s.strategy.inFlight(u); {
 	case u.retry.After(now):
 		next = u.retry
 	case !resend.IsZero():
 		next = resend
 	case u.turn.time.Before(now):
-		next = u.turn.time.Add(s.patience())
+		next = u.turn.time.Add(s.turnLength())
 	}
 	if slack > 0 && now.Add(slack).Before(next) {
 		next = now.Add(slack)
 	}
-	s.lookAgain(u, next)
+	s.setTimer(u, next)
 }
 
 // lookAgain sets a payment's timer, to a second from now at the earliest.
-func (s *Settler) lookAgain(u *unsettled, at time.Time) {
+func (s *Settler) setTimer(u *unsettled, at time.Time) {
 	if second := max(at.Unix(), s.cfg.Now().Add(settleInterval).Unix()); second != u.timer {
 		u.timer = second
-		s.later[second] = append(s.later[second], u.tx.ID())
+		s.timers[second] = append(s.timers[second], u.tx.ID())
 	}
 }
 
 // due returns the payments whose timers have expired.
 func (s *Settler) due() (due []fastpay.ID) {
 	now := s.cfg.Now().Unix()
-	for second, ids := range s.later {
+	for second, ids := range s.timers {
 		if second > now {
 			continue
 		}
@@ -57,7 +57,7 @@ func (s *Settler) due() (due []fastpay.ID) {
 				u.timer, due = 0, append(due, id)
 			}
 		}
-		delete(s.later, second)
+		delete(s.timers, second)
 	}
 	return due
 }
@@ -73,7 +73,7 @@ func (s *Settler) isInFlight(u *unsettled) bool {
 }
 
 // lately is inFlight by id.
-func (s *Settler) lately(id fastpay.ID) bool {
+func (s *Settler) isInFlightID(id fastpay.ID) bool {
 	u := s.open[id]
 	return u != nil && s.isInFlight(u)
 }
@@ -85,14 +85,14 @@ func (s *Settler) enqueue(u *unsettled, urgent bool) {
 	}
 	if u.queue != queue {
 		s.dequeue(u)
-		u.queue, u.place = queue, queue.PushBack(u)
+		u.queue, u.element = queue, queue.PushBack(u)
 	}
 }
 
 func (s *Settler) dequeue(u *unsettled) {
 	if u.queue != nil {
-		u.queue.Remove(u.place)
-		u.queue, u.place = nil, nil
+		u.queue.Remove(u.element)
+		u.queue, u.element = nil, nil
 	}
 }
 
@@ -165,13 +165,13 @@ func (s *Settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID)
 
 // backOff postpones a payment that cannot be settled, for twice as long as the last time. obstacle is the failed attempt,
 // or nil if the closure is incomplete.
-func (s *Settler) backOff(u *unsettled, obstacle *handover) {
+func (s *Settler) backOff(u *unsettled, failure *attempt) {
 	u.backoff = min(max(2*u.backoff, settleInterval), maxBackoff)
 	wait := u.backoff
 	if left := s.timeLeft(u); left > 0 {
 		wait = min(wait, max(left/4, settleInterval))
 	}
-	s.postpone(u, s.cfg.Now().Add(wait), obstacle)
+	s.postpone(u, s.cfg.Now().Add(wait), failure)
 }
 
 // waitFor postpones a payment for as long as one in its closure, with the same explanation.
@@ -182,18 +182,18 @@ func (s *Settler) waitFor(u, blocker *unsettled) {
 		return
 	}
 	u.backoff = max(u.backoff, blocker.backoff)
-	s.postpone(u, blocker.retry, blocker.obstacle)
-	if o := blocker.obstacle; o != nil {
-		s.submissions.note(u.tx.ID(), now, o.result, o.err)
+	s.postpone(u, blocker.retry, blocker.failure)
+	if o := blocker.failure; o != nil {
+		s.submissions.record(u.tx.ID(), now, o.result, o.err)
 	}
 }
 
-func (s *Settler) postpone(u *unsettled, until time.Time, obstacle *handover) {
-	u.retry, u.obstacle = until, obstacle
+func (s *Settler) postpone(u *unsettled, until time.Time, failure *attempt) {
+	u.retry, u.failure = until, failure
 	if u.backoff >= waiveAfter {
 		s.admission.waive(u.tx.ID())
 	}
-	s.lookAgain(u, until)
+	s.setTimer(u, until)
 }
 
 // pauseFor stops all submissions for a time.

@@ -33,7 +33,7 @@ type Settler struct {
 	submissions *submissions
 
 	// The goroutine of Run owns the fields below.
-	told map[string]bool // failures that were logged and have not ended, by result
+	loggedFailures map[string]bool // failures that were logged and have not ended, by result
 
 	cursor   uint64        // the version of the Board that has been applied
 	head     fastpay.Block // the newest block at that version
@@ -42,7 +42,7 @@ type Settler struct {
 
 	open           map[fastpay.ID]*unsettled
 	count          uint64                 // of the payments that were ever open
-	later          map[int64][]fastpay.ID // timers, by second
+	timers         map[int64][]fastpay.ID // timers, by second
 	urgent, normal list.List              // of *unsettled
 	resumeAt       time.Time              // nothing is submitted before
 
@@ -50,9 +50,9 @@ type Settler struct {
 	rosterRead time.Time
 	// sparing is set while the sponsor is low and has lost half of its balance. This member then leaves a payment's first
 	// turn unused: with an empty sponsor it could not vote, and one busy lane would stop a small committee.
-	sparing   bool
-	progress  []progress // of the newest blocks
-	lastBlock mark       // the last block that executed a payment
+	conserving bool
+	progress   []progress // of the newest blocks
+	lastBlock  mark       // the last block that executed a payment
 }
 
 // unsettled is a certified payment that no block has executed.
@@ -62,11 +62,11 @@ type unsettled struct {
 	home     int    // the signer index of its lane's home
 	deadline uint64 // see [fastpay.Board.Deadline]
 
-	attempt uint64 // the number of turns that have ended
+	turns   uint64 // the number of turns that have ended
 	turn    mark   // the start of the current turn
 	timer   int64  // its key in settler.later
 	queue   *list.List
-	place   *list.Element
+	element *list.Element
 
 	tried    bool // this member has made an attempt
 	sent     mark // when the node accepted it; zero if it has not
@@ -74,15 +74,15 @@ type unsettled struct {
 	reverts  int  // of batches that held only this payment
 	retry    time.Time
 	backoff  time.Duration
-	obstacle *handover // the failed attempt that retry waits after
+	failure  *attempt // the failed attempt that retry waits after
 }
 
 // New returns a Settler with the budget usage that the store holds. Nothing runs until [Settler.Run].
 func New(cfg Config) (s *Settler, err error) {
 	s = &Settler{
 		cfg: cfg, kind: kindOf(cfg.Rules.LaneKind()), metrics: newMetrics(cfg.Registerer),
-		open: make(map[fastpay.ID]*unsettled), later: make(map[int64][]fastpay.ID),
-		told: make(map[string]bool), roster: make(map[common.Hash][]int),
+		open: make(map[fastpay.ID]*unsettled), timers: make(map[int64][]fastpay.ID),
+		loggedFailures: make(map[string]bool), roster: make(map[common.Hash][]int),
 	}
 	s.sponsor = &sponsor{cfg: &s.cfg, metrics: s.metrics, address: crypto.PubkeyToAddress(cfg.Sponsor.PublicKey)}
 	if s.submissions, err = newSubmissions(); err != nil {
@@ -144,7 +144,7 @@ func (s *Settler) Run(ctx context.Context) error {
 
 // sponsorLook is how often the sponsor's account is read while it holds enough and there is nothing
 // to pay for, in seconds of chain time.
-const sponsorLook = 600
+const sponsorRefresh = 600
 
 // watchSponsor keeps the balance current that votes are checked against. It reads the account at the newest block if a log
 // may have named it or if it is low.
@@ -152,11 +152,11 @@ func (s *Settler) watchSponsor(ctx context.Context) {
 	var at fastpay.Block
 	s.cfg.Replica.Read(func(b *fastpay.Board) { at = b.Latest() })
 	low := s.judgeSponsor(health.OK).Severity != health.OK
-	s.sparing = low && s.sponsor.balance() < s.sponsor.peak/2
-	if !low && !s.sponsor.stale.Load() && at.Time < s.sponsor.at.Time+sponsorLook {
+	s.conserving = low && s.sponsor.balance() < s.sponsor.peak/2
+	if !low && !s.sponsor.stale.Load() && at.Time < s.sponsor.at.Time+sponsorRefresh {
 		return
 	}
-	if err := s.sponsor.look(ctx, at); err != nil && ctx.Err() == nil {
+	if err := s.sponsor.refresh(ctx, at); err != nil && ctx.Err() == nil {
 		logger.Debugw("reading the sponsor's balance failed", "error", err)
 	}
 }
@@ -223,16 +223,16 @@ func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 		u = &unsettled{tx: tx, order: s.count, home: tx.Lane().Home(c, 0), turn: s.mark()}
 		u.deadline, _ = b.Deadline(tx.ID())
 		s.open[tx.ID()] = u
-		s.lookAgain(u, u.turn.time)
+		s.setTimer(u, u.turn.time)
 	}
 	return u
 }
 
 // settle schedules payments, submits the queue as far as the chain takes it, and reports whether the node accepted anything.
-func (s *Settler) settle(ctx context.Context, ids []fastpay.ID) (handed bool) {
+func (s *Settler) settle(ctx context.Context, ids []fastpay.ID) (accepted bool) {
 	if s.head == (fastpay.Block{}) {
 		for _, id := range ids {
-			s.lookAgain(s.open[id], time.Time{}) // the node has shown no block yet
+			s.setTimer(s.open[id], time.Time{}) // the node has shown no block yet
 		}
 		return false
 	}

@@ -14,11 +14,11 @@ import (
 )
 
 // errDry tells that the sponsor's account cannot pay for a transaction.
-var errDry = errors.New("the sponsor's account is out of funds: send it fee tokens")
+var errSponsorEmpty = errors.New("the sponsor's account is out of funds: send it fee tokens")
 
 // errNextBlock tells that what the sponsor's account holds is spoken for until a
 // block shows what is left.
-var errNextBlock = errors.New("the sponsor's balance is reserved for transactions submitted since the last block")
+var errAwaitBlock = errors.New("the sponsor's balance is reserved for transactions submitted since the last block")
 
 // sponsor pays for the transactions that this member submits, and knows what its
 // account holds. A node that is given more than the account can pay drops the rest
@@ -29,14 +29,14 @@ type sponsor struct {
 	metrics *metrics
 	address common.Address
 
-	at    fastpay.Block               // at which the account was read; zero if never
-	left  uint256.Int                 // what it held there, without what was set aside since
-	peak  int64                       // the most that it has held in this run
-	needs *uint256.Int                // what it lacked the last time; nil unless it is dry
-	held  atomic.Pointer[uint256.Int] // what a block last showed; nil before that
+	at          fastpay.Block               // at which the account was read; zero if never
+	left        uint256.Int                 // what it held there, without what was set aside since
+	peak        int64                       // the most that it has held in this run
+	needs       *uint256.Int                // what it lacked the last time; nil unless it is dry
+	lastBalance atomic.Pointer[uint256.Int] // what a block last showed; nil before that
 
-	stale     atomic.Bool // a final block may have changed the balance since it was read
-	tokenless atomic.Bool // the chain does not have the fee token
+	stale        atomic.Bool // a final block may have changed the balance since it was read
+	tokenMissing atomic.Bool // the chain does not have the fee token
 }
 
 // sign adds the sponsor's signature to somebody's transaction, whose fee the account pays; see reserve.
@@ -58,7 +58,7 @@ func (s *Settler) Payer(raise int) tempo.Payer {
 
 // balance returns the last known balance, or 0 if none is known.
 func (s *sponsor) balance() int64 {
-	if held := s.held.Load(); held != nil {
+	if held := s.lastBalance.Load(); held != nil {
 		return units(held)
 	}
 	return 0
@@ -77,24 +77,24 @@ func units(amount *uint256.Int) int64 {
 
 // reserve sets a fee aside, if the account can pay it at a block. The error is errDry, errNextBlock, or the node's.
 func (s *sponsor) reserve(ctx context.Context, need *uint256.Int, at fastpay.Block) error {
-	if err := s.look(ctx, at); err != nil {
+	if err := s.refresh(ctx, at); err != nil {
 		return err
 	}
 	if s.left.Lt(need) {
-		if !s.held.Load().Lt(need) {
-			return errNextBlock
+		if !s.lastBalance.Load().Lt(need) {
+			return errAwaitBlock
 		}
 		s.needs = need
 		s.metrics.sponsorDry.Set(1)
 		return fmt.Errorf("%w: account %s holds %s units of token %s at block %d, a payment needs %s",
-			errDry, s.address, s.held.Load().Dec(), s.cfg.FeeToken, s.at.Number, need.Dec())
+			errSponsorEmpty, s.address, s.lastBalance.Load().Dec(), s.cfg.FeeToken, s.at.Number, need.Dec())
 	}
 	s.left.Sub(&s.left, need)
 	return nil
 }
 
 // look reads the account at a block, unless that was done.
-func (s *sponsor) look(ctx context.Context, at fastpay.Block) error {
+func (s *sponsor) refresh(ctx context.Context, at fastpay.Block) error {
 	if s.at == at {
 		return nil
 	}
@@ -105,7 +105,7 @@ func (s *sponsor) look(ctx context.Context, at fastpay.Block) error {
 		return err
 	}
 	s.at, s.left, s.peak = at, held, max(s.peak, units(&held))
-	s.held.Store(&held)
+	s.lastBalance.Store(&held)
 	s.metrics.sponsorBalance.Set(held.Float64())
 	if s.needs != nil && !held.Lt(s.needs) {
 		s.needs = nil
@@ -122,7 +122,7 @@ func (s *sponsor) look(ctx context.Context, at fastpay.Block) error {
 func (s *Settler) ReadBalance(ctx context.Context, at fastpay.Block) error {
 	held, err := s.sponsor.read(ctx, at)
 	if err == nil {
-		s.sponsor.held.CompareAndSwap(nil, &held)
+		s.sponsor.lastBalance.CompareAndSwap(nil, &held)
 	}
 	return err
 }
@@ -131,10 +131,10 @@ func (s *sponsor) read(ctx context.Context, at fastpay.Block) (uint256.Int, erro
 	held, err := s.cfg.Chain.BalanceAt(ctx, at.Number, at.Hash, s.cfg.FeeToken, s.address)
 	s.cfg.CountRead("sponsor", err)
 	if err == nil {
-		s.tokenless.Store(false)
+		s.tokenMissing.Store(false)
 	} else if s.cfg.Tokens != nil && !errors.Is(err, tempo.ErrUnreachable) {
 		if has, unknown := s.cfg.Tokens.HasToken(ctx, s.cfg.FeeToken); unknown == nil {
-			s.tokenless.Store(!has)
+			s.tokenMissing.Store(!has)
 		}
 	}
 	return held, err

@@ -41,26 +41,26 @@ func TestSponsorSignsWhatItCanPay(t *testing.T) {
 	w.node.fees = 80_000
 	require.NoError(t, sign(1))
 	require.NoError(t, sign(1))
-	require.ErrorIs(t, sign(1), errNextBlock)
+	require.ErrorIs(t, sign(1), errAwaitBlock)
 	require.Equal(t, 1, w.node.balanceReads)
 	require.Nil(t, s.needs)
 	require.NoError(t, sign(2))
 
 	w.node.fees = 39_999
 	err := sign(3)
-	require.ErrorIs(t, err, errDry)
+	require.ErrorIs(t, err, errSponsorEmpty)
 	for _, part := range []string{
 		s.address.Hex(), cfg.FeeToken.Hex(), "holds 39999 units", "at block 3", "needs 40000",
 	} {
 		require.ErrorContains(t, err, part)
 	}
-	require.ErrorIs(t, sign(3), errDry, "again, without a read")
+	require.ErrorIs(t, sign(3), errSponsorEmpty, "again, without a read")
 	require.Equal(t, 3, w.node.balanceReads)
 	require.Equal(t, 1.0, w.metric("allegro_settle_sponsor_dry"))
 	require.Equal(t, 39_999.0, w.metric("allegro_settle_sponsor_balance_units"))
 
 	w.node.fees = 40_000
-	require.NoError(t, s.look(t.Context(), at(4)))
+	require.NoError(t, s.refresh(t.Context(), at(4)))
 	require.Nil(t, s.needs)
 	require.Zero(t, w.metric("allegro_settle_sponsor_dry"))
 
@@ -93,11 +93,11 @@ func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
 	s := newSettling(t)
 	id := func(i int) fastpay.ID { return fastpay.ID{byte(i >> 8), byte(i), 1} }
 	ended := func(i int, stage fastpay.Stage) bool {
-		s.submissions.note(id(i), time.Unix(int64(i), 0), "sponsor_dry", errDry)
+		s.submissions.record(id(i), time.Unix(int64(i), 0), "sponsor_dry", errSponsorEmpty)
 		s.submissions.end(id(i), stage)
 		done, held := s.Submission(id(i))
 		if held {
-			require.Equal(t, Submission{Attempts: 1, Last: time.Unix(int64(i), 0), Result: "sponsor_dry", Err: errDry}, done)
+			require.Equal(t, Submission{Attempts: 1, Last: time.Unix(int64(i), 0), Result: "sponsor_dry", Err: errSponsorEmpty}, done)
 		}
 		return held
 	}
@@ -108,7 +108,7 @@ func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
 	_, held := s.Submission(id(0))
 	require.False(t, held, "nothing was tried for it since it was forgotten")
 
-	for i := range maxUnsettled + 1 {
+	for i := range maxFailed + 1 {
 		require.True(t, ended(1+i, fastpay.StageExpired))
 	}
 	_, held = s.Submission(id(1))
@@ -118,13 +118,13 @@ func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
 	s.submissions.end(id(2), fastpay.StageExpired)
 	_, held = s.Submission(id(2))
 	require.True(t, held, "its end is seen twice")
-	s.submissions.note(id(2), time.Unix(3, 0), "", nil) // the block that said so was replaced
+	s.submissions.record(id(2), time.Unix(3, 0), "", nil) // the block that said so was replaced
 	done, _ := s.Submission(id(2))
 	require.EqualValues(t, 2, done.Attempts)
 	s.submissions.end(id(2), fastpay.StageFinalized) // the blocks were replaced
 	_, held = s.Submission(id(2))
 	require.False(t, held)
-	require.Empty(t, s.submissions.of)
+	require.Empty(t, s.submissions.open)
 }
 
 // TestTroubleIsToldOnce: what keeps payments from the chain is counted each time and
@@ -133,28 +133,30 @@ func TestTroubleIsToldOnce(t *testing.T) {
 	s := newSettling(t)
 	s.admission.payers.perHour = 2
 	u := &unsettled{tx: s.tx(0, 0, "")}
-	send := func(u *unsettled) bool { return s.strategy.(*direct).handOver(t.Context(), []*handover{{u: u}}, at(1)) }
+	send := func(u *unsettled) bool {
+		return s.strategy.(*direct).sendWaves(t.Context(), []*attempt{{payment: u}}, at(1))
+	}
 
 	s.node.fees = 0
 	for range 3 {
 		require.False(t, send(u))
 	}
-	require.Equal(t, map[string]bool{"sponsor_dry": true}, s.told)
+	require.Equal(t, map[string]bool{"sponsor_dry": true}, s.loggedFailures)
 	require.Equal(t, 3.0, s.metric("allegro_settle_submissions_total"))
 	done, tried := s.Submission(u.tx.ID())
 	require.True(t, tried)
 	require.Equal(t, uint64(3), done.Attempts)
 	require.Equal(t, "sponsor_dry", done.Result)
-	require.ErrorIs(t, done.Err, errDry)
+	require.ErrorIs(t, done.Err, errSponsorEmpty)
 
 	s.node.err = tempo.ErrUnreachable
 	s.sponsor.at = at(7) // so that it is read again
 	require.False(t, send(u))
-	require.Equal(t, map[string]bool{"sponsor_dry": true, "error": true}, s.told)
+	require.Equal(t, map[string]bool{"sponsor_dry": true, "error": true}, s.loggedFailures)
 
 	s.node.err, s.node.fees = nil, 1_000_000
 	require.True(t, send(u))
-	require.Empty(t, s.told)
+	require.Empty(t, s.loggedFailures)
 	require.Len(t, s.node.took(), 1)
 	done, _ = s.Submission(u.tx.ID())
 	require.Equal(t, uint64(5), done.Attempts)
@@ -165,21 +167,21 @@ func TestTroubleIsToldOnce(t *testing.T) {
 	for i := range 3 { // the payer's limit of two applies to votes only
 		require.True(t, send(&unsettled{tx: s.tx(0, uint64(i), "more")}))
 	}
-	require.Empty(t, s.told)
+	require.Empty(t, s.loggedFailures)
 }
 
 // TestAMissingFeeTokenIsNamed: nothing would ever settle, and the balance alone does not say why.
 func TestAMissingFeeTokenIsNamed(t *testing.T) {
 	s := newSettling(t)
 	s.node.err = tempo.ErrUnreachable
-	require.Error(t, s.sponsor.look(t.Context(), at(1)))
+	require.Error(t, s.sponsor.refresh(t.Context(), at(1)))
 	require.Equal(t, health.OK, s.judgeSponsor(health.OK).Severity, "nobody knows")
 	s.node.err = tempo.ErrBadAnswer
-	require.Error(t, s.sponsor.look(t.Context(), at(1)))
+	require.Error(t, s.sponsor.refresh(t.Context(), at(1)))
 	finding := s.judgeSponsor(health.OK)
 	require.Equal(t, health.Down, finding.Severity)
 	require.Contains(t, finding.Text, "has no token "+s.cfg.FeeToken.Hex())
 	s.node.err, s.node.fees = nil, 1<<60
-	require.NoError(t, s.sponsor.look(t.Context(), at(1)))
+	require.NoError(t, s.sponsor.refresh(t.Context(), at(1)))
 	require.Equal(t, health.OK, s.judgeSponsor(health.OK).Severity)
 }

@@ -51,7 +51,7 @@ func kindOf(lanes fastpay.LaneKind) kind {
 		k.newStrategy = func(s *Settler) (strategy, error) { return newSubBlock(s), nil }
 	case fastpay.VaultLane:
 		k = kind{
-			newStrategy:  newLister,
+			newStrategy:  newVaultBatcher,
 			worstCost:    batchCost,
 			outbidText:   "the chain's node has refused the settlement batches of %d certified payments for their price",
 			outbidRemedy: "the tip rises with each turn: check that the sponsor can afford it",

@@ -9,7 +9,7 @@ import (
 // leastShare is how many payments are taken to fit into a sub-block before one is
 // seen: one, and one to learn from. Tempo's blocks have room for the sub-blocks of
 // fifty validators with one payment each.
-const leastShare = 2
+const minShare = 2
 
 // subBlock is what this member has in the sub-block lane of its node. The settler's
 // goroutine owns it.
@@ -31,7 +31,7 @@ type subBlock struct {
 }
 
 func newSubBlock(s *Settler) *subBlock {
-	return &subBlock{direct: newDirect(s), waiting: make(map[fastpay.ID]bool), share: leastShare}
+	return &subBlock{direct: newDirect(s), waiting: make(map[fastpay.ID]bool), share: minShare}
 }
 
 // follow takes off what the chain has executed, and learns from how much that was.
@@ -68,7 +68,7 @@ func (q *subBlock) submit(ctx context.Context) (accepted bool) {
 		accepted = q.submitGroup(ctx, payments, group) || accepted
 		for _, h := range group {
 			if h.err == nil {
-				q.waiting[h.u.tx.ID()] = true
+				q.waiting[h.payment.tx.ID()] = true
 			}
 		}
 	}
@@ -76,14 +76,14 @@ func (q *subBlock) submit(ctx context.Context) (accepted bool) {
 }
 
 // gatherAtHome returns the part of a payment's closure that belongs to this validator's node and fits into its sub-block.
-func (q *subBlock) gatherAtHome(u *unsettled) (group []*handover) {
+func (q *subBlock) gatherAtHome(u *unsettled) (group []*attempt) {
 	q.cfg.Replica.Read(func(b *fastpay.Board) {
 		order := q.closure(b, u, func(fastpay.ID) bool { return false })
 		if len(order) == 0 {
 			return
 		}
 		seat, _ := q.cfg.Seat(u.tx.CommitteeID())
-		for _, tx := range q.executable(b, q.next(fastpay.AtHome(order, seat.Committee, seat.Index), q.lately)) {
+		for _, tx := range q.executable(b, q.next(fastpay.AtHome(order, seat.Committee, seat.Index), q.isInFlightID)) {
 			group = append(group, q.dependent(b, tx, group[max(len(group)-1, 0):]))
 		}
 	})
@@ -94,18 +94,18 @@ func (q *subBlock) gatherAtHome(u *unsettled) (group []*handover) {
 // goes again with what is new, in order: what the node has lost or thrown away must not
 // come behind what stands on it. lately tells what was handed over lately; nothing is
 // returned while that is all.
-func (q *subBlock) next(order []*fastpay.Tx, lately func(fastpay.ID) bool) []*fastpay.Tx {
+func (q *subBlock) next(order []*fastpay.Tx, inFlight func(fastpay.ID) bool) []*fastpay.Tx {
 	if !q.emptied {
 		return nil
 	}
 	fits, fresh, due := 0, 0, false
 	for _, tx := range order {
-		waits, recent := q.waiting[tx.ID()], lately(tx.ID())
+		waits, recent := q.waiting[tx.ID()], inFlight(tx.ID())
 		if !waits && len(q.waiting)+fresh >= q.share {
 			break
 		}
 		if waits && !recent { // it should be executed by now: less fits than was thought
-			q.share = leastShare
+			q.share = minShare
 		}
 		if !waits {
 			fresh++

@@ -29,9 +29,9 @@ func TestSubBlockIsNeverOverfilled(t *testing.T) {
 		s.cfg.Replica.Read(q.follow)
 	}
 	recent := true // what was handed over was so lately
-	lately := func(fastpay.ID) bool { return recent }
+	inFlight := func(fastpay.ID) bool { return recent }
 	hand := func(order ...*fastpay.Tx) int {
-		next := q.next(order, lately)
+		next := q.next(order, inFlight)
 		for _, tx := range next {
 			q.waiting[tx.ID()] = true
 		}
@@ -51,7 +51,7 @@ func TestSubBlockIsNeverOverfilled(t *testing.T) {
 	require.Equal(t, 3, hand(txs[3], txs[4], txs[5]), "two wait, three may, and all of it goes in order")
 	recent = false
 	require.Equal(t, 2, hand(txs[3], txs[4]), "they are late")
-	require.Equal(t, leastShare, q.share, "less fits than was thought")
+	require.Equal(t, minShare, q.share, "less fits than was thought")
 	advance(11, txs[3], txs[4], txs[5])
 	require.Equal(t, 4, q.share)
 	require.Empty(t, q.waiting)

@@ -10,7 +10,7 @@ import (
 )
 
 // maxUnsettled bounds what is remembered of payments that came to nothing.
-const maxUnsettled = 1024
+const maxFailed = 1024
 
 // outbid is the result of an attempt that the node refused for its price.
 const outbid = "outbid"
@@ -27,43 +27,43 @@ type Submission struct {
 // many as it has open, and for the last that came to nothing, which it explains. The
 // settler notes and ends. Safe for concurrent use.
 type submissions struct {
-	mu        sync.Mutex // guards what is below
-	of        map[fastpay.ID]Submission
-	outbid    int                                    // those in it that the node refused for their price
-	unsettled *simplelru.LRU[fastpay.ID, Submission] // expired or conflicted
+	mu     sync.Mutex // guards what is below
+	open   map[fastpay.ID]Submission
+	outbid int                                    // those in it that the node refused for their price
+	failed *simplelru.LRU[fastpay.ID, Submission] // expired or conflicted
 }
 
 func newSubmissions() (*submissions, error) {
-	unsettled, err := simplelru.NewLRU[fastpay.ID, Submission](maxUnsettled, nil)
+	unsettled, err := simplelru.NewLRU[fastpay.ID, Submission](maxFailed, nil)
 	if err != nil {
 		return nil, fmt.Errorf("submissions: %w", err)
 	}
-	return &submissions{of: make(map[fastpay.ID]Submission), unsettled: unsettled}, nil
+	return &submissions{open: make(map[fastpay.ID]Submission), failed: unsettled}, nil
 }
 
 // note counts an attempt.
-func (s *submissions) note(id fastpay.ID, now time.Time, result string, err error) {
+func (s *submissions) record(id fastpay.ID, now time.Time, result string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	done, open := s.of[id]
-	s.refused(done, -1)
+	done, open := s.open[id]
+	s.countOutbid(done, -1)
 	if !open {
-		done, _ = s.unsettled.Peek(id) // it had come to nothing in a block that was replaced
+		done, _ = s.failed.Peek(id) // it had come to nothing in a block that was replaced
 	}
 	done = Submission{Attempts: done.Attempts + 1, Last: now, Result: result, Err: err}
-	s.of[id] = done
-	s.refused(done, +1)
+	s.open[id] = done
+	s.countOutbid(done, +1)
 }
 
 // refused counts an open payment, or counts it no more, if the node refused it for its price.
-func (s *submissions) refused(done Submission, n int) {
+func (s *submissions) countOutbid(done Submission, n int) {
 	if done.Result == outbid {
 		s.outbid += n
 	}
 }
 
 // waiting is how many open payments the node refused for their price when they were last submitted.
-func (s *submissions) waiting() int {
+func (s *submissions) outbidCount() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.outbid
@@ -73,14 +73,14 @@ func (s *submissions) waiting() int {
 func (s *submissions) end(id fastpay.ID, stage fastpay.Stage) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	done, tried := s.of[id]
-	delete(s.of, id)
-	s.refused(done, -1)
+	done, tried := s.open[id]
+	delete(s.open, id)
+	s.countOutbid(done, -1)
 	switch {
 	case stage != fastpay.StageExpired && stage != fastpay.StageConflicted:
-		s.unsettled.Remove(id) // it may have come to nothing in a block that was replaced
+		s.failed.Remove(id) // it may have come to nothing in a block that was replaced
 	case tried:
-		s.unsettled.Add(id, done)
+		s.failed.Add(id, done)
 	}
 }
 
@@ -90,8 +90,8 @@ func (s *submissions) end(id fastpay.ID, stage fastpay.Stage) {
 func (s *Settler) Submission(id fastpay.ID) (Submission, bool) {
 	s.submissions.mu.Lock()
 	defer s.submissions.mu.Unlock()
-	if s, open := s.submissions.of[id]; open {
+	if s, open := s.submissions.open[id]; open {
 		return s, true
 	}
-	return s.submissions.unsettled.Peek(id)
+	return s.submissions.failed.Peek(id)
 }

@@ -35,18 +35,18 @@ func (c *Config) urgency() time.Duration {
 }
 
 // patience is the length of a turn, and how long a submission is given before it is made again.
-func (s *Settler) patience() time.Duration { return 2 * s.cfg.BlockTime }
+func (s *Settler) turnLength() time.Duration { return 2 * s.cfg.BlockTime }
 
 func (s *Settler) mark() mark { return mark{s.cfg.Now(), s.head.Number} }
 
 // after returns the mark that lies a number of turns after m.
 func (s *Settler) after(m mark, turns uint64) mark {
-	return mark{m.time.Add(time.Duration(turns) * s.patience()), m.height + 2*turns}
+	return mark{m.time.Add(time.Duration(turns) * s.turnLength()), m.height + 2*turns}
 }
 
 // elapsedTurns counts the turns that have ended since m by the clock alone.
 func (s *Settler) elapsedTurns(m mark) uint64 {
-	return uint64(max(s.cfg.Now().Sub(m.time), 0) / s.patience())
+	return uint64(max(s.cfg.Now().Sub(m.time), 0) / s.turnLength())
 }
 
 // timeLeft returns the time until a payment's deadline.
@@ -69,7 +69,7 @@ func (s *Settler) advanceTurn(u *unsettled) {
 		}
 	}
 	turns := s.strategy.turnsSince(u.turn)
-	u.attempt, u.turn = u.attempt+turns, s.after(u.turn, turns)
+	u.turns, u.turn = u.turns+turns, s.after(u.turn, turns)
 }
 
 // isTurn reports whether this validator should submit a payment now.
@@ -86,11 +86,11 @@ func (s *Settler) hasRotatingTurn(u *unsettled, seat Seat) bool {
 		return true
 	}
 	available := s.available(seat)
-	if s.sparing && u.attempt == 0 && len(available) > 1 {
+	if s.conserving && u.turns == 0 && len(available) > 1 {
 		return false
 	}
 	first, _ := slices.BinarySearch(available, u.home)
-	return available[(uint64(first)+u.attempt)%uint64(len(available))] == seat.Index
+	return available[(uint64(first)+u.turns)%uint64(len(available))] == seat.Index
 }
 
 // available returns the signer indexes of the members that take turns, in ascending order.

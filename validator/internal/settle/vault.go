@@ -23,7 +23,7 @@ var errNoProof = errors.New("the payment has no QC, and no quorum of validators 
 
 // lister is the part of the settler for a vault, where payments reach the chain in batches: this member's own transactions,
 // which call the contract (section 11). This file builds and sends batches, and batches.go follows them.
-type lister struct {
+type vaultBatcher struct {
 	*Settler
 	payees *payees
 	named  *simplelru.LRU[fastpay.Lane, struct{}] // payees of earlier payments; guarded by the admission's lock
@@ -37,8 +37,8 @@ type lister struct {
 	priced   mark     // when the tip was set
 }
 
-func newLister(s *Settler) (_ strategy, err error) {
-	l := &lister{Settler: s, maxGas: vaultlist.DefaultMaxGas}
+func newVaultBatcher(s *Settler) (_ strategy, err error) {
+	l := &vaultBatcher{Settler: s, maxGas: vaultlist.DefaultMaxGas}
 	if l.named, err = simplelru.NewLRU[fastpay.Lane, struct{}](maxPayees, nil); err != nil {
 		return nil, fmt.Errorf("backlog: %w", err)
 	}
@@ -51,26 +51,26 @@ func batchCost(rules *fastpay.Rules, c *fastpay.Committee, e fastpay.Envelope, s
 	return payer.Fee(vaultlist.GasAlone(c, &e, signatureSize))
 }
 
-func (l *lister) follow(*fastpay.Board) {}
+func (l *vaultBatcher) follow(*fastpay.Board) {}
 
-func (l *lister) hasTurn(u *unsettled, seat Seat) bool { return l.hasRotatingTurn(u, seat) }
+func (l *vaultBatcher) hasTurn(u *unsettled, seat Seat) bool { return l.hasRotatingTurn(u, seat) }
 
 // turnsSince also requires two blocks for each turn. The chain charges for every batch, even for a duplicate, so a chain
 // that is late must not be sent more batches.
-func (l *lister) turnsSince(m mark) uint64 {
+func (l *vaultBatcher) turnsSince(m mark) uint64 {
 	return min(l.elapsedTurns(m), (max(l.head.Number, m.height)-m.height)/2)
 }
 
 // inFlight reports whether a payment is in a pending batch. Only the outcome of the batch ends that.
-func (l *lister) inFlight(u *unsettled) (until time.Time, ok bool) {
+func (l *vaultBatcher) inFlight(u *unsettled) (until time.Time, ok bool) {
 	return time.Time{}, !u.sent.time.IsZero()
 }
 
 // gatherTime has no upper limit, because each payment costs less in a larger batch.
-func (l *lister) gatherTime() time.Duration { return l.cfg.BlockTime / 10 }
+func (l *vaultBatcher) gatherTime() time.Duration { return l.cfg.BlockTime / 10 }
 
 // expectedGas counts a payee as new the first time that a payment names it.
-func (l *lister) expectedGas(tx *fastpay.Tx) uint64 {
+func (l *vaultBatcher) expectedGas(tx *fastpay.Tx) uint64 {
 	payee := payeeOf(tx)
 	_, named := l.named.Get(payee)
 	if !named {
@@ -79,53 +79,53 @@ func (l *lister) expectedGas(tx *fastpay.Tx) uint64 {
 	return vaultlist.ExpectedGas(tx, !named)
 }
 
-func (l *lister) watch(r *health.Registry) { r.Register("backlog", l.judgeBacklog) }
+func (l *vaultBatcher) watch(r *health.Registry) { r.Register("backlog", l.judgeBacklog) }
 
 // draft is a batch that is being built.
 type draft struct {
 	seat     Seat
-	payments []*handover // in an order in which they can execute
+	payments []*attempt // in an order in which they can execute
 	isNew    func(*fastpay.Tx) bool
 	maxGas   uint64
-	alone    bool // no quorum signs: each payment brings its QC
+	useQCs   bool // no quorum signs: each payment brings its QC
 }
 
 // submit sends batches from the front of the queue while the next blocks have room for them, and reports whether the node
 // accepted any.
-func (l *lister) submit(ctx context.Context) (handed bool) {
+func (l *vaultBatcher) submit(ctx context.Context) (accepted bool) {
 	l.review(ctx)
-	alone := false
+	useQCs := false
 	for range 2 * maxPending { // drafts may come to nothing, and the Board must be followed meanwhile
 		first := l.front()
 		if first == nil || ctx.Err() != nil || l.paused() || !l.hasRoom() {
 			break
 		}
 		l.reprice(ctx, first)
-		if err := l.sponsor.look(ctx, l.head); err != nil {
-			l.refused([]*handover{{u: first, start: l.cfg.Now()}}, "error", err)
+		if err := l.sponsor.refresh(ctx, l.head); err != nil {
+			l.refused([]*attempt{{payment: first, start: l.cfg.Now()}}, "error", err)
 			break
 		}
 		seat, _ := l.cfg.Seat(first.tx.CommitteeID())
-		d := &draft{seat: seat, maxGas: min(l.maxGas, l.affordableGas()), alone: alone}
+		d := &draft{seat: seat, maxGas: min(l.maxGas, l.affordableGas()), useQCs: useQCs}
 		l.gather(d)
 		d.isNew = l.payees.read(ctx, d.payments, l.head)
 		if list := l.build(ctx, d); list != nil {
-			handed = l.send(ctx, d, list) || handed
+			accepted = l.send(ctx, d, list) || accepted
 		}
-		alone = d.alone
+		useQCs = d.useQCs
 	}
-	return handed
+	return accepted
 }
 
 // affordableGas returns the gas limit that the sponsor can pay for at the usual tip until the next block. It is at least 1.
-func (l *lister) affordableGas() uint64 {
+func (l *vaultBatcher) affordableGas() uint64 {
 	payer := l.Payer(0)
 	perBlock := max(units(payer.Fee(vaultlist.BlockGas)), 1)
 	return max(uint64(min(units(&l.sponsor.left), perBlock)*vaultlist.BlockGas/perBlock), 1)
 }
 
 // gather fills a draft with about one batch of queued payments, each after the part of its closure that is in no pending batch.
-func (l *lister) gather(d *draft) {
+func (l *vaultBatcher) gather(d *draft) {
 	taken, payees := make(map[fastpay.ID]bool), make(map[fastpay.Lane]bool)
 	gas := uint64(0)
 	l.cfg.Replica.Read(func(b *fastpay.Board) {
@@ -133,7 +133,7 @@ func (l *lister) gather(d *draft) {
 			if taken[u.tx.ID()] || u.tx.CommitteeID() != d.seat.Committee.ID() {
 				continue
 			}
-			order := l.closure(b, u, func(id fastpay.ID) bool { return taken[id] || l.lately(id) })
+			order := l.closure(b, u, func(id fastpay.ID) bool { return taken[id] || l.isInFlightID(id) })
 			if len(order) == 0 {
 				l.dequeue(u) // postponed, or executed by a block that the settler has yet to see
 			}
@@ -141,7 +141,7 @@ func (l *lister) gather(d *draft) {
 				if taken[tx.ID()] = true; tx.CommitteeID() != d.seat.Committee.ID() {
 					continue
 				}
-				d.payments = append(d.payments, &handover{u: l.track(b, tx), start: l.cfg.Now()})
+				d.payments = append(d.payments, &attempt{payment: l.track(b, tx), start: l.cfg.Now()})
 				gas += vaultlist.ExpectedGas(tx, !payees[payeeOf(tx)] && !l.payees.known(tx))
 				if payees[payeeOf(tx)] = true; gas >= d.maxGas || len(d.payments) == fastpay.MaxList {
 					return
@@ -153,7 +153,7 @@ func (l *lister) gather(d *draft) {
 
 // build returns a list of the first payments of a draft, and cuts the draft to them. It returns nil if there is nothing to
 // send, or if it has postponed payments: the draft must then be gathered again.
-func (l *lister) build(ctx context.Context, d *draft) *vaultlist.List {
+func (l *vaultBatcher) build(ctx context.Context, d *draft) *vaultlist.List {
 	for len(d.payments) > 0 && ctx.Err() == nil {
 		list := l.prove(ctx, d)
 		if len(list.Payments) == 0 {
@@ -162,10 +162,10 @@ func (l *lister) build(ctx context.Context, d *draft) *vaultlist.List {
 		}
 		d.payments = d.payments[:len(list.Payments)]
 		// The home's first attempt is known to be good: the members have just checked it.
-		if !slices.ContainsFunc(d.payments, func(h *handover) bool { return h.u.tried || h.u.attempt > 0 || h.u.home != d.seat.Index }) {
+		if !slices.ContainsFunc(d.payments, func(h *attempt) bool { return h.payment.tried || h.payment.turns > 0 || h.payment.home != d.seat.Index }) {
 			return list
 		}
-		switch skipped, err := l.try(ctx, d, list); {
+		switch skipped, err := l.simulate(ctx, d, list); {
 		case err != nil && len(d.payments) > 1:
 			d.payments = d.payments[:len(d.payments)/2] // to find the payment that makes the call fail
 		case err != nil:
@@ -181,11 +181,11 @@ func (l *lister) build(ctx context.Context, d *draft) *vaultlist.List {
 }
 
 // prove returns a list of as many of a draft's first payments as fit, with the members' signatures or else with their QCs.
-func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
-	if !d.alone {
+func (l *vaultBatcher) prove(ctx context.Context, d *draft) *vaultlist.List {
+	if !d.useQCs {
 		list := &vaultlist.List{Committee: d.seat.Committee, MaxGas: d.maxGas}
 		for _, h := range d.payments {
-			if !list.AddPayment(h.u.tx, d.isNew(h.u.tx)) {
+			if !list.AddPayment(h.payment.tx, d.isNew(h.payment.tx)) {
 				break
 			}
 		}
@@ -195,12 +195,12 @@ func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
 			return list
 		}
 		logger.Debugw("cosigning failed, so the batch carries a QC for each payment", "error", err)
-		d.alone = true
+		d.useQCs = true
 	}
 	list := &vaultlist.List{MaxGas: d.maxGas}
 	l.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, h := range d.payments {
-			if qc, held := b.QC(h.u.tx.ID()); !held || !list.Add(qc, d.isNew(h.u.tx)) {
+			if qc, held := b.QC(h.payment.tx.ID()); !held || !list.Add(qc, d.isNew(h.payment.tx)) {
 				break
 			}
 		}
@@ -210,7 +210,7 @@ func (l *lister) prove(ctx context.Context, d *draft) *vaultlist.List {
 
 // try simulates a list, postpones the payments that the vault would skip, and reports whether there are any. It returns an
 // error if the call reverts.
-func (l *lister) try(ctx context.Context, d *draft, list *vaultlist.List) (skipped bool, err error) {
+func (l *vaultBatcher) simulate(ctx context.Context, d *draft, list *vaultlist.List) (skipped bool, err error) {
 	answer, err := l.cfg.Vault.View(ctx, list.Committee.Vault(), list.Input())
 	if revert := new(tempo.RevertError); errors.As(err, &revert) {
 		return false, fmt.Errorf("the vault reverts on this payment: %w", err)
@@ -233,8 +233,8 @@ func (l *lister) try(ctx context.Context, d *draft, list *vaultlist.List) (skipp
 	for i, r := range results {
 		switch h := d.payments[i]; {
 		case r == vault.Settled:
-		case (r == vault.Turn || r == vault.Funds) && awaited[h.u.tx.Lane()]:
-			awaited[payeeOf(h.u.tx)] = true
+		case (r == vault.Turn || r == vault.Funds) && awaited[h.payment.tx.Lane()]:
+			awaited[payeeOf(h.payment.tx)] = true
 		default:
 			l.skip(h, "skipped", fmt.Errorf("the vault would skip this payment: %s", r))
 			skipped = true
@@ -244,14 +244,14 @@ func (l *lister) try(ctx context.Context, d *draft, list *vaultlist.List) (skipp
 }
 
 // skip records why a payment cannot be sent, and postpones it.
-func (l *lister) skip(h *handover, result string, err error) {
+func (l *vaultBatcher) skip(h *attempt, result string, err error) {
 	h.result, h.err = result, err
-	l.note(h)
-	l.backOff(h.u, h)
+	l.record(h)
+	l.backOff(h.payment, h)
 }
 
 // send submits a list, and reports whether the node accepted it.
-func (l *lister) send(ctx context.Context, d *draft, list *vaultlist.List) bool {
+func (l *vaultBatcher) send(ctx context.Context, d *draft, list *vaultlist.List) bool {
 	gas := l.gasLimit(d, list)
 	payer := l.payer(gas)
 	tx, err := payer.Sign(list.Committee.ChainID(), l.head.Time, gas, tx76.Call{To: new(list.Committee.Vault()), Input: list.Input()})
@@ -259,27 +259,27 @@ func (l *lister) send(ctx context.Context, d *draft, list *vaultlist.List) bool 
 		err = l.sponsor.reserve(ctx, payer.Fee(gas), l.head)
 	}
 	if err != nil {
-		l.refused(d.payments, unpaid(err), err)
+		l.refused(d.payments, sponsorResult(err), err)
 		return false
 	}
 	hash, err := l.cfg.Chain.Send(ctx, tx.Encode())
 	if ctx.Err() != nil {
 		return false
 	}
-	var answer handover
-	if answer.answered(err); answer.err != nil {
+	var answer attempt
+	if answer.setResult(err); answer.err != nil {
 		l.refused(d.payments, answer.result, answer.err)
 		return false
 	}
 	b := &batch{hash: hash, gas: gas, needs: list.Gas(), since: l.mark(), expires: tx.ValidBefore}
 	for _, h := range d.payments {
 		h.result = answer.result
-		l.note(h)
-		b.payments = append(b.payments, h.u)
+		l.record(h)
+		b.payments = append(b.payments, h.payment)
 	}
 	l.pending = append(l.pending, b)
 	votes := "cosigned"
-	if d.alone {
+	if d.useQCs {
 		votes = "qcs"
 	}
 	l.metrics.lists.WithLabelValues(votes).Inc()
@@ -291,8 +291,8 @@ func (l *lister) send(ctx context.Context, d *draft, list *vaultlist.List) bool 
 // gasLimit returns the gas limit for a list. It is no lower than that of any pending batch: a block that passes over an
 // earlier batch would otherwise take this one, and the vault would skip the payments that depend on the earlier one. A
 // payment that has reverted alone gets twice the gas each time.
-func (l *lister) gasLimit(d *draft, list *vaultlist.List) uint64 {
-	gas := list.Gas() << min(d.payments[0].u.reverts, 3)
+func (l *vaultBatcher) gasLimit(d *draft, list *vaultlist.List) uint64 {
+	gas := list.Gas() << min(d.payments[0].payment.reverts, 3)
 	for _, b := range l.pending {
 		gas = max(gas, b.gas)
 	}
@@ -300,10 +300,10 @@ func (l *lister) gasLimit(d *draft, list *vaultlist.List) uint64 {
 }
 
 // refused records that a batch did not reach the node's pool, and pauses. The next attempt differs if the batch was at fault.
-func (l *lister) refused(payments []*handover, result string, err error) {
+func (l *vaultBatcher) refused(payments []*attempt, result string, err error) {
 	for _, h := range payments {
 		h.result, h.err = result, err
-		l.note(h)
+		l.record(h)
 	}
 	l.pauseFor(settleInterval)
 	switch {
@@ -311,7 +311,7 @@ func (l *lister) refused(payments []*handover, result string, err error) {
 		l.outbid = true
 	case errors.Is(err, tempo.ErrRefused) && len(payments) > 1:
 		l.halve(l.maxGas)
-	case errors.Is(err, tempo.ErrRefused) || errors.Is(err, errDry):
-		l.postpone(payments[0].u, l.cfg.Now().Add(l.patience()), payments[0]) // others may cost less
+	case errors.Is(err, tempo.ErrRefused) || errors.Is(err, errSponsorEmpty):
+		l.postpone(payments[0].payment, l.cfg.Now().Add(l.turnLength()), payments[0]) // others may cost less
 	}
 }

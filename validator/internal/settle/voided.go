@@ -40,7 +40,7 @@ func (d *direct) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Commi
 	}
 	o.count, o.next = o.count+1, tx.Seq()+1
 	o.debits.Add(&o.debits, &debit)
-	if o.count <= maxUnchecked && u.obstacle == nil {
+	if o.count <= maxUnchecked && u.failure == nil {
 		return nil
 	}
 	lane := tx.Lane()

@@ -26,7 +26,7 @@ import (
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
 
 // world is a committee of one, whose validator is not run: tests call its parts.
-type world struct {
+type fixture struct {
 	t         *testing.T
 	rules     *fastpay.Rules
 	committee *fastpay.Committee
@@ -34,10 +34,10 @@ type world struct {
 	chain     *fakeChain
 }
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	seed := sha256.Sum256([]byte("member"))
-	w := &world{t: t, signer: NewKeySigner(ed25519.NewKeyFromSeed(seed[:])), chain: &fakeChain{headers: make(map[uint64]tempo.Header)}}
+	w := &fixture{t: t, signer: NewKeySigner(ed25519.NewKeyFromSeed(seed[:])), chain: &fakeChain{headers: make(map[uint64]tempo.Header)}}
 	var err error
 	member := fastpay.Member{Key: w.signer.Key(), Weight: 1}
 	w.committee, err = fastpay.NewCommittee(1337, 1, 0, 1<<40, fastpay.PaymentLane, []fastpay.Member{member})
@@ -52,7 +52,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) key(use string, i int) *ecdsa.PrivateKey {
+func (w *fixture) key(use string, i int) *ecdsa.PrivateKey {
 	seed := sha256.Sum256(fmt.Appendf(nil, "%s %d", use, i))
 	key, err := crypto.ToECDSA(seed[:])
 	require.NoError(w.t, err)
@@ -60,7 +60,7 @@ func (w *world) key(use string, i int) *ecdsa.PrivateKey {
 }
 
 // tx is a payer's payment in a slot. Two notes make two payments.
-func (w *world) tx(payer int, seq uint64, note string, parents ...fastpay.ID) *fastpay.Tx {
+func (w *fixture) tx(payer int, seq uint64, note string, parents ...fastpay.ID) *fastpay.Tx {
 	w.t.Helper()
 	key := w.key("payer", payer)
 	env := fastpay.Envelope{
@@ -76,7 +76,7 @@ func (w *world) tx(payer int, seq uint64, note string, parents ...fastpay.ID) *f
 }
 
 // batch is the member's signed votes.
-func (w *world) batch(ids ...fastpay.ID) *fastpay.Batch {
+func (w *fixture) batch(ids ...fastpay.ID) *fastpay.Batch {
 	w.t.Helper()
 	root, err := fastpay.BatchRoot(ids)
 	require.NoError(w.t, err)
@@ -88,7 +88,7 @@ func (w *world) batch(ids ...fastpay.ID) *fastpay.Batch {
 }
 
 // store opens a store that is closed with the test.
-func (w *world) store(fs vfs.FS) *replica.Store {
+func (w *fixture) store(fs vfs.FS) *replica.Store {
 	w.t.Helper()
 	s, err := replica.OpenStore("/data", fs)
 	require.NoError(w.t, err)
@@ -97,7 +97,7 @@ func (w *world) store(fs vfs.FS) *replica.Store {
 }
 
 // config is a whole config; its node listens nowhere.
-func (w *world) config(store *replica.Store) Config {
+func (w *fixture) config(store *replica.Store) Config {
 	node := p2p.DefaultConfig(p2p.RoleValidator)
 	node.Identity, node.Version, node.Committee = p2p.IdentityFromSeed("validator"), "test", w.committee.ID()
 	return Config{
@@ -108,7 +108,7 @@ func (w *world) config(store *replica.Store) Config {
 }
 
 // validator is one that does not run.
-func (w *world) validator(store *replica.Store) *Validator {
+func (w *fixture) validator(store *replica.Store) *Validator {
 	w.t.Helper()
 	v, err := New(w.config(store))
 	require.NoError(w.t, err)
@@ -173,7 +173,7 @@ func (c *fakeChain) Run(ctx context.Context, _ func(tempo.Update) error) error {
 }
 
 // settle reads what the engine asks of the chain until it asks no more.
-func (w *world) settle(e *engine) {
+func (w *fixture) serveReads(e *engine) {
 	w.t.Helper()
 	for {
 		select {

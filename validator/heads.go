@@ -12,7 +12,7 @@ const headInterval = 10 * time.Second
 
 // runHerald publishes this member's view of its node on each change and every
 // ten seconds.
-func (v *Validator) runHerald(ctx context.Context) error {
+func (v *Validator) publishHeads(ctx context.Context) error {
 	ticker := time.NewTicker(headInterval)
 	defer ticker.Stop()
 	var view fastpay.HeadView
@@ -53,6 +53,6 @@ func (v *Validator) publishHead(ctx context.Context, view fastpay.HeadView) erro
 	if err := v.replica.GossipHead("", head); err != nil {
 		return nil // a newer one is out already
 	}
-	v.node.Lacks(v.lacks()...)
+	v.node.Lacks(v.shortages()...)
 	return v.node.PublishHead(ctx, head)
 }

@@ -24,51 +24,51 @@ import (
 
 const (
 	// appointPatience is how many blocks may leave a call out before another one is made.
-	appointPatience = 2
+	registrationPatience = 2
 	// longAppointment is how many block times an appointment may take before an operator has to look.
-	longAppointment = 30
+	longRegistration = 30
 	// allAppointed is the value of appointments.final in a network without a vault, where no committee waits.
-	allAppointed = math.MaxInt
+	allRegistered = math.MaxInt
 )
 
 // errUnappointed is why a member of a successor does not sign yet.
-var errUnappointed = errors.New("the registration of this committee in the vault is not final yet")
+var errUnregistered = errors.New("the registration of this committee in the vault is not final yet")
 
 // appointments tell how far the vault has followed the successions. The goroutine of runAppointer sets them. Nothing is
 // stored: the chain tells it again after a restart. Safe for concurrent use.
-type appointments struct {
-	mu       sync.Mutex
-	final    int   // so many successions, from the first on, are in a final block
-	obstacle error // why this validator last failed to hand over the next one; nil if it did not
-	changed  wake.Broadcast
+type registrations struct {
+	mu      sync.Mutex
+	final   int   // so many successions, from the first on, are in a final block
+	failure error // why this validator last failed to hand over the next one; nil if it did not
+	changed wake.Broadcast
 }
 
-func (a *appointments) get() (final int, changed <-chan struct{}, obstacle error) {
+func (a *registrations) get() (final int, changed <-chan struct{}, failure error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.final, a.changed.Next(), a.obstacle
+	return a.final, a.changed.Next(), a.failure
 }
 
-func (a *appointments) set(final int, obstacle error) {
+func (a *registrations) set(final int, failure error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.final, a.obstacle = final, obstacle
+	a.final, a.failure = final, failure
 	a.changed.Notify()
 }
 
 // awaitAppointment returns once the chain can settle what a committee certifies, and says until then why its seat is closed.
-func (v *Validator) awaitAppointment(ctx context.Context, c *fastpay.Committee) error {
+func (v *Validator) awaitRegistration(ctx context.Context, c *fastpay.Committee) error {
 	// The committee of the network file has place -1: peers check at their start that the vault knows it.
-	place := slices.IndexFunc(v.cfg.Rules.Successions(), func(s *fastpay.Succession) bool { return s.Proposal().Committee().ID() == c.ID() })
-	tell := v.engine.gates
+	index := slices.IndexFunc(v.cfg.Rules.Successions(), func(s *fastpay.Succession) bool { return s.Proposal().Committee().ID() == c.ID() })
+	notify := v.engine.gates
 	for {
-		final, changed, _ := v.appointments.get()
-		if place < final {
+		final, changed, _ := v.registrations.get()
+		if index < final {
 			return nil
 		}
 		select {
-		case tell <- gate{c.ID(), errUnappointed}:
-			tell = nil
+		case notify <- gate{c.ID(), errUnregistered}:
+			notify = nil
 		case <-changed:
 		case <-ctx.Done():
 			return ctx.Err()
@@ -77,13 +77,13 @@ func (v *Validator) awaitAppointment(ctx context.Context, c *fastpay.Committee) 
 }
 
 // judgeAppointment judges a validator that waits for the appointment of its committee.
-func (v *Validator) judgeAppointment(c *fastpay.Committee) health.Finding {
-	reason := errUnappointed
-	if _, _, obstacle := v.appointments.get(); obstacle != nil {
-		reason = fmt.Errorf("%w: %w", reason, obstacle)
+func (v *Validator) judgeRegistration(c *fastpay.Committee) health.Finding {
+	reason := errUnregistered
+	if _, _, failure := v.registrations.get(); failure != nil {
+		reason = fmt.Errorf("%w: %w", reason, failure)
 	}
-	overdue := c.Start() + uint64(longAppointment*v.cfg.Settlement.BlockTime/time.Second)
-	if v.latest().Time < overdue || v.cfg.Now().Sub(v.made) < longRecovery {
+	overdue := c.Start() + uint64(longRegistration*v.cfg.Settlement.BlockTime/time.Second)
+	if v.latest().Time < overdue || v.cfg.Now().Sub(v.created) < longRecovery {
 		return health.Bad(health.Degraded, "wait a few blocks", "this validator does not sign yet: %v", reason)
 	}
 	return health.Bad(health.Down, "check that at least one validator has fee tokens in its sponsor's account and a chain node that accepts transactions",
@@ -91,19 +91,19 @@ func (v *Validator) judgeAppointment(c *fastpay.Committee) health.Finding {
 }
 
 // runAppointer hands the vault each succession in turn, until ctx ends. It needs no seat and no vote key for that.
-func (v *Validator) runAppointer(ctx context.Context) error {
+func (v *Validator) registerCommittees(ctx context.Context) error {
 	select {
 	case <-v.chainKnown: // nothing is sent to a chain that is not ours
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	for place, _, _ := v.appointments.get(); ; {
+	for index, _, _ := v.registrations.get(); ; {
 		var changed <-chan struct{}
 		if v.cfg.Successions != nil {
 			changed = v.cfg.Successions.Changed()
 		}
-		for all := v.cfg.Rules.Successions(); place < len(all); place++ {
-			a := appointment{v: v, succession: all[place], place: place}
+		for all := v.cfg.Rules.Successions(); index < len(all); index++ {
+			a := registration{v: v, succession: all[index], index: index}
 			if err := a.run(ctx); err != nil {
 				return err
 			}
@@ -117,10 +117,10 @@ func (v *Validator) runAppointer(ctx context.Context) error {
 }
 
 // appointment is one succession on its way into the vault.
-type appointment struct {
+type registration struct {
 	v          *Validator
 	succession *fastpay.Succession
-	place      int // among all successions
+	index      int // among all successions
 
 	due    uint64 // the block from which this validator calls next; 0 until it has seen that a call is needed
 	calls  int
@@ -128,28 +128,28 @@ type appointment struct {
 }
 
 // run looks at each new block until a final one has the successor. The error is ctx's.
-func (a *appointment) run(ctx context.Context) error {
+func (a *registration) run(ctx context.Context) error {
 	var latest, final fastpay.Block
 	for {
 		err := a.v.replica.Wait(ctx, func(b *fastpay.Board) bool {
-			news := b.Latest() != latest || b.Finalized() != final
+			changed := b.Latest() != latest || b.Finalized() != final
 			latest, final = b.Latest(), b.Finalized()
-			return news
+			return changed
 		})
 		if err != nil {
 			return err
 		}
-		done, err := a.shownBy(ctx, final)
+		done, err := a.registeredAt(ctx, final)
 		if done {
 			logger.Infow("the vault has registered the committee", "epoch", a.succession.Proposal().Committee().Epoch())
-			a.v.appointments.set(a.place+1, nil)
+			a.v.registrations.set(a.index+1, nil)
 			return nil
 		}
 		if err == nil && latest.Number < a.due {
 			continue
 		}
 		if err == nil {
-			err = a.offer(ctx, latest)
+			err = a.callIfDue(ctx, latest)
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -158,12 +158,12 @@ func (a *appointment) run(ctx context.Context) error {
 			a.warned = true
 			logger.Warnw("the vault was not told of the new committee, this validator tries again", "error", err)
 		}
-		a.v.appointments.set(a.place, err)
+		a.v.registrations.set(a.index, err)
 	}
 }
 
 // shownBy reports whether the vault knows the successor at a block.
-func (a *appointment) shownBy(ctx context.Context, at fastpay.Block) (bool, error) {
+func (a *registration) registeredAt(ctx context.Context, at fastpay.Block) (bool, error) {
 	c := a.succession.Proposal().Committee()
 	answer, err := a.v.caps.vault.ViewAt(ctx, tempo.Header(at), c.Vault(), vault.EncodeOffice(c.ID()))
 	if err != nil {
@@ -174,23 +174,23 @@ func (a *appointment) shownBy(ctx context.Context, at fastpay.Block) (bool, erro
 }
 
 // offer calls appoint if the newest block lacks the successor and it is this validator's turn.
-func (a *appointment) offer(ctx context.Context, latest fastpay.Block) error {
-	if shown, err := a.shownBy(ctx, latest); shown || err != nil {
+func (a *registration) callIfDue(ctx context.Context, latest fastpay.Block) error {
+	if shown, err := a.registeredAt(ctx, latest); shown || err != nil {
 		return err
 	}
 	if a.due == 0 {
-		a.due = latest.Number + a.turn()*appointPatience
+		a.due = latest.Number + a.turn()*registrationPatience
 	}
 	if latest.Number < a.due {
 		return nil
 	}
-	a.due = latest.Number + appointPatience
+	a.due = latest.Number + registrationPatience
 	return a.call(ctx, latest)
 }
 
 // turn is how many rounds this validator leaves to others, since every call but the first is paid for in vain. The first
 // member of the newest committee begins, each round doubles those who call, and who is no member comes last.
-func (a *appointment) turn() uint64 {
+func (a *registration) turn() uint64 {
 	committees, key := a.v.cfg.Rules.Committees(), a.v.cfg.Signer.Key()
 	newest := committees[len(committees)-1]
 	index, member := newest.Index(key[:])
@@ -201,7 +201,7 @@ func (a *appointment) turn() uint64 {
 }
 
 // call sends appoint from the sponsor's account, unless the vault would refuse it: that would cost a fee each time.
-func (a *appointment) call(ctx context.Context, latest fastpay.Block) error {
+func (a *registration) call(ctx context.Context, latest fastpay.Block) error {
 	cfg := &a.v.cfg
 	predecessor, _ := cfg.Rules.Committee(a.succession.Proposal().Predecessor()) // the rules have the succession from it
 	contract := predecessor.Vault()
