@@ -18,7 +18,7 @@ func TestDemoInSubBlocks(t *testing.T) {
 	r.expect(t, cli.ExitOK)
 	var doc dev.DemoDocument
 	decodeOne(t, r.stdout, &doc)
-	if doc.Lane != "subblock" || !strings.Contains(r.stderr, "historical, no Tempo has it now") {
+	if doc.Lane != "subblock" || !strings.Contains(r.stderr, "historical: Tempo removed it") {
 		t.Errorf("lane %q, and it says\n%s", doc.Lane, r.stderr)
 	}
 	if one, two := doc.Payments[0].IncludedHeight, doc.Payments[1].IncludedHeight; one == nil || two == nil || len(*one) > len(*two) || len(*one) == len(*two) && *one > *two {

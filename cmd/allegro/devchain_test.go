@@ -47,7 +47,7 @@ func TestDevchain(t *testing.T) {
 			address, _, _ = strings.Cut(rest, " ")
 		}
 	}
-	for _, says := range []string{"no real money and forgets everything", "4242", "50ms", "3 blocks behind", "print tokens", devchain.DevAccounts()[9].Hex(), devchain.Tokens()[3].Hex()} {
+	for _, says := range []string{"no real money and loses its state", "4242", "50ms", "3 blocks behind", "mint tokens", devchain.DevAccounts()[9].Hex(), devchain.Tokens()[3].Hex()} {
 		if !strings.Contains(printed.String(), says) {
 			t.Errorf("the banner does not say %q:\n%s", says, &printed)
 		}
@@ -105,19 +105,19 @@ func TestDevchainRefuses(t *testing.T) {
 	}
 	defer taken.Close()
 	for want, args := range map[string][]string{
-		"takes no arguments":        {"now"},
-		"block time is 0s":          {"--block-time", "0s"},
-		"chain id is 0":             {"--chain-id", "0"},
-		"want less than the 100000": {"--finality-lag", "100000"},
-		"choose another address":    {"--listen", taken.Addr().String()},
-		"not on a multiaddr":        {"--listen", "/ip4/127.0.0.1/tcp/8545"},
-		"invalid value \"x\"":       {"--base-fee", "x"},
-		"flag provided but not de":  {"--accounts", "1"},
-		"format \"xml\" is unknown": {"-o", "xml"},
-		`hardfork "t9" is unknown`:  {"--fork", "t9"},
-		"which ended with T4":       {"--validator", "0x" + strings.Repeat("11", 32)},
-		"\"0x11\" is not a key":     {"--fork", "t3", "--validator", "0x11"},
-		"no such file":              {"--alloc", filepath.Join(t.TempDir(), "none.json")},
+		"takes no arguments":           {"now"},
+		"block time is 0s":             {"--block-time", "0s"},
+		"chain id is 0":                {"--chain-id", "0"},
+		"must be less than the 100000": {"--finality-lag", "100000"},
+		"choose another address":       {"--listen", taken.Addr().String()},
+		"not on a multiaddr":           {"--listen", "/ip4/127.0.0.1/tcp/8545"},
+		"invalid value \"x\"":          {"--base-fee", "x"},
+		"flag provided but not de":     {"--accounts", "1"},
+		"format \"xml\" is unknown":    {"-o", "xml"},
+		`hardfork "t9" is unknown`:     {"--fork", "t9"},
+		"which ended with T4":          {"--validator", "0x" + strings.Repeat("11", 32)},
+		"\"0x11\" is not a key":        {"--fork", "t3", "--validator", "0x11"},
+		"no such file":                 {"--alloc", filepath.Join(t.TempDir(), "none.json")},
 	} {
 		runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil, args...).expect(t, cli.ExitUsage, want)
 	}
@@ -287,8 +287,8 @@ func TestDevchainData(t *testing.T) {
 		{[]string{"--chain-id", "7"}, "the chain in " + dir + " runs with --chain-id 31337, not 7: "},
 		{[]string{"--fork", "t3"}, "the chain in " + dir + " runs with --fork t4, not t3: "},
 		{[]string{"--base-fee", "9"}, "the chain in " + dir + " runs with --base-fee 0, not 9: "},
-		{[]string{"--alloc", other}, "those of --alloc and --fund, which only apply to a new chain: leave them out"},
-		{[]string{"--data", other}, "--data: devchain: making a folder"},
+		{[]string{"--alloc", other}, "--alloc and --fund only apply to a new chain: omit them"},
+		{[]string{"--data", other}, "--data: devchain: creating the data directory"},
 	} {
 		runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil, append(append(args, "--listen", "127.0.0.1:0"), refused.args...)...).
 			expect(t, cli.ExitUsage, refused.says)
@@ -322,7 +322,7 @@ func TestDevchainBeforeT4(t *testing.T) {
 			client.Close()
 		}
 	}
-	if !strings.Contains(banner.String(), "historical, no Tempo has them since T4") {
+	if !strings.Contains(banner.String(), "historical: Tempo removed them in T4") {
 		t.Errorf("banner:\n%s", &banner)
 	}
 	d.end()

@@ -48,14 +48,14 @@ func TestAllocRefused(t *testing.T) {
 		{"", ":1: the file ends too early"},
 		{"[]", ":1: the tokens are not an object"},
 		{"null", ":1: the tokens are not an object"},
-		{"{\n\n}\n{}", ":4: something follows the balances"},
+		{"{\n\n}\n{}", ":4: unexpected data after the balances"},
 		{"{\n\"USD\": {}}", ":2: token \"USD\" is not an address"},
-		{"{\n\"" + bobText + "\": {}}", ":2: token " + bobText + " is none of the chain's: it has " + tempo.PathUSD.Hex() + ", "},
-		{token + "{},\n\"" + strings.ToLower(tempo.PathUSD.Hex()) + "\": {}}", ":3: token " + tempo.PathUSD.Hex() + " is there twice"},
+		{"{\n\"" + bobText + "\": {}}", ":2: token " + bobText + " does not exist on the chain, which has " + tempo.PathUSD.Hex() + ", "},
+		{token + "{},\n\"" + strings.ToLower(tempo.PathUSD.Hex()) + "\": {}}", ":3: token " + tempo.PathUSD.Hex() + " appears twice"},
 		{token + "7}", ":2: the accounts of token " + tempo.PathUSD.Hex() + " are not an object"},
 		{token + "{\n\"0x12\": \"1\"}}", ":3: account \"0x12\" is not an address"},
 		{token + "{\n\"0xA1f30c5e401c2e48ad6022eB617d8e43eD0AD5bc\": \"1\"}}", ":3: account address 0xA1f30c5e401c2e48ad6022eB617d8e43eD0AD5bc has a wrong checksum"},
-		{account + "\"1\",\n\"" + strings.ToLower(aliceText) + "\": \"2\"}}", ":4: account " + common.HexToAddress(aliceText).Hex() + " is there twice"},
+		{account + "\"1\",\n\"" + strings.ToLower(aliceText) + "\": \"2\"}}", ":4: account " + common.HexToAddress(aliceText).Hex() + " appears twice"},
 		{account + "15}}", ":3: balance of " + common.HexToAddress(aliceText).Hex() + " is not a string: write"},
 		{account + "{}}}", " is not a string: write"},
 		{account + "\"1.5\"}}", ":3: balance of " + common.HexToAddress(aliceText).Hex() + ": \"1.5\" is not an amount"},
@@ -86,10 +86,10 @@ func TestFund(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		account.Hex():                      "want ACCOUNT=TOKENS",
+		account.Hex():                      "expected ACCOUNT=TOKENS",
 		"bob=1":                            "is not an address",
 		account.Hex() + "=1.0000001":       "round it",
-		account.Hex() + "=1":               "name it once",
+		account.Hex() + "=1":               "specify it only once",
 		strings.ToUpper("0x12") + "=12345": "is not an address",
 	} {
 		if err := dev.Fund(alloc, text); err == nil || !strings.Contains(err.Error(), want) {

@@ -76,7 +76,7 @@ func TestOpenHome(t *testing.T) {
 	command(t, nil, "config", "get", "node.role", "--home", h.Dir()).expect(t, cli.ExitOK, "client")
 	missing := filepath.Join(h.Dir(), "no one's")
 	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, cli.ExitUsage,
-		missing+" is no home of a peer", "hint: allegro init --role ROLE --home '"+strings.ReplaceAll(missing, "'", `'\''`)+"' makes one there")
+		missing+" is not a peer's home directory", "hint: allegro init --role ROLE --home '"+strings.ReplaceAll(missing, "'", `'\''`)+"' makes one there")
 	t.Setenv("ALLEGRO_HOME", h.Dir())
 	command(t, nil, "config", "get", "node.role").expect(t, cli.ExitOK, "client")
 	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, cli.ExitUsage, missing)

@@ -124,7 +124,7 @@ func TestMetricsUnreachable(t *testing.T) {
 			case <-r.Context().Done():
 			case <-release:
 			}
-		}), "nothing came within 200ms"},
+		}), "timed out after 200ms"},
 		{"silence in the middle", answer(func(w http.ResponseWriter, r *http.Request) {
 			_, _ = w.Write([]byte("a 1\n"))
 			w.(http.Flusher).Flush()
@@ -132,8 +132,8 @@ func TestMetricsUnreachable(t *testing.T) {
 			case <-r.Context().Done():
 			case <-release:
 			}
-		}), "nothing came within 200ms"},
-		{"not found", answer(http.NotFound), "the answer is 404 Not Found"},
+		}), "timed out after 200ms"},
+		{"not found", answer(http.NotFound), "the response is 404 Not Found"},
 		{"a page", answer(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("<html>hello</html>")) }), "not in Prometheus' text format"},
 		{"a flood", answer(func(w http.ResponseWriter, _ *http.Request) {
 			line := []byte("# " + strings.Repeat("x", 1<<16) + "\n")
@@ -181,21 +181,21 @@ func TestMetricsUsage(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"--raw", "127.0.0.1:1", "127.0.0.1:2"}, "--raw prints everything of one peer"},
-		{[]string{"--raw", "--watch", "1s", "127.0.0.1:1"}, "--raw prints everything of one peer"},
+		{[]string{"--raw", "127.0.0.1:1", "127.0.0.1:2"}, "--raw prints one peer's response"},
+		{[]string{"--raw", "--watch", "1s", "127.0.0.1:1"}, "--raw prints one peer's response"},
 		{[]string{"--interval", "0s", "127.0.0.1:1"}, "interval 0s is not positive"},
 		{[]string{"--watch", "0s", "127.0.0.1:1"}, "watch 0s is not positive"},
 		{[]string{"--all", "--filter", "a", "127.0.0.1:1"}, "--filter allegro_ lists all"},
-		{[]string{t.TempDir(), t.TempDir()}, "none of the 2 folders is a home of a peer"},
-		{[]string{t.TempDir()}, "is no home of a peer"},
-		{[]string{"--home", t.TempDir()}, "is no home of a peer"},
-		{[]string{"127.0.0.1"}, `"127.0.0.1" is no folder, no host:port and no URL`},
-		{[]string{"127.0.0.1:http-port"}, "is not a URL of http or https"},
-		{[]string{"ftp://127.0.0.1:1"}, "is not a URL of http or https"},
+		{[]string{t.TempDir(), t.TempDir()}, "none of the 2 arguments is a peer's home directory"},
+		{[]string{t.TempDir()}, "is not a peer's home directory"},
+		{[]string{"--home", t.TempDir()}, "is not a peer's home directory"},
+		{[]string{"127.0.0.1"}, `"127.0.0.1" is not a directory, host:port or URL`},
+		{[]string{"127.0.0.1:http-port"}, "is not an http or https URL"},
+		{[]string{"ftp://127.0.0.1:1"}, "is not an http or https URL"},
 		{[]string{"--filter", "(", "127.0.0.1:1"}, `filter "(" is not a regular expression`},
 		{[]string{"--timeout", "0s", "127.0.0.1:1"}, "timeout 0s is not positive"},
-		{[]string{"--raw", "-o", "json", "127.0.0.1:1"}, "--raw prints everything of one peer as it is"},
-		{[]string{"--raw", "--filter", "a", "127.0.0.1:1"}, "--raw prints everything of one peer as it is"},
+		{[]string{"--raw", "-o", "json", "127.0.0.1:1"}, "--raw prints one peer's response unchanged"},
+		{[]string{"--raw", "--filter", "a", "127.0.0.1:1"}, "--raw prints one peer's response unchanged"},
 	} {
 		command(t, nil, append([]string{"metrics"}, c.args...)...).expect(t, cli.ExitUsage, c.want)
 	}

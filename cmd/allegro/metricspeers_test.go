@@ -48,7 +48,7 @@ func TestMetricsOfManyPeers(t *testing.T) {
 		t.Errorf("document is %+v", d)
 	}
 	r = command(t, nil, "metrics", "--interval", "10ms", second, closed.URL)
-	if r.exit != cli.ExitUnreachable || !strings.Contains(r.stdout, "  no metrics: no answer from "+closed.URL) {
+	if r.exit != cli.ExitUnreachable || !strings.Contains(r.stdout, "  no metrics: no response from "+closed.URL) {
 		t.Errorf("exit code %d, printed %s", r.exit, r.stdout)
 	}
 }

@@ -30,7 +30,7 @@ func TestSystemdUnit(t *testing.T) {
 		home := filepath.Join(t.TempDir(), "none")
 		require.Equal(t, []string{"--home", "/var/lib/allegro/" + role}, args[len(args)-2:])
 		args[len(args)-1] = home
-		command(t, nil, args...).expect(t, cli.ExitUsage, home+" is no home of a peer")
+		command(t, nil, args...).expect(t, cli.ExitUsage, home+" is not a peer's home directory")
 	}
 
 	// A peer that finds another one in its home is started again until that is gone.

@@ -461,7 +461,7 @@ func TestChainNodeIsAwayForTwelveBlocks(t *testing.T) {
 	height := l.chainHeight()
 	_, failure := l.command(cli.ExitRejected, "bob", "pay", "--to", "carol", "--amount", "10")
 	require.Contains(t, failure.Stderr, "TEMPORARY_UNAVAILABLE")
-	require.Contains(t, failure.Stderr, "check that it runs")
+	require.Contains(t, failure.Stderr, "check that it is running")
 	require.Eventually(t, func() bool { return l.chainHeight() >= height+12 }, patience, 200*time.Millisecond)
 	var self api.Self
 	l.read("dave", &self, "id")
@@ -584,7 +584,7 @@ func TestSecondProcessRefuses(t *testing.T) {
 	out, err := second.CombinedOutput()
 	require.Error(t, err)
 	require.Equal(t, cli.ExitUsage, second.ProcessState.ExitCode(), string(out))
-	require.Contains(t, string(out), "one key votes in one process only")
+	require.Contains(t, string(out), "only one process may vote with a key")
 	require.Contains(t, string(out), fmt.Sprintf("pid %d", pid))
 
 	l.pay("alice", "bob", "10", "certified")
@@ -625,7 +625,7 @@ func (l *lab) signalled(name string, signals int) error {
 	require.NoError(l.t, cmd.Process.Signal(syscall.SIGTERM))
 	lines := bufio.NewScanner(stderr)
 	for lines.Scan() {
-		if signals > 1 && strings.Contains(lines.Text(), "a second interrupt ends it at once") {
+		if signals > 1 && strings.Contains(lines.Text(), "interrupt again to exit immediately") {
 			_ = cmd.Process.Signal(syscall.SIGTERM) // it may have ended
 		}
 	}

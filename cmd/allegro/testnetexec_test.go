@@ -42,7 +42,7 @@ func TestTestnetExecEndsAsItsCommand(t *testing.T) {
 	var exit *exec.ExitError
 	require.True(t, errors.As(err, &exit))
 	require.Equal(t, cli.ExitUnreachable, exit.ExitCode())
-	require.Equal(t, "allegro: this testnet does not run\n  hint: allegro testnet --dir "+dir+" up starts it\n", string(out))
+	require.Equal(t, "allegro: this testnet is not running\n  hint: allegro testnet --dir "+dir+" up starts it\n", string(out))
 	command(t, nil, "testnet", "--dir", dir, "exec", "alice", "pay", "--to", "bob").expect(t, cli.ExitUsage,
 		"flag provided but not defined: -to", "put -- before the command: allegro testnet exec alice -- pay", "allegro testnet exec --help")
 }

@@ -131,7 +131,7 @@ func TestTopOnATerminal(t *testing.T) {
 			typed("\r")
 			told += screen.until("waiting")
 			away.Store(true)
-			told += screen.until("answer,")
+			told += screen.until("retrying")
 			typed("q")
 			if err := <-done; err != nil {
 				t.Errorf("it ended with %v", err)
@@ -185,7 +185,7 @@ func TestTopPlain(t *testing.T) {
 	release := make(chan struct{})
 	defer close(release)
 	h = peerWithSnapshots(t, func(w http.ResponseWriter, _ *http.Request) { <-release })
-	command(t, nil, "top", "--plain", "--timeout", "200ms", "--home", h.Dir()).expect(t, cli.ExitUnreachable, "does not answer within 200ms")
+	command(t, nil, "top", "--plain", "--timeout", "200ms", "--home", h.Dir()).expect(t, cli.ExitUnreachable, "did not respond within 200ms")
 }
 
 func TestTopUsage(t *testing.T) {
@@ -196,7 +196,7 @@ func TestTopUsage(t *testing.T) {
 	command(t, nil, "top", "--home", h.Dir(), "--timeout", "10ms").expect(t, cli.ExitUnreachable, "no peer answers in home", "allegro client run")
 	command(t, nil, "top", "--home", h.Dir(), "--interval", "0s").expect(t, cli.ExitUsage, "must be positive")
 	command(t, nil, "top", "alice").expect(t, cli.ExitUsage, "takes no arguments")
-	command(t, nil, "top", "--home", t.TempDir()).expect(t, cli.ExitUsage, "is no home of a peer")
+	command(t, nil, "top", "--home", t.TempDir()).expect(t, cli.ExitUsage, "is not a peer's home directory")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if r := commandWithin(t, ctx, nil, "top", "--home", h.Dir()); r.exit != cli.ExitInterrupted {

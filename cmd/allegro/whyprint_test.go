@@ -45,13 +45,13 @@ func TestWhyPrintsTheEvidence(t *testing.T) {
 	}
 	for _, want := range []string{
 		"no vote seen, 1 of 2 votes, 2 are needed", "slot 3 of its lane, generation 0, valid before 2030-03-17T18:46:40Z, 1h0m0s after block 8", "relies on payment 0x2e",
-		"another payment for its slot is 0x3f: ACCEPTED, votes of dave, edgar", "another payment for its slot is 0x4a: no vote seen, votes of nobody",
-		"which waits for payment 0x1d", "dave 1 yes since", "its vote", "edgar 1 no since", "9, finalized 8", `INSUFFICIENT_FUNDS: 3 units are spendable at block 8\x1b[2J (for now)`,
+		"another payment for its slot is 0x3f: ACCEPTED, votes: dave, edgar", "another payment for its slot is 0x4a: no vote seen, votes: none",
+		"which waits for payment 0x1d", "dave 1 yes since", "its vote", "edgar 1 no since", "9, finalized 8", `INSUFFICIENT_FUNDS: 3 units are spendable at block 8\x1b[2J (temporary)`,
 		"frank 2 no not since", "none: connection refused", "grace 1 no this peer", "heidi 1 no not yet",
-		"asked dave (validator): does not have it", "asked …abcdef (role unknown): no answer: timeout", "asked olivia (role unknown): has it",
+		"asked dave (validator): does not have it", "asked …abcdef (role unknown): no response: timeout", "asked olivia (role unknown): has it",
 		"has 1.00 pathUSD at block 8, certified in 2.00 pathUSD, out 0.00 pathUSD: spendable 3.00 pathUSD",
 		"equivocation payer " + common.HexToAddress(payerAddress.Hex()).Hex() + " signed both 0x1d and 0x3f", "equivocation validator edgar signed both 0x1d and 0x4a",
-		"turn dave is to hand it to its node now", "attempts only the validators know theirs", "because the reason next the next step allegro balance alice",
+		"turn dave is due to submit it now", "attempts known only to the validators", "because the reason next the next step allegro balance alice",
 	} {
 		if shown := printed(); !strings.Contains(shown, want) {
 			t.Errorf("%q is missing in\n%s", want, shown)
@@ -62,9 +62,9 @@ func TestWhyPrintsTheEvidence(t *testing.T) {
 		t.Errorf("%q is missing in\n%s", want, shown)
 	}
 	for want, own := range map[string]document.Submission{
-		"none that this validator remembers": {},
-		"its node took the payment":          {Attempts: 2, LastMicros: new("1900000000000000"), Result: new("ok")},
-		"failed (sponsor_dry): no money":     {Attempts: 2, LastMicros: new("1900000000000000"), Result: new("sponsor_dry"), Problem: new("no money")},
+		"none since this validator started": {},
+		"its node accepted the payment":     {Attempts: 2, LastMicros: new("1900000000000000"), Result: new("ok")},
+		"failed (sponsor_dry): no money":    {Attempts: 2, LastMicros: new("1900000000000000"), Result: new("sponsor_dry"), Problem: new("no money")},
 	} {
 		doc.Settlement.Own = &own
 		if shown := printed(); !strings.Contains(shown, want) {

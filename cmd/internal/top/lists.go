@@ -122,7 +122,7 @@ func (m *Model) paymentLines(n int) []string {
 // topicLines are the peers of one topic.
 func (m *Model) topicLines() []string {
 	if len(m.snapshot.Topics) == 0 {
-		return []string{"no topic is joined"}
+		return []string{"no topics joined"}
 	}
 	at := m.topic % len(m.snapshot.Topics)
 	t := m.snapshot.Topics[at]

@@ -138,10 +138,10 @@ func TestTopFitsTheTerminal(t *testing.T) {
 		t.Errorf("before its size is known it shows %q", got)
 	}
 	m := topAfter(t, New(new(cli.Command), contacts.Book{}), tea.WindowSizeMsg{Width: 80, Height: 24})
-	if got := drawn(m); !strings.Contains(got, "waiting for the peer's answer") {
+	if got := drawn(m); !strings.Contains(got, "waiting for the peer's response") {
 		t.Errorf("before the first snapshot it shows %q", got)
 	}
-	if got := drawn(topAfter(t, m, Failed{Err: errors.New("gone")})); !strings.Contains(got, "no answer, trying again: gone") {
+	if got := drawn(topAfter(t, m, Failed{Err: errors.New("gone")})); !strings.Contains(got, "no response, retrying: gone") {
 		t.Errorf("without a snapshot it shows %q", got)
 	}
 	// Resizing keeps what is shown.
@@ -218,7 +218,7 @@ func TestTopKeys(t *testing.T) {
 	next.Payments = next.Payments[1:]
 	says(topAfter(t, show("enter"), Snapshot{next}), "a payment that is no more among the latest", "payment "+toptest.Payment(5, "").TxID)
 	says(topAfter(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "height 43")
-	hides(topAfter(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "no answer")
+	hides(topAfter(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "no response")
 
 	// Lists that are longer than the screen move.
 	crowd := toptest.Snapshot()

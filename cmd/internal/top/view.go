@@ -53,7 +53,7 @@ func (m *Model) draw() string {
 	}
 	var lines []string
 	if m.snapshot == nil {
-		lines = []string{topTitle.Render("allegro top"), "waiting for the peer's answer …"}
+		lines = []string{topTitle.Render("allegro top"), "waiting for the peer's response …"}
 		if m.failed != nil {
 			lines[1] = m.failure()
 		}
@@ -90,7 +90,7 @@ func (m *Model) header() []string {
 	if m.frozen {
 		title += "  " + topWarn.Render("FROZEN at "+today(&s.Micros))
 	}
-	quorum := fmt.Sprintf("reaches %d of %d, %d needed", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
+	quorum := fmt.Sprintf("%d of %d reachable, %d required", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
 	if r.Ready.Quorum {
 		quorum = topGood.Render("quorum: " + quorum)
 	} else {
@@ -111,7 +111,7 @@ func (m *Model) header() []string {
 
 // failure says why there is no newer snapshot.
 func (m *Model) failure() string {
-	return topBad.Render("no answer, trying again: " + format.Printable(m.failed.Error()))
+	return topBad.Render("no response, retrying: " + format.Printable(m.failed.Error()))
 }
 
 // blockText is the height and how long the next block takes.
@@ -200,7 +200,7 @@ func (m *Model) latencyLine() string {
 // helpLine is the filter while one is typed, else the keys of the screen.
 func (m *Model) helpLine() string {
 	if m.filtering {
-		return m.filter.View() + "  enter keeps it, esc drops it"
+		return m.filter.View() + "  enter applies, esc cancels"
 	}
 	keys := []key.Binding{topKeys.quit, topKeys.topics, topKeys.peers, topKeys.freeze, topKeys.filter}
 	if m.screen == overviewScreen {

@@ -56,7 +56,7 @@ func Print(out, prose io.Writer, doc *Document) error {
 				return err
 			}
 			if len(p.Conditions) > 0 {
-				fmt.Fprintf(out, "  look at: %s (allegro doctor says why)\n", format.Printable(strings.Join(p.Conditions, ", ")))
+				fmt.Fprintf(out, "  failing conditions: %s (allegro doctor explains them)\n", format.Printable(strings.Join(p.Conditions, ", ")))
 			}
 		default:
 			if len(p.Series) == 0 {
@@ -103,7 +103,7 @@ func printVitals(w io.Writer, lines []Line) error {
 		return err
 	}
 	if len(absent) > 0 {
-		fmt.Fprintf(&table, "  none: %s\n", strings.Join(absent, ", "))
+		fmt.Fprintf(&table, "  no data: %s\n", strings.Join(absent, ", "))
 	}
 	for line := range strings.Lines(table.String()) {
 		fmt.Fprintf(w, "%s\n", strings.TrimRight(line, " \n"))

@@ -175,12 +175,12 @@ func TestVitalsInATable(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
 	none := lines[len(lines)-1]
-	if !strings.HasPrefix(none, "  none: payments included, ") {
+	if !strings.HasPrefix(none, "  no data: payments included, ") {
 		t.Errorf("the last line is %q", none)
 	}
 	shown := 0
 	for _, l := range all {
-		named := slices.Contains(strings.Split(strings.TrimPrefix(none, "  none: "), ", "), l.Name)
+		named := slices.Contains(strings.Split(strings.TrimPrefix(none, "  no data: "), ", "), l.Name)
 		if l.Present {
 			shown++
 		}

@@ -19,36 +19,36 @@ func BenchCommand() *cli.Command {
 	defaults := bench.DefaultConfig()
 	return &cli.Command{
 		Name:  "bench",
-		Usage: "measure how many payments a network on this machine certifies, and how fast",
-		Description: "Starts a network of its own twice: between two blocks, where payments are certified and nothing else,\n" +
-			"and with a block each second that has them all. Beside it stands the floor, measured before and after:\n" +
-			"the signatures that no payment can do without, on all cores, and a skeleton of one payer and its\n" +
-			"validators with the same checks and syncs and nothing else.",
+		Usage: "measure the throughput and latency of a network on this machine",
+		Description: "Starts a local network and measures it twice: between two blocks, where payments are only certified, and\n" +
+			"with one block per second that settles them all. The results are compared with the floor, which is\n" +
+			"measured before and after: the unavoidable signature work on all cores, and a skeleton of one payer and\n" +
+			"its validators that does only the same checks and disk syncs.",
 		Before: cli.UnixOnly,
 		Flags: []cli.Flag{
 			&cli.IntFlag{Name: "validators", Value: defaults.Validators, Usage: "`N` validators"},
 			&cli.IntFlag{Name: "clients", Value: defaults.Clients, Usage: "`N` client peers"},
-			&cli.IntFlag{Name: "accounts", Usage: "`N` accounts that pay each other, as many on each client", Value: defaults.Accounts},
-			&cli.StringFlag{Name: "rate", Value: rateMax, Usage: "begin `R` payments a second, whatever becomes of them, or max: as many as there is room for"},
-			&cli.IntFlag{Name: "in-flight", Value: 1, Usage: "with --rate max: `N` payments of each account at a time"},
-			&cli.IntFlag{Name: "chain-depth", Usage: "let `N` payments follow each, every one on the strength of the one before as soon as it is certified"},
-			&cli.DurationFlag{Name: "rtt", Usage: "let a round trip between any two peers take `DURATION` more"},
+			&cli.IntFlag{Name: "accounts", Usage: "`N` accounts that pay each other, spread evenly over the clients", Value: defaults.Accounts},
+			&cli.StringFlag{Name: "rate", Value: rateMax, Usage: "start `R` payments per second regardless of progress, or max for as many as --in-flight allows"},
+			&cli.IntFlag{Name: "in-flight", Value: 1, Usage: "with --rate max: keep `N` payments per account in flight"},
+			&cli.IntFlag{Name: "chain-depth", Usage: "follow each payment with a chain of `N`, each spending the previous one as soon as it is certified"},
+			&cli.DurationFlag{Name: "rtt", Usage: "add `DURATION` to the round-trip time between any two peers"},
 			&cli.DurationFlag{Name: "for", Value: 10 * time.Second, Usage: "measure for `DURATION`"},
-			&cli.BoolFlag{Name: "tell", Value: defaults.Tell, Usage: "let the payees' programs be told of certified payments"},
+			&cli.BoolFlag{Name: "tell", Value: defaults.Tell, Usage: "deliver notifications of certified payments to the payees"},
 			vaultFlag(),
-			&cli.BoolFlag{Name: "processes", Usage: "run each validator and the chain as a process of its own"},
-			&cli.IntFlag{Name: "wallets", Usage: "connect `N` further wallets to validators that are processes, and measure what they cost and hear"},
-			&cli.BoolFlag{Name: "floor", Usage: "measure the floor alone"},
-			&cli.BoolFlag{Name: "table", Usage: "measure the table of targets, which takes long"},
-			&cli.IntFlag{Name: "runs", Value: 5, Usage: "with --table: measure each row `N` times, whose median counts"},
+			&cli.BoolFlag{Name: "processes", Usage: "run each validator and the chain in a separate process"},
+			&cli.IntFlag{Name: "wallets", Usage: "connect `N` extra wallets to validator processes, and measure their cost and notification latency"},
+			&cli.BoolFlag{Name: "floor", Usage: "measure only the floor"},
+			&cli.BoolFlag{Name: "table", Usage: "measure the full table of performance targets (slow)"},
+			&cli.IntFlag{Name: "runs", Value: 5, Usage: "with --table: measure each row `N` times and report the median"},
 			&cli.StringSliceFlag{Name: "part", Usage: "with --table: measure only `PART`: " + strings.Join(bench.Parts(), ", ") + "; can be repeated"},
-			&cli.IntFlag{Name: "payments", Value: 100_000, Usage: "with --table: let `N` payments settle where a row is about a network with a past"},
-			&cli.StringFlag{Name: "fastpay", Usage: "with --table: compare with FastPay's own benchmark, whose sources are in `DIR`; they are built with cargo"},
-			&cli.StringFlag{Name: "to", Usage: "start no network: pay `ACCOUNT`, an address or a name of contacts.toml, from the account of --home in the one that runs"},
-			&cli.StringFlag{Name: "spend", Value: "1", Usage: "with --to: pay no more than `AMOUNT` tokens in all"},
+			&cli.IntFlag{Name: "payments", Value: 100_000, Usage: "with --table: settle `N` payments first for the rows that need a history"},
+			&cli.StringFlag{Name: "fastpay", Usage: "with --table: compare with FastPay, using its programs server and client in `DIR` or DIR/target/release"},
+			&cli.StringFlag{Name: "to", Usage: "use the running network of --home and pay `ACCOUNT`, an address or a name in contacts.toml"},
+			&cli.StringFlag{Name: "spend", Value: "1", Usage: "with --to: pay at most `AMOUNT` tokens in total"},
 			cli.HomeFlag(),
-			&cli.StringFlag{Name: "dir", Usage: "let the peers have their files in `DIR`, on the disk that counts; nothing stays there"},
-			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: cli.OutputText, Usage: "print the result as `FORMAT`: text, json, or html, a page of its own"},
+			&cli.StringFlag{Name: "dir", Usage: "put the peers' temporary files in `DIR`, on the disk to be measured"},
+			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: cli.OutputText, Usage: "print the result as `FORMAT`: text, json or html (a standalone page)"},
 		},
 		Action: func(ctx context.Context, cmd *cli.Command) error {
 			if cmd.String("output") == outputHTML {
@@ -126,11 +126,11 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 	load := bench.Load{InFlight: cmd.Int("in-flight"), Depth: cmd.Int("chain-depth"), For: cmd.Duration("for")}
 	if rate := cmd.String("rate"); rate != rateMax {
 		if cmd.IsSet("in-flight") {
-			return cfg, load, cli.Usagef("--in-flight is for --rate %s: at a rate, payments begin whatever is on its way", rateMax)
+			return cfg, load, cli.Usagef("--in-flight requires --rate %s: a fixed rate starts payments regardless of how many are in flight", rateMax)
 		}
 		perSecond, err := strconv.ParseFloat(rate, 64)
 		if err != nil || !(perSecond > 0) || perSecond > 1e6 {
-			return cfg, load, cli.Usagef("--rate %s: want payments a second, or %s", rate, rateMax)
+			return cfg, load, cli.Usagef("--rate %s: must be a number of payments per second, or %s", rate, rateMax)
 		}
 		load.Rate = perSecond
 	}

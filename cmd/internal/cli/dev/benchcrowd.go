@@ -13,10 +13,10 @@ import (
 func benchCrowd(ctx context.Context, cmd *cli.Command, cfg bench.Config, load bench.Load) error {
 	wallets := cmd.Int("wallets")
 	if wallets < 1 {
-		return cli.Usagef("--wallets %d: at least one is needed", wallets)
+		return cli.Usagef("--wallets %d: must be at least 1", wallets)
 	}
 	if cmd.String("output") == outputHTML {
-		return cli.Usagef("--wallets has no page: want -o text or json")
+		return cli.Usagef("--wallets does not support html: use -o text or json")
 	}
 	var err error
 	if cfg.Program, err = testnetProgram(); err != nil {
@@ -37,9 +37,9 @@ func benchCrowd(ctx context.Context, cmd *cli.Command, cfg bench.Config, load be
 	return format.PrintRows(out, "", []format.Row{
 		{"wallets", format.Plural(c.Wallets, "wallet") + " at " + format.Plural(c.Validators, "validator")},
 		{"joined within", c.Joined.Round(time.Second).String()},
-		{"memory", format.Number(float64(c.Memory/1024)) + " KiB a wallet and validator"},
-		{"reconnects", format.Number(c.Reconnects) + " a minute, of all wallets"},
-		{"traffic", format.Number(c.Idle) + " bytes/s a wallet while nobody pays, " + format.Number(c.Busy) + " while others make " + format.Number(c.Others) + " payments/s"},
-		{"told", format.Number(float64(c.Told)) + " of " + format.Number(float64(c.Paid)) + " paid wallets, p50 " + c.Median.Round(time.Millisecond).String() + ", p99 " + c.P99.Round(time.Millisecond).String()},
+		{"memory", format.Number(float64(c.Memory/1024)) + " KiB per wallet and validator"},
+		{"reconnects", format.Number(c.Reconnects) + " per minute, for all wallets"},
+		{"traffic", format.Number(c.Idle) + " bytes/s per wallet when idle, " + format.Number(c.Busy) + " while others make " + format.Number(c.Others) + " payments/s"},
+		{"notified", format.Number(float64(c.Told)) + " of " + format.Number(float64(c.Paid)) + " paid wallets, p50 " + c.Median.Round(time.Millisecond).String() + ", p99 " + c.P99.Round(time.Millisecond).String()},
 	})
 }

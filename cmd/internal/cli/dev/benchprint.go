@@ -45,9 +45,9 @@ func PrintBench(out io.Writer, doc *bench.Document) error {
 }
 
 func printBenchLoad(out io.Writer, n *bench.NetworkDocument) {
-	load := fmt.Sprintf("%s payments a second", format.Number(n.Rate))
+	load := fmt.Sprintf("%s payments per second", format.Number(n.Rate))
 	if n.Rate == 0 {
-		load = format.Plural(n.InFlight, "payment") + " of each account in flight"
+		load = format.Plural(n.InFlight, "payment") + " in flight per account"
 	}
 	network := format.Plural(n.Validators, "validator")
 	if n.Accounts > 0 {
@@ -58,7 +58,7 @@ func printBenchLoad(out io.Writer, n *bench.NetworkDocument) {
 		fmt.Fprintf(out, "a block settles about %d payments to new payees or %d to known ones, however fast they are certified\n", b.NewPayees, b.KnownPayees)
 	}
 	if n.ChainDepth > 0 {
-		fmt.Fprintf(out, "%s after each, every one on the strength of the one before\n", format.Plural(n.ChainDepth, "payment"))
+		fmt.Fprintf(out, "%s chained to each, every one spending the previous one\n", format.Plural(n.ChainDepth, "payment"))
 	}
 	if n.RoundTripMs > 0 {
 		fmt.Fprintf(out, "%s ms between any two peers\n", format.Number(n.RoundTripMs))

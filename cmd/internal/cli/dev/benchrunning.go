@@ -47,7 +47,7 @@ func benchRunning(ctx context.Context, cmd *cli.Command, cfg bench.Config, load 
 	each := uint256.Int(asset.MinAmount)
 	most := new(uint256.Int).Div(&spend, &each)
 	if most.IsZero() {
-		return nil, cli.Usagef("--spend %s: no payment of %s is below %s", cmd.String("spend"), asset.Symbol, netfile.FormatAmount(each, asset.Decimals))
+		return nil, cli.Usagef("--spend %s: the smallest payment of %s is %s", cmd.String("spend"), asset.Symbol, netfile.FormatAmount(each, asset.Decimals))
 	}
 	load.Most = 1 << 30
 	if most.IsUint64() {
@@ -55,7 +55,7 @@ func benchRunning(ctx context.Context, cmd *cli.Command, cfg bench.Config, load 
 	}
 	cfg.Validators, cfg.Clients, cfg.Accounts = len(file.Committees[0].Members), 0, 0
 	err = cli.RunSession(ctx, cmd, func(s *cli.Session) error {
-		fmt.Fprintf(cmd.Root().ErrWriter, "pays %s at most %s %s, in payments of %s\n", cmd.String("to"), cmd.String("spend"), asset.Symbol, netfile.FormatAmount(each, asset.Decimals))
+		fmt.Fprintf(cmd.Root().ErrWriter, "paying %s at most %s %s, in payments of %s\n", cmd.String("to"), cmd.String("spend"), asset.Symbol, netfile.FormatAmount(each, asset.Decimals))
 		w := &peerWallet{s.Client, rules, asset.Decimals}
 		order := client.Order{To: to, Asset: common.Address(asset.Address), Amount: each}
 		var merr error

@@ -30,26 +30,26 @@ const demoStartTimeout = time.Minute
 func DemoCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "demo",
-		Usage: "run a whole network with its chain on this machine, and let Alice pay Bob pay Carol",
-		Description: "Starts after a block, lets each client pay the next one $10 as soon as it holds the QC of the\n" +
-			"payment to itself, and says whether the QCs came before the next block. All keys are public.\n" +
-			"A page shows it all, and plays it again.\n\n" +
-			"Exit codes with --once: 0 both QCs came first and the balances are exact, 4 a block came first,\n" +
-			"1 anything else.",
+		Usage: "run a network and its chain on this machine, in which Alice pays Bob and Bob pays Carol",
+		Description: "The scene starts just after a block. Each client pays the next one $10 as soon as it has the quorum\n" +
+			"certificate (QC) for its own incoming payment. The demo reports whether all QCs formed before the next\n" +
+			"block. A web page shows the payments and can replay them. All keys are public.\n\n" +
+			"Exit codes with --once: 0 if all QCs formed in time and the balances are exact, 4 if a block came first,\n" +
+			"1 otherwise.",
 		Flags: []cli.Flag{
 			&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks"},
 			&cli.IntFlag{Name: "validators", Value: 2, Usage: "number of validators"},
-			&cli.IntFlag{Name: "hops", Value: 2, Usage: "number of chained payments, through one client more"},
+			&cli.IntFlag{Name: "hops", Value: 2, Usage: "number of chained payments; the demo has one client more than that"},
 			laneFlag(), vaultFlag(), feeSwitch(),
-			&cli.StringFlag{Name: "home", Usage: "keep everything in `DIR`: network file, QC files and the peers' data"},
-			&cli.BoolFlag{Name: "once", Usage: "end after the verdict, and serve no page"},
+			&cli.StringFlag{Name: "home", Usage: "keep the network file, the QC files and the peers' data in `DIR`"},
+			&cli.BoolFlag{Name: "once", Usage: "exit after the verdict, without serving the page"},
 			&cli.BoolFlag{Name: "open", Usage: "open the page in a browser"},
-			&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of an own one: anvil or tempo, which is started, or the URL of a node of a Tempo chain with blocks of --block-time whose development accounts hold money; can be repeated, the peers take the nodes in turn"},
+			&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of the embedded chain: anvil or tempo to start that node, or the URL of a Tempo node with funded development accounts and the same --block-time; repeat it to spread the peers over several nodes"},
 			finalityFlag(),
-			&cli.StringFlag{Name: "anvil", Usage: "with --chain anvil: the program is `PATH`"},
+			&cli.StringFlag{Name: "anvil", Usage: "with --chain anvil: `PATH` of the anvil program"},
 			tempoFlag(),
-			&cli.StringFlag{Name: "hardfork", Usage: "with --chain anvil: the chain's `FORK`, t0 to t4", Value: "t4"},
-			&cli.BoolFlag{Name: "processes", Usage: "run each peer and the chain as a process of its own, as allegro testnet does"},
+			&cli.StringFlag{Name: "hardfork", Usage: "with --chain anvil: the hardfork `FORK`, t0 to t4", Value: "t4"},
+			&cli.BoolFlag{Name: "processes", Usage: "run each peer and the chain in a separate process, as allegro testnet does"},
 			cli.OutputFlag(),
 		},
 		Action: cli.WithOutput(runDemo),
@@ -61,7 +61,7 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 		return cli.Usagef("demo takes no argument, it got %q", cmd.Args().First())
 	}
 	if cmd.Bool("once") && cmd.Bool("open") {
-		return cli.Usagef("--once serves no page that --open could open: leave out one of them")
+		return cli.Usagef("--open cannot be used with --once, which serves no page")
 	}
 	if cmd.Bool("processes") {
 		if err := cli.NeedsUnix("--processes"); err != nil {
@@ -88,10 +88,10 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 
 	printer := &demoPrinter{out: prose, cfg: cfg, how: "all keys are public: never use them for money"}
 	if len(cfg.ChainURLs) > 0 {
-		printer.how = "accounts of this run alone, funded by a development account"
+		printer.how = "temporary accounts, funded by a development account"
 	}
 	if cmd.Bool("processes") {
-		printer.how = "each of them a process"
+		printer.how = "one process each"
 		return demoOfProcesses(ctx, cmd, cfg, printer, asJSON)
 	}
 	started := time.Now()
@@ -120,7 +120,7 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	ready, cancel := context.WithTimeout(ctx, demoStartTimeout)
 	defer cancel()
 	if err := network.WaitReady(ready); err != nil {
-		return cli.Fail(cli.ExitInternal, "the peers did not get ready within %s: %w", demoStartTimeout, err)
+		return cli.Fail(cli.ExitInternal, "the peers were not ready within %s: %w", demoStartTimeout, err)
 	}
 	printer.ready(network.Committee(), time.Since(started))
 	if !cmd.Bool("once") {
@@ -150,7 +150,7 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	}
 	if !cmd.Bool("once") {
 		if err := network.Rewind(ctx); err != nil && ctx.Err() == nil {
-			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: the next scene is not set up yet: %v\n", err) // it tries again
+			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: could not prepare the replay yet: %v\n", err) // it tries again
 		}
 		printer.running(network.Peers, urls)
 		<-ctx.Done()
@@ -163,13 +163,13 @@ func runDemo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 func laneFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "lane", Value: string(netfile.PaymentLane),
-		Usage: "settle by `LANE`: payment, vault, or subblock, which Tempo had before T4 and no Tempo has now",
+		Usage: "settle through `LANE`: payment, vault, or subblock (only on Tempo chains before hardfork T4)",
 	}
 }
 
 // vaultFlag is the short form of --lane vault; laneOf reads both.
 func vaultFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "vault", Usage: "have the money in a vault, so that no payer can take back what was certified"}
+	return &cli.BoolFlag{Name: "vault", Usage: "hold the money in a vault, so that payers cannot take back a certified payment"}
 }
 
 // feeSwitch turns on the default fees in a demo or a testnet.
@@ -183,7 +183,7 @@ func laneOf(cmd *cli.Command) (netfile.Lane, error) {
 		return lane, nil
 	}
 	if cmd.IsSet("lane") && lane != netfile.VaultLane {
-		return "", cli.Usagef("--vault means --lane %s: leave out one of them", netfile.VaultLane)
+		return "", cli.Usagef("--vault means --lane %s: use only one of the two flags", netfile.VaultLane)
 	}
 	return netfile.VaultLane, nil
 }
@@ -214,20 +214,20 @@ func demoConfig(cmd *cli.Command) (cfg testnet.Config, end func() error, err err
 		cfg.ChainURLs, cfg.Salt = cmd.StringSlice("chain"), rand.Text()
 		for _, started := range []string{chainAnvil, chainTempo} {
 			if len(cfg.ChainURLs) > 1 && slices.Contains(cfg.ChainURLs, started) {
-				return cfg, nil, cli.Usagef("--chain %s is one node that is started: name it alone, or the URLs of nodes", started)
+				return cfg, nil, cli.Usagef("--chain %s starts a single node and cannot be combined with other --chain values", started)
 			}
 		}
 	}
 	hops := cmd.Int("hops")
 	if hops < 1 || hops > fastpay.MaxDepth {
-		return cfg, nil, cli.Usagef("--hops %d: between 1 and %d chained payments are possible", hops, fastpay.MaxDepth)
+		return cfg, nil, cli.Usagef("--hops %d: must be between 1 and %d", hops, fastpay.MaxDepth)
 	}
 	cfg.Clients = testnet.SceneAccounts(hops)
 	cfg.Dir = cmd.String("home")
 	end = func() error { return home.InheritAll(cfg.Dir) } // root may have filled somebody else's folder
 	if cfg.Dir == "" {
 		if cfg.Dir, err = os.MkdirTemp("", "allegro-demo-"); err != nil {
-			return cfg, nil, cli.Fail(cli.ExitInternal, "making a folder for the peers: %w", err)
+			return cfg, nil, cli.Fail(cli.ExitInternal, "creating a directory for the peers: %w", err)
 		}
 		end = func() error { return os.RemoveAll(cfg.Dir) }
 	} else if err := emptyFolder(cfg.Dir); err != nil {
@@ -276,7 +276,7 @@ func startNode(ctx context.Context, cmd *cli.Command, chain string) (startedNode
 
 // finalityFlag says which blocks of a chain count as final; finalityOf reads it.
 func finalityFlag() cli.Flag {
-	return &cli.StringFlag{Name: "finality", Usage: "`BLOCKS` that count as final: finalized, or latest for a development chain that finalizes nothing", Value: string(netfile.Finalized)}
+	return &cli.StringFlag{Name: "finality", Usage: "`BLOCKS` to treat as final: finalized, or latest for a development chain without finality", Value: string(netfile.Finalized)}
 }
 
 func finalityOf(cmd *cli.Command) (netfile.Finality, error) {
@@ -284,7 +284,7 @@ func finalityOf(cmd *cli.Command) (netfile.Finality, error) {
 	case netfile.Finalized, netfile.Latest:
 		return f, nil
 	default:
-		return "", cli.Usagef("--finality %q: want %s or %s", f, netfile.Finalized, netfile.Latest)
+		return "", cli.Usagef("--finality %q: must be %s or %s", f, netfile.Finalized, netfile.Latest)
 	}
 }
 
@@ -298,7 +298,7 @@ func emptyFolder(dir string) error {
 		return cli.Usagef("--home: %w", err)
 	}
 	if len(entries) > 0 {
-		return cli.Usagef("--home %s is not empty: the demo starts a fresh chain, name a new folder", dir)
+		return cli.Usagef("--home %s is not empty: the demo starts a new chain, so choose a new directory", dir)
 	}
 	return nil
 }

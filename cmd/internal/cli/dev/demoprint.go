@@ -30,7 +30,7 @@ type demoPrinter struct {
 }
 
 func (p *demoPrinter) header(home string) {
-	chain := "own chain"
+	chain := "embedded chain"
 	if len(p.cfg.ChainURLs) > 0 {
 		var hosts []string
 		for _, rawURL := range p.cfg.ChainURLs {
@@ -43,10 +43,10 @@ func (p *demoPrinter) header(home string) {
 	fmt.Fprintf(p.out, "allegro demo   %s · %s · %s · %s, %s blocks   (%s)\n",
 		format.Plural(p.cfg.Validators, "validator"), format.Plural(len(p.cfg.Clients), "client"), format.Plural(p.cfg.Aggregators, "aggregator"), chain, p.cfg.BlockTime, p.how)
 	if p.cfg.Lane == netfile.SubBlockLane {
-		fmt.Fprintf(p.out, "  lane      %s, as Tempo had it before T4: historical, no Tempo has it now\n", p.cfg.Lane)
+		fmt.Fprintf(p.out, "  lane      %s (historical: Tempo removed it in hardfork T4)\n", p.cfg.Lane)
 	}
 	if p.cfg.Lane == netfile.VaultLane {
-		fmt.Fprintf(p.out, "  vault     the money is in a contract that certified payments alone move\n")
+		fmt.Fprintf(p.out, "  vault     the money is in a contract, and only certified payments can move it\n")
 	}
 	if fees := p.cfg.Fees; !fees.IsZero() {
 		fmt.Fprintf(p.out, "  fee       %s for each payment, and %s more if it creates state on the chain\n", dollars(fees.Base), dollars(fees.Surcharge))
@@ -63,7 +63,7 @@ func (p *demoPrinter) header(home string) {
 
 func (p *demoPrinter) ready(c *fastpay.Committee, took time.Duration) {
 	peers := p.cfg.Validators + len(p.cfg.Clients) + p.cfg.Aggregators
-	fmt.Fprintf(p.out, "  peers     %d of %d up and meshed in %.1f s · committee 0x%x… needs %d of %d\n",
+	fmt.Fprintf(p.out, "  peers     %d of %d connected in %.1f s · committee 0x%x… needs %d of %d\n",
 		peers, peers, took.Seconds(), c.ID().Bytes()[:4], c.Quorum(), c.Total())
 }
 
@@ -77,25 +77,25 @@ func (p *demoPrinter) pages(ctx context.Context, cmd *cli.Command, urls map[stri
 		}
 		opened = true
 		if err := OpenBrowser(ctx, urls[name]); err != nil {
-			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: note: no browser was opened: %s\n", format.Printable(err.Error()))
+			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: note: could not open a browser: %s\n", format.Printable(err.Error()))
 		}
 	}
 }
 
 // waiting tells what the scene waits for.
 func (p *demoPrinter) waiting() {
-	fmt.Fprintf(p.out, "  waiting for the next block, to start right after its edge …\n")
+	fmt.Fprintf(p.out, "  waiting for the next block, to start right after it …\n")
 }
 
 func (p *demoPrinter) event(e testnet.Event) {
 	switch e.Kind {
 	case testnet.EventEdge:
 		p.start = e.At
-		p.line(e, "block %d seen: the scene starts right after its edge", e.Height)
+		p.line(e, "block %d seen: the scene starts", e.Height)
 	case testnet.EventAccepted:
 		relies := ""
 		if len(e.Hop.Parents) > 0 {
-			relies = fmt.Sprintf("   on the strength of 0x%x…", e.Hop.Parents[0][:4])
+			relies = fmt.Sprintf("   relies on 0x%x…", e.Hop.Parents[0][:4])
 		}
 		p.line(e, "%s  ACCEPTED   height %d%s", hopText(e.Hop), e.Height, relies)
 	case testnet.EventCertified:
@@ -106,10 +106,10 @@ func (p *demoPrinter) event(e testnet.Event) {
 			votes += len(qc.Certificates())
 		}
 		last := p.cfg.Clients[len(p.cfg.Clients)-1].Name
-		p.line(e, "%s checked %s unaided, with nothing but the committee: %d of %d payer signatures and %d of %d votes are good",
+		p.line(e, "%s verified %s using only the committee's keys: %d of %d payer signatures and %d of %d votes are valid",
 			title(last), format.Plural(len(e.Checked), "QC"), len(e.Checked), len(e.Checked), votes, votes)
 	case testnet.EventTakeBack:
-		p.line(e, "%s tries to take back the money, with everything handed to the chain ahead of the validators' list", title(e.Hop.From))
+		p.line(e, "%s tries to take back the money, with transactions sent to the chain ahead of the validators' settlement batch", title(e.Hop.From))
 	case testnet.EventBlock:
 		p.line(e, "block %d seen", e.Height)
 	case testnet.EventIncluded:
@@ -199,9 +199,9 @@ func (p *demoPrinter) kept(home string, r *testnet.Result) {
 
 func (p *demoPrinter) running(peers []*testnet.Peer, urls map[string]string) {
 	if p.cfg.TakeBack {
-		fmt.Fprintf(p.out, "\n  An account that has asked for an exit cannot pay: the demo gives %s a new one with the same balance.\n", title(p.cfg.Clients[0].Name))
+		fmt.Fprintf(p.out, "\n  An account with a pending exit cannot pay, so the demo gives %s a new one with the same balance.\n", title(p.cfg.Clients[0].Name))
 	}
-	fmt.Fprintf(p.out, "\n  The money goes back after each scene, so that the page can play it again.\n")
+	fmt.Fprintf(p.out, "\n  The money is returned after each scene, so that the page can replay it.\n")
 	fmt.Fprintf(p.out, "  The network keeps running. Metrics of each peer:\n")
 	for _, peer := range peers {
 		fmt.Fprintf(p.out, "    allegro metrics %s   # %s %s\n", urls[peer.Name], peer.Role, peer.Name)

@@ -87,7 +87,7 @@ func demoOfProcesses(ctx context.Context, cmd *cli.Command, cfg testnet.Config, 
 func (p *demoPrinter) runningProcesses(net *processes.Net) {
 	clients, paying := p.cfg.Clients, 0
 	if p.cfg.TakeBack {
-		fmt.Fprintf(p.out, "\n  %s has asked for an exit, and cannot pay any more.\n", title(clients[0].Name))
+		fmt.Fprintf(p.out, "\n  %s has a pending exit and can no longer pay.\n", title(clients[0].Name))
 		paying = 1
 	}
 	fmt.Fprintf(p.out, "\n  The network keeps running until Ctrl-C. In another terminal:\n")

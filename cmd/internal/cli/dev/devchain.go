@@ -26,25 +26,25 @@ func DevchainCommand() *cli.Command {
 	defaults := devchain.DefaultConfig()
 	return &cli.Command{
 		Name:  "devchain",
-		Usage: "run a Tempo chain for development, without money",
-		Description: "It serves JSON-RPC over HTTP and WebSocket on one port. Everything is forgotten when it ends,\n" +
-			"unless --data names a folder: with the same folder it goes on later. Transactions that wait\n" +
-			"for a block are not kept. What it leaves out of Tempo it refuses by name.\n\n" +
-			"With -o json, standard output has one document once the chain listens, and the chain runs on.",
+		Usage: "run a local Tempo chain for development",
+		Description: "Serves JSON-RPC over HTTP and WebSocket on one port. The chain holds no real money. Its state is lost on\n" +
+			"exit unless --data is set; restarting with the same directory resumes the chain, without pending\n" +
+			"transactions. Tempo features that it does not implement are rejected with an error that names them.\n\n" +
+			"With -o json, it prints one JSON object once it is listening, and keeps running.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{
 				Name:    "data",
-				Usage:   "keep the blocks in `DIR` and go on with those that are there",
+				Usage:   "store blocks in `DIR`, and resume the chain that is already there",
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_DATA"),
 			},
 			&cli.StringFlag{
 				Name:    "alloc",
-				Usage:   "begin a new chain with the balances of `FILE`: {\"0xTOKEN\": {\"0xACCOUNT\": \"UNITS\"}}",
+				Usage:   "start a new chain with the balances in `FILE`: {\"0xTOKEN\": {\"0xACCOUNT\": \"UNITS\"}}",
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_ALLOC"),
 			},
 			&cli.StringSliceFlag{
 				Name:  "fund",
-				Usage: "begin a new chain with `ACCOUNT=TOKENS`, so many of each token; repeatable",
+				Usage: "start a new chain with `ACCOUNT=TOKENS`, that amount of each token; repeatable",
 			},
 			&cli.StringFlag{
 				Name:    "listen",
@@ -60,7 +60,7 @@ func DevchainCommand() *cli.Command {
 			},
 			&cli.Uint64Flag{
 				Name:    "chain-id",
-				Usage:   "take transactions signed for chain `ID`",
+				Usage:   "accept transactions signed for chain `ID`",
 				Value:   defaults.ChainID,
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_CHAIN_ID"),
 			},
@@ -78,20 +78,20 @@ func DevchainCommand() *cli.Command {
 			},
 			&cli.StringFlag{
 				Name:    "fork",
-				Usage:   "be at hardfork `FORK`: t12, whose base fee moves, t6, since which payees can refuse transfers, t4, or t3, which has the sub-block lanes of before",
+				Usage:   "emulate hardfork `FORK`: t12 (dynamic base fee), t6 (payees can refuse transfers), t4, or t3 (sub-block lanes)",
 				Value:   string(defaults.Fork),
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_FORK"),
 			},
 			&cli.StringSliceFlag{
 				Name:  "validator",
-				Usage: "with --fork t3: have a sub-block lane for the validator with Ed25519 `KEY`, at /validator/KEY; repeatable",
+				Usage: "with --fork t3: add a sub-block lane for the validator with Ed25519 `KEY`, at /validator/KEY; repeatable",
 			},
 			&cli.BoolFlag{
 				Name:    "dev-rpc",
-				Usage:   "serve evm_mine and anvil_setStorageAt: whoever reaches the port can print tokens",
+				Usage:   "serve evm_mine and anvil_setStorageAt: anyone who can reach the port can mint tokens",
 				Sources: cli.EnvVars("ALLEGRO_DEVCHAIN_DEV_RPC"),
 			},
-			&cli.StringFlag{Name: "tempo", Usage: "run Tempo's own node, the program `PATH`, instead of the embedded chain"},
+			&cli.StringFlag{Name: "tempo", Usage: "run the Tempo node program at `PATH` instead of the embedded chain"},
 			cli.OutputFlag(),
 		},
 		Commands:        []*cli.Command{fundCommand()},
@@ -141,17 +141,17 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	address := cmd.String("listen")
 	switch {
 	case cfg.BlockTime <= 0:
-		return cli.Usagef("block time is %s: give --block-time a time such as 5s", cfg.BlockTime)
+		return cli.Usagef("block time is %s: --block-time must be positive, such as 5s", cfg.BlockTime)
 	case cfg.ChainID == 0:
-		return cli.Usagef("chain id is 0: give --chain-id a number such as %d", devchain.DefaultConfig().ChainID)
+		return cli.Usagef("chain id is 0: --chain-id must be positive, such as %d", devchain.DefaultConfig().ChainID)
 	case !slices.Contains(devchain.Forks(), cfg.Fork):
-		return cli.Usagef("hardfork %q is unknown: want --fork %s, %s, %s or %s", cfg.Fork, devchain.T12, devchain.T6, devchain.T4, devchain.T3)
+		return cli.Usagef("hardfork %q is unknown: use --fork %s, %s, %s or %s", cfg.Fork, devchain.T12, devchain.T6, devchain.T4, devchain.T3)
 	case cfg.Fork == devchain.T12 && cfg.BaseFee != 0:
-		return cli.Usagef("--base-fee is for hardforks before T7: since then the chain sets it, leave it out")
+		return cli.Usagef("--base-fee applies only before hardfork T7, after which the chain sets the base fee: omit it")
 	case len(cfg.Validators) > 0 && cfg.Fork != devchain.T3:
-		return cli.Usagef("--validator is for sub-block lanes, which ended with T4: leave it out, or add --fork %s", devchain.T3)
+		return cli.Usagef("--validator is for sub-block lanes, which ended with T4: omit it, or add --fork %s", devchain.T3)
 	case cfg.FinalityLag >= uint64(cfg.RetainBlocks):
-		return cli.Usagef("--finality-lag %d is too long: want less than the %d blocks that the chain keeps", cfg.FinalityLag, cfg.RetainBlocks)
+		return cli.Usagef("--finality-lag %d is too long: must be less than the %d blocks that the chain keeps", cfg.FinalityLag, cfg.RetainBlocks)
 	case strings.HasPrefix(address, "/"):
 		return cli.Usagef("--listen %s: the chain listens on HOST:PORT such as 127.0.0.1:8545, not on a multiaddr", address)
 	}
@@ -171,7 +171,7 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if asJSON {
 		if err := cli.WriteJSON(cmd.Root().Writer, newDevchainDocument(cfg, chain, listener.Addr())); err != nil {
 			listener.Close()
-			return cli.Fail(cli.ExitInternal, "writing where the chain listens: %w", errors.Join(err, chain.Close()))
+			return cli.Fail(cli.ExitInternal, "writing the chain's address: %w", errors.Join(err, chain.Close()))
 		}
 	}
 	return serveDevchain(ctx, chain, listener)
@@ -184,7 +184,7 @@ func NewDevchain(cfg devchain.Config) (*devchain.Chain, error) {
 		return devchain.New(cfg)
 	}
 	if err := home.MakeFolder(cfg.Dir); err != nil {
-		return nil, fmt.Errorf("devchain: making a folder for the blocks: %w", err)
+		return nil, fmt.Errorf("devchain: creating the data directory: %w", err)
 	}
 	chain, err := devchain.New(cfg)
 	if err != nil {
@@ -218,11 +218,11 @@ func devchainRefused(cfg devchain.Config, err error) error {
 	case "Fork":
 		flag = "--fork"
 	case "Validators":
-		return cli.Usagef("the chain in %s runs with the validators %s, not %s: name those with --validator, or a new folder with --data", cfg.Dir, kept, given)
+		return cli.Usagef("the chain in %s runs with the validators %s, not %s: use the same --validator flags, or a new --data directory", cfg.Dir, kept, given)
 	default:
-		return cli.Usagef("the chain in %s began with other balances than those of --alloc and --fund, which only apply to a new chain: leave them out, or name a new folder with --data", cfg.Dir)
+		return cli.Usagef("the chain in %s started with different balances; --alloc and --fund only apply to a new chain: omit them, or use a new --data directory", cfg.Dir)
 	}
-	return cli.Usagef("the chain in %s runs with %s %s, not %s: give it that, or name a new folder with --data", cfg.Dir, flag, kept, given)
+	return cli.Usagef("the chain in %s runs with %s %s, not %s: use the same value, or a new --data directory", cfg.Dir, flag, kept, given)
 }
 
 // Time limits of the server: a development machine is never that slow.
@@ -307,11 +307,11 @@ func newDevchainDocument(cfg devchain.Config, chain *devchain.Chain, addr net.Ad
 
 // devchainBanner says what is running and where.
 func devchainBanner(w io.Writer, cfg devchain.Config, chain *devchain.Chain, addr net.Addr) {
-	memory := "forgets everything when it ends (--data DIR keeps it)"
+	memory := "loses its state on exit (--data DIR keeps it)"
 	if cfg.Dir != "" {
 		memory = "keeps its blocks in " + cfg.Dir
 	}
-	fmt.Fprintf(w, "allegro devchain: a chain for development. It holds no real money and %s.\n\n", memory)
+	fmt.Fprintf(w, "allegro devchain: a development chain. It holds no real money and %s.\n\n", memory)
 	fmt.Fprintf(w, "  chain id      %d\n", cfg.ChainID)
 	fmt.Fprintf(w, "  genesis       %s\n", chain.GenesisHash())
 	fmt.Fprintf(w, "  height        %d\n", chain.Height())
@@ -327,7 +327,7 @@ func devchainBanner(w io.Writer, cfg devchain.Config, chain *devchain.Chain, add
 		fmt.Fprintf(w, "  base fee      %d\n", cfg.BaseFee)
 	}
 	if cfg.Fork == devchain.T3 {
-		fmt.Fprintf(w, "  hardfork      %s, with sub-block lanes: historical, no Tempo has them since T4\n", cfg.Fork)
+		fmt.Fprintf(w, "  hardfork      %s, with sub-block lanes (historical: Tempo removed them in T4)\n", cfg.Fork)
 	} else {
 		fmt.Fprintf(w, "  hardfork      %s\n", cfg.Fork)
 	}
@@ -335,13 +335,13 @@ func devchainBanner(w io.Writer, cfg devchain.Config, chain *devchain.Chain, add
 		fmt.Fprintf(w, "  validator     http://%s%s\n", addr, devchain.ValidatorPath(key))
 	}
 	if cfg.DevRPC {
-		fmt.Fprintf(w, "  dev rpc       on: whoever reaches this port can print tokens\n")
+		fmt.Fprintf(w, "  dev rpc       on: anyone who can reach this port can mint tokens\n")
 	}
 	fmt.Fprintf(w, "\n  prefunded accounts, whose keys are public (mnemonic test test test test test test test test test test test junk):\n")
 	for _, account := range devchain.DevAccounts() {
 		fmt.Fprintf(w, "    %s\n", account)
 	}
-	fmt.Fprintf(w, "\n  each began with 18446744073709551615 units of every token, unless --alloc or --fund said otherwise:\n")
+	fmt.Fprintf(w, "\n  each started with 18446744073709551615 units of every token, unless --alloc or --fund set another balance:\n")
 	for _, token := range devchain.Tokens() {
 		fmt.Fprintf(w, "    %s\n", token)
 	}

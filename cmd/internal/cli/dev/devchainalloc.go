@@ -47,7 +47,7 @@ func ReadAlloc(path string) (Allocation, error) {
 func parseFunding(text string) (account common.Address, units uint256.Int, err error) {
 	who, tokens, ok := strings.Cut(text, "=")
 	if !ok {
-		return account, units, fmt.Errorf("%q: want ACCOUNT=TOKENS, such as 0x7099…79C8=15", text)
+		return account, units, fmt.Errorf("%q: expected ACCOUNT=TOKENS, such as 0x7099…79C8=15", text)
 	}
 	if account, err = parseAddress(who); err != nil {
 		return account, units, fmt.Errorf("account %w", err)
@@ -67,7 +67,7 @@ func Fund(alloc Allocation, text string) error {
 			alloc[token] = make(map[common.Address]*uint256.Int)
 		}
 		if alloc[token][account] != nil {
-			return fmt.Errorf("account %s has a balance of token %s already: name it once", account, token)
+			return fmt.Errorf("account %s already has a balance of token %s: specify it only once", account, token)
 		}
 		alloc[token][account] = units.Clone()
 	}
@@ -89,10 +89,10 @@ func (r *allocReader) read() (Allocation, error) {
 			return fmt.Errorf("token %w", err)
 		}
 		if !slices.Contains(devchain.Tokens(), token) {
-			return fmt.Errorf("token %s is none of the chain's: it has %s", token, joinAddresses(devchain.Tokens()))
+			return fmt.Errorf("token %s does not exist on the chain, which has %s", token, joinAddresses(devchain.Tokens()))
 		}
 		if alloc[token] != nil {
-			return fmt.Errorf("token %s is there twice: write its accounts together", token)
+			return fmt.Errorf("token %s appears twice: list its accounts together", token)
 		}
 		alloc[token] = make(map[common.Address]*uint256.Int)
 		return r.object("accounts of token "+token.Hex(), func(key string) error {
@@ -103,7 +103,7 @@ func (r *allocReader) read() (Allocation, error) {
 		return nil, err
 	}
 	if _, err := r.json.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("something follows the balances: remove it")
+		return nil, errors.New("unexpected data after the balances: remove it")
 	}
 	return alloc, nil
 }
@@ -115,7 +115,7 @@ func (r *allocReader) balance(balances map[common.Address]*uint256.Int, key stri
 		return fmt.Errorf("account %w", err)
 	}
 	if balances[account] != nil {
-		return fmt.Errorf("account %s is there twice for one token: write one balance", account)
+		return fmt.Errorf("account %s appears twice for one token: specify one balance", account)
 	}
 	value, err := r.token()
 	if err != nil {

@@ -21,13 +21,14 @@ import (
 func fundCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "fund",
-		Usage: "give accounts tokens of a development chain that runs", ArgsUsage: "ACCOUNT=TOKENS…",
-		Description: "Each account gets so many of each token, beside what it has: fees are paid with them too. They come from the\n" +
-			"chain's first development account, whose key is public, so that this needs no right that others lack. The command\n" +
-			"returns when a final block has them, which is what validators look at.",
+		Usage: "send tokens to accounts on a running development chain", ArgsUsage: "ACCOUNT=TOKENS…",
+		Description: "Sends each account the given amount of every token, including the token that pays for gas. The tokens\n" +
+			"come from the chain's first development account, whose key is public, so no special access is needed.\n" +
+			"The command returns once the transfers are in a final block, because validators read balances from final\n" +
+			"blocks.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "chain", Usage: "the chain's node `URL`", DefaultText: "chain.rpc of the home"},
-			&cli.StringFlag{Name: "note", Usage: "send `TEXT` as the memo, as a customer does who pays an invoice by an ordinary transfer"},
+			&cli.StringFlag{Name: "chain", Usage: "`URL` of the chain node", DefaultText: "chain.rpc of the home"},
+			&cli.StringFlag{Name: "note", Usage: "send `TEXT` as the memo, like a customer who pays an invoice by an ordinary transfer"},
 			cli.HomeFlag(), timeoutFlag(time.Minute), cli.OutputFlag(),
 		},
 		Action: cli.WithOutput(fundAccounts),
@@ -49,7 +50,7 @@ type fundedAccount struct {
 
 func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if !cmd.Args().Present() {
-		return cli.Usagef("%s wants to know whom to give how much: ACCOUNT=TOKENS, such as 0x7099…79C8=15", cmd.FullName())
+		return cli.Usagef("%s requires ACCOUNT=TOKENS, such as 0x7099…79C8=15", cmd.FullName())
 	}
 	doc := fundDocument{Schema: "allegro.devchain_fund/v1"}
 	var grants []testnet.Grant
@@ -59,7 +60,7 @@ func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			return cli.Usage(err)
 		}
 		if units.IsZero() || !units.IsUint64() {
-			return cli.Usagef("%q: want more than 0 and at most %s tokens", text, netfile.FormatAmount(*uint256.NewInt(math.MaxUint64), tempo.Decimals))
+			return cli.Usagef("%q: must be more than 0 and at most %s tokens", text, netfile.FormatAmount(*uint256.NewInt(math.MaxUint64), tempo.Decimals))
 		}
 		doc.Accounts = append(doc.Accounts, fundedAccount{netfile.Address(account), netfile.Amount(units)})
 		for _, token := range devchain.Tokens() {
@@ -70,7 +71,7 @@ func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if url == "" {
 		h, err := cli.OpenHome(cmd)
 		if err != nil {
-			return cli.WithHint(err, "--chain URL names the chain's node without a home")
+			return cli.WithHint(err, "use --chain URL to specify the chain node without a home directory")
 		}
 		url = h.Config().Chain.RPC
 	}
@@ -94,7 +95,7 @@ func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return cli.WriteJSON(cmd.Root().Writer, doc)
 	}
 	for _, a := range doc.Accounts {
-		fmt.Fprintf(cmd.Root().Writer, "%s got %s of each token\n", a.Account, netfile.FormatAmount(uint256.Int(a.Units), tempo.Decimals))
+		fmt.Fprintf(cmd.Root().Writer, "%s received %s of each token\n", a.Account, netfile.FormatAmount(uint256.Int(a.Units), tempo.Decimals))
 	}
 	return nil
 }
@@ -105,7 +106,7 @@ func fundError(err error) error {
 	case errors.Is(err, context.Canceled):
 		return err
 	case errors.Is(err, testnet.ErrNotFinal):
-		return cli.WithHint(cli.Fail(cli.ExitOutcomeUnknown, "%w", err), "the accounts may get the tokens all the same: look before you give more")
+		return cli.WithHint(cli.Fail(cli.ExitOutcomeUnknown, "%w", err), "the transfers may still succeed: check the balances before you retry")
 	case errors.Is(err, tempo.ErrUnreachable):
 		return cli.Fail(cli.ExitUnreachable, "%w", err)
 	}

@@ -20,7 +20,7 @@ const chainTempo = "tempo"
 
 // tempoFlag names the program of --chain tempo.
 func tempoFlag() cli.Flag {
-	return &cli.StringFlag{Name: "tempo", Usage: "with --chain tempo: the program is `PATH`"}
+	return &cli.StringFlag{Name: "tempo", Usage: "with --chain tempo: `PATH` of the Tempo node program"}
 }
 
 // tempoProgram is the program of --chain tempo, as an absolute path: the testnet that keeps it may be used
@@ -53,7 +53,7 @@ func runTempo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	}
 	for _, name := range embeddedOnly {
 		if cmd.IsSet(name) {
-			return cli.Usagef("--%s is for the embedded chain: leave it out, or --tempo", name)
+			return cli.Usagef("--%s applies only to the embedded chain and cannot be used with --tempo", name)
 		}
 	}
 	opts := devnode.Options{Path: cmd.String("tempo"), Listen: cmd.String("listen"), BlockTime: cmd.Duration("block-time"), Output: cmd.Root().ErrWriter}
@@ -81,10 +81,10 @@ func runTempo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	if err != nil {
 		return cli.Fail(cli.ExitInternal, "%w", err)
 	}
-	fmt.Fprintf(cmd.Root().ErrWriter, "Tempo's own node, a chain for development: it holds no real money. Listening on %s and %s\n", doc.HTTP, doc.WS)
+	fmt.Fprintf(cmd.Root().ErrWriter, "Tempo node with a development chain, which holds no real money. Listening on %s and %s\n", doc.HTTP, doc.WS)
 	if asJSON {
 		if err := cli.WriteJSON(cmd.Root().Writer, doc); err != nil {
-			return cli.Fail(cli.ExitInternal, "writing where the chain listens: %w", err)
+			return cli.Fail(cli.ExitInternal, "writing the chain's address: %w", err)
 		}
 	}
 	select {
@@ -115,7 +115,7 @@ func tempoDocument(ctx context.Context, cmd *cli.Command, url string) (*Devchain
 	}
 	forks, _, err := chain.ForkSchedule(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("asking for the hardfork: %w", err)
+		return nil, fmt.Errorf("reading the hardfork: %w", err)
 	}
 	return &DevchainDocument{
 		Schema: "allegro.devchain/v1", ChainID: strconv.FormatUint(id, 10), HTTP: url, WS: "ws" + strings.TrimPrefix(url, "http"),

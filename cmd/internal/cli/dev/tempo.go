@@ -24,15 +24,15 @@ const maxTxHex = 4 * 32 * (128 << 10)
 func TempoCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "tempo",
-		Usage: "look into Tempo transactions",
+		Usage: "inspect Tempo transactions",
 		Commands: []*cli.Command{
 			{
 				Name:      "decode",
 				Usage:     "print a signed transaction of type 0x76 as JSON",
 				ArgsUsage: "0x…",
-				Description: "The argument is the transaction in hex, or - to read it from standard input. Signatures are\n" +
-					"verified: exit code 3 means that the sender's or the sponsor's is wrong, 2 that the bytes are\n" +
-					"not a transaction. Any 0x76 transaction is decoded, be it a payment of Allegro or not.",
+				Description: "The argument is the transaction in hex, or - to read it from standard input. Any 0x76 transaction is\n" +
+					"accepted, not only Allegro payments. Signatures are verified. Exit code 3 means that the sender's or the\n" +
+					"sponsor's signature is invalid, and 2 that the bytes are not a transaction.",
 				Flags:  []cli.Flag{cli.OutputFlag()},
 				Action: cli.WithOutput(decodeTempo),
 			},
@@ -87,7 +87,7 @@ func decodeTempo(_ context.Context, cmd *cli.Command, _ bool) error {
 // gives in hex.
 func readTx(cmd *cli.Command) ([]byte, error) {
 	if n := cmd.Args().Len(); n != 1 {
-		return nil, cli.Usagef("%s wants one transaction in hex, or - for standard input: it got %d arguments", cmd.FullName(), n)
+		return nil, cli.Usagef("%s requires one transaction in hex, or - for standard input, but got %d arguments", cmd.FullName(), n)
 	}
 	text := cmd.Args().First()
 	if text == "-" {
@@ -101,16 +101,16 @@ func readTx(cmd *cli.Command) ([]byte, error) {
 		text = string(in)
 	}
 	if len(text) > maxTxHex {
-		return nil, cli.Usagef("the transaction is longer than %d hex digits, no chain takes that", maxTxHex)
+		return nil, cli.Usagef("the transaction is longer than %d hex digits, more than any chain accepts", maxTxHex)
 	}
 	digits := strings.TrimPrefix(strings.TrimSpace(text), "0x")
 	raw, err := hex.DecodeString(digits)
 	if errors.Is(err, hex.ErrLength) {
-		return nil, cli.Usagef("the transaction has %d hex digits, an odd number: one is missing or too many", len(digits))
+		return nil, cli.Usagef("the transaction has %d hex digits, an odd number: a digit is missing or extra", len(digits))
 	}
 	if err != nil {
 		at := strings.IndexFunc(digits, func(r rune) bool { return !strings.ContainsRune("0123456789abcdefABCDEF", r) })
-		return nil, cli.Usagef("the transaction is not hex: digit %d of %d is none", at+1, len(digits))
+		return nil, cli.Usagef("the transaction is not hex: character %d of %d is not a hex digit", at+1, len(digits))
 	}
 	return raw, nil
 }
@@ -120,7 +120,7 @@ func readTx(cmd *cli.Command) ([]byte, error) {
 func newTempoTxDocument(tx *tx76.Transaction) (*TempoTxDocument, error) {
 	sender, kind, err := tx.Sender()
 	if err != nil {
-		return nil, fmt.Errorf("the sender's signature is wrong: %w", err)
+		return nil, fmt.Errorf("the sender's signature is invalid: %w", err)
 	}
 	hash, payer := tx.Hash(), sender
 	d := &TempoTxDocument{
@@ -150,7 +150,7 @@ func newTempoTxDocument(tx *tx76.Transaction) (*TempoTxDocument, error) {
 	case errors.Is(err, tx76.ErrNotSponsored): // half-signed: who will pay is open, and so is the hash
 		d.FeePayer, d.TxHash = nil, nil
 	case err != nil:
-		return nil, fmt.Errorf("the sponsor's signature is wrong: %w", err)
+		return nil, fmt.Errorf("the sponsor's signature is invalid: %w", err)
 	}
 	return d, nil
 }

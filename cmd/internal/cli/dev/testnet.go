@@ -26,47 +26,47 @@ import (
 func TestnetCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "testnet",
-		Usage: "run a network of processes on this machine",
-		Description: "A testnet is a folder with a home for each peer, a development chain and one network file. Its keys\n" +
-			"are random and its money is worth nothing. On another's chain (init --chain) its accounts get their\n" +
-			"money from a development account when it is first up.",
+		Usage: "run a multi-process test network on this machine",
+		Description: "A testnet is a directory with a home directory for each peer, a development chain and a network file.\n" +
+			"Its keys are random and its money is worthless. On an external chain (init --chain), the first up funds\n" +
+			"its accounts from a development account.",
 		Before: cli.UnixOnly,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "dir", Usage: "the testnet in `DIR`", Value: "net", Sources: cli.EnvVars("ALLEGRO_TESTNET")},
+			&cli.StringFlag{Name: "dir", Usage: "the testnet's directory `DIR`", Value: "net", Sources: cli.EnvVars("ALLEGRO_TESTNET")},
 		},
 		Commands: []*cli.Command{
 			{
-				Name: "init", Usage: "make a testnet: keys, homes, network file and genesis",
+				Name: "init", Usage: "create a testnet: keys, home directories, network file and genesis",
 				Flags: []cli.Flag{
 					&cli.IntFlag{Name: "validators", Value: 2, Usage: "`N` validators"},
-					&cli.StringFlag{Name: "clients", Value: "alice,bob,carol", Usage: "clients called `NAMES`: the first gets $15, the others $5"},
+					&cli.StringFlag{Name: "clients", Value: "alice,bob,carol", Usage: "comma-separated client `NAMES`; the first gets $15, the others $5"},
 					&cli.IntFlag{Name: "aggregators", Value: 1, Usage: "`N` aggregators"},
 					&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks"},
 					laneFlag(), vaultFlag(), feeSwitch(),
-					&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of the embedded one: tempo, Tempo's own node, which up starts, or the URL of a node of a Tempo chain with blocks of --block-time whose development accounts hold money; can be repeated, the peers take the nodes in turn"},
+					&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of the embedded chain: tempo for a Tempo node that up starts, or the URL of a Tempo node with funded development accounts and the same --block-time; repeat it to spread the peers over several nodes"},
 					tempoFlag(),
 					finalityFlag(),
-					&cli.DurationFlag{Name: "max-life", Value: 12 * time.Hour, Usage: "the longest that a payment may wait for its block, in whole seconds: a new committee can take over that long after it was chosen"},
-					&cli.DurationFlag{Name: "epoch-length", Value: 30 * 24 * time.Hour, Usage: "how long the first committee is in office"},
+					&cli.DurationFlag{Name: "max-life", Value: 12 * time.Hour, Usage: "maximum lifetime of a payment, in whole seconds; also the delay before a newly chosen committee can become active"},
+					&cli.DurationFlag{Name: "epoch-length", Value: 30 * 24 * time.Hour, Usage: "length of the first epoch"},
 					cli.OutputFlag(),
 				},
 				Action: cli.WithOutput(initTestnet),
 			},
 			{
-				Name: "up", Usage: "start what does not run, and wait until every peer reaches a quorum",
+				Name: "up", Usage: "start all stopped processes, and wait until every peer reaches a quorum",
 				Flags:  []cli.Flag{timeoutFlag(time.Minute), cli.OutputFlag()},
 				Action: cli.WithOutput(upTestnet),
 			},
 			{
-				Name: "down", Usage: "stop everything that runs of it", Flags: []cli.Flag{timeoutFlag(time.Minute), cli.OutputFlag()},
+				Name: "down", Usage: "stop all processes", Flags: []cli.Flag{timeoutFlag(time.Minute), cli.OutputFlag()},
 				Action: cli.WithOutput(downTestnet),
 			},
 			{
-				Name: "reset", Usage: "stop it and start over with new keys, a new committee and a fresh chain",
+				Name: "reset", Usage: "stop the testnet and recreate it with new keys, a new committee and a new chain",
 				Flags: []cli.Flag{timeoutFlag(time.Minute), cli.OutputFlag()}, Action: cli.WithOutput(resetTestnet),
 			},
 			{
-				Name: "status", Usage: "show every process: role, peer id, address, API, log, and what it lacks",
+				Name: "status", Usage: "show every process: role, peer id, address, API, log and problems",
 				Flags: []cli.Flag{cli.OutputFlag()}, Action: cli.WithOutput(statusTestnet),
 			},
 			{
@@ -84,7 +84,7 @@ func TestnetCommand() *cli.Command {
 				Action: logsTestnet,
 			},
 			{
-				Name: "exec", Usage: "run an allegro command in the home of a peer", ArgsUsage: "NAME -- COMMAND…",
+				Name: "exec", Usage: "run an allegro command in a peer's home directory", ArgsUsage: "NAME -- COMMAND…",
 				Description:  "allegro testnet exec alice -- pay --to bob --amount 10",
 				OnUsageError: execUsage, Action: execTestnet,
 			},
@@ -93,7 +93,7 @@ func TestnetCommand() *cli.Command {
 }
 
 func timeoutFlag(value time.Duration) cli.Flag {
-	return &cli.DurationFlag{Name: "timeout", Value: value, Usage: "give up after this `DURATION`"}
+	return &cli.DurationFlag{Name: "timeout", Value: value, Usage: "give up after `DURATION`"}
 }
 
 // testnetProgram is the program that a testnet runs: this one.
@@ -154,7 +154,7 @@ func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	if slices.Contains(spec.ChainURLs, chainTempo) {
 		if len(spec.ChainURLs) > 1 {
-			return cli.Usagef("--chain tempo is one node that is started: name it alone, or the URLs of nodes")
+			return cli.Usagef("--chain tempo starts a single node and cannot be combined with other --chain values")
 		}
 		if spec.Tempo, err = tempoProgram(cmd); err != nil {
 			return err
@@ -201,7 +201,7 @@ func compareBlockTime(ctx context.Context, cmd *cli.Command, spec *processes.Spe
 		return cli.Usage(err)
 	}
 	if found.Severity != health.OK {
-		cli.Note(cmd, "%s: make the testnet anew with the --block-time of the chain", found.Text)
+		cli.Note(cmd, "%s: recreate the testnet with the chain's --block-time", found.Text)
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func upTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	if err := n.Up(ctx, cmd.Duration("timeout")); err != nil {
-		return cli.WithHint(testnetError(err), fmt.Sprintf("allegro testnet%s status tells who lacks what, allegro testnet logs NAME why", dirFlagText(cmd)))
+		return cli.WithHint(testnetError(err), fmt.Sprintf("allegro testnet%s status shows each peer's problems, and allegro testnet logs NAME shows its log", dirFlagText(cmd)))
 	}
 	return printTestnet(ctx, cmd, n, asJSON)
 }
@@ -311,7 +311,7 @@ var wantBlocks = []string{"pay", "balance", "bench"}
 func execTestnet(ctx context.Context, cmd *cli.Command) error {
 	args := cmd.Args().Slice()
 	if len(args) < 2 {
-		return cli.WithHint(cli.Usagef("testnet exec wants a NAME and a command"), "allegro testnet exec alice -- balance")
+		return cli.WithHint(cli.Usagef("testnet exec requires a NAME and a command"), "allegro testnet exec alice -- balance")
 	}
 	n, err := openTestnet(cmd)
 	if err != nil {
@@ -332,9 +332,9 @@ func execTestnet(ctx context.Context, cmd *cli.Command) error {
 	if n.Stopped() {
 		up := fmt.Sprintf("allegro testnet%s up starts it", dirFlagText(cmd))
 		if _, down := n.PID(name); down != nil && slices.Contains(wantBlocks, words[0]) {
-			return cli.WithHint(cli.Fail(cli.ExitUnreachable, "this testnet does not run"), up)
+			return cli.WithHint(cli.Fail(cli.ExitUnreachable, "this testnet is not running"), up)
 		}
-		cli.Note(cmd, "this testnet does not run: %s", up)
+		cli.Note(cmd, "this testnet is not running: %s", up)
 	}
 	child := exec.CommandContext(ctx, program, words...)
 	child.Env = append(os.Environ(), "ALLEGRO_HOME="+home)
@@ -384,7 +384,7 @@ func printTestnet(ctx context.Context, cmd *cli.Command, n *processes.Net, asJSO
 		return cli.WriteJSON(cmd.Root().Writer, testnetDocument{"allegro.testnet/v1", n.Dir(), rows})
 	}
 	var table bytes.Buffer
-	fmt.Fprintf(&table, "testnet in %s, where API and LOG are\n", n.Dir())
+	fmt.Fprintf(&table, "testnet in %s (API and LOG are relative to it)\n", n.Dir())
 	t := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
 	within := func(path string) string {
 		if rel, err := filepath.Rel(n.Dir(), path); err == nil && filepath.IsLocal(rel) {

@@ -23,20 +23,21 @@ const MetricsPrefix = "allegro_"
 func MetricsCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "metrics",
-		Usage:     "show how running peers do",
+		Usage:     "show the key metrics of running peers",
 		ArgsUsage: "[PEER…]",
-		Description: "PEER is a peer's metrics address, host:port or a URL, with or without /metrics, or its home. Without one\n" +
-			"the peer that runs in --home is asked. Of a testnet all peers: allegro metrics net/*/\n\n" +
-			"Each peer is read twice. Shown is what an operator looks at first, with rates between the two, the median\n" +
-			"and the 99th percentile (or the 1st, where little is bad) of what was observed between them, or since the\n" +
-			"start if nothing was, and a verdict with its threshold. – is what this peer has not, or not yet, told.",
+		Description: "PEER is a home directory, or a metrics address as host:port or a URL, with or without /metrics. The\n" +
+			"default is the peer running in --home. For all peers of a testnet: allegro metrics net/*/\n\n" +
+			"Each peer is read twice. For each key metric the table shows the rate between the two reads, the median,\n" +
+			"the 99th percentile (the 1st where low values are bad), and a verdict with its threshold. Percentiles\n" +
+			"cover the interval, or the time since startup if nothing was observed in it. – means that there is no\n" +
+			"value.",
 		Flags: cli.HomeFlags(
-			&cli.DurationFlag{Name: "interval", Usage: "read again after this `DURATION`", Value: time.Second},
-			&cli.DurationFlag{Name: "watch", Usage: "go on, reading every `DURATION`, until it is interrupted; with -o json each line is one document"},
-			&cli.BoolFlag{Name: "all", Usage: "list all of Allegro's own series, read once: histograms as count and mean with the median and the 99th percentile"},
-			&cli.StringFlag{Name: "filter", Usage: "list the series whose `REGEXP` matches name{labels}, libp2p's and the runtime's too"},
-			&cli.BoolFlag{Name: "raw", Usage: "print what the peer answers, unchanged"},
-			&cli.DurationFlag{Name: "timeout", Usage: "give up on a peer after this `DURATION`", Value: 5 * time.Second},
+			&cli.DurationFlag{Name: "interval", Usage: "`DURATION` between the two reads", Value: time.Second},
+			&cli.DurationFlag{Name: "watch", Usage: "read every `DURATION` until interrupted; with -o json, print one object per line"},
+			&cli.BoolFlag{Name: "all", Usage: "read once and list all of Allegro's series; histograms show count, mean, median and 99th percentile"},
+			&cli.StringFlag{Name: "filter", Usage: "list the series whose name{labels} match `REGEXP`, including those of libp2p and the Go runtime"},
+			&cli.BoolFlag{Name: "raw", Usage: "print the peer's response unchanged"},
+			&cli.DurationFlag{Name: "timeout", Usage: "give up on a peer after `DURATION`", Value: 5 * time.Second},
 		),
 		Action: cli.WithOutput(showMetrics),
 	}
@@ -46,7 +47,7 @@ func MetricsCommand() *cli.Command {
 func showMetrics(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	raw, watch := cmd.Bool("raw"), cmd.IsSet("watch")
 	if raw && (asJSON || watch || cmd.Bool("all") || cmd.IsSet("filter") || cmd.Args().Len() > 1) {
-		return cli.Usagef("--raw prints everything of one peer as it is: leave out --filter, --all, --watch, --output and further peers")
+		return cli.Usagef("--raw prints one peer's response unchanged: omit --filter, --all, --watch, --output and other peers")
 	}
 	for _, flag := range []string{"timeout", "interval", "watch"} {
 		if d := cmd.Duration(flag); d < 0 || d == 0 && (flag != "watch" || watch) {
@@ -217,7 +218,7 @@ func SeriesFilter(all bool, expression string) (func(vitals.Series) bool, error)
 		return func(s vitals.Series) bool { return strings.HasPrefix(s.Name, MetricsPrefix) }, nil
 	}
 	if all {
-		return nil, cli.Usagef("--all and --filter exclude each other: --filter %s lists all", MetricsPrefix)
+		return nil, cli.Usagef("--all and --filter cannot be combined: --filter %s lists all", MetricsPrefix)
 	}
 	re, err := regexp.Compile(expression)
 	if err != nil {

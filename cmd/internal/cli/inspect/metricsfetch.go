@@ -36,7 +36,7 @@ func MetricsURL(address string) (string, error) {
 	if !strings.Contains(text, "://") {
 		host, port, err := net.SplitHostPort(strings.TrimSuffix(strings.TrimSuffix(text, "/"), "/metrics"))
 		if err != nil || port == "" {
-			return "", fmt.Errorf("%q is no folder, no host:port and no URL: name the home of a peer, or an address like 127.0.0.1:9460", address)
+			return "", fmt.Errorf("%q is not a directory, host:port or URL: specify a peer's home directory, or an address like 127.0.0.1:9460", address)
 		}
 		if host == "" {
 			host = "127.0.0.1"
@@ -45,7 +45,7 @@ func MetricsURL(address string) (string, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return "", fmt.Errorf("address %q is not a URL of http or https: write it like http://127.0.0.1:9460/metrics", address)
+		return "", fmt.Errorf("address %q is not an http or https URL: write it like http://127.0.0.1:9460/metrics", address)
 	}
 	if u.Path == "" || u.Path == "/" {
 		u.Path = "/metrics"
@@ -69,14 +69,14 @@ func fetchMetrics(ctx context.Context, address string, timeout time.Duration) (*
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, noMetrics(address, "the answer is %s", format.Printable(response.Status))
+		return nil, noMetrics(address, "the response is %s", format.Printable(response.Status))
 	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, MaxMetricsPage+1))
 	if err != nil {
 		return nil, unanswered(ctx, address, timeout, err)
 	}
 	if len(body) > MaxMetricsPage {
-		return nil, noMetrics(address, "the answer has more than %d bytes", MaxMetricsPage)
+		return nil, noMetrics(address, "the response has more than %d bytes", MaxMetricsPage)
 	}
 	return &metricsPage{address, body, expfmt.ResponseFormat(response.Header)}, nil
 }
@@ -91,23 +91,23 @@ func unanswered(ctx context.Context, address string, timeout time.Duration, err 
 		err = failed.Err // the URL is in the sentence already
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("nothing came within %s", timeout)
+		err = fmt.Errorf("timed out after %s", timeout)
 	}
-	return cli.WithHint(cli.Fail(cli.ExitUnreachable, "no answer from %s: %w", address, err),
+	return cli.WithHint(cli.Fail(cli.ExitUnreachable, "no response from %s: %w", address, err),
 		"is the peer running, and is this the address under [metrics] in its config.toml?")
 }
 
 // noMetrics is the error about something that answers but is no peer.
 func noMetrics(address, format string, args ...any) error {
 	return cli.WithHint(cli.Fail(cli.ExitUnreachable, "no metrics at %s: %s", address, fmt.Sprintf(format, args...)),
-		"something else listens there: the address stands under [metrics] in the peer's config.toml")
+		"another program listens there: the peer's address is under [metrics] in its config.toml")
 }
 
 // families decodes the page.
 func (p *metricsPage) families() ([]*dto.MetricFamily, error) {
 	told, err := vitals.DecodeFamilies(expfmt.NewDecoder(bytes.NewReader(p.body), p.format))
 	if err != nil {
-		return nil, noMetrics(p.source, "the answer is not in Prometheus' text format: %v", err)
+		return nil, noMetrics(p.source, "the response is not in Prometheus' text format: %v", err)
 	}
 	return told, nil
 }

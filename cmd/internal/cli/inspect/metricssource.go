@@ -53,7 +53,7 @@ func metricsSources(cmd *cli.Command, timeout time.Duration) ([]metricsSource, e
 		}})
 	}
 	if len(sources) == 0 {
-		return nil, cli.Usagef("none of the %s is a home of a peer", format.Plural(cmd.Args().Len(), "folder"))
+		return nil, cli.Usagef("none of the %s is a peer's home directory", format.Plural(cmd.Args().Len(), "argument"))
 	}
 	return sources, nil
 }

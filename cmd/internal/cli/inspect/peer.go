@@ -48,7 +48,7 @@ func pingPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 	if asJSON {
 		return cli.WriteJSON(cmd.Root().Writer, &doc)
 	}
-	fmt.Fprintf(cmd.Root().Writer, "%s answered in %s\n", doc.PeerID, format.MicrosAsMillis(&doc.LatencyMicros))
+	fmt.Fprintf(cmd.Root().Writer, "%s responded in %s\n", doc.PeerID, format.MicrosAsMillis(&doc.LatencyMicros))
 	return nil
 }
 
@@ -81,8 +81,8 @@ func askedPeer(ctx context.Context, cmd *cli.Command, s *cli.Session) (document.
 	}
 	at := slices.IndexFunc(doc.Peers, func(p document.Peer) bool { return p.PeerID == asked || format.Or(p.Name, "") == asked })
 	if at < 0 {
-		return document.Peer{}, cli.WithHint(cli.Usagef("this peer knows no peer with the id or name %q", asked),
-			"allegro peers ls"+cli.HomeArg(s.Home.Dir())+" lists those that it knows")
+		return document.Peer{}, cli.WithHint(cli.Usagef("no known peer has the id or name %q", asked),
+			"allegro peers ls"+cli.HomeArg(s.Home.Dir())+" lists the known peers")
 	}
 	return doc.Peers[at], nil
 }

@@ -25,16 +25,16 @@ func PeersCommand() *cli.Command {
 	column := func(name, usage string) cli.Flag { return &cli.BoolFlag{Name: name, Usage: usage} }
 	return &cli.Command{
 		Name:        "peers",
-		Usage:       "look at the peers that this one knows",
-		Description: "PEER is a peer id, or the name of a member in network.toml.",
+		Usage:       "inspect and manage connections to other peers",
+		Description: "PEER is a peer id, or the name of a validator in network.toml.",
 		Commands: []*cli.Command{
-			leaf("ls", "list them, with what keeps those away that are absent", "", listPeers,
-				column("latency", "measure each round trip now"),
-				column("transport", "show direction and transport, and how long the connection is open"),
-				column("topics", "show the topics that a peer subscribes to; those in whose mesh it is with a *")),
-			leaf("info", "show all that is known of one of them", "PEER", showPeer),
+			leaf("ls", "list known peers, with the reason why any is disconnected", "", listPeers,
+				column("latency", "measure round-trip times now"),
+				column("transport", "show each connection's direction, transport and start time"),
+				column("topics", "show each peer's topics; * marks those where it is in the mesh")),
+			leaf("info", "show details of one peer", "PEER", showPeer),
 			leaf("connect", "dial a peer once", "MULTIADDR", connectPeer),
-			leaf("disconnect", "close the connections to a peer; a member, and who is in p2p.peers, is dialed again", "PEER", disconnectPeer),
+			leaf("disconnect", "close the connections to a peer; validators and peers in p2p.peers are dialed again", "PEER", disconnectPeer),
 			leaf("ping", "measure one round trip to a connected peer", "PEER", pingPeer),
 		},
 	}

@@ -18,7 +18,7 @@ import (
 func PubsubCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "pubsub",
-		Usage: "look at gossip",
+		Usage: "inspect gossipsub topics, peers and messages",
 		Commands: []*cli.Command{
 			{
 				Name: "topics", Usage: "list the joined topics with their peers and mesh", Flags: cli.HomeFlags(),
@@ -30,23 +30,24 @@ func PubsubCommand() *cli.Command {
 				Action:      cli.WithSession(listTopicPeers),
 			},
 			{
-				Name: "mesh", Usage: "show who gets the messages of which topic at once", Flags: cli.HomeFlags(),
-				Description: "One line a peer, one column a topic: mesh gets each message at once, yes subscribes and hears of\n" +
-					"messages, – does not subscribe.",
+				Name: "mesh", Usage: "show which peers are in each topic's mesh", Flags: cli.HomeFlags(),
+				Description: "Prints one row per peer and one column per topic. mesh: the peer receives each message immediately. yes:\n" +
+					"it subscribes and receives message announcements. –: it does not subscribe.",
 				Action: cli.WithSession(showMesh),
 			},
 			{
-				Name: "scores", Usage: "show what gossip thinks of each neighbour, and why", Flags: cli.HomeFlags(),
-				Description: "Scores are taken every ten seconds. Below -500 a neighbour hears nothing of older messages, below\n" +
-					"-1000 nothing that this peer publishes, below -2500 it is not listened to.",
+				Name: "scores", Usage: "show gossipsub peer scores and their components", Flags: cli.HomeFlags(),
+				Description: "Scores are sampled every ten seconds. Below -500 a peer receives no announcements of older messages,\n" +
+					"below -1000 none of the messages that this peer publishes, and below -2500 its own messages are ignored.",
 				Action: cli.WithSession(listScores),
 			},
 			{
-				Name: "tail", Usage: "print gossip as it comes in at this peer", ArgsUsage: "[TOPIC]",
-				Description: "Each message once, with what became of it; what this peer publishes too. TOPIC is a topic's name, or\n" +
-					"its kind: tx, cert, head or evidence. Runs until it is interrupted. With -o json each line is one\n" +
-					"document of schema allegro.message/v1. What comes faster than it is read is dropped and counted.",
-				Flags:  cli.HomeFlags(&cli.BoolFlag{Name: "decode", Usage: "show what is inside: payments, votes, a head or evidence"}),
+				Name: "tail", Usage: "print gossip messages as they arrive", ArgsUsage: "[TOPIC]",
+				Description: "Prints each message once, with its validation result, including messages that this peer publishes. TOPIC\n" +
+					"is a topic's name, or its kind: tx, cert, head or evidence. Runs until interrupted. With -o json, each\n" +
+					"line is one object of schema allegro.message/v1. Messages that arrive faster than they are read are\n" +
+					"dropped and counted.",
+				Flags:  cli.HomeFlags(&cli.BoolFlag{Name: "decode", Usage: "show each message's content: payments, votes, a head or evidence"}),
 				Action: cli.WithSession(tailGossip),
 			},
 		},
@@ -162,7 +163,7 @@ func listScores(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 		return cli.WriteJSON(cmd.Root().Writer, &doc)
 	}
 	if len(doc.Scores) == 0 {
-		fmt.Fprintf(cmd.Root().ErrWriter, "no scores yet: those of connected peers are taken every ten seconds\n")
+		fmt.Fprintf(cmd.Root().ErrWriter, "no scores yet: connected peers are sampled every ten seconds\n")
 	}
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "NAME\tSCORE\tSTANDING\tREJECTED\tBEHAVIOUR\tPEER ID\n")

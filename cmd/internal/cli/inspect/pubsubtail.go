@@ -38,7 +38,7 @@ func tailGossip(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 		}
 		var doc document.Message
 		if err := json.Unmarshal(line, &doc); err != nil {
-			return fmt.Errorf("reading the peer's answer: %w", err)
+			return fmt.Errorf("reading the peer's response: %w", err)
 		}
 		printMessage(p, &doc)
 		return nil
@@ -52,7 +52,7 @@ func tailGossip(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 // printMessage writes a gossip message, and under it what is inside.
 func printMessage(p cli.Printer, doc *document.Message) {
 	if doc.Dropped != "0" {
-		fmt.Fprintf(p.Out, "… %s messages were lost here: they came faster than they were read\n", doc.Dropped)
+		fmt.Fprintf(p.Out, "… %s messages were dropped: they arrived faster than they were read\n", doc.Dropped)
 	}
 	from := "from " + format.Or(doc.From.Name, format.ShortPeer(doc.From.PeerID))
 	if doc.Own {
@@ -69,7 +69,7 @@ func printMessage(p cli.Printer, doc *document.Message) {
 	for _, tx := range doc.Content.Payments {
 		text := fmt.Sprintf("payment %s  %s → %s  %s", tx.TxID, p.Name(tx.From), p.Name(tx.To), cli.Amount(tx.Amount, tx.Decimals, tx.Symbol))
 		if len(tx.Parents) > 0 {
-			text += fmt.Sprintf("  relies on %s, %s came along", strings.Join(tx.Parents, ", "), format.Plural(tx.QCs, "QC"))
+			text += fmt.Sprintf("  relies on %s, %s attached", strings.Join(tx.Parents, ", "), format.Plural(tx.QCs, "QC"))
 		}
 		fmt.Fprintf(p.Out, "    %s\n", text)
 	}
@@ -86,6 +86,6 @@ func printMessage(p cli.Printer, doc *document.Message) {
 		if e.Payer != nil {
 			who = "payer " + p.Name(*e.Payer)
 		}
-		fmt.Fprintf(p.Out, "    evidence: %s signed for two payments of one slot, %s\n", who, strings.Join(e.TxIDs, " and "))
+		fmt.Fprintf(p.Out, "    evidence: %s signed two payments for one slot, %s\n", who, strings.Join(e.TxIDs, " and "))
 	}
 }

@@ -17,15 +17,15 @@ func TopCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "top",
 		Usage: "watch a running peer: chain, peers, mesh, payments and their QCs",
-		Description: "Keys: q ends it, t shows the topics one after the other, p the peers, f freezes what is shown, / filters\n" +
-			"payments and peers, the arrows choose a payment and enter inspects it down to each vote, esc goes back.\n" +
-			"Round trips are measured every ten seconds. NO_COLOR is respected.\n\n" +
-			"If standard output is no terminal, or with --plain, each line is one document of schema\n" +
+		Description: "Keys: q quits, t cycles through the topics, p shows the peers, f freezes the display, / filters payments\n" +
+			"and peers, the arrows select a payment, enter shows its details and votes, and esc goes back. Round-trip\n" +
+			"times are measured every ten seconds. NO_COLOR is respected.\n\n" +
+			"With --plain, or if standard output is not a terminal, each line is one JSON object of schema\n" +
 			"allegro.snapshot/v1.",
 		Flags: []cli.Flag{
-			&cli.DurationFlag{Name: "interval", Value: time.Second, Usage: "look at the peer every `DURATION`"},
-			&cli.BoolFlag{Name: "plain", Usage: "print one document a line"},
-			&cli.DurationFlag{Name: "timeout", Value: 5 * time.Second, Usage: "wait for the peer no longer than this `DURATION`"},
+			&cli.DurationFlag{Name: "interval", Value: time.Second, Usage: "refresh every `DURATION`"},
+			&cli.BoolFlag{Name: "plain", Usage: "print one JSON snapshot per line"},
+			&cli.DurationFlag{Name: "timeout", Value: 5 * time.Second, Usage: "wait at most `DURATION` for the peer"},
 			cli.HomeFlag(),
 		},
 		Action: runTop,
@@ -120,7 +120,7 @@ func printSnapshots(ctx context.Context, cmd *cli.Command, r *snapshotReader) er
 	out.SetEscapeHTML(false)
 	return r.each(ctx, func(s *api.Snapshot, err error) error {
 		if errors.Is(err, context.DeadlineExceeded) {
-			return cli.Fail(cli.ExitUnreachable, "the peer does not answer within %s", r.timeout)
+			return cli.Fail(cli.ExitUnreachable, "the peer did not respond within %s", r.timeout)
 		}
 		if err != nil {
 			return cli.APIError(err)
@@ -151,7 +151,7 @@ func showSnapshots(ctx context.Context, cmd *cli.Command, r *snapshotReader, m t
 		return nil // watching ends when it is interrupted
 	}
 	if err != nil {
-		return cli.Fail(cli.ExitInternal, "the display ended: %w", err)
+		return cli.Fail(cli.ExitInternal, "the display failed: %w", err)
 	}
 	return nil
 }

@@ -17,29 +17,29 @@ import (
 func TxCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "tx",
-		Usage: "look at payments",
+		Usage: "inspect payments",
 		Commands: []*cli.Command{
 			{
-				Name: "show", Usage: "show all that this peer knows of a payment", ArgsUsage: "TXID",
+				Name: "show", Usage: "show the details of a payment", ArgsUsage: "TXID",
 				Flags: cli.HomeFlags(
 					&cli.StringFlag{Name: "wait", Usage: "wait for `STAGE` first: accepted, certified, included or finalized"},
-					&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`"},
+					&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait at most `DURATION`"},
 				),
 				Action: cli.WithSession(showTx),
 			},
 			{
-				Name: "list", Usage: "list payments, the newest first",
-				Description: "A client has all payments that its accounts ever made or got, an aggregator those that it keeps, and a\n" +
-					"validator the last ones, the latest change first.",
+				Name: "list", Usage: "list payments, newest first",
+				Description: "A client lists every payment that its accounts have sent or received, and an aggregator those that it\n" +
+					"retains. A validator lists recent payments, most recently changed first.",
 				Flags: cli.ListFlags(50,
-					&cli.StringFlag{Name: "account", Usage: "only those from or to `ACCOUNT`, an address or a name of contacts.toml"},
-					&cli.StringFlag{Name: "stage", Usage: "only those that are in `STAGE`, such as certified or failed"},
+					&cli.StringFlag{Name: "account", Usage: "only payments from or to `ACCOUNT`, an address or a name in contacts.toml"},
+					&cli.StringFlag{Name: "stage", Usage: "only payments in `STAGE`, such as certified or failed"},
 				),
 				Action: cli.WithSession(listTxs),
 			},
 			{
 				Name: "watch", Usage: "print payments as they change, with each validator's height", ArgsUsage: "[TXID]",
-				Description: "Runs until it is interrupted. With -o json each line is one document of schema allegro.tx/v1.",
+				Description: "Runs until interrupted. With -o json, each line is one object of schema allegro.tx/v1.",
 				Flags:       cli.HomeFlags(),
 				Action:      cli.WithSession(watchTxs),
 			},
@@ -140,7 +140,7 @@ func watchTxs(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 		}
 		var doc document.Payment
 		if err := json.Unmarshal(line, &doc); err != nil {
-			return fmt.Errorf("reading the peer's answer: %w", err)
+			return fmt.Errorf("reading the peer's response: %w", err)
 		}
 		p.Line(&doc)
 		return nil

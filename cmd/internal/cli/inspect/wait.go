@@ -14,14 +14,16 @@ import (
 func WaitCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "wait",
-		Usage: "wait until a running peer is ready for something",
-		Description: "api: its commands are answered. mesh: every validator that can be reached is connected and gossip\n" +
-			"flows. quorum: the reached validators can certify a payment; a validator also signs itself.\n" +
-			"block: the height moves.\n" +
-			"Exit code 4, with what is missing, if that does not come in time; 6 if no peer runs in the home.",
+		Usage: "wait until a running peer is ready",
+		Description: "api: the peer responds to commands.\n" +
+			"mesh: every reachable validator is connected, and gossip flows.\n" +
+			"quorum: the reachable validators can certify a payment; a validator must also be signing.\n" +
+			"block: a new block arrives.\n\n" +
+			"On timeout the exit code is 4, and the error says what is missing. It is 6 if no peer is running in the\n" +
+			"home.",
 		Flags: cli.HomeFlags(
-			&cli.StringFlag{Name: "for", Value: "quorum", Usage: "wait for `WHAT`: api, mesh, quorum or block"},
-			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`"},
+			&cli.StringFlag{Name: "for", Value: "quorum", Usage: "wait for `STATE`: api, mesh, quorum or block"},
+			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait at most `DURATION`"},
 		),
 		Action: cli.WithOutput(waitFor),
 	}
@@ -64,7 +66,7 @@ func waitFor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		fmt.Fprintf(cmd.Root().Writer, "height %s\n", format.Or(self.Running.Chain.Height, "unknown"))
 		return nil
 	}
-	fmt.Fprintf(cmd.Root().Writer, "%s %q is ready for %s: reaches %d of %d, %d are needed\n",
+	fmt.Fprintf(cmd.Root().Writer, "%s %q is ready for %s: %d of %d reachable, %d required\n",
 		self.Role, self.Name, cmd.String("for"), self.Running.Ready.Weight, self.Running.Ready.Total, self.Running.Ready.Threshold)
 	return nil
 }

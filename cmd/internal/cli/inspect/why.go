@@ -12,14 +12,14 @@ import (
 func WhyCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "why",
-		Usage:     "explain why a payment is where it is, and what to do next",
+		Usage:     "explain a payment's stage and suggest the next step",
 		ArgsUsage: "TXID",
-		Description: "Tells who has voted and who has not, with each validator's last answer, follows what the payment\n" +
-			"waits for up to the root of the trouble, and ends with the reason and what to do. A payment that is\n" +
-			"not certified is offered to the validators once more, so that their answers are new; one that is\n" +
-			"not known here is asked for. It is signed: nothing is paid twice.\n" +
-			"Exit code 2, after telling who was asked and who could not be, if nobody who could be asked has the\n" +
-			"payment: one of the others may.",
+		Description: "Shows which validators have voted and the last response of each, follows the payment's dependencies to\n" +
+			"the root cause, and ends with the reason and the next step. An uncertified payment is resubmitted to get\n" +
+			"fresh responses; it is already signed, so it cannot be paid twice. An unknown payment is requested from\n" +
+			"other peers.\n\n" +
+			"If no reachable peer has the payment, the command lists the peers that it asked and could not ask, and\n" +
+			"exits with code 2. An unreachable peer may still have it.",
 		Flags:  cli.HomeFlags(),
 		Action: cli.WithSession(explain),
 	}

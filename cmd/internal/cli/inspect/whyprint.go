@@ -38,7 +38,7 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 	fmt.Fprintf(p.Out, "payment %s\n", s.TxID)
 	d := s.Payment
 	if d == nil {
-		fmt.Fprintf(p.Out, "  not known here\n")
+		fmt.Fprintf(p.Out, "  unknown to this peer\n")
 		return nil
 	}
 	fmt.Fprintf(p.Out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.Name(d.From), p.Name(d.To), cli.Amount(d.Amount, d.Decimals, d.Symbol),
@@ -51,13 +51,13 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 		fmt.Fprintf(p.Out, "  relies on payment %s\n", parent)
 	}
 	for _, r := range s.Rivals {
-		fmt.Fprintf(p.Out, "  another payment for its slot is %s: %s, votes of %s\n", r.TxID, format.Or(r.Stage, "no vote seen"), listOr(r.Validators, "nobody"))
+		fmt.Fprintf(p.Out, "  another payment for its slot is %s: %s, votes: %s\n", r.TxID, format.Or(r.Stage, "no vote seen"), listOr(r.Validators, "none"))
 	}
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "  VALIDATOR\tWEIGHT\tVOTE\tREACHED\tITS NODE\tLAST ANSWER\n")
+	fmt.Fprintf(t, "  VALIDATOR\tWEIGHT\tVOTE\tCONNECTED\tITS NODE\tLAST RESPONSE\n")
 	for i := range s.Validators {
 		v := &s.Validators[i]
-		fmt.Fprintf(t, "  %s\t%d\t%s\t%s\t%s\t%s\n", v.Validator, v.Weight, voteText(v), reachedText(v), headText(v), cli.ShortfallInTokens(answerText(v), d.Decimals, d.Symbol))
+		fmt.Fprintf(t, "  %s\t%d\t%s\t%s\t%s\t%s\n", v.Validator, v.Weight, voteText(v), reachedText(v), headText(v), answerText(v))
 	}
 	return t.Flush()
 }
@@ -122,7 +122,7 @@ func answerText(v *document.Part) string {
 			text = *v.Code + ": " + text
 		}
 		if v.Retryable != nil && *v.Retryable {
-			text += " (for now)"
+			text += " (temporary)"
 		}
 		return fmt.Sprintf("%s  %s", cli.Clock(v.RefusedMicros), format.Printable(text))
 	case v.Problem != nil:
@@ -155,7 +155,7 @@ func printSurroundings(p cli.Printer, doc *document.Why) error {
 		if cli.SplitSpendsMore(f) {
 			spendable += " by one payment, " + units(f.SpendableInAll) + " by several"
 		}
-		row("funds", "%s has %s at block %s, certified in %s, out %s: spendable %s   (by this peer's own node)", p.Name(f.Account),
+		row("funds", "%s has %s at block %s, certified in %s, out %s: spendable %s   (according to this peer's chain node)", p.Name(f.Account),
 			units(f.Confirmed), f.Height, units(f.CertifiedIn), units(f.CertifiedOut), spendable)
 	}
 	if s := doc.Settlement; s != nil {
@@ -179,18 +179,18 @@ func printSurroundings(p cli.Printer, doc *document.Why) error {
 // printSettlement writes how a payment gets to the chain, or was tried to get there.
 func printSettlement(p cli.Printer, row func(label, format string, args ...any), s *document.Settlement) {
 	if s.Turn != nil {
-		row("turn", "%s is to hand it to its node now", *s.Turn)
+		row("turn", "%s is due to submit it now", *s.Turn)
 	}
 	own := s.Own
 	switch {
 	case own == nil:
-		row("attempts", "only the validators know theirs: ask in their homes")
+		row("attempts", "known only to the validators: run this command in a validator's home")
 	case own.LastMicros == nil:
-		row("attempts", "none that this validator remembers, which forgets them when it ends")
+		row("attempts", "none since this validator started")
 	case own.Problem != nil:
 		row("attempts", "%d by this validator, the last at %s failed (%s): %s", own.Attempts, cli.Clock(own.LastMicros), format.Or(own.Result, "unknown"), format.Printable(*own.Problem))
 	default:
-		row("attempts", "%d by this validator, the last at %s: its node took the payment", own.Attempts, cli.Clock(own.LastMicros))
+		row("attempts", "%d by this validator, the last at %s: its node accepted the payment", own.Attempts, cli.Clock(own.LastMicros))
 	}
 }
 
@@ -198,7 +198,7 @@ func printSettlement(p cli.Printer, row func(label, format string, args ...any),
 func askedText(a *document.AskedPeer) string {
 	switch {
 	case a.Problem != nil:
-		return "no answer: " + format.Printable(*a.Problem)
+		return "no response: " + format.Printable(*a.Problem)
 	case a.Held:
 		return "has it"
 	}

@@ -16,12 +16,13 @@ const defaultAPIAddress = "127.0.0.1:7480"
 func clientAPICommand() *cli.Command {
 	return &cli.Command{
 		Name:  "api",
-		Usage: "switch on the wallet's HTTP API and print its tokens",
-		Description: "The invoice token makes and reads invoices. The pay token also reads orders, and pays and refunds up to the\n" +
-			"daily limit, which is 0 until it is set. Tokens and settings that exist stay, so the command can be repeated.\n" +
-			"A peer that runs takes up a change when it is started again. An empty api.listen switches the API off.",
+		Usage: "enable the wallet's HTTP API and print its tokens",
+		Description: "The invoice token can create and read invoices. The pay token can also read orders, and pay and refund\n" +
+			"up to the daily limit, which defaults to 0. Existing tokens and settings are kept, so the command is\n" +
+			"safe to repeat. Restart a running peer to apply a change. To disable the API, set api.listen to an empty\n" +
+			"value.",
 		Flags: cli.HomeFlags(
-			&cli.StringFlag{Name: "listen", Usage: "serve it on `HOST:PORT`", DefaultText: "api.listen, or " + defaultAPIAddress},
+			&cli.StringFlag{Name: "listen", Usage: "serve the API on `HOST:PORT`", DefaultText: "api.listen, or " + defaultAPIAddress},
 			&cli.StringFlag{Name: "daily-limit", Usage: "pay and refund at most `AMOUNT` of each asset in any 24 hours"},
 		),
 		Action: cli.WithOutput(switchOnAPI),
@@ -82,8 +83,8 @@ func switchOnAPI(_ context.Context, cmd *cli.Command, asJSON bool) error {
 // makeTokens gives a home the tokens without which its API does not start.
 func makeTokens(cmd *cli.Command, h *home.Home) {
 	if err := h.MakeTokens(); err != nil {
-		cli.Note(cmd, "the peer cannot run without the tokens of its API: %v", err)
+		cli.Note(cmd, "the peer cannot run without its API tokens: %v", err)
 		return
 	}
-	cli.Note(cmd, "the API asks for tokens, which this shows: allegro client api%s", cli.HomeArg(h.Dir()))
+	cli.Note(cmd, "the API requires tokens; to show them, run allegro client api%s", cli.HomeArg(h.Dir()))
 }

@@ -17,14 +17,14 @@ func ConfigCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "config",
 		Usage: "show and change the configuration of a peer",
-		Description: "A flag of a command wins over the environment (ALLEGRO_P2P_LISTEN for p2p.listen), that over\n" +
-			"config.toml, that over the default. Lists are separated by commas.",
+		Description: "Flags override environment variables (such as ALLEGRO_P2P_LISTEN for p2p.listen), which override\n" +
+			"config.toml, which overrides the defaults. Lists are comma-separated.",
 		Commands: []*cli.Command{
 			{
 				Name:  "show",
 				Usage: "print every key of the peer's role with its value",
 				Flags: cli.HomeFlags(
-					&cli.BoolFlag{Name: "origin", Usage: "print also where each value comes from"},
+					&cli.BoolFlag{Name: "origin", Usage: "also print the source of each value"},
 				),
 				Action: cli.WithOutput(showConfig),
 			},
@@ -39,17 +39,17 @@ func ConfigCommand() *cli.Command {
 				Name:      "set",
 				Usage:     "change a key in config.toml",
 				ArgsUsage: "KEY VALUE",
-				Description: "A VALUE that would make the file invalid is refused, and everything else in it stays as it is. A peer that\n" +
-					"runs takes the value up when it is started again. Write -- in front of a VALUE that starts with a dash.\n\n" +
-					"Setting delivery.webhook also makes the secret that signs its messages and prints it, unless there is one.",
+				Description: "Rejects a VALUE that would make the file invalid, and leaves the rest of the file unchanged. Restart a\n" +
+					"running peer to apply the change. Put -- before a VALUE that starts with a dash.\n\n" +
+					"Setting delivery.webhook also creates and prints the secret that signs its requests, unless one exists.",
 				Flags:  cli.HomeFlags(),
 				Action: cli.WithOutput(setConfig),
 			},
 			{
 				Name:  "validate",
 				Usage: "check whether the peer can run with this home",
-				Description: "What run looks at before it begins is looked at: config.toml with the environment over it, the keys and\n" +
-					"files that belong to it, and network.toml, which may still be missing.",
+				Description: "Runs the checks that a peer makes at startup: config.toml with overrides from the environment, the keys\n" +
+					"and files that it refers to, and network.toml if that exists.",
 				Flags:  cli.HomeFlags(),
 				Action: cli.WithOutput(validateConfig),
 			},
@@ -171,7 +171,7 @@ func setConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	_, err = fmt.Fprintf(cmd.Root().Writer, "%s = %s\n", s.Key, format.Printable(s.Value))
 	if err == nil && doc.WebhookSecret != "" {
-		_, err = fmt.Fprintf(cmd.Root().Writer, "give the receiver this new secret, which is kept in %s:\n%s\n", h.SecretPath(), doc.WebhookSecret)
+		_, err = fmt.Fprintf(cmd.Root().Writer, "give the receiver this new secret, which is stored in %s:\n%s\n", h.SecretPath(), doc.WebhookSecret)
 	}
 	return err
 }
@@ -182,9 +182,9 @@ func makeSecret(cmd *cli.Command, h *home.Home) string {
 	secret, err := h.MakeSecret()
 	switch {
 	case err != nil:
-		cli.Note(cmd, "the peer cannot run without a secret, and none was made: %v", err)
+		cli.Note(cmd, "the peer cannot run without a secret, and creating one failed: %v", err)
 	case secret == "":
-		cli.Note(cmd, "the receiver needs the secret in %s, which stays as it is", h.SecretPath())
+		cli.Note(cmd, "the receiver needs the existing secret in %s", h.SecretPath())
 	}
 	return secret
 }
@@ -206,7 +206,7 @@ func validateConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if network != nil {
 		d.Network = &network.Name
 	} else {
-		cli.Note(cmd, "%s is missing, the peer cannot run without it: copy the network's file there", h.NetworkPath())
+		cli.Note(cmd, "%s is missing, and the peer cannot run without it: copy the network file there", h.NetworkPath())
 	}
 	if asJSON {
 		return cli.WriteJSON(cmd.Root().Writer, d)

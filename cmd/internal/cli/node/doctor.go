@@ -18,14 +18,16 @@ import (
 func DoctorCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
-		Usage: "examine a peer, and say what to mend",
-		Description: "Looks at the config, the network file, who has the home, a validator's seat, keys and who can read them,\n" +
-			"addresses, the time of a synced write, backup chain nodes and versions. A peer that runs says the rest\n" +
-			"itself, as allegro id, the metrics and the alerts have it: the chain, the committee, gossip, the disk, and\n" +
-			"whether it does its work. A peer that does not run is not started: its chain node is then asked from here,\n" +
-			"which takes up to two block times, and validators are tried over TCP.\n" +
-			"green: as it should be. yellow: payments go on, and somebody should look. red: the peer does not do its\n" +
-			"work, or soon will not. Exit code 1 if anything is red.",
+		Usage: "check a peer for problems and suggest fixes",
+		Description: "Checks the config, the network file, the lock on the home directory, a validator's committee entry, the\n" +
+			"keys and their permissions, listen addresses, disk sync time, backup chain nodes and versions. A running\n" +
+			"peer adds its own health conditions, the same as in allegro id, the metrics and the alerts: chain,\n" +
+			"committee, gossip, disk and whether it is working. A stopped peer is not started. Instead, doctor\n" +
+			"queries its chain node, which takes up to two block times, and connects to the validators over TCP.\n\n" +
+			"green: healthy.\n" +
+			"yellow: payments continue, but the peer needs attention.\n" +
+			"red: the peer is not working, or will soon stop working.\n" +
+			"The exit code is 1 if any finding is red.",
 		Flags:  cli.HomeFlags(),
 		Action: cli.WithOutput(examine),
 	}
@@ -94,7 +96,7 @@ func runningPeer(ctx context.Context, h *home.Home) (*doctor.Peer, error) {
 	err = errors.Join(client.Get(ctx, api.RouteSelf, "", nil, &p.Self), client.Get(ctx, api.RoutePeers, "", nil, &p.Peers),
 		client.Get(ctx, api.RouteHealth, "", nil, &p.Health))
 	if err == nil && p.Self.Running == nil {
-		err = errors.New("it does not say how it is: it may be of another version than this command")
+		err = errors.New("the peer did not report its status: its version may differ from this command's")
 	}
 	if err != nil {
 		return nil, err
@@ -114,9 +116,9 @@ func (d *doctorDocument) print(w io.Writer) error {
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("printing: %w", err)
 	}
-	running := "does not run"
+	running := "is not running"
 	if d.Running {
-		running = "runs"
+		running = "is running"
 	}
 	fmt.Fprintf(w, "the peer in %s %s: %s red, %d yellow\n", d.Home, running, countLevel(d.Findings, doctor.Red), count(d.Findings, doctor.Yellow))
 	return nil

@@ -13,10 +13,9 @@ import (
 func IDCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "id",
-		Usage: "show who this peer is, and how it is if it runs",
-		Description: "The document of -o json is what others need to put a validator into a committee: see\n" +
-			"allegro committee new. The digest is that of the home's network.toml: peers with another one are of\n" +
-			"another network.",
+		Usage: "show this peer's identity and, if it is running, its status",
+		Description: "Other operators need the output of -o json to add a validator to a committee: see allegro committee new.\n" +
+			"The digest identifies network.toml; peers with different digests are on different networks.",
 		Flags:  cli.HomeFlags(),
 		Action: cli.WithOutput(showID),
 	}
@@ -86,7 +85,7 @@ func printSelf(cmd *cli.Command, self *api.Self) {
 	fmt.Fprintf(w, "  running   pid %d since %s\n", r.PID, cli.Clock(&r.Since))
 	fmt.Fprintf(w, "  network   %s\n", r.Network)
 	fmt.Fprintf(w, "  chain     %s at %s%s, height %s, finalized %s\n", r.Chain.ID, r.Chain.Node, map[bool]string{true: " (a backup)"}[r.Chain.Backup], format.Or(r.Chain.Height, "unknown"), format.Or(r.Chain.FinalizedHeight, "unknown"))
-	fmt.Fprintf(w, "  quorum    reaches %d of %d, %d are needed\n", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
+	fmt.Fprintf(w, "  quorum    %d of %d reachable, %d required\n", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
 	if r.Signing != nil {
 		fmt.Fprintf(w, "  signing   %s\n", map[bool]string{true: "yes", false: "no: " + format.Printable(format.Or(r.WhyNot, ""))}[*r.Signing])
 	}

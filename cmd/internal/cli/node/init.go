@@ -20,22 +20,22 @@ import (
 func InitCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "init",
-		Usage: "make the home of a new peer: its configuration, keys and account",
-		Description: "DIR must be empty or not exist. A validator gets a vote key and an account that sponsors what it\n" +
-			"puts on the chain, a client an account to pay with. What is not given here has a default, which\n" +
-			"DIR/config.toml explains.",
+		Usage: "create the home directory of a new peer: configuration, keys and account",
+		Description: "DIR must be empty or missing. A validator gets a vote key and a sponsor account, which pays the gas for\n" +
+			"its transactions. A client gets an account to pay with. All other settings have defaults, which are\n" +
+			"documented in DIR/config.toml.",
 		Flags: []cli.Flag{
 			cli.HomeFlag(),
-			&cli.StringFlag{Name: "role", Usage: "what the peer is: `ROLE` validator, client or aggregator"},
-			&cli.StringFlag{Name: "name", Usage: "`NAME` of the peer, for people", DefaultText: "the role"},
+			&cli.StringFlag{Name: "role", Usage: "the peer's `ROLE`: validator, client or aggregator"},
+			&cli.StringFlag{Name: "name", Usage: "display `NAME` of the peer", DefaultText: "the role"},
 			&cli.StringFlag{Name: "network", Usage: "copy the network `FILE` into the home"},
-			&cli.StringFlag{Name: "chain", Usage: "`URL` of the peer's own chain node, if it has no secret: that would show in the list of processes"},
+			&cli.StringFlag{Name: "chain", Usage: "`URL` of the peer's chain node; do not pass a secret here, since it would show in the process list"},
 			&cli.StringSliceFlag{Name: "listen", Usage: "listen on this `MULTIADDR`; can be repeated"},
-			&cli.BoolFlag{Name: "browser", Usage: "let browsers connect, on the ports listened on"},
-			&cli.StringSliceFlag{Name: "peer", Usage: "keep connected to this `MULTIADDR` that ends in /p2p/ID; can be repeated"},
+			&cli.BoolFlag{Name: "browser", Usage: "accept connections from browsers on the listen ports"},
+			&cli.StringSliceFlag{Name: "peer", Usage: "stay connected to this `MULTIADDR`, which ends in /p2p/ID; can be repeated"},
 			&cli.StringFlag{Name: "http", Usage: "serve an aggregator's page and HTTP API on `HOST:PORT`"},
 			&cli.StringFlag{Name: "metrics", Usage: "serve metrics on `HOST:PORT`", DefaultText: "a free port of 127.0.0.1"},
-			cli.PasswordFileFlag("encrypt the account with the password in `FILE`, which stays where it is; without: with a random one"),
+			cli.PasswordFileFlag("encrypt the account with the password in `FILE`, which is not copied; the default is a random password"),
 			cli.LightKDFFlag(),
 			cli.OutputFlag(),
 		},
@@ -93,7 +93,7 @@ func initConfig(cmd *cli.Command) (home.Config, error) {
 	switch role {
 	case p2p.RoleValidator, p2p.RoleClient, p2p.RoleAggregator:
 	case "":
-		return home.Config{}, cli.Usagef("init wants to know what the peer is: add --role validator, client or aggregator")
+		return home.Config{}, cli.Usagef("init requires a role: add --role validator, client or aggregator")
 	default:
 		return home.Config{}, cli.Usagef("--role %q is unknown: use validator, client or aggregator", string(role))
 	}
@@ -113,7 +113,7 @@ func initConfig(cmd *cli.Command) (home.Config, error) {
 	}
 	if cmd.IsSet("http") {
 		if role != p2p.RoleAggregator {
-			return home.Config{}, cli.Usagef("%s has no page: leave out --http", cli.WithArticle(role))
+			return home.Config{}, cli.Usagef("%s has no page: omit --http", cli.WithArticle(role))
 		}
 		c.Aggregator.Listen = cmd.String("http")
 	}
@@ -122,7 +122,7 @@ func initConfig(cmd *cli.Command) (home.Config, error) {
 	}
 	if path := cmd.String("password-file"); path != "" {
 		if role == p2p.RoleAggregator {
-			return home.Config{}, cli.Usagef("an aggregator has no account that a password could be for: leave out --password-file")
+			return home.Config{}, cli.Usagef("an aggregator has no account, so it needs no password: omit --password-file")
 		}
 		absolute, err := filepath.Abs(path)
 		if err != nil {
@@ -149,11 +149,11 @@ func initPassword(cmd *cli.Command) (string, error) {
 // passwordMeaning says what the password of a new home is worth.
 func passwordMeaning(h *home.Home) string {
 	if filepath.Dir(h.PasswordPath()) == filepath.Dir(h.IdentityPath()) {
-		return fmt.Sprintf("the account's password is random and lies in %s: whoever can read this home can spend from the account, "+
-			"and without that file nobody can", h.PasswordPath())
+		return fmt.Sprintf("the account's password is random and stored in %s: anyone who can read this home can spend from the account, "+
+			"and losing that file loses the account", h.PasswordPath())
 	}
-	return fmt.Sprintf("the account opens with the password in %s: whoever can read that file and this home can spend from the account, "+
-		"and without the password nobody can", h.PasswordPath())
+	return fmt.Sprintf("the account is encrypted with the password in %s: anyone who can read that file and this home can spend from the account, "+
+		"and losing the password loses the account", h.PasswordPath())
 }
 
 // printNewHome says what was made, for people.
@@ -176,14 +176,14 @@ func printNewHome(w io.Writer, h *home.Home, d *api.Self, network *netfile.File)
 	if d.Name == string(d.Role) {
 		whose = cli.WithArticle(d.Role)
 	}
-	if err := format.PrintRows(w, "made the home of "+whose, rows); err != nil {
+	if err := format.PrintRows(w, "created the home of "+whose, rows); err != nil {
 		return err
 	}
 	if d.Account != nil {
 		fmt.Fprintln(w, passwordMeaning(h))
 	}
 	if network == nil {
-		fmt.Fprintf(w, "first  copy the network's file to %s\n", shell.Word(h.NetworkPath()))
+		fmt.Fprintf(w, "first  copy the network file to %s\n", shell.Word(h.NetworkPath()))
 	}
 	_, err := fmt.Fprintf(w, "next   allegro %s run%s\n", d.Role, cli.HomeArg(d.Home))
 	return err

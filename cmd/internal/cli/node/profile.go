@@ -27,12 +27,12 @@ const maxProfile = 5 * time.Minute
 
 func ProfileCommand() *cli.Command {
 	return &cli.Command{
-		Name: "profile", Usage: "see what a running peer spends time and memory on", ArgsUsage: "KIND",
-		Description: "KIND is " + profileKinds + ". The file is for go tool pprof, that of trace for go tool trace.\n" +
-			"Profiles are served on the peer's own socket in its home, to its owner alone.",
+		Name: "profile", Usage: "record a CPU, memory or trace profile of a running peer", ArgsUsage: "KIND",
+		Description: "KIND is " + profileKinds + ". Open a trace with go tool trace, and the others with go tool pprof.\n" +
+			"Profiles are served only on the socket in the peer's home directory, which only its owner can access.",
 		Flags: cli.HomeFlags(
-			&cli.StringFlag{Name: "out", Usage: "write it to `FILE`", Required: true},
-			&cli.DurationFlag{Name: "for", Usage: "watch a cpu or trace profile for `DURATION`, whole seconds", Value: 10 * time.Second},
+			&cli.StringFlag{Name: "out", Usage: "write the profile to `FILE`", Required: true},
+			&cli.DurationFlag{Name: "for", Usage: "record a cpu or trace profile for `DURATION`, in whole seconds", Value: 10 * time.Second},
 		),
 		Action: cli.WithOutput(runProfile),
 	}
@@ -53,11 +53,11 @@ func runProfile(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	wait, timed, moment := cmd.Duration("for"), slices.Contains(timedProfiles, kind), slices.Contains(momentProfiles, kind)
 	switch {
 	case !timed && !moment:
-		return cli.Usagef("there is no profile %q: want one of %s", kind, profileKinds)
+		return cli.Usagef("unknown profile %q: must be one of %s", kind, profileKinds)
 	case moment && cmd.IsSet("for"):
-		return cli.Usagef("a %s profile is of one moment: leave out --for", kind)
+		return cli.Usagef("a %s profile is a snapshot: omit --for", kind)
 	case wait < time.Second || wait > maxProfile || wait%time.Second != 0:
-		return cli.Usagef("--for %s: want whole seconds, at least 1s and at most %s", wait, maxProfile)
+		return cli.Usagef("--for %s: must be whole seconds, at least 1s and at most %s", wait, maxProfile)
 	}
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
@@ -68,7 +68,7 @@ func runProfile(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	if client == nil {
-		return cli.WithHint(cli.Fail(cli.ExitUnreachable, "no peer runs in home %s: there is nothing to profile", h.Dir()), cli.RunHint(h))
+		return cli.WithHint(cli.Fail(cli.ExitUnreachable, "no peer is running in home %s: there is nothing to profile", h.Dir()), cli.RunHint(h))
 	}
 	defer client.Close()
 	var query url.Values

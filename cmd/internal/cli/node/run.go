@@ -25,13 +25,13 @@ func roleCommand(role p2p.Role, usage, does string) *cli.Command {
 		Commands: []*cli.Command{{
 			Name:  "run",
 			Usage: does,
-			Description: "The peer runs until it is interrupted; a second interrupt ends it at once. Flags win over the\n" +
-				"environment (ALLEGRO_P2P_LISTEN and so on), that over config.toml. Peers find each other by the\n" +
-				"validators' addresses in network.toml; --peer adds others. GOLOG_LOG_LEVEL and GOLOG_LOG_FMT\n" +
-				"win over log.level and log.format in config.toml.",
+			Description: "Runs until interrupted; a second interrupt exits immediately. Flags override environment variables (such\n" +
+				"as ALLEGRO_P2P_LISTEN), which override config.toml. GOLOG_LOG_LEVEL and GOLOG_LOG_FMT override log.level\n" +
+				"and log.format in config.toml. The peer connects to the validators listed in network.toml; --peer adds\n" +
+				"other peers.",
 			Flags: append([]cli.Flag{
 				cli.HomeFlag(), cli.OutputFlag(),
-				cli.PasswordFileFlag("open the account with the password in `FILE`"),
+				cli.PasswordFileFlag("unlock the account with the password in `FILE`"),
 				&cli.BoolFlag{Name: "quiet", Usage: "do not print the banner"},
 			}, overrideFlags(role)...),
 			Action: cli.WithOutput(func(ctx context.Context, cmd *cli.Command, asJSON bool) error {
@@ -46,13 +46,13 @@ func ValidatorCommand() *cli.Command {
 }
 
 func ClientCommand() *cli.Command {
-	cmd := roleCommand(p2p.RoleClient, "pay and be paid", "run a wallet as a peer")
+	cmd := roleCommand(p2p.RoleClient, "send and receive payments", "run a wallet as a peer")
 	cmd.Commands = append(cmd.Commands, clientAPICommand())
 	return cmd
 }
 
 func AggregatorCommand() *cli.Command {
-	return roleCommand(p2p.RoleAggregator, "mirror what the network has certified", "run an aggregator")
+	return roleCommand(p2p.RoleAggregator, "archive and serve the network's certified payments", "run an aggregator")
 }
 
 // overrides are the config keys that flags of run set, of every role or of one.
@@ -61,14 +61,14 @@ var overrides = []struct {
 	role             p2p.Role
 }{
 	{"listen", "p2p.listen", "listen on `MULTIADDR`, such as /ip4/0.0.0.0/tcp/7101 or /ip4/0.0.0.0/udp/7101/quic-v1; repeatable", ""},
-	{"announce", "p2p.announce", "tell others to dial `MULTIADDR`; repeatable", ""},
-	{"peer", "p2p.peers", "keep the peer at `MULTIADDR`, which ends in /p2p/ and its id, connected; repeatable", ""},
+	{"announce", "p2p.announce", "advertise `MULTIADDR` to other peers; repeatable", ""},
+	{"peer", "p2p.peers", "stay connected to the peer at `MULTIADDR`, which ends in /p2p/ID; repeatable", ""},
 	{"chain", "chain.rpc", "`URL` of the chain node", ""},
 	{"metrics", "metrics.listen", "serve metrics on `HOST:PORT`", ""},
 	{"http", "aggregator.listen", "serve the page and the HTTP API on `HOST:PORT`", p2p.RoleAggregator},
-	{"log-level", "log.level", "log `LEVEL`s like info or info,p2p=debug", ""},
+	{"log-level", "log.level", "log `LEVEL`, such as info or info,p2p=debug", ""},
 	{"log-format", "log.format", "log as `FORMAT`: auto, text or json", ""},
-	{"log-file", "log.file", "log to `FILE` too, as JSON", ""},
+	{"log-file", "log.file", "also log to `FILE`, as JSON", ""},
 }
 
 func overrideFlags(role p2p.Role) []cli.Flag {
@@ -118,7 +118,7 @@ func runRole(ctx context.Context, cmd *cli.Command, role p2p.Role, asJSON bool) 
 		return cli.Usage(err)
 	}
 	if is := h.Config().Node.Role; is != role {
-		return cli.WithHint(cli.Usagef("home %s is %s's, not %s's", h.Dir(), cli.WithArticle(is), cli.WithArticle(role)), fmt.Sprintf("allegro %s run%s", is, cli.HomeArg(h.Dir())))
+		return cli.WithHint(cli.Usagef("home %s belongs to %s, not %s", h.Dir(), cli.WithArticle(is), cli.WithArticle(role)), fmt.Sprintf("allegro %s run%s", is, cli.HomeArg(h.Dir())))
 	}
 	cli.SetupLog(h.Config().Log, cmd.Root().ErrWriter)
 	closeLog, err := cli.SetupLogFile(h, cmd.Root().ErrWriter)
@@ -154,7 +154,7 @@ func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) e
 	}()
 	context.AfterFunc(ctx, func() {
 		if !cmd.Bool("quiet") {
-			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: stopping, a second interrupt ends it at once\n")
+			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: stopping; interrupt again to exit immediately\n")
 		}
 	})
 	err = d.Run(ctx)
@@ -211,14 +211,14 @@ func banner(cmd *cli.Command, h *home.Home, self *api.Self, c *document.Committe
 	place := ""
 	for _, m := range c.Members {
 		if self.ValidatorKey != nil && m.Key == self.ValidatorKey.String() {
-			place = fmt.Sprintf(" (you are member %d)", m.Index)
+			place = fmt.Sprintf(" (you are validator %d)", m.Index)
 		}
 	}
 	fmt.Fprintf(w, "allegro %s  %s %q   committee epoch %s, %d of %d%s\n", self.Version, self.Role, self.Name, c.Epoch, c.Threshold, c.Total, place)
 	fmt.Fprintf(w, "  network   %s\n", r.Network)
 	fmt.Fprintf(w, "  peer id   %s\n", self.PeerID)
 	if len(self.Addresses) == 0 {
-		fmt.Fprintf(w, "  listening nowhere: this peer only dials\n")
+		fmt.Fprintf(w, "  not listening: this peer only dials out\n")
 	}
 	for i, a := range self.Addresses {
 		fmt.Fprintf(w, "  %-9s %s\n", map[bool]string{true: "listening"}[i == 0], a)
@@ -241,7 +241,7 @@ func banner(cmd *cli.Command, h *home.Home, self *api.Self, c *document.Committe
 	if r.Metrics != nil {
 		fmt.Fprintf(w, "  metrics   %s\n", *r.Metrics)
 	}
-	state := fmt.Sprintf("reaches %d of %d, %d are needed", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
+	state := fmt.Sprintf("%d of %d reachable, %d required", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
 	if ready {
 		fmt.Fprintf(w, "  quorum    %s                        ready in %d ms\n", state, took.Milliseconds())
 	} else {
