@@ -34,7 +34,7 @@ func browse(t *testing.T, transport string) {
 	w := p2p.NewWorld(t, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	v, rec := browsedNode(t, w)
+	v, rec := browserNode(t, w)
 	stop := p2ptest.Run(v)
 	defer func() {
 		if err := stop(); err != nil {
@@ -67,7 +67,7 @@ func browse(t *testing.T, transport string) {
 	if err != nil {
 		t.Fatalf("hello: %v", err)
 	}
-	var said struct {
+	var reply struct {
 		Version, Role string
 		Parts         []struct {
 			Name   string
@@ -79,8 +79,8 @@ func browse(t *testing.T, transport string) {
 		Signature     []byte
 		Features      []string
 	}
-	if err := rlp.DecodeBytes(answer, &said); err != nil || len(said.Parts) != 1 || said.Parts[0].Digest != digest || said.SignerPlusOne != 1 || len(said.Addrs) != 4 {
-		t.Errorf("hello is answered with %+v, %v", said, err)
+	if err := rlp.DecodeBytes(answer, &reply); err != nil || len(reply.Parts) != 1 || reply.Parts[0].Digest != digest || reply.SignerPlusOne != 1 || len(reply.Addrs) != 4 {
+		t.Errorf("hello is answered with %+v, %v", reply, err)
 	}
 
 	payment := w.Payments(1)[0]
@@ -124,7 +124,7 @@ func browse(t *testing.T, transport string) {
 }
 
 // browsedNode is a validator that certifies everything and listens for browsers.
-func browsedNode(t *testing.T, w *p2p.World, change ...func(*p2p.Config)) (*p2p.Node, *p2ptest.Recorder) {
+func browserNode(t *testing.T, w *p2p.World, change ...func(*p2p.Config)) (*p2p.Node, *p2ptest.Recorder) {
 	t.Helper()
 	cfg, rec := w.Config(0), &p2ptest.Recorder{}
 	cfg.Sink, cfg.Responder = rec, rec
@@ -169,7 +169,7 @@ func TestBrowserOverTLS(t *testing.T) {
 	dir := t.TempDir()
 	chain, key := filepath.Join(dir, "fullchain.pem"), filepath.Join(dir, "privkey.pem")
 	roots := p2ptest.WriteCertificate(t, chain, key, "127.0.0.1")
-	v, _ := browsedNode(t, w, func(c *p2p.Config) { c.Certificate, c.CertificateKey = chain, key })
+	v, _ := browserNode(t, w, func(c *p2p.Config) { c.Certificate, c.CertificateKey = chain, key })
 	stop := p2ptest.Run(v)
 	defer func() {
 		if err := stop(); err != nil {
@@ -215,7 +215,7 @@ func TestBrowserOverTLS(t *testing.T) {
 // TestProxyForBrowsers: a node tells of a proxy that ends TLS for it.
 func TestProxyForBrowsers(t *testing.T) {
 	proxy := "/dns4/example.org/tcp/443/tls/ws"
-	v, _ := browsedNode(t, p2p.NewWorld(t, 1), func(c *p2p.Config) { c.Announce = []string{"/ip4/192.0.2.1/tcp/4001", proxy} })
+	v, _ := browserNode(t, p2p.NewWorld(t, 1), func(c *p2p.Config) { c.Announce = []string{"/ip4/192.0.2.1/tcp/4001", proxy} })
 	defer v.Close()
 	var got []string
 	for _, a := range v.Addrs() {
@@ -233,7 +233,7 @@ func TestProxyForBrowsers(t *testing.T) {
 // stay the same over a restart, and reach other peers by hello, who do not dial them.
 func TestBrowserAddrs(t *testing.T) {
 	w := p2p.NewWorld(t, 1)
-	first, _ := browsedNode(t, w)
+	first, _ := browserNode(t, w)
 	stop := p2ptest.Run(first)
 	tcp, quic := addrOf(t, first, "/tcp/"+port(t, first, "/tcp/")+"/p2p/"), addrOf(t, first, "/quic-v1/")
 	ws, webrtc := addrOf(t, first, "/ws/"), addrOf(t, first, "/webrtc-direct/certhash/")
@@ -249,7 +249,7 @@ func TestBrowserAddrs(t *testing.T) {
 	}
 
 	announced := []string{"/dns4/example.org/tcp/4001", "/ip4/192.0.2.1/udp/4001/quic-v1"}
-	again, _ := browsedNode(t, w, func(c *p2p.Config) {
+	again, _ := browserNode(t, w, func(c *p2p.Config) {
 		c.Listen = []string{strings.TrimSuffix(tcp, suffix), strings.TrimSuffix(quic, suffix)}
 		c.Announce = announced
 	})
@@ -280,9 +280,9 @@ func TestBrowserAddrs(t *testing.T) {
 	if _, err := other.WaitReady(ctx, w.Now.ID()); err != nil {
 		t.Fatal(err)
 	}
-	told := other.Peers()[0]
-	if told.Transport != "tcp" || len(told.Addrs) != 4 || !slices.Contains(told.Addrs, announced[0]+"/ws") {
-		t.Errorf("the other knows %+v", told)
+	confirmed := other.Peers()[0]
+	if confirmed.Transport != "tcp" || len(confirmed.Addrs) != 4 || !slices.Contains(confirmed.Addrs, announced[0]+"/ws") {
+		t.Errorf("the other knows %+v", confirmed)
 	}
 }
 

@@ -24,22 +24,22 @@ const cosignTimeout = time.Second
 var cosignRate = Rate{PerSecond: 50, Burst: 100}
 
 // errNoMember refuses a request that only members of a committee may make.
-var errNoMember = errors.New("the peer is not an authenticated validator of the committee")
+var errNotValidator = errors.New("the peer is not an authenticated validator of the committee")
 
 type cosignRequest struct {
 	Committee common.Hash
 	List      []fastpay.ID
-	Further   further `rlp:"tail"`
+	Further   extensionFields `rlp:"tail"`
 }
 
 type cosignResponse struct {
 	Signature [64]byte
-	Further   further `rlp:"tail"`
+	Further   extensionFields `rlp:"tail"`
 }
 
 // Cosign asks the member at a signer index to sign a list, and verifies the answer. It returns within a second.
 func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, list []fastpay.ID) ([64]byte, error) {
-	member, connected := n.roster.speaker(c.Key(signer))
+	member, connected := n.roster.peerOf(c.Key(signer))
 	if !connected {
 		return [64]byte{}, fmt.Errorf("validator %d: %w", signer, ErrNotConnected)
 	}
@@ -74,8 +74,8 @@ func (n *Node) acceptCosign(from PeerID, request []byte) (wire.Job, error) {
 		return wire.Job{}, fmt.Errorf("%w: settlement batch has %d payments, must have 1 to %d", wire.ErrMalformed, len(req.List), fastpay.MaxList)
 	}
 	c, known := n.cfg.Rules.Committee(req.Committee)
-	if !known || !n.speaksFor(from, c) {
-		return wire.Job{}, errNoMember
+	if !known || !n.isValidatorOf(from, c) {
+		return wire.Job{}, errNotValidator
 	}
 	return wire.Job{Answer: func(ctx context.Context) ([]byte, error) {
 		signature, err := n.cfg.Cosigner.Cosign(ctx, c, req.List)
@@ -84,9 +84,9 @@ func (n *Node) acceptCosign(from PeerID, request []byte) (wire.Job, error) {
 }
 
 // speaksFor reports whether a peer has proved the vote key of a member.
-func (n *Node) speaksFor(peer PeerID, c *fastpay.Committee) bool {
+func (n *Node) isValidatorOf(peer PeerID, c *fastpay.Committee) bool {
 	for i := range c.Len() {
-		if speaker, _ := n.roster.speaker(c.Key(i)); speaker == peer {
+		if holder, _ := n.roster.peerOf(c.Key(i)); holder == peer {
 			return true
 		}
 	}

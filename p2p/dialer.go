@@ -24,40 +24,40 @@ import (
 
 // target is a peer that this node keeps connected.
 type target struct {
-	id    PeerID
-	name  string              // for people; empty for a configured peer that is no member
-	keys  []ed25519.PublicKey // vote keys of the members it is said to be; none for others
-	own   bool                // named in Config.Peers: kept whatever committee is joined
-	texts []string            // addresses
-	addrs []ma.Multiaddr
-	wake  wake.Signal  // of size 1: what is known of the peer has changed
-	heard atomic.Int64 // when its last message came, in Unix nanoseconds
+	id          PeerID
+	name        string              // for people; empty for a configured peer that is no member
+	keys        []ed25519.PublicKey // vote keys of the members it is said to be; none for others
+	configured  bool                // named in Config.Peers: kept whatever committee is joined
+	texts       []string            // addresses
+	addrs       []ma.Multiaddr
+	wake        wake.Signal  // of size 1: what is known of the peer has changed
+	lastMessage atomic.Int64 // when its last message came, in Unix nanoseconds
 
 	mu     sync.Mutex
 	failed error // why the last attempt failed; nil before one has, and from a success on
 }
 
 // same reports whether another target is the same peer at the same addresses with the same keys.
-func (t *target) same(other *target) bool {
-	return t.name == other.name && t.own == other.own && slices.Equal(t.texts, other.texts) &&
+func (t *target) equal(other *target) bool {
+	return t.name == other.name && t.configured == other.configured && slices.Equal(t.texts, other.texts) &&
 		slices.EqualFunc(t.keys, other.keys, func(a, b ed25519.PublicKey) bool { return a.Equal(b) })
 }
 
 // tell records how an attempt to connect and greet ended.
-func (t *target) tell(err error) {
+func (t *target) setResult(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.failed = err
 }
 
 // speaksFor reports whether the network file has the peer as the holder of a vote key.
-func (t *target) speaksFor(key ed25519.PublicKey) bool {
+func (t *target) hasKey(key ed25519.PublicKey) bool {
 	return slices.ContainsFunc(t.keys, func(k ed25519.PublicKey) bool { return k.Equal(key) })
 }
 
 // problem is why the last attempt failed; empty if it did not, or none has ended
 // since the last connection.
-func (t *target) problem() string {
+func (t *target) lastError() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.failed == nil {
@@ -78,8 +78,8 @@ type dialer struct {
 	changed func() // called after a dial ended; must not block
 
 	mu     sync.Mutex
-	known  []*target          // that may be kept; guarded by mu
-	active map[PeerID]keeping // guarded by mu
+	known  []*target               // that may be kept; guarded by mu
+	active map[PeerID]activeTarget // guarded by mu
 }
 
 // replace has other targets from now on. Who is the same as before is kept as he is.
@@ -90,7 +90,7 @@ func (d *dialer) replace(targets []*target) {
 		k, kept := d.active[t.id]
 		switch {
 		case !kept:
-		case k.same(t):
+		case k.equal(t):
 			targets[i] = k.target
 		default:
 			delete(d.active, t.id)
@@ -124,10 +124,10 @@ func newTargets(cfg *Config) ([]*target, error) {
 		}
 		// One that lost its vote key keeps its address and has a new key in the next
 		// committee.
-		if key != nil && !t.speaksFor(key) {
+		if key != nil && !t.hasKey(key) {
 			t.keys = append(t.keys, key)
 		}
-		t.own = t.own || own
+		t.configured = t.configured || own
 		if !slices.Contains(t.texts, a.Addr) {
 			t.texts = append(t.texts, a.Addr)
 			t.addrs = append(t.addrs, addr)
@@ -150,14 +150,14 @@ func newTargets(cfg *Config) ([]*target, error) {
 }
 
 // keeping is a target that is kept connected.
-type keeping struct {
+type activeTarget struct {
 	*target
 	stop context.CancelFunc
 }
 
 // keepOnly makes the dialer keep exactly the known targets that wanted selects; run
 // starts the goroutine of each. A target that is no longer kept is not disconnected.
-func (d *dialer) keepOnly(ctx context.Context, run func(func()), wanted func(*target) bool) {
+func (d *dialer) maintainOnly(ctx context.Context, run func(func()), wanted func(*target) bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, t := range d.known {
@@ -165,11 +165,11 @@ func (d *dialer) keepOnly(ctx context.Context, run func(func()), wanted func(*ta
 		switch want := wanted(t); {
 		case want && !kept:
 			ctx, stop := context.WithCancel(ctx)
-			d.active[t.id] = keeping{t, stop}
+			d.active[t.id] = activeTarget{t, stop}
 			d.host.ConnManager().Protect(t.id, transport.ProtectTag)
 			run(func() {
 				defer stop()
-				d.keep(ctx, t)
+				d.maintain(ctx, t)
 			})
 		case !want && kept:
 			delete(d.active, t.id)
@@ -193,7 +193,7 @@ func (d *dialer) list() []*target {
 }
 
 // poke makes a target look again at what is known of its peer.
-func (d *dialer) poke(id PeerID) {
+func (d *dialer) notify(id PeerID) {
 	d.mu.Lock()
 	k, kept := d.active[id]
 	d.mu.Unlock()
@@ -204,12 +204,12 @@ func (d *dialer) poke(id PeerID) {
 }
 
 // hear notes that a message has come from a peer.
-func (d *dialer) hear(id PeerID) {
+func (d *dialer) recordMessage(id PeerID) {
 	d.mu.Lock()
 	k, kept := d.active[id]
 	d.mu.Unlock()
 	if kept {
-		k.heard.Store(time.Now().UnixNano())
+		k.lastMessage.Store(time.Now().UnixNano())
 	}
 }
 
@@ -219,27 +219,27 @@ func (d *dialer) fail(id PeerID, err error) {
 	k, kept := d.active[id]
 	d.mu.Unlock()
 	if kept {
-		k.tell(err)
+		k.setResult(err)
 	}
 }
 
 // keep dials a target whenever it is not connected, and watches its connection while
 // it is, until ctx ends.
-func (d *dialer) keep(ctx context.Context, t *target) {
+func (d *dialer) maintain(ctx context.Context, t *target) {
 	var (
 		next  time.Time     // not dialed before
 		delay time.Duration // the last one
 	)
 	for ctx.Err() == nil {
 		if d.roster.isGreeted(t.id) {
-			t.tell(nil)
-			d.watch(ctx, t)
+			t.setResult(nil)
+			d.monitor(ctx, t)
 			delay = d.limits.RedialMin
-			next = time.Now().Add(d.spread(delay))
+			next = time.Now().Add(d.withJitter(delay))
 			continue
 		}
 		wait := time.Until(next)
-		if _, left, refused := d.roster.refusal(t.id); refused {
+		if _, left, refused := d.roster.banOf(t.id); refused {
 			wait = max(wait, left)
 		}
 		if d.roster.isConnected(t.id) {
@@ -252,11 +252,11 @@ func (d *dialer) keep(ctx context.Context, t *target) {
 			continue
 		}
 		if err := d.dial(ctx, t); err != nil {
-			t.tell(err)
+			t.setResult(err)
 		}
 		d.changed()
 		delay = min(max(2*delay, d.limits.RedialMin), d.limits.RedialMax)
-		next = time.Now().Add(d.spread(delay))
+		next = time.Now().Add(d.withJitter(delay))
 	}
 }
 
@@ -275,7 +275,7 @@ const (
 
 // watch returns when a target has no greeted connection any more, or ctx ended. It
 // disconnects a target that is silent and does not answer pings.
-func (d *dialer) watch(ctx context.Context, t *target) {
+func (d *dialer) monitor(ctx context.Context, t *target) {
 	misses := 0
 	var pinged time.Time
 	next := time.Now().Add(pingEvery)
@@ -287,7 +287,7 @@ func (d *dialer) watch(ctx context.Context, t *target) {
 			continue
 		}
 		next = time.Now().Add(pingEvery)
-		if t.heard.Load() > time.Now().Add(-pingEvery).UnixNano() {
+		if t.lastMessage.Load() > time.Now().Add(-pingEvery).UnixNano() {
 			misses = 0
 			if time.Since(pinged) < latencyEvery {
 				continue
@@ -320,7 +320,7 @@ func (d *dialer) ping(ctx context.Context, id PeerID) error {
 }
 
 // spread shortens a delay by up to a half, so that peers do not redial in step.
-func (d *dialer) spread(delay time.Duration) time.Duration {
+func (d *dialer) withJitter(delay time.Duration) time.Duration {
 	return delay/2 + time.Duration(d.jitter()*float64(delay/2))
 }
 
@@ -335,7 +335,7 @@ func (d *dialer) dial(ctx context.Context, t *target) error {
 		if errors.Is(err, context.DeadlineExceeded) {
 			return fmt.Errorf("no answer from %s within %s", strings.Join(t.texts, " or "), d.limits.DialTimeout)
 		}
-		return dialProblem(err)
+		return flattenDialError(err)
 	}
 	d.metrics.dials.WithLabelValues(wire.ResultOK).Inc()
 	return nil
@@ -343,7 +343,7 @@ func (d *dialer) dial(ctx context.Context, t *target) error {
 
 // dialProblem puts libp2p's account of a dial into one line. Addresses that are for
 // browsers alone are left out, unless there are no others.
-func dialProblem(err error) error {
+func flattenDialError(err error) error {
 	var all *swarm.DialError
 	if !errors.As(err, &all) || len(all.DialErrors) == 0 {
 		return err

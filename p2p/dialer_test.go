@@ -36,21 +36,21 @@ func TestDialProblemIsOneLine(t *testing.T) {
 	err := &swarm.DialError{Peer: "x", DialErrors: []swarm.TransportError{
 		{Address: addr, Cause: errors.New("connection refused")}, {Address: addr, Cause: errors.New("no route")},
 	}}
-	got := dialProblem(fmt.Errorf("dialing: %w", err)).Error()
+	got := flattenDialError(fmt.Errorf("dialing: %w", err)).Error()
 	if want := "/ip4/1.2.3.4/tcp/1: connection refused; /ip4/1.2.3.4/tcp/1: no route"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	browser := swarm.TransportError{Address: must(ma.NewMultiaddr("/ip4/1.2.3.4/tcp/1/ws")), Cause: swarm.ErrNoTransport}
 	err.DialErrors = append(err.DialErrors, browser)
-	if again := dialProblem(err).Error(); again != got {
+	if again := flattenDialError(err).Error(); again != got {
 		t.Errorf("%q names an address for browsers, want %q", again, got)
 	}
 	err.DialErrors = []swarm.TransportError{browser}
-	if only := dialProblem(err).Error(); only != "/ip4/1.2.3.4/tcp/1/ws: "+swarm.ErrNoTransport.Error() {
+	if only := flattenDialError(err).Error(); only != "/ip4/1.2.3.4/tcp/1/ws: "+swarm.ErrNoTransport.Error() {
 		t.Errorf("%q is said of an address for browsers alone", only)
 	}
 	other := errors.New("another error")
-	if dialProblem(other) != other {
+	if flattenDialError(other) != other {
 		t.Error("another error is changed")
 	}
 }
@@ -67,10 +67,10 @@ func TestTargets(t *testing.T) {
 	if err != nil || len(targets) != 2 {
 		t.Fatalf("%d targets, %v, want 2", len(targets), err)
 	}
-	if x := targets[0]; x.id != a || x.name != "dave" || !x.own || !x.speaksFor(w.Now.Key(0)) || len(x.addrs) != 3 {
+	if x := targets[0]; x.id != a || x.name != "dave" || !x.configured || !x.hasKey(w.Now.Key(0)) || len(x.addrs) != 3 {
 		t.Errorf("the first target is %s %q with %v", x.id, x.name, x.texts)
 	}
-	if x := targets[1]; x.id != b || x.name != "" || !x.own || len(x.keys) != 0 || strings.Join(x.texts, " ") != "/ip4/1.2.3.4/tcp/5" {
+	if x := targets[1]; x.id != b || x.name != "" || !x.configured || len(x.keys) != 0 || strings.Join(x.texts, " ") != "/ip4/1.2.3.4/tcp/5" {
 		t.Errorf("the second target is %s %q with %v", x.id, x.name, x.texts)
 	}
 }
@@ -83,31 +83,31 @@ func TestTargetWithTwoKeys(t *testing.T) {
 	targets, err := newTargets(&Config{Identity: IdentityFromSeed("self"), Members: []Member{
 		{Key: w.Now.Key(0), Name: "dave", Addrs: []string{at}}, {Key: w.Now.Key(1), Name: "dave", Addrs: []string{at}},
 	}})
-	if err != nil || len(targets) != 1 || !targets[0].speaksFor(w.Now.Key(0)) || !targets[0].speaksFor(w.Now.Key(1)) {
+	if err != nil || len(targets) != 1 || !targets[0].hasKey(w.Now.Key(0)) || !targets[0].hasKey(w.Now.Key(1)) {
 		t.Errorf("%d targets, %v, want one for both keys", len(targets), err)
 	}
 }
 
 func TestRefusalsAreBounded(t *testing.T) {
 	r := newRoster(must(newMetrics(nil, RoleClient, "test")), nil, func() {})
-	for i := range 3 * maxRefusals {
-		r.refuse(PeerID(fmt.Sprint(i)), "reason", time.Duration(i+1)*time.Minute)
+	for i := range 3 * maxBans {
+		r.ban(PeerID(fmt.Sprint(i)), "reason", time.Duration(i+1)*time.Minute)
 	}
-	if n := len(r.refused); n != maxRefusals {
-		t.Errorf("%d refusals are kept, want %d", n, maxRefusals)
+	if n := len(r.bans); n != maxBans {
+		t.Errorf("%d refusals are kept, want %d", n, maxBans)
 	}
-	if _, _, refused := r.refusal("0"); refused {
+	if _, _, refused := r.banOf("0"); refused {
 		t.Error("the refusal that ends first is kept")
 	}
-	last := PeerID(fmt.Sprint(3*maxRefusals - 1))
-	if reason, _, refused := r.refusal(last); !refused || reason != "reason" {
+	last := PeerID(fmt.Sprint(3*maxBans - 1))
+	if reason, _, refused := r.banOf(last); !refused || reason != "reason" {
 		t.Error("the latest refusal is forgotten")
 	}
-	if s := r.standing(last); s != gossip.RefusedScore {
+	if s := r.appScore(last); s != gossip.RefusedScore {
 		t.Errorf("a refused peer scores %v", s)
 	}
-	r.refuse("over", "reason", -1)
-	if _, _, refused := r.refusal("over"); refused || r.standing("over") != 0 {
+	r.ban("over", "reason", -1)
+	if _, _, refused := r.banOf("over"); refused || r.appScore("over") != 0 {
 		t.Error("a refusal that is over still holds")
 	}
 }

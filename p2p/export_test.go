@@ -20,7 +20,7 @@ import (
 
 // PublishRaw gossips bytes that no honest peer would.
 func (n *Node) PublishRaw(ctx context.Context, committeeID common.Hash, kind string, data []byte) error {
-	r, _ := n.gossip.room(committeeID)
+	r, _ := n.gossip.topicsOf(committeeID)
 	for k, topic := range r.topics {
 		if gossip.Kind(k).String() == kind {
 			return topic.Publish(ctx, data, pubsub.WithValidatorData(ownMessage{}))
@@ -31,7 +31,7 @@ func (n *Node) PublishRaw(ctx context.Context, committeeID common.Hash, kind str
 
 // PublishTo gossips a value to one peer alone, and says that all members have it.
 func (n *Node) PublishTo(ctx context.Context, to PeerID, committeeID common.Hash, kind string, value []byte) error {
-	r, _ := n.gossip.room(committeeID)
+	r, _ := n.gossip.topicsOf(committeeID)
 	for k, topic := range r.topics {
 		if gossip.Kind(k).String() != kind {
 			continue
@@ -113,8 +113,8 @@ func (n *Node) ResetStreams(from PeerID, name string) {
 
 // Bounds of what waits for one reader, and for one follower.
 const (
-	MaxUntold      = maxUntold
-	MaxUntoldBytes = maxUntoldBytes
+	MaxQueued      = maxQueued
+	MaxQueuedBytes = maxQueuedBytes
 
 	MaxTails     = maxTails
 	TailMessages = tailMessages

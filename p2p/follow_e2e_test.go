@@ -12,7 +12,7 @@ import (
 // TestSlowFollower: one that does not take its news holds up nobody, and hears how much it
 // has missed.
 func TestSlowFollower(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
 		slow, quick := s.startWallet("slow", w.Account(1)), s.startWallet("quick", w.Account(1))
 		s.ready(slow, quick)
@@ -20,7 +20,7 @@ func TestSlowFollower(t *testing.T) {
 		slow.wallet.TakeBy(func(p2p.PeerInfo, p2p.News) { <-release })
 		tx := w.TxTo(1, w.Account(9))
 		batch := w.BatchOf(0, tx)
-		const many = 4 * p2p.MaxUntold
+		const many = 4 * p2p.MaxQueued
 		for i := range many {
 			v.Tell(batch, []*fastpay.Tx{tx})
 			if i%1000 == 0 {
@@ -29,7 +29,7 @@ func TestSlowFollower(t *testing.T) {
 		}
 		s.await(quick, func() bool { return len(quick.wallet.Told().Votes) == many })
 		missed := v.count("allegro_follow_dropped_total", "what", "payment")
-		if missed == 0 || missed > many-p2p.MaxUntoldBytes/1024 {
+		if missed == 0 || missed > many-p2p.MaxQueuedBytes/1024 {
 			s.Errorf("%v of %d votes were dropped for a slow follower", missed, many)
 		}
 		close(release)

@@ -18,7 +18,7 @@ func (n *Node) serveFollow(ctx context.Context) {
 			return
 		}
 		defer leave()
-		err := n.followed(ctx, stream)
+		err := n.serveSubscriber(ctx, stream)
 		if ctx.Err() != nil {
 			_ = stream.ResetWithError(network.StreamShutdown)
 			return
@@ -30,7 +30,7 @@ func (n *Node) serveFollow(ctx context.Context) {
 
 // followed tells the peer of a stream what it wants to know, until the stream breaks or ctx
 // ends.
-func (n *Node) followed(ctx context.Context, stream network.Stream) error {
+func (n *Node) serveSubscriber(ctx context.Context, stream network.Stream) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { _ = stream.ResetWithError(network.StreamShutdown) })
@@ -39,8 +39,8 @@ func (n *Node) followed(ctx context.Context, stream network.Stream) error {
 	if err := scope.SetService(wire.Follow.Service); err != nil {
 		return fmt.Errorf("%w: %w", wire.ErrResourceLimit, err)
 	}
-	w := newFollower(stream.Conn().RemotePeer(), n.metrics)
-	defer n.followers.remove(w)
+	w := newSubscriber(stream.Conn().RemotePeer(), n.metrics)
+	defer n.subscribers.remove(w)
 	n.tasks.Go(func() {
 		defer cancel()
 		_ = w.write(ctx, stream) // the stream is broken, or nobody wants to write
@@ -55,6 +55,6 @@ func (n *Node) followed(ctx context.Context, stream network.Stream) error {
 		if err := wire.Decode("follow", data, &b); err != nil {
 			return err
 		}
-		n.followers.add(w, b.Accounts, b.Relay)
+		n.subscribers.add(w, b.Accounts, b.Relay)
 	}
 }

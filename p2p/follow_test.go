@@ -48,7 +48,7 @@ func idsOf(txs []*fastpay.Tx) (ids []fastpay.ID) {
 // TestFollow: a wallet is told by each member of the payments of its own accounts, in one
 // hop, and of nobody else's; the payee's gets the payment with the first vote.
 func TestFollow(t *testing.T) {
-	play(t, 4, func(s *scene) {
+	simulate(t, 4, func(s *simulation) {
 		all := s.startAll()
 		w := s.world
 		payer, payee := s.startWallet("payer", w.Account(1)), s.startWallet("payee", w.Account(2), w.Account(3))
@@ -77,7 +77,7 @@ func TestFollow(t *testing.T) {
 				s.Fatal(err)
 			}
 		}
-		for _, a := range []*actor{payer, payee} {
+		for _, a := range []*testNode{payer, payee} {
 			s.await(a, func() bool { return voted(a.wallet.Told())[ours.ID()] == 4 && voted(a.wallet.Told())[back.ID()] == 4 })
 			if d := time.Since(began); d < roundTrip/2 || d > roundTrip/2+5*time.Millisecond {
 				s.Errorf("votes take %s to %s, want one way of a round trip of %s", d, a.host.Name(), roundTrip)
@@ -93,7 +93,7 @@ func TestFollow(t *testing.T) {
 			s.Errorf("the payer is told the payments %v, want the one back", got)
 		}
 		time.Sleep(3 * time.Second)
-		for _, a := range []*actor{payer, payee} {
+		for _, a := range []*testNode{payer, payee} {
 			if n := a.count("allegro_gossip_messages_total", "topic", "tx") + a.count("allegro_gossip_messages_total", "topic", "cert"); n != 0 {
 				s.Errorf("%s got %v messages of others' payments", a.host.Name(), n)
 			}
@@ -106,7 +106,7 @@ func TestFollow(t *testing.T) {
 
 // TestRefusalsAreTold to the payer alone.
 func TestRefusalsAreTold(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
 		payer, payee := s.startWallet("payer", w.Account(1)), s.startWallet("payee", w.Account(2))
 		s.ready(payer, payee)
@@ -126,7 +126,7 @@ func TestRefusalsAreTold(t *testing.T) {
 // TestFollowLater: accounts that are followed later are told of from then on, and a peer
 // that tells of none of them yet does not count as reached.
 func TestFollowLater(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
 		wallet := s.startWallet("wallet")
 		s.ready(wallet)
@@ -150,17 +150,17 @@ func TestFollowLater(t *testing.T) {
 // TestFollowAgain: a wallet follows again after its connection was lost, and at once where
 // only the stream broke.
 func TestFollowAgain(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
 		wallet := s.startWallet("wallet", w.Account(1))
 		s.ready(wallet)
 		tx := w.TxTo(1, w.Account(9))
-		tell := func(want int) {
+		notify := func(want int) {
 			s.Helper()
 			v.Tell(w.BatchOf(0, tx), []*fastpay.Tx{tx})
 			s.await(wallet, func() bool { return len(wallet.wallet.Told().Votes) == want })
 		}
-		tell(1)
+		notify(1)
 		v.ResetStreams(wallet.ID(), followProtocol)
 		began := time.Now()
 		s.until("lost", time.Second, func() bool { return !wallet.Members(w.Now.ID())[0].Reached() })
@@ -168,13 +168,13 @@ func TestFollowAgain(t *testing.T) {
 		if d := time.Since(began); d > 3*roundTrip {
 			s.Errorf("a broken stream is back after %s, want a round trip or two", d)
 		}
-		tell(2)
+		notify(2)
 		if err := v.Disconnect(wallet.ID()); err != nil {
 			s.Fatal(err)
 		}
 		s.until("lost", time.Second, func() bool { return !wallet.Members(w.Now.ID())[0].Reached() })
 		s.ready(wallet)
-		tell(3)
+		notify(3)
 		if n := v.count("allegro_followers"); n != 1 {
 			s.Errorf("%v followers are counted, want 1", n)
 		}
@@ -188,7 +188,7 @@ func TestFollowAgain(t *testing.T) {
 // TestForgedNews: of a message that no honest peer sends, nothing reaches the wallet; what
 // others tell does.
 func TestForgedNews(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all, w := s.startAll(), s.world
 		tx, other := w.TxTo(1, w.Account(2)), w.TxTo(5, w.Account(6))
 		forged := slices.Clone(tx.Encode())
@@ -240,8 +240,8 @@ func newsOf(payments, votes [][]byte) []byte {
 // TestRelay: a wallet that reaches too few members for a quorum gets the votes of all from
 // those that it reaches, also those that came before the payment.
 func TestRelay(t *testing.T) {
-	play(t, 4, func(s *scene) {
-		var all []*actor
+	simulate(t, 4, func(s *simulation) {
+		var all []*testNode
 		for i := range 4 {
 			a := s.start(validator(i), i, func(c *p2p.Config) { c.Held = c.Sink.(fastpay.Memory) })
 			all = append(all, a)
@@ -297,7 +297,7 @@ func TestRelay(t *testing.T) {
 // TestTailOfAWallet: who reads along at a wallet sees all gossip, the wallet's sink does not,
 // and afterwards it does not come any more.
 func TestTailOfAWallet(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all, w := s.startAll(), s.world
 		wallet := s.startWallet("wallet", w.Account(1))
 		s.ready(wallet)
@@ -338,7 +338,7 @@ func TestTailOfAWallet(t *testing.T) {
 // TestClientOfAllGossip: a client whose sink takes no news hears everything, as ever, and
 // tells followers what it hears.
 func TestClientOfAllGossip(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
 		full := s.start("full", -1, func(c *p2p.Config) { c.Held = c.Sink.(fastpay.Memory) })
 		full.Follow(w.Account(1)) // does nothing

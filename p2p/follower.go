@@ -13,7 +13,7 @@ import (
 
 // follower is a peer that is told of its accounts, with what waits to be told. Safe for
 // concurrent use.
-type follower struct {
+type subscriber struct {
 	peer     PeerID
 	metrics  *metrics
 	accounts map[common.Address]struct{} // guarded by followers.mu
@@ -22,17 +22,17 @@ type follower struct {
 	wake  wake.Signal   // of size 1: something waits
 	ended chan struct{} // closed when it is no follower any more
 
-	mu       sync.Mutex // guards what follows
-	queue    []told
-	payments int // that the queue is about
-	bytes    int // about what it takes on the wire
-	missed   uint64
-	followed int  // its accounts
-	confirms bool // it has not been told of that number
+	mu           sync.Mutex // guards what follows
+	queue        []update
+	payments     int // that the queue is about
+	bytes        int // about what it takes on the wire
+	missed       uint64
+	accountCount int  // its accounts
+	mustConfirm  bool // it has not been told of that number
 }
 
 // told is one thing that a follower is told: one of the three.
-type told struct {
+type update struct {
 	tx      *fastpay.Tx
 	votes   interface{ Encode() []byte } // an excerpt, perhaps one that is cut out only then
 	refusal *Refusal
@@ -48,44 +48,44 @@ const (
 	proofBytes = 512
 )
 
-func newFollower(peer PeerID, m *metrics) *follower {
-	return &follower{
+func newSubscriber(peer PeerID, m *metrics) *subscriber {
+	return &subscriber{
 		peer: peer, metrics: m, accounts: make(map[common.Address]struct{}),
 		wake: wake.NewSignal(), ended: make(chan struct{}),
 	}
 }
 
 // confirm tells the follower how many accounts it is told of.
-func (w *follower) confirm(accounts int) {
+func (w *subscriber) confirm(accounts int) {
 	w.mu.Lock()
-	w.followed, w.confirms = accounts, true
+	w.accountCount, w.mustConfirm = accounts, true
 	w.mu.Unlock()
 	w.wake.Notify()
 }
 
 // vote tells the follower of votes and of payments that they are for.
-func (w *follower) vote(payments []*fastpay.Tx, excerpt interface{ Encode() []byte }, votes int) {
-	news := make([]told, 0, len(payments)+1)
+func (w *subscriber) sendVotes(payments []*fastpay.Tx, excerpt interface{ Encode() []byte }, votes int) {
+	news := make([]update, 0, len(payments)+1)
 	for _, tx := range payments {
-		news = append(news, told{tx: tx, bytes: len(tx.Encode())})
+		news = append(news, update{tx: tx, bytes: len(tx.Encode())})
 	}
-	w.tell(append(news, told{votes: excerpt, payments: votes, bytes: proofBytes + voteBytes*votes})...)
+	w.enqueue(append(news, update{votes: excerpt, payments: votes, bytes: proofBytes + voteBytes*votes})...)
 }
 
 // refuse tells the follower of a refusal.
-func (w *follower) refuse(r *Refusal) {
-	w.tell(told{refusal: r, payments: 1, bytes: proofBytes + len(r.Reject.Text)})
+func (w *subscriber) sendRefusal(r *Refusal) {
+	w.enqueue(update{refusal: r, payments: 1, bytes: proofBytes + len(r.Reject.Text)})
 }
 
 // tell queues news, all of it or none. What there is no room for is counted.
-func (w *follower) tell(news ...told) {
+func (w *subscriber) enqueue(news ...update) {
 	payments, bytes := 0, 0
 	for i := range news {
 		payments += news[i].payments
 		bytes += news[i].bytes
 	}
 	w.mu.Lock()
-	if w.payments+payments > maxUntold || w.bytes+bytes > maxUntoldBytes {
+	if w.payments+payments > maxQueued || w.bytes+bytes > maxQueuedBytes {
 		w.missed += uint64(payments)
 		w.mu.Unlock()
 		w.metrics.dropPayment.Add(float64(payments))
@@ -100,7 +100,7 @@ func (w *follower) tell(news ...told) {
 
 // write sends what is queued, at once when it was idle, and together what gathered while it
 // wrote, until ctx ends, the follower does or a write fails.
-func (w *follower) write(ctx context.Context, to io.Writer) error {
+func (w *subscriber) write(ctx context.Context, to io.Writer) error {
 	for {
 		select {
 		case <-w.wake:
@@ -119,14 +119,14 @@ func (w *follower) write(ctx context.Context, to io.Writer) error {
 
 // take returns as much of the queue as fits into one message, and false if there is nothing
 // to say.
-func (w *follower) take() (*newsParts, bool) {
+func (w *subscriber) take() (*newsParts, bool) {
 	w.mu.Lock()
-	if len(w.queue) == 0 && !w.confirms {
+	if len(w.queue) == 0 && !w.mustConfirm {
 		w.mu.Unlock()
 		return nil, false
 	}
-	p := &newsParts{missed: w.missed, accounts: uint64(w.followed)}
-	w.missed, w.confirms = 0, false
+	p := &newsParts{missed: w.missed, accounts: uint64(w.accountCount)}
+	w.missed, w.mustConfirm = 0, false
 	n, size := 0, proofBytes
 	for n < len(w.queue) && size+w.queue[n].bytes <= wire.Follow.MaxResponse-proofBytes {
 		size += w.queue[n].bytes

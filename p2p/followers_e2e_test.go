@@ -21,36 +21,36 @@ func accountsFrom(first, n int) []common.Address {
 // TestFollowedAccountsAreBounded: a follower hears how many of its accounts there is room
 // for, and those of one that leaves make room for others.
 func TestFollowedAccountsAreBounded(t *testing.T) {
-	f := newFollowers(must(newMetrics(nil, RoleValidator, "test")), nil)
-	told := func(w *follower) int {
+	f := newSubscriberSet(must(newMetrics(nil, RoleValidator, "test")), nil)
+	confirmed := func(w *subscriber) int {
 		parts, ok := w.take()
 		if !ok {
 			t.Fatal("a follower is told nothing")
 		}
 		return int(parts.accounts)
 	}
-	var all []*follower
-	for i := range maxFollowedInAll / maxFollowed {
-		w := newFollower(PeerID(string(rune('a'+i))), f.metrics)
+	var all []*subscriber
+	for i := range maxTotalAccounts / maxAccounts {
+		w := newSubscriber(PeerID(string(rune('a'+i))), f.metrics)
 		all = append(all, w)
-		f.add(w, accountsFrom(i*maxFollowed, maxFollowed-1), false)
-		f.add(w, accountsFrom(i*maxFollowed, maxFollowed+1), false)
-		if n := told(w); n != maxFollowed {
-			t.Fatalf("a follower is told of %d accounts, want %d", n, maxFollowed)
+		f.add(w, accountsFrom(i*maxAccounts, maxAccounts-1), false)
+		f.add(w, accountsFrom(i*maxAccounts, maxAccounts+1), false)
+		if n := confirmed(w); n != maxAccounts {
+			t.Fatalf("a follower is told of %d accounts, want %d", n, maxAccounts)
 		}
 	}
-	late := newFollower("late", f.metrics)
+	late := newSubscriber("late", f.metrics)
 	f.add(late, accountsFrom(0, 10), false)
-	if n := told(late); n != 0 {
+	if n := confirmed(late); n != 0 {
 		t.Errorf("there is room for %d accounts too many", n)
 	}
 	f.remove(all[0])
 	f.remove(all[0])
 	f.add(late, accountsFrom(0, 10), true)
-	if n := told(late); n != 10 || f.relaying.Load() != 1 {
+	if n := confirmed(late); n != 10 || f.relaying.Load() != 1 {
 		t.Errorf("after one has left there is room for %d accounts, want 10; %d want relayed votes", n, f.relaying.Load())
 	}
-	again := newFollower("late", f.metrics) // the peer has opened a new stream
+	again := newSubscriber("late", f.metrics) // the peer has opened a new stream
 	f.add(again, accountsFrom(5, 1), false)
 	select {
 	case <-late.ended:
@@ -62,7 +62,7 @@ func TestFollowedAccountsAreBounded(t *testing.T) {
 	for _, w := range all {
 		f.remove(w)
 	}
-	if len(f.of)+len(f.byPeer)+f.accounts+int(f.relaying.Load()) != 0 {
-		t.Errorf("%d accounts of %d peers are left, %d counted, %d relaying", len(f.of), len(f.byPeer), f.accounts, f.relaying.Load())
+	if len(f.byAccount)+len(f.byPeer)+f.accounts+int(f.relaying.Load()) != 0 {
+		t.Errorf("%d accounts of %d peers are left, %d counted, %d relaying", len(f.byAccount), len(f.byPeer), f.accounts, f.relaying.Load())
 	}
 }

@@ -12,8 +12,8 @@ import (
 // and all of it.
 func TestNewsFitTheirFrame(t *testing.T) {
 	w := NewWorld(t, 1)
-	f := newFollowers(must(newMetrics(nil, RoleValidator, "test")), nil)
-	shop := newFollower("shop", f.metrics)
+	f := newSubscriberSet(must(newMetrics(nil, RoleValidator, "test")), nil)
+	shop := newSubscriber("shop", f.metrics)
 	f.add(shop, []common.Address{w.Tx(w.Now, 0, 0).Recipient()}, false)
 	txs := make([]*fastpay.Tx, 200)
 	for i := range txs {
@@ -21,9 +21,9 @@ func TestNewsFitTheirFrame(t *testing.T) {
 	}
 	const rounds = 10
 	for range rounds {
-		f.tell(w.BatchOf(0, txs...), txs, false)
+		f.sendVotes(w.BatchOf(0, txs...), txs, false)
 	}
-	reader := newsReader{verify: newVerifier(w.Rules, nil), wants: func(_, _ common.Address) bool { return true }}
+	reader := newsReader{verify: newVerifier(w.Rules, nil), matches: func(_, _ common.Address) bool { return true }}
 	payments, votes, frames := 0, 0, 0
 	for parts, ok := shop.take(); ok; parts, ok = shop.take() {
 		frame := parts.frame()

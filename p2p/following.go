@@ -16,7 +16,7 @@ import (
 
 // following is what a wallet wants to be told of, and by whom it is. Safe for concurrent
 // use.
-type following struct {
+type subscription struct {
 	sink NewsSink // nil: this node is no wallet, and hears everything by gossip
 
 	mu       sync.Mutex // guards what follows
@@ -30,17 +30,17 @@ type following struct {
 
 // source is a peer that is asked to tell.
 type source struct {
-	told int // accounts that it tells of; guarded by following.mu
+	confirmed int // accounts that it tells of; guarded by following.mu
 }
 
 // Backoff of follow streams that break again and again.
 const (
-	refollowMin = 100 * time.Millisecond
-	refollowMax = 10 * time.Second
+	resubscribeMin = 100 * time.Millisecond
+	resubscribeMax = 10 * time.Second
 )
 
-func newFollowing(sink NewsSink) *following {
-	return &following{sink: sink, accounts: make(map[common.Address]struct{}), sources: make(map[PeerID]*source)}
+func newSubscription(sink NewsSink) *subscription {
+	return &subscription{sink: sink, accounts: make(map[common.Address]struct{}), sources: make(map[PeerID]*source)}
 }
 
 // Follow makes every full peer that this node is connected to, now or later, tell it of
@@ -48,7 +48,7 @@ func newFollowing(sink NewsSink) *following {
 // refusals go to its [NewsSink]. What was before is got by sync. At nodes that are no
 // wallets, which hear everything by gossip, it does nothing.
 func (n *Node) Follow(accounts ...common.Address) {
-	f := n.following
+	f := n.subscription
 	if f.sink == nil {
 		return
 	}
@@ -61,15 +61,15 @@ func (n *Node) Follow(accounts ...common.Address) {
 	}
 	many := len(f.list)
 	f.mu.Unlock()
-	if many > maxFollowed {
-		n.log.Errorw("too many subscribed accounts: peers send updates only for the first ones", "accounts", many, "most", maxFollowed)
+	if many > maxAccounts {
+		n.log.Errorw("too many subscribed accounts: peers send updates only for the first ones", "accounts", many, "most", maxAccounts)
 	}
 	f.changed.Notify()
 	n.changes.Notify() // if these are the first ones, there are streams to be opened
 }
 
 // wants reports whether an account of a payment is followed.
-func (f *following) wants(sender, recipient common.Address) bool {
+func (f *subscription) matches(sender, recipient common.Address) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	_, from := f.accounts[sender]
@@ -78,31 +78,31 @@ func (f *following) wants(sender, recipient common.Address) bool {
 }
 
 // told reports whether a peer tells this node of all that it follows.
-func (f *following) told(id PeerID) bool {
+func (f *subscription) confirmedBy(id PeerID) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	s := f.sources[id]
-	return len(f.list) == 0 || s != nil && s.told >= min(len(f.list), maxFollowed)
+	return len(f.list) == 0 || s != nil && s.confirmed >= min(len(f.list), maxAccounts)
 }
 
 // follow keeps a follow stream to each greeted peer until ctx ends.
-func (n *Node) follow(ctx context.Context) {
-	f := n.following
+func (n *Node) runSubscriptions(ctx context.Context) {
+	f := n.subscription
 	for {
 		changed := n.changes.Next()
 		greeted, relay := n.roster.greetedPeers(), !n.reachesQuorum()
 		f.mu.Lock()
-		turned := relay != f.relay
+		relayChanged := relay != f.relay
 		f.relay = relay
 		for _, id := range greeted {
 			if _, asked := f.sources[id]; !asked && len(f.list) > 0 {
 				s := new(source)
 				f.sources[id] = s
-				n.tasks.Go(func() { n.keepFollowing(ctx, id, s) })
+				n.tasks.Go(func() { n.keepSubscribed(ctx, id, s) })
 			}
 		}
 		f.mu.Unlock()
-		if turned {
+		if relayChanged {
 			f.changed.Notify()
 		}
 		select {
@@ -119,7 +119,7 @@ func (n *Node) reachesQuorum() bool {
 	for _, r := range n.gossip.joined() {
 		weight := uint64(0)
 		for i := range r.committee.Len() {
-			if _, ok := n.roster.speaker(r.committee.Key(i)); ok {
+			if _, ok := n.roster.peerOf(r.committee.Key(i)); ok {
 				weight += r.committee.Weight(i)
 			}
 		}
@@ -132,32 +132,32 @@ func (n *Node) reachesQuorum() bool {
 
 // keepFollowing has a peer tell this node of its accounts as long as it is connected. A
 // stream that breaks is opened again at once, unless that happens again and again.
-func (n *Node) keepFollowing(ctx context.Context, id PeerID, s *source) {
-	f := n.following
+func (n *Node) keepSubscribed(ctx context.Context, id PeerID, s *source) {
+	f := n.subscription
 	delay := time.Duration(0)
 	for ctx.Err() == nil && n.roster.isGreeted(id) {
 		began := time.Now()
-		err := n.hear(ctx, id, s)
+		err := n.receiveUpdates(ctx, id, s)
 		f.mu.Lock()
-		s.told = 0
+		s.confirmed = 0
 		f.mu.Unlock()
 		n.changes.Notify()
 		n.log.Debugw("account subscription ended", "peer", id, "err", err)
 		switch {
 		case errors.Is(err, ErrUnsupported): // it is no full peer
-			n.awaitLeaving(ctx, id)
+			n.awaitDisconnect(ctx, id)
 			continue
 		case errors.Is(err, wire.ErrMalformed):
 			n.metrics.newsDropped.Inc()
 			n.log.Warnw("peer sent an invalid account update", "peer", id, "err", err)
-			delay = refollowMax
-		case time.Since(began) > refollowMax:
+			delay = resubscribeMax
+		case time.Since(began) > resubscribeMax:
 			delay = 0
 		}
 		if wake.Sleep(ctx, delay) != nil {
 			break
 		}
-		delay = min(max(2*delay, refollowMin), refollowMax)
+		delay = min(max(2*delay, resubscribeMin), resubscribeMax)
 	}
 	f.mu.Lock()
 	delete(f.sources, id)
@@ -166,7 +166,7 @@ func (n *Node) keepFollowing(ctx context.Context, id PeerID, s *source) {
 }
 
 // awaitLeaving returns when a peer is gone, or ctx has ended.
-func (n *Node) awaitLeaving(ctx context.Context, id PeerID) {
+func (n *Node) awaitDisconnect(ctx context.Context, id PeerID) {
 	for changed := n.changes.Next(); n.roster.isGreeted(id); changed = n.changes.Next() {
 		select {
 		case <-changed:
@@ -178,8 +178,8 @@ func (n *Node) awaitLeaving(ctx context.Context, id PeerID) {
 
 // hear asks a peer to tell this node of its accounts and hands what it says to the sink,
 // until the stream breaks or ctx ends.
-func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
-	f := n.following
+func (n *Node) receiveUpdates(ctx context.Context, id PeerID, s *source) error {
+	f := n.subscription
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	opening, opened := context.WithTimeout(network.WithNoDial(ctx, "follow"), n.cfg.Limits.HelloTimeout)
@@ -193,10 +193,10 @@ func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
 	defer func() { _ = stream.Reset() }()
 	n.tasks.Go(func() {
 		defer cancel()
-		_ = f.ask(ctx, stream) // the stream is broken
+		_ = f.sendAccounts(ctx, stream) // the stream is broken
 	})
 	from, changed := n.info(id), n.changes.Next()
-	reader := newsReader{verify: n.verify, held: n.cfg.Held, wants: f.wants}
+	reader := newsReader{verify: n.verify, held: n.cfg.Held, matches: f.matches}
 	in := wire.NewFrameReader(stream, wire.Follow.MaxResponse)
 	for began := false; ; {
 		data, err := in.Next()
@@ -209,18 +209,18 @@ func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
 		}
 		n.metrics.newsDropped.Add(float64(dropped))
 		f.mu.Lock()
-		more := int(accounts) != s.told
-		s.told = int(accounts)
+		more := int(accounts) != s.confirmed
+		s.confirmed = int(accounts)
 		f.mu.Unlock()
 		if more {
 			n.changes.Notify()
 		}
 		if !began {
 			began = true
-			n.hand(from, News{Begins: true})
-			defer func() { n.hand(from, News{Ends: true}) }()
+			n.deliver(from, News{Begins: true})
+			defer func() { n.deliver(from, News{Ends: true}) }()
 		} else if more {
-			n.hand(from, News{Grown: true})
+			n.deliver(from, News{Grown: true})
 		}
 		if news.empty() {
 			continue
@@ -230,22 +230,22 @@ func (n *Node) hear(ctx context.Context, id PeerID, s *source) error {
 			from, changed = n.info(id), n.changes.Next()
 		default:
 		}
-		n.hand(from, news)
+		n.deliver(from, news)
 	}
 }
 
 // hand gives news to the sink. A panic costs the news, not the node.
-func (n *Node) hand(from PeerInfo, news News) {
+func (n *Node) deliver(from PeerInfo, news News) {
 	defer func() {
 		if p := recover(); p != nil {
 			log.Errorw("panic while handling an account update", "from", from.ID, "panic", p, "stack", string(debug.Stack()))
 		}
 	}()
-	n.following.sink.News(from, news)
+	n.subscription.sink.News(from, news)
 }
 
 // ask tells a peer which accounts this node follows, and each change of that, until ctx ends.
-func (f *following) ask(ctx context.Context, to io.Writer) error {
+func (f *subscription) sendAccounts(ctx context.Context, to io.Writer) error {
 	sent, relayed := 0, false
 	for first := true; ; first = false {
 		changed := f.changed.Next()

@@ -17,7 +17,7 @@ import (
 // TestPeerOfALaterVersion: one that says more in every message than this version knows is
 // served like another, and told what is not known here.
 func TestPeerOfALaterVersion(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, _ := pair(s)
 		w, ctx := s.world, s.Context()
 		digest := w.Config(0).NetworkDigest
@@ -90,7 +90,7 @@ func TestPeerOfALaterVersion(t *testing.T) {
 
 // TestKindThatThePeerDoesNotKnow: the requester learns that it is that, and nothing worse.
 func TestKindThatThePeerDoesNotKnow(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		v.AnswerRaw(syncProtocol, func(stream network.Stream) { _ = stream.ResetWithError(0xa001) })
 		_, err := client.Sync(s.Context(), v.ID(), p2p.SyncRequest{Kind: p2p.SyncNames, Limit: 1})
@@ -105,7 +105,7 @@ func TestKindThatThePeerDoesNotKnow(t *testing.T) {
 
 // TestSyncNames: names of payments come as the responder gives them.
 func TestSyncNames(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		want := []p2p.SyncName{{ID: fastpay.ID{1}, State: p2p.SyncCertified}, {ID: fastpay.ID{2}}}
 		var asked p2p.SyncRequest
@@ -131,15 +131,15 @@ func TestSyncNames(t *testing.T) {
 // TestPeerOfAnOlderVersion: one that speaks version 1 alone is named with the advice to
 // upgrade it, whoever dials, and left alone for a while.
 func TestPeerOfAnOlderVersion(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		v := s.start("v0", 0)
 		old := s.start("v1", 1)
 		for _, protocol := range []string{helloProtocol, submitProtocol, syncProtocol, followProtocol} {
 			old.AnswerRaw(protocol, nil)
 		}
 		old.AnswerRaw("/allegro/hello/1", hang)
-		for _, a := range []*actor{v, old} { // they may have met before
-			for _, b := range []*actor{v, old} {
+		for _, a := range []*testNode{v, old} { // they may have met before
+			for _, b := range []*testNode{v, old} {
 				_ = a.Disconnect(b.ID())
 			}
 		}

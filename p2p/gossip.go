@@ -19,31 +19,31 @@ import (
 // gossip is a node's pubsub: it joins the topics of committees, verifies what comes
 // in and publishes what the role has to say. Safe for concurrent use.
 type gossipRouter struct {
-	rules     *fastpay.Rules
-	verify    *verifier
-	sink      sinks
-	followers *followers
-	lacks     *lacks
-	wallet    bool           // it hears payments and votes only while somebody reads along
-	chance    func() float64 // see [Config.Jitter]
-	metrics   *metrics
-	tracer    *gossip.Tracer
-	changed   func()       // called after subscriptions changed; must not block
-	silent    func(PeerID) // called with who subscribes to nothing any more; must not block
-	pubsub    *pubsub.PubSub
-	scores    atomic.Pointer[map[PeerID]*pubsub.PeerScoreSnapshot]
-	tails     tails
+	rules        *fastpay.Rules
+	verify       *verifier
+	sink         sinks
+	subscribers  *subscriberSet
+	lacks        *lacks
+	wallet       bool           // it hears payments and votes only while somebody reads along
+	random       func() float64 // see [Config.Jitter]
+	metrics      *metrics
+	tracer       *gossip.Tracer
+	changed      func()       // called after subscriptions changed; must not block
+	unsubscribed func(PeerID) // called with who subscribes to nothing any more; must not block
+	pubsub       *pubsub.PubSub
+	scores       atomic.Pointer[map[PeerID]*pubsub.PeerScoreSnapshot]
+	tails        tails
 
-	mu    sync.Mutex
-	rooms []*room // joined committees, in order of joining; guarded by mu
+	mu         sync.Mutex
+	committees []*committeeTopics // joined committees, in order of joining; guarded by mu
 }
 
 // newGossip starts pubsub on a host that nobody is connected to yet. It runs until
 // ctx ends. standing is what the node knows about a peer beside its messages.
-func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *verifier, f *followers, m *metrics, standing func(PeerID) float64, changed func()) (*gossipRouter, error) {
+func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *verifier, f *subscriberSet, m *metrics, appScore func(PeerID) float64, changed func()) (*gossipRouter, error) {
 	g := &gossipRouter{
-		rules: cfg.Rules, verify: v, sink: sink, followers: f, lacks: &lacks{of: make(map[voteKey][]Lack)},
-		wallet: sink.news != nil, chance: cfg.Jitter, metrics: m, tracer: gossip.NewTracer(m.gossip, changed), changed: changed,
+		rules: cfg.Rules, verify: v, sink: sink, subscribers: f, lacks: &lacks{byKey: make(map[voteKey][]Lack)},
+		wallet: sink.news != nil, random: cfg.Jitter, metrics: m, tracer: gossip.NewTracer(m.gossip, changed), changed: changed,
 	}
 	committee, _ := cfg.Rules.Committee(cfg.Committee)
 	opts := []pubsub.Option{
@@ -61,7 +61,7 @@ func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *ver
 		pubsub.WithValidateQueueSize(cfg.Limits.Queue),
 		pubsub.WithPeerOutboundQueueSize(cfg.Limits.Queue),
 		pubsub.WithSubscriptionFilter(gossip.NewTopicFilter(cfg.Rules)),
-		pubsub.WithPeerScore(gossip.ScoreParams(standing), gossip.ScoreThresholds()),
+		pubsub.WithPeerScore(gossip.ScoreParams(appScore), gossip.ScoreThresholds()),
 		pubsub.WithPeerScoreInspect(pubsub.ExtendedPeerScoreInspectFn(func(scores map[PeerID]*pubsub.PeerScoreSnapshot) { g.scores.Store(&scores) }), gossip.InspectInterval),
 		pubsub.WithRawTracer(g.tracer),
 		pubsub.WithLogger(slog.New(gologshim.Logger("pubsub").Handler())),
@@ -94,47 +94,47 @@ func (g *gossipRouter) join(ctx context.Context, committeeID common.Hash, watch 
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.roomLocked(committeeID) != nil {
+	if g.topicsOfLocked(committeeID) != nil {
 		return nil
 	}
-	r, err := g.openRoom(c)
+	r, err := g.joinTopics(c)
 	if err != nil {
 		return err
 	}
-	if err := g.tuneLocked(r); err != nil {
-		_ = g.closeRoom(r) // the first error is the one to tell
+	if err := g.updateRelaysLocked(r); err != nil {
+		_ = g.leaveTopics(r) // the first error is the one to tell
 		return err
 	}
 	for kind, events := range r.events {
-		watch(func() { r.follow(ctx, gossip.Kind(kind), events, g.changed, g.left) })
+		watch(func() { r.trackSubscribers(ctx, gossip.Kind(kind), events, g.changed, g.onUnsubscribe) })
 	}
-	g.rooms = append(g.rooms, r)
+	g.committees = append(g.committees, r)
 	return nil
 }
 
 // tune subscribes to the topics that this node hears, and to no others.
-func (g *gossipRouter) tune() error {
+func (g *gossipRouter) updateRelays() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, r := range g.rooms {
-		if err := g.tuneLocked(r); err != nil {
+	for _, r := range g.committees {
+		if err := g.updateRelaysLocked(r); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (g *gossipRouter) tuneLocked(r *room) error {
+func (g *gossipRouter) updateRelaysLocked(r *committeeTopics) error {
 	for kind := range gossip.Kind(gossip.Kinds) {
-		hears := !g.wallet || !kind.ForQuorum() || len(g.tails.readers()) > 0
+		needed := !g.wallet || !kind.ForQuorum() || len(g.tails.readers()) > 0
 		switch {
-		case hears && r.relays[kind] == nil:
+		case needed && r.relays[kind] == nil:
 			relay, err := r.topics[kind].Relay()
 			if err != nil {
 				return fmt.Errorf("p2p: joining topic %s: %w", r.topics[kind], err)
 			}
 			r.relays[kind] = relay
-		case !hears && r.relays[kind] != nil:
+		case !needed && r.relays[kind] != nil:
 			r.relays[kind]()
 			r.relays[kind] = nil
 		}
@@ -147,12 +147,12 @@ func (g *gossipRouter) tuneLocked(r *room) error {
 func (g *gossipRouter) leave(committeeID common.Hash) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	r := g.roomLocked(committeeID)
+	r := g.topicsOfLocked(committeeID)
 	if r == nil {
 		return nil
 	}
-	g.rooms = slices.DeleteFunc(g.rooms, func(other *room) bool { return other == r })
-	return g.closeRoom(r)
+	g.committees = slices.DeleteFunc(g.committees, func(other *committeeTopics) bool { return other == r })
+	return g.leaveTopics(r)
 }
 
 // close leaves all topics.
@@ -165,22 +165,22 @@ func (g *gossipRouter) close() {
 }
 
 // joined returns the rooms in order of joining.
-func (g *gossipRouter) joined() []*room {
+func (g *gossipRouter) joined() []*committeeTopics {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return slices.Clone(g.rooms)
+	return slices.Clone(g.committees)
 }
 
 // room returns the room of a joined committee.
-func (g *gossipRouter) room(committeeID common.Hash) (*room, bool) {
+func (g *gossipRouter) topicsOf(committeeID common.Hash) (*committeeTopics, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	r := g.roomLocked(committeeID)
+	r := g.topicsOfLocked(committeeID)
 	return r, r != nil
 }
 
-func (g *gossipRouter) roomLocked(committeeID common.Hash) *room {
-	for _, r := range g.rooms {
+func (g *gossipRouter) topicsOfLocked(committeeID common.Hash) *committeeTopics {
+	for _, r := range g.committees {
 		if r.committee.ID() == committeeID {
 			return r
 		}
@@ -189,16 +189,16 @@ func (g *gossipRouter) roomLocked(committeeID common.Hash) *room {
 }
 
 // left is told that a peer has left a topic.
-func (g *gossipRouter) left(p PeerID) {
+func (g *gossipRouter) onUnsubscribe(p PeerID) {
 	if !g.subscribes(p) {
-		g.silent(p)
+		g.unsubscribed(p)
 	}
 }
 
 // subscribes reports whether p subscribes to any joined topic.
 func (g *gossipRouter) subscribes(p PeerID) bool {
 	for _, r := range g.joined() {
-		if r.subscribes(p) {
+		if r.subscribesToAny(p) {
 			return true
 		}
 	}

@@ -62,7 +62,7 @@ func TestGossipOfJunk(t *testing.T) {
 		}, fastpay.WrongCommittee, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			play(t, 2, func(s *scene) {
+			simulate(t, 2, func(s *simulation) {
 				all := s.startAll()
 				evil := s.start("c0", -1)
 				s.ready(evil)

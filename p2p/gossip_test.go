@@ -16,7 +16,7 @@ import (
 )
 
 func TestGossipReachesEverybodyInOneHop(t *testing.T) {
-	play(t, 4, func(s *scene) {
+	simulate(t, 4, func(s *simulation) {
 		all := s.startAll()
 		client := s.start("c0", -1)
 		s.ready(client)
@@ -38,7 +38,7 @@ func TestGossipReachesEverybodyInOneHop(t *testing.T) {
 }
 
 func TestGossipCarriesEachKind(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		client := s.start("c0", -1)
 		s.ready(client)
@@ -54,7 +54,7 @@ func TestGossipCarriesEachKind(t *testing.T) {
 		); err != nil {
 			s.Fatal(err)
 		}
-		for _, a := range []*actor{all[1], client} {
+		for _, a := range []*testNode{all[1], client} {
 			s.await(a, func() bool {
 				return len(a.rec.Payments()) == len(many) && len(a.rec.Batches()) == 1 && len(a.rec.Heads()) == 1 && len(a.rec.Evidence()) == 1
 			})
@@ -80,7 +80,7 @@ func mustRLP(v any) []byte {
 
 // TestGossipVerdictOfSink: the sink's error decides, through the one table.
 func TestGossipVerdictOfSink(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		v0 := s.start("v0", 0)
 		v1 := s.start("v1", 1)
 		client := s.start("c0", -1)
@@ -123,7 +123,7 @@ func TestGossipVerdictOfSink(t *testing.T) {
 // TestOwnMessagesAreNotJudged: what the role publishes goes out even if its own sink
 // calls it known.
 func TestOwnMessagesAreNotJudged(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		all[0].rec.JudgeBy(func(p2p.PeerID, any) error { return fastpay.ErrKnown })
 		if err := all[0].PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)); err != nil {
@@ -134,7 +134,7 @@ func TestOwnMessagesAreNotJudged(t *testing.T) {
 }
 
 func TestDuplicatesReachTheSinkOnce(t *testing.T) {
-	play(t, 4, func(s *scene) {
+	simulate(t, 4, func(s *simulation) {
 		all := s.startAll()
 		client := s.start("c0", -1)
 		s.ready(client)
@@ -142,7 +142,7 @@ func TestDuplicatesReachTheSinkOnce(t *testing.T) {
 		var calls atomic.Int32
 		all[0].rec.JudgeBy(func(p2p.PeerID, any) error { calls.Add(1); return nil })
 		payment := s.world.Payments(1)
-		for _, a := range []*actor{client, all[1], client} {
+		for _, a := range []*testNode{client, all[1], client} {
 			if err := a.PublishPayments(s.Context(), s.world.Now.ID(), payment); err != nil {
 				s.Fatal(err)
 			}
@@ -163,7 +163,7 @@ func TestDuplicatesReachTheSinkOnce(t *testing.T) {
 
 // TestPanicInSink: it costs the message, not the node.
 func TestPanicInSink(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		all[1].rec.JudgeBy(func(p2p.PeerID, any) error { panic("bug") })
 		ctx, payments := s.Context(), s.world.Payments(2)
@@ -182,7 +182,7 @@ func TestPanicInSink(t *testing.T) {
 // TestRepeatedJunkIsGraylisted: after three forged CertBatches nobody listens to a
 // peer any more.
 func TestRepeatedJunkIsGraylisted(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		evil, other := s.start("c0", -1), s.start("c1", -1)
 		s.ready(evil, other)
@@ -210,7 +210,7 @@ func TestRepeatedJunkIsGraylisted(t *testing.T) {
 // TestGraftFloodIsGraylisted: a peer that prunes and grafts again and again is forgiven
 // what restarts come to, and beyond that not listened to.
 func TestGraftFloodIsGraylisted(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		evil := s.start("c0", -1)
 		s.ready(evil)
@@ -252,7 +252,7 @@ func TestGraftFloodIsGraylisted(t *testing.T) {
 
 // TestPeerExchangeIsIgnored: nobody is dialed because a peer names him in a prune, be it a member.
 func TestPeerExchangeIsIgnored(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		stranger := s.start("c0", -1, func(c *p2p.Config) { c.Members = nil })
 		if err := stranger.Connect(s.Context(), all[1].host.Addr()); err != nil {
@@ -283,7 +283,7 @@ func TestPeerExchangeIsIgnored(t *testing.T) {
 }
 
 func TestPublishRefuses(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		if err := v.PublishPayments(s.Context(), s.world.Later.ID(), s.world.Payments(1)); !errors.Is(err, p2p.ErrNotJoined) {
 			s.Errorf("publishing for a committee that is not joined: %v, want ErrNotJoined", err)

@@ -30,12 +30,12 @@ const (
 	// would go on using until they time out.
 	probeTimeout = 2 * time.Second
 	// healAfter is what subscriptions get to arrive again after a gossip stream was lost.
-	healAfter = time.Second
+	resubscribeGrace = time.Second
 	// subscribeWithin is what those of a member get after its hello: they may have been lost before it.
-	subscribeWithin = 10 * time.Second
+	subscribeGrace = 10 * time.Second
 	// learnedTTL is how long addresses heard in hello are dialed: until the next
 	// hello, in a network whose peers stay for hours.
-	learnedTTL = time.Hour
+	helloAddrTTL = time.Hour
 )
 
 // Hello failures that end a connection.
@@ -47,11 +47,11 @@ var (
 
 // greet asks a new connection's peer who it is. It closes the connection if the peer
 // is of another network, claims a membership it cannot prove, or does not answer.
-func (n *Node) greet(ctx context.Context, conn network.Conn) {
+func (n *Node) handshake(ctx context.Context, conn network.Conn) {
 	id := conn.RemotePeer()
 	var err error
 	for attempt := range helloAttempts {
-		if attempt > 0 && wake.Sleep(ctx, n.dialer.spread(n.cfg.Limits.RedialMin)) != nil {
+		if attempt > 0 && wake.Sleep(ctx, n.dialer.withJitter(n.cfg.Limits.RedialMin)) != nil {
 			return
 		}
 		if err = n.hello(ctx, conn, n.cfg.Limits.HelloTimeout); err == nil {
@@ -72,7 +72,7 @@ func (n *Node) greet(ctx context.Context, conn network.Conn) {
 	if version, outdated := n.outdated(ctx, conn); outdated {
 		err = fmt.Errorf("%w: upgrade %s", errOutdated, version)
 	}
-	n.turnAway(conn, id, err)
+	n.rejectConn(conn, id, err)
 }
 
 // outdated reports whether a connection's peer speaks the protocol of older versions alone,
@@ -88,12 +88,12 @@ func (n *Node) outdated(ctx context.Context, conn network.Conn) (version string,
 	case <-ctx.Done():
 		return "", false
 	}
-	book, id := n.host.Peerstore(), conn.RemotePeer()
-	spoken, err := book.SupportsProtocols(id, wire.Hello.ID, wire.HelloV1)
-	if err != nil || !slices.Equal(spoken, []protocol.ID{wire.HelloV1}) {
+	store, id := n.host.Peerstore(), conn.RemotePeer()
+	supported, err := store.SupportsProtocols(id, wire.Hello.ID, wire.HelloV1)
+	if err != nil || !slices.Equal(supported, []protocol.ID{wire.HelloV1}) {
 		return "", false
 	}
-	agent, err := book.Get(id, "AgentVersion")
+	agent, err := store.Get(id, "AgentVersion")
 	if name, ok := agent.(string); err == nil && ok {
 		return printable(name), true
 	}
@@ -113,14 +113,14 @@ func helloResult(err error) string {
 }
 
 // turnAway closes a connection whose hello failed and remembers why.
-func (n *Node) turnAway(conn network.Conn, id PeerID, err error) {
+func (n *Node) rejectConn(conn network.Conn, id PeerID, err error) {
 	switch {
 	case errors.Is(err, errWrongNetwork):
-		n.roster.refuse(id, err.Error(), refuseNetwork)
+		n.roster.ban(id, err.Error(), wrongNetworkBan)
 	case errors.Is(err, errForged):
-		n.roster.refuse(id, err.Error(), refuseForged)
+		n.roster.ban(id, err.Error(), forgedBan)
 	case errors.Is(err, errOutdated):
-		if again := n.roster.refuseOutdated(id, err.Error()); !again {
+		if again := n.roster.banOutdated(id, err.Error()); !again {
 			n.log.Warnw("a peer is too old to work with this one", "peer", id, "name", n.roster.nameOf(id), "addr", conn.RemoteMultiaddr(), "err", err)
 		}
 		n.roster.fail(conn, err)
@@ -128,7 +128,7 @@ func (n *Node) turnAway(conn network.Conn, id PeerID, err error) {
 		_ = conn.CloseWithError(network.ConnGated)
 		return
 	}
-	if reason, _, refused := n.roster.refusal(id); refused {
+	if reason, _, refused := n.roster.banOf(id); refused {
 		err = errors.New(reason)
 	}
 	n.log.Warnw("disconnecting peer: its hello failed", "peer", id, "addr", conn.RemoteMultiaddr(), "err", err)
@@ -173,8 +173,8 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 		n.log.Errorw("another peer votes with this validator's key: stop one of the two", "peer", id)
 	}
 	addrs := transport.Dialable(resp.Addrs, conn.RemoteMultiaddr())
-	n.learn(id, slices.DeleteFunc(slices.Clone(addrs), transport.IsForBrowser))
-	older, ok := n.roster.welcome(conn, &greeting{
+	n.storeAddrs(id, slices.DeleteFunc(slices.Clone(addrs), transport.IsForBrowser))
+	older, ok := n.roster.recordHello(conn, &helloInfo{
 		role: resp.Role, version: resp.Version, committee: resp.CommitteeID, member: key, addrs: texts(addrs),
 	})
 	if !ok {
@@ -182,9 +182,9 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 	}
 	if key != nil {
 		n.host.ConnManager().Protect(id, transport.ProtectTag)
-		n.tasks.Go(func() { n.heal(ctx, id, subscribeWithin) })
+		n.tasks.Go(func() { n.resetIfUnsubscribed(ctx, id, subscribeGrace) })
 	}
-	n.dialer.poke(id)
+	n.dialer.notify(id)
 	n.log.Debugw("hello", "peer", id, "role", resp.Role, "version", resp.Version, "member", key != nil)
 	for _, conn := range older {
 		n.tasks.Go(func() { n.probe(ctx, conn) })
@@ -205,12 +205,12 @@ func (n *Node) probe(ctx context.Context, conn network.Conn) {
 // heal disconnects a connected peer that subscribes to nothing any more. Pubsub forgets the
 // subscriptions with the gossip stream of either side, which may end alone or with one of several
 // connections. The peer, whose own stream may live, would announce them on a new one only.
-func (n *Node) heal(ctx context.Context, id PeerID, after time.Duration) {
+func (n *Node) resetIfUnsubscribed(ctx context.Context, id PeerID, after time.Duration) {
 	if wake.Sleep(ctx, after) != nil {
 		return
 	}
 	if committee, ok := n.roster.committeeOf(id); ok {
-		if _, joined := n.gossip.room(committee); joined && !n.gossip.subscribes(id) {
+		if _, joined := n.gossip.topicsOf(committee); joined && !n.gossip.subscribes(id) {
 			n.log.Infow("disconnecting peer: pubsub has lost its subscriptions", "peer", id)
 			_ = n.host.Network().ClosePeer(id)
 		}
@@ -237,10 +237,10 @@ func (n *Node) answerHello(ctx context.Context, from PeerID, req *helloRequest) 
 	if err := compareNetworks(n.parts, req.Parts); err != nil {
 		// The answer tells the peer why; whichever of the two has its own answer
 		// first disconnects.
-		n.roster.refuse(from, err.Error(), refuseNetwork)
+		n.roster.ban(from, err.Error(), wrongNetworkBan)
 	}
-	if _, known := n.cfg.Rules.Committee(req.CommitteeID); known && n.roster.moved(from, req.CommitteeID) {
-		n.greetAgain(from) // it may be a member now, and could not prove it before
+	if _, known := n.cfg.Rules.Committee(req.CommitteeID); known && n.roster.committeeChanged(from, req.CommitteeID) {
+		n.repeatHandshake(from) // it may be a member now, and could not prove it before
 	}
 	resp := &helloResponse{
 		Version:     n.cfg.Version,
@@ -278,8 +278,8 @@ func (n *Node) membership(asked common.Hash) (*fastpay.Committee, int, bool) {
 
 // committee is the committee named in hello: the newest joined one.
 func (n *Node) committee() common.Hash {
-	if rooms := n.gossip.joined(); len(rooms) > 0 {
-		return slices.MaxFunc(rooms, func(a, b *room) int { return cmp.Compare(a.committee.Epoch(), b.committee.Epoch()) }).committee.ID()
+	if joined := n.gossip.joined(); len(joined) > 0 {
+		return slices.MaxFunc(joined, func(a, b *committeeTopics) int { return cmp.Compare(a.committee.Epoch(), b.committee.Epoch()) }).committee.ID()
 	}
 	return n.cfg.Committee
 }
@@ -300,10 +300,10 @@ func (n *Node) helloAddrs() [][]byte {
 }
 
 // learn keeps the addresses of the latest hello, and no older ones of that kind.
-func (n *Node) learn(id PeerID, addrs []ma.Multiaddr) {
-	book := n.host.Peerstore()
-	book.UpdateAddrs(id, learnedTTL, 0)
-	book.AddAddrs(id, addrs, learnedTTL)
+func (n *Node) storeAddrs(id PeerID, addrs []ma.Multiaddr) {
+	store := n.host.Peerstore()
+	store.UpdateAddrs(id, helloAddrTTL, 0)
+	store.AddAddrs(id, addrs, helloAddrTTL)
 }
 
 // texts prints addresses.

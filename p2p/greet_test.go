@@ -14,7 +14,7 @@ import (
 const helloProtocol = "/allegro/hello/2"
 
 func TestHelloTellsWhoIsWho(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		client := s.start("c0", -1)
 		s.ready(client)
@@ -48,7 +48,7 @@ func TestHelloTellsWhoIsWho(t *testing.T) {
 // TestAnotherNetwork: a peer with another network file is disconnected, told why, and
 // left alone for a while.
 func TestAnotherNetwork(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		client := s.start("c0", -1, func(c *p2p.Config) { c.NetworkDigest = common.Hash{0xaa} })
 		s.until("disconnected", 2*time.Second, func() bool { return client.peer(v.ID()).State == p2p.PeerRefused && client.ConnCount(v.ID()) == 0 })
@@ -78,7 +78,7 @@ func TestAnotherNetwork(t *testing.T) {
 
 // TestForgedMembership: whoever claims a member's place without its key is refused.
 func TestForgedMembership(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		v0 := s.start("v0", 0)
 		impostor := s.start("v1", 1, func(c *p2p.Config) { c.SignHello = s.world.SignHello(0) })
 		s.until("refused", 2*time.Second, func() bool { return v0.peer(impostor.ID()).State == p2p.PeerRefused })
@@ -97,7 +97,7 @@ func TestForgedMembership(t *testing.T) {
 
 // TestReplayedHello: a recorded signature does not bind a peer again.
 func TestReplayedHello(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		var mu sync.Mutex
 		recorded := make(map[int][]byte)
 		replay := func(ctx context.Context, committee common.Hash, requester, responder []byte, nonce [32]byte) (_ []byte, err error) {
@@ -121,22 +121,22 @@ func TestReplayedHello(t *testing.T) {
 // TestTwins: two peers that prove one validator's key both speak for it, the newer one
 // first, and one is enough.
 func TestTwins(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := s.start("v0", 0), s.start("c0", -1)
 		s.ready(client)
 		twin := s.start("twin", 0, func(c *p2p.Config) { c.Peers = []string{client.host.Addr()} })
-		speaker := func() p2p.PeerID { return client.Members(s.world.Now.ID())[0].Peer }
-		s.until("greeted", 5*time.Second, func() bool { return speaker() == twin.ID() })
+		holder := func() p2p.PeerID { return client.Members(s.world.Now.ID())[0].Peer }
+		s.until("greeted", 5*time.Second, func() bool { return holder() == twin.ID() })
 		if err := twin.stop(); err != nil {
 			s.Fatal(err)
 		}
-		s.until("replaced", time.Second, func() bool { return speaker() == v.ID() })
+		s.until("replaced", time.Second, func() bool { return holder() == v.ID() })
 	})
 }
 
 // TestSinceWhen: of each member it is known since when it is reached, or since when not.
 func TestSinceWhen(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		client := s.start("c0", -1)
 		members := func() []p2p.MemberInfo { return client.Members(s.world.Now.ID()) }
 		time.Sleep(time.Minute)
@@ -170,7 +170,7 @@ func TestSinceWhen(t *testing.T) {
 
 // TestNoAllegroPeer: a peer that does not speak hello is turned away.
 func TestNoAllegroPeer(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		v.AnswerRaw(helloProtocol, nil)
 		client := s.start("c0", -1)
@@ -185,7 +185,7 @@ func TestNoAllegroPeer(t *testing.T) {
 // TestHangingHello: a peer that accepts connections and says nothing is tried three
 // times, then disconnected; readiness does not wait for it.
 func TestHangingHello(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		v.AnswerRaw(helloProtocol, hang)
 		began := time.Now()
@@ -205,7 +205,7 @@ func TestHangingHello(t *testing.T) {
 
 // TestHelloFlood: hellos are answered at a limited rate.
 func TestHelloFlood(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		client := s.start("c0", -1)
 		s.ready(client)

@@ -30,10 +30,10 @@ type helloRequest struct {
 	Role        Role
 	Parts       []networkPart
 	CommitteeID common.Hash
-	Addrs       [][]byte // binary multiaddrs the requester listens on, without /p2p/
-	Nonce       [32]byte // fresh and random, so that the answer cannot be a recording
-	Features    []string // what else the requester understands, in short words; none yet
-	Further     further  `rlp:"tail"`
+	Addrs       [][]byte        // binary multiaddrs the requester listens on, without /p2p/
+	Nonce       [32]byte        // fresh and random, so that the answer cannot be a recording
+	Features    []string        // what else the requester understands, in short words; none yet
+	Further     extensionFields `rlp:"tail"`
 }
 
 // helloResponse is the answer. Its field order is the RLP order:
@@ -49,14 +49,14 @@ type helloResponse struct {
 	SignerPlusOne uint64 // 0: not a member; else the signer index plus one
 	Signature     []byte // empty, or 64 bytes over fastpay.HelloDigest
 	Features      []string
-	Further       further `rlp:"tail"`
+	Further       extensionFields `rlp:"tail"`
 }
 
 // networkPart is the digest of a part of a peer's network file.
 type networkPart struct {
 	Name    string
 	Digest  common.Hash
-	Further further `rlp:"tail"`
+	Further extensionFields `rlp:"tail"`
 }
 
 // wholeFile is the name of [Config.NetworkDigest] among the parts.

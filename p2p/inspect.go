@@ -69,7 +69,7 @@ func (n *Node) Connect(ctx context.Context, addr string) error {
 	defer cancel()
 	info := peer.AddrInfo{ID: a.ID, Addrs: []ma.Multiaddr{m}}
 	if err := n.host.Connect(network.WithForceDirectDial(ctx, "asked for"), info); err != nil {
-		return fmt.Errorf("connecting to %s: %w", a, dialProblem(err))
+		return fmt.Errorf("connecting to %s: %w", a, flattenDialError(err))
 	}
 	return nil
 }

@@ -26,11 +26,11 @@ const (
 
 // lacks are what members say that they cannot do. Safe for concurrent use.
 type lacks struct {
-	speaker func(ed25519.PublicKey) (PeerID, bool) // the connected peer that has proved a vote key
+	peerOf func(ed25519.PublicKey) (PeerID, bool) // the connected peer that has proved a vote key
 
-	mu  sync.Mutex
-	own []Lack
-	of  map[voteKey][]Lack // by members of the network's committees
+	mu    sync.Mutex
+	own   []Lack
+	byKey map[voteKey][]Lack // by members of the network's committees
 }
 
 // Lacks says what this member cannot do from now on. It is told with the next Head.
@@ -50,35 +50,35 @@ func (l *lacks) set(own []Lack) bool {
 }
 
 // told is what stands beside a Head of this node.
-func (l *lacks) told() []Lack {
+func (l *lacks) getOwn() []Lack {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.own
 }
 
 // by returns what a member last said of itself.
-func (l *lacks) by(key ed25519.PublicKey) []Lack {
+func (l *lacks) get(key ed25519.PublicKey) []Lack {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.of[voteKey(key)]
+	return l.byKey[voteKey(key)]
 }
 
 // hear takes what stands beside a member's Head, which has been verified. It is not signed, so
 // it counts only if it comes from the member itself, and not from somebody who passes it on.
 // It reports whether that is news.
-func (l *lacks) hear(c *fastpay.Committee, from PeerID, head []byte, beside []Lack) bool {
+func (l *lacks) record(c *fastpay.Committee, from PeerID, head []byte, extra []Lack) bool {
 	signer, err := signerOf(head)
 	if err != nil || signer >= uint64(c.Len()) {
 		return false // it is no Head then
 	}
 	key := c.Key(int(signer))
-	if peer, ok := l.speaker(key); !ok || peer != from {
+	if peer, ok := l.peerOf(key); !ok || peer != from {
 		return false
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	news := !slices.Equal(l.of[voteKey(key)], beside)
-	l.of[voteKey(key)] = beside
+	news := !slices.Equal(l.byKey[voteKey(key)], extra)
+	l.byKey[voteKey(key)] = extra
 	return news
 }
 
@@ -113,4 +113,4 @@ func decodeLacks(data []byte) (out []Lack) {
 func (m *MemberInfo) Votes() bool { return m.Reached() && !slices.Contains(m.Lacks, LackVotes) }
 
 // works reports whether the member does all that it is there for: others can lean on it.
-func (m *MemberInfo) works() bool { return m.Votes() && !slices.Contains(m.Lacks, LackFees) }
+func (m *MemberInfo) operational() bool { return m.Votes() && !slices.Contains(m.Lacks, LackFees) }

@@ -17,25 +17,25 @@ import (
 func TestLacksAreTheMembersOwn(t *testing.T) {
 	c, err := fastpay.NewCommittee(31337, 1, 0, 100, fastpay.PaymentLane, []fastpay.Member{{Key: [32]byte{1}, Weight: 1}, {Key: [32]byte{2}, Weight: 1}})
 	require.NoError(t, err)
-	l := &lacks{of: make(map[voteKey][]Lack), speaker: func(key ed25519.PublicKey) (PeerID, bool) { return PeerID(key[:1]), true }}
+	l := &lacks{byKey: make(map[voteKey][]Lack), peerOf: func(key ed25519.PublicKey) (PeerID, bool) { return PeerID(key[:1]), true }}
 	head, err := rlp.EncodeToBytes([]any{uint64(31337), common.Hash{}, uint64(1), uint64(7)})
 	require.NoError(t, err)
 
-	value, reached, beside, err := gossip.SplitPayload(gossip.EncodePayload(head, 2, LackVotes, LackFees))
+	value, reached, extra, err := gossip.SplitPayload(gossip.EncodePayload(head, 2, LackVotes, LackFees))
 	require.NoError(t, err)
 	require.Equal(t, head, value)
 	require.EqualValues(t, 2, reached)
-	require.False(t, l.hear(c, "\x01", value, decodeLacks(beside)), "another member passes it on")
-	require.Empty(t, l.by(c.Key(1)))
-	require.True(t, l.hear(c, "\x02", value, decodeLacks(beside)))
-	require.Equal(t, []Lack{LackVotes, LackFees}, l.by(c.Key(1)))
-	require.False(t, l.hear(c, "\x02", value, decodeLacks(beside)), "it is known")
+	require.False(t, l.record(c, "\x01", value, decodeLacks(extra)), "another member passes it on")
+	require.Empty(t, l.get(c.Key(1)))
+	require.True(t, l.record(c, "\x02", value, decodeLacks(extra)))
+	require.Equal(t, []Lack{LackVotes, LackFees}, l.get(c.Key(1)))
+	require.False(t, l.record(c, "\x02", value, decodeLacks(extra)), "it is known")
 
-	value, _, beside, err = gossip.SplitPayload(gossip.EncodePayload[Lack](head, 2)) // also that of an older member
+	value, _, extra, err = gossip.SplitPayload(gossip.EncodePayload[Lack](head, 2)) // also that of an older member
 	require.NoError(t, err)
-	require.Empty(t, beside)
-	require.True(t, l.hear(c, "\x02", value, decodeLacks(beside)))
-	require.Empty(t, l.by(c.Key(1)))
+	require.Empty(t, extra)
+	require.True(t, l.record(c, "\x02", value, decodeLacks(extra)))
+	require.Empty(t, l.get(c.Key(1)))
 }
 
 // Who tells too much, or something else, is not remembered for it.

@@ -19,7 +19,7 @@ import (
 // TestLateJoiner: who comes later has missed the gossip, can sync, and takes part
 // from then on.
 func TestLateJoiner(t *testing.T) {
-	play(t, 4, func(s *scene) {
+	simulate(t, 4, func(s *simulation) {
 		all := s.startAll()
 		w := s.world
 		early := w.Payments(2)
@@ -78,7 +78,7 @@ func (e *events) of(name string) (joined []bool) {
 }
 
 // startWatched starts a node that records events from its start on.
-func (s *scene) startWatched(name string, i int) (*actor, *events) {
+func (s *simulation) startWatched(name string, i int) (*testNode, *events) {
 	s.Helper()
 	names := make(map[p2p.PeerID]string)
 	for _, n := range []string{"v0", "v1", "v2", "v3", "c0"} {
@@ -91,9 +91,9 @@ func (s *scene) startWatched(name string, i int) (*actor, *events) {
 // TestPartitionHeals: both sides notice that the other is gone, and find each other
 // again within seconds of the healing.
 func TestPartitionHeals(t *testing.T) {
-	play(t, 4, func(s *scene) {
+	simulate(t, 4, func(s *simulation) {
 		v0, seen := s.startWatched("v0", 0)
-		all := []*actor{v0}
+		all := []*testNode{v0}
 		for i := 1; i < 4; i++ {
 			all = append(all, s.start(validator(i), i))
 		}
@@ -143,7 +143,7 @@ func TestPartitionHeals(t *testing.T) {
 // TestPowerLoss: a validator that lost power and is back is used again at once: the
 // dead connections that it left behind do not swallow requests.
 func TestPowerLoss(t *testing.T) {
-	play(t, 3, func(s *scene) {
+	simulate(t, 3, func(s *simulation) {
 		v0, seen := s.startWatched("v0", 0)
 		v1, v2 := s.start("v1", 1), s.start("v2", 2)
 		s.ready(v0, v1, v2)
@@ -173,7 +173,7 @@ func TestPowerLoss(t *testing.T) {
 // TestSlowPings: who answers no pings is kept for as long as its messages come, and given up
 // once it is silent too.
 func TestSlowPings(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		v0, seen := s.startWatched("v0", 0)
 		v1 := s.start("v1", 1)
 		s.ready(v0, v1)
@@ -194,7 +194,7 @@ func TestSlowPings(t *testing.T) {
 // TestMovedPeer: a wallet that comes back from another address leaves a connection
 // behind that nothing ends; it does not cost the wallet its gossip.
 func TestMovedPeer(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := s.start("v0", 0), s.start("c0", -1)
 		s.ready(v, client)
 		client.host.Move()
@@ -220,7 +220,7 @@ func TestMovedPeer(t *testing.T) {
 
 // TestLeaveStopsDialing: members of no joined committee are let go.
 func TestLeaveStopsDialing(t *testing.T) {
-	play(t, 3, func(s *scene) {
+	simulate(t, 3, func(s *simulation) {
 		v0, gone := s.start("v0", 0), s.net.Host("v2").PeerID()
 		if _, err := v0.WaitReady(s.Context(), s.world.Now.ID()); err != nil {
 			s.Fatal(err)
@@ -255,7 +255,7 @@ func TestLeaveStopsDialing(t *testing.T) {
 
 // TestRoundTripOfTheConnected: a peer has a round trip while it is connected.
 func TestRoundTripOfTheConnected(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		if _, err := all[0].Ping(s.Context(), all[1].ID()); err != nil {
 			s.Fatal(err)
@@ -276,7 +276,7 @@ func TestRoundTripOfTheConnected(t *testing.T) {
 // TestReadyWithoutAMember: a member that cannot be dialed is reported and does not
 // keep the others from being ready.
 func TestReadyWithoutAMember(t *testing.T) {
-	play(t, 4, func(s *scene) {
+	simulate(t, 4, func(s *simulation) {
 		began := time.Now()
 		for i := range 3 {
 			s.start(validator(i), i)
@@ -306,7 +306,7 @@ func TestReadyWithoutAMember(t *testing.T) {
 
 // TestAloneIsReady: a committee of one needs nobody.
 func TestAloneIsReady(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.start("v0", 0, func(c *p2p.Config) { c.Public = true })
 		r, err := v.WaitReady(s.Context(), s.world.Now.ID())
 		if err != nil || !r.QuorumReachable() || r.Weight != 1 {
@@ -318,7 +318,7 @@ func TestAloneIsReady(t *testing.T) {
 // TestCommitteeChange: peers join the next committee's topics early, at different
 // times, and leave the old ones later.
 func TestCommitteeChange(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		now, later := s.world.Now.ID(), s.world.Later.ID()
 		for _, a := range all {
@@ -373,7 +373,7 @@ func TestCommitteeChange(t *testing.T) {
 }
 
 func TestInspection(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		client := s.start("c0", -1, func(c *p2p.Config) { c.Members = nil })
 		if err := client.Connect(s.Context(), all[0].host.Addr()); err != nil {
@@ -406,7 +406,7 @@ func TestInspection(t *testing.T) {
 }
 
 func TestNodeRunsOnce(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		if err := v.Run(s.Context()); !errors.Is(err, p2p.ErrRunning) {
 			s.Errorf("running again: %v, want ErrRunning", err)
@@ -432,7 +432,7 @@ func TestNodeRunsOnce(t *testing.T) {
 // TestCloseWithoutRun: a node that never ran leaves nothing behind; the bubble would
 // panic otherwise.
 func TestCloseWithoutRun(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		cfg := s.world.Config(0)
 		rec := s.start("c0", -1).rec
 		cfg.Sink, cfg.Responder = rec, rec
@@ -452,7 +452,7 @@ func TestCloseWithoutRun(t *testing.T) {
 func TestGossipStreamDies(t *testing.T) {
 	for _, dir := range []network.Direction{network.DirInbound, network.DirOutbound} {
 		t.Run(dir.String(), func(t *testing.T) {
-			play(t, 2, func(s *scene) {
+			simulate(t, 2, func(s *simulation) {
 				all := s.startAll()
 				for i := range 6 {
 					all[0].ResetGossip(all[1].ID(), dir)
@@ -476,7 +476,7 @@ func TestGossipStreamDies(t *testing.T) {
 func TestGossipStreamDiesBeforeTheHello(t *testing.T) {
 	for _, dir := range []network.Direction{network.DirInbound, network.DirOutbound} {
 		t.Run(dir.String(), func(t *testing.T) {
-			play(t, 1, func(s *scene) {
+			simulate(t, 1, func(s *simulation) {
 				answer := make(chan struct{})
 				member := s.start(validator(0), 0, func(c *p2p.Config) {
 					sign := c.SignHello

@@ -12,7 +12,7 @@ import (
 
 // further are the fields at the end of a message that a later version has added. A message
 // that has it as its last field can grow: readers pass over what they do not know.
-type further []rlp.RawValue
+type extensionFields []rlp.RawValue
 
 // printable blanks what is not printable.
 func printable(s string) string {
@@ -49,7 +49,7 @@ type rejectBody struct {
 	Code      string
 	Text      string
 	Retryable bool
-	Further   further `rlp:"tail"`
+	Further   extensionFields `rlp:"tail"`
 }
 
 func newRejectBody(r *fastpay.Reject) rejectBody {

@@ -20,15 +20,15 @@ type metrics struct {
 
 	hello         *prometheus.CounterVec // result
 	helloServed   *prometheus.CounterVec // result
-	submitAsked   *prometheus.CounterVec // result
+	submitSent    *prometheus.CounterVec // result
 	submitServed  *prometheus.CounterVec // result
 	submitItems   *prometheus.CounterVec // code
-	syncAsked     *prometheus.CounterVec // kind, result
+	syncSent      *prometheus.CounterVec // kind, result
 	syncServed    *prometheus.CounterVec // kind, result
 	syncItems     *prometheus.CounterVec // kind
 	syncDropped   prometheus.Counter
-	followers     prometheus.Gauge
-	followed      prometheus.Gauge
+	subscribers   prometheus.Gauge
+	accounts      prometheus.Gauge
 	dropAccount   prometheus.Counter
 	dropPayment   prometheus.Counter
 	newsDropped   prometheus.Counter
@@ -54,17 +54,17 @@ func newMetrics(reg prometheus.Registerer, role Role, version string) (*metrics,
 		[]float64{.000_05, .000_1, .000_2, .000_5, .001, .002, .005, .01, .02, .05}).WithLabelValues()
 	m.hello = set.Counter("allegro_hello_total", "Hello requests sent, by result.", "result")
 	m.helloServed = set.Counter("allegro_hello_served_total", "Hello requests served, by result.", "result")
-	m.submitAsked = set.Counter("allegro_submit_requests_total", "Submit requests sent, by result.", "result")
+	m.submitSent = set.Counter("allegro_submit_requests_total", "Submit requests sent, by result.", "result")
 	m.submitServed = set.Counter("allegro_submit_served_total", "Submit requests served, by result.", "result")
 	m.submitItems = set.Counter("allegro_submit_items_total", "Submitted payments answered, by reject code. The code is empty for a vote.", "code")
-	m.syncAsked = set.Counter("allegro_sync_requests_total", "Sync requests sent, by result.", "kind", "result")
+	m.syncSent = set.Counter("allegro_sync_requests_total", "Sync requests sent, by result.", "kind", "result")
 	m.syncServed = set.Counter("allegro_sync_served_total", "Sync requests served, by result.", "kind", "result")
 	m.syncItems = set.Counter("allegro_sync_items_total", "Verified payments received by sync.", "kind")
 	m.syncDropped = set.Counter("allegro_sync_dropped_total", "Payments and votes in sync responses that were invalid or not requested.").WithLabelValues()
-	m.followers = set.Gauge("allegro_followers", "Wallets subscribed to account updates from this peer.").WithLabelValues()
-	m.followed = set.Gauge("allegro_follow_accounts", "Accounts that wallets have subscribed to at this peer.").WithLabelValues()
-	untold := set.Counter("allegro_follow_dropped_total", "Account subscriptions refused at the limit, and payment updates dropped because a wallet read too slowly.", "what")
-	m.dropAccount, m.dropPayment = untold.WithLabelValues("account"), untold.WithLabelValues("payment")
+	m.subscribers = set.Gauge("allegro_followers", "Wallets subscribed to account updates from this peer.").WithLabelValues()
+	m.accounts = set.Gauge("allegro_follow_accounts", "Accounts that wallets have subscribed to at this peer.").WithLabelValues()
+	followDropped := set.Counter("allegro_follow_dropped_total", "Account subscriptions refused at the limit, and payment updates dropped because a wallet read too slowly.", "what")
+	m.dropAccount, m.dropPayment = followDropped.WithLabelValues("account"), followDropped.WithLabelValues("payment")
 	m.newsDropped = set.Counter("allegro_news_dropped_total", "Items in account updates to this wallet that were invalid or not requested.").WithLabelValues()
 	m.peers = set.Gauge("allegro_peers", "Connected peers whose hello succeeded.", "role")
 	m.dials = set.Counter("allegro_dials_total", "Dials of configured peers and validators, by result.", "result")

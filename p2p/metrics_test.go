@@ -17,13 +17,13 @@ func TestMetricNames(t *testing.T) {
 	}
 	w := NewWorld(t, 4)
 	m.setCommittee(w.Now, 3)
-	for _, vec := range []*prometheus.CounterVec{m.hello, m.helloServed, m.submitAsked, m.submitServed, m.dials} {
+	for _, vec := range []*prometheus.CounterVec{m.hello, m.helloServed, m.submitSent, m.submitServed, m.dials} {
 		vec.WithLabelValues(wire.ResultOK)
 	}
 	m.certInvalid.WithLabelValues("INVALID_FORMAT")
 	m.gossip.Rejected.WithLabelValues("tx", "EXPIRED")
 	m.submitItems.WithLabelValues("")
-	m.syncAsked.WithLabelValues("since", wire.ResultOK)
+	m.syncSent.WithLabelValues("since", wire.ResultOK)
 	m.syncServed.WithLabelValues("since", wire.ResultOK)
 	m.syncItems.WithLabelValues("since")
 	m.peers.WithLabelValues(string(RoleClient))

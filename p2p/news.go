@@ -63,7 +63,7 @@ const followFrame = 8192
 type followBody struct {
 	Accounts []common.Address
 	Relay    bool
-	Further  further `rlp:"tail"`
+	Further  extensionFields `rlp:"tail"`
 }
 
 // refusalBody is the RLP form of a refusal in News.
@@ -72,7 +72,7 @@ type refusalBody struct {
 	Code      string
 	Text      string
 	Retryable bool
-	Further   further `rlp:"tail"`
+	Further   extensionFields `rlp:"tail"`
 }
 
 // newsParts are the encoded parts of a message to a follower.
@@ -112,9 +112,9 @@ func (p *newsParts) frame() []byte {
 
 // newsReader reads what peers tell this node.
 type newsReader struct {
-	verify *verifier
-	held   fastpay.Memory                              // may be nil
-	wants  func(sender, recipient common.Address) bool // whether a payment is of a followed account
+	verify  *verifier
+	held    fastpay.Memory                              // may be nil
+	matches func(sender, recipient common.Address) bool // whether a payment is of a followed account
 }
 
 // read verifies a message. What an honest peer may send and is of no use here is left out
@@ -161,7 +161,7 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 			dropped++
 		case i >= len(payments):
 			news.Votes = append(news.Votes, excerpts[i-len(payments)])
-		case r.wants(txs[i].Sender(), txs[i].Recipient()):
+		case r.matches(txs[i].Sender(), txs[i].Recipient()):
 			news.Payments = append(news.Payments, txs[i])
 		default:
 			dropped++

@@ -23,19 +23,19 @@ var log = logging.Logger("allegro/p2p")
 // Node is one peer of the network. Make it with [New] and run it with [Node.Run].
 // Its methods are safe for concurrent use.
 type Node struct {
-	cfg       Config
-	log       *zap.SugaredLogger
-	parts     []networkPart // of the network file
-	verify    *verifier
-	host      host.Host
-	metrics   *metrics
-	roster    *roster
-	gossip    *gossipRouter
-	dialer    *dialer
-	server    *wire.Server
-	following *following     // what this node is told of
-	followers *followers     // whom it tells
-	changes   wake.Broadcast // whatever readiness depends on
+	cfg          Config
+	log          *zap.SugaredLogger
+	parts        []networkPart // of the network file
+	verify       *verifier
+	host         host.Host
+	metrics      *metrics
+	roster       *roster
+	gossip       *gossipRouter
+	dialer       *dialer
+	server       *wire.Server
+	subscription *subscription  // what this node is told of
+	subscribers  *subscriberSet // whom it tells
+	changes      wake.Broadcast // whatever readiness depends on
 
 	tasks     task.Group      // goroutines, handlers of streams aside
 	life      context.Context // ends when the node has drained
@@ -44,10 +44,10 @@ type Node struct {
 	quiesce   context.CancelFunc
 	listening chan struct{} // closed when the node listens
 
-	mu      sync.Mutex
-	members []Member          // of all committees that are known; guarded by mu, never changed, only replaced
-	running bool              // guarded by mu
-	tell    []func(PeerEvent) // guarded by mu until running
+	mu        sync.Mutex
+	members   []Member          // of all committees that are known; guarded by mu, never changed, only replaced
+	running   bool              // guarded by mu
+	listeners []func(PeerEvent) // guarded by mu until running
 
 	closing sync.Once
 	closed  error
@@ -89,7 +89,7 @@ func New(cfg Config) (_ *Node, err error) {
 	sink := resolveSinks(&cfg, log)
 	n := &Node{
 		cfg: cfg, host: h, metrics: m, listening: make(chan struct{}),
-		parts: networkParts(&cfg), verify: newVerifier(cfg.Rules, cfg.Held), following: newFollowing(sink.news), followers: newFollowers(m, cfg.Held),
+		parts: networkParts(&cfg), verify: newVerifier(cfg.Rules, cfg.Held), subscription: newSubscription(sink.news), subscribers: newSubscriberSet(m, cfg.Held),
 		members: cfg.Members,
 		log:     log,
 		server:  &wire.Server{Host: h, Seconds: m.streamSeconds},
@@ -104,23 +104,23 @@ func New(cfg Config) (_ *Node, err error) {
 	n.roster = newRoster(m, namesOf(targets), n.changes.Notify)
 	n.dialer = &dialer{
 		host: h, roster: n.roster, metrics: m, limits: &n.cfg.Limits, jitter: cfg.Jitter,
-		changed: n.changes.Notify, known: targets, active: make(map[PeerID]keeping),
+		changed: n.changes.Notify, known: targets, active: make(map[PeerID]activeTarget),
 	}
-	if n.gossip, err = newGossip(n.life, h, &n.cfg, sink, n.verify, n.followers, m, n.roster.standing, n.changes.Notify); err != nil {
+	if n.gossip, err = newGossip(n.life, h, &n.cfg, sink, n.verify, n.subscribers, m, n.roster.appScore, n.changes.Notify); err != nil {
 		return nil, err
 	}
-	n.gossip.lacks.speaker = n.roster.speaker
-	n.gossip.tracer.OnMessage = n.dialer.hear
-	n.gossip.silent = func(id PeerID) {
+	n.gossip.lacks.peerOf = n.roster.peerOf
+	n.gossip.tracer.OnMessage = n.dialer.recordMessage
+	n.gossip.unsubscribed = func(id PeerID) {
 		if n.roster.isGreeted(id) {
-			n.tasks.Go(func() { n.heal(n.active, id, healAfter) })
+			n.tasks.Go(func() { n.resetIfUnsubscribed(n.active, id, resubscribeGrace) })
 		}
 	}
 	n.gossip.tracer.LogDrops(n.active, n.log, n.tasks.Go)
 	n.server.Serve(n.life, n.helloService())
 	n.server.Serve(n.life, n.submitService())
 	n.server.Serve(n.active, n.syncService()) // a waiting sync ends at once
-	if n.following.sink == nil {
+	if n.subscription.sink == nil {
 		n.serveFollow(n.life)
 	}
 	if cfg.Cosigner != nil {
@@ -135,11 +135,11 @@ func New(cfg Config) (_ *Node, err error) {
 	h.Network().Notify(&network.NotifyBundle{
 		ConnectedF: func(_ network.Network, c network.Conn) {
 			n.roster.connected(c)
-			n.tasks.Go(func() { n.greet(n.active, c) })
+			n.tasks.Go(func() { n.handshake(n.active, c) })
 		},
 		DisconnectedF: func(_ network.Network, c network.Conn) {
 			n.roster.disconnected(c)
-			n.dialer.poke(c.RemotePeer())
+			n.dialer.notify(c.RemotePeer())
 		},
 	})
 	if err := n.gossip.join(n.active, cfg.Committee, n.tasks.Go); err != nil {
@@ -176,15 +176,15 @@ func (n *Node) SetMembers(members []Member) error {
 	n.roster.rename(namesOf(targets))
 	n.redialIfRunning()
 	for _, id := range n.roster.greetedPeers() {
-		n.greetAgain(id)
+		n.repeatHandshake(id)
 	}
 	return nil
 }
 
 // greetAgain asks a connected peer once more who it is.
-func (n *Node) greetAgain(id PeerID) {
+func (n *Node) repeatHandshake(id PeerID) {
 	for _, conn := range n.host.Network().ConnsToPeer(id) {
-		n.tasks.Go(func() { n.greet(n.active, conn) })
+		n.tasks.Go(func() { n.handshake(n.active, conn) })
 	}
 }
 
@@ -202,7 +202,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.mu.Lock()
 	again := n.running || n.active.Err() != nil
 	n.running = true
-	tell := n.tell
+	notify := n.listeners
 	n.mu.Unlock()
 	if again {
 		return ErrRunning
@@ -211,16 +211,16 @@ func (n *Node) Run(ctx context.Context) error {
 		return errors.Join(err, n.Close())
 	}
 	n.tasks.Go(func() {
-		n.roster.announce(n.active, func(e PeerEvent) {
-			e.Peer = n.measured(e.Peer)
-			for _, f := range tell {
+		n.roster.dispatchEvents(n.active, func(e PeerEvent) {
+			e.Peer = n.withMeasurements(e.Peer)
+			for _, f := range notify {
 				f(e)
 			}
 		})
 	})
-	n.tasks.Go(func() { n.report(n.active) })
-	if n.following.sink != nil {
-		n.tasks.Go(func() { n.follow(n.active) })
+	n.tasks.Go(func() { n.trackCommittees(n.active) })
+	if n.subscription.sink != nil {
+		n.tasks.Go(func() { n.runSubscriptions(n.active) })
 	}
 	n.redial()
 	close(n.listening) // only now: until then nobody knows which members can be dialed
@@ -234,12 +234,12 @@ func (n *Node) Run(ctx context.Context) error {
 
 // redial makes the dialer keep Config.Peers and the members of joined committees.
 func (n *Node) redial() {
-	rooms := n.gossip.joined()
-	n.dialer.keepOnly(n.active, n.tasks.Go, func(t *target) bool {
-		if t.own {
+	joined := n.gossip.joined()
+	n.dialer.maintainOnly(n.active, n.tasks.Go, func(t *target) bool {
+		if t.configured {
 			return true
 		}
-		for _, r := range rooms {
+		for _, r := range joined {
 			for _, key := range t.keys {
 				if _, member := r.committee.Index(key); member {
 					return true
@@ -282,7 +282,7 @@ func (n *Node) OnPeer(f func(PeerEvent)) {
 	if n.running {
 		panic("p2p: OnPeer after Run")
 	}
-	n.tell = append(n.tell, f)
+	n.listeners = append(n.listeners, f)
 }
 
 // Join joins a committee's topics and connects to its members, beside those joined

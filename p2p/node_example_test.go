@@ -51,7 +51,7 @@ func (p peer) run(ctx context.Context) error {
 
 // paid returns a network and the QC of a payment in it, from the two files that a payee has
 // of them.
-func paid() (*netfile.File, *fastpay.Rules, *fastpay.QC, error) {
+func loadFixture() (*netfile.File, *fastpay.Rules, *fastpay.QC, error) {
 	network, err := netfile.Load("netfile/testdata/network.toml")
 	if err != nil {
 		return nil, nil, nil, err
@@ -71,7 +71,7 @@ func paid() (*netfile.File, *fastpay.Rules, *fastpay.QC, error) {
 // Two peers connect, and make sure that they are of one network. Who comes late is brought
 // what the other one holds, and verifies it.
 func ExampleNode_Run() {
-	network, rules, qc, err := paid()
+	network, rules, qc, err := loadFixture()
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -69,7 +69,7 @@ type NotesRequest struct {
 	WantKeys  []common.Address
 	Notes     []SealedNote // to be kept
 	WantNotes []fastpay.ID
-	Further   further `rlp:"tail"`
+	Further   extensionFields `rlp:"tail"`
 }
 
 // NotesResponse answers a [NotesRequest].
@@ -78,7 +78,7 @@ type NotesResponse struct {
 	Keys    []NoteKey
 	Kept    []fastpay.ID // notes of the request that the peer has now
 	Notes   []SealedNote
-	Further further `rlp:"tail"`
+	Further extensionFields `rlp:"tail"`
 }
 
 // NoteKeeper keeps note keys and sealed notes for wallets, which are not connected to each other.

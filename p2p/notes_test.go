@@ -12,7 +12,7 @@ import (
 // notesMessages returns a request and a response whose lists all have n items.
 func notesMessages(n int) (request, response []byte) {
 	accounts, keys, ids, notes := make([]common.Address, n), make([]NoteKey, n), make([]fastpay.ID, n), make([]SealedNote, n)
-	later := further{{7}}
+	later := extensionFields{{7}}
 	return wire.Encode(&NotesRequest{accounts, keys, accounts, notes, ids, later}), wire.Encode(&NotesResponse{accounts, keys, ids, notes, later})
 }
 

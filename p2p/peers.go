@@ -58,7 +58,7 @@ type PeerEvent struct {
 // infoLocked describes a peer that has a record.
 func (r *roster) infoLocked(id PeerID, rec *peerRecord) PeerInfo {
 	i := PeerInfo{ID: id, State: PeerAbsent, Name: r.names[id], Since: rec.since}
-	if g := rec.greeting; g != nil {
+	if g := rec.hello; g != nil {
 		i.Role, i.Version, i.Committee, i.Member, i.Addrs = g.role, g.version, g.committee, g.member, g.addrs
 	}
 	for c, greeted := range rec.conns {
@@ -75,13 +75,13 @@ func (r *roster) infoLocked(id PeerID, rec *peerRecord) PeerInfo {
 	if rec.problem != nil {
 		i.Problem = rec.problem.Error()
 	}
-	if ref, ok := r.refused[id]; ok && time.Now().Before(ref.until) {
+	if ref, ok := r.bans[id]; ok && time.Now().Before(ref.until) {
 		i.State, i.Problem = ref.state(), ref.reason
 	}
 	return i
 }
 
-func (r *refusal) state() PeerState {
+func (r *ban) state() PeerState {
 	if r.outdated {
 		return PeerOutdated
 	}
@@ -98,7 +98,7 @@ func (r *roster) list() map[PeerID]PeerInfo {
 			peers[id] = r.infoLocked(id, rec)
 		}
 	}
-	for id, ref := range r.refused {
+	for id, ref := range r.bans {
 		if _, listed := peers[id]; !listed && time.Now().Before(ref.until) {
 			peers[id] = PeerInfo{ID: id, State: ref.state(), Name: r.names[id], Problem: ref.reason}
 		}
@@ -112,12 +112,12 @@ func (n *Node) Peers() []PeerInfo {
 	peers := n.roster.list()
 	for _, t := range n.dialer.list() {
 		if _, listed := peers[t.id]; !listed {
-			peers[t.id] = PeerInfo{ID: t.id, State: PeerAbsent, Name: t.name, Addrs: t.texts, Problem: t.problem()}
+			peers[t.id] = PeerInfo{ID: t.id, State: PeerAbsent, Name: t.name, Addrs: t.texts, Problem: t.lastError()}
 		}
 	}
 	out := make([]PeerInfo, 0, len(peers))
 	for _, id := range slices.Sorted(maps.Keys(peers)) {
-		out = append(out, n.measured(peers[id]))
+		out = append(out, n.withMeasurements(peers[id]))
 	}
 	return out
 }
@@ -135,7 +135,7 @@ func (n *Node) info(id PeerID) PeerInfo {
 
 // measured adds what libp2p knows of a peer. It remembers the round trip of one that has
 // gone, who has none.
-func (n *Node) measured(i PeerInfo) PeerInfo {
+func (n *Node) withMeasurements(i PeerInfo) PeerInfo {
 	if i.State == PeerConnected || i.State == PeerReady {
 		i.Latency = n.host.Peerstore().LatencyEWMA(i.ID)
 	}

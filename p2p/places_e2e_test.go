@@ -13,10 +13,10 @@ import (
 // TestManyBehindOneAddress: peers behind one router hear votes, however many there are and were
 // within the hour. The validator is set as the manual says for hosts that strangers reach.
 func TestManyBehindOneAddress(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.start(validator(0), 0, func(c *p2p.Config) { c.Public = true })
 		router := s.net.Host("router")
-		behind := func(name string) *actor {
+		behind := func(name string) *testNode {
 			s.net.HostBehind(router, name)
 			a := s.start(name, -1)
 			s.ready(a)
@@ -27,7 +27,7 @@ func TestManyBehindOneAddress(t *testing.T) {
 				s.Fatal(err)
 			}
 		}
-		var tabs []*actor
+		var tabs []*testNode
 		for i := range 30 {
 			tabs = append(tabs, behind(fmt.Sprintf("tab %d", i)))
 		}

@@ -11,10 +11,10 @@ import (
 
 // TestMembersHavePlaces: a node that has no room for further strangers has some for members.
 func TestMembersHavePlaces(t *testing.T) {
-	play(t, 3, func(s *scene) {
+	simulate(t, 3, func(s *simulation) {
 		few := func(c *p2p.Config) { c.Limits.SetConnections(6) }
 		first := s.start(validator(0), 0, few)
-		var strangers []*actor
+		var strangers []*testNode
 		for i := range 12 {
 			strangers = append(strangers, s.start(fmt.Sprintf("c%d", i), -1, func(c *p2p.Config) { c.Members = c.Members[:1] }))
 		}
@@ -36,7 +36,7 @@ func TestMembersHavePlaces(t *testing.T) {
 
 // TestNobodyIsKeptForLeaving: who was in a mesh and left takes up nothing in the connection manager.
 func TestNobodyIsKeptForLeaving(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
 		var gone []p2p.PeerID
 		for i := range 3 {

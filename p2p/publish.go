@@ -33,7 +33,7 @@ func (n *Node) PublishBatch(ctx context.Context, b *fastpay.Batch) error {
 
 // PublishHead gossips the view of one's own chain node. nil means queued.
 func (n *Node) PublishHead(ctx context.Context, h *fastpay.Head) error {
-	return n.gossip.publish(ctx, h.CommitteeID(), gossip.Head, h.Encode(), n.gossip.lacks.told()...)
+	return n.gossip.publish(ctx, h.CommitteeID(), gossip.Head, h.Encode(), n.gossip.lacks.getOwn()...)
 }
 
 // PublishEvidence gossips proof of an equivocation. nil means queued.
@@ -43,7 +43,7 @@ func (n *Node) PublishEvidence(ctx context.Context, e *fastpay.Evidence) error {
 
 // publish sends data to a topic of a joined committee, a Head with what its member lacks.
 func (g *gossipRouter) publish(ctx context.Context, committeeID common.Hash, kind gossip.Kind, data []byte, lacks ...Lack) error {
-	r, ok := g.room(committeeID)
+	r, ok := g.topicsOf(committeeID)
 	if !ok {
 		return fmt.Errorf("publishing to topic %s of committee %s: %w: join it first", kind, committeeID, ErrNotJoined)
 	}

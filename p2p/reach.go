@@ -17,19 +17,19 @@ type reach struct {
 
 // survey finds out how far the messages of a room go. It is called whenever a peer or a
 // subscription has changed.
-func (n *Node) survey(r *room) {
+func (n *Node) updateReach(r *committeeTopics) {
 	signers := make(map[PeerID]int)
 	for i := range r.committee.Len() {
 		key := r.committee.Key(i)
 		if key.Equal(n.cfg.ValidatorKey) {
 			signers[n.host.ID()] = i
-		} else if id, ok := n.roster.speaker(key); ok {
+		} else if id, ok := n.roster.peerOf(key); ok {
 			signers[id] = i
 		}
 	}
 	reached := 0
 	for id := range signers {
-		if id == n.host.ID() || r.subscribed(id) {
+		if id == n.host.ID() || r.subscribesToQuorumTopics(id) {
 			reached++
 		}
 	}
@@ -52,7 +52,7 @@ type provenance struct {
 }
 
 // nobody is the author of what no member signs.
-const nobody = -1
+const noAuthor = -1
 
 // settled reports whether a message that came from a peer need not be forwarded: it has
 // reached everybody who wants it. A member that this node does not reach either is not
@@ -63,7 +63,7 @@ const nobody = -1
 // that got votes from their author does, on average: each decides by chance, which is a
 // number in [0,1) that the author cannot know. Votes that came from somebody else did not
 // reach this peer, whatever the author says.
-func (r *room) settled(kind gossip.Kind, from PeerID, p provenance, chance func() float64) bool {
+func (r *committeeTopics) redundant(kind gossip.Kind, from PeerID, p provenance, random func() float64) bool {
 	members := r.reach.members.Load()
 	if p.reached < uint64(members) || !r.reach.membersOnly[kind].Load() || kind == gossip.Evidence {
 		return false
@@ -75,5 +75,5 @@ func (r *room) settled(kind gossip.Kind, from PeerID, p provenance, chance func(
 	if signer, member := (*signers)[from]; !member || signer != p.author {
 		return false
 	}
-	return chance()*float64(members-1) >= 1
+	return random()*float64(members-1) >= 1
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // byChance gives a validator random numbers that are the same at every run.
-func byChance(i int) func(*p2p.Config) {
+func seededJitter(i int) func(*p2p.Config) {
 	random := rand.New(rand.NewPCG(1, uint64(i)))
 	var mu sync.Mutex
 	return func(c *p2p.Config) {
@@ -24,13 +24,13 @@ func byChance(i int) func(*p2p.Config) {
 }
 
 // judge holds the evidence of a validator that is shown everything by gossip alone.
-type judge struct {
+type witness struct {
 	mu    sync.Mutex
 	board *fastpay.Board
 }
 
 // convicted reports whether a member has been proven to vote twice.
-func (j *judge) convicted() bool {
+func (j *witness) convicted() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, e := range j.board.Evidence() {
@@ -53,14 +53,14 @@ func TestTwoFacedMemberIsConvicted(t *testing.T) {
 		name   string
 		jitter func(i int) func(*p2p.Config)
 		want   bool
-	}{{"by chance", byChance, true}, {"never", never, false}} {
+	}{{"by chance", seededJitter, true}, {"never", never, false}} {
 		t.Run(c.name, func(t *testing.T) {
-			play(t, 4, func(s *scene) {
-				var all []*actor
-				var judges []*judge
+			simulate(t, 4, func(s *simulation) {
+				var all []*testNode
+				var judges []*witness
 				for i := range 4 {
 					all = append(all, s.start(validator(i), i, c.jitter(i)))
-					j := &judge{board: fastpay.NewBoard(s.world.Rules, fastpay.DefaultBoardLimits())}
+					j := &witness{board: fastpay.NewBoard(s.world.Rules, fastpay.DefaultBoardLimits())}
 					judges = append(judges, j)
 					all[i].rec.JudgeBy(func(_ p2p.PeerID, v any) error {
 						j.mu.Lock()
@@ -71,7 +71,7 @@ func TestTwoFacedMemberIsConvicted(t *testing.T) {
 				s.ready(all...)
 				time.Sleep(time.Second) // the meshes form
 				honest, liar := judges[:3], all[3]
-				tell := func(to *actor, tx *fastpay.Tx) {
+				notify := func(to *testNode, tx *fastpay.Tx) {
 					if err := liar.PublishTo(s.Context(), to.ID(), s.world.Now.ID(), "cert", s.world.BatchOf(3, tx).Encode()); err != nil {
 						s.Fatal(err)
 					}
@@ -84,9 +84,9 @@ func TestTwoFacedMemberIsConvicted(t *testing.T) {
 						_, _ = j.board.AddTx(a), j.board.AddTx(b)
 						j.mu.Unlock()
 					}
-					tell(all[0], a)
-					tell(all[1], b)
-					tell(all[2], b)
+					notify(all[0], a)
+					notify(all[1], b)
+					notify(all[2], b)
 					time.Sleep(2 * time.Second) // IHAVE, too
 					convicted = 0
 					for _, j := range honest {
@@ -109,10 +109,10 @@ func TestTwoFacedMemberIsConvicted(t *testing.T) {
 // TestVotesAreForwardedOnce: of the members that get a batch of votes from its author, one
 // forwards it on average, and nobody forwards payments.
 func TestVotesAreForwardedOnce(t *testing.T) {
-	play(t, 4, func(s *scene) {
-		var all []*actor
+	simulate(t, 4, func(s *simulation) {
+		var all []*testNode
 		for i := range 4 {
-			all = append(all, s.start(validator(i), i, byChance(i)))
+			all = append(all, s.start(validator(i), i, seededJitter(i)))
 		}
 		s.ready(all...)
 		time.Sleep(time.Second) // the meshes form

@@ -59,26 +59,26 @@ func (n *Node) Members(committeeID common.Hash) []MemberInfo {
 			targets[voteKey(key)] = append(targets[voteKey(key)], t)
 		}
 	}
-	room, _ := n.gossip.room(committeeID)
+	topics, _ := n.gossip.topicsOf(committeeID)
 	members := make([]MemberInfo, c.Len())
 	for i := range members {
 		key := c.Key(i)
 		m := &members[i]
 		*m = MemberInfo{Index: i, Key: key, Name: names[voteKey(key)], Weight: c.Weight(i), Self: key.Equal(n.cfg.ValidatorKey), Since: n.roster.since(key)}
 		if m.Self {
-			m.Peer, m.Lacks = n.host.ID(), n.gossip.lacks.told()
+			m.Peer, m.Lacks = n.host.ID(), n.gossip.lacks.getOwn()
 			continue
 		}
-		n.look(m, room, targets[voteKey(key)])
+		n.describeMember(m, topics, targets[voteKey(key)])
 	}
 	return members
 }
 
 // look finds out how far the connection to a member has come.
-func (n *Node) look(m *MemberInfo, room *room, targets []*target) {
-	if peer, ok := n.roster.speaker(m.Key); ok {
-		m.Peer, m.Lacks = peer, n.gossip.lacks.by(m.Key)
-		m.Subscribed = room != nil && room.subscribed(peer) && n.following.told(peer)
+func (n *Node) describeMember(m *MemberInfo, topics *committeeTopics, targets []*target) {
+	if peer, ok := n.roster.peerOf(m.Key); ok {
+		m.Peer, m.Lacks = peer, n.gossip.lacks.get(m.Key)
+		m.Subscribed = topics != nil && topics.subscribesToQuorumTopics(peer) && n.subscription.confirmedBy(peer)
 		m.pending = !m.Subscribed
 		return
 	}
@@ -92,8 +92,8 @@ func (n *Node) look(m *MemberInfo, room *room, targets []*target) {
 			problems = append(problems, fmt.Sprintf("peer %s at its address did not prove the validator's vote key", t.id))
 			continue
 		}
-		problem := t.problem()
-		if reason, _, refused := n.roster.refusal(t.id); refused {
+		problem := t.lastError()
+		if reason, _, refused := n.roster.banOf(t.id); refused {
 			problem = reason
 		}
 		if problem == "" {
@@ -126,11 +126,11 @@ func (r Readiness) QuorumReachable() bool { return r.Weight >= r.Quorum }
 
 // Readiness looks at a joined committee.
 func (n *Node) Readiness(committeeID common.Hash) Readiness {
-	room, ok := n.gossip.room(committeeID)
+	topics, ok := n.gossip.topicsOf(committeeID)
 	if !ok {
 		return Readiness{Waiting: []string{fmt.Sprintf("committee %x… is not joined", committeeID[:4])}}
 	}
-	r := Readiness{Quorum: room.committee.Quorum()}
+	r := Readiness{Quorum: topics.committee.Quorum()}
 	select {
 	case <-n.listening:
 	default:
@@ -153,7 +153,7 @@ func (n *Node) Readiness(committeeID common.Hash) Readiness {
 			continue
 		}
 		name := gossip.TopicName(committeeID, kind)
-		if !n.gossip.wallet && len(room.subscribersOf(kind)) > 0 && !n.gossip.tracer.Meshed(name) {
+		if !n.gossip.wallet && len(topics.subscribersOf(kind)) > 0 && !n.gossip.tracer.Meshed(name) {
 			r.Waiting = append(r.Waiting, "no peer in the mesh of topic "+kind.String())
 		}
 	}
@@ -213,13 +213,13 @@ func (n *Node) Twin(ctx context.Context) (PeerID, bool, error) {
 		changed := n.changes.Next()
 		pending := false
 		for _, t := range n.dialer.list() {
-			if !t.speaksFor(n.cfg.ValidatorKey) {
+			if !t.hasKey(n.cfg.ValidatorKey) {
 				continue
 			}
-			_, _, refused := n.roster.refusal(t.id)
-			pending = pending || !n.roster.isGreeted(t.id) && t.problem() == "" && !refused
+			_, _, refused := n.roster.banOf(t.id)
+			pending = pending || !n.roster.isGreeted(t.id) && t.lastError() == "" && !refused
 		}
-		if id, found := n.roster.speaker(n.cfg.ValidatorKey); found {
+		if id, found := n.roster.peerOf(n.cfg.ValidatorKey); found {
 			return id, true, nil
 		}
 		if !pending {
@@ -236,19 +236,19 @@ func (n *Node) Twin(ctx context.Context) (PeerID, bool, error) {
 }
 
 // report keeps the committee metrics up to date until ctx ends.
-func (n *Node) report(ctx context.Context) {
-	var reported []*room
+func (n *Node) trackCommittees(ctx context.Context) {
+	var reported []*committeeTopics
 	for {
 		changed := n.changes.Next()
 		joined := n.gossip.joined()
-		for _, room := range reported {
-			if !slices.Contains(joined, room) {
-				n.metrics.dropCommittee(room.committee)
+		for _, topics := range reported {
+			if !slices.Contains(joined, topics) {
+				n.metrics.dropCommittee(topics.committee)
 			}
 		}
-		for _, room := range joined {
-			n.survey(room)
-			n.metrics.setCommittee(room.committee, n.workingWeight(room.committee))
+		for _, topics := range joined {
+			n.updateReach(topics)
+			n.metrics.setCommittee(topics.committee, n.operationalWeight(topics.committee))
 		}
 		reported = joined
 		select {
@@ -260,10 +260,10 @@ func (n *Node) report(ctx context.Context) {
 }
 
 // workingWeight is the weight of a committee's members that can be leaned on.
-func (n *Node) workingWeight(c *fastpay.Committee) uint64 {
+func (n *Node) operationalWeight(c *fastpay.Committee) uint64 {
 	var weight uint64
 	for _, m := range n.Members(c.ID()) {
-		if m.works() {
+		if m.operational() {
 			weight += m.Weight
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // room is a joined committee's four topics. Those that the node hears are relayed, not
 // subscribed to: messages reach the sink from the validators, so that no subscription
 // buffer can overflow.
-type room struct {
+type committeeTopics struct {
 	committee *fastpay.Committee
 	topics    [gossip.Kinds]*pubsub.Topic
 	relays    [gossip.Kinds]pubsub.RelayCancelFunc // of the topics that are heard; guarded by gossip.mu
@@ -28,11 +28,11 @@ type room struct {
 }
 
 // openRoom joins the topics. What was joined before an error is left again.
-func (g *gossipRouter) openRoom(c *fastpay.Committee) (_ *room, err error) {
-	r := &room{committee: c}
+func (g *gossipRouter) joinTopics(c *fastpay.Committee) (_ *committeeTopics, err error) {
+	r := &committeeTopics{committee: c}
 	defer func() {
 		if err != nil {
-			_ = g.closeRoom(r) // the first error is the one to tell
+			_ = g.leaveTopics(r) // the first error is the one to tell
 		}
 	}()
 	for kind := range gossip.Kind(gossip.Kinds) {
@@ -55,7 +55,7 @@ func (g *gossipRouter) openRoom(c *fastpay.Committee) (_ *room, err error) {
 }
 
 // closeRoom leaves the topics and returns the first error.
-func (g *gossipRouter) closeRoom(r *room) error {
+func (g *gossipRouter) leaveTopics(r *committeeTopics) error {
 	var first error
 	for kind, topic := range r.topics {
 		if topic == nil {
@@ -79,7 +79,7 @@ func (g *gossipRouter) closeRoom(r *room) error {
 }
 
 // follow keeps the topic's subscribers until ctx ends. left is told of each that is none any more.
-func (r *room) follow(ctx context.Context, kind gossip.Kind, events *pubsub.TopicEventHandler, changed func(), left func(PeerID)) {
+func (r *committeeTopics) trackSubscribers(ctx context.Context, kind gossip.Kind, events *pubsub.TopicEventHandler, changed func(), left func(PeerID)) {
 	for {
 		e, err := events.NextPeerEvent(ctx)
 		if err != nil {
@@ -101,7 +101,7 @@ func (r *room) follow(ctx context.Context, kind gossip.Kind, events *pubsub.Topi
 
 // subscribed reports whether p subscribes to payments and votes, the two topics
 // that a quorum needs.
-func (r *room) subscribed(p PeerID) bool {
+func (r *committeeTopics) subscribesToQuorumTopics(p PeerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for kind, subscribers := range r.subscribers {
@@ -113,7 +113,7 @@ func (r *room) subscribed(p PeerID) bool {
 }
 
 // subscribes reports whether p subscribes to any of the topics.
-func (r *room) subscribes(p PeerID) bool {
+func (r *committeeTopics) subscribesToAny(p PeerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, subscribers := range r.subscribers {
@@ -125,7 +125,7 @@ func (r *room) subscribes(p PeerID) bool {
 }
 
 // subscribersOf returns who subscribes to a topic.
-func (r *room) subscribersOf(kind gossip.Kind) []PeerID {
+func (r *committeeTopics) subscribersOf(kind gossip.Kind) []PeerID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Keys(r.subscribers[kind]))

@@ -18,7 +18,7 @@ import (
 type voteKey = [ed25519.PublicKeySize]byte
 
 // greeting is what a peer said and proved in hello.
-type greeting struct {
+type helloInfo struct {
 	role      Role
 	version   string
 	committee common.Hash
@@ -38,21 +38,21 @@ type roster struct {
 	peers   map[PeerID]*peerRecord // connected ones, and those whose leaving is not told yet
 	members map[voteKey]PeerID     // greeted peers by proven key, the newest one
 	lost    map[voteKey]time.Time  // since when nobody speaks for a key that somebody has proved
-	refused map[PeerID]refusal     // at most maxRefusals
-	news    map[PeerID]struct{}    // peers that the announcer must look at
+	bans    map[PeerID]ban         // at most maxRefusals
+	pending map[PeerID]struct{}    // peers that the announcer must look at
 	wake    wake.Signal            // of size 1: wakes the announcer
 }
 
 // peerRecord is a peer with a connection.
 type peerRecord struct {
-	conns    map[network.Conn]bool // whether a hello succeeded on it
-	greeting *greeting             // of the last successful hello; nil before
-	problem  error                 // why the last hello failed
-	since    time.Time             // of the first connection
-	announce bool                  // a hello succeeded that consumers were not told of
-	left     bool                  // all greeted connections are gone, and consumers were not told
-	known    bool                  // consumers were told that it is here
-	asked    common.Hash           // the committee that its last hello asked for
+	conns     map[network.Conn]bool // whether a hello succeeded on it
+	hello     *helloInfo            // of the last successful hello; nil before
+	problem   error                 // why the last hello failed
+	since     time.Time             // of the first connection
+	joined    bool                  // a hello succeeded that consumers were not told of
+	left      bool                  // all greeted connections are gone, and consumers were not told
+	announced bool                  // consumers were told that it is here
+	requested common.Hash           // the committee that its last hello asked for
 }
 
 // greeted reports whether a hello succeeded on an open connection.
@@ -66,7 +66,7 @@ func (r *peerRecord) greeted() bool {
 }
 
 // refusal is why a peer is not wanted, and until when it is not dialed.
-type refusal struct {
+type ban struct {
 	reason   string
 	until    time.Time
 	outdated bool // it speaks the protocol of older versions alone
@@ -75,14 +75,14 @@ type refusal struct {
 const (
 	// maxRefusals bounds the memory of refusals: an attacker makes peer ids for
 	// nothing.
-	maxRefusals = 1024
+	maxBans = 1024
 	// refuseNetwork is how long a peer with another network file is not dialed: its
 	// operator mends the file meanwhile. It may dial us before.
-	refuseNetwork = 30 * time.Second
+	wrongNetworkBan = 30 * time.Second
 	// refuseOutdated is the same for a peer that is too old.
-	refuseOutdated = 30 * time.Second
+	outdatedBan = 30 * time.Second
 	// refuseForged is the same for a false claim of membership.
-	refuseForged = 10 * time.Minute
+	forgedBan = 10 * time.Minute
 )
 
 func newRoster(m *metrics, names map[PeerID]string, changed func()) *roster {
@@ -93,8 +93,8 @@ func newRoster(m *metrics, names map[PeerID]string, changed func()) *roster {
 		peers:   make(map[PeerID]*peerRecord),
 		members: make(map[voteKey]PeerID),
 		lost:    make(map[voteKey]time.Time),
-		refused: make(map[PeerID]refusal),
-		news:    make(map[PeerID]struct{}),
+		bans:    make(map[PeerID]ban),
+		pending: make(map[PeerID]struct{}),
 		wake:    wake.NewSignal(),
 	}
 }
@@ -139,9 +139,9 @@ func (r *roster) disconnected(c network.Conn) {
 	if wasGreeted && !rec.greeted() {
 		rec.left = true
 		r.unbindLocked(id, rec)
-		r.metrics.peers.WithLabelValues(rec.greeting.role.label()).Dec()
+		r.metrics.peers.WithLabelValues(rec.hello.role.label()).Dec()
 	}
-	r.newsLocked(id)
+	r.markPendingLocked(id)
 	r.mu.Unlock()
 	r.changed()
 }
@@ -149,17 +149,17 @@ func (r *roster) disconnected(c network.Conn) {
 // unbindLocked forgets that id speaks for a validator. Another greeted peer that has
 // proved the same key takes its place.
 func (r *roster) unbindLocked(id PeerID, rec *peerRecord) {
-	if rec.greeting.member == nil {
+	if rec.hello.member == nil {
 		return
 	}
-	key := voteKey(rec.greeting.member)
+	key := voteKey(rec.hello.member)
 	if r.members[key] != id {
 		return
 	}
 	delete(r.members, key)
 	r.lost[key] = time.Now()
 	for other, rec := range r.peers {
-		if other != id && rec.greeted() && rec.greeting.member.Equal(ed25519.PublicKey(key[:])) {
+		if other != id && rec.greeted() && rec.hello.member.Equal(ed25519.PublicKey(key[:])) {
 			r.members[key] = other
 			delete(r.lost, key)
 		}
@@ -168,7 +168,7 @@ func (r *roster) unbindLocked(id PeerID, rec *peerRecord) {
 
 // welcome notes that a hello succeeded on c, and returns the peer's older
 // connections. It returns false if c is gone already.
-func (r *roster) welcome(c network.Conn, g *greeting) (older []network.Conn, ok bool) {
+func (r *roster) recordHello(c network.Conn, g *helloInfo) (older []network.Conn, ok bool) {
 	r.mu.Lock()
 	id := c.RemotePeer()
 	rec := r.peers[id]
@@ -186,35 +186,35 @@ func (r *roster) welcome(c network.Conn, g *greeting) (older []network.Conn, ok 
 		}
 	}
 	if rec.greeted() {
-		r.metrics.peers.WithLabelValues(rec.greeting.role.label()).Dec()
+		r.metrics.peers.WithLabelValues(rec.hello.role.label()).Dec()
 		r.unbindLocked(id, rec)
 	}
 	rec.conns[c] = true
-	rec.greeting = g
+	rec.hello = g
 	rec.problem = nil
-	rec.announce = true
-	delete(r.refused, id)
+	rec.joined = true
+	delete(r.bans, id)
 	if g.member != nil {
 		r.members[voteKey(g.member)] = id
 		delete(r.lost, voteKey(g.member))
 	}
 	r.metrics.peers.WithLabelValues(g.role.label()).Inc()
-	r.newsLocked(id)
+	r.markPendingLocked(id)
 	r.mu.Unlock()
 	r.changed()
 	return older, true
 }
 
 // moved notes which committee a peer's hello asks for, and reports whether it was another one before.
-func (r *roster) moved(id PeerID, committee common.Hash) bool {
+func (r *roster) committeeChanged(id PeerID, committee common.Hash) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	rec := r.peers[id]
 	if rec == nil {
 		return false
 	}
-	before := rec.asked
-	rec.asked = committee
+	before := rec.requested
+	rec.requested = committee
 	return before != (common.Hash{}) && before != committee
 }
 
@@ -229,47 +229,47 @@ func (r *roster) fail(c network.Conn, problem error) {
 }
 
 // refuse remembers that id is not wanted for a while.
-func (r *roster) refuse(id PeerID, reason string, d time.Duration) {
+func (r *roster) ban(id PeerID, reason string, d time.Duration) {
 	r.mu.Lock()
-	r.refuseLocked(id, refusal{reason: reason, until: time.Now().Add(d)})
+	r.banLocked(id, ban{reason: reason, until: time.Now().Add(d)})
 	r.mu.Unlock()
 	r.changed()
 }
 
 // refuseOutdated remembers that id is too old to work with. It reports whether that was
 // known.
-func (r *roster) refuseOutdated(id PeerID, reason string) (again bool) {
+func (r *roster) banOutdated(id PeerID, reason string) (again bool) {
 	r.mu.Lock()
-	again = r.refused[id].outdated
-	r.refuseLocked(id, refusal{reason: reason, until: time.Now().Add(refuseOutdated), outdated: true})
+	again = r.bans[id].outdated
+	r.banLocked(id, ban{reason: reason, until: time.Now().Add(outdatedBan), outdated: true})
 	r.mu.Unlock()
 	r.changed()
 	return again
 }
 
-func (r *roster) refuseLocked(id PeerID, ref refusal) {
-	if _, in := r.refused[id]; !in && len(r.refused) >= maxRefusals {
-		r.evictRefusalLocked()
+func (r *roster) banLocked(id PeerID, ref ban) {
+	if _, in := r.bans[id]; !in && len(r.bans) >= maxBans {
+		r.evictBanLocked()
 	}
-	r.refused[id] = ref
+	r.bans[id] = ref
 }
 
 // evictRefusalLocked forgets the refusal that ends first.
-func (r *roster) evictRefusalLocked() {
+func (r *roster) evictBanLocked() {
 	var first PeerID
-	for id, ref := range r.refused {
-		if first == "" || ref.until.Before(r.refused[first].until) {
+	for id, ref := range r.bans {
+		if first == "" || ref.until.Before(r.bans[first].until) {
 			first = id
 		}
 	}
-	delete(r.refused, first)
+	delete(r.bans, first)
 }
 
 // refusal returns why id is refused and for how much longer.
-func (r *roster) refusal(id PeerID) (reason string, left time.Duration, refused bool) {
+func (r *roster) banOf(id PeerID) (reason string, left time.Duration, refused bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	ref, ok := r.refused[id]
+	ref, ok := r.bans[id]
 	left = time.Until(ref.until)
 	if !ok || left <= 0 {
 		return "", 0, false
@@ -278,7 +278,7 @@ func (r *roster) refusal(id PeerID) (reason string, left time.Duration, refused 
 }
 
 // speaker returns the greeted peer that proved a vote key.
-func (r *roster) speaker(key ed25519.PublicKey) (PeerID, bool) {
+func (r *roster) peerOf(key ed25519.PublicKey) (PeerID, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	id, ok := r.members[voteKey(key)]
@@ -325,7 +325,7 @@ func (r *roster) committeeOf(id PeerID) (common.Hash, bool) {
 	if rec == nil || !rec.greeted() {
 		return common.Hash{}, false
 	}
-	return rec.greeting.committee, true
+	return rec.hello.committee, true
 }
 
 // isConnected reports whether id has a connection.
@@ -337,63 +337,63 @@ func (r *roster) isConnected(id PeerID) bool {
 }
 
 // standing is a peer's score beside its messages.
-func (r *roster) standing(id PeerID) float64 {
+func (r *roster) appScore(id PeerID) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if ref, ok := r.refused[id]; ok && time.Now().Before(ref.until) {
+	if ref, ok := r.bans[id]; ok && time.Now().Before(ref.until) {
 		return gossip.RefusedScore
 	}
-	if rec := r.peers[id]; rec != nil && rec.greeting != nil && rec.greeting.member != nil && r.members[voteKey(rec.greeting.member)] == id {
+	if rec := r.peers[id]; rec != nil && rec.hello != nil && rec.hello.member != nil && r.members[voteKey(rec.hello.member)] == id {
 		return gossip.ValidatorScore
 	}
 	return 0
 }
 
 // newsLocked makes the announcer look at id.
-func (r *roster) newsLocked(id PeerID) {
-	r.news[id] = struct{}{}
+func (r *roster) markPendingLocked(id PeerID) {
+	r.pending[id] = struct{}{}
 	r.wake.Notify()
 }
 
 // announce tells consumers who came and who left, one at a time and each peer's in
 // order, until ctx ends. What is pending is bounded by the connected peers.
-func (r *roster) announce(ctx context.Context, tell func(PeerEvent)) {
+func (r *roster) dispatchEvents(ctx context.Context, notify func(PeerEvent)) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-r.wake:
 		}
-		for _, e := range r.takeNews() {
-			tell(e)
+		for _, e := range r.takeEvents() {
+			notify(e)
 		}
 	}
 }
 
 // takeNews returns what consumers must be told, and forgets peers that are gone.
-func (r *roster) takeNews() []PeerEvent {
+func (r *roster) takeEvents() []PeerEvent {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var events []PeerEvent
-	for _, id := range slices.Sorted(maps.Keys(r.news)) {
+	for _, id := range slices.Sorted(maps.Keys(r.pending)) {
 		rec := r.peers[id]
 		if rec == nil {
 			continue
 		}
-		if rec.left && rec.known {
+		if rec.left && rec.announced {
 			events = append(events, PeerEvent{Peer: r.infoLocked(id, rec)})
-			rec.known = false
+			rec.announced = false
 		}
 		rec.left = false
-		if rec.announce && rec.greeted() {
+		if rec.joined && rec.greeted() {
 			events = append(events, PeerEvent{Joined: true, Peer: r.infoLocked(id, rec)})
-			rec.known = true
+			rec.announced = true
 		}
-		rec.announce = false
+		rec.joined = false
 		if len(rec.conns) == 0 {
 			delete(r.peers, id)
 		}
 	}
-	clear(r.news)
+	clear(r.pending)
 	return events
 }

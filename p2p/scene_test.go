@@ -18,15 +18,15 @@ import (
 const roundTrip = 40 * time.Millisecond
 
 // scene is a simulated network of validators v0, v1, … and other nodes.
-type scene struct {
+type simulation struct {
 	*testing.T
 	world *p2p.World
 	net   *p2ptest.Net
-	nodes []*actor
+	nodes []*testNode
 }
 
 // actor is a running node with what it recorded.
-type actor struct {
+type testNode struct {
 	*p2p.Node
 	rec     *p2ptest.Recorder
 	wallet  *p2ptest.Wallet // of a wallet, which rec is of too
@@ -36,10 +36,10 @@ type actor struct {
 }
 
 // play runs f with a network whose committee has n members, in virtual time.
-func play(t *testing.T, n int, f func(s *scene)) {
+func simulate(t *testing.T, n int, f func(s *simulation)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{T: t, world: p2p.NewWorld(t, n), net: p2ptest.NewNet(roundTrip)}
+		s := &simulation{T: t, world: p2p.NewWorld(t, n), net: p2ptest.NewNet(roundTrip)}
 		defer p2ptest.Settle()
 		defer s.net.Close()
 		defer func() {
@@ -57,13 +57,13 @@ func validator(i int) string { return fmt.Sprintf("v%d", i) }
 
 // start runs validator i of the committee, or a client if i is negative; change
 // alters its config.
-func (s *scene) start(name string, i int, change ...func(*p2p.Config)) *actor {
+func (s *simulation) start(name string, i int, change ...func(*p2p.Config)) *testNode {
 	s.Helper()
 	return s.startWith(name, i, func(*p2p.Node) {}, change...)
 }
 
 // startWallet runs a wallet, which follows accounts.
-func (s *scene) startWallet(name string, accounts ...common.Address) *actor {
+func (s *simulation) startWallet(name string, accounts ...common.Address) *testNode {
 	s.Helper()
 	w := &p2ptest.Wallet{}
 	a := s.startWith(name, -1, func(n *p2p.Node) { n.Follow(accounts...) }, func(c *p2p.Config) { c.Sink, c.Held = w, w })
@@ -72,10 +72,10 @@ func (s *scene) startWallet(name string, accounts ...common.Address) *actor {
 }
 
 // startWith is start with something to do before the node runs.
-func (s *scene) startWith(name string, i int, before func(*p2p.Node), change ...func(*p2p.Config)) *actor {
+func (s *simulation) startWith(name string, i int, before func(*p2p.Node), change ...func(*p2p.Config)) *testNode {
 	s.Helper()
 	cfg := s.world.Config(i)
-	a := &actor{rec: &p2ptest.Recorder{}, host: s.net.Host(name), metrics: prometheus.NewRegistry()}
+	a := &testNode{rec: &p2ptest.Recorder{}, host: s.net.Host(name), metrics: prometheus.NewRegistry()}
 	cfg.Sink, cfg.Responder, cfg.Registerer = a.rec, a.rec, a.metrics
 	a.host.Configure(&cfg)
 	for j := range s.world.Now.Len() {
@@ -98,9 +98,9 @@ func (s *scene) startWith(name string, i int, before func(*p2p.Node), change ...
 }
 
 // startAll runs the validators and returns when they are ready.
-func (s *scene) startAll() []*actor {
+func (s *simulation) startAll() []*testNode {
 	s.Helper()
-	var all []*actor
+	var all []*testNode
 	for i := range s.world.Now.Len() {
 		all = append(all, s.start(validator(i), i))
 	}
@@ -109,7 +109,7 @@ func (s *scene) startAll() []*actor {
 }
 
 // ready waits until nodes are ready and reach the whole committee.
-func (s *scene) ready(nodes ...*actor) {
+func (s *simulation) ready(nodes ...*testNode) {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), time.Minute)
 	defer cancel()
@@ -122,7 +122,7 @@ func (s *scene) ready(nodes ...*actor) {
 }
 
 // await waits until a recorder got what done asks for.
-func (s *scene) await(a *actor, done func() bool) {
+func (s *simulation) await(a *testNode, done func() bool) {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), 10*time.Second)
 	defer cancel()
@@ -134,7 +134,7 @@ func (s *scene) await(a *actor, done func() bool) {
 }
 
 // until waits until a condition holds that nothing tells of.
-func (s *scene) until(what string, limit time.Duration, holds func() bool) time.Duration {
+func (s *simulation) until(what string, limit time.Duration, holds func() bool) time.Duration {
 	s.Helper()
 	began := time.Now()
 	for !holds() {
@@ -147,7 +147,7 @@ func (s *scene) until(what string, limit time.Duration, holds func() bool) time.
 }
 
 // count reads a counter or gauge; labels are names and values by turns.
-func (a *actor) count(name string, labels ...string) float64 {
+func (a *testNode) count(name string, labels ...string) float64 {
 	families, err := a.metrics.Gather()
 	if err != nil {
 		panic(err)
@@ -175,7 +175,7 @@ func (a *actor) count(name string, labels ...string) float64 {
 }
 
 // peer returns what a node knows of a peer.
-func (a *actor) peer(id p2p.PeerID) p2p.PeerInfo {
+func (a *testNode) peer(id p2p.PeerID) p2p.PeerInfo {
 	for _, p := range a.Peers() {
 		if p.ID == id {
 			return p

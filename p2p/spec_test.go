@@ -61,8 +61,8 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 		fmt.Sprintf("%#x a kind of request that", int(wire.UnknownKindCode)),
 		fmt.Sprintf("others, of 1 to %d bytes", maxRole),
 		fmt.Sprintf("`file` is the whole file. At most %s.", grouped(maxParts)),
-		fmt.Sprintf("| accounts that wallets follow | %s each, %s in all |", grouped(maxFollowed), grouped(maxFollowedInAll)),
-		fmt.Sprintf("| news that wait for a wallet | %s payments, %d MiB |", grouped(maxUntold), maxUntoldBytes>>20),
+		fmt.Sprintf("| accounts that wallets follow | %s each, %s in all |", grouped(maxAccounts), grouped(maxTotalAccounts)),
+		fmt.Sprintf("| news that wait for a wallet | %s payments, %d MiB |", grouped(maxQueued), maxQueuedBytes>>20),
 		fmt.Sprintf("since | cursor, limit, wait_seconds <= %d |", MaxSyncWait/time.Second),
 		fmt.Sprintf("A cursor has at most %d bytes", MaxSyncCursor),
 		fmt.Sprintf("and %d refusals; `stage` has at most %d bytes", maxSyncRejects, maxStage),
@@ -76,7 +76,7 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 		fmt.Sprintf("again after %s, doubling to %s", seconds(l.RedialMin), seconds(l.RedialMax)),
 		fmt.Sprintf("| topics in one subscription message | %d |", gossip.MaxSubscriptions),
 		fmt.Sprintf("one for each %d KiB of an eighth of the memory, at most half of the file descriptors (`p2p.connections`), clients %d; of one address %d, or a %dth of all |", transport.ConnMemory>>10, DefaultLimits(RoleClient).ConnHigh, transport.ConnsPerIP, transport.IPShare),
-		fmt.Sprintf("at most %s refusals are remembered", grouped(maxRefusals)),
+		fmt.Sprintf("at most %s refusals are remembered", grouped(maxBans)),
 	} {
 		says(want)
 	}

@@ -19,7 +19,7 @@ const (
 )
 
 // pair starts a validator that certifies every payment, and a client.
-func pair(s *scene, change ...func(*p2p.Config)) (v, client *actor) {
+func pair(s *simulation, change ...func(*p2p.Config)) (v, client *testNode) {
 	v = s.start("v0", 0, change...)
 	v.rec.SubmitBy(func(_ context.Context, _ p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
 		results := make([]p2p.SubmitResult, len(items))
@@ -34,7 +34,7 @@ func pair(s *scene, change ...func(*p2p.Config)) (v, client *actor) {
 }
 
 func TestSubmit(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		items := s.world.Payments(64)
 		began := time.Now()
@@ -63,7 +63,7 @@ func TestSubmit(t *testing.T) {
 
 // TestSubmitItemByItem: an invalid payment gets its refusal while the others pass.
 func TestSubmitItemByItem(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		w := s.world
 		good := fastpay.Payment{Tx: w.Tx(w.Now, 0, 0)}.Encode()
@@ -113,7 +113,7 @@ func TestSubmitItemByItem(t *testing.T) {
 }
 
 func TestSubmitToWhomDoesNotVote(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		_, client := pair(s)
 		other := s.start("c1", -1, func(c *p2p.Config) { c.Peers = []string{client.host.Addr()} })
 		s.ready(other)
@@ -130,7 +130,7 @@ func TestSubmitToWhomDoesNotVote(t *testing.T) {
 
 // TestFaultyAnswers: what a validator's fault or malice leads to at the client.
 func TestFaultyAnswers(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		w, ctx := s.world, s.Context()
 		items := w.Payments(2)
@@ -172,11 +172,11 @@ func TestFaultyAnswers(t *testing.T) {
 }
 
 func TestRateLimit(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s, func(c *p2p.Config) { c.Limits.SubmitRate = p2p.Rate{PerSecond: 1, Burst: 2} })
 		other := s.start("c1", -1)
 		s.ready(other)
-		ask := func(a *actor) error {
+		ask := func(a *testNode) error {
 			_, err := a.Submit(s.Context(), v.ID(), s.world.Payments(1))
 			return err
 		}
@@ -204,7 +204,7 @@ func TestRateLimit(t *testing.T) {
 // TestSlowRequester: a peer that does not finish its request is cut off at the
 // deadline, to the millisecond.
 func TestSlowRequester(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		for _, sent := range [][]byte{nil, {0, 0}, {0, 0, 1, 0, 0xc1}} {
 			stream, err := client.OpenRaw(s.Context(), v.ID(), submitProtocol)
@@ -227,7 +227,7 @@ func TestSlowRequester(t *testing.T) {
 // TestSlowResponder: a peer that does not answer costs the timeout, or less if the
 // caller wants it so.
 func TestSlowResponder(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		v.AnswerRaw(submitProtocol, hang)
 		began := time.Now()
@@ -245,7 +245,7 @@ func TestSlowResponder(t *testing.T) {
 
 // TestBrokenRequests: bytes that are no request reset the stream as a violation.
 func TestBrokenRequests(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		for name, c := range map[string]struct {
 			protocol string
@@ -280,7 +280,7 @@ func TestBrokenRequests(t *testing.T) {
 }
 
 func TestRequestsWithoutAConnection(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		_, client := pair(s)
 		nobody := s.net.Host("nobody").PeerID()
 		if _, err := client.Submit(s.Context(), nobody, s.world.Payments(1)); !errors.Is(err, p2p.ErrNotConnected) {
@@ -299,7 +299,7 @@ func TestRequestsWithoutAConnection(t *testing.T) {
 }
 
 func TestSync(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		w := s.world
 		var asked []p2p.SyncRequest
@@ -357,7 +357,7 @@ func TestSync(t *testing.T) {
 // TestSyncWaits: a request may wait beyond the timeout for something new, and a
 // stopping node ends the wait at once.
 func TestSyncWaits(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		v.rec.SyncBy(func(ctx context.Context, _ p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 			timer := time.NewTimer(req.Wait)
@@ -392,7 +392,7 @@ func TestSyncWaits(t *testing.T) {
 
 // TestSubmitDrains: a stopping validator finishes what it has begun.
 func TestSubmitDrains(t *testing.T) {
-	play(t, 1, func(s *scene) {
+	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
 		v.rec.SubmitBy(func(_ context.Context, _ p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
 			time.Sleep(time.Second)

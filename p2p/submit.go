@@ -31,7 +31,7 @@ type submitBody struct {
 	ID           fastpay.ID
 	Certificates []rlp.RawValue
 	Rejects      []rejectBody
-	Further      further `rlp:"tail"`
+	Further      extensionFields `rlp:"tail"`
 }
 
 // encodeSubmitResults returns the response of a submit: the list of results, one

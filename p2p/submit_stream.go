@@ -14,7 +14,7 @@ import (
 // [ErrTooLarge], or the context's error.
 func (n *Node) Submit(ctx context.Context, to PeerID, items []fastpay.Payment) ([]SubmitResult, error) {
 	results, err := n.submit(ctx, to, items)
-	n.metrics.submitAsked.WithLabelValues(wire.CallResult(err)).Inc()
+	n.metrics.submitSent.WithLabelValues(wire.CallResult(err)).Inc()
 	if err != nil {
 		return nil, fmt.Errorf("submitting %d payments: %w", len(items), err)
 	}
@@ -57,7 +57,7 @@ func (n *Node) submitService() *wire.Service {
 func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([]byte, error) {
 	results := make([]SubmitResult, len(items))
 	var payments []fastpay.Payment
-	var places []int // of the payments among the items
+	var indexes []int // of the payments among the items
 	parsed, errs := n.verify.payments(items)
 	for i, p := range parsed {
 		switch {
@@ -66,12 +66,12 @@ func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([
 		case n.cfg.Role != RoleValidator:
 			results[i] = SubmitResult{ID: p.Tx.ID(), Reject: notValidator()}
 		default:
-			n.followers.learned(p.Tx)
-			payments, places = append(payments, p), append(places, i)
+			n.subscribers.flushEarly(p.Tx)
+			payments, indexes = append(payments, p), append(indexes, i)
 		}
 	}
 	if len(payments) > 0 {
-		if err := n.decide(ctx, from, payments, places, results); err != nil {
+		if err := n.decide(ctx, from, payments, indexes, results); err != nil {
 			return nil, err
 		}
 	}
@@ -86,7 +86,7 @@ func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([
 }
 
 // decide asks the role and puts its results into their places.
-func (n *Node) decide(ctx context.Context, from PeerID, payments []fastpay.Payment, places []int, results []SubmitResult) error {
+func (n *Node) decide(ctx context.Context, from PeerID, payments []fastpay.Payment, indexes []int, results []SubmitResult) error {
 	decided := n.cfg.Responder.Submit(ctx, from, payments)
 	if len(decided) != len(payments) {
 		return fmt.Errorf("submit responder returned %d results for %d payments", len(decided), len(payments))
@@ -96,7 +96,7 @@ func (n *Node) decide(ctx context.Context, from PeerID, payments []fastpay.Payme
 			return err
 		}
 		r.ID = payments[i].Tx.ID()
-		results[places[i]] = r
+		results[indexes[i]] = r
 	}
 	return nil
 }

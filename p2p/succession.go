@@ -42,7 +42,7 @@ type successionRequestBody struct {
 	Committee common.Hash
 	Proposals bool
 	Held      []common.Hash
-	Further   further `rlp:"tail"`
+	Further   extensionFields `rlp:"tail"`
 }
 
 // successionResponseBody is the RLP form of a response:
@@ -53,7 +53,7 @@ type successionResponseBody struct {
 	Chosen      common.Hash
 	Start       uint64
 	Words       []fastpay.Word
-	Further     further `rlp:"tail"`
+	Further     extensionFields `rlp:"tail"`
 }
 
 // Successors asks a connected peer who has followed a committee. The error wraps one of the Err… values of
@@ -90,7 +90,7 @@ func (n *Node) answerSuccessors(req *successionRequestBody) []byte {
 	b := successionResponseBody{Chosen: resp.Chosen, Start: resp.Start, Words: resp.Words}
 	size := successionOverhead
 	for _, w := range resp.Words {
-		size += wordOverhead + len(w.Signature)
+		size += voteOverhead + len(w.Signature)
 	}
 	fit := func(from [][]byte) (some [][]byte) {
 		for _, raw := range from {
@@ -110,5 +110,5 @@ const (
 	// successionOverhead bounds the bytes of a response beside its lists' contents.
 	successionOverhead = 256
 	// wordOverhead bounds the bytes of a word beside its signature: an index and headers.
-	wordOverhead = 16
+	voteOverhead = 16
 )

@@ -114,25 +114,25 @@ const (
 )
 
 // named reports whether the answer to a kind has names instead of items.
-func (k SyncKind) named() bool { return k == SyncNames || k == SyncBucketNames }
+func (k SyncKind) returnsNames() bool { return k == SyncNames || k == SyncBucketNames }
 
 // check reports the first thing in r that the protocol does not allow.
 func (r *SyncRequest) check() error {
 	if r.Kind < SyncIDs || r.Kind > SyncBucketNames {
 		return fmt.Errorf("sync request of kind %d is unknown", r.Kind)
 	}
-	paged, most := r.Kind != SyncIDs && r.Kind != SyncDigests, MaxSyncItems
-	if r.Kind.named() {
-		most = MaxSyncNames
+	paged, limit := r.Kind != SyncIDs && r.Kind != SyncDigests, MaxSyncItems
+	if r.Kind.returnsNames() {
+		limit = MaxSyncNames
 	}
 	switch {
 	case r.Kind == SyncIDs && (len(r.IDs) == 0 || len(r.IDs) > MaxSyncItems):
 		return fmt.Errorf("sync request has %d tx ids, must have 1 to %d", len(r.IDs), MaxSyncItems)
-	case paged && (r.Limit < 1 || r.Limit > most):
-		return fmt.Errorf("sync request has a limit of %d, must be 1 to %d", r.Limit, most)
+	case paged && (r.Limit < 1 || r.Limit > limit):
+		return fmt.Errorf("sync request has a limit of %d, must be 1 to %d", r.Limit, limit)
 	case len(r.Accounts) > MaxSyncAccounts:
 		return fmt.Errorf("sync request has %d accounts, must have at most %d", len(r.Accounts), MaxSyncAccounts)
-	case r.Kind == SyncBucketNames && !ascend(r.Buckets):
+	case r.Kind == SyncBucketNames && !ascending(r.Buckets):
 		return fmt.Errorf("sync request has buckets %d: the list must be non-empty and strictly ascending", r.Buckets)
 	case len(r.Cursor) > MaxSyncCursor:
 		return fmt.Errorf("sync cursor has %d bytes, must have at most %d", len(r.Cursor), MaxSyncCursor)
@@ -143,7 +143,7 @@ func (r *SyncRequest) check() error {
 }
 
 // ascend reports whether there are buckets, and each is above the one before.
-func ascend(buckets []uint8) bool {
+func ascending(buckets []uint8) bool {
 	for i := 1; i < len(buckets); i++ {
 		if buckets[i-1] >= buckets[i] {
 			return false
@@ -154,7 +154,7 @@ func ascend(buckets []uint8) bool {
 
 // checkUnused makes sure that there is one form of each request.
 func (r *SyncRequest) checkUnused() error {
-	cursor := r.Kind == SyncAccount || r.Kind == SyncSince || r.Kind == SyncBucket || r.Kind.named()
+	cursor := r.Kind == SyncAccount || r.Kind == SyncSince || r.Kind == SyncBucket || r.Kind.returnsNames()
 	for _, f := range []struct {
 		name string
 		set  bool
@@ -179,7 +179,7 @@ func (r *SyncRequest) checkUnused() error {
 }
 
 // most is the number of items an answer may have.
-func (r *SyncRequest) most() int {
+func (r *SyncRequest) maxItems() int {
 	switch r.Kind {
 	case SyncIDs:
 		return len(r.IDs)
@@ -191,7 +191,7 @@ func (r *SyncRequest) most() int {
 }
 
 // wants reports whether tx answers r.
-func (r *SyncRequest) wants(tx *fastpay.Tx) bool {
+func (r *SyncRequest) matches(tx *fastpay.Tx) bool {
 	switch r.Kind {
 	case SyncIDs:
 		return slices.Contains(r.IDs, tx.ID())

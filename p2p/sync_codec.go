@@ -32,7 +32,7 @@ type syncRequestBody struct {
 	Bucket      uint8
 	Accounts    []common.Address
 	Buckets     []byte
-	Further     further `rlp:"tail"`
+	Further     extensionFields `rlp:"tail"`
 }
 
 // encode returns the request's bytes. r has been checked.
@@ -79,7 +79,7 @@ type syncResponseBody struct {
 	More    bool
 	Digests []common.Hash
 	Names   []byte
-	Further further `rlp:"tail"`
+	Further extensionFields `rlp:"tail"`
 }
 
 // nameBytes is the length of a name on the wire: a tx id and a state.
@@ -113,7 +113,7 @@ type syncItemBody struct {
 	Certificates rlp.RawValue
 	Rejects      rlp.RawValue
 	Stage        string
-	Further      further `rlp:"tail"`
+	Further      extensionFields `rlp:"tail"`
 }
 
 // encode returns the item's bytes.
@@ -185,13 +185,13 @@ func decodeSyncResponse(v *verifier, data []byte, req *SyncRequest) (SyncRespons
 	if len(b.Digests) != want || len(b.Next) > MaxSyncCursor {
 		return SyncResponse{}, fmt.Errorf("%w: sync response with %d digests and a cursor of %d bytes", wire.ErrMalformed, len(b.Digests), len(b.Next))
 	}
-	items, err := wire.SplitList("items of a sync response", b.Items, req.most())
+	items, err := wire.SplitList("items of a sync response", b.Items, req.maxItems())
 	if err != nil {
 		return SyncResponse{}, err
 	}
 	resp := SyncResponse{Next: b.Next, More: b.More, Digests: b.Digests}
 	limit := 0
-	if req.Kind.named() {
+	if req.Kind.returnsNames() {
 		limit = req.Limit
 	}
 	if resp.Names, err = decodeNames(b.Names, limit); err != nil {
@@ -230,7 +230,7 @@ func decodeSyncItem(v *verifier, raw []byte, req *SyncRequest) (item SyncItem, d
 		return SyncItem{}, 0, fmt.Errorf("%w: stage of %d bytes", wire.ErrMalformed, len(b.Stage))
 	}
 	tx, err := v.tx(b.Tx)
-	if err != nil || !req.wants(tx) {
+	if err != nil || !req.matches(tx) {
 		return SyncItem{}, 1, nil
 	}
 	item = SyncItem{Tx: tx, Stage: fastpay.Stage(printable(b.Stage))}

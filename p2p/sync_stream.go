@@ -13,14 +13,14 @@ import (
 // requests or the context's error.
 func (n *Node) Sync(ctx context.Context, from PeerID, req SyncRequest) (SyncResponse, error) {
 	resp, err := n.sync(ctx, from, &req)
-	n.metrics.syncAsked.WithLabelValues(req.Kind.String(), wire.CallResult(err)).Inc()
+	n.metrics.syncSent.WithLabelValues(req.Kind.String(), wire.CallResult(err)).Inc()
 	if err != nil {
 		return SyncResponse{}, fmt.Errorf("syncing %s: %w", req.Kind, err)
 	}
 	n.metrics.syncItems.WithLabelValues(req.Kind.String()).Add(float64(len(resp.Items)))
 	n.metrics.syncDropped.Add(float64(resp.Dropped))
 	for i := range resp.Items {
-		n.followers.learned(resp.Items[i].Tx)
+		n.subscribers.flushEarly(resp.Items[i].Tx)
 	}
 	return resp, nil
 }

@@ -58,8 +58,8 @@ func TestSyncRequests(t *testing.T) {
 			t.Errorf("%s comes back as %+v, was %+v", want.Kind, got, want)
 		}
 	}
-	most := SyncRequest{Kind: SyncIDs, IDs: make([]fastpay.ID, MaxSyncItems)}
-	if n := len(most.encode()); n > wire.Sync.MaxRequest {
+	limit := SyncRequest{Kind: SyncIDs, IDs: make([]fastpay.ID, MaxSyncItems)}
+	if n := len(limit.encode()); n > wire.Sync.MaxRequest {
 		t.Errorf("the largest request has %d bytes, above its limit of %d", n, wire.Sync.MaxRequest)
 	}
 }

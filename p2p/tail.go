@@ -69,7 +69,7 @@ func (n *Node) Tail() (*Tail, error) {
 	if !n.gossip.tails.add(t) {
 		return nil, fmt.Errorf("%w: the limit is %d, close one of them", ErrTooManyTails, maxTails)
 	}
-	if err := n.gossip.tune(); err != nil {
+	if err := n.gossip.updateRelays(); err != nil {
 		t.Close()
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (n *Node) Tail() (*Tail, error) {
 // Close ends the queue. More than once is no error.
 func (t *Tail) Close() {
 	t.gossip.tails.remove(t)
-	if err := t.gossip.tune(); err != nil {
+	if err := t.gossip.updateRelays(); err != nil {
 		log.Warnw("leaving topics without readers", "err", err)
 	}
 }
@@ -136,8 +136,8 @@ func (t *Tail) take() (h Heard, ok bool) {
 // put queues a message, or counts it if there is no room.
 func (t *Tail) put(h Heard) {
 	t.mu.Lock()
-	room := len(t.waiting) < tailMessages && t.bytes+len(h.Data) <= tailBytes
-	if room {
+	fits := len(t.waiting) < tailMessages && t.bytes+len(h.Data) <= tailBytes
+	if fits {
 		h.Dropped, t.dropped = t.dropped, 0
 		t.waiting = append(t.waiting, h)
 		t.bytes += len(h.Data)
@@ -145,7 +145,7 @@ func (t *Tail) put(h Heard) {
 		t.dropped++
 	}
 	t.mu.Unlock()
-	if room {
+	if fits {
 		t.added.Notify()
 	}
 }
@@ -158,7 +158,7 @@ func (s *tails) readers() []*Tail {
 }
 
 // tell queues a message for every reader.
-func (s *tails) tell(heard func() Heard) {
+func (s *tails) publish(heard func() Heard) {
 	readers := s.readers()
 	if len(readers) == 0 {
 		return

@@ -12,7 +12,7 @@ import (
 // What a slow reader has no room for is dropped, the newest first, and counted with the
 // next message; gossip and other readers go on.
 func TestTailOfASlowReader(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		w := s.world
 		slow := s.tail(all[1])
@@ -26,18 +26,18 @@ func TestTailOfASlowReader(t *testing.T) {
 			}
 			s.await(all[1], func() bool { return len(all[1].rec.Heads()) == from+n })
 		}
-		const room, more = p2p.TailMessages, 5
-		publish(0, room+more)
-		for i := range room {
+		const topics, more = p2p.TailMessages, 5
+		publish(0, topics+more)
+		for i := range topics {
 			if h := s.next(slow); h.Dropped != 0 || !isHead(w, h, i) {
 				s.Fatalf("message %d is not the head of that height, or %d were dropped", i, h.Dropped)
 			}
 		}
-		publish(room+more, 1)
-		if h := s.next(slow); h.Dropped != more || !isHead(w, h, room+more) {
+		publish(topics+more, 1)
+		if h := s.next(slow); h.Dropped != more || !isHead(w, h, topics+more) {
 			s.Errorf("%d messages were dropped, want %d", h.Dropped, more)
 		}
-		publish(room+more+1, 1)
+		publish(topics+more+1, 1)
 		if h := s.next(slow); h.Dropped != 0 {
 			s.Errorf("%d messages were dropped once more", h.Dropped)
 		}

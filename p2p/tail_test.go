@@ -11,7 +11,7 @@ import (
 )
 
 // next reads a tail.
-func (s *scene) next(tail *p2p.Tail) p2p.Heard {
+func (s *simulation) next(tail *p2p.Tail) p2p.Heard {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), 10*time.Second)
 	defer cancel()
@@ -22,7 +22,7 @@ func (s *scene) next(tail *p2p.Tail) p2p.Heard {
 	return h
 }
 
-func (s *scene) tail(a *actor) *p2p.Tail {
+func (s *simulation) tail(a *testNode) *p2p.Tail {
 	s.Helper()
 	tail, err := a.Tail()
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *scene) tail(a *actor) *p2p.Tail {
 
 // A tail has each message once, with what became of it, and those of the node itself.
 func TestTailOfGossip(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		client := s.start("c0", -1)
 		s.ready(client)
@@ -82,7 +82,7 @@ func TestTailOfGossip(t *testing.T) {
 
 // TestScoresComeWhenTheirListSays: those of connected peers, ten seconds after the start, and none for who is alone.
 func TestScoresComeWhenTheirListSays(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		all, alone := s.startAll(), s.start("c0", -1, func(c *p2p.Config) { c.Members = nil })
 		if n := len(all[0].Scores()); n != 0 {
 			s.Errorf("%d scores at the start", n)
@@ -98,7 +98,7 @@ func TestScoresComeWhenTheirListSays(t *testing.T) {
 }
 
 // score is what a node thinks of a neighbour.
-func score(a *actor, id p2p.PeerID) p2p.ScoreInfo {
+func score(a *testNode, id p2p.PeerID) p2p.ScoreInfo {
 	for _, s := range a.Scores() {
 		if s.ID == id {
 			return s
@@ -109,7 +109,7 @@ func score(a *actor, id p2p.PeerID) p2p.ScoreInfo {
 
 // Readers are few, and one that closes makes room for another.
 func TestTailsAreFew(t *testing.T) {
-	play(t, 2, func(s *scene) {
+	simulate(t, 2, func(s *simulation) {
 		node := s.startAll()[0]
 		var open []*p2p.Tail
 		for range p2p.MaxTails {

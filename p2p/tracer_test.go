@@ -75,7 +75,7 @@ func TestTracerKnowsTheMesh(t *testing.T) {
 
 // gossiped are the series of a registry that count what became of gossip, by name and label
 // values; of a histogram how often it was observed.
-func gossiped(t *testing.T, registry *prometheus.Registry) map[string]float64 {
+func gossipSeries(t *testing.T, registry *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := registry.Gather()
 	if err != nil {
@@ -163,7 +163,7 @@ func TestTracerCounts(t *testing.T) {
 	want["allegro_gossip_rpc_dropped_total"] = 3
 	want["allegro_gossip_bytes_total in"] = size
 	want["allegro_gossip_bytes_total out"] = 2 * size
-	got := gossiped(t, registry)
+	got := gossipSeries(t, registry)
 	for name := range want {
 		got[name] += 0
 	}

@@ -19,22 +19,22 @@ type ownMessage struct{}
 
 // validator returns the function that decides on a topic's messages before they are
 // forwarded. It runs on pubsub's validation workers.
-func (g *gossipRouter) validator(r *room, kind gossip.Kind) pubsub.ValidatorEx {
+func (g *gossipRouter) validator(r *committeeTopics, kind gossip.Kind) pubsub.ValidatorEx {
 	m := &g.metrics.gossip.Topics[kind]
 	return func(ctx context.Context, from PeerID, msg *pubsub.Message) pubsub.ValidationResult {
 		if _, own := msg.ValidatorData.(ownMessage); own {
-			g.tails.tell(func() Heard { return heard(r.committee, kind, from, msg, time.Now(), true, nil) })
+			g.tails.publish(func() Heard { return newHeard(r.committee, kind, from, msg, time.Now(), true, nil) })
 			return pubsub.ValidationAccept
 		}
 		began := time.Now()
-		came, err := g.check(r.committee, kind, from, msg.GetData())
+		origin, err := g.check(r.committee, kind, from, msg.GetData())
 		m.Validation.Observe(time.Since(began).Seconds())
 		if ctx.Err() != nil {
 			return pubsub.ValidationIgnore // the node stops: its answer is no judgement
 		}
-		g.tails.tell(func() Heard { return heard(r.committee, kind, from, msg, began, false, err) })
+		g.tails.publish(func() Heard { return newHeard(r.committee, kind, from, msg, began, false, err) })
 		if err == nil {
-			if r.settled(kind, from, came, g.chance) {
+			if r.redundant(kind, from, origin, g.random) {
 				msg.ValidatorData = gossip.Redundant{}
 				return pubsub.ValidationIgnore
 			}
@@ -52,7 +52,7 @@ func (g *gossipRouter) validator(r *room, kind gossip.Kind) pubsub.ValidatorEx {
 }
 
 // heard describes a message for those who read along.
-func heard(c *fastpay.Committee, kind gossip.Kind, from PeerID, msg *pubsub.Message, at time.Time, own bool, err error) Heard {
+func newHeard(c *fastpay.Committee, kind gossip.Kind, from PeerID, msg *pubsub.Message, at time.Time, own bool, err error) Heard {
 	data := msg.GetData()
 	if value, _, _, err := gossip.SplitPayload(data); err == nil {
 		data = value
@@ -65,32 +65,32 @@ func heard(c *fastpay.Committee, kind gossip.Kind, from PeerID, msg *pubsub.Mess
 
 // check verifies a message and hands it to the sink. A panic is a fault of this peer: the
 // message is ignored.
-func (g *gossipRouter) check(c *fastpay.Committee, kind gossip.Kind, from PeerID, data []byte) (came provenance, err error) {
+func (g *gossipRouter) check(c *fastpay.Committee, kind gossip.Kind, from PeerID, data []byte) (origin provenance, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			log.Errorw("panic while validating gossip", "topic", kind.String(), "panic", p, "stack", string(debug.Stack()))
 			err = fmt.Errorf("%w: panic: %v", fastpay.TemporaryUnavailable, p)
 		}
 	}()
-	came.author = nobody
-	var beside []byte
-	data, came.reached, beside, err = gossip.SplitPayload(data)
+	origin.author = noAuthor
+	var extra []byte
+	data, origin.reached, extra, err = gossip.SplitPayload(data)
 	if err != nil {
-		return came, err
+		return origin, err
 	}
 	switch kind {
 	case gossip.Tx:
 		err = g.checkPayments(c, from, data)
 	case gossip.Cert:
-		came.author, err = g.checkVotes(c, from, data)
+		origin.author, err = g.checkVotes(c, from, data)
 	case gossip.Head:
-		if err = g.checkHead(c, from, data); err == nil && g.lacks.hear(c, from, data, decodeLacks(beside)) {
+		if err = g.checkHead(c, from, data); err == nil && g.lacks.record(c, from, data, decodeLacks(extra)) {
 			g.changed()
 		}
 	case gossip.Evidence:
 		err = g.checkEvidence(c, from, data)
 	}
-	return came, err
+	return origin, err
 }
 
 // checkHead verifies a member's view of the chain.
@@ -130,20 +130,20 @@ func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []b
 	if g.wallet {
 		return gossip.Worst(errs) // somebody reads along; the wallet is told of its own payments
 	}
-	judged := g.take(from, good)
+	results := g.deliver(from, good)
 	for _, p := range good {
-		g.followers.learned(p.Tx)
+		g.subscribers.flushEarly(p.Tx)
 	}
 	for i := range errs {
 		if errs[i] == nil {
-			errs[i], judged = judged[0], judged[1:]
+			errs[i], results = results[0], results[1:]
 		}
 	}
 	return gossip.Worst(errs)
 }
 
 // take hands payments to the sink, and returns its word on each.
-func (g *gossipRouter) take(from PeerID, payments []fastpay.Payment) []error {
+func (g *gossipRouter) deliver(from PeerID, payments []fastpay.Payment) []error {
 	if g.sink.payments != nil && len(payments) > 0 {
 		errs := g.sink.payments.GossipPayments(from, payments)
 		if len(errs) != len(payments) {
@@ -165,14 +165,14 @@ func (g *gossipRouter) checkVotes(c *fastpay.Committee, from PeerID, data []byte
 	g.metrics.certVerify.Observe(time.Since(began).Seconds())
 	if err := inTopic(c, err, b); err != nil {
 		g.metrics.certInvalid.WithLabelValues(string(fastpay.Classify(err).Code)).Inc()
-		return nobody, err
+		return noAuthor, err
 	}
 	if g.wallet {
 		return b.Signer(), nil
 	}
 	err = g.sink.GossipBatch(from, b)
 	if err == nil {
-		g.followers.relayVotes(b)
+		g.subscribers.relayVotes(b)
 	}
 	return b.Signer(), err
 }

@@ -18,13 +18,13 @@ type verifier struct {
 	*fastpay.Verifier
 	cores task.Pool
 
-	seed       maphash.Seed
-	mu         sync.Mutex
-	young, old map[uint64]*sighting // by a hash of the payment's bytes; guarded by mu
+	seed              maphash.Seed
+	mu                sync.Mutex
+	current, previous map[uint64]*verification // by a hash of the payment's bytes; guarded by mu
 }
 
 // sighting is a payment that is being verified, or was a moment ago.
-type sighting struct {
+type verification struct {
 	raw  []byte        // its bytes
 	done chan struct{} // closed when tx and err are set
 	tx   *fastpay.Tx
@@ -33,12 +33,12 @@ type sighting struct {
 
 // maxSightings is the number of payments after which the older half is forgotten: those of
 // half a second at the highest rate. By then the role holds them.
-const maxSightings = 4096
+const maxVerifications = 4096
 
 func newVerifier(rules *fastpay.Rules, held fastpay.Memory) *verifier {
 	return &verifier{
 		Verifier: fastpay.NewVerifier(rules, held), cores: task.NewPool(), seed: maphash.MakeSeed(),
-		young: make(map[uint64]*sighting),
+		current: make(map[uint64]*verification),
 	}
 }
 
@@ -47,20 +47,20 @@ func newVerifier(rules *fastpay.Rules, held fastpay.Memory) *verifier {
 func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 	key := maphash.Bytes(v.seed, raw)
 	v.mu.Lock()
-	s := v.young[key]
+	s := v.current[key]
 	if s == nil {
-		s = v.old[key]
+		s = v.previous[key]
 	}
 	if s != nil && bytes.Equal(s.raw, raw) {
 		v.mu.Unlock()
 		<-s.done
 		return s.tx, s.err
 	}
-	if len(v.young) >= maxSightings/2 {
-		v.young, v.old = make(map[uint64]*sighting, maxSightings/2), v.young
+	if len(v.current) >= maxVerifications/2 {
+		v.current, v.previous = make(map[uint64]*verification, maxVerifications/2), v.current
 	}
-	s = &sighting{raw: raw, done: make(chan struct{})}
-	v.young[key] = s
+	s = &verification{raw: raw, done: make(chan struct{})}
+	v.current[key] = s
 	v.mu.Unlock()
 
 	var tx *fastpay.Tx
@@ -70,7 +70,7 @@ func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 		defer v.mu.Unlock()
 		s.tx, s.err = tx, err
 		if err != nil { // nothing is remembered of what does not verify
-			for _, m := range []map[uint64]*sighting{v.young, v.old} {
+			for _, m := range []map[uint64]*verification{v.current, v.previous} {
 				if m[key] == s {
 					delete(m, key)
 				}
@@ -87,12 +87,12 @@ func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 // payment verifies an item of a tx message. Fields that a later version adds behind those
 // that this one knows are passed over.
 func (v *verifier) payment(item []byte) (fastpay.Payment, error) {
-	tx, parents, further, ok := splitItem(item)
+	tx, parents, extended, ok := splitItem(item)
 	switch {
 	case ok && len(parents) == 1: // an empty list
 		tx, err := v.tx(tx)
 		return fastpay.Payment{Tx: tx}, err
-	case ok && further:
+	case ok && extended:
 		item = wire.Encode([]rlp.RawValue{tx, parents})
 	}
 	return v.ParsePayment(item)
@@ -107,7 +107,7 @@ func (v *verifier) payments(items [][]byte) ([]fastpay.Payment, []error) {
 
 // splitItem returns the two fields of an item that this version knows, and whether there
 // are further ones. It reports false for what is no such item.
-func splitItem(item []byte) (tx, parents []byte, further, ok bool) {
+func splitItem(item []byte) (tx, parents []byte, extended, ok bool) {
 	fields, rest, err := rlp.SplitList(item)
 	if err != nil || len(rest) > 0 {
 		return nil, nil, false, false

@@ -51,9 +51,9 @@ func TestCoresShareWork(t *testing.T) {
 }
 
 // counted is a memory that holds nothing and counts who asks: each verification does.
-type counted struct{ asked atomic.Int32 }
+type countingMemory struct{ asked atomic.Int32 }
 
-func (c *counted) Tx(fastpay.ID) (*fastpay.Tx, bool) {
+func (c *countingMemory) Tx(fastpay.ID) (*fastpay.Tx, bool) {
 	c.asked.Add(1)
 	return nil, false
 }
@@ -61,7 +61,7 @@ func (c *counted) Tx(fastpay.ID) (*fastpay.Tx, bool) {
 // TestPaymentIsVerifiedOnce though it comes from many peers at once, in messages that go
 // away.
 func TestPaymentIsVerifiedOnce(t *testing.T) {
-	w, held := NewWorld(t, 1), &counted{}
+	w, held := NewWorld(t, 1), &countingMemory{}
 	v := newVerifier(w.Rules, held)
 	want := w.Tx(w.Now, 0, 0)
 	got := make([]*fastpay.Tx, 32)
@@ -91,12 +91,12 @@ func TestPaymentIsVerifiedOnce(t *testing.T) {
 		}
 	}
 	// What is remembered is bounded.
-	for i := range 2 * maxSightings {
+	for i := range 2 * maxVerifications {
 		raw := bytes.Clone(want.Encode())
 		raw[len(raw)-1-i%60] ^= byte(1 + i/60)
 		_, _ = v.tx(raw)
 	}
-	if n := len(v.young) + len(v.old); n > maxSightings {
+	if n := len(v.current) + len(v.previous); n > maxVerifications {
 		t.Errorf("%d payments are remembered", n)
 	}
 }

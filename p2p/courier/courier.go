@@ -43,14 +43,14 @@ type Courier struct {
 
 	mu      sync.Mutex // guards what is below, and what members say of it
 	open    []Sent     // the oldest first
-	members map[[ed25519.PublicKeySize]byte]*member
+	workers map[[ed25519.PublicKeySize]byte]*worker
 }
 
 // New returns a Courier that has nothing to hand out.
 func New(cfg Config) *Courier {
 	return &Courier{
 		cfg: cfg, metrics: newMetrics(cfg.Registerer), wake: wake.NewSignal(),
-		members: make(map[[ed25519.PublicKeySize]byte]*member),
+		workers: make(map[[ed25519.PublicKeySize]byte]*worker),
 	}
 }
 
@@ -70,7 +70,7 @@ func awaits(b *fastpay.Board, tx *fastpay.Tx, validator ed25519.PublicKey) bool 
 }
 
 // hand submits payments to the peer of a validator and takes what it answers.
-func (c *Courier) hand(ctx context.Context, node Node, peer p2p.PeerID, validator ed25519.PublicKey, payments []fastpay.Payment) {
+func (c *Courier) submit(ctx context.Context, node Node, peer p2p.PeerID, validator ed25519.PublicKey, payments []fastpay.Payment) {
 	begun := c.cfg.Now()
 	results, err := node.Submit(ctx, peer, payments)
 	if err != nil {

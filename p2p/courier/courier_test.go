@@ -32,12 +32,12 @@ type world struct {
 	committee       *fastpay.Committee
 	keys            []ed25519.PrivateKey // by signer index
 
-	began  time.Time
-	takes  time.Duration // how long an answer takes
-	answer func(signer int, tx *fastpay.Tx) p2p.SubmitResult
+	began   time.Time
+	latency time.Duration // how long an answer takes
+	answer  func(signer int, tx *fastpay.Tx) p2p.SubmitResult
 
-	mu     sync.Mutex // guards handed
-	handed []submit
+	mu      sync.Mutex // guards handed
+	submits []submit
 }
 
 // submit is a request that a member got.
@@ -120,9 +120,9 @@ func (w *world) Submit(_ context.Context, peer p2p.PeerID, payments []fastpay.Pa
 		return nil, err
 	}
 	w.mu.Lock()
-	w.handed = append(w.handed, submit{signer, time.Since(w.began), payments})
+	w.submits = append(w.submits, submit{signer, time.Since(w.began), payments})
 	w.mu.Unlock()
-	time.Sleep(w.takes)
+	time.Sleep(w.latency)
 	results := make([]p2p.SubmitResult, len(payments))
 	for i, p := range payments {
 		results[i] = w.answer(signer, p.Tx)
@@ -150,10 +150,10 @@ func (w *world) after(moment time.Duration) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var out []string
-	for _, s := range w.handed {
+	for _, s := range w.submits {
 		out = append(out, fmt.Sprintf("%d at %s: %d", s.signer, s.at, len(s.payments)))
 	}
-	w.handed = nil
+	w.submits = nil
 	slices.Sort(out)
 	return out
 }
@@ -197,7 +197,7 @@ func TestAPaymentIsHandedOutUntilAQuorumHasVoted(t *testing.T) {
 func TestPaymentsGatherWhileAMemberAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.takes = 300 * time.Millisecond
+		w.latency = 300 * time.Millisecond
 		w.run()
 		w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: w.member(0)})
 		w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: w.member(1)})
@@ -241,12 +241,12 @@ func TestSubmitsFitIntoAMessage(t *testing.T) {
 		w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: w.member(0)})
 		w.run()
 		synctest.Wait()
-		require.Greater(t, len(w.handed), 1)
+		require.Greater(t, len(w.submits), 1)
 		var all []fastpay.Payment
-		for i, s := range w.handed {
+		for i, s := range w.submits {
 			require.LessOrEqual(t, len(fastpay.EncodePayments(s.payments)), fastpay.MaxMessageSize)
 			if i > 0 {
-				before := w.handed[i-1].payments
+				before := w.submits[i-1].payments
 				require.Greater(t, len(fastpay.EncodePayments(append(before, s.payments[0]))), fastpay.MaxMessageSize, "another one had room")
 			}
 			all = append(all, s.payments...)

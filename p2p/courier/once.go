@@ -19,16 +19,16 @@ func (c *Courier) Once(ctx context.Context, node Node, payment fastpay.Payment) 
 	defer cancel()
 	var g errgroup.Group
 	g.SetLimit(maxAtOnce)
-	asked := 0
+	submitted := 0
 	for _, peer := range replica.Greeted(node) {
 		waits := false
 		c.cfg.Replica.Read(func(b *fastpay.Board) { waits = awaits(b, payment.Tx, peer.Member) })
 		if !waits {
 			continue
 		}
-		asked++
+		submitted++
 		g.Go(func() error {
-			c.hand(ctx, node, peer.ID, peer.Member, []fastpay.Payment{payment})
+			c.submit(ctx, node, peer.ID, peer.Member, []fastpay.Payment{payment})
 			c.cfg.Replica.Read(func(b *fastpay.Board) {
 				if b.Proved(payment.Tx.ID()) {
 					cancel() // the others have it by gossip
@@ -38,5 +38,5 @@ func (c *Courier) Once(ctx context.Context, node Node, payment fastpay.Payment) 
 		})
 	}
 	_ = g.Wait() // they log their errors: the Board tells who has not answered
-	return asked
+	return submitted
 }

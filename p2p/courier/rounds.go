@@ -23,16 +23,16 @@ type Sent struct {
 }
 
 // member is a validator while a peer that speaks for it is connected.
-type member struct {
+type worker struct {
 	key ed25519.PublicKey
 
 	// Guarded by the Courier's mutex.
-	peer   p2p.PeerID
-	since  time.Time
-	called bool // there may be something new for it
-	served bool // a goroutine hands it what there is
+	peer      p2p.PeerID
+	since     time.Time
+	scheduled bool // there may be something new for it
+	running   bool // a goroutine hands it what there is
 
-	tried map[fastpay.ID]time.Time // when it was handed a payment; owned by that goroutine
+	submitted map[fastpay.ID]time.Time // when it was handed a payment; owned by that goroutine
 }
 
 // Add takes on payments that the Replica has, until a quorum has voted or they are over. Those
@@ -61,16 +61,16 @@ func (c *Courier) PeerEvent(e p2p.PeerEvent) {
 	key := [ed25519.PublicKeySize]byte(e.Peer.Member)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	m := c.members[key]
+	m := c.workers[key]
 	if !e.Joined {
 		if m != nil && m.peer == e.Peer.ID {
-			delete(c.members, key)
+			delete(c.workers, key)
 		}
 		return
 	}
 	if m == nil {
-		m = &member{key: e.Peer.Member, tried: make(map[fastpay.ID]time.Time)}
-		c.members[key] = m
+		m = &worker{key: e.Peer.Member, submitted: make(map[fastpay.ID]time.Time)}
+		c.workers[key] = m
 	}
 	m.peer, m.since = e.Peer.ID, c.cfg.Now()
 	c.wake.Notify()
@@ -83,7 +83,7 @@ func (c *Courier) Run(ctx context.Context, node Node) error {
 	ticker := time.NewTicker(retryInterval)
 	defer ticker.Stop()
 	for {
-		for _, m := range c.call() {
+		for _, m := range c.schedule() {
 			g.Go(func() { c.serve(ctx, node, m) })
 		}
 		select {
@@ -97,16 +97,16 @@ func (c *Courier) Run(ctx context.Context, node Node) error {
 
 // call calls all members if there are payments for somebody, and returns those that nobody serves
 // yet.
-func (c *Courier) call() (idle []*member) {
+func (c *Courier) schedule() (idle []*worker) {
 	if len(c.Unfinished()) == 0 {
 		return nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, m := range c.members {
-		m.called = true
-		if !m.served {
-			m.served = true
+	for _, m := range c.workers {
+		m.scheduled = true
+		if !m.running {
+			m.running = true
 			idle = append(idle, m)
 		}
 	}
@@ -114,44 +114,44 @@ func (c *Courier) call() (idle []*member) {
 }
 
 // serve hands a member what there is for it: while one submit is under way the next batch gathers.
-func (c *Courier) serve(ctx context.Context, node Node, m *member) {
-	for c.goesOn(m) {
+func (c *Courier) serve(ctx context.Context, node Node, m *worker) {
+	for c.takeScheduled(m) {
 		for ctx.Err() == nil {
 			peer, payments := c.next(m)
 			if len(payments) == 0 {
 				break
 			}
-			c.hand(ctx, node, peer, m.key, payments)
+			c.submit(ctx, node, peer, m.key, payments)
 		}
 	}
 }
 
 // goesOn reports whether a member was called since it was last looked at. If not, nobody serves it
 // any more.
-func (c *Courier) goesOn(m *member) bool {
+func (c *Courier) takeScheduled(m *worker) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	m.served, m.called = m.called, false
-	return m.served
+	m.running, m.scheduled = m.scheduled, false
+	return m.running
 }
 
 // next returns the payments that a member is to be handed now, and to which peer.
-func (c *Courier) next(m *member) (peer p2p.PeerID, out []fastpay.Payment) {
+func (c *Courier) next(m *worker) (peer p2p.PeerID, out []fastpay.Payment) {
 	c.mu.Lock()
-	peer, since, connected := m.peer, m.since, c.members[[ed25519.PublicKeySize]byte(m.key)] == m
+	peer, since, connected := m.peer, m.since, c.workers[[ed25519.PublicKeySize]byte(m.key)] == m
 	c.mu.Unlock()
 	if !connected {
 		return "", nil
 	}
 	open, now := c.Unfinished(), c.cfg.Now()
-	m.forget(open)
-	room := fastpay.MaxMessageSize - listHeader
+	m.prune(open)
+	remaining := fastpay.MaxMessageSize - listHeader
 	for _, tx := range c.due(m, open, since, now) {
 		payment := c.cfg.Replica.Payment(tx)
-		if !fit(payment, &room) {
+		if !fit(payment, &remaining) {
 			break // the next submit takes it
 		}
-		m.tried[tx.ID()] = now
+		m.submitted[tx.ID()] = now
 		out = append(out, payment)
 	}
 	return peer, out
@@ -159,11 +159,11 @@ func (c *Courier) next(m *member) (peer p2p.PeerID, out []fastpay.Payment) {
 
 // due returns as many payments as a submit takes at most of those that wait for a member, and
 // were not handed to it lately.
-func (c *Courier) due(m *member, open []Sent, since, now time.Time) []*fastpay.Tx {
+func (c *Courier) due(m *worker, open []Sent, since, now time.Time) []*fastpay.Tx {
 	var out []*fastpay.Tx
 	c.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, p := range open {
-			last := m.tried[p.Tx.ID()]
+			last := m.submitted[p.Tx.ID()]
 			if last.IsZero() && p.At.After(since) {
 				last = p.At // gossip had a way to this validator
 			}
@@ -183,27 +183,27 @@ const listHeader = 4
 
 // fit takes a payment's bytes from the room of a submit, and reports false if
 // there are too few left.
-func fit(p fastpay.Payment, room *int) bool {
+func fit(p fastpay.Payment, remaining *int) bool {
 	n := len(p.Encode())
-	if n > *room {
+	if n > *remaining {
 		return false
 	}
-	*room -= n
+	*remaining -= n
 	return true
 }
 
 // forget drops what is known of payments that are not open any more.
-func (m *member) forget(open []Sent) {
-	if len(m.tried) <= 2*len(open)+fastpay.MaxPayments {
+func (m *worker) prune(open []Sent) {
+	if len(m.submitted) <= 2*len(open)+fastpay.MaxPayments {
 		return
 	}
 	still := make(map[fastpay.ID]bool, len(open))
 	for _, p := range open {
 		still[p.Tx.ID()] = true
 	}
-	for id := range m.tried {
+	for id := range m.submitted {
 		if !still[id] {
-			delete(m.tried, id)
+			delete(m.submitted, id)
 		}
 	}
 }

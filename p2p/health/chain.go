@@ -9,41 +9,41 @@ const (
 	// staleBlocks is how many block times without a block are no accident. A chain with fast
 	// blocks may pause for leastStale all the same.
 	staleBlocks = 3
-	leastStale  = 10 * time.Second
+	minStale    = 10 * time.Second
 	// slowFinality is how many blocks the newest finalized one may be behind the newest.
 	slowFinality = 3
 	// maxSkew is how far this machine's clock may be from the chain's. Nothing depends on the
 	// clock itself, but logs, certificates of others and people do. wrongTime is so far that a
 	// peer may start in another committee's term.
-	maxSkew   = time.Minute
-	wrongTime = time.Hour
+	maxSkew      = time.Minute
+	criticalSkew = time.Hour
 )
 
 // lookAtNode is the remedy for a chain node that does not do its work.
-const lookAtNode = "check that the chain node is running and that chain.rpc in config.toml points to it"
+const checkNodeRemedy = "check that the chain node is running and that chain.rpc in config.toml points to it"
 
 // StaleAfter is how long a chain node may show no new block.
 func StaleAfter(blockTime time.Duration) time.Duration {
-	return max(staleBlocks*blockTime, leastStale)
+	return max(staleBlocks*blockTime, minStale)
 }
 
 // Block is what the judgements of the chain want of a block.
 type Block struct{ Number, Time uint64 }
 
 // moment is the time that a block bears.
-func (b Block) moment() time.Time { return time.Unix(int64(min(b.Time, 1<<40)), 0).UTC() }
+func (b Block) timestamp() time.Time { return time.Unix(int64(min(b.Time, 1<<40)), 0).UTC() }
 
 // Head judges how long ago a node has shown its newest block.
 func Head(node string, newest Block, age, blockTime time.Duration) Finding {
 	if age = max(age, 0); age > StaleAfter(blockTime) {
-		return Bad(Down, lookAtNode, "%s has reported no new block for %s, since height %d", nodeAt(node), age.Round(time.Second), newest.Number)
+		return Bad(Down, checkNodeRemedy, "%s has reported no new block for %s, since height %d", nodeAt(node), age.Round(time.Second), newest.Number)
 	}
 	return Good("%s is at height %d; that block arrived %s ago", nodeAt(node), newest.Number, age.Round(100*time.Millisecond))
 }
 
 // NoBlock is the finding about a node that has shown nothing.
 func NoBlock(node, why string) Finding {
-	return Bad(Down, lookAtNode, "%s %s", nodeAt(node), why)
+	return Bad(Down, checkNodeRemedy, "%s %s", nodeAt(node), why)
 }
 
 // nodeAt names a chain node by its host, if that is known.
@@ -76,7 +76,7 @@ func History(node string, prunes bool, lost int) Finding {
 func Finality(newest, final Block, minSettle time.Duration, was Severity) Finding {
 	const remedy = "check the chain's own validators: Allegro's validators use only finalized blocks"
 	blocks := max(newest.Number, final.Number) - final.Number
-	behind := max(newest.moment().Sub(final.moment()), 0)
+	behind := max(newest.timestamp().Sub(final.timestamp()), 0)
 	measured := Good("finalized block %d is behind the latest block by %d in height and %s in time", final.Number, blocks, behind)
 	switch {
 	case behind >= minSettle:
@@ -97,22 +97,22 @@ func Uncertified(node string) Finding {
 // after the time that the block bears.
 func Clock(block Block, seen time.Time, blockTime time.Duration, was Severity) Finding {
 	const remedy = "set the clock, for example with NTP"
-	skew := seen.Sub(block.moment())
-	word := "ahead of"
+	skew := seen.Sub(block.timestamp())
+	direction := "ahead of"
 	if skew < 0 {
-		word = "behind"
+		direction = "behind"
 	}
 	severity, allowed := Degraded, maxSkew
 	if was != OK {
 		allowed -= maxSkew / 10
 	}
 	switch {
-	case skew.Abs() > wrongTime+blockTime:
+	case skew.Abs() > criticalSkew+blockTime:
 		severity = Down
 	case skew <= allowed+blockTime && skew >= -allowed:
 		return Good("this machine's clock agrees with the chain's: block %d arrived %s after its timestamp", block.Number, skew.Round(10*time.Millisecond))
 	}
-	return Bad(severity, remedy, "this machine's clock is %s %s the chain's", skew.Abs().Round(time.Second), word)
+	return Bad(severity, remedy, "this machine's clock is %s %s the chain's", skew.Abs().Round(time.Second), direction)
 }
 
 const (
@@ -120,42 +120,42 @@ const (
 	// one that is left out.
 	BlocksOfPace = 14
 	// otherPace is how many times as long as the other one of two block times is that are not the same.
-	otherPace = 1.5
+	maxBlockTimeRatio = 1.5
 	// leastBlockTime is the least that a network file can name. Chains may be faster.
-	leastBlockTime = time.Second
+	minBlockTime = time.Second
 )
 
 // BlockTime judges whether blocks come as often as the network file says, by the times that the
 // newest ones bear. They ascend, and heights may be missing.
-func BlockTime(newest []Block, named time.Duration, was Severity) Finding {
+func BlockTime(newest []Block, configured time.Duration, was Severity) Finding {
 	if len(newest) < BlocksOfPace {
 		return Good("too few blocks so far to measure the block time")
 	}
-	usual := pace(newest)
-	measured := Good("the block time is %s, network.toml specifies %s", usual.Round(100*time.Millisecond), named)
-	limit := otherPace
+	usual := typicalBlockTime(newest)
+	measured := Good("the block time is %s, network.toml specifies %s", usual.Round(100*time.Millisecond), configured)
+	limit := maxBlockTimeRatio
 	if was != OK {
 		limit -= 0.1
 	}
-	longer, shorter := max(usual, named), min(usual, named)
-	if longer.Seconds() <= limit*shorter.Seconds() || usual < named && named == leastBlockTime {
+	longer, shorter := max(usual, configured), min(usual, configured)
+	if longer.Seconds() <= limit*shorter.Seconds() || usual < configured && configured == minBlockTime {
 		return measured
 	}
 	remedy := fmt.Sprintf("give all peers a network.toml with chain.block_time_seconds = %.0f at the same time, or change the chain's block time to match the file",
-		max(usual, leastBlockTime).Seconds())
+		max(usual, minBlockTime).Seconds())
 	return Bad(Degraded, remedy, "%s", measured.Text)
 }
 
 // pace is the usual time from a block to the next. The longest distance is left out: a chain that
 // stood still once is not slow.
-func pace(blocks []Block) time.Duration {
+func typicalBlockTime(blocks []Block) time.Duration {
 	var all, longest time.Duration
 	heights, left := blocks[len(blocks)-1].Number-blocks[0].Number, uint64(0)
 	for i, b := range blocks[1:] {
-		distance := b.moment().Sub(blocks[i].moment())
-		all += distance
-		if distance > longest {
-			longest, left = distance, b.Number-blocks[i].Number
+		gap := b.timestamp().Sub(blocks[i].timestamp())
+		all += gap
+		if gap > longest {
+			longest, left = gap, b.Number-blocks[i].Number
 		}
 	}
 	return (all - longest) / time.Duration(heights-left)

@@ -10,19 +10,19 @@ import (
 const (
 	// lastDays is how long before the last committee ends its operators should choose the next one: that
 	// has to be done a day before. Where terms are short it is a quarter of one.
-	lastDays = 7 * 24 * time.Hour
+	endWarning = 7 * 24 * time.Hour
 	// lastHour is the same where the term has no beginning, as in networks that are made for a
 	// test.
-	lastHour = time.Hour
+	testEndWarning = time.Hour
 )
 
 // Term judges how long the committee in office stays. next is when the one after it begins;
 // zero if none is known.
 func Term(epoch uint64, start, end, next, now time.Time) Finding {
 	const remedy = "have the validators' operators choose the next committee (allegro committee propose)"
-	left, soon := end.Sub(now), min(lastDays, end.Sub(start)/4)
+	left, soon := end.Sub(now), min(endWarning, end.Sub(start)/4)
 	if start.Unix() == 0 {
-		soon = lastHour
+		soon = testEndWarning
 	}
 	switch {
 	case left <= 0 && next.IsZero():
@@ -62,7 +62,7 @@ func Members(epoch uint64, members []Member) Finding {
 		}
 	}
 	if len(missing) > 0 {
-		return Bad(Degraded, "ask their operators whether the validators are running, and check their addresses in network.toml: allegro committee show", "%s", listed(missing, "; "))
+		return Bad(Degraded, "ask their operators whether the validators are running, and check their addresses in network.toml: allegro committee show", "%s", joinSome(missing, "; "))
 	}
 	return Good("all other validators are reachable (%d in epoch %d)", len(members), epoch)
 }
@@ -71,8 +71,8 @@ func Members(epoch uint64, members []Member) Finding {
 // still votes, but a committee cannot lean on him: he is no part of the margin. A committee that allows for no
 // loss is no fault as long as nobody is lost.
 func Quorum(members []Member, threshold uint64) Finding {
-	var votes, dry, total, least uint64
-	var silent, broke []string
+	var votes, unfundedWeight, total, lightest uint64
+	var silent, unfunded []string
 	for _, m := range members {
 		total += m.Weight
 		if !m.votes() {
@@ -81,57 +81,57 @@ func Quorum(members []Member, threshold uint64) Finding {
 		}
 		votes += m.Weight
 		if m.Broke {
-			dry += m.Weight
-			broke = append(broke, m.Name+" (its sponsor cannot pay)")
+			unfundedWeight += m.Weight
+			unfunded = append(unfunded, m.Name+" (its sponsor cannot pay)")
 		}
-		if !m.Self && (least == 0 || m.Weight < least) {
-			least = m.Weight
+		if !m.Self && (lightest == 0 || m.Weight < lightest) {
+			lightest = m.Weight
 		}
 	}
 	measured := fmt.Sprintf("weight %d of %d is reachable, %d is required", votes, total, threshold)
 	if votes < threshold {
-		return Bad(Down, fmt.Sprintf("restore validators with a total weight of %d: until then no payments can be certified", threshold-votes), "%s: no votes from %s", measured, listed(silent, ", "))
+		return Bad(Down, fmt.Sprintf("restore validators with a total weight of %d: until then no payments can be certified", threshold-votes), "%s: no votes from %s", measured, joinSome(silent, ", "))
 	}
-	margin := int64(votes-threshold) - int64(dry)
-	if len(silent)+len(broke) == 0 || margin >= int64(least) {
+	margin := int64(votes-threshold) - int64(unfundedWeight)
+	if len(silent)+len(unfunded) == 0 || margin >= int64(lightest) {
 		return Good("%s: margin %d", measured, margin)
 	}
 	remedy := "restore the missing validators"
-	if len(broke) > 0 {
+	if len(unfunded) > 0 {
 		remedy = "restore any missing validators, and fund the sponsors that cannot pay"
 	}
 	next := ""
-	if votes-threshold < least {
+	if votes-threshold < lightest {
 		next = ", and losing one more validator stops certification"
 	}
-	return Bad(Degraded, remedy, "%s: without %s the margin is %d%s", measured, listed(slices.Concat(silent, broke), ", "), margin, next)
+	return Bad(Degraded, remedy, "%s: without %s the margin is %d%s", measured, joinSome(slices.Concat(silent, unfunded), ", "), margin, next)
 }
 
 // Settling judges who can put certified payments on the chain: each member does it for the others.
 func Settling(members []Member) Finding {
-	var broke []string
+	var unfunded []string
 	able := false
 	for _, m := range members {
 		able = able || m.Reached && !m.Broke
 		if m.Broke {
-			broke = append(broke, m.Name)
+			unfunded = append(unfunded, m.Name)
 		}
 	}
 	const remedy = "fund their sponsor accounts, which network.toml lists"
 	switch {
-	case len(broke) == 0:
+	case len(unfunded) == 0:
 		return Good("no validator reports that it cannot pay chain fees")
 	case !able:
-		return Bad(Down, remedy, "no reachable validator can pay chain fees, so certified payments cannot settle: %s", listed(broke, ", "))
+		return Bad(Down, remedy, "no reachable validator can pay chain fees, so certified payments cannot settle: %s", joinSome(unfunded, ", "))
 	}
-	return Bad(Degraded, remedy, "other validators have to pay the chain fees for %s", listed(broke, ", "))
+	return Bad(Degraded, remedy, "other validators have to pay the chain fees for %s", joinSome(unfunded, ", "))
 }
 
 // maxListed bounds who is named in a sentence.
 const maxListed = 5
 
 // listed names some, and says how many more there are.
-func listed(all []string, between string) string {
+func joinSome(all []string, between string) string {
 	if more := len(all) - maxListed; more > 0 {
 		all = append(slices.Clip(all[:maxListed]), fmt.Sprintf("and %d more", more))
 	}

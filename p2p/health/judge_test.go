@@ -9,17 +9,17 @@ import (
 )
 
 // judged is a judgement, how bad it is to be, and part of what it says.
-type judged struct {
+type findingCase struct {
 	Finding
 	severity Severity
-	says     string
+	text     string
 }
 
-func verify(t *testing.T, all map[string]judged) {
+func verify(t *testing.T, all map[string]findingCase) {
 	t.Helper()
 	for name, j := range all {
 		require.Equal(t, j.severity, j.Severity, "%s: %s", name, j.Finding)
-		require.Contains(t, j.Text, j.says, name)
+		require.Contains(t, j.Text, j.text, name)
 		require.Equal(t, j.severity == OK, j.Remedy == "", name)
 	}
 }
@@ -35,7 +35,7 @@ func TestChainIsJudged(t *testing.T) {
 	clock := func(d time.Duration, was Severity) Finding {
 		return Clock(Block{50, 1_900_000_000}, time.Unix(1_900_000_000, 0).Add(d), 5*time.Second, was)
 	}
-	verify(t, map[string]judged{
+	verify(t, map[string]findingCase{
 		"a new block":            {head(2*time.Second, 5*time.Second), OK, "at height 50, that block arrived 2s ago"},
 		"three block times":      {head(15*time.Second, 5*time.Second), OK, ""},
 		"more than those":        {head(16*time.Second, 5*time.Second), Down, "no new block for 16s"},
@@ -69,7 +69,7 @@ func TestBlockTimeIsJudged(t *testing.T) {
 		}
 		return out
 	}
-	judge := func(blocks []Block, named time.Duration) Finding { return BlockTime(blocks, named, OK) }
+	check := func(blocks []Block, configured time.Duration) Finding { return BlockTime(blocks, configured, OK) }
 	stood, skipped := of(BlocksOfPace, 5), of(2*BlocksOfPace, 5)
 	for i := 4; i < len(stood); i++ {
 		stood[i].Time += 3600
@@ -78,21 +78,21 @@ func TestBlockTimeIsJudged(t *testing.T) {
 		skipped[i] = skipped[2*i]
 	}
 	const second = time.Second
-	verify(t, map[string]judged{
-		"as it says":              {judge(of(BlocksOfPace, 5), 5*second), OK, "the block time is 5s, network.toml specifies 5s"},
-		"a dozen is too few":      {judge(of(BlocksOfPace-1, 5), second), OK, "too few blocks"},
-		"slower":                  {judge(of(BlocksOfPace, 5), second), Degraded, "the block time is 5s, network.toml specifies 1s"},
-		"faster":                  {judge(of(BlocksOfPace, 1), 5*second), Degraded, "the block time is 1s, network.toml specifies 5s"},
-		"a little slower":         {judge(of(BlocksOfPace, 7), 5*second), OK, "block time is 7s"},
-		"a little faster":         {judge(of(BlocksOfPace, 4), 5*second), OK, "block time is 4s"},
-		"faster than can be said": {judge(of(BlocksOfPace, 0, 1), second), OK, "block time is 400ms"},
-		"but not as it says":      {judge(of(BlocksOfPace, 0, 1), 2*second), Degraded, "block time is 400ms"},
-		"it stood still once":     {judge(stood, 5*second), OK, "block time is 5s"},
-		"some were not seen":      {judge(skipped[:BlocksOfPace], 5*second), OK, "block time is 5s"},
+	verify(t, map[string]findingCase{
+		"as it says":              {check(of(BlocksOfPace, 5), 5*second), OK, "the block time is 5s, network.toml specifies 5s"},
+		"a dozen is too few":      {check(of(BlocksOfPace-1, 5), second), OK, "too few blocks"},
+		"slower":                  {check(of(BlocksOfPace, 5), second), Degraded, "the block time is 5s, network.toml specifies 1s"},
+		"faster":                  {check(of(BlocksOfPace, 1), 5*second), Degraded, "the block time is 1s, network.toml specifies 5s"},
+		"a little slower":         {check(of(BlocksOfPace, 7), 5*second), OK, "block time is 7s"},
+		"a little faster":         {check(of(BlocksOfPace, 4), 5*second), OK, "block time is 4s"},
+		"faster than can be said": {check(of(BlocksOfPace, 0, 1), second), OK, "block time is 400ms"},
+		"but not as it says":      {check(of(BlocksOfPace, 0, 1), 2*second), Degraded, "block time is 400ms"},
+		"it stood still once":     {check(stood, 5*second), OK, "block time is 5s"},
+		"some were not seen":      {check(skipped[:BlocksOfPace], 5*second), OK, "block time is 5s"},
 		"nearly as it was":        {BlockTime(of(BlocksOfPace, 3), 2*second, Degraded), Degraded, "block time is 3s"},
 	})
-	require.Contains(t, judge(of(BlocksOfPace, 0, 1), 5*second).Remedy, "chain.block_time_seconds = 1 ")
-	require.Contains(t, judge(of(BlocksOfPace, 7), second).Remedy, "chain.block_time_seconds = 7 ")
+	require.Contains(t, check(of(BlocksOfPace, 0, 1), 5*second).Remedy, "chain.block_time_seconds = 1 ")
+	require.Contains(t, check(of(BlocksOfPace, 7), second).Remedy, "chain.block_time_seconds = 7 ")
 }
 
 func TestTermIsJudged(t *testing.T) {
@@ -105,7 +105,7 @@ func TestTermIsJudged(t *testing.T) {
 		}
 		return Term(3, start, start.Add(length), begins, start.Add(passed))
 	}
-	verify(t, map[string]judged{
+	verify(t, map[string]findingCase{
 		"in office":               {at(day, 30*day, 0), OK, "epoch 3 is active until 2030-04-16"},
 		"it ends in a week":       {at(24*day, 30*day, 0), Degraded, "in 144h0m0s"},
 		"it ends, and has a next": {at(29*day, 30*day, 30*day), OK, ""},
@@ -131,7 +131,7 @@ func TestCommitteeIsJudged(t *testing.T) {
 		}
 		return all
 	}
-	verify(t, map[string]judged{
+	verify(t, map[string]findingCase{
 		"all":                         {Quorum(of("orrr"), 3), OK, "weight 4 of 4 is reachable, 3 is required: margin 1"},
 		"all of two":                  {Quorum(of("or"), 2), OK, "margin 0"},
 		"no margin is left":           {Quorum(of("orrx"), 3), Degraded, "without d the margin is 0, and losing one more validator stops certification"},
@@ -161,7 +161,7 @@ func TestSupplyIsJudged(t *testing.T) {
 	sponsor := func(held, fee uint64, was Severity) Finding {
 		return Sponsor("0x01", uint256.NewInt(held), uint256.NewInt(fee), was)
 	}
-	verify(t, map[string]judged{
+	verify(t, map[string]findingCase{
 		"room":             {Space("data", 5<<30, OK), OK, "5.0 GiB are free for data"},
 		"little room":      {Space("data", 5<<30-1, OK), Degraded, "5.0 GiB"},
 		"still little":     {Space("data", 5<<30, Degraded), Degraded, ""},

@@ -59,7 +59,7 @@ const (
 	interval = 5 * time.Second
 	// settled is how long a severity lasts before it is logged, so that what changes all the
 	// time does not fill the log.
-	settled = 10 * time.Second
+	logDelay = 10 * time.Second
 )
 
 // Registry has the conditions of one peer. Safe for concurrent use.
@@ -67,13 +67,13 @@ type Registry struct {
 	now func() time.Time
 
 	mu      sync.Mutex // guards what follows, and is held while facts are judged
-	watched []*watched // in the order in which they were registered
+	entries []*entry   // in the order in which they were registered
 }
 
 // watched is a registered condition.
-type watched struct {
+type entry struct {
 	Condition
-	judge  func(Severity) Finding
+	check  func(Severity) Finding
 	logged Severity // what the log has said last
 }
 
@@ -89,10 +89,10 @@ func New(now func() time.Time, registerer prometheus.Registerer) *Registry {
 // Register adds a condition. judge is called every few seconds and whenever somebody asks, one
 // call at a time. It must not block, nor call the registry. It is given the severity that it
 // found the last time: what is near a threshold stays on its side of it.
-func (r *Registry) Register(name string, judge func(was Severity) Finding) {
+func (r *Registry) Register(name string, check func(was Severity) Finding) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.watched = append(r.watched, &watched{Condition: Condition{Name: name, Finding: Finding{Severity: OK}, Since: r.now()}, judge: judge, logged: OK})
+	r.entries = append(r.entries, &entry{Condition: Condition{Name: name, Finding: Finding{Severity: OK}, Since: r.now()}, check: check, logged: OK})
 }
 
 // Conditions judges all conditions and returns them, those that are as they should be too.
@@ -100,10 +100,10 @@ func (r *Registry) Conditions() []Condition {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := r.now()
-	out := make([]Condition, len(r.watched))
-	for i, w := range r.watched {
+	out := make([]Condition, len(r.entries))
+	for i, w := range r.entries {
 		was := w.Severity
-		if w.Finding = w.judge(was); w.Severity != was {
+		if w.Finding = w.check(was); w.Severity != was {
 			w.Since = now
 		}
 		out[i] = w.Condition
@@ -152,8 +152,8 @@ func (r *Registry) log() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := r.now()
-	for _, w := range r.watched {
-		if w.Severity == w.logged || now.Sub(w.Since) < settled {
+	for _, w := range r.entries {
+		if w.Severity == w.logged || now.Sub(w.Since) < logDelay {
 			continue
 		}
 		fields := []any{"condition", w.Name, "severity", w.Severity, "since", w.Since, "text", w.Text}

@@ -69,9 +69,9 @@ func TestConditionsAreLogged(t *testing.T) {
 		defer cancel()
 		require.ErrorIs(t, r.Run(ctx), context.DeadlineExceeded)
 	})
-	var told []string
+	var logged []string
 	for _, line := range lines.All() {
-		told = append(told, line.Message+" "+line.ContextMap()["condition"].(string))
+		logged = append(logged, line.Message+" "+line.ContextMap()["condition"].(string))
 	}
-	require.Equal(t, []string{"health check failing gossip", "health check recovered gossip"}, told)
+	require.Equal(t, []string{"health check failing gossip", "health check recovered gossip"}, logged)
 }

@@ -5,15 +5,15 @@ import "github.com/holiman/uint256"
 const (
 	// littleSpace is what a database that compacts may need at once, noSpace what is left for
 	// a few hours, in bytes.
-	littleSpace = 5 << 30
-	noSpace     = 1 << 30
+	lowSpace      = 5 << 30
+	criticalSpace = 1 << 30
 	// fewPayments is for how many payments a sponsor should be able to pay.
-	fewPayments = 250
+	lowSponsorPayments = 250
 )
 
 // refilled is what must be there before a shortage is over, for a bound that it began at: what
 // is used up and given back all the time does not come and go with it.
-func refilled(bound uint64, short bool) uint64 {
+func withHysteresis(bound uint64, short bool) uint64 {
 	if short {
 		return bound + bound/10
 	}
@@ -24,9 +24,9 @@ func refilled(bound uint64, short bool) uint64 {
 func Space(dir string, free uint64, was Severity) Finding {
 	measured := Good("%.1f GiB are free for %s", float64(free)/(1<<30), dir)
 	switch {
-	case free < refilled(noSpace, was == Down):
+	case free < withHysteresis(criticalSpace, was == Down):
 		return Bad(Down, "free up disk space: a validator that cannot store its votes stops permanently", "%s", measured.Text)
-	case free < refilled(littleSpace, was != OK):
+	case free < withHysteresis(lowSpace, was != OK):
 		return Bad(Degraded, "free up space before the disk is full", "%s", measured.Text)
 	}
 	return measured
@@ -43,7 +43,7 @@ func Sponsor(account string, held, fee *uint256.Int, was Severity) Finding {
 	switch {
 	case payments.IsZero():
 		return Bad(Down, remedy, "sponsor %s holds %s units of the fee token and cannot pay for a payment, which needs %s", account, held.Dec(), fee.Dec())
-	case payments.LtUint64(refilled(fewPayments, was != OK)):
+	case payments.LtUint64(withHysteresis(lowSponsorPayments, was != OK)):
 		return Bad(Degraded, remedy, "sponsor %s holds %s units of the fee token, enough for %s payments", account, held.Dec(), payments.Dec())
 	}
 	return Good("sponsor %s can pay for %s payments", account, payments.Dec())

@@ -16,14 +16,14 @@ const inFlight = 1024
 
 // distant is a connection on which everything takes a while, both ways. Reads come one
 // after another.
-type distant struct {
+type delayedConn struct {
 	manet.Conn
 	oneWay time.Duration
 
-	out, in chan packet
-	rest    packet // that has arrived and was not read to its end
-	arrival *Alarm
-	leaving *Alarm
+	out, in   chan packet
+	rest      packet // that has arrived and was not read to its end
+	arrival   *Alarm
+	departure *Alarm
 
 	closing sync.Once
 	closed  chan struct{}
@@ -36,13 +36,13 @@ type packet struct {
 	err  error     // that came behind the data
 }
 
-func newDistant(c manet.Conn, oneWay time.Duration) (*distant, error) {
-	d := &distant{Conn: c, oneWay: oneWay, out: make(chan packet, inFlight), in: make(chan packet, inFlight), closed: make(chan struct{})}
+func newDelayedConn(c manet.Conn, oneWay time.Duration) (*delayedConn, error) {
+	d := &delayedConn{Conn: c, oneWay: oneWay, out: make(chan packet, inFlight), in: make(chan packet, inFlight), closed: make(chan struct{})}
 	var err error
 	if d.arrival, err = NewAlarm(); err != nil {
 		return nil, err
 	}
-	if d.leaving, err = NewAlarm(); err != nil {
+	if d.departure, err = NewAlarm(); err != nil {
 		return nil, errors.Join(err, d.arrival.Close())
 	}
 	go d.send()
@@ -51,7 +51,7 @@ func newDistant(c manet.Conn, oneWay time.Duration) (*distant, error) {
 }
 
 // Write implements [net.Conn]. It does not wait for the way.
-func (d *distant) Write(p []byte) (int, error) {
+func (d *delayedConn) Write(p []byte) (int, error) {
 	select {
 	case d.out <- packet{data: bytes.Clone(p), at: time.Now().Add(d.oneWay)}:
 		return len(p), nil
@@ -61,11 +61,11 @@ func (d *distant) Write(p []byte) (int, error) {
 }
 
 // send writes what has come so far. After an error the connection is of no use.
-func (d *distant) send() {
+func (d *delayedConn) send() {
 	for {
 		select {
 		case p := <-d.out:
-			if d.leaving.Wait(p.at) == nil {
+			if d.departure.Wait(p.at) == nil {
 				if _, err := d.Conn.Write(p.data); err == nil {
 					continue
 				}
@@ -79,7 +79,7 @@ func (d *distant) send() {
 }
 
 // receive takes in what the other end wrote.
-func (d *distant) receive() {
+func (d *delayedConn) receive() {
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := d.Conn.Read(buffer)
@@ -95,7 +95,7 @@ func (d *distant) receive() {
 }
 
 // Read implements [net.Conn].
-func (d *distant) Read(p []byte) (int, error) {
+func (d *delayedConn) Read(p []byte) (int, error) {
 	for len(d.rest.data) == 0 {
 		if d.rest.err != nil {
 			return 0, d.rest.err
@@ -115,10 +115,10 @@ func (d *distant) Read(p []byte) (int, error) {
 }
 
 // Close implements [net.Conn]. What is on the way is lost.
-func (d *distant) Close() (err error) {
+func (d *delayedConn) Close() (err error) {
 	d.closing.Do(func() {
 		close(d.closed)
-		err = errors.Join(d.Conn.Close(), d.arrival.Close(), d.leaving.Close())
+		err = errors.Join(d.Conn.Close(), d.arrival.Close(), d.departure.Close())
 	})
 	return err
 }

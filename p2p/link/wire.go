@@ -60,9 +60,9 @@ type upgrader struct {
 
 // Upgrade implements [transport.Upgrader].
 func (u upgrader) Upgrade(ctx context.Context, t transport.Transport, c manet.Conn, dir network.Direction, p peer.ID, scope network.ConnManagementScope) (transport.CapableConn, error) {
-	c = &counted{c, u.wire}
+	c = &countingConn{c, u.wire}
 	if u.wire.RoundTrip > 0 {
-		d, err := newDistant(c, u.wire.RoundTrip/2)
+		d, err := newDelayedConn(c, u.wire.RoundTrip/2)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("adding latency to a connection: %w", err), c.Close())
 		}
@@ -72,12 +72,12 @@ func (u upgrader) Upgrade(ctx context.Context, t transport.Transport, c manet.Co
 }
 
 // counted is a connection whose traffic is counted.
-type counted struct {
+type countingConn struct {
 	manet.Conn
 	wire *Wire
 }
 
-func (c *counted) count(n int) {
+func (c *countingConn) count(n int) {
 	if n > 0 {
 		c.wire.bytes.Add(uint64(n))
 		c.wire.messages.Add(1)
@@ -85,14 +85,14 @@ func (c *counted) count(n int) {
 }
 
 // Read implements [net.Conn].
-func (c *counted) Read(p []byte) (int, error) {
+func (c *countingConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	c.count(n)
 	return n, err
 }
 
 // Write implements [net.Conn].
-func (c *counted) Write(p []byte) (int, error) {
+func (c *countingConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
 	c.count(n)
 	return n, err

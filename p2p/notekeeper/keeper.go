@@ -22,7 +22,7 @@ const (
 	// keysPerSecond is for all peers together. Keys cost nothing to make, and verifying them must not hold up votes.
 	keysPerSecond = 1024
 	// votePatience is how long a note waits for its payment, which it may have overtaken.
-	votePatience = 500 * time.Millisecond
+	voteTimeout = 500 * time.Millisecond
 )
 
 var (
@@ -90,7 +90,7 @@ func (k *Keeper) keepKeys(keys []p2p.NoteKey) error {
 }
 
 func (k *Keeper) keepNotes(ctx context.Context, notes []p2p.SealedNote) (kept []fastpay.ID, err error) {
-	ctx, cancel := context.WithTimeout(ctx, votePatience)
+	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
 	for _, note := range notes {
 		// A payment without a vote may be without money, and its note would push out others for free.

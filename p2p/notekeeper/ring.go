@@ -20,7 +20,7 @@ type Store interface {
 // Key spaces behind a ring's prefix.
 const (
 	spaceValue = "v" // name → value
-	spacePlace = "p" // place → name
+	spaceSlot  = "p" // place → name
 	keyNext    = "n" // the place that is written next
 )
 
@@ -53,15 +53,15 @@ func (r *ring[V]) add(name []byte, value *V, verify func() error) error {
 	if err != nil {
 		return err
 	}
-	var place [8]byte
-	copy(place[:], next)
-	placeKey := r.prefix + spacePlace + string(place[:])
-	oldest, err := r.store.Get([]byte(placeKey))
+	var slot [8]byte
+	copy(slot[:], next)
+	slotKey := r.prefix + spaceSlot + string(slot[:])
+	oldest, err := r.store.Get([]byte(slotKey))
 	if err != nil {
 		return err
 	}
-	next = binary.BigEndian.AppendUint64(nil, (binary.BigEndian.Uint64(place[:])+1)%r.size)
-	write := map[string][]byte{r.valueKey(name): data, placeKey: name, r.prefix + keyNext: next}
+	next = binary.BigEndian.AppendUint64(nil, (binary.BigEndian.Uint64(slot[:])+1)%r.size)
+	write := map[string][]byte{r.valueKey(name): data, slotKey: name, r.prefix + keyNext: next}
 	if oldest != nil {
 		write[r.valueKey(oldest)] = nil
 		r.evicted.Inc()
@@ -70,14 +70,14 @@ func (r *ring[V]) add(name []byte, value *V, verify func() error) error {
 }
 
 // find returns the values that a ring has of some names, and the other names.
-func find[V any, N interface{ Bytes() []byte }](r *ring[V], names []N) (found []V, lacking []N, err error) {
+func find[V any, N interface{ Bytes() []byte }](r *ring[V], names []N) (found []V, missing []N, err error) {
 	for _, name := range names {
 		data, err := r.store.Get([]byte(r.valueKey(name.Bytes())))
 		if err != nil {
 			return nil, nil, err
 		}
 		if data == nil {
-			lacking = append(lacking, name)
+			missing = append(missing, name)
 			continue
 		}
 		var value V
@@ -86,5 +86,5 @@ func find[V any, N interface{ Bytes() []byte }](r *ring[V], names []N) (found []
 		}
 		found = append(found, value)
 	}
-	return found, lacking, nil
+	return found, missing, nil
 }

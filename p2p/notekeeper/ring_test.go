@@ -24,11 +24,11 @@ func TestRingKeepsTheNewestOverRestarts(t *testing.T) {
 		for _, value := range []byte{i, 99} {
 			require.NoError(t, r.add(names[i][:], &value, func() error { return nil }))
 		}
-		found, lacking, err := find(r, names)
+		found, missing, err := find(r, names)
 		require.NoError(t, err)
 		gone := max(len(names)-3, 0)
 		require.Equal(t, values[gone:], found)
-		require.ElementsMatch(t, names[:gone], lacking)
+		require.ElementsMatch(t, names[:gone], missing)
 		require.EqualValues(t, gone, testutil.ToFloat64(evicted))
 		require.NoError(t, store.Close())
 	}

@@ -75,7 +75,7 @@ func (h *Host) Move() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	delete(h.net.byAddr, h.addrLocked().String())
-	h.net.settleLocked(h)
+	h.net.assignAddrLocked(h)
 }
 
 // reuse makes QUIC use the host's simulated socket instead of the system's.

@@ -80,7 +80,7 @@ func (n *Net) Host(name string) *Host {
 	}
 	h := &Host{net: n, name: name, identity: p2p.IdentityFromSeed("p2ptest/" + name)}
 	n.hosts[name] = h
-	n.settleLocked(h)
+	n.assignAddrLocked(h)
 	return h
 }
 
@@ -102,7 +102,7 @@ func (n *Net) HostBehind(other *Host, name string) *Host {
 }
 
 // settleLocked gives a host an address that no other ever had.
-func (n *Net) settleLocked(h *Host) {
+func (n *Net) assignAddrLocked(h *Host) {
 	h.ip, h.port = simnet.IntToPublicIPv4(n.addresses), firstPort
 	n.addresses++
 	n.byAddr[h.addrLocked().String()] = h

@@ -61,14 +61,14 @@ func NewSecureBrowser(name string, digest, committee common.Hash, roots *x509.Ce
 	})
 }
 
-func newRaw(name string, digest, committee common.Hash, place []libp2p.Option) (*Raw, error) {
+func newRaw(name string, digest, committee common.Hash, transports []libp2p.Option) (*Raw, error) {
 	seed := sha256.Sum256([]byte("p2ptest/raw/" + name))
 	key, _, err := crypto.GenerateEd25519Key(&repeat{seed[:]})
 	if err != nil {
 		return nil, fmt.Errorf("raw peer: %w", err)
 	}
 	raw := &Raw{topics: make(map[string]*pubsub.Topic)}
-	raw.host, err = libp2p.New(append(place,
+	raw.host, err = libp2p.New(append(transports,
 		libp2p.Identity(key), libp2p.ResourceManager(&network.NullResourceManager{}),
 		libp2p.DisableRelay(), libp2p.ForceReachabilityPublic(), libp2p.DisableIdentifyAddressDiscovery(), libp2p.DisableMetrics(),
 	)...)

@@ -14,7 +14,7 @@ import (
 // time. Safe for concurrent use.
 type Recorder struct {
 	mu     sync.Mutex
-	judge  func(from p2p.PeerID, v any) error
+	filter func(from p2p.PeerID, v any) error
 	submit SubmitFunc
 	sync   SyncFunc
 
@@ -43,7 +43,7 @@ type SyncFunc func(ctx context.Context, from p2p.PeerID, req p2p.SyncRequest) (p
 func (r *Recorder) JudgeBy(f func(from p2p.PeerID, v any) error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.judge = f
+	r.filter = f
 }
 
 // SubmitBy makes f answer submits; nil refuses every payment as
@@ -63,31 +63,31 @@ func (r *Recorder) SyncBy(f SyncFunc) {
 
 // GossipPayment keeps a payment.
 func (r *Recorder) GossipPayment(from p2p.PeerID, p fastpay.Payment) error {
-	return r.keep(from, p, "tx"+string(p.Tx.Encode()), func() { r.payments = append(r.payments, p) })
+	return r.record(from, p, "tx"+string(p.Tx.Encode()), func() { r.payments = append(r.payments, p) })
 }
 
 // GossipBatch keeps votes.
 func (r *Recorder) GossipBatch(from p2p.PeerID, b *fastpay.Batch) error {
-	return r.keep(from, b, "cert"+string(b.Encode()), func() { r.batches = append(r.batches, b) })
+	return r.record(from, b, "cert"+string(b.Encode()), func() { r.batches = append(r.batches, b) })
 }
 
 // GossipHead keeps a head.
 func (r *Recorder) GossipHead(from p2p.PeerID, h *fastpay.Head) error {
-	return r.keep(from, h, "head"+string(h.Encode()), func() { r.heads = append(r.heads, h) })
+	return r.record(from, h, "head"+string(h.Encode()), func() { r.heads = append(r.heads, h) })
 }
 
 // GossipEvidence keeps evidence.
 func (r *Recorder) GossipEvidence(from p2p.PeerID, e *fastpay.Evidence) error {
-	return r.keep(from, e, "evidence"+string(e.Encode()), func() { r.evidence = append(r.evidence, e) })
+	return r.record(from, e, "evidence"+string(e.Encode()), func() { r.evidence = append(r.evidence, e) })
 }
 
 // keep judges a value, and adds it and wakes waiters unless it is known.
-func (r *Recorder) keep(from p2p.PeerID, v any, key string, add func()) error {
+func (r *Recorder) record(from p2p.PeerID, v any, key string, add func()) error {
 	r.mu.Lock()
-	judge := r.judge
+	filter := r.filter
 	r.mu.Unlock()
-	if judge != nil {
-		if err := judge(from, v); err != nil {
+	if filter != nil {
+		if err := filter(from, v); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 // news that it is told. Safe for concurrent use.
 type Wallet struct {
 	Recorder
-	take func(from p2p.PeerInfo, news p2p.News) // guarded by mu
+	hook func(from p2p.PeerInfo, news p2p.News) // guarded by mu
 	news p2p.News                               // all of it; guarded by mu
 }
 
@@ -18,16 +18,16 @@ var _ p2p.NewsSink = (*Wallet)(nil)
 func (w *Wallet) TakeBy(f func(from p2p.PeerInfo, news p2p.News)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.take = f
+	w.hook = f
 }
 
 // News keeps news.
 func (w *Wallet) News(from p2p.PeerInfo, news p2p.News) {
 	w.mu.Lock()
-	take := w.take
+	hook := w.hook
 	w.mu.Unlock()
-	if take != nil {
-		take(from, news)
+	if hook != nil {
+		hook(from, news)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -36,7 +36,7 @@ type Follower struct {
 }
 
 // follow makes the follower.
-func (p *Peer) follow() (*Follower, error) {
+func (p *Peer) newFollower() (*Follower, error) {
 	cfg := tempo.FollowerConfig{
 		Finality: tempo.Tag(p.File.Chain.Finality), Jitter: p.Jitter("chain"),
 		Scope: tempo.Readers, NonceKeys: p.Rules.NonceKeys, Holds: p.holds,
@@ -68,14 +68,14 @@ func (f *Follower) Run(ctx context.Context, handle func(tempo.Update) error) err
 			return errors.Join(err, ctx.Err())
 		}
 		if first {
-			logger.Errorw("waiting for the chain node, which is not responding", "node", f.where(), "error", err)
+			logger.Errorw("waiting for the chain node, which is not responding", "node", f.host(), "error", err)
 		}
 		if err := wake.Sleep(ctx, chainRetry); err != nil {
 			return err
 		}
 	}
 	if prunes, err := Prunes(ctx, f.peer.Chain); err != nil {
-		logger.Warnw("cannot determine whether the chain node prunes its receipts", "node", f.where(), "error", err)
+		logger.Warnw("cannot determine whether the chain node prunes its receipts", "node", f.host(), "error", err)
 	} else {
 		f.prunes.Store(prunes)
 	}
@@ -101,7 +101,7 @@ func Advance(r *replica.Replica, u tempo.Update) {
 }
 
 // where is the node in use, for people.
-func (f *Follower) where() string {
+func (f *Follower) host() string {
 	host, _ := f.peer.Chain.Node()
 	return host
 }
@@ -115,7 +115,7 @@ func (f *Follower) check(ctx context.Context) error {
 		return err
 	}
 	if want := p.Rules.ChainID(); id != want {
-		return fmt.Errorf("%w: chain %d is at %s, network.toml is for chain %d", ErrWrongChain, id, f.where(), want)
+		return fmt.Errorf("%w: chain %d is at %s, network.toml is for chain %d", ErrWrongChain, id, f.host(), want)
 	}
 	if err := CheckVault(ctx, p.Chain, p.Rules, uint64(p.Now().Unix())); err != nil {
 		return err
@@ -143,7 +143,7 @@ func (f *Follower) check(ctx context.Context) error {
 		return p.Store.Commit(w, true)
 	}
 	if common.BytesToHash(known) != genesis.Hash {
-		return fmt.Errorf("%w: genesis at %s is %s, this home directory belongs to genesis %s", ErrWrongChain, f.where(), genesis.Hash, common.BytesToHash(known))
+		return fmt.Errorf("%w: genesis at %s is %s, this home directory belongs to genesis %s", ErrWrongChain, f.host(), genesis.Hash, common.BytesToHash(known))
 	}
 	return nil
 }

@@ -25,13 +25,13 @@ func (p *Peer) followEpochs(ctx context.Context, r Role) error {
 			if !known {
 				break
 			}
-			inOffice := c.Start() <= now+JoinBefore && now < p.Rules.End(c)+LeaveAfter
+			active := c.Start() <= now+JoinBefore && now < p.Rules.End(c)+LeaveAfter
 			var err error
 			switch {
-			case inOffice && !joined[c.ID()]:
+			case active && !joined[c.ID()]:
 				err = r.Node().Join(c.ID())
 				logger.Infow("joined committee", "epoch", c.Epoch(), "committee", c.ID())
-			case !inOffice && joined[c.ID()] && c.ID() != p.Rules.CommitteeAt(now).ID():
+			case !active && joined[c.ID()] && c.ID() != p.Rules.CommitteeAt(now).ID():
 				err = r.Node().Leave(c.ID())
 				logger.Infow("left committee", "epoch", c.Epoch(), "committee", c.ID())
 			default:
@@ -40,7 +40,7 @@ func (p *Peer) followEpochs(ctx context.Context, r Role) error {
 			if err != nil {
 				return err
 			}
-			joined[c.ID()] = inOffice
+			joined[c.ID()] = active
 		}
 		select {
 		case <-changed:

@@ -16,20 +16,20 @@ import (
 )
 
 // watched is a peer with the role that it runs. It judges what every role stands on.
-type watched struct {
+type monitor struct {
 	*Peer
 	role Role
 }
 
 // watch registers the conditions that every role has.
-func (p *Peer) watch(r Role) {
-	w := &watched{p, r}
+func (p *Peer) registerConditions(r Role) {
+	w := &monitor{p, r}
 	for _, c := range []struct {
 		name  string
 		judge func(was health.Severity) health.Finding
 	}{
 		{"chain", w.chain}, {"backup", w.backup}, {"finality", w.finality}, {"history", w.history}, {"fork", w.fork}, {"clock", w.clock},
-		{"block-time", w.pace},
+		{"block-time", w.blockInterval},
 		{"term", w.term}, {"committee", w.committee}, {"quorum", w.quorum}, {"settling", w.settling}, {"unsettled", w.unsettled},
 		{"gossip", w.gossip}, {"store", w.store}, {"space", w.space},
 	} {
@@ -39,13 +39,13 @@ func (p *Peer) watch(r Role) {
 }
 
 // blockTime is that of the network's chain.
-func (w *watched) blockTime() time.Duration {
+func (w *monitor) blockTime() time.Duration {
 	return time.Duration(w.File.Chain.BlockTimeSeconds) * time.Second
 }
 
 // blocks are the newest block, when this run has seen it, and the finalized one; false before a
 // block was seen. first is true while there was one alone, which may have been there before.
-func (w *watched) blocks() (newest replica.BlockSeen, final fastpay.Block, first, seen bool) {
+func (w *monitor) blocks() (newest replica.BlockSeen, final fastpay.Block, first, seen bool) {
 	w.role.Replica().Read(func(b *fastpay.Board) { final = b.Finalized() })
 	last := w.role.Replica().NewestBlocks(2)
 	if len(last) == 0 {
@@ -57,7 +57,7 @@ func (w *watched) blocks() (newest replica.BlockSeen, final fastpay.Block, first
 func blockOf(b fastpay.Block) health.Block { return health.Block{Number: b.Number, Time: b.Time} }
 
 // chain judges whether the node answers, and shows blocks.
-func (w *watched) chain(health.Severity) health.Finding {
+func (w *monitor) chain(health.Severity) health.Finding {
 	node, _ := w.Chain.Node()
 	newest, _, _, seen := w.blocks()
 	if !seen {
@@ -72,7 +72,7 @@ func (w *watched) chain(health.Severity) health.Finding {
 }
 
 // backup judges whether the peer uses its own node.
-func (w *watched) backup(health.Severity) health.Finding {
+func (w *monitor) backup(health.Severity) health.Finding {
 	node, backup := w.Chain.Node()
 	if backup {
 		return health.Bad(health.Degraded, "check the primary chain node (chain.rpc)", "the primary chain node is not responding or is behind; using the backup at %s", node)
@@ -81,7 +81,7 @@ func (w *watched) backup(health.Severity) health.Finding {
 }
 
 // finality judges how far finality is behind.
-func (w *watched) finality(was health.Severity) health.Finding {
+func (w *monitor) finality(was health.Severity) health.Finding {
 	newest, final, _, seen := w.blocks()
 	if !seen {
 		return health.Good("no block received yet")
@@ -95,14 +95,14 @@ func (w *watched) finality(was health.Severity) health.Finding {
 }
 
 // history judges whether the node tells what accounts did before.
-func (w *watched) history(health.Severity) health.Finding {
+func (w *monitor) history(health.Severity) health.Finding {
 	node, _ := w.Chain.Node()
 	return health.History(node, w.Follower.prunes.Load(), w.Chain.Lost())
 }
 
 // fork judges whether members' nodes have other final blocks. If more do than can be dishonest,
 // this peer's node may be the one that follows a fork.
-func (w *watched) fork(health.Severity) health.Finding {
+func (w *monitor) fork(health.Severity) health.Finding {
 	c, members := w.members()
 	forks := w.role.Replica().Forks(c.ID())
 	if len(forks) == 0 {
@@ -121,7 +121,7 @@ func (w *watched) fork(health.Severity) health.Finding {
 }
 
 // clock judges this machine's clock.
-func (w *watched) clock(was health.Severity) health.Finding {
+func (w *monitor) clock(was health.Severity) health.Finding {
 	newest, _, first, seen := w.blocks()
 	if !seen || first {
 		return health.Good("no new block has arrived yet to compare the clock with")
@@ -130,7 +130,7 @@ func (w *watched) clock(was health.Severity) health.Finding {
 }
 
 // pace judges whether blocks come as often as the network file says.
-func (w *watched) pace(was health.Severity) health.Finding {
+func (w *monitor) blockInterval(was health.Severity) health.Finding {
 	var newest []health.Block
 	for _, b := range w.role.Replica().NewestBlocks(health.BlocksOfPace) {
 		newest = append(newest, blockOf(b.Block))
@@ -139,7 +139,7 @@ func (w *watched) pace(was health.Severity) health.Finding {
 }
 
 // term judges how long there are committees.
-func (w *watched) term(health.Severity) health.Finding {
+func (w *monitor) term(health.Severity) health.Finding {
 	now, known := chainTime(w.role)
 	if !known {
 		now = uint64(max(w.Now().Unix(), 0))
@@ -152,22 +152,22 @@ func Term(rules *fastpay.Rules, now uint64) health.Finding {
 	c := rules.CommitteeAt(now)
 	var next time.Time
 	if at, chosen := rules.Relieved(c); chosen {
-		next = moment(at)
+		next = unixTime(at)
 	}
 	for _, other := range rules.Committees() {
 		if other.Epoch() > c.Epoch() {
-			next = moment(other.Start())
+			next = unixTime(other.Start())
 			break
 		}
 	}
-	return health.Term(c.Epoch(), moment(c.Start()), moment(rules.End(c)), next, moment(now))
+	return health.Term(c.Epoch(), unixTime(c.Start()), unixTime(rules.End(c)), next, unixTime(now))
 }
 
 // moment is a time of the chain.
-func moment(seconds uint64) time.Time { return time.Unix(int64(min(seconds, 1<<40)), 0).UTC() }
+func unixTime(seconds uint64) time.Time { return time.Unix(int64(min(seconds, 1<<40)), 0).UTC() }
 
 // members are those of the committee in office as the node sees them.
-func (w *watched) members() (*fastpay.Committee, []health.Member) {
+func (w *monitor) members() (*fastpay.Committee, []health.Member) {
 	c := w.Committee(w.role)
 	infos := w.role.Node().Members(c.ID())
 	out := make([]health.Member, len(infos))
@@ -185,30 +185,30 @@ func (w *watched) members() (*fastpay.Committee, []health.Member) {
 }
 
 // committee judges who is missing.
-func (w *watched) committee(health.Severity) health.Finding {
+func (w *monitor) committee(health.Severity) health.Finding {
 	c, members := w.members()
 	return health.Members(c.Epoch(), members)
 }
 
 // quorum judges whether payments can be certified.
-func (w *watched) quorum(health.Severity) health.Finding {
+func (w *monitor) quorum(health.Severity) health.Finding {
 	c, members := w.members()
 	return health.Quorum(members, c.Quorum())
 }
 
 // settling judges whether certified payments get to the chain.
-func (w *watched) settling(health.Severity) health.Finding {
+func (w *monitor) settling(health.Severity) health.Finding {
 	_, members := w.members()
 	return health.Settling(members)
 }
 
 // unsettled judges the age of the oldest certified payment that no block has executed.
-func (w *watched) unsettled(health.Severity) health.Finding {
+func (w *monitor) unsettled(health.Severity) health.Finding {
 	return health.Unsettled(w.role.Replica().Backlog(), w.blockTime())
 }
 
 // backing judges whether the vault could pay out what it owes. Nobody votes for payments in a token of which it could not.
-func (w *watched) backing(health.Severity) health.Finding {
+func (w *monitor) backing(health.Severity) health.Finding {
 	var faults []string
 	for _, asset := range w.File.Assets {
 		backing, err := w.Follower.Backing(common.Address(asset.Address))
@@ -230,11 +230,13 @@ func (w *watched) backing(health.Severity) health.Finding {
 
 // quiet is how long a member may tell no Head: it does so with each final block of its node, and
 // every ten seconds.
-func (w *watched) quiet() time.Duration { return max(health.StaleAfter(w.blockTime()), 20*time.Second) }
+func (w *monitor) headTimeout() time.Duration {
+	return max(health.StaleAfter(w.blockTime()), 20*time.Second)
+}
 
 // gossip judges whether messages get to the peer as they are told. What no neighbour forwards,
 // members tell the peer themselves as long as it is connected to them all.
-func (w *watched) gossip(health.Severity) health.Finding {
+func (w *monitor) gossip(health.Severity) health.Finding {
 	c := w.Committee(w.role)
 	heads := make(map[int]uint64) // the member's chain time in its last Head
 	var final uint64
@@ -254,31 +256,31 @@ func (w *watched) gossip(health.Severity) health.Finding {
 			silent = append(silent, m.Name)
 		}
 	}
-	var alone []string
+	var unmeshed []string
 	for _, t := range w.role.Node().Topics() {
 		if t.Committee == c.ID() && len(t.Mesh) == 0 {
-			alone = append(alone, t.Kind)
+			unmeshed = append(unmeshed, t.Kind)
 		}
 	}
 	switch {
 	case len(silent) > 0:
 		return health.Bad(health.Degraded, "run allegro doctor on those validators; messages that gossip misses arrive later by sync",
-			"connected, but no message for more than %s from %s", w.quiet(), strings.Join(silent, ", "))
-	case len(alone) > 0 && len(missing) > 0:
+			"connected, but no message for more than %s from %s", w.headTimeout(), strings.Join(silent, ", "))
+	case len(unmeshed) > 0 && len(missing) > 0:
 		return health.Bad(health.Degraded, "if those validators are running, dial another peer that is connected to them: allegro peers connect MULTIADDR",
-			"no peer forwards %s to this peer, so messages from %s arrive late", strings.Join(alone, ", "), strings.Join(missing, ", "))
+			"no peer forwards %s to this peer, so messages from %s arrive late", strings.Join(unmeshed, ", "), strings.Join(missing, ", "))
 	}
 	return health.Good("this peer receives gossip")
 }
 
 // silent reports whether a connected member has told no Head for too long. told is the chain
 // time in its last one, final that of the final block here.
-func (w *watched) silent(m *p2p.MemberInfo, told, final uint64) bool {
-	return w.Now().Sub(m.Since) > w.quiet() && moment(final).Sub(moment(told)) > w.quiet()
+func (w *monitor) silent(m *p2p.MemberInfo, lastHead, final uint64) bool {
+	return w.Now().Sub(m.Since) > w.headTimeout() && unixTime(final).Sub(unixTime(lastHead)) > w.headTimeout()
 }
 
 // store judges whether evidence is kept.
-func (w *watched) store(health.Severity) health.Finding {
+func (w *monitor) store(health.Severity) health.Finding {
 	err := w.role.Replica().Failed()
 	if err == nil {
 		err = w.Store.Failed() // before evidence comes that it does not take
@@ -290,7 +292,7 @@ func (w *watched) store(health.Severity) health.Finding {
 }
 
 // space judges the disk.
-func (w *watched) space(was health.Severity) health.Finding {
+func (w *monitor) space(was health.Severity) health.Finding {
 	usage, err := w.FS.GetDiskUsage(w.Dir)
 	if errors.Is(err, vfs.ErrUnsupported) {
 		return health.Good("the directory %s is not on a disk", w.Dir)

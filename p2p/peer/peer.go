@@ -91,7 +91,7 @@ func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 		return nil, errors.New("peer: File, Dial and Dir are required")
 	}
 	p := &Peer{Config: cfg}
-	p.complete()
+	p.setDefaults()
 	if err := p.File.Validate(); err != nil {
 		return nil, err
 	}
@@ -118,16 +118,16 @@ func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 	if p.Chain, err = p.Dial(ctx, options); err != nil {
 		return nil, err
 	}
-	if p.Follower, err = p.follow(); err != nil {
+	if p.Follower, err = p.newFollower(); err != nil {
 		return nil, err
 	}
-	p.place()
+	p.configureNode()
 	p.Health = health.New(p.Now, p.Registerer)
 	return p, nil
 }
 
 // complete fills in what was left out.
-func (p *Peer) complete() {
+func (p *Peer) setDefaults() {
 	if p.FS == nil {
 		p.FS = vfs.Default
 	}
@@ -147,7 +147,7 @@ func (p *Peer) complete() {
 }
 
 // place tells the node its network.
-func (p *Peer) place() {
+func (p *Peer) configureNode() {
 	p.Node.NetworkDigest, p.Node.NetworkParts = p.File.Digest(), p.File.Parts()
 	p.Node.Committee = p.Rules.CommitteeAt(uint64(p.Now().Unix())).ID()
 	p.Node.Members, p.Node.Successions = Members(p.File), p.Successions
@@ -188,7 +188,7 @@ type Role interface {
 // returns why.
 func (p *Peer) Run(ctx context.Context, r Role) error {
 	p.role = r
-	p.watch(r)
+	p.registerConditions(r)
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return p.Health.Run(ctx) })
 	g.Go(func() error {

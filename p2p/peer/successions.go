@@ -19,11 +19,11 @@ import (
 
 const (
 	// seamInterval is how often peers are asked who has followed while a successor takes office.
-	seamInterval = 250 * time.Millisecond
+	handoverInterval = 250 * time.Millisecond
 	// maxCalm is the longest pause between two questions at any other time.
-	maxCalm = 30 * time.Second
+	maxPollInterval = 30 * time.Second
 	// asked is how many peers are asked at once.
-	asked = 16
+	pollPeers = 16
 )
 
 // openSuccessions adds the committees that the database has to those of the network file.
@@ -64,14 +64,14 @@ func (p *Peer) saveSuccession(s *fastpay.Succession) error {
 	if err := p.Store.Commit(w, true); err != nil {
 		return err
 	}
-	if err := p.tellCommands(append(p.Rules.Successions(), s)); err != nil {
+	if err := p.exportSuccessions(append(p.Rules.Successions(), s)); err != nil {
 		logger.Warnw("cannot write the successions file: offline commands will not see the new committee", "error", err)
 	}
 	return nil
 }
 
 // tellCommands writes successions to the file that [netfile.File.Continue] reads.
-func (p *Peer) tellCommands(all []*fastpay.Succession) (err error) {
+func (p *Peer) exportSuccessions(all []*fastpay.Succession) (err error) {
 	path := p.FS.PathJoin(p.Dir, netfile.SuccessionsName)
 	f, err := p.FS.Create(path+".new", vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -91,18 +91,18 @@ func (p *Peer) tellCommands(all []*fastpay.Succession) (err error) {
 // followSuccessions asks other peers who has followed the last committee, and has the node meet it.
 func (p *Peer) followSuccessions(ctx context.Context, r Role) error {
 	jitter := p.Jitter("successions")
-	known, heard := len(p.Rules.Committees()), false
+	known, polled := len(p.Rules.Committees()), false
 	for {
 		changed := p.Successions.Changed()
 		if now := len(p.Rules.Committees()); now > known {
 			known = now
-			if err := p.meet(r); err != nil {
+			if err := p.joinNewest(r); err != nil {
 				return err
 			}
 		}
-		pause := seamInterval
-		if heard {
-			pause = p.pause(r)
+		pause := handoverInterval
+		if polled {
+			pause = p.pollInterval(r)
 		}
 		timer := time.NewTimer(pause/2 + time.Duration(jitter()*float64(pause/2)))
 		select {
@@ -114,16 +114,16 @@ func (p *Peer) followSuccessions(ctx context.Context, r Role) error {
 			timer.Stop()
 			return ctx.Err()
 		}
-		some, err := p.askSuccessors(ctx, r)
+		some, err := p.pollSuccessors(ctx, r)
 		if err != nil {
 			return err
 		}
-		heard = heard || some
+		polled = polled || some
 	}
 }
 
 // meet has the node join the newest committee and connect to its members.
-func (p *Peer) meet(r Role) error {
+func (p *Peer) joinNewest(r Role) error {
 	if err := r.Node().Join(p.Successions.Last().ID()); err != nil {
 		return err
 	}
@@ -133,27 +133,27 @@ func (p *Peer) meet(r Role) error {
 
 // pause is how long until others are asked again: often while a successor takes office, else so that a wallet
 // hears of one that was chosen before it signs what would outlive the present committee.
-func (p *Peer) pause(r Role) time.Duration {
+func (p *Peer) pollInterval(r Role) time.Duration {
 	if p.Successions.Eager() {
-		return seamInterval
+		return handoverInterval
 	}
 	spare := time.Duration(p.Rules.MaxLife()-min(p.Rules.DefaultLife(), p.Rules.MaxLife())) * time.Second
-	calm := min(max(spare/4, time.Second), maxCalm)
+	idle := min(max(spare/4, time.Second), maxPollInterval)
 	if now, known := chainTime(r); known {
 		if at, chosen := p.Rules.Relieved(p.Successions.Last()); chosen {
 			left := time.Duration(max(at, now+1)-now-1) * time.Second // until a second before it takes office
-			return min(max(left, seamInterval), calm)
+			return min(max(left, handoverInterval), idle)
 		}
 	}
-	return calm
+	return idle
 }
 
 // askSuccessors asks some of the connected peers that can know, and reports whether there were any.
-func (p *Peer) askSuccessors(ctx context.Context, r Role) (some bool, err error) {
+func (p *Peer) pollSuccessors(ctx context.Context, r Role) (some bool, err error) {
 	peers := slices.DeleteFunc(r.Node().Peers(), func(i p2p.PeerInfo) bool { return i.State != p2p.PeerReady || i.Role == p2p.RoleClient })
 	some = len(peers) > 0
 	var g errgroup.Group
-	for range min(len(peers), asked) {
+	for range min(len(peers), pollPeers) {
 		at := int(p.Node.Jitter() * float64(len(peers)))
 		peer := peers[at]
 		peers = slices.Delete(peers, at, at+1)

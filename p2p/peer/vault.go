@@ -27,7 +27,7 @@ var errNoVault = errors.New("the node's newest block has no contract at chain.va
 type custody interface {
 	verifyCreation(ctx context.Context, chain *tempo.Chain, rules *fastpay.Rules) error
 	checkCommittees(ctx context.Context, chain *tempo.Chain, committees []*fastpay.Committee) error
-	registerConditions(w *watched)
+	registerConditions(w *monitor)
 }
 
 func custodyOf(c *fastpay.Committee) custody {
@@ -44,12 +44,12 @@ func (selfCustody) verifyCreation(context.Context, *tempo.Chain, *fastpay.Rules)
 func (selfCustody) checkCommittees(context.Context, *tempo.Chain, []*fastpay.Committee) error {
 	return nil
 }
-func (selfCustody) registerConditions(*watched) {}
+func (selfCustody) registerConditions(*monitor) {}
 
 // vaultCustody means that a vault contract holds the funds.
 type vaultCustody struct{}
 
-func (vaultCustody) registerConditions(w *watched) { w.Health.Register("backing", w.backing) }
+func (vaultCustody) registerConditions(w *monitor) { w.Health.Register("backing", w.backing) }
 
 // CheckVault compares the contract that a network file names with the rules: its code, its exit delay, how it was
 // created, and its committees (section 11). It accepts a version 1 vault whose creation cannot be verified, and logs a

@@ -17,7 +17,7 @@ type backlog struct {
 }
 
 // waiting is a payment in the backlog.
-type waiting struct {
+type backlogEntry struct {
 	tx    *fastpay.Tx
 	since time.Time
 }
@@ -30,9 +30,9 @@ func (r *Replica) trackBacklog(tx *fastpay.Tx, stage fastpay.Stage, now time.Tim
 	waits := stage == fastpay.StageCertified || stage == fastpay.StageQueuedOnchain
 	switch entry := r.backlog.byID[tx.ID()]; {
 	case waits && entry == nil:
-		r.backlog.byID[tx.ID()] = r.backlog.waiting.PushBack(&waiting{tx, now})
+		r.backlog.byID[tx.ID()] = r.backlog.waiting.PushBack(&backlogEntry{tx, now})
 	case !waits && entry != nil:
-		w := r.backlog.waiting.Remove(entry).(*waiting)
+		w := r.backlog.waiting.Remove(entry).(*backlogEntry)
 		delete(r.backlog.byID, tx.ID())
 		if stage.Executed() {
 			r.backlog.progress = now
@@ -57,7 +57,7 @@ func (r *Replica) Backlog() health.Backlog {
 	queue := &r.backlog.waiting
 	var out health.Backlog
 	for range min(queue.Len(), maxSkipped) {
-		w := queue.Front().Value.(*waiting)
+		w := queue.Front().Value.(*backlogEntry)
 		id := w.tx.ID()
 		if stage := r.board.Stage(id); stage.Terminal() { // the end of an epoch is no change of the Board
 			r.trackBacklog(w.tx, stage, now)

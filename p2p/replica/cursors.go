@@ -23,16 +23,16 @@ const (
 // for what is new. Safe for concurrent use.
 type cursors struct {
 	mu      sync.Mutex // guards what follows
-	of      map[p2p.PeerID]cursor
+	byPeer  map[p2p.PeerID]cursor
 	unsaved bool
 }
 
 // cursor is where catching up with a peer has ended.
 type cursor struct {
-	Peer  string
-	At    []byte      // the peer's own
-	Whose common.Hash // see [Replica.whose]
-	told  int         // payments that the peer has told of since; not stored
+	Peer   string
+	At     []byte      // the peer's own
+	Scope  common.Hash // see [Replica.whose]
+	pushed int         // payments that the peer has told of since; not stored
 
 	// accounts is how many of this wallet's it is of, the first ones. It is not stored: 0 stands for all.
 	accounts int
@@ -40,7 +40,7 @@ type cursor struct {
 
 // whose is a hash of what a list of payments depends on: the accounts that were asked for,
 // everybody's if there are none, and what this peer takes for a payment at all.
-func (r *Replica) whose(accounts []common.Address) common.Hash {
+func (r *Replica) scopeHash(accounts []common.Address) common.Hash {
 	rules := r.cfg.Rules
 	hasher := crypto.NewKeccakState()
 	for _, c := range rules.Committees() {
@@ -53,8 +53,8 @@ func (r *Replica) whose(accounts []common.Address) common.Hash {
 		hasher.Write(least[:])
 	}
 	fee := rules.MaxFee()
-	most := fee.Bytes32()
-	hasher.Write(most[:])
+	limit := fee.Bytes32()
+	hasher.Write(limit[:])
 	for _, a := range accounts {
 		hasher.Write(a[:])
 	}
@@ -63,13 +63,13 @@ func (r *Replica) whose(accounts []common.Address) common.Hash {
 
 // endedAt returns where catching up with a peer has ended and for how many of the accounts, the first
 // ones; nil and 0 if it was asked for something else.
-func (r *Replica) endedAt(id p2p.PeerID, accounts []common.Address) ([]byte, int) {
+func (r *Replica) resumePoint(id p2p.PeerID, accounts []common.Address) ([]byte, int) {
 	known := r.cursors.get(id)
 	of := len(accounts)
 	if known.accounts > 0 {
 		of = min(of, known.accounts)
 	}
-	if known.Whose != r.whose(accounts[:of]) {
+	if known.Scope != r.scopeHash(accounts[:of]) {
 		return nil, 0
 	}
 	return known.At, of
@@ -78,34 +78,34 @@ func (r *Replica) endedAt(id p2p.PeerID, accounts []common.Address) ([]byte, int
 func (c *cursors) get(id p2p.PeerID) cursor {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.of[id]
+	return c.byPeer[id]
 }
 
 func (c *cursors) set(id p2p.PeerID, at cursor) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.of == nil || len(c.of) >= maxCursors {
-		c.of = make(map[p2p.PeerID]cursor)
+	if c.byPeer == nil || len(c.byPeer) >= maxCursors {
+		c.byPeer = make(map[p2p.PeerID]cursor)
 	}
 	at.Peer = string(id)
-	c.of[id], c.unsaved = at, true
+	c.byPeer[id], c.unsaved = at, true
 }
 
 // told notes that a peer has told of payments, and reports whether it is time to ask it
 // where that ends.
-func (c *cursors) told(id p2p.PeerID, payments int) bool {
+func (c *cursors) countPushed(id p2p.PeerID, payments int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	known, ok := c.of[id]
+	known, ok := c.byPeer[id]
 	if !ok {
 		return false // it is being caught up with
 	}
-	known.told += payments
-	due := known.told >= cursorStep
+	known.pushed += payments
+	due := known.pushed >= cursorStep
 	if due {
-		known.told = 0
+		known.pushed = 0
 	}
-	c.of[id] = known
+	c.byPeer[id] = known
 	return due
 }
 
@@ -117,8 +117,8 @@ func (c *cursors) save(w *Write) error {
 	if !c.unsaved {
 		return nil
 	}
-	all := make([]cursor, 0, len(c.of))
-	for _, known := range c.of {
+	all := make([]cursor, 0, len(c.byPeer))
+	for _, known := range c.byPeer {
 		all = append(all, known)
 	}
 	value, err := rlp.EncodeToBytes(all)
@@ -140,9 +140,9 @@ func (c *cursors) load(s *Store) error {
 	if rlp.DecodeBytes(value, &all) != nil {
 		return nil
 	}
-	c.of = make(map[p2p.PeerID]cursor, len(all))
+	c.byPeer = make(map[p2p.PeerID]cursor, len(all))
 	for _, known := range all {
-		c.of[p2p.PeerID(known.Peer)] = known
+		c.byPeer[p2p.PeerID(known.Peer)] = known
 	}
 	return nil
 }

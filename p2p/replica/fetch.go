@@ -23,16 +23,16 @@ const (
 	maxJoined = 64
 	// maxStrangers is the number of peers that are no members and are caught up
 	// with at once: anybody can be one. Members are always caught up with.
-	maxStrangers = 4
+	maxNonValidators = 4
 	// strangerTimeout is how long catching up with one of those may take.
-	strangerTimeout = time.Minute
+	nonValidatorTimeout = time.Minute
 	// maxPages bounds the pages of one answer: a million payments, more than a
 	// peer keeps that is no aggregator.
 	maxPages = 4096
 	// maxLanePages is the same for one lane: far more slots than can be pending.
 	maxLanePages = 16
 	// maxAsked is the number of peers asked the same at once.
-	maxAsked = 8
+	maxParallel = 8
 	// maxBuckets is the number of differing buckets that one repair fetches. Each
 	// repair begins elsewhere, so that buckets that never agree hide no others.
 	maxBuckets = 16
@@ -45,7 +45,7 @@ const (
 	fetchTimeout = 10 * time.Second
 	// askTimeout bounds one request for a few payments: who is slower holds up
 	// nobody else for longer.
-	askTimeout = 3 * time.Second
+	lookupTimeout = 3 * time.Second
 	// rateWait is how long a peer is left alone that was asked too often.
 	rateWait = time.Second
 	// hedgeDelay is how long one peer is waited for before the next one is asked
@@ -53,7 +53,7 @@ const (
 	hedgeDelay = 300 * time.Millisecond
 	// wantDelay lets the payment that a vote names arrive by gossip first, where a
 	// neighbour forwards payments, and is the least time between two looks at what is wanted.
-	wantDelay = 50 * time.Millisecond
+	missingDelay = 50 * time.Millisecond
 )
 
 // Why sync was asked, as metrics name it.
@@ -68,7 +68,7 @@ const (
 
 // PeerEvent tells the Replica who comes and goes; see [p2p.Node.OnPeer].
 func (r *Replica) PeerEvent(e p2p.PeerEvent) {
-	r.expect(e)
+	r.trackPeer(e)
 	if e.Joined {
 		r.catchUpSoon(e.Peer)
 	}
@@ -79,7 +79,7 @@ func (r *Replica) catchUpSoon(peer p2p.PeerInfo) {
 	select {
 	case r.joined <- peer:
 	default:
-		r.heardOut(peer, false)
+		r.syncEnded(peer, false)
 	}
 }
 
@@ -89,10 +89,10 @@ func (r *Replica) catchUpSoon(peer p2p.PeerInfo) {
 func (r *Replica) Run(ctx context.Context, network Node) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return r.runJoined(ctx, network) })
-	g.Go(func() error { return r.runWanted(ctx, network) })
+	g.Go(func() error { return r.runMissing(ctx, network) })
 	g.Go(func() error { return r.runRepair(ctx, network) })
 	g.Go(func() error { return r.runSaver(ctx) })
-	g.Go(func() error { return r.runLacking(ctx, network) })
+	g.Go(func() error { return r.runCompletions(ctx, network) })
 	if r.chain != nil {
 		g.Go(func() error { return r.runQuestions(ctx) })
 	}
@@ -111,7 +111,7 @@ func (r *Replica) runJoined(ctx context.Context, network Network) error {
 		all  bool
 	}
 	done := make(chan end)
-	strangers := 0
+	nonValidators := 0
 	for {
 		select {
 		case <-ctx.Done():
@@ -119,28 +119,28 @@ func (r *Replica) runJoined(ctx context.Context, network Network) error {
 			return ctx.Err()
 		case e := <-done:
 			if busy[e.peer.ID] {
-				strangers--
+				nonValidators--
 			}
 			delete(busy, e.peer.ID)
 			if peer, more := again[e.peer.ID]; more {
 				delete(again, e.peer.ID)
 				r.catchUpSoon(peer)
 			} else {
-				r.heardOut(e.peer, e.all)
+				r.syncEnded(e.peer, e.all)
 			}
 		case peer := <-r.joined:
-			stranger := peer.Member == nil
+			nonValidator := peer.Member == nil
 			if _, running := busy[peer.ID]; running {
 				again[peer.ID] = peer
 				continue
 			}
-			if stranger && strangers == maxStrangers {
-				r.heardOut(peer, false) // the next repair gets it
+			if nonValidator && nonValidators == maxNonValidators {
+				r.syncEnded(peer, false) // the next repair gets it
 				continue
 			}
-			busy[peer.ID] = stranger
-			if stranger {
-				strangers++
+			busy[peer.ID] = nonValidator
+			if nonValidator {
+				nonValidators++
 			}
 			g.Go(func() error {
 				e := end{peer, r.catchUpJoined(ctx, network, peer)}
@@ -159,7 +159,7 @@ func (r *Replica) runJoined(ctx context.Context, network Network) error {
 func (r *Replica) catchUpJoined(ctx context.Context, network Network, peer p2p.PeerInfo) bool {
 	if peer.Member == nil {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, strangerTimeout)
+		ctx, cancel = context.WithTimeout(ctx, nonValidatorTimeout)
 		defer cancel()
 	}
 	err := r.CatchUp(ctx, network, peer)
@@ -176,7 +176,7 @@ func (r *Replica) CatchUp(ctx context.Context, network Network, peer p2p.PeerInf
 		return r.fetchOpen(ctx, network, peer)
 	}
 	watched := r.watched()
-	from, before := r.endedAt(peer.ID, watched)
+	from, before := r.resumePoint(peer.ID, watched)
 	asks := slices.Collect(slices.Chunk(watched[:before], p2p.MaxSyncAccounts))
 	if len(watched) == 0 {
 		asks = [][]common.Address{nil} // everybody's
@@ -199,11 +199,11 @@ func (r *Replica) CatchUp(ctx context.Context, network Network, peer p2p.PeerInf
 		}
 	}
 	if from == nil && r.fresh && len(watched) > 0 && peer.Role == p2p.RoleAggregator {
-		if err := r.fetchPast(ctx, network, peer, watched); err != nil {
+		if err := r.fetchHistory(ctx, network, peer, watched); err != nil {
 			return err
 		}
 	}
-	r.cursors.set(peer.ID, cursor{At: upTo, Whose: r.whose(watched), accounts: len(watched)})
+	r.cursors.set(peer.ID, cursor{At: upTo, Scope: r.scopeHash(watched), accounts: len(watched)})
 	r.caughtUp(peer.ID, len(watched))
 	return nil
 }
@@ -221,7 +221,7 @@ func (r *Replica) fetchOpen(ctx context.Context, network Network, peer p2p.PeerI
 
 // fetchPast takes all that an aggregator has ever seen of accounts: a wallet that begins with
 // their keys alone has its past from there.
-func (r *Replica) fetchPast(ctx context.Context, network Network, peer p2p.PeerInfo, accounts []common.Address) error {
+func (r *Replica) fetchHistory(ctx context.Context, network Network, peer p2p.PeerInfo, accounts []common.Address) error {
 	for _, account := range accounts {
 		req := p2p.SyncRequest{Kind: p2p.SyncAccount, Account: account, Limit: p2p.MaxSyncItems}
 		for range maxPages {
@@ -246,7 +246,7 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 		if err != nil {
 			return nil, err
 		}
-		if err := r.ask(ctx, network, peer, kind, r.lacking(resp.Names)); err != nil {
+		if err := r.fetchIDs(ctx, network, peer, kind, r.outdated(resp.Names)); err != nil {
 			return nil, err
 		}
 		if !resp.More || bytes.Equal(resp.Next, req.Cursor) {
@@ -260,7 +260,7 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 // lacking returns the payments of which the peer that named them holds more than this one. A
 // validator also looks for votes of its own that it does not know: its store may have been
 // rolled back.
-func (r *Replica) lacking(names []p2p.SyncName) (ids []fastpay.ID) {
+func (r *Replica) outdated(names []p2p.SyncName) (ids []fastpay.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, name := range names {
@@ -304,7 +304,7 @@ func (r *Replica) fetch(ctx context.Context, network Network, peer p2p.PeerInfo,
 	}
 	r.metrics.fetches.WithLabelValues(kind, "ok").Inc()
 	fresh := 0
-	var brought []*fastpay.Tx
+	var received []*fastpay.Tx
 	err = r.Update(func(b *fastpay.Board) {
 		for _, item := range resp.Items {
 			_, known := b.Tx(item.Tx.ID())
@@ -313,13 +313,13 @@ func (r *Replica) fetch(ctx context.Context, network Network, peer p2p.PeerInfo,
 			}
 			_, held := b.Tx(item.Tx.ID())
 			if held && !known && !b.Proved(item.Tx.ID()) {
-				brought = append(brought, item.Tx)
+				received = append(received, item.Tx)
 			}
 		}
 	})
 	r.metrics.recovered.WithLabelValues(kind).Add(float64(fresh))
 	if r.cfg.OnPayment != nil {
-		for _, tx := range brought {
+		for _, tx := range received {
 			r.cfg.OnPayment(ctx, tx)
 		}
 	}
@@ -356,10 +356,10 @@ func addItem(b *fastpay.Board, peer p2p.PeerInfo, item p2p.SyncItem) bool {
 // runWanted asks for payments that votes name and gossip did not bring. In a network
 // with many clients most are in nobody's mesh: members flood their votes to all, and
 // payments come to those clients like this, or by an IHAVE of some later heartbeat.
-func (r *Replica) runWanted(ctx context.Context, network Node) error {
+func (r *Replica) runMissing(ctx context.Context, network Node) error {
 	var g errgroup.Group
 	defer func() { _ = g.Wait() }() // errands return nothing
-	var looked time.Time
+	var lastScan time.Time
 	var again <-chan time.Time
 	for {
 		gossiped := false // gossip may bring what is wanted
@@ -367,32 +367,32 @@ func (r *Replica) runWanted(ctx context.Context, network Node) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-again:
-		case <-r.wake:
+		case <-r.missingAdded:
 			gossiped = network.Forwarded()
 		}
-		wait := wantDelay
+		wait := missingDelay
 		if !gossiped {
-			wait -= time.Since(looked)
+			wait -= time.Since(lastScan)
 		}
 		if err := wake.Sleep(ctx, wait); err != nil {
 			return err
 		}
-		looked = time.Now()
-		errands, later := r.takeWanted()
+		lastScan = time.Now()
+		requests, later := r.takeMissing()
 		if again = nil; later {
 			again = time.After(hedgeDelay)
 		}
-		for _, e := range errands {
+		for _, e := range requests {
 			g.Go(func() error {
-				found, err := r.fetchWanted(ctx, network, e)
+				found, err := r.fetchMissing(ctx, network, e)
 				if err != nil && ctx.Err() == nil {
 					logger.Debugw("fetching payments that votes refer to", "payments", len(e.ids), "error", err)
 				}
 				r.mu.Lock()
-				more := r.wanted.done(e, found, r.cfg.Now())
+				more := r.missing.done(e, found, r.cfg.Now())
 				r.mu.Unlock()
 				if more {
-					r.wake.Notify()
+					r.missingAdded.Notify()
 				}
 				return nil
 			})
@@ -401,24 +401,24 @@ func (r *Replica) runWanted(ctx context.Context, network Node) error {
 }
 
 // takeWanted returns the requests to make now, and whether others are to follow.
-func (r *Replica) takeWanted() (errands []errand, later bool) {
+func (r *Replica) takeMissing() (requests []fetchRequest, later bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	errands, turnedAway, later := r.wanted.take(r.cfg.Now(), func(id fastpay.ID) bool {
+	requests, overQuota, later := r.missing.take(r.cfg.Now(), func(id fastpay.ID) bool {
 		_, held := r.board.Tx(id)
 		return held
 	})
-	r.metrics.turnedAway.Add(float64(turnedAway))
-	return errands, later
+	r.metrics.overQuota.Add(float64(overQuota))
+	return requests, later
 }
 
 // fetchWanted asks the connected peers for the payments that a member voted for, the next
 // one when one has answered or is slow, until all are known, and reports whether they are.
 // The member is the first: it holds what it voted for.
-func (r *Replica) fetchWanted(ctx context.Context, network Network, e errand) (found bool, err error) {
+func (r *Replica) fetchMissing(ctx context.Context, network Network, e fetchRequest) (found bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	ids, peers := e.ids, Greeted(network)
-	if i := slices.IndexFunc(peers, e.isOf); i > 0 {
+	if i := slices.IndexFunc(peers, e.isVoter); i > 0 {
 		peers[0], peers[i] = peers[i], peers[0]
 	}
 	answers := make(chan error, len(peers))
@@ -437,9 +437,9 @@ func (r *Replica) fetchWanted(ctx context.Context, network Network, e errand) (f
 			peer, ask := peers[0], ids
 			peers = peers[1:]
 			g.Go(func() error {
-				ctx, cancel := context.WithTimeout(ctx, askTimeout)
+				ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 				defer cancel()
-				answers <- r.ask(ctx, network, peer, kindWanted, ask)
+				answers <- r.fetchIDs(ctx, network, peer, kindWanted, ask)
 				return nil
 			})
 			open++
@@ -458,7 +458,7 @@ func (r *Replica) fetchWanted(ctx context.Context, network Network, e errand) (f
 }
 
 // ask asks one peer for payments.
-func (r *Replica) ask(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, ids []fastpay.ID) error {
+func (r *Replica) fetchIDs(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, ids []fastpay.ID) error {
 	for part := range slices.Chunk(ids, p2p.MaxSyncItems) {
 		if _, err := r.fetch(ctx, network, peer, kind, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: part}); err != nil {
 			return err
@@ -483,14 +483,14 @@ func (r *Replica) unknown(ids []fastpay.ID) []fastpay.ID {
 // Refresh asks every connected validator for what it holds of payments, whatever
 // is known here: a payer or payee that waits for a quorum does not rely on gossip.
 func (r *Replica) Refresh(ctx context.Context, network Network, ids []fastpay.ID) error {
-	return eachMember(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
-		return r.ask(ctx, network, peer, kindIDs, ids)
+	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
+		return r.fetchIDs(ctx, network, peer, kindIDs, ids)
 	})
 }
 
 // FetchLane asks every connected validator for a lane from a slot on.
 func (r *Replica) FetchLane(ctx context.Context, network Network, lane common.Hash, from uint64) error {
-	return eachMember(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
+	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
 		req := p2p.SyncRequest{Kind: p2p.SyncLane, Lane: lane, FromSeq: from, Limit: p2p.MaxSyncItems}
 		for range maxLanePages {
 			resp, err := r.fetch(ctx, network, peer, kindLane, req)
@@ -507,7 +507,7 @@ func (r *Replica) FetchLane(ctx context.Context, network Network, lane common.Ha
 // FetchAccount asks every connected validator for the newest payments from and to an
 // account: a wallet that lacks funds may only lack the news of a payment.
 func (r *Replica) FetchAccount(ctx context.Context, network Network, account common.Address) error {
-	return eachMember(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
+	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
 		req := p2p.SyncRequest{Kind: p2p.SyncAccount, Account: account, Limit: p2p.MaxSyncItems}
 		_, err := r.fetch(ctx, network, peer, kindAccount, req)
 		return err
@@ -516,17 +516,17 @@ func (r *Replica) FetchAccount(ctx context.Context, network Network, account com
 
 // eachMember asks all connected validators, and returns when all have answered,
 // failed or run out of time.
-func eachMember(ctx context.Context, network Network, ask func(ctx context.Context, peer p2p.PeerInfo) error) error {
+func eachValidator(ctx context.Context, network Network, ask func(ctx context.Context, peer p2p.PeerInfo) error) error {
 	peers := Greeted(network)
 	errs := make([]error, len(peers))
 	var g errgroup.Group
-	g.SetLimit(maxAsked)
+	g.SetLimit(maxParallel)
 	for i, peer := range peers {
 		if peer.Member == nil {
 			break // members come first
 		}
 		g.Go(func() error {
-			ctx, cancel := context.WithTimeout(ctx, askTimeout)
+			ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 			defer cancel()
 			errs[i] = ask(ctx, peer)
 			return nil

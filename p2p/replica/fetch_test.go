@@ -118,9 +118,9 @@ func TestVotedPaymentsAreFetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		source := w.replica(nil)
-		brought := make(chan fastpay.ID, 10)
+		received := make(chan fastpay.ID, 10)
 		r := w.replica(func(cfg *replica.Config) {
-			cfg.OnPayment = func(_ context.Context, tx *fastpay.Tx) { brought <- tx.ID() }
+			cfg.OnPayment = func(_ context.Context, tx *fastpay.Tx) { received <- tx.ID() }
 		})
 		txs := w.txs(3)
 		add(t, source, txs...)
@@ -133,8 +133,8 @@ func TestVotedPaymentsAreFetched(t *testing.T) {
 		stop := running(t, r, n)
 		require.NoError(t, r.GossipBatch("peer", w.batch(0, txs[0].ID(), txs[1].ID(), txs[2].ID())))
 		require.NoError(t, r.Wait(t.Context(), func(b *fastpay.Board) bool { return b.Len() == 3 }))
-		require.Equal(t, txs[1].ID(), <-brought, "a payment without a QC is to be decided on")
-		require.Empty(t, brought)
+		require.Equal(t, txs[1].ID(), <-received, "a payment without a QC is to be decided on")
+		require.Empty(t, received)
 		for _, req := range n.requests("") {
 			require.Equal(t, p2p.SyncIDs, req.Kind)
 			require.NotContains(t, req.IDs, txs[0].ID())
@@ -324,7 +324,7 @@ func TestSharesAreOfPayments(t *testing.T) {
 		n := newFakeNet()
 		n.join("honest", w.key(3), serve(w.replica(nil)))
 		defer running(t, r, n)()
-		turnedAway := func() float64 { return counter(t, registry, "allegro_sync_turned_away_total") }
+		overQuota := func() float64 { return counter(t, registry, "allegro_sync_turned_away_total") }
 		spend := func(signer int, salt byte) {
 			ids := make([]fastpay.ID, fastpay.MaxBatch)
 			for i := range ids {
@@ -343,12 +343,12 @@ func TestSharesAreOfPayments(t *testing.T) {
 		spend(0, 1) // its whole share
 		time.Sleep(100 * time.Millisecond)
 		both(2)
-		require.Zero(t, turnedAway(), "the other member has a share")
+		require.Zero(t, overQuota(), "the other member has a share")
 		spend(1, 3)
 		time.Sleep(100 * time.Millisecond)
-		before := turnedAway()
+		before := overQuota()
 		both(4)
-		require.Equal(t, before+1, turnedAway())
+		require.Equal(t, before+1, overQuota())
 	})
 }
 

@@ -39,7 +39,7 @@ func (p *pages) upgrade(b *fastpay.Board, into *fastpay.Restored) error {
 		log = b.TakeLog(log[:0])
 		return p.write(w, log)
 	}
-	err := p.verified(prefixPayment1, func(value []byte) (func(), error) {
+	err := p.verifyEach(prefixPayment1, func(value []byte) (func(), error) {
 		var rec paymentRecord
 		if err := rlp.DecodeBytes(value, &rec); err != nil {
 			return nil, fmt.Errorf("store is damaged: payment record: %w", err)
@@ -78,7 +78,7 @@ func (p *pages) upgrade(b *fastpay.Board, into *fastpay.Restored) error {
 		return err
 	}
 	for _, prefix := range []byte{prefixVote1, prefixPaid1} {
-		if err := p.promises(w, verifier, b, prefix, into, flush); err != nil {
+		if err := p.upgradePromises(w, verifier, b, prefix, into, flush); err != nil {
 			return err
 		}
 	}
@@ -86,13 +86,13 @@ func (p *pages) upgrade(b *fastpay.Board, into *fastpay.Restored) error {
 		w.DeleteRange([]byte{prefixPaid1}, []byte{prefixPaid1 + 1})); err != nil {
 		return err
 	}
-	return p.format(w)
+	return p.commitFormat(w)
 }
 
 // promises takes the promises of a store of format 1 over. Which votes a validator has
 // given stays on record without their payments.
-func (p *pages) promises(w *Write, verifier *fastpay.Verifier, b *fastpay.Board, prefix byte, into *fastpay.Restored, flush func() error) error {
-	return p.verified(prefix, func(value []byte) (func(), error) {
+func (p *pages) upgradePromises(w *Write, verifier *fastpay.Verifier, b *fastpay.Board, prefix byte, into *fastpay.Restored, flush func() error) error {
+	return p.verifyEach(prefix, func(value []byte) (func(), error) {
 		promise, err := verifier.ParsePromise(value, b.Proved)
 		if errors.Is(err, fastpay.WrongCommittee) {
 			return func() {}, nil // no rule asks for it any more
@@ -117,7 +117,7 @@ func (p *pages) promises(w *Write, verifier *fastpay.Verifier, b *fastpay.Board,
 }
 
 // verified verifies the values of a key space on all cores, and then takes them in order.
-func (p *pages) verified(prefix byte, verify func(value []byte) (take func(), err error), flush func() error) error {
+func (p *pages) verifyEach(prefix byte, verify func(value []byte) (take func(), err error), flush func() error) error {
 	var values [][]byte
 	run := func() error {
 		takes := make([]func(), len(values))
@@ -154,7 +154,7 @@ func (p *pages) verified(prefix byte, verify func(value []byte) (take func(), er
 // format makes a set of changes durable with the number of this format, and with a payment
 // record that no program of format 1 can read: one that saw an empty store here would sign
 // for slots a second time. An empty page comes with them: a store that knows its format has a page.
-func (p *pages) format(w *Write) error {
+func (p *pages) commitFormat(w *Write) error {
 	unreadable := append([]byte{prefixPayment1}, make([]byte, 32)...)
 	if err := errors.Join(w.Set([]byte{storekey.PeerFormat}, []byte{2}), w.Set(unreadable, nil), p.add(w, nil)); err != nil {
 		return err

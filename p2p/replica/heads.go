@@ -14,12 +14,12 @@ const maxFinals = 128
 // peer's: one of the two follows a fork, or the member lies. It decides nothing
 // (section 4).
 type forks struct {
-	finals []final // of the own node, ascending
-	raised map[headKey]uint64
+	finals   []finalBlock // of the own node, ascending
+	reported map[headKey]uint64
 }
 
 // final is a final block of the own node.
-type final struct {
+type finalBlock struct {
 	number uint64
 	hash   common.Hash
 }
@@ -31,11 +31,11 @@ type headKey struct {
 }
 
 // note adds the own node's final block, and reports whether it is new.
-func (f *forks) note(b fastpay.Block) bool {
+func (f *forks) add(b fastpay.Block) bool {
 	if n := len(f.finals); n > 0 && f.finals[n-1].number >= b.Number {
 		return false
 	}
-	f.finals = append(f.finals, final{b.Number, b.Hash})
+	f.finals = append(f.finals, finalBlock{b.Number, b.Hash})
 	if len(f.finals) > maxFinals {
 		f.finals = f.finals[1:]
 	}
@@ -43,25 +43,25 @@ func (f *forks) note(b fastpay.Block) bool {
 }
 
 // differing returns the own final block that a view contradicts.
-func (f *forks) differing(v fastpay.HeadView) (final, bool) {
+func (f *forks) differing(v fastpay.HeadView) (finalBlock, bool) {
 	for _, own := range f.finals {
 		if own.number == v.FinalizedHeight && own.hash != v.FinalizedHash {
 			return own, true
 		}
 	}
-	return final{}, false
+	return finalBlock{}, false
 }
 
 // conflict returns the own final block that a Head contradicts, once per member
 // and height.
-func (f *forks) conflict(h *fastpay.Head) (final, bool) {
+func (f *forks) conflict(h *fastpay.Head) (finalBlock, bool) {
 	view, key := h.View(), headKey{h.CommitteeID(), h.Signer()}
-	if at, ok := f.raised[key]; ok && at == view.FinalizedHeight {
-		return final{}, false
+	if at, ok := f.reported[key]; ok && at == view.FinalizedHeight {
+		return finalBlock{}, false
 	}
 	own, found := f.differing(view)
 	if found {
-		f.raised[key] = own.number
+		f.reported[key] = own.number
 	}
 	return own, found
 }
@@ -103,7 +103,7 @@ func (r *Replica) GossipHead(_ p2p.PeerID, h *fastpay.Head) error {
 // compareHeads looks at all Heads once more when the own node shows a final block:
 // those of members whose nodes were faster. The caller holds mu.
 func (r *Replica) compareHeads(b fastpay.Block) {
-	if !r.forks.note(b) {
+	if !r.forks.add(b) {
 		return
 	}
 	for _, c := range r.board.Rules().Committees() {

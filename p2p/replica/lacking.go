@@ -16,42 +16,42 @@ import (
 const (
 	// maxLacks bounds the payments that wait for what they stand on to be asked for. Who
 	// needs one that does not fit says so again.
-	maxLacks = 1_024
+	maxIncomplete = 1_024
 	// lackRounds is how often it is asked for one payment: each answer can show that more
 	// is lacking.
-	lackRounds = 8
+	completionRounds = 8
 	// lackRate bounds the searches: a wallet that is paid by busy payers gets on without
 	// knowing all that their payments stand on.
-	lackRate, lackBurst = 50, 200
+	completionRate, completionBurst = 50, 200
 	// lackPause is how long the node is given to say which slots are used.
-	lackPause = 20 * time.Millisecond
+	completionPause = 20 * time.Millisecond
 )
 
 // Complete has the members asked for all that a payment stands on and that is not known
 // here. It returns at once: the Board changes when something has come.
 func (r *Replica) Complete(id fastpay.ID) {
 	select {
-	case r.lacks <- id:
+	case r.incomplete <- id:
 	default: // it is asked for again
 	}
 }
 
 // runLacking completes payments until ctx ends.
-func (r *Replica) runLacking(ctx context.Context, network Network) error {
-	limit := rate.NewLimiter(lackRate, lackBurst)
+func (r *Replica) runCompletions(ctx context.Context, network Network) error {
+	limit := rate.NewLimiter(completionRate, completionBurst)
 	done := make(map[fastpay.ID]time.Time) // lately
 	for {
 		var id fastpay.ID
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case id = <-r.lacks:
+		case id = <-r.incomplete:
 		}
 		now := r.cfg.Now()
-		if at, lately := done[id]; lately && now.Sub(at) < time.Second {
+		if at, recent := done[id]; recent && now.Sub(at) < time.Second {
 			continue
 		}
-		if len(done) >= maxLacks {
+		if len(done) >= maxIncomplete {
 			clear(done)
 		}
 		done[id] = now
@@ -65,12 +65,12 @@ func (r *Replica) runLacking(ctx context.Context, network Network) error {
 }
 
 func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) error {
-	for range lackRounds {
+	for range completionRounds {
 		var lack fastpay.Lack
 		r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
 		if lack.Unread {
 			r.AskNode()
-			if err := wake.Sleep(ctx, lackPause); err != nil {
+			if err := wake.Sleep(ctx, completionPause); err != nil {
 				return err
 			}
 			continue
@@ -109,7 +109,7 @@ func (r *Replica) CompleteCredits(ctx context.Context, network Network, account 
 	})
 	errs := make([]error, len(ids))
 	var g errgroup.Group
-	g.SetLimit(maxAsked)
+	g.SetLimit(maxParallel)
 	for i, id := range ids {
 		g.Go(func() error {
 			errs[i] = r.complete(ctx, network, id)

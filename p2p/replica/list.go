@@ -40,7 +40,7 @@ func (p *Page) full(f *Filter, last uint64) bool {
 }
 
 // takes reports whether a filter lets a payment between two accounts pass, but for its time.
-func (f *Filter) takes(stage fastpay.Stage, payer, payee common.Address) bool {
+func (f *Filter) matches(stage fastpay.Stage, payer, payee common.Address) bool {
 	return (f.Stage == "" || f.Stage == stage) && (f.Address == nil || *f.Address == payer || *f.Address == payee)
 }
 
@@ -48,20 +48,20 @@ func (f *Filter) takes(stage fastpay.Stage, payer, payee common.Address) bool {
 // the order in which they were first seen. Another peer has what it holds, the latest change first. The
 // error is the store's.
 func (r *Replica) Records(f Filter) (Page, error) {
-	if r.past == nil {
-		return r.held(f), nil
+	if r.history == nil {
+		return r.boardPage(f), nil
 	}
 	if err := r.save(nil, false); err != nil { // what is new is in the list
 		return Page{}, err
 	}
-	lower, upper := pastKey(1), []byte{storekey.PeerHistory + 1}
+	lower, upper := historyKey(1), []byte{storekey.PeerHistory + 1}
 	if !f.Since.IsZero() {
-		lower = pastKey(placeAt(f.Since))
+		lower = historyKey(positionAt(f.Since))
 	}
 	if !f.Until.IsZero() {
-		upper = pastKey(placeAt(f.Until))
+		upper = historyKey(positionAt(f.Until))
 	}
-	if next := pastKey(f.Before); f.Before > 0 && string(next) < string(upper) {
+	if next := historyKey(f.Before); f.Before > 0 && string(next) < string(upper) {
 		upper = next
 	}
 	var page Page
@@ -69,12 +69,12 @@ func (r *Replica) Records(f Filter) (Page, error) {
 		return page, nil
 	}
 	last := f.Before
-	err := r.past.store.Range(lower, upper, true, func(key, value []byte) (bool, error) {
-		e, err := decodePast(value)
+	err := r.history.store.Range(lower, upper, true, func(key, value []byte) (bool, error) {
+		e, err := decodeEntry(value)
 		if err != nil {
 			return false, err
 		}
-		rec, ok := r.listed(&f, e)
+		rec, ok := r.historyRecord(&f, e)
 		if !ok {
 			return true, nil
 		}
@@ -88,31 +88,31 @@ func (r *Replica) Records(f Filter) (Page, error) {
 }
 
 // listed returns what is known of a payment of the past, if a filter takes it.
-func (r *Replica) listed(f *Filter, e *pastEntry) (rec Record, ok bool) {
-	if e.Left != nil {
-		if !f.takes(fastpay.Stage(e.Left.Stage), e.Payer, e.Payee) {
+func (r *Replica) historyRecord(f *Filter, e *historyEntry) (rec Record, ok bool) {
+	if e.Evicted != nil {
+		if !f.matches(fastpay.Stage(e.Evicted.Stage), e.Payer, e.Payee) {
 			return rec, false
 		}
 		return e.record(r)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if i, held := r.board.Item(e.ID); held && f.takes(i.Stage(), e.Payer, e.Payee) {
+	if i, held := r.board.Item(e.ID); held && f.matches(i.Stage(), e.Payer, e.Payee) {
 		return r.record(e.ID)
 	}
 	return rec, false
 }
 
 // placeAt is the first place of a moment.
-func placeAt(t time.Time) uint64 { return uint64(max(t.UnixMicro(), 1)) }
+func positionAt(t time.Time) uint64 { return uint64(max(t.UnixMicro(), 1)) }
 
 // held returns a page of what the Board holds.
-func (r *Replica) held(f Filter) (page Page) {
+func (r *Replica) boardPage(f Filter) (page Page) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var items []fastpay.Item
 	r.board.Changes(0, func(i fastpay.Item) {
-		if (f.Before == 0 || i.Version() < f.Before) && f.takes(i.Stage(), i.Tx().Sender(), i.Tx().Recipient()) {
+		if (f.Before == 0 || i.Version() < f.Before) && f.matches(i.Stage(), i.Tx().Sender(), i.Tx().Recipient()) {
 			items = append(items, i)
 		}
 	})

@@ -26,10 +26,10 @@ func (r *Replica) Locate(ctx context.Context, network Network, id fastpay.ID) []
 	peers = peers[:min(len(peers), maxLocated)]
 	asked := make([]Asked, len(peers))
 	var g errgroup.Group
-	g.SetLimit(maxAsked)
+	g.SetLimit(maxParallel)
 	for i, peer := range peers {
 		g.Go(func() error {
-			ctx, cancel := context.WithTimeout(ctx, askTimeout)
+			ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 			defer cancel()
 			resp, err := r.fetch(ctx, network, peer, kindIDs, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: []fastpay.ID{id}})
 			asked[i] = Asked{Peer: peer, Held: len(resp.Items) > 0, Err: err}

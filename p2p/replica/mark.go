@@ -24,7 +24,7 @@ const (
 //
 // The file is written after each sync, and itself synced within markDelay. So no commit waits
 // for two syncs, and the mark is never ahead of the log.
-type mark struct {
+type syncMark struct {
 	file vfs.File
 	fail func(error)
 
@@ -36,13 +36,13 @@ type mark struct {
 
 // openMark opens the mark in dir, or makes one that says nothing. fail hears if it cannot be
 // written later.
-func openMark(dir string, fs vfs.FS, fail func(error)) (*mark, error) {
+func openMark(dir string, fs vfs.FS, fail func(error)) (*syncMark, error) {
 	path := fs.PathJoin(dir, markFile)
 	file, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return nil, err
 	}
-	m := &mark{file: file, fail: fail}
+	m := &syncMark{file: file, fail: fail}
 	var text [12]byte
 	n, err := file.ReadAt(text[:], 0)
 	switch {
@@ -57,7 +57,7 @@ func openMark(dir string, fs vfs.FS, fail func(error)) (*mark, error) {
 }
 
 // move notes that all changes before a number are synced.
-func (m *mark) move(to uint64) {
+func (m *syncMark) advance(to uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if to <= m.at {
@@ -76,7 +76,7 @@ func (m *mark) move(to uint64) {
 }
 
 // sync makes the mark durable.
-func (m *mark) sync() {
+func (m *syncMark) sync() {
 	defer m.syncing.Done()
 	m.mu.Lock()
 	m.timer = nil
@@ -87,7 +87,7 @@ func (m *mark) sync() {
 }
 
 // close makes the mark durable and closes it. It is not moved any more.
-func (m *mark) close() error {
+func (m *syncMark) close() error {
 	m.mu.Lock()
 	if m.timer != nil && m.timer.Stop() {
 		m.syncing.Done()

@@ -11,27 +11,27 @@ import (
 
 // metrics are the series of a replica. No label has unbounded values.
 type metrics struct {
-	stage      *prometheus.CounterVec
-	votes      *prometheus.CounterVec
-	qcFormed   prometheus.Counter
-	qcLatency  prometheus.Observer
-	lead       prometheus.Observer
-	depth      prometheus.Histogram
-	recovered  *prometheus.CounterVec
-	fetches    *prometheus.CounterVec
-	turnedAway prometheus.Counter
-	evidence   *prometheus.CounterVec
-	dropped    *prometheus.CounterVec
-	conflicts  prometheus.Counter
-	payments   prometheus.Gauge
-	expired    prometheus.Counter
+	stage     *prometheus.CounterVec
+	votes     *prometheus.CounterVec
+	qcFormed  prometheus.Counter
+	qcLatency prometheus.Observer
+	lead      prometheus.Observer
+	depth     prometheus.Histogram
+	recovered *prometheus.CounterVec
+	fetches   *prometheus.CounterVec
+	overQuota prometheus.Counter
+	evidence  *prometheus.CounterVec
+	dropped   *prometheus.CounterVec
+	conflicts prometheus.Counter
+	payments  prometheus.Gauge
+	expired   prometheus.Counter
 
 	// What each payment counts is looked up once.
 	stages map[fastpay.Stage]prometheus.Counter
 	voters []prometheus.Counter // of votes, by signer
 
-	last    fastpay.Dropped
-	example time.Time // of the last QC that the latency names
+	last         fastpay.Dropped
+	lastExemplar time.Time // of the last QC that the latency names
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -50,14 +50,14 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "allegro_qc_depth", Help: "Certified but unexecuted payments that a newly certified payment depends on.",
 			Buckets: []float64{0, 1, 2, 3, 4, 6, 8, 12, 16, 24, 32},
 		}),
-		recovered:  set.Counter("allegro_sync_recovered_items_total", "Payments that sync fetched or added votes to, by the reason for the request.", "kind"),
-		fetches:    set.Counter("allegro_sync_fetches_total", "Sync requests that this peer sent, by reason and result.", "kind", "result"),
-		turnedAway: set.Counter("allegro_sync_turned_away_total", "Unknown payments that were not fetched because the validators that voted for them exceeded their fetch quota.").WithLabelValues(),
-		evidence:   set.Counter("allegro_equivocation_total", "Proven equivocations, by kind of offender and, for a validator, by index.", "kind", "validator"),
-		dropped:    set.Counter("allegro_board_dropped_total", "Payments and votes that the Board refused or evicted at its limits.", "what"),
-		conflicts:  set.Counter("allegro_head_conflicts_total", "Finalized blocks reported by validators that differ from this peer's, counted once per validator and height.").WithLabelValues(),
-		payments:   set.Gauge("allegro_board_payments", "Payments on the Board.").WithLabelValues(),
-		expired:    set.Counter("allegro_certified_expired_total", "Certified payments that expired without being executed.").WithLabelValues(),
+		recovered: set.Counter("allegro_sync_recovered_items_total", "Payments that sync fetched or added votes to, by the reason for the request.", "kind"),
+		fetches:   set.Counter("allegro_sync_fetches_total", "Sync requests that this peer sent, by reason and result.", "kind", "result"),
+		overQuota: set.Counter("allegro_sync_turned_away_total", "Unknown payments that were not fetched because the validators that voted for them exceeded their fetch quota.").WithLabelValues(),
+		evidence:  set.Counter("allegro_equivocation_total", "Proven equivocations, by kind of offender and, for a validator, by index.", "kind", "validator"),
+		dropped:   set.Counter("allegro_board_dropped_total", "Payments and votes that the Board refused or evicted at its limits.", "what"),
+		conflicts: set.Counter("allegro_head_conflicts_total", "Finalized blocks reported by validators that differ from this peer's, counted once per validator and height.").WithLabelValues(),
+		payments:  set.Gauge("allegro_board_payments", "Payments on the Board.").WithLabelValues(),
+		expired:   set.Counter("allegro_certified_expired_total", "Certified payments that expired without being executed.").WithLabelValues(),
 	}
 	m.stages = map[fastpay.Stage]prometheus.Counter{fastpay.StageUnknown: prometheus.NewCounter(prometheus.CounterOpts{Name: "allegro_tx_no_stage_total"})} // shown to nobody
 	for _, s := range fastpay.Stages() {
@@ -98,8 +98,8 @@ func (m *metrics) certified(id fastpay.ID, took time.Duration, depth int) {
 		return
 	}
 	// One payment a second is enough to look at.
-	if now := time.Now(); now.Sub(m.example) >= time.Second {
-		m.example = now
+	if now := time.Now(); now.Sub(m.lastExemplar) >= time.Second {
+		m.lastExemplar = now
 		m.qcLatency.(prometheus.ExemplarObserver).ObserveWithExemplar(took.Seconds(), prometheus.Labels{"tx": id.String()})
 		return
 	}
@@ -107,7 +107,7 @@ func (m *metrics) certified(id fastpay.ID, took time.Duration, depth int) {
 }
 
 // convicted counts a proven equivocation.
-func (m *metrics) convicted(e *fastpay.Evidence) {
+func (m *metrics) equivocation(e *fastpay.Evidence) {
 	validator := ""
 	if signer, ok := e.Signer(); ok {
 		validator = strconv.Itoa(signer)

@@ -16,27 +16,27 @@ import (
 )
 
 // measured is a Replica whose series are looked at.
-type measured struct {
+type meteredReplica struct {
 	*world
 	*replica.Replica
 	registry *prometheus.Registry
 }
 
-func measure(t *testing.T) *measured {
+func measure(t *testing.T) *meteredReplica {
 	t.Helper()
-	m := &measured{world: newWorld(t), registry: prometheus.NewRegistry()}
+	m := &meteredReplica{world: newWorld(t), registry: prometheus.NewRegistry()}
 	m.Replica = m.replica(func(cfg *replica.Config) { cfg.Registerer = m.registry })
 	return m
 }
 
 // certify brings a payment's QC.
-func (m *measured) certify(tx *fastpay.Tx) {
+func (m *meteredReplica) certify(tx *fastpay.Tx) {
 	m.t.Helper()
 	require.NoError(m.t, m.Update(func(b *fastpay.Board) { require.NoError(m.t, b.AddQC(m.qc(tx))) }))
 }
 
 // block lets the own node show a block that executes payments.
-func (m *measured) block(number uint64, txs ...*fastpay.Tx) {
+func (m *meteredReplica) block(number uint64, txs ...*fastpay.Tx) {
 	v := fastpay.ChainView{Latest: fastpay.Block{Number: number, Hash: common.Hash{byte(number)}}}
 	for _, tx := range txs {
 		v.Outcomes = append(v.Outcomes, m.settles(tx, number))
@@ -45,7 +45,7 @@ func (m *measured) block(number uint64, txs ...*fastpay.Tx) {
 }
 
 // histogram is one without labels.
-func (m *measured) histogram(name string) *dto.Histogram {
+func (m *meteredReplica) histogram(name string) *dto.Histogram {
 	m.t.Helper()
 	families, err := m.registry.Gather()
 	require.NoError(m.t, err)
@@ -59,7 +59,7 @@ func (m *measured) histogram(name string) *dto.Histogram {
 }
 
 // requireSeries compares all series of a name with what a page of metrics would have.
-func (m *measured) requireSeries(name, want string) {
+func (m *meteredReplica) requireSeries(name, want string) {
 	m.t.Helper()
 	require.NoError(m.t, testutil.GatherAndCompare(m.registry, strings.NewReader(want), name))
 }

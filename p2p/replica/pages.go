@@ -14,7 +14,7 @@ import (
 const (
 	// roomToGrow is by how much pages may grow beyond twice what they hold, before they
 	// are written anew.
-	roomToGrow = 64 << 20
+	compactionSlack = 64 << 20
 	// dumpStep is the number of payments that are written anew at once: nobody waits
 	// longer than for so many.
 	dumpStep = 256
@@ -26,11 +26,11 @@ const (
 type pages struct {
 	store *Store
 
-	mu    sync.Mutex // held while a page is written, so that none overtakes another; guards what follows
-	next  uint64     // number of the next page
-	bytes int64      // of all pages
-	least int64      // of those that were left when they were last written anew
-	spare []byte
+	mu        sync.Mutex // held while a page is written, so that none overtakes another; guards what follows
+	next      uint64     // number of the next page
+	bytes     int64      // of all pages
+	liveBytes int64      // of those that were left when they were last written anew
+	spare     []byte
 }
 
 func pageKey(number uint64) []byte {
@@ -109,7 +109,7 @@ func (p *pages) load(b *fastpay.Board, into *fastpay.Restored) error {
 		p.bytes += int64(len(value))
 		return nil
 	})
-	p.least = p.bytes / 2 // written anew before long if half of it is of no use
+	p.liveBytes = p.bytes / 2 // written anew before long if half of it is of no use
 	return err
 }
 
@@ -131,15 +131,15 @@ func (r *Replica) save(more *Write, sync bool) error {
 	}
 	r.mu.Lock()
 	log, drafts := r.board.TakeLog(p.spare[:0]), r.drafts
-	var left []leaving
-	if r.past != nil {
+	var left []eviction
+	if r.history != nil {
 		var perr error
-		left, perr = r.past.save(r, more)
+		left, perr = r.history.save(r, more)
 		err = errors.Join(err, perr)
 	}
 	r.mu.Unlock()
 	if len(left) > 0 {
-		err = errors.Join(err, r.past.keep(more, left))
+		err = errors.Join(err, r.history.saveEvicted(more, left))
 	}
 	if err == nil { // else nothing is written, and its number is free
 		err = p.write(more, log)
@@ -165,10 +165,10 @@ func (r *Replica) save(more *Write, sync bool) error {
 }
 
 // tidy writes all that is held anew if most of the pages is of no use any more.
-func (r *Replica) tidy() error {
+func (r *Replica) compact() error {
 	p := r.pages
 	p.mu.Lock()
-	wasteful := p.bytes > 2*p.least+roomToGrow
+	wasteful := p.bytes > 2*p.liveBytes+compactionSlack
 	first, old := p.next, p.bytes
 	p.mu.Unlock()
 	if !wasteful {
@@ -211,6 +211,6 @@ func (r *Replica) tidy() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.bytes -= old
-	p.least = p.bytes
+	p.liveBytes = p.bytes
 	return nil
 }

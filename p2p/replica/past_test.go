@@ -110,7 +110,7 @@ func idsOfRecords(records []replica.Record) (ids []fastpay.ID) {
 }
 
 // told is what a list says of payments.
-func told(records []replica.Record) (out []any) {
+func summaries(records []replica.Record) (out []any) {
 	for _, r := range records {
 		var qc []byte
 		if r.QC != nil {
@@ -147,7 +147,7 @@ func TestAWalletsListIsWhatItWas(t *testing.T) {
 			require.Positive(t, lead)
 			for range 2 {
 				a.restart(crash)
-				require.Equal(t, told(want), told(a.all(replica.Filter{})))
+				require.Equal(t, summaries(want), summaries(a.all(replica.Filter{})))
 			}
 
 			since, until := want[2].Timeline.FirstSeen, want[0].Timeline.FirstSeen
@@ -191,7 +191,7 @@ func TestAWalletKeepsWhatTheBoardLetsGo(t *testing.T) {
 		o.BlockHash, o.BlockTime = at.Hash, at.Time
 		require.NoError(t, a.Commit(nil))
 		a.Advance(fastpay.ChainView{Latest: at, Finalized: at, Outcomes: []tx76.Outcome{o}}, time.Now())
-		want := told(a.all(replica.Filter{}))
+		want := summaries(a.all(replica.Filter{}))
 		require.Len(t, want, 6)
 		for seq := range uint64(3) {
 			tx := a.pay(2, seq+1)
@@ -201,7 +201,7 @@ func TestAWalletKeepsWhatTheBoardLetsGo(t *testing.T) {
 			t.Helper()
 			list := a.all(replica.Filter{})
 			require.Len(t, list, 9)
-			require.Equal(t, want, told(list[3:]))
+			require.Equal(t, want, summaries(list[3:]))
 			require.Equal(t, fastpay.StageFailed, list[3].Stage)
 			rec, known := a.Record(txs[0].ID())
 			require.True(t, known)

@@ -43,7 +43,7 @@ func (r *Replica) Payments(txs []*fastpay.Tx) []fastpay.Payment {
 			continue
 		}
 		lanes[tx.LaneID()] = true
-		if qc := r.farBelow(tx); qc != nil {
+		if qc := r.anchorQC(tx); qc != nil {
 			with := fastpay.Payment{Tx: tx, Parents: append(out[i].Parents, qc)}
 			if len(with.Encode()) <= maxPayment {
 				out[i] = with
@@ -55,7 +55,7 @@ func (r *Replica) Payments(txs []*fastpay.Tx) []fastpay.Payment {
 
 // farBelow returns the QC of the last certified payment in a lane below another one, if so
 // many are between them that validators may need it.
-func (r *Replica) farBelow(tx *fastpay.Tx) (qc *fastpay.QC) {
+func (r *Replica) anchorQC(tx *fastpay.Tx) (qc *fastpay.QC) {
 	r.Read(func(b *fastpay.Board) {
 		for open := range fastpay.MaxDepth {
 			below, held := b.Tx(tx.Envelope().Prev)

@@ -32,11 +32,11 @@ func TestPaymentsFarAheadBringProof(t *testing.T) {
 			}
 		}
 	}))
-	near := certified + fastpay.MaxDepth/2 - 1
-	for _, p := range r.Payments(append([]*fastpay.Tx{other}, lane[near])) {
+	inFlight := certified + fastpay.MaxDepth/2 - 1
+	for _, p := range r.Payments(append([]*fastpay.Tx{other}, lane[inFlight])) {
 		require.Empty(t, p.Parents)
 	}
-	out := r.Payments(lane[near+1:])
+	out := r.Payments(lane[inFlight+1:])
 	require.Len(t, out[0].Parents, 1)
 	require.Equal(t, lane[certified-1].ID(), out[0].Parents[0].Tx().ID())
 	for _, p := range out[1:] {

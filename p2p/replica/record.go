@@ -52,16 +52,16 @@ func (r *Replica) Record(id fastpay.ID) (Record, bool) {
 // record collects what is known of a payment. The caller holds mu.
 func (r *Replica) record(id fastpay.ID) (Record, bool) {
 	if item, held := r.board.Item(id); held {
-		if t := r.trailOf(item); !t.kept {
+		if t := r.stepLogOf(item); !t.archived {
 			rec, _ := recordOf(r.board, id)
 			rec.Timeline = r.timeline(t)
 			return rec, true
 		}
 	}
-	if r.past == nil {
+	if r.history == nil {
 		return Record{}, false
 	}
-	return r.past.record(r, id)
+	return r.history.record(r, id)
 }
 
 // recordOf is a payment's record without its timeline.
@@ -82,7 +82,7 @@ func recordOf(b *fastpay.Board, id fastpay.ID) (Record, bool) {
 	if o, used := b.Outcome(id); used {
 		rec.Outcome = &o
 	}
-	if e, said := b.StageEvidence(id); said {
+	if e, reported := b.StageEvidence(id); reported {
 		rec.Evidence = &e
 	}
 	return rec, true

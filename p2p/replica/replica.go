@@ -89,10 +89,10 @@ type Replica struct {
 	metrics *metrics
 	chain   *chainReader // nil without Config.Chain
 
-	pages *pages    // nil without a store
-	past  *past     // nil unless this is a wallet with a store; guarded by mu once it runs
-	began time.Time // of this run
-	fresh bool      // it began with nothing
+	pages   *pages    // nil without a store
+	history *history  // nil unless this is a wallet with a store; guarded by mu once it runs
+	started time.Time // of this run
+	fresh   bool      // it began with nothing
 
 	mu       sync.Mutex // guards everything below
 	board    *fastpay.Board
@@ -102,21 +102,21 @@ type Replica struct {
 	blocks   []BlockSeen
 	changed  wake.Broadcast // closed at the next change
 	waiters  map[fastpay.ID][]*waiter
-	wanted   wants
+	missing  missingSet
 	forks    forks
 	failed   error
-	verbose  bool                    // each step of a payment is logged
-	accounts []common.Address        // of a wallet, which holds no more than theirs; see [Wallet]
-	drafts   []fastpay.ID            // own payments that are not durable yet
-	full     map[p2p.PeerID]*hearing // connected full peers
+	verbose  bool                         // each step of a payment is logged
+	accounts []common.Address             // of a wallet, which holds no more than theirs; see [Wallet]
+	drafts   []fastpay.ID                 // own payments that are not durable yet
+	progress map[p2p.PeerID]*syncProgress // connected full peers
 
-	joined  chan p2p.PeerInfo
-	wake    wake.Signal // wanted is not empty
-	asking  wake.Signal // holds one: a block whose questions nobody has asked
-	hurried wake.Signal // holds one: questions that do not wait for a block
-	unsaved wake.Signal // holds one: evidence that no page has
-	cursors cursors
-	lacks   chan fastpay.ID // payments that stand on what is not known
+	joined       chan p2p.PeerInfo
+	missingAdded wake.Signal // wanted is not empty
+	newBlock     wake.Signal // holds one: a block whose questions nobody has asked
+	urgent       wake.Signal // holds one: questions that do not wait for a block
+	unsaved      wake.Signal // holds one: evidence that no page has
+	cursors      cursors
+	incomplete   chan fastpay.ID // payments that stand on what is not known
 }
 
 // New returns a Replica with what its store holds.
@@ -125,21 +125,21 @@ func New(cfg Config) (*Replica, error) {
 		cfg.Now = time.Now
 	}
 	r := &Replica{
-		cfg:     cfg,
-		began:   wholeMicros(cfg.Now()),
-		metrics: newMetrics(cfg.Registerer),
-		board:   fastpay.NewBoard(cfg.Rules, cfg.Limits),
-		waiters: make(map[fastpay.ID][]*waiter),
-		backlog: backlog{byID: make(map[fastpay.ID]*list.Element)},
-		wanted:  newWants(),
-		forks:   forks{raised: make(map[headKey]uint64)},
-		full:    make(map[p2p.PeerID]*hearing),
-		joined:  make(chan p2p.PeerInfo, maxJoined),
-		wake:    wake.NewSignal(),
-		asking:  wake.NewSignal(),
-		hurried: wake.NewSignal(),
-		unsaved: wake.NewSignal(),
-		lacks:   make(chan fastpay.ID, maxLacks),
+		cfg:          cfg,
+		started:      wholeMicros(cfg.Now()),
+		metrics:      newMetrics(cfg.Registerer),
+		board:        fastpay.NewBoard(cfg.Rules, cfg.Limits),
+		waiters:      make(map[fastpay.ID][]*waiter),
+		backlog:      backlog{byID: make(map[fastpay.ID]*list.Element)},
+		missing:      newMissingSet(),
+		forks:        forks{reported: make(map[headKey]uint64)},
+		progress:     make(map[p2p.PeerID]*syncProgress),
+		joined:       make(chan p2p.PeerInfo, maxJoined),
+		missingAdded: wake.NewSignal(),
+		newBlock:     wake.NewSignal(),
+		urgent:       wake.NewSignal(),
+		unsaved:      wake.NewSignal(),
+		incomplete:   make(chan fastpay.ID, maxIncomplete),
 	}
 	if cfg.Chain != nil {
 		r.chain = newChainReader(cfg.Chain, cfg.Rules)
@@ -166,9 +166,9 @@ func New(cfg Config) (*Replica, error) {
 	r.promises, r.fresh = restored.Promises, r.board.Len() == 0
 	r.board.Changes(0, func(i fastpay.Item) {
 		if i.Final() {
-			i.SetNote(earlier)
+			i.SetNote(unloaded)
 		} else {
-			r.trackBacklog(i.Tx(), r.trailOf(i).stage, r.began)
+			r.trackBacklog(i.Tx(), r.stepLogOf(i).stage, r.started)
 		}
 	})
 	r.board.TakeProven()
@@ -239,8 +239,8 @@ func (r *Replica) Update(f func(*fastpay.Board)) error {
 func (r *Replica) commit(before uint64) error {
 	proven := r.board.TakeProven()
 	gone := r.board.TakeGone()
-	if r.past != nil {
-		r.past.gone = append(r.past.gone, gone...)
+	if r.history != nil {
+		r.history.evicted = append(r.history.evicted, gone...)
 	}
 	r.metrics.observeBoard(r.board) // also what was dropped, which is no change
 	if r.board.Version() == before && len(proven) == 0 && len(gone) == 0 {
@@ -254,7 +254,7 @@ func (r *Replica) commit(before uint64) error {
 		r.trackBacklog(gone[i].Tx(), stage, now)
 	}
 	for _, e := range proven {
-		r.metrics.convicted(e)
+		r.metrics.equivocation(e)
 		if r.cfg.OnEvidence != nil {
 			r.cfg.OnEvidence(e)
 		}
@@ -321,7 +321,7 @@ func (r *Replica) runSaver(ctx context.Context) error {
 		}
 		err := r.save(nil, false)
 		if err == nil {
-			err = r.tidy()
+			err = r.compact()
 		}
 		if err != nil {
 			r.fail(err)
@@ -362,7 +362,7 @@ func (r *Replica) Advance(v fastpay.ChainView, seen time.Time) {
 	if err := r.applyChain(v, seen); err != nil {
 		logger.Errorw("evidence was not stored", "error", err)
 	}
-	r.asking.Notify()
+	r.newBlock.Notify()
 }
 
 func (r *Replica) applyChain(v fastpay.ChainView, seen time.Time) error {
@@ -416,7 +416,7 @@ func (r *Replica) GossipPayments(_ p2p.PeerID, payments []fastpay.Payment) []err
 			continue
 		}
 		if item, held := r.board.Item(p.Tx.ID()); held {
-			if t := r.trailOf(item); !t.gossiped {
+			if t := r.stepLogOf(item); !t.gossiped {
 				t.gossiped, errs[i] = true, err
 			}
 		}
@@ -459,15 +459,15 @@ func (r *Replica) GossipBatch(_ p2p.PeerID, batch *fastpay.Batch) error {
 			if _, known := b.Tx(id); known {
 				continue
 			}
-			if r.wanted.add(c, batch.Signer(), id) {
+			if r.missing.add(c, batch.Signer(), id) {
 				want = true
 			} else {
-				r.metrics.turnedAway.Inc()
+				r.metrics.overQuota.Inc()
 			}
 		}
 	})
 	if want {
-		r.wake.Notify()
+		r.missingAdded.Notify()
 	}
 	return errors.Join(result, err)
 }
@@ -481,7 +481,7 @@ func (r *Replica) GossipEvidence(_ p2p.PeerID, e *fastpay.Evidence) error {
 	}
 	a, b := e.Payments()
 	logger.Warnw("equivocation proven", "kind", evidenceKind(e), "payer", a.Sender(), "tx_a", a.ID(), "tx_b", b.ID())
-	r.metrics.convicted(e)
+	r.metrics.equivocation(e)
 	r.changed.Notify()
 	return r.persist([]*fastpay.Evidence{e})
 }

@@ -87,7 +87,7 @@ func TestStaleGossipIsNotForwarded(t *testing.T) {
 func TestHeadsOfAForkRaiseAnAlarm(t *testing.T) {
 	w, registry := newWorld(t), prometheus.NewRegistry()
 	r := w.replica(func(cfg *replica.Config) { cfg.Registerer = registry })
-	says := func(signer int, height uint64, fork byte, now uint64) {
+	announce := func(signer int, height uint64, fork byte, now uint64) {
 		t.Helper()
 		view := fastpay.HeadView{Height: height, FinalizedHeight: height, FinalizedHash: common.Hash{byte(height), fork}, Time: now}
 		require.NoError(t, r.GossipHead("peer", w.head(signer, view)))
@@ -100,34 +100,34 @@ func TestHeadsOfAForkRaiseAnAlarm(t *testing.T) {
 		t.Helper()
 		require.Equal(t, want, counter(t, registry, "allegro_head_conflicts_total"))
 	}
-	says(0, 4, 1, 1)
+	announce(0, 4, 1, 1)
 	final(5)
-	says(1, 5, 0, 1)
+	announce(1, 5, 0, 1)
 	alarms(0) // nothing is known of block 4
-	says(2, 5, 1, 1)
+	announce(2, 5, 1, 1)
 	alarms(1)
-	says(2, 5, 1, 2)
-	says(2, 5, 2, 3)
+	announce(2, 5, 1, 2)
+	announce(2, 5, 2, 3)
 	alarms(1) // the same member, the same height
-	says(3, 5, 1, 1)
+	announce(3, 5, 1, 1)
 	alarms(2)
 
-	says(0, 6, 0, 1)
-	says(1, 6, 1, 1)
-	says(2, 7, 1, 1)
+	announce(0, 6, 0, 1)
+	announce(1, 6, 1, 1)
+	announce(2, 7, 1, 1)
 	alarms(2) // they are ahead
 	final(6)
 	alarms(3)
 	final(6)
 	final(7)
 	alarms(4)
-	says(3, 6, 1, 1) // it is behind
+	announce(3, 6, 1, 1) // it is behind
 	alarms(5)
 	fork := func(signer int, height uint64) replica.Fork {
 		return replica.Fork{Signer: signer, Height: height, Own: common.Hash{byte(height)}, Theirs: common.Hash{byte(height), 1}}
 	}
 	require.Equal(t, []replica.Fork{fork(1, 6), fork(2, 7), fork(3, 6)}, r.Forks(w.committee.ID()))
-	says(1, 7, 0, 2)
+	announce(1, 7, 0, 2)
 	require.Equal(t, []replica.Fork{fork(2, 7), fork(3, 6)}, r.Forks(w.committee.ID()), "its node came back")
 }
 
@@ -172,13 +172,15 @@ func TestEveryChangeWakesWaiters(t *testing.T) {
 // publishes it, once; evidence that it was given does not.
 func TestOwnProofsAreTold(t *testing.T) {
 	w := newWorld(t)
-	var told []*fastpay.Evidence
-	r := w.replica(func(cfg *replica.Config) { cfg.OnEvidence = func(e *fastpay.Evidence) { told = append(told, e) } })
+	var published []*fastpay.Evidence
+	r := w.replica(func(cfg *replica.Config) {
+		cfg.OnEvidence = func(e *fastpay.Evidence) { published = append(published, e) }
+	})
 	add(t, r, w.tx(0, 0, ""), w.tx(0, 0, "again"), w.tx(0, 0, "and again"))
-	require.Len(t, told, 1)
-	require.Equal(t, fastpay.PayerEvidence, told[0].Kind())
+	require.Len(t, published, 1)
+	require.Equal(t, fastpay.PayerEvidence, published[0].Kind())
 	require.NoError(t, r.GossipEvidence("peer", w.evidence(1)))
-	require.Len(t, told, 1)
+	require.Len(t, published, 1)
 }
 
 // TestGreetedPeersComeMembersFirst: peers without a hello are not asked.

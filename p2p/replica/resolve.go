@@ -18,9 +18,9 @@ const maxQuestions = 256
 const (
 	// maxHurried bounds the lanes read between blocks at once: those with certified
 	// payments come first.
-	maxHurried = 16
+	maxUrgent = 16
 	// hurryPause is the least time from one such reading to the next.
-	hurryPause = 50 * time.Millisecond
+	urgentPause = 50 * time.Millisecond
 )
 
 // runQuestions answers the Board's questions about lanes after every finalized
@@ -28,18 +28,18 @@ const (
 // the newest one. Errors are logged: the next block tries again.
 func (r *Replica) runQuestions(ctx context.Context) error {
 	for {
-		most := maxQuestions
+		limit := maxQuestions
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-r.asking:
-		case <-r.hurried:
-			most = maxHurried
+		case <-r.newBlock:
+		case <-r.urgent:
+			limit = maxUrgent
 		}
-		if err := r.answerQuestions(ctx, most); err != nil && ctx.Err() == nil {
+		if err := r.answerQuestions(ctx, limit); err != nil && ctx.Err() == nil {
 			logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
 		}
-		if most == maxHurried && wake.Sleep(ctx, hurryPause) != nil {
+		if limit == maxUrgent && wake.Sleep(ctx, urgentPause) != nil {
 			return ctx.Err()
 		}
 	}
@@ -47,17 +47,17 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 
 // AskNode has the first of the Board's questions about lanes asked now, which else wait for
 // the next finalized block. It returns at once.
-func (r *Replica) AskNode() { r.hurried.Notify() }
+func (r *Replica) AskNode() { r.urgent.Notify() }
 
 // answerQuestions answers the questions of the newest finalized block until there
 // is a newer one. An error is the node's; what could be answered is.
-func (r *Replica) answerQuestions(ctx context.Context, most int) error {
+func (r *Replica) answerQuestions(ctx context.Context, limit int) error {
 	asked := make(map[fastpay.Lane]bool)
 	for {
 		var at fastpay.Block
 		var questions []fastpay.LaneQuestion
-		r.Read(func(b *fastpay.Board) { at, questions = b.Finalized(), b.Questions(most) })
-		full := len(questions) == most
+		r.Read(func(b *fastpay.Board) { at, questions = b.Finalized(), b.Questions(limit) })
+		full := len(questions) == limit
 		questions = slices.DeleteFunc(questions, func(q fastpay.LaneQuestion) bool { return asked[q.Lane] })
 		if len(questions) == 0 {
 			return nil
@@ -68,18 +68,18 @@ func (r *Replica) answerQuestions(ctx context.Context, most int) error {
 		var errs []error
 		for some := range slices.Chunk(questions, r.chain.batchSize) {
 			errs = append(errs, r.answer(ctx, at, some))
-			if r.newer() {
+			if r.hasNewBlock() {
 				break
 			}
 		}
-		if err := errors.Join(errs...); err != nil || !full || most < maxQuestions || r.newer() {
+		if err := errors.Join(errs...); err != nil || !full || limit < maxQuestions || r.hasNewBlock() {
 			return err
 		}
 	}
 }
 
 // newer reports whether a block waits for its questions to be asked.
-func (r *Replica) newer() bool { return len(r.asking) > 0 }
+func (r *Replica) hasNewBlock() bool { return len(r.newBlock) > 0 }
 
 // answer reads lanes at a block, and then what used those of their slots that are not known.
 func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) error {
@@ -109,7 +109,7 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 		return err
 	}
 	errs := []error{unread}
-	for ; len(slots) > 0 && !r.newer(); slots = slots[min(len(slots), maxQuestions):] {
+	for ; len(slots) > 0 && !r.hasNewBlock(); slots = slots[min(len(slots), maxQuestions):] {
 		some := slots[:min(len(slots), maxQuestions)]
 		outcomes, failed := r.chain.OutcomesAt(ctx, at.Number, at.Hash, some)
 		errs = append(errs, r.Update(func(b *fastpay.Board) {

@@ -39,7 +39,7 @@ const (
 // synced commit makes everything before it durable too. Safe for concurrent use.
 type Store struct {
 	db     *pebble.DB
-	mark   *mark
+	mark   *syncMark
 	failed atomic.Pointer[error]
 	broken chan struct{} // closed once it has failed
 	faults atomic.Int32  // of Pebble's work beside the commits, in a row
@@ -47,7 +47,7 @@ type Store struct {
 	// turn is held while a write enters Pebble, but not while the disk syncs.
 	// Pebble may panic with its own lock held if its disk has failed: whoever comes
 	// next must find the store failed instead of waiting for that lock.
-	turn sync.Mutex
+	applyMu sync.Mutex
 
 	replica *Replica // the last that opened it, which saves what it holds before the store closes
 }
@@ -59,13 +59,13 @@ type Store struct {
 func OpenStore(dir string, fs vfs.FS) (*Store, error) {
 	s := &Store{broken: make(chan struct{})}
 	if err := s.open(dir, fs); err != nil {
-		return nil, fmt.Errorf("opening store %s: %w", dir, named(err))
+		return nil, fmt.Errorf("opening store %s: %w", dir, wrapCorruption(err))
 	}
 	return s, nil
 }
 
 // named says of an error of Pebble's that the store is damaged, if that is why.
-func named(err error) error {
+func wrapCorruption(err error) error {
 	if pebble.IsCorruptionError(err) {
 		return fmt.Errorf("%w (%w)", ErrStoreDamaged, err)
 	}
@@ -73,16 +73,16 @@ func named(err error) error {
 }
 
 func (s *Store) open(dir string, fs vfs.FS) (err error) {
-	if err := makeFolder(fs, dir); err != nil {
+	if err := makeDir(fs, dir); err != nil {
 		return err
 	}
 	if s.mark, err = openMark(dir, fs, s.fail); err != nil {
 		return err
 	}
-	err = s.attempt(func() error {
+	err = s.runOrFail(func() error {
 		db, err := s.openDatabase(dir, fs)
 		if err == nil {
-			err = errors.Join(s.Failed(), s.complete(db))
+			err = errors.Join(s.Failed(), s.checkComplete(db))
 			if err != nil {
 				return errors.Join(err, db.Close())
 			}
@@ -103,10 +103,10 @@ func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 		FS:     &logFS{fs, s},
 		Logger: fatalLogger{s},
 		EventListener: &pebble.EventListener{
-			BackgroundError: s.fault,
+			BackgroundError: s.onBackgroundError,
 			DataCorruption:  func(info pebble.DataCorruptionInfo) { s.fail(info.Details) }, // whoever reads gets an error
-			FlushEnd:        func(info pebble.FlushInfo) { s.worked(info.Err) },
-			CompactionEnd:   func(info pebble.CompactionInfo) { s.worked(info.Err) },
+			FlushEnd:        func(info pebble.FlushInfo) { s.onBackgroundDone(info.Err) },
+			CompactionEnd:   func(info pebble.CompactionInfo) { s.onBackgroundDone(info.Err) },
 			FormatUpgrade:   func(pebble.FormatMajorVersion) { older = true },
 		},
 		// From this format on the log says how far it was synced, which tells damage in it
@@ -123,7 +123,7 @@ func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 }
 
 // complete refuses a database that lacks what was synced. Pebble numbers all changes.
-func (s *Store) complete(db *pebble.DB) error {
+func (s *Store) checkComplete(db *pebble.DB) error {
 	b := db.NewBatch()
 	if err := errors.Join(b.LogData(nil, nil), db.Apply(b, pebble.NoSync)); err != nil {
 		return err
@@ -135,24 +135,24 @@ func (s *Store) complete(db *pebble.DB) error {
 }
 
 // makeFolder makes a folder and those above it, and syncs each entry.
-func makeFolder(fs vfs.FS, dir string) error {
+func makeDir(fs vfs.FS, dir string) error {
 	if _, err := fs.Stat(dir); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	parent := fs.PathDir(dir)
 	if parent != dir {
-		if err := makeFolder(fs, parent); err != nil {
+		if err := makeDir(fs, parent); err != nil {
 			return err
 		}
 	}
 	if err := fs.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return syncFolder(fs, parent)
+	return syncDir(fs, parent)
 }
 
 // syncFolder makes a folder's entries durable.
-func syncFolder(fs vfs.FS, dir string) error {
+func syncDir(fs vfs.FS, dir string) error {
 	f, err := fs.OpenDir(dir)
 	if err != nil {
 		return err
@@ -169,8 +169,8 @@ func (s *Store) Close() error {
 			unsaved = err
 		}
 	}
-	s.turn.Lock()
-	defer s.turn.Unlock()
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
 	closed := guarded(s.db.Close)
 	select {
 	case err := <-closed:
@@ -237,19 +237,19 @@ func (s *Store) await(w *Write, sync bool) error {
 		return err // Pebble was not told: see logFS
 	}
 	if sync {
-		s.mark.move(uint64(w.batch.SeqNum()) + uint64(w.batch.Count()))
+		s.mark.advance(uint64(w.batch.SeqNum()) + uint64(w.batch.Count()))
 	}
 	return w.batch.Close()
 }
 
 // apply makes the changes visible and queues them for the disk.
 func (s *Store) apply(w *Write, sync bool) error {
-	s.turn.Lock()
-	defer s.turn.Unlock()
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
 	if err := s.Failed(); err != nil {
 		return err
 	}
-	err := s.attempt(func() error {
+	err := s.runOrFail(func() error {
 		if sync {
 			// Pebble syncs nothing for an empty batch, and earlier commits wait for this one.
 			if w.batch.Empty() {
@@ -270,7 +270,7 @@ func (s *Store) apply(w *Write, sync bool) error {
 
 // attempt is guarded for who cannot wait if the store fails meanwhile: Pebble holds up writes
 // for as long as it cannot make room in memory.
-func (s *Store) attempt(f func() error) error {
+func (s *Store) runOrFail(f func() error) error {
 	select {
 	case err := <-guarded(f):
 		return err
@@ -308,7 +308,7 @@ func (s *Store) fail(err error) {
 
 // fault hears from Pebble that its work beside the commits has failed. It would try for ever, and
 // at once where a file is damaged.
-func (s *Store) fault(err error) {
+func (s *Store) onBackgroundError(err error) {
 	if pebble.IsCorruptionError(err) {
 		s.fail(err)
 		runtime.Goexit()
@@ -322,7 +322,7 @@ func (s *Store) fault(err error) {
 }
 
 // worked hears how such work has ended.
-func (s *Store) worked(err error) {
+func (s *Store) onBackgroundDone(err error) {
 	if err == nil {
 		s.faults.Store(0)
 	}
@@ -354,7 +354,7 @@ func (s *Store) Get(key []byte) ([]byte, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading store: %w", named(err))
+		return nil, fmt.Errorf("reading store: %w", wrapCorruption(err))
 	}
 	defer closer.Close()
 	return append([]byte{}, value...), nil
@@ -377,11 +377,11 @@ func (s *Store) Range(lower, upper []byte, backwards bool, visit func(key, value
 	}
 	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
 	if err != nil {
-		return fmt.Errorf("reading store: %w", named(err))
+		return fmt.Errorf("reading store: %w", wrapCorruption(err))
 	}
 	defer func() {
 		if cerr := it.Close(); err == nil && cerr != nil { // it is what ended the loop
-			err = fmt.Errorf("reading store: %w", named(cerr))
+			err = fmt.Errorf("reading store: %w", wrapCorruption(cerr))
 		}
 	}()
 	first, next := it.First, it.Next

@@ -63,7 +63,7 @@ var stepKinds = []EventKind{
 }
 
 // entered are the steps that a stage stands for, beside those that evidence does.
-var entered = map[fastpay.Stage][]EventKind{
+var stageEvents = map[fastpay.Stage][]EventKind{
 	fastpay.StageQueuedOnchain: {EventQueued},
 	fastpay.StageIncluded:      {EventIncluded},
 	fastpay.StageFinalized:     {EventIncluded, EventFinalized},
@@ -80,7 +80,7 @@ func (k EventKind) Holds(stage fastpay.Stage) bool {
 	case EventFirstSeen, EventVote, EventCertified, EventQueued:
 		return true
 	}
-	return slices.Contains(entered[stage], k)
+	return slices.Contains(stageEvents[stage], k)
 }
 
 // Lead is the time from the QC to the next height. It is known only after that
@@ -109,7 +109,7 @@ func (r *Replica) Timeline(id fastpay.ID) (Timeline, bool) {
 	if !ok {
 		return Timeline{}, false
 	}
-	return r.timeline(r.trailOf(item)), true
+	return r.timeline(r.stepLogOf(item)), true
 }
 
 // BlocksSeen returns the last heights seen, ascending.
@@ -144,15 +144,15 @@ func (r *Replica) observeBlock(b fastpay.Block, seen time.Time) {
 	if len(r.blocks) > maxBlocksSeen {
 		r.blocks = r.blocks[1:]
 	}
-	at, left := r.since(seen), r.awaiting[:0]
+	at, left := r.tickOf(seen), r.awaiting[:0]
 	for _, i := range r.awaiting {
-		t := i.Note().(*trail)
+		t := i.Note().(*stepLog)
 		switch {
 		case !t.awaiting:
 			continue
 		case t.qc < at:
 			t.awaiting, t.next = false, at
-			r.metrics.lead.Observe(r.moment(at).Sub(r.moment(t.qc)).Seconds())
+			r.metrics.lead.Observe(r.timeOf(at).Sub(r.timeOf(t.qc)).Seconds())
 		default:
 			t.height = b.Number
 			left = append(left, i)
@@ -162,8 +162,8 @@ func (r *Replica) observeBlock(b fastpay.Block, seen time.Time) {
 				s.height = uint32(b.Number)
 			}
 		}
-		if r.past != nil {
-			r.past.mark(i, t)
+		if r.history != nil {
+			r.history.markChanged(i, t)
 		}
 	}
 	clear(r.awaiting[len(left):])

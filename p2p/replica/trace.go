@@ -12,7 +12,7 @@ import (
 // step adds a step to a payment's trail, and tells the log and the trace of it:
 // all that one peer sees of a payment is found by its id. It reports false if the step was
 // taken before.
-func (r *Replica) step(i fastpay.Item, t *trail, s step) bool {
+func (r *Replica) step(i fastpay.Item, t *stepLog, s step) bool {
 	if !t.add(s) {
 		return false
 	}
@@ -25,7 +25,7 @@ func (r *Replica) step(i fastpay.Item, t *trail, s step) bool {
 	}
 	if r.cfg.Tracer.On() && stepKinds[s.kind] != EventVote { // the QC's span has the votes
 		line := r.timeline(t)
-		r.cfg.Tracer.Record(i.ID(), line.span(Event{Kind: stepKinds[s.kind], At: r.moment(s.at), Height: uint64(s.height), Signer: int(s.signer)}))
+		r.cfg.Tracer.Record(i.ID(), line.span(Event{Kind: stepKinds[s.kind], At: r.timeOf(s.at), Height: uint64(s.height), Signer: int(s.signer)}))
 	}
 	return true
 }
@@ -57,8 +57,8 @@ func (t *Timeline) span(e Event) tracing.Span {
 }
 
 // firstOf returns the first moment that this run of the peer knows, else none.
-func firstOf(moments ...time.Time) time.Time {
-	for _, m := range moments {
+func firstOf(times ...time.Time) time.Time {
+	for _, m := range times {
 		if !m.IsZero() {
 			return m
 		}

@@ -10,7 +10,7 @@ import (
 
 // trail is what a [Timeline] is made of, noted with each payment: as small as it can be,
 // since there is one for each payment that is held.
-type trail struct {
+type stepLog struct {
 	steps    []step
 	refusals map[int]refusal // the last one of each member
 	stage    fastpay.Stage
@@ -18,13 +18,13 @@ type trail struct {
 	next     tick // when the height first moved after that
 	height   uint64
 	votes    int
-	place    uint64 // in a wallet's list; 0: it is of others, or this is no wallet
+	position uint64 // in a wallet's list; 0: it is of others, or this is no wallet
 
 	certified bool // a QC is held
 	awaiting  bool // the next height after the QC was not seen
 	gossiped  bool // gossip brought it, so that it was forwarded
 	unsaved   bool // it has changed since the past has it
-	kept      bool // the past has its end, which the Board had let go of and does not know again
+	archived  bool // the past has its end, which the Board had let go of and does not know again
 }
 
 // tick is a moment in microseconds, counted from 1 at the beginning of this run and down from -1 before
@@ -53,33 +53,35 @@ func wholeMicros(t time.Time) time.Time {
 }
 
 // since is a moment of this run as a tick.
-func (r *Replica) since(t time.Time) tick { return tick(max(t.Sub(r.began), 0)/time.Microsecond) + 1 }
+func (r *Replica) tickOf(t time.Time) tick {
+	return tick(max(t.Sub(r.started), 0)/time.Microsecond) + 1
+}
 
 // moment is the time of a tick, zero if it is not known.
-func (r *Replica) moment(t tick) time.Time {
+func (r *Replica) timeOf(t tick) time.Time {
 	switch {
 	case t == 0:
 		return time.Time{}
 	case t > 0:
 		t--
 	}
-	return r.began.Add(time.Duration(t) * time.Microsecond)
+	return r.started.Add(time.Duration(t) * time.Microsecond)
 }
 
 // earlier is the trail of all payments that an earlier run has finished, until it is asked
 // for.
-var earlier = new(trail)
+var unloaded = new(stepLog)
 
 // trailOf returns a payment's trail: what an earlier run saw as the past has it, and without times if
 // that has nothing. The caller holds mu.
-func (r *Replica) trailOf(i fastpay.Item) *trail {
-	t, _ := i.Note().(*trail)
-	if t != nil && t != earlier {
+func (r *Replica) stepLogOf(i fastpay.Item) *stepLog {
+	t, _ := i.Note().(*stepLog)
+	if t != nil && t != unloaded {
 		return t
 	}
-	t = &trail{stage: i.Stage(), certified: i.Proved(), votes: i.Votes()}
-	if r.past != nil {
-		r.past.recall(r, i, t)
+	t = &stepLog{stage: i.Stage(), certified: i.Proved(), votes: i.Votes()}
+	if r.history != nil {
+		r.history.restore(r, i, t)
 	}
 	t.add(step{})
 	for n := range i.Votes() {
@@ -88,7 +90,7 @@ func (r *Replica) trailOf(i fastpay.Item) *trail {
 	if t.certified {
 		t.add(step{kind: kindOf(EventCertified)})
 	}
-	for _, kind := range entered[t.stage] {
+	for _, kind := range stageEvents[t.stage] {
 		t.add(step{kind: kindOf(kind)})
 	}
 	i.SetNote(t)
@@ -98,7 +100,7 @@ func (r *Replica) trailOf(i fastpay.Item) *trail {
 func kindOf(k EventKind) stepKind { return stepKind(slices.Index(stepKinds, k)) }
 
 // add adds a step, and reports false if it was taken before.
-func (t *trail) add(s step) bool {
+func (t *stepLog) add(s step) bool {
 	for _, o := range t.steps {
 		if o.kind == s.kind && o.signer == s.signer {
 			return false
@@ -112,10 +114,10 @@ func (t *trail) add(s step) bool {
 }
 
 // timeline is a trail with its times.
-func (r *Replica) timeline(t *trail) Timeline {
-	out := Timeline{Votes: make(map[int]time.Time), QC: r.moment(t.qc), HeightAtQC: t.height, NextBlock: r.moment(t.next)}
+func (r *Replica) timeline(t *stepLog) Timeline {
+	out := Timeline{Votes: make(map[int]time.Time), QC: r.timeOf(t.qc), HeightAtQC: t.height, NextBlock: r.timeOf(t.next)}
 	for _, s := range t.steps {
-		e := Event{Kind: stepKinds[s.kind], At: r.moment(s.at), Height: uint64(s.height), Signer: int(s.signer)}
+		e := Event{Kind: stepKinds[s.kind], At: r.timeOf(s.at), Height: uint64(s.height), Signer: int(s.signer)}
 		out.Events = append(out.Events, e)
 		switch e.Kind {
 		case EventFirstSeen:
@@ -130,11 +132,11 @@ func (r *Replica) timeline(t *trail) Timeline {
 			out.Finalized = e.At
 		}
 	}
-	for signer, told := range t.refusals {
+	for signer, last := range t.refusals {
 		if out.Refused == nil {
 			out.Refused = make(map[int]time.Time)
 		}
-		out.Refused[signer] = r.moment(told.at)
+		out.Refused[signer] = r.timeOf(last.at)
 	}
 	return out
 }
@@ -142,20 +144,20 @@ func (r *Replica) timeline(t *trail) Timeline {
 // observe brings a payment's trail up to date with the Board, and wakes who waits for what
 // it has come to.
 func (r *Replica) observe(i fastpay.Item, now time.Time) {
-	height, at := r.board.Latest().Number, r.since(now)
-	t, _ := i.Note().(*trail)
-	if t == nil && r.past != nil && r.past.has(i.Tx()) {
-		t = earlier // the Board had let go of it
+	height, at := r.board.Latest().Number, r.tickOf(now)
+	t, _ := i.Note().(*stepLog)
+	if t == nil && r.history != nil && r.history.has(i.Tx()) {
+		t = unloaded // the Board had let go of it
 	}
 	if t == nil {
-		t = &trail{}
+		t = &stepLog{}
 		i.SetNote(t)
 		r.step(i, t, step{at, uint32(height), 0, kindOf(EventFirstSeen)})
-	} else if t == earlier {
-		t = r.trailOf(i)
+	} else if t == unloaded {
+		t = r.stepLogOf(i)
 	}
-	if r.past != nil {
-		r.past.touch(r, i, t, now)
+	if r.history != nil {
+		r.history.touch(r, i, t, now)
 	}
 	for n := 0; t.votes < i.Votes() && n < i.Votes(); n++ {
 		if signer := i.Voter(n); r.step(i, t, step{at, uint32(height), int16(signer), kindOf(EventVote)}) {
@@ -172,7 +174,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		r.awaiting = append(r.awaiting, i)
 		took := time.Duration(-1)
 		if first := t.steps[0].at; first > 0 {
-			took = now.Sub(r.moment(first))
+			took = now.Sub(r.timeOf(first))
 		}
 		r.metrics.certified(i.ID(), took, r.depth(i))
 	}
@@ -194,17 +196,17 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 	t.stage = stage
 	r.metrics.stages[stage].Inc()
 	t.steps = slices.DeleteFunc(t.steps, func(s step) bool { return !stepKinds[s.kind].Holds(stage) })
-	for _, kind := range entered[stage] {
+	for _, kind := range stageEvents[stage] {
 		r.step(i, t, step{at, uint32(height), 0, kindOf(kind)})
 	}
 	if r.waiters[i.ID()] != nil {
-		r.tellWaiters(i.ID(), stage)
+		r.notifyWaiters(i.ID(), stage)
 	}
 }
 
 // noteRefusal notes a refusal that is another one than the member's last: the same one again
 // is no news.
-func (t *trail) noteRefusal(signer int, r fastpay.Reject, at tick) {
+func (t *stepLog) noteRefusal(signer int, r fastpay.Reject, at tick) {
 	if last, known := t.refusals[signer]; known && last.Reject == r {
 		return
 	}
@@ -236,10 +238,10 @@ func (r *Replica) depth(i fastpay.Item) int {
 // observeLate measures by how much a QC came after its payment's block. It says
 // nothing of a payment that this peer came to know only after that block: it was
 // behind, not the quorum.
-func (r *Replica) observeLate(t *trail, block uint64) {
+func (r *Replica) observeLate(t *stepLog, block uint64) {
 	i, _ := slices.BinarySearchFunc(r.blocks, block, func(b BlockSeen, height uint64) int { return cmp.Compare(b.Block.Number, height) })
-	if i == len(r.blocks) || t.steps[0].at <= 0 || r.blocks[i].Seen.Before(r.moment(t.steps[0].at)) {
+	if i == len(r.blocks) || t.steps[0].at <= 0 || r.blocks[i].Seen.Before(r.timeOf(t.steps[0].at)) {
 		return
 	}
-	r.metrics.lead.Observe(r.blocks[i].Seen.Sub(r.moment(t.qc)).Seconds())
+	r.metrics.lead.Observe(r.blocks[i].Seen.Sub(r.timeOf(t.qc)).Seconds())
 }

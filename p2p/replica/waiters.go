@@ -40,7 +40,7 @@ func (r *Replica) Await(ctx context.Context, id fastpay.ID, done func(fastpay.St
 }
 
 // tellWaiters wakes those for whom a payment has come far enough. The caller holds mu.
-func (r *Replica) tellWaiters(id fastpay.ID, stage fastpay.Stage) {
+func (r *Replica) notifyWaiters(id fastpay.ID, stage fastpay.Stage) {
 	left := slices.DeleteFunc(r.waiters[id], func(w *waiter) bool {
 		if !w.done(stage) {
 			return false

@@ -22,10 +22,10 @@ func (r *Replica) Watch(accounts ...common.Address) {
 		return
 	}
 	var err error
-	if r.past == nil {
-		r.past, err = openPast(r.cfg.Store)
+	if r.history == nil {
+		r.history, err = openHistory(r.cfg.Store)
 	}
-	if err = errors.Join(err, r.past.watch(r, accounts)); err != nil {
+	if err = errors.Join(err, r.history.watch(r, accounts)); err != nil {
 		r.failLocked(err)
 	}
 }
@@ -56,11 +56,11 @@ func (w Wallet) News(from p2p.PeerInfo, news p2p.News) {
 		logger.Errorw("evidence was not stored", "error", err)
 	}
 	if news.Ends {
-		w.silent(from.ID)
+		w.streamEnded(from.ID)
 	}
 	if news.Missed > 0 || news.Begins {
 		w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: from}) // sync has what was not told
-	} else if w.cursors.told(from.ID, len(news.Payments)) || news.Grown {
+	} else if w.cursors.countPushed(from.ID, len(news.Payments)) || news.Grown {
 		w.catchUpSoon(from)
 	}
 }

@@ -23,11 +23,11 @@ func EncodePayload[L ~string](value []byte, reached int, lacks ...L) []byte {
 	_, _ = w.Write(value) // a buffer takes everything
 	w.WriteUint64(uint64(reached))
 	if len(lacks) > 0 {
-		words := w.List()
+		items := w.List()
 		for _, l := range lacks {
 			w.WriteString(string(l))
 		}
-		w.ListEnd(words)
+		w.ListEnd(items)
 	}
 	w.ListEnd(list)
 	data := w.ToBytes()
@@ -37,7 +37,7 @@ func EncodePayload[L ~string](value []byte, reached int, lacks ...L) []byte {
 
 // splitPayload returns the parts of a gossip message. The value has not been looked at, nor
 // what stands behind the number.
-func SplitPayload(data []byte) (value []byte, reached uint64, beside []byte, err error) {
+func SplitPayload(data []byte) (value []byte, reached uint64, extra []byte, err error) {
 	if len(data) > maxPayload {
 		return nil, 0, nil, fmt.Errorf("%w: message has %d bytes, must have at most %d", fastpay.InvalidFormat, len(data), maxPayload)
 	}
@@ -52,8 +52,8 @@ func SplitPayload(data []byte) (value []byte, reached uint64, beside []byte, err
 		return nil, 0, nil, fmt.Errorf("%w: message has no value: %w", fastpay.InvalidFormat, err)
 	}
 	value = fields[:len(fields)-len(rest)]
-	if reached, beside, err = rlp.SplitUint64(rest); err != nil {
+	if reached, extra, err = rlp.SplitUint64(rest); err != nil {
 		return nil, 0, nil, fmt.Errorf("%w: message has no count of reached validators: %w", fastpay.InvalidFormat, err)
 	}
-	return value, reached, beside, nil
+	return value, reached, extra, nil
 }

@@ -59,10 +59,10 @@ const (
 
 // scoreParams returns the parameters that hold for every topic. standing is P5: what
 // this node knows about a peer beside its messages.
-func ScoreParams(standing func(peer.ID) float64) *pubsub.PeerScoreParams {
+func ScoreParams(appScore func(peer.ID) float64) *pubsub.PeerScoreParams {
 	return &pubsub.PeerScoreParams{
 		Topics:                    make(map[string]*pubsub.TopicScoreParams),
-		AppSpecificScore:          standing,
+		AppSpecificScore:          appScore,
 		AppSpecificWeight:         1,
 		BehaviourPenaltyWeight:    BehaviourWeight,
 		BehaviourPenaltyThreshold: BehaviourThreshold,

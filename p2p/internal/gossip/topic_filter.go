@@ -13,7 +13,7 @@ import (
 const (
 	// maxStrange is how many committees that this node does not know a peer may announce topics of: one may have
 	// followed of which this node has not heard yet, and an announcement is made once.
-	maxStrange = 4
+	maxUnknownCommittees = 4
 	// maxAnnouncers bounds the peers of which such committees are remembered.
 	maxAnnouncers = 1024
 )
@@ -25,12 +25,12 @@ type topicFilter struct {
 	rules *fastpay.Rules
 
 	mu      sync.Mutex
-	strange map[peer.ID][]string // prefixes of topics of unknown committees, by who announced them; guarded by mu
+	unknown map[peer.ID][]string // prefixes of topics of unknown committees, by who announced them; guarded by mu
 }
 
 // newTopicFilter also bounds how many subscriptions one message may announce.
 func NewTopicFilter(rules *fastpay.Rules) pubsub.SubscriptionFilter {
-	return pubsub.WrapLimitSubscriptionFilter(&topicFilter{rules: rules, strange: make(map[peer.ID][]string)}, MaxSubscriptions)
+	return pubsub.WrapLimitSubscriptionFilter(&topicFilter{rules: rules, unknown: make(map[peer.ID][]string)}, MaxSubscriptions)
 }
 
 // CanSubscribe reports whether the topic is one of ours.
@@ -56,15 +56,15 @@ func (f *topicFilter) FilterIncomingSubscriptions(from peer.ID, subs []*pb.RPC_S
 func (f *topicFilter) admits(from peer.ID, prefix string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	said := f.strange[from]
+	prefixes := f.unknown[from]
 	switch {
-	case slices.Contains(said, prefix):
+	case slices.Contains(prefixes, prefix):
 		return true
-	case len(said) == maxStrange:
+	case len(prefixes) == maxUnknownCommittees:
 		return false
-	case said == nil && len(f.strange) == maxAnnouncers:
-		clear(f.strange)
+	case prefixes == nil && len(f.unknown) == maxAnnouncers:
+		clear(f.unknown)
 	}
-	f.strange[from] = append(said, prefix)
+	f.unknown[from] = append(prefixes, prefix)
 	return true
 }

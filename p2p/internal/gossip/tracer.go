@@ -25,9 +25,9 @@ type Tracer struct {
 	OnMessage func(peer.ID) // called with whom a message comes from; must not block
 	drops     *drops
 
-	mu   sync.Mutex
-	mesh map[string]map[peer.ID]struct{} // by topic name; guarded by mu
-	full map[string]bool                 // topics whose last mesh peer pruned us; guarded by mu
+	mu     sync.Mutex
+	mesh   map[string]map[peer.ID]struct{} // by topic name; guarded by mu
+	pruned map[string]bool                 // topics whose last mesh peer pruned us; guarded by mu
 
 	first [firstCopies]firstCopy
 }
@@ -47,11 +47,11 @@ type firstCopy struct {
 var _ pubsub.RawTracer = (*Tracer)(nil)
 
 func NewTracer(m *Metrics, changed func()) *Tracer {
-	return &Tracer{metrics: m, changed: changed, OnMessage: func(peer.ID) {}, drops: newDrops(), mesh: make(map[string]map[peer.ID]struct{}), full: make(map[string]bool)}
+	return &Tracer{metrics: m, changed: changed, OnMessage: func(peer.ID) {}, drops: newDrops(), mesh: make(map[string]map[peer.ID]struct{}), pruned: make(map[string]bool)}
 }
 
 // of returns the counters of a topic; nil for one that is not ours.
-func (t *Tracer) of(topic string) *TopicMetrics {
+func (t *Tracer) metricsOf(topic string) *TopicMetrics {
 	_, kind, ok := ParseTopic(topic)
 	if !ok {
 		return nil
@@ -78,7 +78,7 @@ func (t *Tracer) MeshPeers(topic string) []peer.ID {
 func (t *Tracer) Meshed(topic string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.mesh[topic]) > 0 || t.full[topic]
+	return len(t.mesh[topic]) > 0 || t.pruned[topic]
 }
 
 // remove takes p out of a topic's mesh and reports whether it was in it.
@@ -90,7 +90,7 @@ func (t *Tracer) remove(p peer.ID, topic string) bool {
 		delete(t.mesh, topic)
 	}
 	t.mu.Unlock()
-	if m := t.of(topic); m != nil && in {
+	if m := t.metricsOf(topic); m != nil && in {
 		m.Mesh.Dec()
 	}
 	return in
@@ -121,7 +121,7 @@ func (t *Tracer) Leave(topic string) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.full, topic)
+	delete(t.pruned, topic)
 }
 
 // Graft puts a peer into a topic's mesh.
@@ -134,12 +134,12 @@ func (t *Tracer) Graft(p peer.ID, topic string) {
 	}
 	_, in := peers[p]
 	peers[p] = struct{}{}
-	delete(t.full, topic)
+	delete(t.pruned, topic)
 	t.mu.Unlock()
 	if in {
 		return
 	}
-	if m := t.of(topic); m != nil {
+	if m := t.metricsOf(topic); m != nil {
 		m.Graft.Inc()
 		m.Mesh.Inc()
 	}
@@ -153,10 +153,10 @@ func (t *Tracer) Prune(p peer.ID, topic string) {
 	}
 	t.mu.Lock()
 	if len(t.mesh[topic]) == 0 {
-		t.full[topic] = true
+		t.pruned[topic] = true
 	}
 	t.mu.Unlock()
-	if m := t.of(topic); m != nil {
+	if m := t.metricsOf(topic); m != nil {
 		m.Prune.Inc()
 	}
 	t.changed()
@@ -182,20 +182,20 @@ func (t *Tracer) ValidateMessage(m *pubsub.Message) {
 
 // DeliverMessage counts a message that was accepted; most go on to others.
 func (t *Tracer) DeliverMessage(m *pubsub.Message) {
-	if c := t.of(m.GetTopic()); c != nil {
+	if c := t.metricsOf(m.GetTopic()); c != nil {
 		c.delivered.Inc()
 	}
 }
 
 // RejectMessage counts a message that was not forwarded.
 func (t *Tracer) RejectMessage(m *pubsub.Message, reason string) {
-	c := t.of(m.GetTopic())
+	c := t.metricsOf(m.GetTopic())
 	if c == nil {
 		return
 	}
 	switch reason {
 	case pubsub.RejectValidationIgnored:
-		if _, taken := m.ValidatorData.(Redundant); taken {
+		if _, redundant := m.ValidatorData.(Redundant); redundant {
 			c.delivered.Inc()
 		} else {
 			c.ignored.Inc()
@@ -217,7 +217,7 @@ func (t *Tracer) RejectMessage(m *pubsub.Message, reason string) {
 // DuplicateMessage counts a further copy and how late it is.
 func (t *Tracer) DuplicateMessage(m *pubsub.Message) {
 	t.OnMessage(m.ReceivedFrom)
-	c := t.of(m.GetTopic())
+	c := t.metricsOf(m.GetTopic())
 	if c == nil {
 		return
 	}
@@ -256,7 +256,7 @@ func (t *Tracer) DropRPC(rpc *pubsub.RPC, _ peer.ID) {
 // UndeliverableMessage counts a message that no subscriber took. Topics are joined
 // without subscribers, so that a count here means a fault.
 func (t *Tracer) UndeliverableMessage(m *pubsub.Message) {
-	if c := t.of(m.GetTopic()); c != nil {
+	if c := t.metricsOf(m.GetTopic()); c != nil {
 		c.undeliverable.Inc()
 	}
 }

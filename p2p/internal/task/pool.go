@@ -21,9 +21,9 @@ func NewPool() Pool { return make(Pool, runtime.GOMAXPROCS(0)) }
 // caller's.
 func (c Pool) Each(n int, f func(i int)) {
 	var (
-		next   atomic.Int64
-		others sync.WaitGroup
-		fault  atomic.Pointer[any]
+		next     atomic.Int64
+		workers  sync.WaitGroup
+		panicked atomic.Pointer[any]
 	)
 	work := func() {
 		for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
@@ -33,10 +33,10 @@ func (c Pool) Each(n int, f func(i int)) {
 	for range min((n-1)/itemsPerCore, cap(c)-1) {
 		select {
 		case c <- struct{}{}:
-			others.Go(func() {
+			workers.Go(func() {
 				defer func() {
 					if p := recover(); p != nil {
-						fault.Store(&p)
+						panicked.Store(&p)
 					}
 					<-c
 				}()
@@ -46,10 +46,10 @@ func (c Pool) Each(n int, f func(i int)) {
 		}
 	}
 	func() {
-		defer others.Wait()
+		defer workers.Wait()
 		work()
 	}()
-	if p := fault.Load(); p != nil {
+	if p := panicked.Load(); p != nil {
 		panic(*p)
 	}
 }

@@ -39,7 +39,7 @@ func Dialable(raw [][]byte, remote ma.Multiaddr) []ma.Multiaddr {
 		if err != nil {
 			continue
 		}
-		plain, ok := plainOf(a)
+		plain, ok := baseAddr(a)
 		if !ok {
 			continue
 		}

@@ -25,10 +25,10 @@ import (
 // forBrowser returns the addresses on the same port at which a browser reaches a node
 // that other peers reach at a: WebSocket beside TCP, also over TLS if the node has a
 // certificate, and WebRTC beside QUIC.
-func forBrowser(a ma.Multiaddr, certified bool) []ma.Multiaddr {
+func forBrowser(a ma.Multiaddr, withTLS bool) []ma.Multiaddr {
 	if Name(a) == transportTCP {
 		all := []ma.Multiaddr{a.Encapsulate(ma.StringCast("/" + transportWS))}
-		if certified {
+		if withTLS {
 			all = append(all, a.Encapsulate(ma.StringCast("/tls/"+transportWS)))
 		}
 		return all
@@ -46,7 +46,7 @@ func IsForBrowser(a ma.Multiaddr) bool {
 
 // plainOf returns the address that [forBrowser] made into a, or a itself if that is not
 // for browsers. It returns false if a goes on behind what forBrowser and libp2p put there.
-func plainOf(a ma.Multiaddr) (ma.Multiaddr, bool) {
+func baseAddr(a ma.Multiaddr) (ma.Multiaddr, bool) {
 	port, rest := ma.SplitFunc(a, func(c ma.Component) bool {
 		return c.Protocol().Code == ma.P_WS || c.Protocol().Code == ma.P_WEBRTC_DIRECT
 	})
@@ -69,11 +69,11 @@ func plainOf(a ma.Multiaddr) (ma.Multiaddr, bool) {
 
 // withBrowser returns addresses, and with each those for browsers. An address of a proxy is for
 // them alone.
-func withBrowser(addrs []ma.Multiaddr, certified bool) []ma.Multiaddr {
+func withBrowser(addrs []ma.Multiaddr, withTLS bool) []ma.Multiaddr {
 	out := make([]ma.Multiaddr, 0, 3*len(addrs))
 	for _, a := range addrs {
 		if out = append(out, a); !IsForBrowser(a) {
-			out = append(out, forBrowser(a, certified)...)
+			out = append(out, forBrowser(a, withTLS)...)
 		}
 	}
 	return out
@@ -97,25 +97,25 @@ func browserTransports(c *certificate) []libp2p.Option {
 		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (*tcp.TcpTransport, error) {
 			return tcp.NewTCPTransport(u, r, sharedTCP(u), tcp.DisableReuseport())
 		}),
-		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (*listenWS, error) {
+		libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager) (*inboundWS, error) {
 			t, err := websocket.New(u, r, sharedTCP(u), secure...)
-			return &listenWS{t}, err
+			return &inboundWS{t}, err
 		}),
-		libp2p.Transport(func(k crypto.PrivKey, g connmgr.ConnectionGater, r network.ResourceManager, udp webrtc.ListenUDPFn) (*listenWebRTC, error) {
+		libp2p.Transport(func(k crypto.PrivKey, g connmgr.ConnectionGater, r network.ResourceManager, udp webrtc.ListenUDPFn) (*inboundWebRTC, error) {
 			t, err := webrtc.New(k, nil, g, r, udp)
-			return &listenWebRTC{t}, err
+			return &inboundWebRTC{t}, err
 		}),
 	}
 }
 
 // listenWS is WebSocket for those who dial this node, which itself dials TCP.
-type listenWS struct{ *websocket.WebsocketTransport }
+type inboundWS struct{ *websocket.WebsocketTransport }
 
 // CanDial implements [transport.Transport].
-func (*listenWS) CanDial(ma.Multiaddr) bool { return false }
+func (*inboundWS) CanDial(ma.Multiaddr) bool { return false }
 
 // listenWebRTC is WebRTC for those who dial this node, which itself dials QUIC.
-type listenWebRTC struct{ *webrtc.WebRTCTransport }
+type inboundWebRTC struct{ *webrtc.WebRTCTransport }
 
 // CanDial implements [transport.Transport].
-func (*listenWebRTC) CanDial(ma.Multiaddr) bool { return false }
+func (*inboundWebRTC) CanDial(ma.Multiaddr) bool { return false }

@@ -31,7 +31,7 @@ const (
 // newResourceManager returns libp2p's automatically scaled limits with room for the
 // connections that the connection manager keeps, for members beyond those and for their
 // streams, and our own limits for our services.
-func NewResourceManager(connHigh int, quiet bool) (network.ResourceManager, error) {
+func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, error) {
 	service := func(streams int, memory int64) rcmgr.ResourceLimits {
 		return rcmgr.ResourceLimits{
 			Streams: rcmgr.LimitVal(streams), StreamsInbound: rcmgr.LimitVal(streams), StreamsOutbound: rcmgr.LimitVal(streams),
@@ -73,7 +73,7 @@ func NewResourceManager(connHigh int, quiet bool) (network.ResourceManager, erro
 			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: 56, ConnCount: perIP}}),
 		rcmgr.WithConnRateLimiters(connRateLimiter(perIP)),
 	}
-	if quiet {
+	if noMetrics {
 		opts = append(opts, rcmgr.WithMetricsDisabled())
 	}
 	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limits.Build(autoScaled())), opts...)
