@@ -2,12 +2,16 @@ package replica
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 )
 
@@ -133,4 +137,121 @@ func (w *missingSet) done(e fetchRequest, found bool, now time.Time) bool {
 		n.notBefore = now.Add(n.backoff)
 	}
 	return len(n.ids) > 0
+}
+
+// runWanted asks for payments that votes name and gossip did not bring. In a network
+// with many clients most are in nobody's mesh: members flood their votes to all, and
+// payments come to those clients like this, or by an IHAVE of some later heartbeat.
+func (r *Replica) runMissing(ctx context.Context, network Node) error {
+	var g errgroup.Group
+	defer func() { _ = g.Wait() }() // errands return nothing
+	var lastScan time.Time
+	var again <-chan time.Time
+	for {
+		gossiped := false // gossip may bring what is wanted
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-again:
+		case <-r.missingAdded:
+			gossiped = network.Forwarded()
+		}
+		wait := missingDelay
+		if !gossiped {
+			wait -= time.Since(lastScan)
+		}
+		if err := wake.Sleep(ctx, wait); err != nil {
+			return err
+		}
+		lastScan = time.Now()
+		requests, later := r.takeMissing()
+		if again = nil; later {
+			again = time.After(hedgeDelay)
+		}
+		for _, e := range requests {
+			g.Go(func() error {
+				found, err := r.fetchMissing(ctx, network, e)
+				if err != nil && ctx.Err() == nil {
+					logger.Debugw("fetching payments that votes refer to", "payments", len(e.ids), "error", err)
+				}
+				r.mu.Lock()
+				more := r.missing.done(e, found, r.cfg.Now())
+				r.mu.Unlock()
+				if more {
+					r.missingAdded.Notify()
+				}
+				return nil
+			})
+		}
+	}
+}
+
+// takeWanted returns the requests to make now, and whether others are to follow.
+func (r *Replica) takeMissing() (requests []fetchRequest, later bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	requests, overQuota, later := r.missing.take(r.cfg.Now(), func(id fastpay.ID) bool {
+		_, held := r.board.Tx(id)
+		return held
+	})
+	r.metrics.overQuota.Add(float64(overQuota))
+	return requests, later
+}
+
+// fetchWanted asks the connected peers for the payments that a member voted for, the next
+// one when one has answered or is slow, until all are known, and reports whether they are.
+// The member is the first: it holds what it voted for.
+func (r *Replica) fetchMissing(ctx context.Context, network Network, e fetchRequest) (found bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	ids, peers := e.ids, Greeted(network)
+	if i := slices.IndexFunc(peers, e.isVoter); i > 0 {
+		peers[0], peers[i] = peers[i], peers[0]
+	}
+	answers := make(chan error, len(peers))
+	var g errgroup.Group
+	defer func() {
+		cancel()
+		_ = g.Wait() // they tell on answers
+	}()
+	var errs []error
+	for open := 0; ; {
+		if ids = r.unknown(ids); len(ids) == 0 {
+			return true, nil
+		}
+		var hedge <-chan time.Time
+		if len(peers) > 0 {
+			peer, ask := peers[0], ids
+			peers = peers[1:]
+			g.Go(func() error {
+				ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+				defer cancel()
+				answers <- r.fetchIDs(ctx, network, peer, kindWanted, ask)
+				return nil
+			})
+			open++
+			hedge = time.After(hedgeDelay)
+		}
+		if open == 0 {
+			return false, errors.Join(errs...)
+		}
+		select {
+		case err := <-answers:
+			open--
+			errs = append(errs, err)
+		case <-hedge:
+		}
+	}
+}
+
+// unknown returns the payments that are not held.
+func (r *Replica) unknown(ids []fastpay.ID) []fastpay.ID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var out []fastpay.ID
+	for _, id := range ids {
+		if _, held := r.board.Tx(id); !held {
+			out = append(out, id)
+		}
+	}
+	return out
 }
