@@ -79,13 +79,13 @@ func DefaultLimits() fastpay.BoardLimits {
 func (c *Config) Validate() error {
 	switch {
 	case c.Rules == nil:
-		return errors.New("aggregator: config has no rules: load the network file")
+		return errors.New("aggregator: Rules is required: load the network file")
 	case c.Store == nil:
-		return errors.New("aggregator: config has no store: what it serves must outlive a restart")
+		return errors.New("aggregator: Store is required: served data must survive a restart")
 	case c.Chain == nil || c.Follower == nil:
-		return errors.New("aggregator: config has no chain")
+		return errors.New("aggregator: Chain and Follower are required")
 	case c.Now == nil || c.Jitter == nil:
-		return errors.New("aggregator: config has no clock or no jitter")
+		return errors.New("aggregator: Now and Jitter are required")
 	}
 	if err := c.Retention.Validate(); err != nil {
 		return fmt.Errorf("aggregator: %w", err)

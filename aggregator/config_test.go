@@ -24,12 +24,12 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 		want string
 		edit func(*Config)
 	}{
-		{"no rules", func(c *Config) { c.Rules = nil }},
-		{"no store", func(c *Config) { c.Store = nil }},
-		{"no chain", func(c *Config) { c.Chain = nil }},
-		{"no chain", func(c *Config) { c.Follower = nil }},
-		{"no clock", func(c *Config) { c.Now = nil }},
-		{"no jitter", func(c *Config) { c.Jitter = nil }},
+		{"Rules is required", func(c *Config) { c.Rules = nil }},
+		{"Store is required", func(c *Config) { c.Store = nil }},
+		{"Chain and Follower are required", func(c *Config) { c.Chain = nil }},
+		{"Chain and Follower are required", func(c *Config) { c.Follower = nil }},
+		{"Now and Jitter are required", func(c *Config) { c.Now = nil }},
+		{"Jitter are required", func(c *Config) { c.Jitter = nil }},
 		{"retention time", func(c *Config) { c.Retention.Time = 0 }},
 		{"retention size", func(c *Config) { c.Retention.Bytes = 0 }},
 	} {

@@ -13,8 +13,8 @@ func (a *Aggregator) watch() {
 	}
 	a.cfg.Health.Register("archive", func(health.Severity) health.Finding {
 		if err := a.archive.Failed(); err != nil {
-			return health.Bad(health.Down, "mend the disk and start the aggregator again", "%v", err)
+			return health.Bad(health.Down, "fix the disk and restart the aggregator", "%v", err)
 		}
-		return health.Good("the archive keeps what was verified")
+		return health.Good("the archive is storing verified payments")
 	})
 }

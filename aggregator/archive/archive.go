@@ -157,7 +157,7 @@ func (a *Archive) Failed() error {
 func (a *Archive) fail(err error) {
 	a.visible.Lock()
 	defer a.visible.Unlock()
-	a.failed = fmt.Errorf("nothing is archived any more: %w", err)
+	a.failed = fmt.Errorf("the archive has stopped: %w", err)
 	logger.Errorw("the archive has stopped", "error", err)
 	a.notify()
 }
@@ -275,7 +275,7 @@ func (a *Archive) load(id fastpay.ID, stored []byte) (*entry, error) {
 	}
 	e, err := s.entry(a.cfg.Rules)
 	if err != nil {
-		return nil, fmt.Errorf("archived payment %s does not verify, though the Board has it: %w", id, err)
+		return nil, fmt.Errorf("archived payment %s fails verification although the Board holds it: %w", id, err)
 	}
 	return e, nil
 }

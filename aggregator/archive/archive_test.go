@@ -117,7 +117,7 @@ func TestChangesComeOnceAndInOrder(t *testing.T) {
 		r.certify(one)
 		records, upTo, err = r.Since(upTo, 5)
 		require.NoError(t, err)
-		require.Len(t, records, 1, "two votes are one payment that changed")
+		require.Len(t, records, 1, "two votes count as one changed payment")
 		require.Equal(t, fastpay.StageCertified, records[0].Stage)
 		records, upTo, err = r.Since(upTo, 5)
 		require.NoError(t, err)

@@ -23,19 +23,19 @@ type metrics struct {
 func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		payments: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_archive_payments", Help: "Payments archived.",
+			Name: "allegro_archive_payments", Help: "Number of payments in the archive.",
 		}),
 		bytes: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_archive_bytes", Help: "What the archived payments take, as retention counts it.",
+			Name: "allegro_archive_bytes", Help: "Size of the archived payments, as counted for retention.",
 		}),
 		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_archive_dropped_total", Help: "Payments dropped from the archive, by why.",
+			Name: "allegro_archive_dropped_total", Help: "Payments dropped from the archive, by reason.",
 		}, []string{"why"}),
 		forgotten: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_archive_keys_dropped_total", Help: "Idempotency keys whose payment is no longer remembered, by why.",
+			Name: "allegro_archive_keys_dropped_total", Help: "Idempotency keys dropped from the archive, by reason.",
 		}, []string{"why"}),
 		syncTime: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "allegro_archive_sync_seconds", Help: "Time of one synced commit of changed payments.",
+			Name: "allegro_archive_sync_seconds", Help: "Duration of one synced commit of changed payments.",
 			Buckets: prometheus.ExponentialBuckets(50e-6, 2, 14),
 		}),
 	}

@@ -66,7 +66,7 @@ func TestAKeyIsTakenOver(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, kept)
 		require.Equal(t, other, r.plannedFor(1))
-		require.Equal(t, w.tx(0).ID(), r.remember(3, w.tx(0)), "nobody has it any more")
+		require.Equal(t, w.tx(0).ID(), r.remember(3, w.tx(0)), "no key owns the payment any more")
 	})
 }
 

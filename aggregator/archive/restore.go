@@ -98,7 +98,7 @@ func (a *Archive) loadOpen() (missing []*entry, err error) {
 		return nil
 	})
 	if skipped > 0 {
-		logger.Warnw("archived payments do not verify under this network file and are not shown", "payments", skipped)
+		logger.Warnw("hiding archived payments that fail verification under this network file", "payments", skipped)
 	}
 	if err != nil {
 		return nil, err

@@ -78,7 +78,7 @@ func TestTimelineSurvivesPowerLoss(t *testing.T) {
 		require.Zero(t, live.Timeline.QC, "this run has not seen it")
 		require.Equal(t, ids(tx), r.list(archive.Filter{Stage: fastpay.StageFinalized}))
 		r.board.Read(func(b *fastpay.Board) {
-			require.Equal(t, fastpay.StageFinalized, b.Stage(tx.ID()), "the Board knows it too, without asking the node")
+			require.Equal(t, fastpay.StageFinalized, b.Stage(tx.ID()), "the Board is restored without querying the node")
 		})
 		id, ok, err := r.Resolve(rec.Outcome.TxHash)
 		require.NoError(t, err)
@@ -124,7 +124,7 @@ func TestNothingIsShownThatACrashTakesBack(t *testing.T) {
 				}
 				held := 0
 				r.board.Read(func(b *fastpay.Board) { held = b.Len() })
-				require.Len(t, r.list(archive.Filter{}), held, "what only the Board has kept is archived too")
+				require.Len(t, r.list(archive.Filter{}), held, "payments that only the Board kept are archived too")
 			})
 		})
 	}

@@ -26,9 +26,9 @@ func DefaultRetention() Retention { return Retention{Time: 30 * 24 * time.Hour, 
 func (r Retention) Validate() error {
 	switch {
 	case r.Time <= 0:
-		return fmt.Errorf("retention time %s: want more than none", r.Time)
+		return fmt.Errorf("retention time must be positive, not %s", r.Time)
 	case r.Bytes == 0:
-		return errors.New("retention size 0: want more than none")
+		return errors.New("retention size must be positive")
 	}
 	return nil
 }

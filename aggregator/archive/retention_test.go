@@ -50,7 +50,7 @@ func TestRetentionDropsTheOldestFinal(t *testing.T) {
 		w.retention.Bytes = 1
 		r = w.start()
 		defer r.stop()
-		require.Equal(t, ids(open), r.list(archive.Filter{}), "what is not final stays")
+		require.Equal(t, ids(open), r.list(archive.Filter{}), "payments that are not final are kept")
 		require.Positive(t, r.metric("allegro_archive_bytes"))
 	})
 }

@@ -104,7 +104,7 @@ func loadIndexed(store *replica.Store) (uint64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, fmt.Errorf("store is damaged: the end of the archive's index has %d bytes", len(value))
+		return 0, fmt.Errorf("store is damaged: the archive's index position has %d bytes, expected 8", len(value))
 	}
 	return binary.BigEndian.Uint64(value), nil
 }

@@ -211,7 +211,7 @@ func (r *run) record(tx *fastpay.Tx) replica.Record {
 	r.w.t.Helper()
 	rec, ok, err := r.Record(tx.ID())
 	require.NoError(r.w.t, err)
-	require.True(r.w.t, ok, "the payment is not shown")
+	require.True(r.w.t, ok, "the payment is not in the archive")
 	return rec
 }
 

@@ -54,8 +54,8 @@ func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 	}{
 		{"amount", "1.50", "1500000", "for 1.50 pathUSD write 1500000"},
 		{"amount", "1e6", "1000000", "want decimal digits"},
-		{"asset", "DOGE", "pathUSD", "it has pathUSD"},
-		{"parents", "none", []string{}, `want \"auto\" or a list of tx ids`},
+		{"asset", "DOGE", "pathUSD", "which lists pathUSD"},
+		{"parents", "none", []string{}, `expected \"auto\" or a list of tx ids`},
 		{"parents", []string{"0x1"}, "auto", "want 0x and 64 hex digits"},
 	} {
 		status, text := order(map[string]any{tt.key: tt.wrong})

@@ -64,7 +64,7 @@ func (s *Server) serveHead(context.Context, *http.Request) (any, error) {
 	latest, seen, known := s.latest()
 	if !known {
 		return nil, &Error{
-			Status: http.StatusServiceUnavailable, Code: NotReady, Message: "the aggregator's chain node has shown no block yet",
+			Status: http.StatusServiceUnavailable, Code: NotReady, Message: "the aggregator's chain node has not reported a block yet",
 			Hint: "see /readyz",
 		}
 	}

@@ -80,7 +80,7 @@ type DemoAccounts struct {
 // noDemo is the error of the demo's routes elsewhere.
 func noDemo() error {
 	return &Error{
-		Status: http.StatusNotFound, Code: NoDemo, Message: "this network is no demo: its accounts' keys are their owners'",
+		Status: http.StatusNotFound, Code: NoDemo, Message: "this network is not a demo, so its account keys are private",
 		Hint: "run allegro demo",
 	}
 }
@@ -91,7 +91,7 @@ func (s *Server) serveDemoAccounts(context.Context, *http.Request) (any, error) 
 	}
 	accounts := s.cfg.Demo.Accounts()
 	if len(accounts) == 0 {
-		return nil, &Error{Status: http.StatusNotFound, Code: NoDemo, Message: "the accounts of this demo are its own: the chain is used by others too"}
+		return nil, &Error{Status: http.StatusNotFound, Code: NoDemo, Message: "this demo runs on a shared chain, so its account keys are private"}
 	}
 	return DemoAccounts{accounts}, nil
 }
@@ -117,7 +117,7 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 	case s.playing <- struct{}{}:
 		defer func() { <-s.playing }()
 	default:
-		s.kit.Tell(w, &Error{Status: http.StatusConflict, Code: DemoRunning, Message: "the scene is being played for somebody else", Hint: "watch it in the list of payments, then try again"})
+		s.kit.Tell(w, &Error{Status: http.StatusConflict, Code: DemoRunning, Message: "the scene is already running for another visitor", Hint: "watch it in the list of payments, then try again"})
 		return
 	}
 	out := s.kit.NewStream(w)
@@ -133,7 +133,7 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 		}
 		failed = errors.Join(failed, err)
 	}
-	if err := out.Comment("the scene begins at the edge of a block, once the money for it is there"); err != nil {
+	if err := out.Comment("the scene starts right after a new block, once its accounts are funded"); err != nil {
 		return // the reader has gone
 	}
 	err := s.cfg.Demo.Play(r.Context(), func(e DemoEvent) {
@@ -150,6 +150,6 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 		write("error", demoError{err.Error()})
 	}
 	if failed != nil {
-		logger.Debugw("the scene's reader has gone", "error", failed)
+		logger.Debugw("the client of the demo stream disconnected", "error", failed)
 	}
 }

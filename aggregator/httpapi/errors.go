@@ -44,6 +44,6 @@ var hints = httpkit.Hints{
 	WrongHost:   "use localhost or an IP address, or list the name in aggregator.hosts",
 	WrongOrigin: "list the origin in aggregator.cors",
 	Busy:        "try again later, or ask another aggregator",
-	Deadline:    "the aggregator's chain node or the validators do not answer in time: look at /readyz",
-	Internal:    "look at the aggregator's log",
+	Deadline:    "the aggregator's chain node or the validators did not respond in time: check /readyz",
+	Internal:    "check the aggregator's log",
 }

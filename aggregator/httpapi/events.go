@@ -33,7 +33,7 @@ func parseInterest(r *http.Request) (interest, error) {
 		i.types = nil
 		for word := range strings.SplitSeq(text, ",") {
 			if !slices.Contains(eventTypes, EventType(word)) {
-				return i, httpkit.BadRequestf("types: %q is no type of event: want some of payment, head, validator_head, peer", word)
+				return i, httpkit.BadRequestf("types: %q is not an event type: expected payment, head, validator_head or peer", word)
 			}
 			i.types = append(i.types, EventType(word))
 		}

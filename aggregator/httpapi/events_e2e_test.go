@@ -15,7 +15,7 @@ import (
 )
 
 // TestAThousandIdleReaders: each is told what happens, one more than there are places for
-// is told so, and all end with the server.
+// is told so, and all streams end with the server.
 func TestAThousandIdleReaders(t *testing.T) {
 	const readers = 1_000
 	inBubble(t, func(f *fakes) { f.config.Limits.Streams, f.config.Limits.Burst = readers, 2*readers }, func(t *testing.T, f *fakes, v *served) {
@@ -42,7 +42,7 @@ func TestAThousandIdleReaders(t *testing.T) {
 		a := v.get("/api/v1/events")
 		requireError(t, a, http.StatusServiceUnavailable, httpapi.Busy)
 		require.Equal(t, "1", a.Header.Get("Retry-After"))
-		require.Equal(t, http.StatusOK, v.get("/healthz").StatusCode, "others are answered")
+		require.Equal(t, http.StatusOK, v.get("/healthz").StatusCode, "other requests are still served")
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		require.Equal(t, int64(4*readers), alive.Load())
@@ -57,6 +57,6 @@ func TestAThousandIdleReaders(t *testing.T) {
 		last.begin()
 		last.close()
 		require.NoError(t, v.stop())
-		require.NoError(t, g.Wait(), "all end with the server")
+		require.NoError(t, g.Wait(), "all streams end with the server")
 	})
 }

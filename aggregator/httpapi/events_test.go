@@ -125,7 +125,7 @@ func TestEventsTellWhatChanges(t *testing.T) {
 		f.change(func() { f.peers[0].Score = 5; f.peers[0].Latency = time.Millisecond })
 		f.change(func() { f.peers[0].State = p2p.PeerReady })
 		_, data = r.event("peer")
-		require.Equal(t, "ready", data["state"], "a measure that moved is no event")
+		require.Equal(t, "ready", data["state"], "a change of latency or score is not an event")
 		f.change(func() { f.peers = nil })
 		_, data = r.event("peer")
 		require.Equal(t, "absent", data["state"])
@@ -230,7 +230,7 @@ func TestSlowReadersAreDropped(t *testing.T) {
 			f.pay(alice, bob)
 		}
 		synctest.Wait()
-		require.Zero(t, time.Since(begun), "nobody waited")
+		require.Zero(t, time.Since(begun), "the slow reader blocked no writer")
 		require.Equal(t, int64(many), received.Load())
 		require.Equal(t, 2.0, f.counter(t, "allegro_sse_clients", ""))
 		time.Sleep(httpapi.DefaultLimits().Slow + time.Second)

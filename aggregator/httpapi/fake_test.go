@@ -174,7 +174,7 @@ func (n node) Scores() []p2p.ScoreInfo              { return nil }
 func (n node) Topics() []p2p.TopicInfo              { return nil }
 func (n node) Members(common.Hash) []p2p.MemberInfo { return nil }
 func (n node) Readiness(common.Hash) p2p.Readiness {
-	return p2p.Readiness{Ready: true, Weight: 1, Quorum: 2, Missing: []string{"validator 1 (edgar): it is away"}}
+	return p2p.Readiness{Ready: true, Weight: 1, Quorum: 2, Missing: []string{"validator 1 (edgar): not connected"}}
 }
 func (n node) Funds(ctx context.Context, _, _ common.Address) (planner.Funds, error) {
 	return planner.Funds{}, n.f.funds(ctx)

@@ -67,7 +67,7 @@ func TestOnlyListedOriginsReadAndWrite(t *testing.T) {
 	require.Equal(t, "https://wallet.example.org", a.Header.Get("Access-Control-Allow-Origin"))
 	require.Contains(t, a.Header.Values("Vary"), "Origin")
 	a = v.do(http.MethodGet, "/version", "", other)
-	require.Equal(t, http.StatusOK, a.StatusCode, "programs say anything")
+	require.Equal(t, http.StatusOK, a.StatusCode, "programs can send any origin")
 	require.Empty(t, a.Header.Get("Access-Control-Allow-Origin"))
 	require.Contains(t, a.Header.Values("Vary"), "Origin")
 
@@ -264,18 +264,18 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 		want string
 		edit func(*httpapi.Config)
 	}{
-		{"no network file", func(c *httpapi.Config) { c.File = nil }},
-		{"no network file", func(c *httpapi.Config) { c.Rules = nil }},
-		{"no aggregator", func(c *httpapi.Config) { c.Archive = nil }},
-		{"no aggregator", func(c *httpapi.Config) { c.Chain = nil }},
-		{"no aggregator", func(c *httpapi.Config) { c.Node = nil }},
-		{"no aggregator", func(c *httpapi.Config) { c.Relay = nil }},
-		{"no aggregator", func(c *httpapi.Config) { c.Describer = nil }},
-		{"no clock", func(c *httpapi.Config) { c.Now = nil }},
-		{"no metrics", func(c *httpapi.Config) { c.Gatherer = nil }},
-		{"limits of body", func(c *httpapi.Config) { c.Limits.Streams = 0 }},
-		{"limits of requests", func(c *httpapi.Config) { c.Limits.Writes = 0 }},
-		{"limits of time", func(c *httpapi.Config) { c.Limits.Slow = 0 }},
+		{"File and Rules are required", func(c *httpapi.Config) { c.File = nil }},
+		{"File and Rules are required", func(c *httpapi.Config) { c.Rules = nil }},
+		{"Relay and Describer are required", func(c *httpapi.Config) { c.Archive = nil }},
+		{"Relay and Describer are required", func(c *httpapi.Config) { c.Chain = nil }},
+		{"Relay and Describer are required", func(c *httpapi.Config) { c.Node = nil }},
+		{"Relay and Describer are required", func(c *httpapi.Config) { c.Relay = nil }},
+		{"Relay and Describer are required", func(c *httpapi.Config) { c.Describer = nil }},
+		{"Now is required", func(c *httpapi.Config) { c.Now = nil }},
+		{"Gatherer is required", func(c *httpapi.Config) { c.Gatherer = nil }},
+		{"limits Body, Streams", func(c *httpapi.Config) { c.Limits.Streams = 0 }},
+		{"limits Requests, Burst", func(c *httpapi.Config) { c.Limits.Writes = 0 }},
+		{"limits Slow and Request", func(c *httpapi.Config) { c.Limits.Slow = 0 }},
 		{`host "*"`, func(c *httpapi.Config) { c.Hosts = []string{"*"} }},
 		{`host "a:80"`, func(c *httpapi.Config) { c.Hosts = []string{"a:80"} }},
 		{`origin "*"`, func(c *httpapi.Config) { c.Origins = []string{"*"} }},
@@ -297,8 +297,8 @@ func TestHealthAndReadinessSayWhy(t *testing.T) {
 		require.Equal(t, http.StatusOK, v.get(at+"/healthz").StatusCode)
 		a := v.get(at + "/readyz")
 		require.Equal(t, http.StatusServiceUnavailable, a.StatusCode)
-		require.Contains(t, string(a.body), "the chain node has shown no block yet")
-		require.Contains(t, string(a.body), "validator 1 (edgar): it is away")
+		require.Contains(t, string(a.body), "the chain node has not reported a block yet")
+		require.Contains(t, string(a.body), "validator 1 (edgar): not connected")
 	}
 	requireError(t, v.get("/api/v1/chain/head"), http.StatusServiceUnavailable, httpapi.NotReady)
 	f.block(1)

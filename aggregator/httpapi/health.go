@@ -69,7 +69,7 @@ func (s *Server) conditions() []health.Condition {
 func archiveAlone(cfg *Config) func() []health.Condition {
 	return func() []health.Condition {
 		if err := cfg.Archive.Failed(); err != nil {
-			return []health.Condition{{Name: "archive", Finding: health.Bad(health.Down, "start the aggregator again", "%v", err), Since: cfg.Now()}}
+			return []health.Condition{{Name: "archive", Finding: health.Bad(health.Down, "restart the aggregator", "%v", err), Since: cfg.Now()}}
 		}
 		return nil
 	}
@@ -79,7 +79,7 @@ func archiveAlone(cfg *Config) func() []health.Condition {
 func (s *Server) judgeChain() health.Finding {
 	latest, seen, known := s.latest()
 	if !known {
-		return health.NoBlock("", "has shown no block yet")
+		return health.NoBlock("", "has not reported a block yet")
 	}
 	if seen.IsZero() {
 		seen = s.cfg.Now()

@@ -37,14 +37,14 @@ func TestWhoCrashesPaysOnce(t *testing.T) {
 		doc, again := w.prepared(w.prepareOnce("INV-7", order))
 		require.Equal(t, env, again)
 		require.Nil(t, doc.Stage)
-		require.Contains(t, doc.Explain, "was not submitted yet: sign it and submit it")
+		require.Contains(t, doc.Explain, "but not submitted: sign and submit it")
 
 		into[httpapi.Submitted](t, w.submit("alice", again))
 		w.crash(t, ctx)
 		doc, again = w.prepared(w.prepareOnce("INV-7", order))
 		require.Equal(t, env, again)
 		require.GreaterOrEqual(t, fastpay.Stage(*doc.Stage).Rank(), fastpay.StageCertified.Rank())
-		require.Contains(t, doc.Explain, "is "+*doc.Stage+": there is no other one to sign")
+		require.Contains(t, doc.Explain, "is "+*doc.Stage+": there is nothing new to sign")
 		into[httpapi.Submitted](t, w.submit("alice", again))
 		w.waitStage(ctx, env.ID(), fastpay.StageFinalized)
 		doc, _ = w.prepared(w.prepareOnce("INV-7", order))
@@ -54,14 +54,14 @@ func TestWhoCrashesPaysOnce(t *testing.T) {
 
 		refusal := requireError(t, w.prepareOnce("INV-7", w.order("alice", "bob", 1)), http.StatusUnprocessableEntity, httpapi.KeyReused)
 		require.Contains(t, refusal["error"], env.ID().Hex())
-		require.Contains(t, refusal["hint"], "take a new key")
+		require.Contains(t, refusal["hint"], "use a new key")
 		_, other := w.prepared(w.prepareOnce("INV-8", w.order("alice", "bob", 1)))
 		require.Equal(t, env.Seq+1, other.Seq)
 	})
 }
 
 // TestAPaymentWithoutAVoteIsSubmittedAgain: its payer learns that the validators have refused it
-// so far, and that there is no other one to sign.
+// so far, and that there is nothing new to sign.
 func TestAPaymentWithoutAVoteIsSubmittedAgain(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		order := w.order("alice", "bob", 15)
@@ -123,7 +123,7 @@ func TestWhoWasRefusedLearnsUntilWhen(t *testing.T) {
 	f.config.Relay = remembering{node{f}, env}
 	doc := into[httpapi.Prepared](t, serveFakes(t, f).do(http.MethodPost, prepare, someOrder, header("Idempotency-Key", "a")))
 	require.Equal(t, "REJECTED", *doc.Stage)
-	require.Contains(t, doc.Explain, "is REJECTED: there is no other one to sign before it has expired at chain time 4600")
+	require.Contains(t, doc.Explain, "is REJECTED: there is nothing new to sign until it expires at chain time 4600")
 }
 
 // someOrder is a request to prepare a payment.
@@ -133,5 +133,5 @@ const someOrder = `{"from":"0x00000000000000000000000000000000000a11ce","to":"0x
 func TestAKeyIsNotIgnored(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	doc := requireError(t, v.do(http.MethodPost, prepare, someOrder, header("Idempotency-Key", "a")), http.StatusBadRequest, httpapi.BadRequest)
-	require.Contains(t, doc["error"], "remembers no Idempotency-Key")
+	require.Contains(t, doc["error"], "does not support Idempotency-Key")
 }

@@ -44,11 +44,11 @@ func DefaultLimits() Limits {
 func (l *Limits) validate() error {
 	switch {
 	case l.Body < 1 || l.Streams < 1 || l.Events < 1 || l.EventBytes < 1:
-		return errors.New("limits of body, streams and events must be at least 1: start from DefaultLimits")
+		return errors.New("the limits Body, Streams, Events and EventBytes must be at least 1: start from DefaultLimits")
 	case l.Requests <= 0 || l.Burst < 1 || l.Writes <= 0 || l.WriteBurst < 1:
-		return errors.New("limits of requests and writes must be above 0: start from DefaultLimits")
+		return errors.New("the limits Requests, Burst, Writes and WriteBurst must be positive: start from DefaultLimits")
 	case l.Slow <= 0 || l.Request <= 0:
-		return errors.New("limits of time must be above 0: start from DefaultLimits")
+		return errors.New("the limits Slow and Request must be positive: start from DefaultLimits")
 	}
 	return nil
 }

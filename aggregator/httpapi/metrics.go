@@ -11,10 +11,10 @@ type metrics struct {
 func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		events: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_sse_events_total", Help: "Events that streams could be told of, by type.",
+			Name: "allegro_sse_events_total", Help: "Events published to the event stream, by type.",
 		}, []string{"type"}),
 		replayed: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_sse_replayed_events_total", Help: "Events sent to readers that came back.",
+			Name: "allegro_sse_replayed_events_total", Help: "Events replayed to clients that reconnected.",
 		}),
 	}
 	if reg != nil {

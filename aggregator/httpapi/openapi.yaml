@@ -6,23 +6,23 @@ info:
     name: MIT
     identifier: MIT
   description: |
-    What an aggregator of an Allegro network knows, for programs and people that are no peers. Nobody has to
-    trust it: payments, votes and QCs come with the bytes that prove them, and a wallet recomputes what it signs.
+    The HTTP API of an Allegro aggregator, for clients that do not run a peer. Clients need not trust it: payments,
+    votes and quorum certificates (QCs) include their signed bytes, and a wallet recomputes every hash that it signs.
 
     Amounts are token units. Amounts, heights, sequence numbers and times in microseconds are decimal strings;
-    `*_unix_micros` are of this aggregator's clock, chain times are seconds. Hashes and keys are lower-case
-    0x-hex, addresses carry their EIP-55 checksum. What is not known is null. Whatever is served about a payment
-    is on this aggregator's disk.
+    `*_unix_micros` fields use this aggregator's clock, and chain times are in seconds. Hashes and keys are lower-case
+    0x-hex, and addresses carry their EIP-55 checksum. Unknown values are null. Payment data is written to disk
+    before it is served.
 
-    A `Host` header must be an IP address, localhost or a listed name; pages of other origins must be listed to
-    read or write. Requests above the rate of an address are answered 429, bodies above 64 KiB 413.
+    A `Host` header must be an IP address, localhost or a configured name. Cross-origin requests require a configured
+    origin. An IP address that exceeds its rate limit receives 429, and a body above 64 KiB receives 413.
 servers:
   - url: /
 tags:
-  - {name: payments, description: 'Paying and following payments'}
-  - {name: chain, description: What the chain node of the aggregator has shown}
+  - {name: payments, description: 'Making and tracking payments'}
+  - {name: chain, description: Blocks and transfers from the aggregator's chain node}
   - {name: network, description: 'The network, its committee and this peer'}
-  - {name: events, description: 'What changes, as it happens'}
+  - {name: events, description: 'Live updates'}
   - {name: demo, description: 'Only while `allegro demo` runs'}
   - {name: operation, description: 'Health, metrics, version'}
 paths:
@@ -30,12 +30,12 @@ paths:
     post:
       operationId: submitRawTx
       tags: [payments]
-      summary: Hands a signed payment to the validators
+      summary: Submits a signed payment to the validators
       description: |
-        The same bytes may be sent again: they are the same payment. If no validator voted and one refused, the answer
-        is the first refusal: its code, with the status of that code, and all refusals in `details.rejects`.
-        NOT_PAYMENT_TX means that the transaction is no payment, or not the one of its envelope; without an envelope,
-        that it is not the payment that this aggregator sees next in the payer's lane.
+        Resending the same bytes is safe: they are the same payment. If no validator voted and at least one refused, the
+        response has the code and HTTP status of the first refusal, and all refusals in `details.rejects`.
+        NOT_PAYMENT_TX means that the transaction is not a payment or does not match its envelope. Without an envelope,
+        it means that this aggregator expects a different payment next in the payer's lane.
 
         Five refusals concern fees and settlement, and all are retryable. FEE_TOO_LOW (402): the fee is below the one
         that this payment requires. SPONSOR_UNFUNDED (503): the validator cannot pay the gas. BUDGET_EXHAUSTED (503): it
@@ -50,7 +50,7 @@ paths:
           application/json: {schema: {$ref: '#/components/schemas/SubmitRequest'}}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Submitted'}}
         default: {$ref: '#/components/responses/Error'}
@@ -61,14 +61,14 @@ paths:
       summary: Plans an account's next payment for its wallet to sign
       description: |
         The wallet recomputes `tx_id` from the envelope, and the transaction from both, before it signs `signing_hash`.
-        The signed transaction goes to submit-raw-tx with the envelope. Nothing is reserved: a payment that was signed
-        and waits for its quorum keeps its slot, and a second one is refused with TEMPORARY_UNAVAILABLE.
+        It then sends the signed transaction and the envelope to submit-raw-tx. No funds are reserved. While a signed
+        payment is waiting for a quorum, a second plan for its slot is refused with TEMPORARY_UNAVAILABLE.
 
         The payer is debited `amount` plus `fee`; INSUFFICIENT_FUNDS (402) means that the account does not cover both.
         The wallet checks the fee in the envelope against the network file and its own maximum before it signs.
 
-        With `Idempotency-Key` the same payer gets the same payment again, over restarts too, and `stage` says whether it
-        was submitted. One that came to nothing is planned anew. KEY_REUSED (422): the key stands for another payment.
+        A repeated `Idempotency-Key` returns the same payment, even after a restart, and `stage` shows whether it was
+        submitted. A payment that failed or expired is planned again. KEY_REUSED (422): the key belongs to another payment.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
       requestBody:
@@ -77,7 +77,7 @@ paths:
           application/json: {schema: {$ref: '#/components/schemas/PrepareRequest'}}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Prepared'}}
         default: {$ref: '#/components/responses/Error'}
@@ -85,7 +85,7 @@ paths:
     get:
       operationId: listPayments
       tags: [payments]
-      summary: Lists payments, the newest first
+      summary: Lists payments, newest first
       parameters:
         - {$ref: '#/components/parameters/Stage'}
         - {$ref: '#/components/parameters/AddressQuery'}
@@ -93,7 +93,7 @@ paths:
         - {$ref: '#/components/parameters/UntilDate'}
         - name: hash
           in: query
-          description: Only payments whose note, chain transaction or block has this hash. That of a note is the SHA-256 of its text.
+          description: Only payments whose note, chain transaction or block has this hash. A note's hash is the SHA-256 of its text.
           schema: {$ref: '#/components/schemas/Hash'}
         - name: block
           in: query
@@ -103,7 +103,7 @@ paths:
         - {$ref: '#/components/parameters/Cursor'}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Payments'}}
         default: {$ref: '#/components/responses/Error'}
@@ -111,12 +111,12 @@ paths:
     get:
       operationId: getPayment
       tags: [payments]
-      summary: Tells all that is known of a payment
+      summary: Returns the details of a payment
       parameters:
         - {$ref: '#/components/parameters/ID'}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Payment'}}
         default: {$ref: '#/components/responses/Error'}
@@ -124,12 +124,12 @@ paths:
     get:
       operationId: getCertificates
       tags: [payments]
-      summary: Returns the votes for a payment with the bytes that prove them
+      summary: Returns the votes for a payment with their signed bytes
       parameters:
         - {$ref: '#/components/parameters/ID'}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Certificates'}}
         default: {$ref: '#/components/responses/Error'}
@@ -139,15 +139,15 @@ paths:
       tags: [payments]
       summary: Returns the QC of a payment
       description: |
-        JSON is the file that `allegro qc get` writes and `allegro qc verify` reads; with `depth`, a list of such files:
-        the payment's and those of the payments it relies on. `Accept: application/octet-stream` gets the canonical
-        bytes. NO_QC (409) means that there is none yet.
+        The JSON response is the file that `allegro qc get` writes and `allegro qc verify` reads. With `depth`, it lists
+        the files of the payment and of the payments that it depends on. `Accept: application/octet-stream` selects the
+        canonical bytes. NO_QC (409) means that the payment has no QC yet.
       parameters:
         - {$ref: '#/components/parameters/ID'}
         - {$ref: '#/components/parameters/Depth'}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {oneOf: [{$ref: '#/components/schemas/QCFile'}, {$ref: '#/components/schemas/QCs'}]}}
             application/octet-stream: {schema: {type: string, contentMediaType: application/octet-stream}}
@@ -156,14 +156,14 @@ paths:
     get:
       operationId: getStatus
       tags: [payments]
-      summary: Says how far a payment has come
+      summary: Returns the status of a payment
       description: |
-        A route of the original system. /payments/{id} tells more.
+        A short summary. /payments/{id} returns all details.
       parameters:
         - {$ref: '#/components/parameters/TxHash'}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Status'}}
         default: {$ref: '#/components/responses/Error'}
@@ -171,12 +171,12 @@ paths:
     get:
       operationId: getAccount
       tags: [payments]
-      summary: Tells what an account holds and may spend
+      summary: Returns an account's confirmed and spendable balances
       parameters:
         - {$ref: '#/components/parameters/AddressPath'}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Account'}}
         default: {$ref: '#/components/responses/Error'}
@@ -186,17 +186,17 @@ paths:
       tags: [chain]
       summary: Adds up the ordinary transfers that an account has received with a memo
       description: |
-        Payments of the network are left out, and so are transfers below the asset's least amount.
-        One call reads at most 100,000 final blocks, and the same call again reads on.
-        The answer is 404 if the aggregator's node has pruned the logs of that time.
+        Allegro payments and transfers below the asset's minimum amount are excluded.
+        One call reads at most 100,000 final blocks, and repeating the call continues from there.
+        The status is 404 if the aggregator's chain node has pruned the logs of that period.
       parameters:
         - {$ref: '#/components/parameters/AddressPath'}
         - {name: asset, in: query, required: true, description: Symbol or address., schema: {type: string}}
-        - {name: memo, in: query, required: true, description: 'Up to three, separated by commas: 0x and 64 hex digits each.', schema: {type: string}}
-        - {name: since, in: query, required: true, description: 'In blocks of then or later: a date in UTC, or a date and time with its zone.', schema: {type: string}}
+        - {name: memo, in: query, required: true, description: 'Up to three comma-separated memos, each 0x and 64 hex digits.', schema: {type: string}}
+        - {name: since, in: query, required: true, description: 'Earliest block time: a date in UTC, or a date and time with its zone.', schema: {type: string}}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Received'}}
         default: {$ref: '#/components/responses/Error'}
@@ -204,12 +204,12 @@ paths:
     get:
       operationId: getHead
       tags: [chain]
-      summary: Tells the newest block
+      summary: Returns the latest block
       description: |
-        NOT_READY (503) before the node has shown a block.
+        Returns NOT_READY (503) until the chain node has reported a block.
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/ChainHead'}}
         default: {$ref: '#/components/responses/Error'}
@@ -217,15 +217,15 @@ paths:
     get:
       operationId: listHeads
       tags: [chain]
-      summary: Lists recent blocks with the moments at which they were seen
+      summary: Lists recent blocks and when they were first seen
       description: |
-        The lowest comes first. The aggregator remembers the last 1,024 that it has seen since it started.
+        Blocks are sorted by ascending height. The aggregator keeps the last 1,024 that it has seen since it started.
       parameters:
         - {name: from, in: query, description: The lowest height., schema: {type: integer, minimum: 1, default: 1}}
-        - {name: limit, in: query, description: How many at most., schema: {type: integer, minimum: 1, maximum: 1024, default: 100}}
+        - {name: limit, in: query, description: Maximum number of blocks., schema: {type: integer, minimum: 1, maximum: 1024, default: 100}}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Heads'}}
         default: {$ref: '#/components/responses/Error'}
@@ -233,10 +233,10 @@ paths:
     get:
       operationId: getCommittee
       tags: [network]
-      summary: Tells the committee in office
+      summary: Returns the active committee
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Committee'}}
         default: {$ref: '#/components/responses/Error'}
@@ -244,10 +244,10 @@ paths:
     get:
       operationId: getConditions
       tags: [operation]
-      summary: Tells how the aggregator is, condition by condition
+      summary: Returns the aggregator's health conditions
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Conditions'}}
         default: {$ref: '#/components/responses/Error'}
@@ -255,10 +255,10 @@ paths:
     get:
       operationId: getNetwork
       tags: [network]
-      summary: Tells the network file
+      summary: Returns the network file
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Network'}}
         default: {$ref: '#/components/responses/Error'}
@@ -266,10 +266,10 @@ paths:
     get:
       operationId: getSelf
       tags: [network]
-      summary: Tells where this peer can be dialed
+      summary: Returns this peer's id and addresses
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Self'}}
         default: {$ref: '#/components/responses/Error'}
@@ -280,7 +280,7 @@ paths:
       summary: Lists the peers that this peer knows
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Peers'}}
         default: {$ref: '#/components/responses/Error'}
@@ -291,7 +291,7 @@ paths:
       summary: Lists the gossip topics that this peer has joined
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Topics'}}
         default: {$ref: '#/components/responses/Error'}
@@ -299,13 +299,13 @@ paths:
     get:
       operationId: getEvents
       tags: [events]
-      summary: Streams what changes
+      summary: Streams changes
       description: |
         Server-sent events: `payment` with a Payment, `head` with a Head, `validator_head` with a ValidatorHead, `peer`
-        with a Peer. The id of an event names the run of the aggregator and the event's place in it; a reader that comes
-        back with it gets what it missed, out of the last 10,000 events. If that is not possible, `reset` comes first:
-        fetch anew what is shown. A comment every 15 seconds says that the stream is alive. A reader that does not
-        receive for 10 seconds is dropped.
+        with a Peer. An event id identifies the aggregator's run and the event's position in it. A client that reconnects
+        with an id receives the events that it missed, if they are among the last 10,000. Otherwise the stream starts with
+        `reset`, and the client must reload its state. A keep-alive comment is sent every 15 seconds. A client that stops
+        reading for 10 seconds is disconnected.
       parameters:
         - {$ref: '#/components/parameters/Types'}
         - {$ref: '#/components/parameters/AddressQuery'}
@@ -313,7 +313,7 @@ paths:
         - {$ref: '#/components/parameters/LastEventID'}
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             text/event-stream: {schema: {type: string}}
         default: {$ref: '#/components/responses/Error'}
@@ -324,10 +324,10 @@ paths:
       summary: Plays the demo's scene again
       description: |
         Server-sent events: `step` with a DemoStep, `chain_head` with a ChainHead, then `done` with a DemoDone or
-        `error` with a DemoError. NO_DEMO (404) elsewhere, DEMO_RUNNING (409) while it is played.
+        `error` with a DemoError. Returns NO_DEMO (404) outside a demo, and DEMO_RUNNING (409) if the scene is running.
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             text/event-stream: {schema: {type: string}}
         default: {$ref: '#/components/responses/Error'}
@@ -337,10 +337,10 @@ paths:
       tags: [demo]
       summary: Lists the demo's accounts, whose keys are public
       description: |
-        NO_DEMO (404) elsewhere.
+        Returns NO_DEMO (404) outside a demo.
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/DemoAccounts'}}
         default: {$ref: '#/components/responses/Error'}
@@ -348,12 +348,12 @@ paths:
     get:
       operationId: getDemoTakeBack
       tags: [demo]
-      summary: Tells how the first payer tried to take its money back in the latest scene
+      summary: Returns the first payer's attempts to take its money back in the latest scene
       description: |
-        Only a demo with a vault has attempts. NO_DEMO (404) outside a demo.
+        Only a demo with a vault has attempts. Returns NO_DEMO (404) outside a demo.
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/DemoTakeBack'}}
         default: {$ref: '#/components/responses/Error'}
@@ -361,66 +361,66 @@ paths:
     get:
       operationId: getHealth
       tags: [operation]
-      summary: Says whether the process is of any use as it is
+      summary: Checks whether the process is healthy
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Health'}}
         '503':
-          description: It is not and wants a restart.
+          description: The process has failed and must be restarted.
           content: {application/json: {schema: {$ref: '#/components/schemas/Health'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/healthz:
     get:
       operationId: getHealthV1
       tags: [operation]
-      summary: Says whether the process is of any use as it is
+      summary: Checks whether the process is healthy
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Health'}}
         '503':
-          description: It is not and wants a restart.
+          description: The process has failed and must be restarted.
           content: {application/json: {schema: {$ref: '#/components/schemas/Health'}}}
         default: {$ref: '#/components/responses/Error'}
   /readyz:
     get:
       operationId: getReadiness
       tags: [operation]
-      summary: Says whether what is served is up to date, and why not
+      summary: Checks whether the served data is up to date
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Readiness'}}
         '503':
-          description: It is not.
+          description: The aggregator is not ready; the response lists the reasons.
           content: {application/json: {schema: {$ref: '#/components/schemas/Readiness'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/readyz:
     get:
       operationId: getReadinessV1
       tags: [operation]
-      summary: Says whether what is served is up to date, and why not
+      summary: Checks whether the served data is up to date
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Readiness'}}
         '503':
-          description: It is not.
+          description: The aggregator is not ready; the response lists the reasons.
           content: {application/json: {schema: {$ref: '#/components/schemas/Readiness'}}}
         default: {$ref: '#/components/responses/Error'}
   /version:
     get:
       operationId: getVersion
       tags: [operation]
-      summary: Names the program
+      summary: Returns the program's name and version
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Version'}}
         default: {$ref: '#/components/responses/Error'}
@@ -428,10 +428,10 @@ paths:
     get:
       operationId: getVersionV1
       tags: [operation]
-      summary: Names the program
+      summary: Returns the program's name and version
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/json: {schema: {$ref: '#/components/schemas/Version'}}
         default: {$ref: '#/components/responses/Error'}
@@ -442,7 +442,7 @@ paths:
       summary: Returns metrics for Prometheus
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             text/plain: {schema: {type: string}}
         default: {$ref: '#/components/responses/Error'}
@@ -453,7 +453,7 @@ paths:
       summary: Returns metrics for Prometheus
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             text/plain: {schema: {type: string}}
         default: {$ref: '#/components/responses/Error'}
@@ -464,7 +464,7 @@ paths:
       summary: Returns this document
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/yaml: {schema: {type: string}}
         default: {$ref: '#/components/responses/Error'}
@@ -475,7 +475,7 @@ paths:
       summary: Returns this document
       responses:
         '200':
-          description: It is told.
+          description: Success.
           content:
             application/yaml: {schema: {type: string}}
         default: {$ref: '#/components/responses/Error'}
@@ -485,21 +485,21 @@ components:
     TxHash: {name: hash, in: path, required: true, description: Tx id or hash of the chain transaction, schema: {$ref: '#/components/schemas/Hash'}}
     AddressPath: {name: address, in: path, required: true, schema: {$ref: '#/components/schemas/Address'}}
     AddressQuery: {name: address, in: query, description: Payer or payee, schema: {$ref: '#/components/schemas/Address'}}
-    Stage: {name: stage, in: query, description: In either case, schema: {type: string}}
-    SinceDate: {name: since, in: query, description: 'First seen then or later: a date in UTC, or a date and time with its zone', schema: {type: string}}
-    UntilDate: {name: until, in: query, description: 'First seen before then', schema: {type: string}}
+    Stage: {name: stage, in: query, description: Case-insensitive stage name, schema: {type: string}}
+    SinceDate: {name: since, in: query, description: 'Only payments first seen at or after this time: a date in UTC, or a date and time with its zone', schema: {type: string}}
+    UntilDate: {name: until, in: query, description: 'Only payments first seen before this time', schema: {type: string}}
     Limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 200, default: 50}}
-    Cursor: {name: cursor, in: query, description: next_cursor of the page before, schema: {type: string}}
+    Cursor: {name: cursor, in: query, description: The next_cursor of the previous page, schema: {type: string}}
     Depth: {name: depth, in: query, description: How many levels of parents to add, schema: {type: integer, minimum: 0, maximum: 32, default: 0}}
-    Wait: {name: wait, in: query, description: Answer when a QC has formed or the time is over, schema: {const: certified}}
-    TimeoutMS: {name: timeout_ms, in: query, description: The time to wait, schema: {type: integer, minimum: 1, maximum: 30000, default: 5000}}
-    Types: {name: types, in: query, description: 'Some of payment, head, validator_head and peer, separated by commas', schema: {type: string}}
+    Wait: {name: wait, in: query, description: Delays the response until a QC has formed or the timeout has passed, schema: {const: certified}}
+    TimeoutMS: {name: timeout_ms, in: query, description: Maximum time to wait, schema: {type: integer, minimum: 1, maximum: 30000, default: 5000}}
+    Types: {name: types, in: query, description: 'Comma-separated event types: payment, head, validator_head, peer', schema: {type: string}}
     Since: {name: since, in: query, description: Id of the last event received, schema: {type: string}}
-    IdempotencyKey: {name: Idempotency-Key, in: header, description: 'The payer''s own name for what is paid, that nobody guesses: 1 to 128 bytes of printable ASCII, in quotes or, without spaces, commas and semicolons, as it is', schema: {type: string}}
-    LastEventID: {name: Last-Event-ID, in: header, description: The same, schema: {type: string}}
+    IdempotencyKey: {name: Idempotency-Key, in: header, description: 'An unguessable key that the payer chooses for this payment: 1 to 128 bytes of printable ASCII. Quote it if it contains a space, comma or semicolon', schema: {type: string}}
+    LastEventID: {name: Last-Event-ID, in: header, description: Id of the last event received, schema: {type: string}}
   responses:
     Error:
-      description: Something else.
+      description: An error.
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
   schemas:
     Hash: {type: string, pattern: '^0x[0-9a-f]{64}$'}
@@ -516,7 +516,7 @@ components:
       additionalProperties: false
       required: [error, code]
       properties:
-        error: {type: string, description: 'For people'}
+        error: {type: string, description: 'Human-readable message'}
         code:
           type: string
           description: |
@@ -524,18 +524,18 @@ components:
             NOT_PAYMENT_TX, RECEIVE_POLICY, NONCE_SEQ_TOO_LOW, NONCE_SEQ_TOO_HIGH, EQUIVOCATION, INSUFFICIENT_FUNDS,
             MISSING_PARENT_QC, INVALID_PARENT_QC, TEMPORARY_UNAVAILABLE, FEE_TOO_LOW, SPONSOR_UNFUNDED,
             BUDGET_EXHAUSTED, PAYER_LIMIT or SETTLEMENT_BACKLOG. Later versions may add codes.
-        hint: {type: string, description: 'What to do'}
+        hint: {type: string, description: 'Suggested remedy'}
         details: {type: object}
     SubmitRequest:
       type: object
       additionalProperties: false
       required: [signed_tx]
       properties:
-        signed_tx: {$ref: '#/components/schemas/Bytes', description: 'Tempo transaction of type 0x76 with its sender''s signature; a sponsor''s is not needed. Where the money is in a vault: the FastPayTx, rlp([envelope, signature])'}
-        envelope: {type: string, description: 'Its envelope, 0x-hex; left out: the aggregator rebuilds it from its own view'}
+        signed_tx: {$ref: '#/components/schemas/Bytes', description: 'Tempo transaction of type 0x76 with its sender''s signature; a sponsor''s is not needed. On a vault network: the FastPayTx, rlp([envelope, signature])'}
+        envelope: {type: string, description: 'The payment''s envelope as 0x-hex. If omitted, the aggregator reconstructs it'}
         expiry: {type: integer, minimum: 0, description: 'Chain seconds; must be the signed valid_before'}
         parent_qc_hash: {type: string, description: 'Tx id of a payment that the envelope must cite'}
-        client_request_id: {type: string, description: 'Returned as it is; at most 128 bytes'}
+        client_request_id: {type: string, description: 'Echoed in the response; at most 128 bytes'}
     Reject:
       type: object
       additionalProperties: false
@@ -554,9 +554,9 @@ components:
         cert_count: {type: integer, minimum: 0}
         qc_formed: {type: boolean}
         tx_id: {$ref: '#/components/schemas/Hash'}
-        tempo_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'Of the chain transaction; null until the chain has it'}
-        weight: {type: integer, minimum: 0, description: 'Of the votes'}
-        threshold: {type: integer, minimum: 0, description: 'That a QC needs'}
+        tempo_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'Hash of the chain transaction; null until a block includes it'}
+        weight: {type: integer, minimum: 0, description: 'Total weight of the votes'}
+        threshold: {type: integer, minimum: 0, description: 'Weight that a QC requires'}
         rejects: {type: array, items: {$ref: '#/components/schemas/Reject'}}
         client_request_id: {$ref: '#/components/schemas/TextOrNull'}
     Status:
@@ -586,8 +586,8 @@ components:
         parents:
           oneOf: [{const: auto}, {type: array, maxItems: 8, items: {$ref: '#/components/schemas/Hash'}}]
           default: auto
-          description: The certified incoming payments that it relies on; auto cites the fewest that are needed
-        note: {type: string, description: The payment has its SHA-256}
+          description: The certified incoming payments that fund it; auto cites as few as possible
+        note: {type: string, description: Text whose SHA-256 is stored in the payment}
     Prepared:
       type: object
       additionalProperties: false
@@ -597,10 +597,10 @@ components:
         envelope: {$ref: '#/components/schemas/Bytes', description: 'Canonical RLP'}
         envelope_fields: {$ref: '#/components/schemas/EnvelopeFields'}
         fee: {$ref: '#/components/schemas/Decimal', description: 'Token units that the payer pays in addition to the amount; 0 on a network without fees'}
-        signing_hash: {$ref: '#/components/schemas/Hash', description: 'keccak256 of transaction; where the money is in a vault, tx_id'}
-        transaction: {type: string, pattern: '^0x([0-9a-f]{2})*$', description: 'The Tempo transaction in the form that its sender signs, a sponsor paying the gas, with a second call for a fee above 0; 0x where the money is in a vault'}
-        stage: {oneOf: [{$ref: '#/components/schemas/CompatStage'}, {type: 'null'}], description: 'Null while it waits to be signed; else it was submitted for the same key before, and came this far'}
-        explain: {type: string, description: 'Why these parents, or what became of the payment since it was prepared'}
+        signing_hash: {$ref: '#/components/schemas/Hash', description: 'keccak256 of transaction, or tx_id on a vault network'}
+        transaction: {type: string, pattern: '^0x([0-9a-f]{2})*$', description: 'The sponsored Tempo transaction, encoded for the sender''s signature. It has a second call if the fee is above 0. It is 0x on a vault network'}
+        stage: {oneOf: [{$ref: '#/components/schemas/CompatStage'}, {type: 'null'}], description: 'Null if the payment still has to be signed; otherwise the stage of the payment that was already submitted with this key'}
+        explain: {type: string, description: 'Human-readable reason for the choice of parents, or the status of a payment that was prepared earlier'}
     EnvelopeFields:
       type: object
       additionalProperties: false
@@ -646,12 +646,12 @@ components:
         parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
         valid_before: {$ref: '#/components/schemas/Decimal'}
         deadline: {$ref: '#/components/schemas/Decimal', description: 'Chain seconds before which a block must execute it: the earliest valid_before in its pending closure, at most the end of its committee''s epoch'}
-        deadline_complete: {type: boolean, description: 'False if a part of the closure is unknown or not certified: the deadline may be earlier then'}
+        deadline_complete: {type: boolean, description: 'False if a part of the closure is unknown or not certified: the real deadline may be earlier'}
         restart: {$ref: '#/components/schemas/Decimal'}
         note: {$ref: '#/components/schemas/HashOrNull', description: 'SHA-256 of the payer''s text'}
         committee_id: {$ref: '#/components/schemas/Hash'}
-        raw: {$ref: '#/components/schemas/Bytes', description: 'FastPayTx: what the payer signed, with the signature'}
-        home: {$ref: '#/components/schemas/TextOrNull', description: 'Validator through whose node alone it settles, with sub-block lanes'}
+        raw: {$ref: '#/components/schemas/Bytes', description: 'FastPayTx: the envelope and the payer''s signature'}
+        home: {$ref: '#/components/schemas/TextOrNull', description: 'With sub-block lanes, the only validator whose node can settle the payment'}
         stage: {oneOf: [{$ref: '#/components/schemas/Stage'}, {type: 'null'}]}
         guarantee: {type: string, description: 'none, conditional, secured (in a vault: lost only if no block executes it before its deadline, or if the issuer freezes a payer in its closure) or final'}
         why: {type: string}
@@ -659,7 +659,7 @@ components:
         certified_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         latency_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         height_at_qc: {$ref: '#/components/schemas/DecimalOrNull'}
-        lead_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'QC to the next height; null before that was seen, and for good if it came while the aggregator did not run'}
+        lead_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'Time from the QC to the next block; null until that block is seen, and permanently if it arrived while the aggregator was down'}
         queued_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         included_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         included_height: {$ref: '#/components/schemas/DecimalOrNull'}
@@ -677,18 +677,18 @@ components:
     StageEvidence:
       type: object
       additionalProperties: false
-      description: What of the chain the stage rests on
+      description: The chain data that determines the stage
       required: [cause, block, block_hash, block_time, chain_tx_hash, outflow_tx_hash, parent, claimant, receipt]
       properties:
         cause: {enum: [settled, before_parent, reverted, out_of_gas, outflow, slot_taken, receive_policy, redirected, unused]}
-        block: {$ref: '#/components/schemas/Decimal', description: 'It used the slot or, if none has, is the finalized one at which that was read'}
+        block: {$ref: '#/components/schemas/Decimal', description: 'The block that used the slot, or the finalized block at which the slot was found unused'}
         block_hash: {$ref: '#/components/schemas/Hash'}
         block_time: {$ref: '#/components/schemas/Decimal'}
-        chain_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: What used the slot}
-        outflow_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'What moved the money away, of outflow'}
-        parent: {$ref: '#/components/schemas/HashOrNull', description: 'The payment that was not executed before, of before_parent; the expired predecessor, of unused'}
-        claimant: {$ref: '#/components/schemas/TextOrNull', description: 'Who alone can claim the money, of receive_policy'}
-        receipt: {$ref: '#/components/schemas/TextOrNull', description: 'What the claim has to show, as 0x-hex, of receive_policy'}
+        chain_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: The transaction that used the slot}
+        outflow_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'For cause outflow: the transaction that moved the money away'}
+        parent: {$ref: '#/components/schemas/HashOrNull', description: 'For cause before_parent: the parent that had not executed yet. For cause unused: the expired predecessor'}
+        claimant: {$ref: '#/components/schemas/TextOrNull', description: 'For cause receive_policy: the only account that can claim the money'}
+        receipt: {$ref: '#/components/schemas/TextOrNull', description: 'For cause receive_policy: the receipt that the claim requires, as 0x-hex'}
     TimelineEvent:
       type: object
       additionalProperties: false
@@ -696,8 +696,8 @@ components:
       properties:
         event: {enum: [first_seen, vote, certified, queued, included, finalized, rejected, expired, failed, conflicted]}
         unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
-        height: {$ref: '#/components/schemas/DecimalOrNull', description: That the node had shown by then}
-        validator: {$ref: '#/components/schemas/TextOrNull', description: Of a vote}
+        height: {$ref: '#/components/schemas/DecimalOrNull', description: Latest height that the chain node had reported at that time}
+        validator: {$ref: '#/components/schemas/TextOrNull', description: The signer of a vote}
     Vote:
       type: object
       additionalProperties: false
@@ -713,7 +713,7 @@ components:
       required: [validator, code, problem]
       properties:
         validator: {type: string}
-        code: {$ref: '#/components/schemas/TextOrNull', description: 'Its last refusal'}
+        code: {$ref: '#/components/schemas/TextOrNull', description: 'Code of the validator''s last refusal'}
         problem: {$ref: '#/components/schemas/TextOrNull'}
     ValidatorHead:
       type: object
@@ -723,7 +723,7 @@ components:
         validator: {type: string}
         height: {$ref: '#/components/schemas/Decimal'}
         finalized_height: {$ref: '#/components/schemas/Decimal'}
-        time: {$ref: '#/components/schemas/Decimal', description: 'Its now, in chain seconds'}
+        time: {$ref: '#/components/schemas/Decimal', description: 'The validator''s current chain time, in seconds'}
     Certificates:
       type: object
       additionalProperties: false
@@ -742,7 +742,7 @@ components:
         index: {type: integer, minimum: 0}
         weight: {type: integer, minimum: 0}
         seen_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
-        key: {$ref: '#/components/schemas/Hash', description: 'Ed25519 public key of its votes'}
+        key: {$ref: '#/components/schemas/Hash', description: 'The validator''s Ed25519 public key'}
         certificate: {$ref: '#/components/schemas/Bytes', description: 'Canonical RLP'}
     QCFile:
       type: object
@@ -765,7 +765,7 @@ components:
         payee: {$ref: '#/components/schemas/Address'}
         asset: {$ref: '#/components/schemas/Address'}
         amount: {$ref: '#/components/schemas/Decimal'}
-        fee: {$ref: '#/components/schemas/Decimal', description: 'Left out if 0'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Omitted if 0'}
         seq: {$ref: '#/components/schemas/Decimal'}
         parents: {type: array, items: {$ref: '#/components/schemas/Hash'}}
         valid_before: {$ref: '#/components/schemas/Decimal'}
@@ -810,16 +810,16 @@ components:
         asset: {$ref: '#/components/schemas/Address'}
         symbol: {type: string}
         decimals: {type: integer, minimum: 0}
-        confirmed: {$ref: '#/components/schemas/Decimal', description: 'On the chain'}
+        confirmed: {$ref: '#/components/schemas/Decimal', description: 'Balance on the chain'}
         certified_in: {$ref: '#/components/schemas/Decimal', description: 'Pending credits with a QC'}
         certified_out: {$ref: '#/components/schemas/Decimal', description: 'Pending payments of the account, with their fees'}
-        spendable: {$ref: '#/components/schemas/SignedDecimal', description: 'By the next payment: its amount plus its fee'}
-        spendable_in_all: {$ref: '#/components/schemas/SignedDecimal', description: 'By several payments, one after the other: one can cite 8 incoming payments at most'}
-        height: {$ref: '#/components/schemas/Decimal', description: 'Of the finalized block that it is read at'}
-        nonce: {$ref: '#/components/schemas/Decimal', description: 'Of the account''s lane on the chain'}
-        fee: {$ref: '#/components/schemas/Decimal', description: 'Required of every payment. Left out: 0'}
-        surcharge: {$ref: '#/components/schemas/Decimal', description: 'Required in addition of a payment that creates state on the chain. Left out: 0'}
-        exiting: {const: true, description: 'Only if the owner has asked to leave the vault: nothing is spendable then'}
+        spendable: {$ref: '#/components/schemas/SignedDecimal', description: 'Most that the next payment can spend, including its fee'}
+        spendable_in_all: {$ref: '#/components/schemas/SignedDecimal', description: 'Most that several consecutive payments can spend; a single one can cite at most 8 incoming payments'}
+        height: {$ref: '#/components/schemas/Decimal', description: 'Height of the finalized block at which the balance was read'}
+        nonce: {$ref: '#/components/schemas/Decimal', description: 'Next nonce of the account''s lane on the chain'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Fee for every payment. Omitted if 0'}
+        surcharge: {$ref: '#/components/schemas/Decimal', description: 'Additional fee for a payment that creates state on the chain. Omitted if 0'}
+        exiting: {const: true, description: 'Present only while an exit from the vault is pending; nothing is spendable then'}
     Received:
       type: object
       additionalProperties: false
@@ -836,10 +836,10 @@ components:
       properties:
         block_height: {type: integer, minimum: 0}
         block_hash: {$ref: '#/components/schemas/Hash'}
-        unix_millis: {type: integer, minimum: 0, description: 'The block''s own time'}
+        unix_millis: {type: integer, minimum: 0, description: 'The block''s timestamp'}
         observed_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         next_block_eta_ms: {type: [integer, 'null'], description: 'Negative if the block is late'}
-        source: {type: string, description: 'The peer whose node has shown it'}
+        source: {type: string, description: 'Id of the peer whose chain node reported the block'}
     Heads:
       type: object
       additionalProperties: false
@@ -853,7 +853,7 @@ components:
       properties:
         height: {$ref: '#/components/schemas/Decimal'}
         hash: {$ref: '#/components/schemas/Hash'}
-        time: {$ref: '#/components/schemas/Decimal', description: 'The block''s own, in chain seconds'}
+        time: {$ref: '#/components/schemas/Decimal', description: 'The block''s timestamp, in chain seconds'}
         seen_unix_micros: {$ref: '#/components/schemas/Decimal'}
     Committee:
       type: object
@@ -885,7 +885,7 @@ components:
         head: {oneOf: [{$ref: '#/components/schemas/ValidatorHead'}, {type: 'null'}]}
     Network:
       type: object
-      description: The keys of network.toml, and who serves it
+      description: The contents of network.toml, and the identity of this aggregator
       additionalProperties: false
       required: [schema, version, name, chain, asset, fees, limits, committee, successions, digest, demo, role, peer_id]
       properties:
@@ -897,7 +897,7 @@ components:
         fees: {$ref: '#/components/schemas/NetworkFees'}
         limits: {$ref: '#/components/schemas/NetworkLimits'}
         committee: {type: array, items: {$ref: '#/components/schemas/NetworkCommittee'}}
-        successions: {type: array, items: {type: string, pattern: '^0x[0-9a-f]+$'}, description: 'The committees that followed the last of these, each with the signatures of the one before'}
+        successions: {type: array, items: {type: string, pattern: '^0x[0-9a-f]+$'}, description: 'Committees after the last listed one, each signed by its predecessor'}
         digest: {$ref: '#/components/schemas/Hash'}
         demo: {type: boolean, description: 'Whether this is a demo, whose scene can be played again'}
         role: {type: string}
@@ -912,7 +912,7 @@ components:
         finality: {type: string}
         lane: {type: string}
         vault: {$ref: '#/components/schemas/Address', description: 'Only with lane vault'}
-        vault_version: {$ref: '#/components/schemas/Decimal', description: 'Of the vault contract. Left out: 1'}
+        vault_version: {$ref: '#/components/schemas/Decimal', description: 'Version of the vault contract. Omitted if 1'}
         fifo: {type: boolean}
     NetworkAsset:
       type: object
@@ -947,10 +947,10 @@ components:
         epoch: {$ref: '#/components/schemas/Decimal'}
         start: {$ref: '#/components/schemas/Decimal'}
         end: {$ref: '#/components/schemas/Decimal'}
-        gas_limit: {$ref: '#/components/schemas/Decimal', description: 'Of its payments. Left out: 1000000'}
-        tip_per_gas: {$ref: '#/components/schemas/Decimal', description: 'Of its payments, in attodollars. Left out: none'}
-        fee: {$ref: '#/components/schemas/Decimal', description: 'Token units required of every payment. Left out: 0'}
-        surcharge: {$ref: '#/components/schemas/Decimal', description: 'Required in addition of a payment that creates state on the chain. Left out: 0'}
+        gas_limit: {$ref: '#/components/schemas/Decimal', description: 'Gas limit of a payment. Omitted if 1000000'}
+        tip_per_gas: {$ref: '#/components/schemas/Decimal', description: 'Tip of a payment, in attodollars. Omitted if 0'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Fee for every payment, in token units. Omitted if 0'}
+        surcharge: {$ref: '#/components/schemas/Decimal', description: 'Additional fee for a payment that creates state on the chain. Omitted if 0'}
         member: {type: array, items: {$ref: '#/components/schemas/NetworkMember'}}
     NetworkMember:
       type: object
@@ -960,7 +960,7 @@ components:
         name: {type: string}
         key: {$ref: '#/components/schemas/Hash'}
         weight: {$ref: '#/components/schemas/Decimal'}
-        node_key: {type: string, description: 'Empty for none'}
+        node_key: {type: string, description: 'Empty if the validator has none'}
         sponsor: {$ref: '#/components/schemas/Address'}
         addresses: {type: array, items: {type: string}}
     Self:
@@ -1038,12 +1038,12 @@ components:
       additionalProperties: false
       required: [tx_id, attempts, new_account, former_accounts]
       properties:
-        tx_id: {type: [string, 'null'], description: 'The payment that the payer wanted back; null if it has not tried'}
+        tx_id: {type: [string, 'null'], description: 'The payment that the payer tried to take back; null if there was no attempt'}
         attempts: {type: array, items: {$ref: '#/components/schemas/DemoAttempt'}}
         new_account:
-          description: Replaces the account that asked for an exit; null until the scene has ended
+          description: Replaces the account that requested an exit; null until the scene has ended
           oneOf: [{$ref: '#/components/schemas/DemoNewAccount'}, {type: 'null'}]
-        former_accounts: {type: array, items: {$ref: '#/components/schemas/Address'}, description: 'The last 256 that were replaced, the oldest first'}
+        former_accounts: {type: array, items: {$ref: '#/components/schemas/Address'}, description: 'The last 256 replaced accounts, oldest first'}
     DemoAttempt:
       type: object
       additionalProperties: false
@@ -1051,7 +1051,7 @@ components:
       properties:
         how: {type: string}
         tempo_tx_hash: {$ref: '#/components/schemas/Hash'}
-        became: {type: [string, 'null'], description: 'What came of it, for people; null until the chain has told'}
+        became: {type: [string, 'null'], description: 'Human-readable outcome; null until it is known'}
         included_height: {type: [string, 'null'], pattern: '^[0-9]+$'}
         ahead: {type: boolean, description: The chain executed it before the payment}
     DemoNewAccount:
@@ -1060,8 +1060,8 @@ components:
       required: [address, amount, ready]
       properties:
         address: {$ref: '#/components/schemas/Address'}
-        amount: {type: string, pattern: '^[0-9]+$', description: 'Token units that wait for the exit; the development account puts as many into this one'}
-        ready: {type: boolean, description: It can spend them}
+        amount: {type: string, pattern: '^[0-9]+$', description: 'Token units that the exit will pay out; the development account deposits the same amount for the new account'}
+        ready: {type: boolean, description: Whether the new account can spend the amount}
     DemoStep:
       type: object
       additionalProperties: false
@@ -1071,10 +1071,10 @@ components:
         label: {type: string}
         description: {type: string}
         tx_hash: {$ref: '#/components/schemas/Hash', description: The tx id}
-        qc_hash: {$ref: '#/components/schemas/Hash', description: The tx id of the payment that is certified}
-        parent_qc_hash: {$ref: '#/components/schemas/Hash', description: The tx id of the payment that is relied on}
+        qc_hash: {$ref: '#/components/schemas/Hash', description: The tx id of the certified payment}
+        parent_qc_hash: {$ref: '#/components/schemas/Hash', description: The tx id of the parent payment}
         cert_count: {type: integer, minimum: 0}
-        timestamp_ms: {type: integer, description: Since the scene began}
+        timestamp_ms: {type: integer, description: Time since the start of the scene}
     DemoDone:
       type: object
       additionalProperties: false
@@ -1089,10 +1089,10 @@ components:
       additionalProperties: false
       required: [qc1_margin_ms, qc2_margin_ms, height_at_qc, proved]
       properties:
-        qc1_margin_ms: {type: [integer, 'null'], description: 'QC to the next block'}
+        qc1_margin_ms: {type: [integer, 'null'], description: 'Time from the QC to the next block'}
         qc2_margin_ms: {type: [integer, 'null']}
         height_at_qc: {type: integer, minimum: 0}
-        proved: {type: boolean, description: 'Both QCs formed before the height moved'}
+        proved: {type: boolean, description: 'Both QCs formed before the next block'}
     DemoError:
       type: object
       additionalProperties: false

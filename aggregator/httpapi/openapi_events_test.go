@@ -59,7 +59,7 @@ func requireEvents(t *testing.T, document *v3.Document, events []told) {
 	v := schema_validation.NewSchemaValidator()
 	check := func(e told) (bool, any) {
 		name, known := schemas[e.kind]
-		require.True(t, known, "event %s is in no document", e.kind)
+		require.True(t, known, "event %s is not documented", e.kind)
 		proxy, known := document.Components.Schemas.Get(name)
 		require.True(t, known, name)
 		valid, faults := v.ValidateSchemaString(proxy.Schema(), e.data)
@@ -74,7 +74,7 @@ func requireEvents(t *testing.T, document *v3.Document, events []told) {
 	}
 	for kind, name := range schemas {
 		e, found := came[kind]
-		require.True(t, found, "no test makes an event %s", kind)
+		require.True(t, found, "no test produces an event %s", kind)
 		require.True(t, strings.Contains(prose, "`"+kind+"` with a "+name), "the document does not say that %s comes with a %s", kind, name)
 		e.data = strings.Replace(e.data, "{", `{"more":1,`, 1)
 		valid, _ := check(e)

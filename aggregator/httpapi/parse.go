@@ -24,7 +24,7 @@ func (s *Server) asset(text string) (netfile.Asset, error) {
 	for _, a := range s.cfg.File.Assets {
 		symbols = append(symbols, a.Symbol)
 	}
-	return netfile.Asset{}, httpkit.BadRequestf("asset %q is not in the network file: it has %s", text, strings.Join(symbols, ", "))
+	return netfile.Asset{}, httpkit.BadRequestf("asset %q is not in the network file, which lists %s", text, strings.Join(symbols, ", "))
 }
 
 // hashOf reads a hash that a document of this server has.

@@ -31,7 +31,7 @@ func TestAWalletPaysOverHTTP(t *testing.T) {
 
 		doc, second := w.prepared(w.post("/api/v1/payments/prepare", w.order("bob", "carol", 10)))
 		require.Equal(t, []fastpay.ID{first.ID()}, second.Parents, "bob has $5 on the chain")
-		require.Contains(t, doc.Explain, "relies on the fewest certified incoming payments that do, 1")
+		require.Contains(t, doc.Explain, "cites as few certified incoming payments as possible (1)")
 		require.Equal(t, []string{first.ID().Hex()}, doc.Fields.Parents)
 		bob := into[httpapi.Account](t, w.get("/api/v1/accounts/"+w.address("bob").Hex())).Balances[0]
 		require.Equal(t, []string{"5000000", "10000000", "0", "15000000", "15000000", "0"},
@@ -72,7 +72,7 @@ func TestAWalletPaysOverHTTP(t *testing.T) {
 		payment := into[document.Payment](t, w.get("/api/v1/payments/"+second.ID().Hex()))
 		require.NotNil(t, payment.LeadMicros)
 		require.Equal(t, fmt.Sprint(height), *payment.HeightAtQC)
-		require.Equal(t, payment, into[document.Payment](t, w.get("/api/v1/payments/"+*payment.ChainTxHash)), "the chain's hash names it too")
+		require.Equal(t, payment, into[document.Payment](t, w.get("/api/v1/payments/"+*payment.ChainTxHash)), "the chain transaction's hash also finds the payment")
 		status := into[httpapi.Status](t, w.get("/api/v1/tx/"+*payment.ChainTxHash+"/status"))
 		require.Equal(t, *payment.Stage, status.Stage)
 		require.Equal(t, second.ID().Hex(), *status.QCHash)

@@ -51,7 +51,7 @@ func (s *Server) servePayments(_ context.Context, r *http.Request) (any, error) 
 	}
 	if text := q.Get("block"); text != "" {
 		if f.Block, err = strconv.ParseUint(text, 10, 64); err != nil || f.Block == 0 {
-			return nil, httpkit.BadRequestf("block %q: want a height of 1 or more", text)
+			return nil, httpkit.BadRequestf("block %q is not a height: expected a number of at least 1", text)
 		}
 	}
 	page, err := s.cfg.Archive.Payments(f)
@@ -74,8 +74,8 @@ func (s *Server) resolve(r *http.Request, name string) (fastpay.ID, error) {
 	id, known, err := s.cfg.Archive.Resolve(hash)
 	if err == nil && !known {
 		err = &Error{
-			Status: http.StatusNotFound, Code: NotFound, Message: fmt.Sprintf("no payment %s is known here, by tx id or by chain transaction", hash),
-			Hint: "compare the hash, or ask the payer's or payee's peer",
+			Status: http.StatusNotFound, Code: NotFound, Message: fmt.Sprintf("this aggregator has no payment with the tx id or chain transaction hash %s", hash),
+			Hint: "check the hash, or ask the payer's or payee's peer",
 		}
 	}
 	return id, err
@@ -89,7 +89,7 @@ func (s *Server) payment(r *http.Request, name string) (document.Payment, error)
 	}
 	doc, known, err := s.cfg.Archive.Payment(id)
 	if err == nil && !known {
-		err = &Error{Status: http.StatusNotFound, Code: NotFound, Message: fmt.Sprintf("payment %s is not kept any more", id)}
+		err = &Error{Status: http.StatusNotFound, Code: NotFound, Message: fmt.Sprintf("payment %s is no longer stored", id)}
 	}
 	return doc, err
 }
@@ -171,14 +171,14 @@ func (s *Server) serveQC(_ context.Context, r *http.Request) (any, error) {
 	}
 	if qc == nil {
 		return nil, &Error{
-			Status: http.StatusConflict, Code: NoQC, Message: fmt.Sprintf("payment %s has no QC here yet", id),
-			Hint: "the payment's document tells who has not voted",
+			Status: http.StatusConflict, Code: NoQC, Message: fmt.Sprintf("payment %s has no QC on this aggregator yet", id),
+			Hint: "the payment's waiting field lists the validators that have not voted",
 		}
 	}
 	switch {
 	case !accepts(r, "application/octet-stream"):
 	case depth > 0:
-		return nil, &Error{Status: http.StatusNotAcceptable, Code: NotAcceptable, Message: "bytes are those of one QC: leave out depth, or accept JSON"}
+		return nil, &Error{Status: http.StatusNotAcceptable, Code: NotAcceptable, Message: "a binary response holds only one QC: omit depth, or accept JSON"}
 	default:
 		return httpkit.Octets(qc.Encode()), nil
 	}

@@ -45,14 +45,14 @@ func (p *Parents) UnmarshalJSON(data []byte) error {
 	var word string
 	if json.Unmarshal(data, &word) == nil {
 		if word != "auto" {
-			return fmt.Errorf("parents %q: want \"auto\" or a list of tx ids", word)
+			return fmt.Errorf("parents %q: expected \"auto\" or a list of tx ids", word)
 		}
 		p.Parents = planner.Parents{Auto: true}
 		return nil
 	}
 	var list []string
 	if err := json.Unmarshal(data, &list); err != nil {
-		return fmt.Errorf("parents: want \"auto\" or a list of tx ids: %w", err)
+		return fmt.Errorf("parents: expected \"auto\" or a list of tx ids: %w", err)
 	}
 	p.Parents = planner.Parents{IDs: []fastpay.ID{}}
 	for _, text := range list {
@@ -141,13 +141,13 @@ func (s *Server) plan(ctx context.Context, key string, from common.Address, o pl
 	}
 	once, ok := s.cfg.Relay.(Rememberer)
 	if !ok {
-		return relay.Planned{}, httpkit.BadRequestf("this aggregator remembers no %s: leave it out", httpkit.KeyHeader)
+		return relay.Planned{}, httpkit.BadRequestf("this aggregator does not support %s: omit the header", httpkit.KeyHeader)
 	}
 	planned, err := once.PlanOnce(ctx, key, from, o)
 	if errors.Is(err, relay.ErrOtherOrder) {
 		return planned, &Error{
 			Status: http.StatusUnprocessableEntity, Code: KeyReused, Message: fmt.Sprintf("%s %q: %v", httpkit.KeyHeader, key, err),
-			Hint: "ask with what was asked before, or take a new key for another payment",
+			Hint: "repeat the original request, or use a new key for a different payment",
 		}
 	}
 	return planned, err
@@ -170,7 +170,7 @@ func (s *Server) order(req *PrepareRequest) (from common.Address, o planner.Orde
 		return from, o, err
 	}
 	if len(req.Note) > maxNote {
-		return from, o, httpkit.BadRequestf("note has %d bytes, at most %d are possible", len(req.Note), maxNote)
+		return from, o, httpkit.BadRequestf("note has %d bytes: it must be at most %d", len(req.Note), maxNote)
 	}
 	o.Parents, o.Note = req.Parents.Parents, req.Note
 	return from, o, nil
@@ -186,15 +186,15 @@ func (s *Server) explain(ctx context.Context, p *relay.Planned, auto bool) (stag
 			return nil, "", err
 		}
 		if doc.Stage == nil {
-			return new(stageOf(&doc)), "this payment was submitted for the same key before, and no validator has voted yet: submit it again, there is no other one to sign", nil
+			return new(stageOf(&doc)), "this payment was already submitted with the same key and has no votes yet: submit it again; there is nothing new to sign", nil
 		}
-		why = fmt.Sprintf("this payment was submitted for the same key before and is %s: there is no other one to sign", *doc.Stage)
+		why = fmt.Sprintf("this payment was already submitted with the same key and is %s: there is nothing new to sign", *doc.Stage)
 		if fastpay.Stage(*doc.Stage) == fastpay.StageRejected {
-			why += fmt.Sprintf(" before it has expired at chain time %d", p.Envelope.ValidBefore)
+			why += fmt.Sprintf(" until it expires at chain time %d", p.Envelope.ValidBefore)
 		}
 		return doc.Stage, why, nil
 	case p.Funds == nil:
-		return nil, "this payment was prepared for the same key before and was not submitted yet: sign it and submit it", nil
+		return nil, "this payment was already prepared with the same key but not submitted: sign and submit it", nil
 	}
 	return nil, explainParents(&p.Envelope, p.Funds, auto), nil
 }
@@ -203,13 +203,13 @@ func (s *Server) explain(ctx context.Context, p *relay.Planned, auto bool) (stag
 func explainParents(env *fastpay.Envelope, f *fastpay.Funds, auto bool) string {
 	switch n := len(env.Parents); {
 	case !auto && n == 0:
-		return "it relies on no other payment, as was asked for"
+		return "the payment cites no incoming payments, as requested"
 	case !auto:
-		return fmt.Sprintf("it relies on the incoming payments that were asked for, %d", n)
+		return fmt.Sprintf("the payment cites the requested incoming payments (%d)", n)
 	case n == 0:
-		return fmt.Sprintf("the confirmed balance of %s units, less what the account's pending payments take, covers it: it relies on no other payment", f.Confirmed.Dec())
+		return fmt.Sprintf("the confirmed balance of %s units, minus pending payments, covers the payment, so it cites no incoming payments", f.Confirmed.Dec())
 	default:
-		return fmt.Sprintf("the confirmed balance of %s units, less what the account's pending payments take, does not cover it: it relies on the fewest certified incoming payments that do, %d", f.Confirmed.Dec(), n)
+		return fmt.Sprintf("the confirmed balance of %s units, minus pending payments, does not cover the payment, so it cites as few certified incoming payments as possible (%d)", f.Confirmed.Dec(), n)
 	}
 }
 

@@ -44,5 +44,5 @@ func TestBehindAPathOfAProxy(t *testing.T) {
 			require.Equal(t, http.StatusOK, get(root.JoinPath("/api/v1/payments").String()).Code, name)
 		}
 	}
-	require.Contains(t, string(httpapi.OpenAPI), "\n  - url: /\n", "as a file it speaks of a server without a path")
+	require.Contains(t, string(httpapi.OpenAPI), "\n  - url: /\n", "the embedded file names a server without a path")
 }

@@ -35,10 +35,10 @@ func (s *Server) signedInVault(raw []byte, req *SubmitRequest) (*fastpay.Tx, err
 	}
 	env := tx.Envelope()
 	if req.Expiry != nil && *req.Expiry != env.ValidBefore {
-		return nil, httpkit.BadRequestf("expiry %d is not the valid_before %d that was signed", *req.Expiry, env.ValidBefore)
+		return nil, httpkit.BadRequestf("expiry %d differs from the signed valid_before %d", *req.Expiry, env.ValidBefore)
 	}
 	if req.Envelope != "" && !strings.EqualFold(req.Envelope, hexOf(env.Encode())) {
-		return nil, fmt.Errorf("%w: the envelope is not the one in signed_tx", fastpay.NotPaymentTx)
+		return nil, fmt.Errorf("%w: the envelope differs from the one in signed_tx", fastpay.NotPaymentTx)
 	}
 	if req.ParentQCHash == "" {
 		return tx, nil
@@ -54,7 +54,7 @@ func (s *Server) signedInVault(raw []byte, req *SubmitRequest) (*fastpay.Tx, err
 // it is none, [fastpay.NotPaymentTx] if it is no payment.
 func parseRawTx(raw []byte) (*rawTx, error) {
 	if raw[0] != tx76.Type {
-		return nil, fmt.Errorf("%w: the transaction has type 0x%02x: want a Tempo transaction of type 0x%02x, from /payments/prepare", fastpay.NotPaymentTx, raw[0], tx76.Type)
+		return nil, fmt.Errorf("%w: the transaction has type 0x%02x: expected a Tempo transaction of type 0x%02x, from /payments/prepare", fastpay.NotPaymentTx, raw[0], tx76.Type)
 	}
 	decoded, err := tx76.Decode(raw)
 	if err != nil {
@@ -66,10 +66,10 @@ func parseRawTx(raw []byte) (*rawTx, error) {
 	}
 	call := decoded.Calls[0]
 	if len(decoded.Calls) > 2 || call.To == nil {
-		return nil, fmt.Errorf("%w: the transaction has %d calls: want one transferWithMemo of a token, and at most one transfer of the fee", fastpay.NotPaymentTx, len(decoded.Calls))
+		return nil, fmt.Errorf("%w: the transaction has %d calls: expected one transferWithMemo of a token, and at most one transfer of the fee", fastpay.NotPaymentTx, len(decoded.Calls))
 	}
 	if tx.to, tx.amount, tx.memo, err = tempo.DecodeTransferWithMemo(call.Input); err != nil {
-		return nil, fmt.Errorf("%w: the transaction's call is no transferWithMemo: %w", fastpay.NotPaymentTx, err)
+		return nil, fmt.Errorf("%w: the transaction's call is not transferWithMemo: %w", fastpay.NotPaymentTx, err)
 	}
 	if len(decoded.Calls) == 2 {
 		// paymentOf compares the whole transaction, which covers the token and the recipient of the fee.
@@ -101,10 +101,10 @@ func (s *Server) paymentOf(ctx context.Context, raw *rawTx, envelope []byte, par
 		return nil, fmt.Errorf("%w: committee %s is not in this network file: prepare the payment again", fastpay.WrongCommittee, env.CommitteeID)
 	}
 	if raw.memo != env.ID() {
-		return nil, fmt.Errorf("%w: the memo is %s, the envelope's tx id is %s: send the envelope that was signed", fastpay.NotPaymentTx, raw.memo, env.ID())
+		return nil, fmt.Errorf("%w: the memo is %s, but the envelope's tx id is %s: send the envelope that was signed", fastpay.NotPaymentTx, raw.memo, env.ID())
 	}
 	if env.Transaction(committee).SignHash() != raw.SignHash() {
-		return nil, fmt.Errorf("%w: the transaction is not the one that the envelope stands for: sign what /payments/prepare returns", fastpay.NotPaymentTx)
+		return nil, fmt.Errorf("%w: the transaction does not match the envelope: sign the transaction that /payments/prepare returns", fastpay.NotPaymentTx)
 	}
 	return s.cfg.Rules.NewTx(env, raw.Signature)
 }
@@ -144,5 +144,5 @@ func (s *Server) rebuild(ctx context.Context, raw *rawTx, parent *fastpay.ID) (f
 			return env, nil
 		}
 	}
-	return fastpay.Envelope{}, fmt.Errorf("%w: the memo %s is not the tx id of the payment that this aggregator sees next in the payer's lane: send the envelope beside signed_tx", fastpay.NotPaymentTx, raw.memo)
+	return fastpay.Envelope{}, fmt.Errorf("%w: the memo %s is not the tx id that this aggregator expects next in the payer's lane: send the envelope together with signed_tx", fastpay.NotPaymentTx, raw.memo)
 }

@@ -62,7 +62,7 @@ func (s *Server) receivedQuery(r *http.Request) (q received.Query, err error) {
 	}
 	memos := strings.Split(values.Get("memo"), ",")
 	if len(memos) > received.MaxMemos {
-		return q, httpkit.BadRequestf("memo has %d values: at most %d are possible", len(memos), received.MaxMemos)
+		return q, httpkit.BadRequestf("memo has %d values: it must have at most %d", len(memos), received.MaxMemos)
 	}
 	for i := range q.Memos {
 		if q.Memos[i], err = httpkit.ParseHash("memo", memos[i%len(memos)]); err != nil {

@@ -60,28 +60,28 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 			{"another type", submit, raw(eip1559), fastpay.NotPaymentTx, "type 0x02"},
 			{"with a line end, as programs print hex", submit, raw(eip1559 + "\n"), fastpay.NotPaymentTx, "type 0x02"},
 			{"another call", submit, raw(hexText(otherCall.Encode())), fastpay.NotPaymentTx, "transferWithMemo"},
-			{"another transaction", submit, map[string]any{"signed_tx": hexText(wrongGas.Encode()), "envelope": hexText(good.Encode())}, fastpay.NotPaymentTx, "not the one that the envelope stands for"},
-			{"another's memo", submit, raw(w.sign("alice", with(func(e *fastpay.Envelope) { e.Note = common.Hash{1} }))), fastpay.NotPaymentTx, "send the envelope beside signed_tx"},
+			{"another transaction", submit, map[string]any{"signed_tx": hexText(wrongGas.Encode()), "envelope": hexText(good.Encode())}, fastpay.NotPaymentTx, "does not match the envelope"},
+			{"another's memo", submit, raw(w.sign("alice", with(func(e *fastpay.Envelope) { e.Note = common.Hash{1} }))), fastpay.NotPaymentTx, "send the envelope together with signed_tx"},
 			{"another's envelope", submit, map[string]any{"signed_tx": w.sign("alice", good), "envelope": hexText(ptr(with(func(e *fastpay.Envelope) { e.Note = common.Hash{1} })).Encode())}, fastpay.NotPaymentTx, "send the envelope that was signed"},
-			{"an envelope that is none", submit, beside("envelope", "0xc0"), fastpay.InvalidFormat, "envelope is not canonical"},
-			{"an envelope of no hex", submit, beside("envelope", "0x1"), fastpay.InvalidFormat, "envelope is no hex"},
+			{"a malformed envelope", submit, beside("envelope", "0xc0"), fastpay.InvalidFormat, "envelope is not canonical"},
+			{"an envelope that is not hex", submit, beside("envelope", "0x1"), fastpay.InvalidFormat, "envelope is no hex"},
 			{"another signer", submit, map[string]any{"signed_tx": w.sign("bob", good), "envelope": hexText(good.Encode())}, fastpay.InvalidFormat, "signature is of"},
 			{"another parent", submit, beside("parent_qc_hash", common.Hash{1}.Hex()), fastpay.InvalidParentQC, "does not cite"},
-			{"a parent that is none", submit, beside("parent_qc_hash", "0x01"), "", "parent_qc_hash"},
+			{"a malformed parent", submit, beside("parent_qc_hash", "0x01"), "", "parent_qc_hash"},
 			{"another expiry", submit, beside("expiry", good.ValidBefore+1), "", "expiry"},
 			{"a long request id", submit, beside("client_request_id", strings.Repeat("x", 129)), "", "client_request_id"},
 			{"another wait", submit + "?wait=included", raw("0x76"), "", "wait"},
 			{"too long a wait", submit + "?wait=certified&timeout_ms=30001", raw("0x76"), "", "timeout_ms"},
 			{"no payer", prepare, order("from", "alice"), "", "from"},
 			{"a payee with a typing error", prepare, order("to", strings.Replace(w.address("bob").Hex(), "a", "b", 1)), "", "to"},
-			{"an unknown asset", prepare, order("asset", "DOGE"), "", "it has pathUSD"},
+			{"an unknown asset", prepare, order("asset", "DOGE"), "", "which lists pathUSD"},
 			{"an amount in tokens", prepare, order("amount", "1.5"), "", `amount "1.5" is no number of token units: for 1.50 pathUSD write 1500000`},
-			{"an amount that is none", prepare, order("amount", "1e6"), "", "want decimal digits"},
+			{"a malformed amount", prepare, order("amount", "1e6"), "", "want decimal digits"},
 			{"amount 0", prepare, order("amount", "0"), fastpay.InvalidFormat, "amount is 0"},
 			{"to oneself", prepare, order("to", w.address("alice").Hex()), fastpay.InvalidFormat, "is the sender"},
 			{"too much", prepare, order("amount", "15000001"), fastpay.InsufficientFunds, "15000000 units are spendable"},
-			{"parents that are none", prepare, order("parents", "none"), "", "parents"},
-			{"a parent that is no hash", prepare, order("parents", []string{"0x1"}), "", "parents"},
+			{"malformed parents", prepare, order("parents", "none"), "", "parents"},
+			{"a parent that is not a hash", prepare, order("parents", []string{"0x1"}), "", "parents"},
 			{"a long note", prepare, order("note", strings.Repeat("x", 1025)), "", "note"},
 		} {
 			a := w.post(tc.path, tc.body)
@@ -117,7 +117,7 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 
 		// Whoever signed for a slot is not planned a second payment for it.
 		doc := requireError(t, w.post(prepare, w.order("alice", "bob", 1)), http.StatusServiceUnavailable, string(fastpay.TemporaryUnavailable))
-		require.Contains(t, doc["error"], "waits for its quorum")
+		require.Contains(t, doc["error"], "is waiting for a quorum")
 
 		for path, status := range map[string]int{
 			"/api/v1/payments/" + common.Hash{1}.Hex():                  http.StatusNotFound,

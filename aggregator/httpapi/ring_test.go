@@ -41,7 +41,7 @@ func TestTheRingIsBounded(t *testing.T) {
 	r.add(EventHead, []byte("1234567"), nil)
 	require.Equal(t, []uint64{5, 6}, seqs(4), "nine bytes")
 	require.Nil(t, seqs(3))
-	r.add(EventHead, []byte("more than all of it"), nil)
+	r.add(EventHead, []byte("more than the limit"), nil)
 	require.Equal(t, []uint64{7}, seqs(6), "one event is always kept")
 	require.Nil(t, seqs(5))
 }

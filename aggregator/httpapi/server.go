@@ -60,13 +60,13 @@ type Config struct {
 func (c *Config) Validate() error {
 	switch {
 	case c.File == nil || c.Rules == nil:
-		return errors.New("http: config has no network file")
+		return errors.New("http: File and Rules are required")
 	case c.Archive == nil || c.Chain == nil || c.Node == nil || c.Relay == nil || c.Describer == nil:
-		return errors.New("http: config has no aggregator")
+		return errors.New("http: Archive, Chain, Node, Relay and Describer are required")
 	case c.Now == nil:
-		return errors.New("http: config has no clock")
+		return errors.New("http: Now is required")
 	case c.Gatherer == nil:
-		return errors.New("http: config has no metrics")
+		return errors.New("http: Gatherer is required")
 	}
 	if err := c.Limits.validate(); err != nil {
 		return fmt.Errorf("http: %w", err)

@@ -99,7 +99,7 @@ func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) 
 // signed verifies the payment of a request.
 func (s *Server) signed(ctx context.Context, req *SubmitRequest) (*fastpay.Tx, error) {
 	if len(req.ClientRequestID) > maxRequestID {
-		return nil, httpkit.BadRequestf("client_request_id has %d bytes, at most %d are possible", len(req.ClientRequestID), maxRequestID)
+		return nil, httpkit.BadRequestf("client_request_id has %d bytes: it must be at most %d", len(req.ClientRequestID), maxRequestID)
 	}
 	bytes, err := httpkit.ParseHex("signed_tx", req.SignedTx)
 	if err != nil {
@@ -113,7 +113,7 @@ func (s *Server) signed(ctx context.Context, req *SubmitRequest) (*fastpay.Tx, e
 		return nil, err
 	}
 	if req.Expiry != nil && *req.Expiry != raw.ValidBefore {
-		return nil, httpkit.BadRequestf("expiry %d is not the valid_before %d that was signed", *req.Expiry, raw.ValidBefore)
+		return nil, httpkit.BadRequestf("expiry %d differs from the signed valid_before %d", *req.Expiry, raw.ValidBefore)
 	}
 	var envelope []byte
 	if req.Envelope != "" {

@@ -16,7 +16,7 @@ import (
 )
 
 // ErrOtherOrder means that a key stands for another payment, which can still be made or was.
-var ErrOtherOrder = errors.New("the key stands for another payment")
+var ErrOtherOrder = errors.New("the key belongs to another payment")
 
 // Archive keeps payments, and which one was planned for a key. [archive.Archive] is one.
 type Archive interface {
@@ -87,7 +87,7 @@ func (r *Relay) fate(ctx context.Context, env *fastpay.Envelope) (counts, submit
 	id := r.cfg.Rules.TxID(env)
 	committee, ok := r.cfg.Rules.Committee(env.CommitteeID)
 	if !ok {
-		return false, false, fmt.Errorf("%w: the key stands for payment %s of a committee that is not in the network file any more: take another key", fastpay.WrongCommittee, id)
+		return false, false, fmt.Errorf("%w: the key belongs to payment %s, whose committee is no longer in the network file: use a new key", fastpay.WrongCommittee, id)
 	}
 	if made, known, err := r.record(id); known || err != nil {
 		return !made.CameToNothing(), true, err
@@ -119,7 +119,7 @@ func (r *Relay) fate(ctx context.Context, env *fastpay.Envelope) (counts, submit
 	r.cfg.Replica.Locate(ctx, r.cfg.Node, id)
 	made, known, err := r.record(id)
 	if err == nil && !known {
-		err = fmt.Errorf("%w: the chain has payment %s, which the key stands for, and no peer that is connected tells more of it", fastpay.TemporaryUnavailable, id)
+		err = fmt.Errorf("%w: the key belongs to payment %s, which is on the chain, but no connected peer has its details", fastpay.TemporaryUnavailable, id)
 	}
 	return !made.CameToNothing(), true, err
 }

@@ -159,7 +159,7 @@ func TestWhatTheChainHasIsNotPaidAgain(t *testing.T) {
 		w.execute(env)
 		_, err := w.once("INV-7", 1, 60)
 		require.ErrorIs(t, err, fastpay.TemporaryUnavailable)
-		require.ErrorContains(t, err, "the chain has payment "+env.ID().Hex())
+		require.ErrorContains(t, err, "the key belongs to payment "+env.ID().Hex())
 		tx := w.sign(1, env)
 		var votes []*fastpay.Certificate
 		for signer := range 3 {

@@ -32,7 +32,7 @@ func TestWhoWaitsForASlotHasItAlone(t *testing.T) {
 		time.Sleep(reserveTime / 2) // it signs
 		select {
 		case <-got:
-			t.Fatal("two have the slot")
+			t.Fatal("two callers hold the slot")
 		default:
 		}
 		p.give(lane, first)

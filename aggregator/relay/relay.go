@@ -104,7 +104,7 @@ func (r *Relay) next(ctx context.Context, from common.Address, o planner.Order) 
 	if errors.Is(err, fastpay.InsufficientFunds) && o.Parents.Auto {
 		// Gossip may have lost the payment that this one is to be made of.
 		if ferr := r.cfg.Replica.FetchAccount(ctx, r.cfg.Node, from); ferr != nil {
-			logger.Debugw("asking for payments of an account", "error", ferr)
+			logger.Debugw("fetching an account's payments failed", "error", ferr)
 		}
 		env, funds, err = r.plan(ctx, from, o)
 	}
@@ -140,10 +140,10 @@ func (r *Relay) checkSlot(env *fastpay.Envelope, o *planner.Order) error {
 	}
 	first := taken.Envelope()
 	if o.Matches(env.Sender, &first) {
-		return fmt.Errorf("%w: payment %s pays just this and waits for its quorum: submit it again, and ask for another one only if you mean to pay twice, or once it has expired at chain time %d",
+		return fmt.Errorf("%w: the identical payment %s is waiting for a quorum: submit it again; prepare a new one only to pay twice, or after it expires at chain time %d",
 			fastpay.TemporaryUnavailable, taken.ID(), first.ValidBefore)
 	}
-	return fmt.Errorf("%w: payment %s has been signed for slot %d and waits for its quorum: submit it again, or wait until it expires at chain time %d",
+	return fmt.Errorf("%w: payment %s is already signed for slot %d and is waiting for a quorum: submit it again, or wait until it expires at chain time %d",
 		fastpay.TemporaryUnavailable, taken.ID(), first.Seq, first.ValidBefore)
 }
 

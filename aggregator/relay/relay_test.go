@@ -208,7 +208,7 @@ func TestAQuorumIsEnough(t *testing.T) {
 		require.Equal(t, env.ID(), w.published[0].Tx.ID())
 		next, _, err := w.plan(1, 40)
 		require.NoError(t, err)
-		require.Equal(t, uint64(1), next.Seq, "it stands on what is certified")
+		require.Equal(t, uint64(1), next.Seq, "it builds on the certified payment")
 	})
 }
 
@@ -236,7 +236,7 @@ func TestSilentValidatorsAreNotWaitedForForEver(t *testing.T) {
 func TestWhoHasAnsweredIsNotAskedAgain(t *testing.T) {
 	w := newWorld(t)
 	rejects := map[int]*fastpay.Reject{
-		1: {Code: fastpay.Equivocation, Text: "for good"}, 2: {Code: fastpay.TemporaryUnavailable, Text: "not now", Retryable: true},
+		1: {Code: fastpay.Equivocation, Text: "permanent"}, 2: {Code: fastpay.TemporaryUnavailable, Text: "temporary", Retryable: true},
 	}
 	w.answer = func(_ context.Context, signer int, tx *fastpay.Tx) (p2p.SubmitResult, error) {
 		if r := rejects[signer]; r != nil {
@@ -279,7 +279,7 @@ func TestASlotIsPlannedOnce(t *testing.T) {
 		env, _, err := w.plan(1, 60)
 		require.NoError(t, err)
 		require.NoError(t, w.cfg.Replica.AddPayment(fastpay.Payment{Tx: w.sign(1, env)}))
-		for amount, says := range map[uint64]string{60: "pays just this", 61: "has been signed for slot 0"} {
+		for amount, says := range map[uint64]string{60: "the identical payment", 61: "is already signed for slot 0"} {
 			_, _, err = w.plan(1, amount)
 			require.ErrorIs(t, err, fastpay.TemporaryUnavailable)
 			require.ErrorContains(t, err, env.ID().Hex()+" "+says)

@@ -43,7 +43,7 @@ func (r *Relay) Submit(ctx context.Context, tx *fastpay.Tx) ([]Answer, error) {
 	asked := r.courier.Once(asking, r.cfg.Node, payment)
 	answers := r.answers(tx.ID())
 	if asked == 0 && len(answers) == 0 {
-		return nil, fmt.Errorf("%w: no validator of the committee is connected to this aggregator: it goes on by gossip", fastpay.TemporaryUnavailable)
+		return nil, fmt.Errorf("%w: no validator of the committee is connected to this aggregator: the payment is forwarded by gossip only", fastpay.TemporaryUnavailable)
 	}
 	return answers, nil
 }
@@ -57,7 +57,7 @@ func (r *Relay) add(tx *fastpay.Tx) error {
 	_, known := r.cfg.Replica.Tx(tx.ID())
 	// One that was refused and has no vote keeps nobody from another try.
 	if other := r.inSlot(&env, func(i fastpay.Item) bool { return i.Votes() > 0 || len(i.Rejects()) == 0 }); other != nil && !known {
-		return fmt.Errorf("%w: payment %s was signed for slot %d first, perhaps in another window: this one was not sent, prepare it again",
+		return fmt.Errorf("%w: payment %s was signed for slot %d first, perhaps in another window: this payment was not sent; prepare it again",
 			fastpay.NonceSeqTooLow, other.ID(), env.Seq)
 	}
 	err := r.cfg.Replica.AddPayment(fastpay.Payment{Tx: tx})

@@ -84,7 +84,7 @@ func prepare(name string, data []byte) (*file, error) {
 		f.disposition = `attachment; filename="` + download + `"`
 	}
 	if f.contentType == "" {
-		return nil, fmt.Errorf("%s: no content type is known for it, name one in contentTypes", name)
+		return nil, fmt.Errorf("%s: unknown file type: add it to contentTypes", name)
 	}
 	if strings.HasPrefix(name, "assets/") {
 		f.cacheControl = "public, max-age=31536000, immutable"
@@ -120,12 +120,12 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("Cross-Origin-Opener-Policy", "same-origin")
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		header.Set("Allow", "GET, HEAD")
-		http.Error(w, "the page can only be read: use GET or HEAD", http.StatusMethodNotAllowed)
+		http.Error(w, "the page is read-only: use GET or HEAD", http.StatusMethodNotAllowed)
 		return
 	}
 	f := h[r.URL.Path]
 	if f == nil {
-		http.Error(w, "no such page: the page is at /, the interface for programs at /api/v1", http.StatusNotFound)
+		http.Error(w, "no such page: the page is at / and the API at /api/v1", http.StatusNotFound)
 		return
 	}
 	header.Set("Content-Type", f.contentType)

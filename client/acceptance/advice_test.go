@@ -31,11 +31,11 @@ func TestAPolicyIsMendedAsItsErrorsSay(t *testing.T) {
 		}
 		rule := policy[at[0]]
 		switch text := err.Error(); {
-		case regexp.MustCompile("certified only: remove it$").MatchString(text):
+		case regexp.MustCompile("at certified: remove them$").MatchString(text):
 			policy[at[0]].Total = nil
 		case regexp.MustCompile("remove one of the two$").MatchString(text):
 			policy = slices.Delete(policy, at[0], at[0]+1)
-		case regexp.MustCompile("put it before that$").MatchString(text):
+		case regexp.MustCompile("move it before that rule$").MatchString(text):
 			policy = slices.Insert(slices.Delete(policy, at[0], at[0]+1), at[1], rule)
 		default:
 			t.Fatal(err)

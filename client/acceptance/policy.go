@@ -99,10 +99,10 @@ func (p Policy) Validate() error {
 		}
 		for j, earlier := range p[:i] {
 			if earlier.covers(r) && r.covers(earlier) {
-				return fmt.Errorf("accept rule %d is never reached: rule %d is for the same payments, remove one of the two", i+1, j+1)
+				return fmt.Errorf("accept rule %d is never reached: rule %d matches the same payments; remove one of the two", i+1, j+1)
 			}
 			if earlier.covers(r) {
-				return fmt.Errorf("accept rule %d is never reached: rule %d takes all of its payments, put it before that", i+1, j+1)
+				return fmt.Errorf("accept rule %d is never reached: rule %d matches all of its payments; move it before that rule", i+1, j+1)
 			}
 		}
 	}
@@ -113,17 +113,17 @@ func (r Rule) validate() error {
 	switch r.At {
 	case fastpay.StageCertified, fastpay.StageIncluded, fastpay.StageFinalized:
 	default:
-		return fmt.Errorf("at is %q: want certified, included or finalized", r.At)
+		return fmt.Errorf("at is %q: expected certified, included or finalized", r.At)
 	}
 	switch {
 	case r.UpTo != nil && r.UpTo.IsZero():
-		return errors.New("up_to is 0: no payment is that small")
+		return errors.New("up_to is 0, which matches no payment")
 	case r.MaxDepth != nil && *r.MaxDepth < 0:
-		return fmt.Errorf("max_depth is %d: want 0 or more", *r.MaxDepth)
+		return fmt.Errorf("max_depth is %d: it must not be negative", *r.MaxDepth)
 	case r.MinMargin < 0:
-		return fmt.Errorf("min_margin is %s: want 0 or more", r.MinMargin)
+		return fmt.Errorf("min_margin is %s: it must not be negative", r.MinMargin)
 	case r.At != fastpay.StageCertified && (r.PerPayer != nil || r.Total != nil || r.MaxDepth != nil || r.MinMargin != 0):
-		return errors.New("it has a limit that concerns acceptance at certified only: remove it")
+		return errors.New("per_payer, total, max_depth and min_margin apply only to acceptance at certified: remove them")
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (r Rule) fits(pay Payment) bool {
 
 // Decide says whether a payment is accepted as it stands.
 func (p Policy) Decide(pay Payment, out Outstanding) Decision {
-	d := Decision{At: Default, Reason: "no rule fits it"}
+	d := Decision{At: Default, Reason: "no rule matches"}
 	for i, r := range p {
 		if !r.fits(pay) {
 			continue
@@ -160,7 +160,7 @@ func (p Policy) Decide(pay Payment, out Outstanding) Decision {
 		d = decideInVault(pay, out)
 	}
 	if reached(pay.Stage, fastpay.StageIncluded) && !pay.Proved {
-		d.At, d.Reason, d.Limited = fastpay.StageFinalized, d.Reason+", but no QC of it is held", !pay.Unprovable
+		d.At, d.Reason, d.Limited = fastpay.StageFinalized, d.Reason+", but the wallet has no QC for the payment", !pay.Unprovable
 	}
 	d.Accepted = reached(pay.Stage, d.At) && !d.Limited
 	return d
@@ -172,13 +172,13 @@ func reached(stage, want fastpay.Stage) bool { return stage.Rank() >= want.Rank(
 // doubt says why the chain may not execute a certified payment; empty: nothing speaks against it.
 func (pay Payment) doubt() string {
 	if !pay.Complete {
-		return "not every payment that it stands on is known and certified"
+		return "it depends on a payment that is unknown or not certified"
 	}
 	if pay.Unfunded {
-		return "a payment that it stands on has come to nothing"
+		return "it depends on a payment that failed or expired"
 	}
 	if pay.Unread {
-		return "the chain node has yet to say that it was not executed long ago"
+		return "the chain node has not yet confirmed that it is still unexecuted"
 	}
 	if pay.OwnParent {
 		return "it depends on a pending payment of this wallet, which the wallet cannot settle alone"
@@ -195,7 +195,7 @@ func (r Rule) limit(pay Payment, out Outstanding) string {
 		return doubt
 	}
 	if r.MaxDepth != nil && pay.Depth > *r.MaxDepth {
-		return fmt.Sprintf("it stands on %d payments that no block has, one upon the other, above max_depth %d", pay.Depth, *r.MaxDepth)
+		return fmt.Sprintf("it depends on a chain of %d unsettled payments, above max_depth %d", pay.Depth, *r.MaxDepth)
 	}
 	if least := max(r.MinMargin, LeastMargin); pay.Margin < least {
 		return fmt.Sprintf("it may expire in %s, below min_margin %s", max(pay.Margin, 0).Truncate(time.Second), least)

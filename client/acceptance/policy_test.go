@@ -50,48 +50,48 @@ func TestDecide(t *testing.T) {
 	}{
 		"nothing is accepted before INCLUDED without a policy": {
 			nil, certified(1), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageIncluded, Reason: "no rule fits it"},
+			acceptance.Decision{At: fastpay.StageIncluded, Reason: "no rule matches"},
 		},
 		"INCLUDED without a policy": {
 			nil, at(certified(1), fastpay.StageIncluded), acceptance.Outstanding{},
-			acceptance.Decision{Accepted: true, At: fastpay.StageIncluded, Reason: "no rule fits it"},
+			acceptance.Decision{Accepted: true, At: fastpay.StageIncluded, Reason: "no rule matches"},
 		},
 		"no rule for the asset": {
 			shop, changed(certified(51), func(p *acceptance.Payment) { p.Asset = euro }), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageIncluded, Reason: "no rule fits it"},
+			acceptance.Decision{At: fastpay.StageIncluded, Reason: "no rule matches"},
 		},
-		"a rule without an asset is of all": {
+		"a rule without an asset matches all assets": {
 			shop, changed(certified(50), func(p *acceptance.Payment) { p.Asset = euro }), acceptance.Outstanding{},
 			acceptance.Decision{Accepted: true, At: fastpay.StageCertified, Rule: 1, Reason: "rule 1"},
 		},
-		"it stands on what came to nothing": {
+		"it depends on a failed payment": {
 			acceptance.Policy{{At: fastpay.StageCertified}}, changed(certified(1), func(p *acceptance.Payment) { p.Unfunded, p.Unread = true, true }), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but a payment that it stands on has come to nothing"},
+			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but it depends on a payment that failed or expired"},
 		},
-		"the least margin is asked without a limit": {
+		"the minimum margin applies without min_margin": {
 			acceptance.Policy{{At: fastpay.StageCertified}}, changed(certified(1), func(p *acceptance.Payment) { p.Margin = acceptance.LeastMargin - 1 }), acceptance.Outstanding{},
 			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but it may expire in 9s, below min_margin 10s"},
 		},
 		"in a block without a QC": {
 			shop, changed(at(certified(1), fastpay.StageIncluded), func(p *acceptance.Payment) { p.Proved = false }), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageFinalized, Rule: 1, Limited: true, Reason: "rule 1, but no QC of it is held"},
+			acceptance.Decision{At: fastpay.StageFinalized, Rule: 1, Limited: true, Reason: "rule 1, but the wallet has no QC for the payment"},
 		},
 		"in a final block without a QC": {
 			nil, changed(at(certified(1), fastpay.StageFinalized), func(p *acceptance.Payment) { p.Proved = false }), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageFinalized, Limited: true, Reason: "no rule fits it, but no QC of it is held"},
+			acceptance.Decision{At: fastpay.StageFinalized, Limited: true, Reason: "no rule matches, but the wallet has no QC for the payment"},
 		},
 		"in a block, and its votes do not come": {
 			nil, changed(at(certified(1), fastpay.StageIncluded), func(p *acceptance.Payment) { p.Proved, p.Unprovable = false, true }), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageFinalized, Reason: "no rule fits it, but no QC of it is held"},
+			acceptance.Decision{At: fastpay.StageFinalized, Reason: "no rule matches, but the wallet has no QC for the payment"},
 		},
 		"in a final block, and its votes do not come": {
 			nil, changed(at(certified(1), fastpay.StageFinalized), func(p *acceptance.Payment) { p.Proved, p.Unprovable = false, true }), acceptance.Outstanding{},
-			acceptance.Decision{Accepted: true, At: fastpay.StageFinalized, Reason: "no rule fits it, but no QC of it is held"},
+			acceptance.Decision{Accepted: true, At: fastpay.StageFinalized, Reason: "no rule matches, but the wallet has no QC for the payment"},
 		},
-		"the node has not been heard": {
+		"the lane has not been read from the node": {
 			shop, changed(certified(1), func(p *acceptance.Payment) { p.Unread = true }), acceptance.Outstanding{},
 			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Unread: true,
-				Reason: "rule 1, but the chain node has yet to say that it was not executed long ago"},
+				Reason: "rule 1, but the chain node has not yet confirmed that it is still unexecuted"},
 		},
 		"exactly up_to": {
 			shop, certified(50), acceptance.Outstanding{},
@@ -122,13 +122,13 @@ func TestDecide(t *testing.T) {
 			shop, at(certified(50), fastpay.StageQueuedOnchain), acceptance.Outstanding{},
 			acceptance.Decision{Accepted: true, At: fastpay.StageCertified, Rule: 1, Reason: "rule 1"},
 		},
-		"a payment that came to nothing": {
+		"a failed payment": {
 			shop, at(certified(50), fastpay.StageFailed), acceptance.Outstanding{},
 			acceptance.Decision{At: fastpay.StageCertified, Rule: 1, Reason: "rule 1"},
 		},
 		"an unknown parent": {
 			shop, changed(certified(50), func(p *acceptance.Payment) { p.Complete = false }), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but not every payment that it stands on is known and certified"},
+			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but it depends on a payment that is unknown or not certified"},
 		},
 		"exactly max_depth": {
 			shop, changed(certified(50), func(p *acceptance.Payment) { p.Depth = 2 }), acceptance.Outstanding{},
@@ -136,7 +136,7 @@ func TestDecide(t *testing.T) {
 		},
 		"above max_depth": {
 			shop, changed(certified(50), func(p *acceptance.Payment) { p.Depth = 3 }), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but it stands on 3 payments that no block has, one upon the other, above max_depth 2"},
+			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but it depends on a chain of 3 unsettled payments, above max_depth 2"},
 		},
 		"exactly min_margin": {
 			shop, changed(certified(50), func(p *acceptance.Payment) { p.Margin = 30 * time.Second }), acceptance.Outstanding{},
@@ -162,11 +162,11 @@ func TestDecide(t *testing.T) {
 			shop, certified(50), acceptance.Outstanding{Payer: *units(1), Total: *units(151)},
 			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but 201 units would be outstanding with it, above total 200"},
 		},
-		"a sum above all numbers": {
+		"a sum that overflows": {
 			shop, certified(50), acceptance.Outstanding{Payer: *new(uint256.Int).SetAllOne()},
 			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but 115792089237316195423570985008687907853269984665640564039457584007913129639935 units would be outstanding with it, above per_payer 100"},
 		},
-		"limits are of no concern once a block has it": {
+		"limits do not apply once a block includes it": {
 			shop, changed(certified(50), func(p *acceptance.Payment) { p.Stage, p.Complete = fastpay.StageIncluded, false }),
 			acceptance.Outstanding{Payer: *units(100), Total: *units(200)},
 			acceptance.Decision{Accepted: true, At: fastpay.StageCertified, Rule: 1, Reason: "rule 1"},
@@ -174,9 +174,9 @@ func TestDecide(t *testing.T) {
 		"max_depth 0 is a limit": {
 			acceptance.Policy{{At: fastpay.StageCertified, MaxDepth: depth(0)}},
 			changed(certified(50), func(p *acceptance.Payment) { p.Depth = 1 }), acceptance.Outstanding{},
-			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but it stands on 1 payments that no block has, one upon the other, above max_depth 0"},
+			acceptance.Decision{At: fastpay.StageIncluded, Rule: 1, Limited: true, Reason: "rule 1, but it depends on a chain of 1 unsettled payments, above max_depth 0"},
 		},
-		"no limit is none but the least margin": {
+		"without limits only the minimum margin applies": {
 			acceptance.Policy{{At: fastpay.StageCertified}},
 			changed(certified(math.MaxUint64), func(p *acceptance.Payment) { p.Depth, p.Margin = 32, acceptance.LeastMargin }),
 			acceptance.Outstanding{Payer: *units(math.MaxUint64), Total: *units(math.MaxUint64)},
@@ -191,15 +191,15 @@ func TestValidate(t *testing.T) {
 	require.NoError(t, shop.Validate())
 	require.NoError(t, acceptance.Policy(nil).Validate())
 	for want, p := range map[string]acceptance.Policy{
-		`accept rule 1: at is "ACCEPTED": want certified, included or finalized`:                 {{At: fastpay.StageAccepted}},
-		`accept rule 1: at is "": want certified, included or finalized`:                         {{}},
-		"accept rule 1: up_to is 0: no payment is that small":                                    {{UpTo: units(0), At: fastpay.StageCertified}},
-		"accept rule 1: max_depth is -1: want 0 or more":                                         {{At: fastpay.StageCertified, MaxDepth: depth(-1)}},
-		"accept rule 1: min_margin is -1s: want 0 or more":                                       {{At: fastpay.StageCertified, MinMargin: -time.Second}},
-		"accept rule 1: it has a limit that concerns acceptance at certified only: remove it":    {{At: fastpay.StageIncluded, PerPayer: units(1)}},
-		"accept rule 2: it has a limit that concerns acceptance at certified only: remove it":    {shop[0], {At: fastpay.StageFinalized, MinMargin: 1}},
-		"accept rule 2 is never reached: rule 1 takes all of its payments, put it before that":   {{At: fastpay.StageIncluded}, {Asset: dollar, At: fastpay.StageFinalized}},
-		"accept rule 3 is never reached: rule 2 is for the same payments, remove one of the two": {shop[0], {Asset: euro, UpTo: units(60), At: fastpay.StageIncluded}, {Asset: euro, UpTo: units(60), At: fastpay.StageFinalized}},
+		`accept rule 1: at is "ACCEPTED": expected certified, included or finalized`:                                   {{At: fastpay.StageAccepted}},
+		`accept rule 1: at is "": expected certified, included or finalized`:                                           {{}},
+		"accept rule 1: up_to is 0, which matches no payment":                                                          {{UpTo: units(0), At: fastpay.StageCertified}},
+		"accept rule 1: max_depth is -1: it must not be negative":                                                      {{At: fastpay.StageCertified, MaxDepth: depth(-1)}},
+		"accept rule 1: min_margin is -1s: it must not be negative":                                                    {{At: fastpay.StageCertified, MinMargin: -time.Second}},
+		"accept rule 1: per_payer, total, max_depth and min_margin apply only to acceptance at certified: remove them": {{At: fastpay.StageIncluded, PerPayer: units(1)}},
+		"accept rule 2: per_payer, total, max_depth and min_margin apply only to acceptance at certified: remove them": {shop[0], {At: fastpay.StageFinalized, MinMargin: 1}},
+		"accept rule 2 is never reached: rule 1 matches all of its payments; move it before that rule":                 {{At: fastpay.StageIncluded}, {Asset: dollar, At: fastpay.StageFinalized}},
+		"accept rule 3 is never reached: rule 2 matches the same payments; remove one of the two":                      {shop[0], {Asset: euro, UpTo: units(60), At: fastpay.StageIncluded}, {Asset: euro, UpTo: units(60), At: fastpay.StageFinalized}},
 	} {
 		require.EqualError(t, p.Validate(), want)
 	}

@@ -29,7 +29,7 @@ func (p Policy) AcceptsCertified(inVault bool) bool {
 // decideInVault says what is asked of a payment in a vault that no rule fits and no block has. Its payer cannot take it back,
 // so a QC is enough if the payee could settle it without anybody's help.
 func decideInVault(pay Payment, out Outstanding) Decision {
-	const reason = "no rule fits it and its money is in a vault"
+	const reason = "no rule matches and the money is in a vault"
 	if !reached(pay.Stage, fastpay.StageCertified) {
 		return Decision{At: fastpay.StageCertified, Reason: reason}
 	}
@@ -38,7 +38,7 @@ func decideInVault(pay Payment, out Outstanding) Decision {
 	}
 	d := Decision{At: fastpay.StageCertified, Reason: reason + ": the payer cannot take it back, and the payee has the QCs and the time to settle it alone"}
 	if pay.Payout {
-		d.Reason += "; it is a payout, which can be spent once a block has it"
+		d.Reason += "; it is a payout, which can be spent once a block includes it"
 	}
 	return d
 }
@@ -49,15 +49,15 @@ func vaultLimit(pay Payment, out Outstanding) string {
 		return doubt
 	}
 	if !pay.Proved {
-		return "no QC of it is held"
+		return "the wallet has no QC for the payment"
 	}
 	// What all payers have outstanding is at stake: one person can be many payers, and full blocks keep out all payments.
 	stake, overflow := new(uint256.Int).AddOverflow(&out.Total, &pay.Amount)
 	if overflow || stake.GtUint64(uint64(math.MaxInt64/2/marginPerUnit)) {
-		return "more is at stake than any time to its expiry makes safe"
+		return "the amount at stake is too large for any expiry to be safe"
 	}
 	if least := max(pay.MinSettle, leastVaultMargin) + time.Duration(stake.Uint64())*marginPerUnit; pay.Margin < least {
-		return fmt.Sprintf("it may expire in %s, and with %s units at stake the payee wants %s to settle it alone",
+		return fmt.Sprintf("it may expire in %s, and with %s units at stake the payee requires %s to settle it alone",
 			max(pay.Margin, 0).Truncate(time.Second), stake.Dec(), (least + time.Second - 1).Truncate(time.Second))
 	}
 	return ""

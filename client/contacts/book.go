@@ -62,15 +62,15 @@ func (b Book) Resolve(text string) (common.Address, error) {
 		for i, name := range alike {
 			lines[i] = fmt.Sprintf("%q is %s", name, b.accounts[name])
 		}
-		return common.Address{}, fmt.Errorf("%q can be several of %s: %s: write it as one of them is written", text, FileName, strings.Join(lines, ", "))
+		return common.Address{}, fmt.Errorf("%q matches several names in %s: %s: spell it exactly like one of them", text, FileName, strings.Join(lines, ", "))
 	case err == nil:
-		return common.Address{}, fmt.Errorf("address %s has no checksum, so that a typing error would not show: copy it with its upper and lower case, or give it a name in %s", text, FileName)
+		return common.Address{}, fmt.Errorf("address %s has no checksum, so a typo would go unnoticed: copy it in its mixed-case form, or give it a name in %s", text, FileName)
 	case strings.HasPrefix(text, "0x"):
 		return common.Address{}, err
 	case len(b.accounts) == 0:
-		return common.Address{}, fmt.Errorf("%q is neither an address nor a name: want 0x and 40 hex digits, or give it a name in %s", text, FileName)
+		return common.Address{}, fmt.Errorf("%q is neither an address nor a name: use 0x and 40 hex digits, or add the name to %s", text, FileName)
 	}
-	return common.Address{}, fmt.Errorf("%q is neither an address nor a name of %s, which has %s", text, FileName, b.some())
+	return common.Address{}, fmt.Errorf("%q is neither an address nor a name in %s, which lists %s", text, FileName, b.some())
 }
 
 // maxTold is how many names a message lists.

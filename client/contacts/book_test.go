@@ -32,18 +32,18 @@ func TestANameMeansOneAccount(t *testing.T) {
 	}
 	for _, text := range []string{"BOB", "bob ", "\uff22ob"} {
 		_, err := book.Resolve(text)
-		require.ErrorContains(t, err, `can be several of contacts.toml: "Bob" is `+two.Hex()+`, "bob" is `+one.Hex(), "%q", text)
+		require.ErrorContains(t, err, `matches several names in contacts.toml: "Bob" is `+two.Hex()+`, "bob" is `+one.Hex(), "%q", text)
 	}
 	for text, want := range map[string]string{
-		"zoe":                        "neither an address nor a name of contacts.toml, which has ",
+		"zoe":                        "neither an address nor a name in contacts.toml, which lists ",
 		strings.ToLower(three.Hex()): "has no checksum",
-		"0x12":                       "want 0x and 40 hex digits",
+		"0x12":                       "0x and 40 hex digits",
 	} {
 		_, err := book.Resolve(text)
 		require.ErrorContains(t, err, want)
 	}
 	_, err := contacts.Book{}.Resolve("bob")
-	require.ErrorContains(t, err, "want 0x and 40 hex digits, or give it a name in contacts.toml")
+	require.ErrorContains(t, err, "use 0x and 40 hex digits, or add the name to contacts.toml")
 	require.Equal(t, "Bob", book.Name(two))
 	require.Equal(t, common.Address{1}.Hex(), book.Name(common.Address{1}))
 }
@@ -59,7 +59,7 @@ func TestAdviceOnAnAddressHelps(t *testing.T) {
 	require.Equal(t, one, got)
 
 	_, err = contacts.Book{}.Resolve(strings.ToLower(good))
-	require.ErrorContains(t, err, "copy it with its upper and lower case, or give it a name in contacts.toml")
+	require.ErrorContains(t, err, "copy it in its mixed-case form, or give it a name in contacts.toml")
 	book, err := contacts.Parse([]byte("bob = \"" + strings.ToLower(good) + "\""))
 	require.NoError(t, err)
 	got, err = book.Resolve("bob")
@@ -103,9 +103,9 @@ func TestAFileIsReadAsEditorsSaveIt(t *testing.T) {
 func TestFaultsOfAFileAreToldWithTheirLine(t *testing.T) {
 	line := "bob = \"" + one.Hex() + "\"\n"
 	for text, want := range map[string]string{
-		line + line:                        `line 2: "bob" stands in line 1 too`,
-		line + "o'neil = \"0x\"\n":         "line 2: want one like bob = \"0x…\", and quotes around a name",
-		"\n[people]\nbob = 1\n":            "line 2: want one like",
+		line + line:                        `line 2: "bob" is already defined in line 1`,
+		line + "o'neil = \"0x\"\n":         "line 2: expected an entry like bob = \"0x…\", with quotes around a name",
+		"\n[people]\nbob = 1\n":            "line 2: expected an entry like",
 		line + "carol = \"0x12\"":          "line 2: ",
 		"bob = \"" + one.Hex()[:40] + "\"": "line 1: ",
 		"Zo\xeb = \"" + one.Hex() + "\"":   "is not saved as UTF-8",
@@ -124,7 +124,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, want, got)
 	_, err = contacts.New(map[string]common.Address{"ALICE": one, "alice": two}).Encode()
-	require.ErrorContains(t, err, `"ALICE" and "alice" are alike`)
+	require.ErrorContains(t, err, `"ALICE" and "alice" are too similar`)
 }
 
 // customers is the address book of an exchange, in lines.

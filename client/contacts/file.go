@@ -25,11 +25,11 @@ func Parse(data []byte) (Book, error) {
 		var read map[string]netfile.Address
 		line = bytes.TrimRight(line, "\r\n")
 		if err := toml.Unmarshal(line, &read); err != nil {
-			return Book{}, fmt.Errorf("line %d: want one like bob = \"0x…\", and quotes around a name with other letters than A-Z, a-z, 0-9, - and _: %w", number, strict.Reason(line, err))
+			return Book{}, fmt.Errorf("line %d: expected an entry like bob = \"0x…\", with quotes around a name that has characters other than A-Z, a-z, 0-9, - and _: %w", number, strict.Reason(line, err))
 		}
 		for name, address := range read {
 			if before, taken := at[name]; taken {
-				return Book{}, fmt.Errorf("line %d: %q stands in line %d too: which of them is it?", number, name, before)
+				return Book{}, fmt.Errorf("line %d: %q is already defined in line %d: remove one of the two", number, name, before)
 			}
 			accounts[name], at[name] = common.Address(address), number
 		}
@@ -41,7 +41,7 @@ func Parse(data []byte) (Book, error) {
 func (b Book) Encode() ([]byte, error) {
 	for _, alike := range b.alike {
 		if len(alike) > 1 {
-			return nil, fmt.Errorf("names of accounts: %q and %q are alike, and money for one could go to the other", alike[0], alike[1])
+			return nil, fmt.Errorf("the account names %q and %q are too similar: a payment could go to the wrong one", alike[0], alike[1])
 		}
 	}
 	lines := make(map[string]string, len(b.accounts))
@@ -50,7 +50,7 @@ func (b Book) Encode() ([]byte, error) {
 	}
 	data, err := toml.Marshal(lines)
 	if err != nil {
-		return nil, fmt.Errorf("encoding names of accounts: %w", err)
+		return nil, fmt.Errorf("encoding account names: %w", err)
 	}
 	return data, nil
 }

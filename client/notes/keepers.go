@@ -104,7 +104,7 @@ func (p *Post) ask(ctx context.Context, k *keeper, req *p2p.NotesRequest) (res p
 		p.out.changed.ring()
 	}
 	if err != nil {
-		logger.Debugw("asking a keeper of notes", "peer", k.id, "error", err)
+		logger.Debugw("request to a note keeper failed", "peer", k.id, "error", err)
 	}
 	return res, err == nil
 }

@@ -52,7 +52,7 @@ func Open(cfg Config) (*Post, error) {
 		offers:  offers{keys: make(map[common.Address]p2p.NoteKey)},
 		keepers: keepers{byID: make(map[p2p.PeerID]*keeper), joined: newBell()},
 		dropped: promauto.With(cfg.Registerer).NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_client_notes_dropped_total", Help: "Texts of notes that were not sent or not read, and note keys that were refused.",
+			Name: "allegro_client_notes_dropped_total", Help: "Note texts that were not sent or not read, and note keys that were rejected, by reason.",
 		}, []string{"reason"}),
 	}
 	if err := p.openOutbox(); err != nil {

@@ -77,7 +77,7 @@ func unseal(chainID uint64, payee *ecdsa.PrivateKey, note *p2p.SealedNote, hash 
 	}
 	text := string(padded[2:][:min(binary.BigEndian.Uint16(padded), p2p.MaxNoteText)])
 	if !Fits(text) || fastpay.NoteHash(text) != hash {
-		return "", errors.New("the note is not the text whose hash the payment has")
+		return "", errors.New("the note's text does not match the hash in the payment")
 	}
 	return text, nil
 }

@@ -156,7 +156,7 @@ func Open(cfg Config) (*Book, error) {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
 	if cfg.Replica == nil || cfg.Store == nil || cfg.Now == nil || cfg.Keep < 0 {
-		return nil, errors.New("orders: config has no replica, store or clock, or keeps fewer orders than none")
+		return nil, errors.New("orders: Replica, Store and Now are required; Keep must not be negative")
 	}
 	if cfg.Jitter == nil {
 		cfg.Jitter = rand.Float64
@@ -190,7 +190,7 @@ func (b *Book) load() error {
 			return err
 		}
 		if !known || s == nil {
-			return fmt.Errorf("store has no order %s, which it lists", id)
+			return fmt.Errorf("store is damaged: order %s is listed but missing", id)
 		}
 		if s.Over { // and noted so by an earlier version
 			b.noteOver(id)
@@ -210,7 +210,7 @@ func (b *Book) load() error {
 			return err
 		}
 		if !known || s == nil {
-			return fmt.Errorf("store has no order %s, of which it has a message", id)
+			return fmt.Errorf("store is damaged: order %s has an undelivered message but is missing", id)
 		}
 		b.queue(s.line(), untold{number, told{id, Kind(value)}})
 		b.nextMessage = number + 1

@@ -24,7 +24,7 @@ type Deliverer interface {
 // ErrGone is wrapped by the error of a [Deliverer] whose receiver wants no message any more. None is
 // told then until somebody asks for an order to be told again, or the book is opened anew: what
 // nobody has taken waits.
-var ErrGone = errors.New("the receiver wants no more messages")
+var ErrGone = errors.New("the receiver has stopped delivery")
 
 // BusyError is the error of a [Deliverer] whose receiver says when it takes messages again.
 type BusyError struct {
@@ -231,7 +231,7 @@ func (b *Book) deliver(ctx context.Context, to Deliverer, r result) result {
 	case err != nil:
 		r.fault = err
 	case !known || at < 0:
-		r.fault = fmt.Errorf("store has no message %s, which waits to be told", MessageID(r.m.id, r.m.kind))
+		r.fault = fmt.Errorf("store is damaged: undelivered message %s is missing", MessageID(r.m.id, r.m.kind))
 	default:
 		r.err = to.Deliver(ctx, r.m.id, o.Messages[at])
 	}
@@ -286,7 +286,7 @@ func (t *teller) took(ctx context.Context, r result) error {
 	}
 	attempts := b.noteFailure(r.m, r.err)
 	if attempts == 1 || attempts%10 == 0 {
-		logger.Warnw("a message of an order was not taken, it is told again", "tx", r.m.id, "kind", r.m.kind, "attempts", attempts, "error", r.err)
+		logger.Warnw("order message not acknowledged; will retry", "tx", r.m.id, "kind", r.m.kind, "attempts", attempts, "error", r.err)
 	}
 	return nil
 }
@@ -306,7 +306,7 @@ func (b *Book) end(reason error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.gone == nil {
-		logger.Errorw("no message of an order is told any more: the receiver wants none", "error", reason)
+		logger.Errorw("order delivery stopped at the receiver's request", "error", reason)
 	}
 	b.gone = reason
 }
@@ -342,7 +342,7 @@ func (b *Book) acknowledge(taken []result) error {
 			return err
 		}
 		if !known || s == nil {
-			return fmt.Errorf("store has no order %s, of which a message was taken", m.id)
+			return fmt.Errorf("store is damaged: order %s has an acknowledged message but is missing", m.id)
 		}
 		for i := range s.Messages {
 			if s.Messages[i].Kind == m.kind {

@@ -48,7 +48,7 @@ func TestGoneReceiverIsToldNothing(t *testing.T) {
 		s.block(0)
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		require.LessOrEqual(t, attempts.Load(), int64(2+16), "those that are told at once")
+		require.LessOrEqual(t, attempts.Load(), int64(2+16), "concurrent deliveries")
 		require.ErrorIs(t, s.book.Gone(), orders.ErrGone)
 
 		r.setRefuse(nil)

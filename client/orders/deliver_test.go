@@ -116,7 +116,7 @@ func TestNothingIsLostOrNewOverAnyCrash(t *testing.T) {
 				require.Less(t, place(bad, orders.KindAccepted), place(bad, orders.KindReversed), "moment %d", i)
 				require.Len(t, once, 6, "moment %d", i)
 			} else {
-				require.Len(t, once, 4, "moment %d: what comes to nothing before it is accepted is no order", i)
+				require.Len(t, once, 4, "moment %d: a payment that fails before acceptance is not an order", i)
 			}
 			require.Zero(t, s.gauge("allegro_orders_untold"))
 			s.close()
@@ -205,7 +205,7 @@ func TestALaneIsToldInItsOrder(t *testing.T) {
 			third := w.next(1, second, 5)
 			s.certify(third)
 			s.certify(second)
-			require.Empty(t, r.list(), "what they stand on is not known")
+			require.Empty(t, r.list(), "their predecessors are unknown")
 			s.certify(first)
 			time.Sleep(time.Second)
 			synctest.Wait()
@@ -213,7 +213,7 @@ func TestALaneIsToldInItsOrder(t *testing.T) {
 			s.close()
 		})
 	})
-	t.Run("after it was away", func(t *testing.T) {
+	t.Run("after a restart", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w, r := newWorld(t), newReceiver()
 			w.cfg.Policy = acceptance.Policy{{At: fastpay.StageIncluded}}
@@ -225,7 +225,7 @@ func TestALaneIsToldInItsOrder(t *testing.T) {
 			s.block(0, w.settles(first, 1), w.settles(second, 1), w.settles(third, 1), w.settles(other, 1))
 			s.certify(third, second, other)
 			s.block(0)
-			require.Equal(t, []string{message(other, orders.KindAccepted), message(other, orders.KindFinal)}, r.list(), "nothing is below it")
+			require.Equal(t, []string{message(other, orders.KindAccepted), message(other, orders.KindFinal)}, r.list(), "it has no predecessor")
 			s.certify(first)
 			s.block(0)
 			s.replica.behind.Store(false)
@@ -240,7 +240,7 @@ func TestALaneIsToldInItsOrder(t *testing.T) {
 			s.close()
 		})
 	})
-	t.Run("not for ever", func(t *testing.T) {
+	t.Run("the wait is bounded", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w, r := newWorld(t), newReceiver()
 			w.cfg.Policy = acceptance.Policy{{At: fastpay.StageIncluded}}
@@ -279,7 +279,7 @@ func TestAReceiverThatIsAwayIsNotFlooded(t *testing.T) {
 		require.EqualValues(t, 40, before)
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		require.Less(t, attempts.Load()-before, int64(30), "an hour has twelve times five minutes")
+		require.Less(t, attempts.Load()-before, int64(30), "the longest backoff allows twelve attempts an hour")
 		require.Greater(t, attempts.Load()-before, int64(11))
 		r.setRefuse(nil)
 		time.Sleep(5 * time.Minute)
@@ -289,7 +289,7 @@ func TestAReceiverThatIsAwayIsNotFlooded(t *testing.T) {
 	})
 }
 
-// TestBusyReceiverIsLeftAlone for as long as it asks, but not for ever.
+// TestBusyReceiverIsLeftAlone for as long as it asks, but the wait is bounded.
 func TestBusyReceiverIsLeftAlone(t *testing.T) {
 	for asked, kept := range map[time.Duration]time.Duration{20 * time.Minute: 20 * time.Minute, 1e6 * time.Hour: time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
@@ -310,7 +310,7 @@ func TestBusyReceiverIsLeftAlone(t *testing.T) {
 			require.EqualValues(t, 1, attempts.Load())
 			time.Sleep(time.Second)
 			synctest.Wait()
-			require.EqualValues(t, 2, attempts.Load(), "one finds out")
+			require.EqualValues(t, 2, attempts.Load(), "a single message probes the receiver")
 			r.setRefuse(nil)
 			time.Sleep(kept)
 			synctest.Wait()
@@ -393,7 +393,7 @@ func TestMessagesThatAreNeverTakenHoldUpNobody(t *testing.T) {
 			s.certify(w.tx(100+payer, 5, ""))
 			require.Len(t, r.list(), payer+1, "at once")
 		}
-		require.LessOrEqual(t, attempts.Load()-before, int64(2*len(poison)), "it may have been away once")
+		require.LessOrEqual(t, attempts.Load()-before, int64(2*len(poison)), "the receiver may have been down once")
 		s.close()
 	})
 }

@@ -60,7 +60,7 @@ func standInKey(e effect) []byte {
 
 func parseReceived(value []byte) (r Received, err error) {
 	if err := json.Unmarshal(value, &r); err != nil || r.Amount == nil || r.Seq == nil {
-		return r, fmt.Errorf("store holds a transfer that cannot be read: %w", err)
+		return r, fmt.Errorf("store is damaged: unreadable transfer: %w", err)
 	}
 	return r, nil
 }

@@ -32,7 +32,7 @@ func ParseState(text string) (State, error) {
 	case "", Waiting, Accepted, Reversed, Final:
 		return s, nil
 	}
-	return "", fmt.Errorf("state %q: want waiting, accepted, reversed or final", text)
+	return "", fmt.Errorf("state %q: expected waiting, accepted, reversed or final", text)
 }
 
 // fits reports whether an order is selected, whenever it was accepted.

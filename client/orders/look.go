@@ -186,7 +186,7 @@ func (b *Book) bringBack(id fastpay.ID) error {
 			err = board.AddQC(qc)
 		}
 		if err != nil {
-			logger.Warnw("an order's payment is not followed for now", "tx", id, "error", err)
+			logger.Warnw("cannot restore the payment of an open order; will retry", "tx", id, "error", err)
 		}
 	})
 }
@@ -264,7 +264,7 @@ func (b *Book) proofOf(board *fastpay.Board, id fastpay.ID) *fastpay.QC {
 	}
 	qc, err := board.Rules().ParseQC(o.QC)
 	if err != nil {
-		logger.Warnw("an order's QC no longer verifies, its messages go without", "tx", id, "error", err)
+		logger.Warnw("an order's QC no longer verifies; its messages are sent without it", "tx", id, "error", err)
 		return nil
 	}
 	return qc

@@ -17,13 +17,13 @@ type metrics struct {
 func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		orders: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_orders_total", Help: "Orders that came to a state: accepted, reversed or final.",
+			Name: "allegro_orders_total", Help: "Orders that reached a state: accepted, reversed or final.",
 		}, []string{"state"}),
 		told: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_orders_told_total", Help: "Attempts to tell a message of an order, by result.",
+			Name: "allegro_orders_told_total", Help: "Attempts to deliver an order message, by result.",
 		}, []string{"result"}),
 		untold: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "allegro_orders_untold", Help: "Messages of orders that nobody has taken yet.",
+			Name: "allegro_orders_untold", Help: "Order messages that the receiver has not acknowledged yet.",
 		}),
 	}
 	if reg != nil {

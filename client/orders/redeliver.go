@@ -14,7 +14,7 @@ import (
 var ErrUnknown = errors.New("there is no such order")
 
 // ErrNobody means that the book has no [Deliverer].
-var ErrNobody = errors.New("nobody is told of orders: set delivery.webhook or delivery.command, then start again")
+var ErrNobody = errors.New("order delivery is not configured: set delivery.webhook or delivery.command and restart")
 
 // Redeliver tells all messages of an order again, behind the payer's others; those that
 // nobody has taken yet keep their place. None of its payer waits any longer after failures, and a

@@ -81,7 +81,7 @@ func parse(id fastpay.ID, data []byte) (*storedOrder, error) {
 	}
 	s := new(storedOrder)
 	if err := json.Unmarshal(data, s); err != nil || s.Amount == nil {
-		return nil, fmt.Errorf("store holds an order %s that cannot be read: %w", id, err)
+		return nil, fmt.Errorf("store is damaged: unreadable order %s: %w", id, err)
 	}
 	return s, nil
 }

@@ -74,7 +74,7 @@ func (b *Book) loadTied() error {
 		return err
 	}
 	if len(value) != 8 {
-		return fmt.Errorf("store is damaged: the number of tied orders has %d bytes", len(value))
+		return fmt.Errorf("store is damaged: the position of the request index has %d bytes, expected 8", len(value))
 	}
 	b.tied = binary.BigEndian.Uint64(value)
 	return nil

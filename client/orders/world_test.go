@@ -202,7 +202,7 @@ func (n *node) AskNode() {
 	}
 	go func() {
 		if err := n.Update(n.answer); err != nil && n.w.t.Context().Err() == nil {
-			n.w.t.Log("answers were not stored: ", err) // by a store that a test breaks
+			n.w.t.Log("acknowledgements were not stored: ", err) // by a store that a test breaks
 		}
 	}()
 }
@@ -260,7 +260,7 @@ func (w *world) start(d orders.Deliverer) *shop {
 	if d != nil {
 		s.ended.Go(func() {
 			if err := s.book.Deliver(ctx, d); !errors.Is(err, context.Canceled) && s.store.Failed() == nil {
-				w.t.Error("telling ended: ", err)
+				w.t.Error("delivery ended: ", err)
 			}
 		})
 	}
@@ -361,7 +361,7 @@ type receiver struct {
 
 func newReceiver() *receiver { return &receiver{bodies: make(map[string][]byte)} }
 
-var errAway = errors.New("receiver is away")
+var errAway = errors.New("receiver is down")
 
 // Deliver implements [orders.Deliverer].
 func (r *receiver) Deliver(_ context.Context, id fastpay.ID, m orders.Message) error {

@@ -18,16 +18,16 @@ func TestARequestIsMendedAsItsErrorSays(t *testing.T) {
 		{"&note=caf\u00e9", `must be written as %C3`, "&note=caf%C3\xa9"},
 		{"&note=caf%C3\xa9", `must be written as %A9`, "&note=caf%C3%A9"},
 		{"&note=a b", "must be written as %20", "&note=a%20b"},
-		{"&note=%41", "%41 stands for A, which must stand for itself", "&note=A"},
-		{"&note=100%", "want % and two upper-case hex digits", "&note=100%25"},
+		{"&note=%41", "%41 encodes A, which must not be escaped", "&note=A"},
+		{"&note=100%", "expected % and two upper-case hex digits", "&note=100%25"},
 		{"&note=", "is empty: leave it out", ""},
 		{"&note=a%07", "is not printable: leave it out", "&note=a"},
-		{"&expires=0", "want Unix seconds without zeros in front, or leave it out", ""},
-		{"&expires=01900000000", "want Unix seconds without zeros in front", "&expires=1900000000"},
-		{"&expires=1900000000&note=a", "the order is network, asset, amount, note, expires, peer", "&note=a&expires=1900000000"},
+		{"&expires=0", "expected Unix seconds without leading zeros, or leave it out", ""},
+		{"&expires=01900000000", "expected Unix seconds without leading zeros", "&expires=1900000000"},
+		{"&expires=1900000000&note=a", "the order must be network, asset, amount, note, expires, peer", "&note=a&expires=1900000000"},
 		{"&peer=/ip4/192.0.2.1/tcp/1", "append /p2p/ and the id", "&peer=/ip4/192.0.2.1/tcp/1" + id},
-		{"&peer=/ip6/::ffff:192.0.2.1/tcp/1" + id, "want /ip4/192.0.2.1", "&peer=/ip4/192.0.2.1/tcp/1" + id},
-		{"&peer=/ip6/2001:DB8::1/tcp/1" + id, "want /ip6/2001:db8::1", "&peer=/ip6/2001:db8::1/tcp/1" + id},
+		{"&peer=/ip6/::ffff:192.0.2.1/tcp/1" + id, "expected /ip4/192.0.2.1", "&peer=/ip4/192.0.2.1/tcp/1" + id},
+		{"&peer=/ip6/2001:DB8::1/tcp/1" + id, "expected /ip6/2001:db8::1", "&peer=/ip6/2001:db8::1/tcp/1" + id},
 		{"&peer=/dns4/Shop.example/tcp/1" + id, "lower-case letters, digits, hyphens and dots", "&peer=/dns4/shop.example/tcp/1" + id},
 	} {
 		_, err := Parse(good + tt.wrong)
@@ -38,13 +38,13 @@ func TestARequestIsMendedAsItsErrorSays(t *testing.T) {
 	}
 	for wrong, says := range map[string]string{
 		strings.Replace(good, "0x3C44CdDdB6", "0x3c44cdddb6", 1):                                                             "wrong checksum",
-		strings.Replace(good, "0x3C44CdDdB6a900fa2b585dd299e03d12FA4293BC", "0x3c44cdddb6a900fa2b585dd299e03d12fa4293bc", 1): "want its upper and lower case",
-		strings.Replace(good, "b5401bc1", "B5401BC1", 1):                                                                     "want 64 lower-case hex digits",
-		strings.Replace(good, "=10000000", "=010000000", 1):                                                                  "without zeros in front",
+		strings.Replace(good, "0x3C44CdDdB6a900fa2b585dd299e03d12FA4293BC", "0x3c44cdddb6a900fa2b585dd299e03d12fa4293bc", 1): "use its mixed-case form",
+		strings.Replace(good, "b5401bc1", "B5401BC1", 1):                                                                     "expected 64 lower-case hex digits",
+		strings.Replace(good, "=10000000", "=010000000", 1):                                                                  "without leading zeros",
 	} {
 		_, err := Parse(wrong)
 		require.ErrorContains(t, err, says)
 	}
 	_, err := Parse(good)
-	require.NoError(t, err, "which has what those lack")
+	require.NoError(t, err, "the unmodified request is valid")
 }

@@ -33,11 +33,11 @@ func unescape(text string) (string, error) {
 		case c == '%' && i+2 < len(text) && upperHex(text[i+1]) >= 0 && upperHex(text[i+2]) >= 0:
 			c = byte(upperHex(text[i+1])<<4 | upperHex(text[i+2]))
 			if literal(c) {
-				return "", fmt.Errorf("%s stands for %c, which must stand for itself", text[i:i+3], c)
+				return "", fmt.Errorf("%s encodes %c, which must not be escaped", text[i:i+3], c)
 			}
 			i += 2
 		case c == '%':
-			return "", fmt.Errorf("%%%s is no byte: want %% and two upper-case hex digits", text[i+1:min(i+3, len(text))])
+			return "", fmt.Errorf("%%%s is not a valid escape: expected %% and two upper-case hex digits", text[i+1:min(i+3, len(text))])
 		default:
 			return "", fmt.Errorf("%q must be written as %%%02X", text[i:i+1], c)
 		}

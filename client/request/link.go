@@ -20,11 +20,11 @@ func CheckPage(page string) error {
 	u, err := url.Parse(page)
 	switch {
 	case err != nil || u.Hostname() == "" || !strings.HasPrefix(page, "http://") && !strings.HasPrefix(page, "https://"):
-		return errors.New("it is no URL of a page: want one like https://pay.example")
+		return errors.New("it is not a page URL: expected one like https://pay.example")
 	case u.User != nil || strings.ContainsAny(page, "?# "):
-		return errors.New("every customer gets this URL: want it without a user, a space, ? and #")
+		return errors.New("every customer receives this URL: it must not contain a user name, a space, ? or #")
 	case len(page) > maxPage:
-		return fmt.Errorf("it has %d bytes: at most %d are possible", len(page), maxPage)
+		return fmt.Errorf("it has %d bytes: it must be at most %d", len(page), maxPage)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func parse(uri string) (r Request, err error) {
 	uri = strings.TrimFunc(uri, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(wrapping, c) })
 	uri = linkStart.ReplaceAllString(uri, "")
 	if len(uri) > MaxLength {
-		return r, fmt.Errorf("it has %d bytes: at most %d are possible", len(uri), MaxLength)
+		return r, fmt.Errorf("it has %d bytes: it must be at most %d", len(uri), MaxLength)
 	}
 	if len(uri) < len(scheme) || !strings.EqualFold(uri[:len(scheme)], scheme) {
 		return r, errors.New("it does not start with " + scheme + " and a payee")
@@ -43,10 +43,10 @@ func parse(uri string) (r Request, err error) {
 		return r, err
 	}
 	if !ok {
-		return r, errors.New("it has nothing behind the payee: want ?network=…")
+		return r, errors.New("it has nothing after the payee: expected ?network=…")
 	}
 	if strings.Contains(query, "?") && strings.Contains(strings.ToLower(query), scheme+"0x") {
-		return r, errors.New("another request follows in the same text: paste one, once")
+		return r, errors.New("the text contains more than one request: paste only one")
 	}
 	last := -1 // place in keys of the key before
 	for pair := range strings.SplitSeq(query, "&") {
@@ -54,13 +54,13 @@ func parse(uri string) (r Request, err error) {
 		at := slices.Index(keys, key)
 		switch {
 		case at < 0:
-			return r, fmt.Errorf("this request asks for %q, which this version does not know", key)
+			return r, fmt.Errorf("it has the parameter %q, which this version does not support", key)
 		case !found:
 			return r, fmt.Errorf("%s has no value", key)
 		case at == last && key != keyPeer:
-			return r, fmt.Errorf("%s stands in it twice", key)
+			return r, fmt.Errorf("%s appears twice", key)
 		case at < last:
-			return r, fmt.Errorf("%s stands behind %s: the order is %s, and only %s is repeated", key, keys[last], strings.Join(keys, ", "), keyPeer)
+			return r, fmt.Errorf("%s comes after %s: the order must be %s, and only %s may be repeated", key, keys[last], strings.Join(keys, ", "), keyPeer)
 		}
 		if missing := missingBefore(last, at); missing != "" {
 			return r, errors.New("it has no " + missing)
@@ -97,14 +97,14 @@ func (r *Request) set(key, value string) (err error) {
 	case keyNetwork:
 		raw, err := hex.DecodeString(value)
 		if err != nil || len(raw) != common.HashLength || strings.ToLower(value) != value {
-			return fmt.Errorf("%q is not a digest: want %d lower-case hex digits", value, 2*common.HashLength)
+			return fmt.Errorf("%q is not a digest: expected %d lower-case hex digits", value, 2*common.HashLength)
 		}
 		r.Network = common.Hash(raw)
 	case keyAsset:
 		r.Asset, err = parseAddress("token", value)
 	case keyAmount:
 		if !canonicalDigits(value) || r.Amount.SetFromDecimal(value) != nil {
-			return fmt.Errorf("%q is not a number of token units: want decimal digits without zeros in front, below 2^%d", value, maxAmountBits)
+			return fmt.Errorf("%q is not a number of token units: expected decimal digits without leading zeros, below 2^%d", value, maxAmountBits)
 		}
 	case keyNote:
 		if value == "" {
@@ -113,7 +113,7 @@ func (r *Request) set(key, value string) (err error) {
 		r.Note = value
 	case keyExpires:
 		if r.Expires, err = strconv.ParseUint(value, 10, 64); err != nil || !canonicalDigits(value) || r.Expires == 0 {
-			return fmt.Errorf("%q is not a time: want Unix seconds without zeros in front, or leave it out", value)
+			return fmt.Errorf("%q is not a time: expected Unix seconds without leading zeros, or leave it out", value)
 		}
 	case keyPeer:
 		r.Peers = append(r.Peers, value)
@@ -133,11 +133,11 @@ func parseAddress(what, text string) (common.Address, error) {
 	raw, err := hex.DecodeString(digits)
 	switch {
 	case !ok || err != nil || len(raw) != common.AddressLength:
-		return common.Address{}, fmt.Errorf("%s %q is not an address: want 0x and %d hex digits", what, text, 2*common.AddressLength)
+		return common.Address{}, fmt.Errorf("%s %q is not an address: expected 0x and %d hex digits", what, text, 2*common.AddressLength)
 	case common.Address(raw).Hex() == text:
 		return common.Address(raw), nil
 	case strings.ToLower(digits) == digits:
-		return common.Address{}, fmt.Errorf("%s %s has no checksum, so that a typing error would not show: want its upper and lower case", what, text)
+		return common.Address{}, fmt.Errorf("%s %s has no checksum, so a typo would go unnoticed: use its mixed-case form", what, text)
 	}
 	return common.Address{}, fmt.Errorf("%s %s has a wrong checksum: a digit was mistyped", what, text)
 }

@@ -11,7 +11,7 @@ import (
 
 // Why a payer does not pay what it is asked for.
 var (
-	ErrOtherNetwork = errors.New("the payment request is of another network")
+	ErrOtherNetwork = errors.New("the payment request is for another network")
 	ErrOwnAccount   = errors.New("the payment request asks an account to pay itself")
 	ErrUnknownAsset = errors.New("the payment request asks for a token that the network file does not list")
 	ErrExpired      = errors.New("the payment request has expired")
@@ -32,9 +32,9 @@ type Payer struct {
 func (p *Payer) Check(r *Request) error {
 	switch {
 	case r.Network != p.Network:
-		return fmt.Errorf("%w: it names the digest %s, this network's is %s", ErrOtherNetwork, r.Network, p.Network)
+		return fmt.Errorf("%w: its network digest is %s, but this network's is %s", ErrOtherNetwork, r.Network, p.Network)
 	case r.Payee == p.Account:
-		return fmt.Errorf("%w: %s is the account that pays", ErrOwnAccount, p.Account)
+		return fmt.Errorf("%w: %s is the paying account", ErrOwnAccount, p.Account)
 	case !slices.Contains(p.Assets, r.Asset):
 		return fmt.Errorf("%w: %s", ErrUnknownAsset, r.Asset)
 	case r.Expires == 0:
@@ -49,7 +49,7 @@ func (p *Payer) Check(r *Request) error {
 
 // expired says by which clock a request is void.
 func expired(r *Request, clock string, now uint64) error {
-	return fmt.Errorf("%w: it was good until %s, and it is %s by %s: ask the payee for a new one", ErrExpired, Time(r.Expires), Time(now), clock)
+	return fmt.Errorf("%w: it was valid until %s, and it is now %s according to %s: ask the payee for a new one", ErrExpired, Time(r.Expires), Time(now), clock)
 }
 
 // Time writes Unix seconds for people, in UTC.

@@ -22,21 +22,21 @@ const (
 // parsePeer refuses a multiaddr that cannot be dialed, or that could be spelled otherwise.
 func parsePeer(text string) (address.Peer, error) {
 	if len(text) > maxPeer {
-		return address.Peer{}, fmt.Errorf("peer has %d bytes: at most %d are possible", len(text), maxPeer)
+		return address.Peer{}, fmt.Errorf("peer has %d bytes: it must be at most %d", len(text), maxPeer)
 	}
 	peer, err := address.ParsePeer(text)
 	if err != nil {
 		return peer, fmt.Errorf("peer: %w", err)
 	}
 	if peer.String() != text || len(peer.ID) != peerIDLength || !strings.HasPrefix(peer.ID, peerIDPrefix) {
-		return peer, fmt.Errorf("peer %s: want a peer id like 12D3KooW…", text)
+		return peer, fmt.Errorf("peer %s: expected a peer id like 12D3KooW…", text)
 	}
 	parts := strings.Split(peer.Addr, "/")
 	if err := checkHost(parts[1], parts[2]); err != nil {
 		return peer, fmt.Errorf("peer %s: %w", text, err)
 	}
 	if !canonicalDigits(parts[4]) {
-		return peer, fmt.Errorf("peer %s: port %s has zeros in front", text, parts[4])
+		return peer, fmt.Errorf("peer %s: port %s has leading zeros", text, parts[4])
 	}
 	return peer, nil
 }
@@ -45,7 +45,7 @@ func parsePeer(text string) (address.Peer, error) {
 func checkHost(protocol, host string) error {
 	if strings.HasPrefix(protocol, "dns") {
 		if strings.Trim(host, "abcdefghijklmnopqrstuvwxyz0123456789-.") != "" {
-			return errors.New("want a host name of lower-case letters, digits, hyphens and dots")
+			return errors.New("expected a host name of lower-case letters, digits, hyphens and dots")
 		}
 		return nil
 	}
@@ -54,9 +54,9 @@ func checkHost(protocol, host string) error {
 	case err != nil:
 		return err
 	case addr.Is4In6():
-		return fmt.Errorf("want /ip4/%s", addr.Unmap())
+		return fmt.Errorf("expected /ip4/%s", addr.Unmap())
 	case addr.String() != host:
-		return fmt.Errorf("want /%s/%s", protocol, addr)
+		return fmt.Errorf("expected /%s/%s", protocol, addr)
 	}
 	return nil
 }

@@ -96,11 +96,11 @@ func (r *Request) check() error {
 	case r.Amount.IsZero():
 		return errors.New("amount is 0: ask for at least 1 token unit")
 	case r.Amount.BitLen() > maxAmountBits:
-		return fmt.Errorf("amount is too large: amounts are below 2^%d units", maxAmountBits)
+		return fmt.Errorf("amount is too large: it must be below 2^%d units", maxAmountBits)
 	case r.Expires > maxExpires:
-		return fmt.Errorf("expires is %d: times after the year 9999, %d, are not possible", r.Expires, uint64(maxExpires))
+		return fmt.Errorf("expires is %d: it must be at most %d, the end of the year 9999", r.Expires, uint64(maxExpires))
 	case len(r.Peers) > MaxPeers:
-		return fmt.Errorf("it has %d peers: at most %d are possible", len(r.Peers), MaxPeers)
+		return fmt.Errorf("it has %d peers: it must have at most %d", len(r.Peers), MaxPeers)
 	}
 	if err := checkNote(r.Note); err != nil {
 		return err
@@ -111,7 +111,7 @@ func (r *Request) check() error {
 		}
 		for _, before := range r.Peers[:i] {
 			if before == peer {
-				return fmt.Errorf("peer %s stands in it twice", peer)
+				return fmt.Errorf("peer %s appears twice", peer)
 			}
 		}
 	}
@@ -121,7 +121,7 @@ func (r *Request) check() error {
 // checkNote refuses what could hide or pose as something else where it is shown.
 func checkNote(note string) error {
 	if len(note) > MaxNote {
-		return fmt.Errorf("note has %d bytes: at most %d are possible", len(note), MaxNote)
+		return fmt.Errorf("note has %d bytes: it must be at most %d", len(note), MaxNote)
 	}
 	if !utf8.ValidString(note) {
 		return errors.New("note is not UTF-8")

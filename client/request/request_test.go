@@ -173,7 +173,7 @@ func TestAPayerRefuses(t *testing.T) {
 		})
 	}
 	r.Expires = 1011
-	require.NoError(t, p.Check(&r), "it is good until it expires")
+	require.NoError(t, p.Check(&r), "it is valid until it expires")
 }
 
 // FuzzParse: what is read is valid, and printed as it was but for what people paste with it.

@@ -75,7 +75,7 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 			if missed {
 				b.maxGas = list.Gas() / 2
 			}
-			b.notify("no block took transaction %s: the next one has at most %d gas and offers up to %d times the usual tip", hash, b.maxGas, 1<<b.prices.Raised)
+			b.notify("no block included transaction %s: the next one has at most %d gas and offers up to %d times the usual tip", hash, b.maxGas, 1<<b.prices.Raised)
 		case errors.Is(err, tempo.ErrRefused) && !retried:
 			// The expiry follows from the latest block. If that block is old, the node considers the batch expired.
 			if retried = true; !b.awaitBlock(ctx, head) {

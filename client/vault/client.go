@@ -46,7 +46,7 @@ func New(cfg Config) (_ *Client, err error) {
 		return nil, errors.New("vault: Network, Chain and Key are required")
 	}
 	if cfg.Network.Chain.Lane != netfile.VaultLane {
-		return nil, errorf(ErrInvalid, "the money of network %s is in ordinary accounts", cfg.Network.Name)
+		return nil, errorf(ErrInvalid, "network %s has no vault: its money is in ordinary accounts", cfg.Network.Name)
 	}
 	if cfg.Rules == nil {
 		if cfg.Rules, err = cfg.Network.Rules(); err != nil {

@@ -21,12 +21,12 @@ func (c *Client) Deploy(ctx context.Context) (common.Hash, error) {
 	case err != nil:
 		return common.Hash{}, err
 	case code != common.Hash{}:
-		return common.Hash{}, errorf(ErrInvalid, "there is a contract at %s already", c.address)
+		return common.Hash{}, errorf(ErrInvalid, "a contract already exists at %s", c.address)
 	}
 	first, delay := c.cfg.Rules.Committees()[0], c.cfg.Rules.MaxLife()
 	if c.version == contract.V1 {
 		if own := crypto.CreateAddress(c.cfg.Account, 0); own != c.address {
-			return common.Hash{}, errorf(ErrInvalid, "account %s makes its contract at %s, the network file names %s: use the account that allegro committee new --vault was given",
+			return common.Hash{}, errorf(ErrInvalid, "account %s would deploy at %s, but the network file names %s: use the account that was passed to allegro committee new --vault",
 				c.cfg.Account, own, c.address)
 		}
 	} else if want := vaultlist.Address(first, delay); want != c.address {
@@ -49,7 +49,7 @@ func (c *Client) Deploy(ctx context.Context) (common.Hash, error) {
 	case code == c.version.CodeHash():
 		return hash, nil
 	case to == nil:
-		return hash, errorf(ErrNotDeployed, "transaction %s made no vault at %s: the account has made a contract before, use a new one", hash, c.address)
+		return hash, errorf(ErrNotDeployed, "transaction %s created no vault at %s: the account has already deployed a contract; use a new account", hash, c.address)
 	}
-	return hash, errorf(ErrNotDeployed, "transaction %s made no vault at %s: the chain has no CREATE2 factory at %s", hash, c.address, to)
+	return hash, errorf(ErrNotDeployed, "transaction %s created no vault at %s: the chain has no CREATE2 factory at %s", hash, c.address, to)
 }

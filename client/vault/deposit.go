@@ -84,7 +84,7 @@ func (c *Client) planDeposit(ctx context.Context, asset netfile.Asset, amount *u
 		d.Amount = *amount
 	}
 	if d.Amount.IsZero() || d.Amount.Gt(&most) {
-		return d, outside, errorf(ErrInvalid, "account %s has %s outside the vault, of which %s stay for fees, those of an exit too: a deposit is above 0 and at most %s",
+		return d, outside, errorf(ErrInvalid, "account %s has %s outside the vault, of which %s is reserved for fees, including those of an exit: a deposit must be above 0 and at most %s",
 			d.Owner, netfile.FormatAmount(outside, asset.Decimals), formatFee(&kept), netfile.FormatAmount(most, asset.Decimals))
 	}
 	return d, outside, c.checkDeposit(ctx, d)
@@ -126,7 +126,7 @@ func (c *Client) checkDeposit(ctx context.Context, d Deposit) error {
 		return err
 	}
 	if fault := backing.Fault(); fault != "" {
-		return errorf(ErrWouldFail, "%s was not made, since the vault could not pay it back: %s", d, fault)
+		return errorf(ErrWouldFail, "%s was not made because the vault could not pay it back: %s", d, fault)
 	}
 	outside, err := chain.BalanceAt(ctx, head.Number, head.Hash, token, d.Owner)
 	if err == nil && outside.Lt(&d.Amount) {

@@ -46,7 +46,7 @@ type FeeError struct {
 
 // Error implements error.
 func (e *FeeError) Error() string {
-	return fmt.Sprintf("account %s has %s outside the vault, and the fee can be %s", e.Account, formatFee(&e.Balance), formatFee(&e.Fee))
+	return fmt.Sprintf("account %s has %s outside the vault, but the fee can be up to %s", e.Account, formatFee(&e.Balance), formatFee(&e.Fee))
 }
 
 // BudgetError means that a transaction's maximum fee exceeds the remaining [Budget].
@@ -54,7 +54,7 @@ type BudgetError struct{ Fee, Remaining uint256.Int }
 
 // Error implements error.
 func (e *BudgetError) Error() string {
-	return fmt.Sprintf("the fee can be %s, and the fee cap leaves %s", formatFee(&e.Fee), formatFee(&e.Remaining))
+	return fmt.Sprintf("the fee can be up to %s, but only %s is left under the fee cap", formatFee(&e.Fee), formatFee(&e.Remaining))
 }
 
 // WrongChainError means that the node serves another chain than the network's.
@@ -62,7 +62,7 @@ type WrongChainError struct{ Node, Network uint64 }
 
 // Error implements error.
 func (e *WrongChainError) Error() string {
-	return fmt.Sprintf("the node is on chain %d, and the network on chain %d", e.Node, e.Network)
+	return fmt.Sprintf("the node is on chain %d, but the network is on chain %d", e.Node, e.Network)
 }
 
 // TooEarlyError means that an exit is pending and its delay has not passed.
@@ -83,7 +83,7 @@ type UnreadError struct {
 
 // Error implements error.
 func (e *UnreadError) Error() string {
-	return fmt.Sprintf("a block has transaction %s, and what it did could not be read: %v", e.TxHash, e.Err)
+	return fmt.Sprintf("transaction %s was executed, but its result could not be read: %v", e.TxHash, e.Err)
 }
 
 // Unwrap returns the node's error.

@@ -162,7 +162,7 @@ func (c *Client) checkExit(ctx context.Context, caller common.Address, e Exit, w
 			return 0, 0, err
 		}
 		if !isContract {
-			return 0, 0, errorf(ErrNotOwner, "account %s is no contract: only its owner can ask for its exit", e.Owner)
+			return 0, 0, errorf(ErrNotOwner, "account %s is not a contract: only its owner can request its exit", e.Owner)
 		}
 	}
 	head, err := c.cfg.Chain.Header(ctx, tempo.Latest)

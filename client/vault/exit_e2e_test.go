@@ -35,7 +35,7 @@ func TestVaultReservePaysForAnExit(t *testing.T) {
 
 func TestVaultExitSaysWhatACentLacks(t *testing.T) {
 	l, pass := labOnAnvil(t, devchain.MaxBaseFee)
-	require.ErrorContains(t, l.exitWith(MinExitReserve, pass), "the fee can be 0.0143")
+	require.ErrorContains(t, l.exitWith(MinExitReserve, pass), "the fee can be up to 0.0143")
 }
 
 // labOnAnvil opens a vault on an anvil whose blocks all have one base fee. pass moves its clock on.

@@ -41,7 +41,7 @@ func ParseRequest(data []byte) (*Request, error) {
 	case err != nil:
 		return nil, err
 	case r.Schema != requestSchema:
-		return nil, fmt.Errorf("it has schema %q, want %q", r.Schema, requestSchema)
+		return nil, fmt.Errorf("it has schema %q, expected %q", r.Schema, requestSchema)
 	case (len(r.Transaction) > 0) == (len(r.Payments) > 0):
 		return nil, errors.New("it must have either a transaction or payments")
 	}

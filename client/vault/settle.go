@@ -164,13 +164,13 @@ func (b *batcher) result(tx *fastpay.Tx, o *tx76.Outcome) Result {
 func explain(r contract.Result) string {
 	switch r {
 	case contract.Turn:
-		return "a payment of the same payer has to come before: run this in the payee's home, or add the QC file of that"
+		return "an earlier payment of the same payer must be settled first: run this in the payee's home directory, or add that payment's QC file"
 	case contract.Funds:
-		return "the payer's money comes from a payment that is not on the chain yet: run this in the payee's home, or add the QC file of that"
+		return "the payer's money comes from a payment that is not on the chain yet: run this in the payee's home directory, or add that payment's QC file"
 	case contract.Expired:
 		return "its valid_before has passed"
 	case contract.Frozen:
-		return "the token's issuer does not let the payer pay"
+		return "the token's issuer has blocked the payer"
 	}
 	return r.String()
 }

@@ -81,15 +81,15 @@ func (c *Client) sponsorTransaction(ctx context.Context, raw []byte) (Sponsored,
 	op, step := c.recognize(tx)
 	switch {
 	case op == Sponsored{}:
-		return op, errorf(ErrBadRequest, "the file's transaction is something else than a deposit or an exit in the vault of network %s", c.cfg.Network.Name)
+		return op, errorf(ErrBadRequest, "the file's transaction is neither a deposit nor an exit in the vault of network %s", c.cfg.Network.Name)
 	case tx.Sender == c.cfg.Account:
-		return Sponsored{}, errorf(ErrInvalid, "the chain lets no account sponsor itself: give the file to another account, or send the transaction without a sponsor")
+		return Sponsored{}, errorf(ErrInvalid, "an account cannot sponsor itself: give the file to another account, or send the transaction without a sponsor")
 	}
 	switch err := c.cfg.Chain.CheckUnpaid(ctx, tx); {
 	case errors.Is(err, tempo.ErrCheckNonce):
-		return Sponsored{}, errorf(ErrRequestStale, "this file, or another one that %s wrote before it was sent, has been used", tx.Sender)
+		return Sponsored{}, errorf(ErrRequestStale, "the file's nonce is already used: this or another transaction of %s was executed", tx.Sender)
 	case errors.Is(err, tempo.ErrNotIncluded):
-		return Sponsored{}, errorf(ErrRequestExpired, "the file has expired at %s", formatTime(tx.ValidBefore))
+		return Sponsored{}, errorf(ErrRequestExpired, "the file expired at %s", formatTime(tx.ValidBefore))
 	case err != nil:
 		return Sponsored{}, err
 	}

@@ -18,12 +18,12 @@ func TestVaultSponsorPaysForNothingElse(t *testing.T) {
 		sponsor, elsewhere := *l.Client, *l.Client
 		sponsor.cfg.Account, sponsor.cfg.Budget = common.Address{9}, NewBudget(uint256.Int{}) // a valid request is refused for its fee
 		elsewhere.address = common.Address{1}
-		const other, form = "something else than a deposit or an exit", "not made for a sponsor"
+		const other, form = "neither a deposit nor an exit", "not signed for a sponsor"
 		for name, c := range map[string]struct {
 			change func(*tempo.Unpaid)
 			says   string
 		}{
-			"as written":     {func(*tempo.Unpaid) {}, "the fee cap leaves"},
+			"as written":     {func(*tempo.Unpaid) {}, "left under the fee cap"},
 			"a further call": {func(u *tempo.Unpaid) { u.Calls = append(u.Calls, u.Calls[1]) }, other},
 			"another vault":  {func(u *tempo.Unpaid) { u.Calls = elsewhere.depositCalls(l.deposit()) }, other},
 			"a creation":     {func(u *tempo.Unpaid) { u.Calls[0].To = nil }, other},
@@ -35,7 +35,7 @@ func TestVaultSponsorPaysForNothingElse(t *testing.T) {
 			"another key":    {func(u *tempo.Unpaid) { u.NonceKey.SetOne() }, form},
 			"another chain":  {func(u *tempo.Unpaid) { u.ChainID++ }, "is for chain"},
 			"too little gas": {func(u *tempo.Unpaid) { u.Gas-- }, "too little gas"},
-			"expired":        {func(u *tempo.Unpaid) { u.ValidBefore = 1 }, "has expired"},
+			"expired":        {func(u *tempo.Unpaid) { u.ValidBefore = 1 }, "expired at"},
 		} {
 			payer := l.payer()
 			payer.Key = richKey

@@ -44,7 +44,7 @@ var _ orders.Deliverer = (*Command)(nil)
 // one argument whatever it holds. The error says that there is no such program.
 func NewCommand(words []string) (*Command, error) {
 	if len(words) == 0 {
-		return nil, errors.New("order command: want a program and its arguments")
+		return nil, errors.New("order command: a program is required")
 	}
 	path, err := exec.LookPath(words[0])
 	if err == nil {
@@ -60,7 +60,7 @@ func NewCommand(words []string) (*Command, error) {
 // says how else the program ended, and the end of what it printed. A program that takes
 // longer than [Timeout], or than ctx, is killed with what it has started.
 func (c *Command) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("it did not end within %s and was killed", c.timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("it did not exit within %s and was killed", c.timeout))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, c.path, c.args...)
 	cmd.Env = append(os.Environ(), EnvMessageID+"="+orders.MessageID(id, m.Kind), EnvTxID+"="+id.Hex(), EnvKind+"="+string(m.Kind))
@@ -72,7 +72,7 @@ func (c *Command) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 	// It may have ended well as it was about to be killed, or have left something behind
 	// that holds its output: its exit code is what counts.
 	if cmd.ProcessState != nil && cmd.ProcessState.Success() {
-		logger.Debugw("a command has taken a message", "tx", id, "kind", m.Kind, "output", out.String())
+		logger.Debugw("the order command acknowledged a message", "tx", id, "kind", m.Kind, "output", out.String())
 		return nil
 	}
 	if cause := context.Cause(ctx); cause != nil {

@@ -50,7 +50,7 @@ func TestOnlyExitCode0Acknowledges(t *testing.T) {
 		"echo no such order >&2;false": `order command: exit status 1: "no such order\n"`,
 		`printf '\033[31mred'; exit 1`: `"\x1b[31mred"`,
 		"kill -9 $$":                   "order command: signal: killed",
-		"head -c 100000 /dev/zero | tr '\\0' x; echo end; exit 1": strings.Repeat("x", maxTail-4) + `end\n" behind 99492 bytes more`,
+		"head -c 100000 /dev/zero | tr '\\0' x; echo end; exit 1": strings.Repeat("x", maxTail-4) + `end\n" (99492 earlier bytes omitted)`,
 	} {
 		t.Run(text, func(t *testing.T) {
 			c, _ := script(t, text)
@@ -99,7 +99,7 @@ func TestSlowCommandIsKilled(t *testing.T) {
 	c, _ := script(t, "echo busy; exec sleep 600")
 	require.Equal(t, Timeout, c.timeout)
 	c.timeout = 100 * time.Millisecond
-	require.ErrorContains(t, c.Deliver(t.Context(), fastpay.ID{1}, told), "order command: it did not end within 100ms and was killed")
+	require.ErrorContains(t, c.Deliver(t.Context(), fastpay.ID{1}, told), "order command: it did not exit within 100ms and was killed")
 }
 
 func TestCommandMustExist(t *testing.T) {
@@ -109,7 +109,7 @@ func TestCommandMustExist(t *testing.T) {
 		require.ErrorContains(t, err, words[0])
 	}
 	_, err := NewCommand(nil)
-	require.ErrorContains(t, err, "want a program and its arguments")
+	require.ErrorContains(t, err, "a program is required")
 
 	// It is found once: another folder does not change what is run.
 	t.Chdir(t.TempDir())

@@ -15,7 +15,7 @@ import (
 func runApart(cmd *exec.Cmd) error {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
-		return fmt.Errorf("making a job: %w", err)
+		return fmt.Errorf("creating a job object: %w", err)
 	}
 	defer windows.CloseHandle(job)
 	// It starts suspended, so that it has no child before it is in the job.
@@ -25,7 +25,7 @@ func runApart(cmd *exec.Cmd) error {
 		return err
 	}
 	if err := resumeIn(job, uint32(cmd.Process.Pid)); err != nil {
-		return errors.Join(fmt.Errorf("starting it in a job: %w", err), cmd.Process.Kill(), cmd.Wait())
+		return errors.Join(fmt.Errorf("starting it in a job object: %w", err), cmd.Process.Kill(), cmd.Wait())
 	}
 	return cmd.Wait()
 }

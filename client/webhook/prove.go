@@ -16,7 +16,7 @@ var (
 	ErrNoQC = errors.New("message has no QC")
 	// ErrUnproved: the QC is none of this network, or not of the payment that the message
 	// speaks of. Whoever wrote the message lies, or has another network file.
-	ErrUnproved = errors.New("message is not proved by its QC")
+	ErrUnproved = errors.New("the QC does not prove the message")
 )
 
 // Prove verifies the QC of a message with nothing but the rules of the network file, as
@@ -49,14 +49,14 @@ func Prove(rules *fastpay.Rules, payee common.Address, d *orders.Document) (*fas
 		{"note", d.Note, env.Note.Hex()},
 	} {
 		if c.says != c.proved {
-			return nil, fmt.Errorf("%w: %s is %q, its QC says %s", ErrUnproved, c.name, c.says, c.proved)
+			return nil, fmt.Errorf("%w: %s is %q, but the QC has %s", ErrUnproved, c.name, c.says, c.proved)
 		}
 	}
 	if d.NoteText != "" && fastpay.NoteHash(d.NoteText) != env.Note {
-		return nil, fmt.Errorf("%w: note_text does not have the hash %s", ErrUnproved, env.Note)
+		return nil, fmt.Errorf("%w: note_text does not match the hash %s", ErrUnproved, env.Note)
 	}
 	if env.Recipient != payee {
-		return nil, fmt.Errorf("%w: it is of a payment to %s, not to %s", ErrUnproved, env.Recipient, payee)
+		return nil, fmt.Errorf("%w: the QC is for a payment to %s, not to %s", ErrUnproved, env.Recipient, payee)
 	}
 	return qc, nil
 }

@@ -28,18 +28,18 @@ func TestMessageThatItsQCDoesNotProveIsRefused(t *testing.T) {
 		change func(*orders.Document)
 		says   string
 	}{
-		"tx id":                    {func(d *orders.Document) { d.TxID = fastpay.ID{9}.Hex() }, "tx_id is"},
-		"payer":                    {func(d *orders.Document) { d.Payer = other.Hex() }, "payer is"},
-		"payee":                    {func(d *orders.Document) { d.Payee = other.Hex() }, "payee is"},
-		"asset":                    {func(d *orders.Document) { d.Asset = other.Hex() }, "asset is"},
-		"amount":                   {func(d *orders.Document) { d.Amount = "5000" }, `amount is "5000", its QC says 50`},
-		"amount spelled else":      {func(d *orders.Document) { d.Amount = "050" }, "amount is"},
-		"note":                     {func(d *orders.Document) { d.Note = common.Hash{}.Hex() }, "note is"},
-		"text of another note":     {func(d *orders.Document) { d.NoteText = "made up" }, "note_text does not"},
-		"QC of another payment":    {func(d *orders.Document) { *d.QC = w.qc(shop, 49).File() }, "tx_id is"},
-		"QC of another committee":  {func(d *orders.Document) { *d.QC = newWorld(t, "elsewhere").qc(shop, 50).File() }, "WRONG_COMMITTEE"},
-		"QC of two votes":          {func(d *orders.Document) { d.QC.View.Signers = d.QC.View.Signers[:2] }, "does not say what the bytes say"},
-		"QC whose view was forged": {func(d *orders.Document) { d.QC.View.Amount, d.Amount = "5000", "5000" }, "view.amount is 5000, the bytes say 50"},
+		"tx id":                      {func(d *orders.Document) { d.TxID = fastpay.ID{9}.Hex() }, "tx_id is"},
+		"payer":                      {func(d *orders.Document) { d.Payer = other.Hex() }, "payer is"},
+		"payee":                      {func(d *orders.Document) { d.Payee = other.Hex() }, "payee is"},
+		"asset":                      {func(d *orders.Document) { d.Asset = other.Hex() }, "asset is"},
+		"amount":                     {func(d *orders.Document) { d.Amount = "5000" }, `amount is "5000", but the QC has 50`},
+		"amount spelled differently": {func(d *orders.Document) { d.Amount = "050" }, "amount is"},
+		"note":                       {func(d *orders.Document) { d.Note = common.Hash{}.Hex() }, "note is"},
+		"text of another note":       {func(d *orders.Document) { d.NoteText = "made up" }, "note_text does not"},
+		"QC of another payment":      {func(d *orders.Document) { *d.QC = w.qc(shop, 49).File() }, "tx_id is"},
+		"QC of another committee":    {func(d *orders.Document) { *d.QC = newWorld(t, "elsewhere").qc(shop, 50).File() }, "WRONG_COMMITTEE"},
+		"QC of two votes":            {func(d *orders.Document) { d.QC.View.Signers = d.QC.View.Signers[:2] }, "does not say what the bytes say"},
+		"QC whose view was forged":   {func(d *orders.Document) { d.QC.View.Amount, d.Amount = "5000", "5000" }, "view.amount is 5000, the bytes say 50"},
 		"QC with a forged vote": {func(d *orders.Document) {
 			last := d.QC.QC[len(d.QC.QC)-1:]
 			d.QC.QC = strings.TrimSuffix(d.QC.QC, last) + map[bool]string{true: "1", false: "0"}[last == "0"]

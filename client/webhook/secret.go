@@ -47,10 +47,10 @@ func ParseSecret(text string) (Secret, error) {
 	}
 	key, err := base64.StdEncoding.Strict().DecodeString(encoded)
 	if err != nil {
-		return Secret{}, errors.New("webhook secret is not base64 behind " + secretPrefix)
+		return Secret{}, errors.New("webhook secret is not base64 after " + secretPrefix)
 	}
 	if len(key) < minSecret || len(key) > maxSecret {
-		return Secret{}, fmt.Errorf("webhook secret has %d bytes: want %d to %d", len(key), minSecret, maxSecret)
+		return Secret{}, fmt.Errorf("webhook secret has %d bytes: expected %d to %d", len(key), minSecret, maxSecret)
 	}
 	return Secret{key}, nil
 }
@@ -68,7 +68,7 @@ func LoadSecret(path string) (_ Secret, err error) {
 		return Secret{}, fmt.Errorf("webhook secret: %w", err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxSecretFile {
-		return Secret{}, fmt.Errorf("webhook secret: %s is no file with a secret", path)
+		return Secret{}, fmt.Errorf("webhook secret: %s is not a regular file of at most 1 KiB", path)
 	}
 	if err := private.Check(path, info.Mode()); err != nil {
 		return Secret{}, fmt.Errorf("webhook secret %w", err)

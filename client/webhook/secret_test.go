@@ -66,12 +66,12 @@ func TestFileOfASecretIsPrivate(t *testing.T) {
 	require.NoError(t, os.Chmod(path, 0o600))
 	require.NoError(t, os.WriteFile(path, []byte(strings.Repeat("x", maxSecretFile+1)), 0o600))
 	_, err = LoadSecret(path)
-	require.ErrorContains(t, err, "no file with a secret")
+	require.ErrorContains(t, err, "not a regular file of at most")
 	require.NoError(t, os.WriteFile(path, []byte("secret"), 0o600))
 	_, err = LoadSecret(path)
 	require.ErrorContains(t, err, path+": webhook secret does not start with whsec_")
 	_, err = LoadSecret(filepath.Dir(path))
-	require.ErrorContains(t, err, "no file with a secret")
+	require.ErrorContains(t, err, "not a regular file of at most")
 }
 
 func TestNoVerbPrintsASecret(t *testing.T) {

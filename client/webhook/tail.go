@@ -24,7 +24,7 @@ func (t *tail) Write(p []byte) (int, error) {
 // String quotes what is kept, and says how much is not.
 func (t *tail) String() string {
 	if left := t.whole - len(t.kept); left > 0 {
-		return fmt.Sprintf("%q behind %d bytes more", t.kept, left)
+		return fmt.Sprintf("%q (%d earlier bytes omitted)", t.kept, left)
 	}
 	return fmt.Sprintf("%q", t.kept)
 }

@@ -28,12 +28,12 @@ const (
 // then tells the message again, later, and its orders show what was answered.
 var (
 	// ErrSignature: nobody who has a secret wrote it. Do nothing that it says.
-	ErrSignature = errors.New("message is not signed by a secret that is known here")
+	ErrSignature = errors.New("message is not signed with a known secret")
 	// ErrTimestamp: it is signed, and too old or of the future: a recording, or one of the
 	// clocks is wrong.
-	ErrTimestamp = errors.New("message is not of now")
+	ErrTimestamp = errors.New("message timestamp is out of range")
 	// ErrDocument: it is signed, and not in the form of this version.
-	ErrDocument = errors.New("message is not of schema " + orders.Schema)
+	ErrDocument = errors.New("message does not match the schema " + orders.Schema)
 )
 
 // Verifier checks messages for a receiver. Make it with [NewVerifier]. Safe for concurrent
@@ -47,7 +47,7 @@ type Verifier struct {
 // one replaces another, a receiver has both.
 func NewVerifier(now func() time.Time, secrets ...Secret) (*Verifier, error) {
 	if now == nil || len(secrets) == 0 {
-		return nil, errors.New("webhook: verifier has no clock or no secret")
+		return nil, errors.New("webhook: a verifier requires a clock and at least one secret")
 	}
 	for _, s := range secrets {
 		if s.key == nil {
@@ -67,17 +67,17 @@ func NewVerifier(now func() time.Time, secrets ...Secret) (*Verifier, error) {
 func (v *Verifier) Verify(header http.Header, body []byte) (*orders.Document, error) {
 	id, timestamp := header.Values(HeaderID), header.Values(HeaderTimestamp)
 	if len(id) != 1 || len(timestamp) != 1 {
-		return nil, fmt.Errorf("%w: want one %s and one %s", ErrSignature, HeaderID, HeaderTimestamp)
+		return nil, fmt.Errorf("%w: expected one %s and one %s", ErrSignature, HeaderID, HeaderTimestamp)
 	}
 	if !v.signed(id[0], timestamp[0], header.Values(HeaderSignature), body) {
 		return nil, ErrSignature
 	}
 	seconds, err := strconv.ParseUint(timestamp[0], 10, 63)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s is no time", ErrTimestamp, HeaderTimestamp)
+		return nil, fmt.Errorf("%w: %s is not a Unix time", ErrTimestamp, HeaderTimestamp)
 	}
 	if age := v.now().Unix() - int64(seconds); age > int64(Tolerance/time.Second) || age < -int64(Tolerance/time.Second) {
-		return nil, fmt.Errorf("%w: by the clock here it was signed %d seconds ago, at most %s either way is allowed", ErrTimestamp, age, Tolerance)
+		return nil, fmt.Errorf("%w: it was signed %d seconds ago by the local clock; the tolerance is %s in either direction", ErrTimestamp, age, Tolerance)
 	}
 	return parse(id[0], body)
 }
@@ -101,16 +101,16 @@ func parse(id string, body []byte) (*orders.Document, error) {
 		return nil, fmt.Errorf("%w: %w", ErrDocument, err)
 	}
 	if d.Schema != orders.Schema {
-		return nil, fmt.Errorf("%w: it names schema %q", ErrDocument, d.Schema)
+		return nil, fmt.Errorf("%w: its schema is %q", ErrDocument, d.Schema)
 	}
 	switch d.Kind {
 	case orders.KindAccepted, orders.KindPaidInFull, orders.KindReversed, orders.KindFinal:
 	default:
-		return nil, fmt.Errorf("%w: it is of kind %q", ErrDocument, d.Kind)
+		return nil, fmt.Errorf("%w: unknown kind %q", ErrDocument, d.Kind)
 	}
 	// One message has one id, so that none is acted on under a second one.
 	if want := orders.MessageID(common.HexToHash(d.TxID), d.Kind); d.MessageID != want || d.TxID != common.HexToHash(d.TxID).Hex() || id != want {
-		return nil, fmt.Errorf("%w: %s is %q, message_id %q, and message %s of payment %q is %q", ErrDocument, HeaderID, id, d.MessageID, d.Kind, d.TxID, want)
+		return nil, fmt.Errorf("%w: %s is %q and message_id is %q, but the %s message of payment %q must have the id %q", ErrDocument, HeaderID, id, d.MessageID, d.Kind, d.TxID, want)
 	}
 	return d, nil
 }

@@ -180,13 +180,13 @@ func TestSignedMessageOfAnotherFormIsRefused(t *testing.T) {
 		change func(*orders.Document)
 		says   string
 	}{
-		"another schema":         {name, func(d *orders.Document) { d.Schema = "allegro.order/v2" }, `names schema "allegro.order/v2"`},
-		"another kind":           {name, func(d *orders.Document) { d.Kind = "refunded" }, `of kind "refunded"`},
-		"kind of another name":   {name, func(d *orders.Document) { d.Kind = orders.KindFinal }, "webhook-id is"},
-		"name in the body":       {name, func(d *orders.Document) { d.MessageID += "x" }, "webhook-id is"},
-		"name in the header":     {name + "x", func(*orders.Document) {}, "webhook-id is"},
-		"another payment's name": {name, func(d *orders.Document) { d.TxID = fastpay.ID{9}.Hex() }, "webhook-id is"},
-		"tx id spelled else":     {name, func(d *orders.Document) { d.TxID = strings.ToUpper(d.TxID) }, "webhook-id is"},
+		"another schema":            {name, func(d *orders.Document) { d.Schema = "allegro.order/v2" }, `its schema is "allegro.order/v2"`},
+		"another kind":              {name, func(d *orders.Document) { d.Kind = "refunded" }, `unknown kind "refunded"`},
+		"kind of another name":      {name, func(d *orders.Document) { d.Kind = orders.KindFinal }, "webhook-id is"},
+		"name in the body":          {name, func(d *orders.Document) { d.MessageID += "x" }, "webhook-id is"},
+		"name in the header":        {name + "x", func(*orders.Document) {}, "webhook-id is"},
+		"another payment's name":    {name, func(d *orders.Document) { d.TxID = fastpay.ID{9}.Hex() }, "webhook-id is"},
+		"tx id spelled differently": {name, func(d *orders.Document) { d.TxID = strings.ToUpper(d.TxID) }, "webhook-id is"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			d := documentOf(qc, orders.KindAccepted)
@@ -213,6 +213,6 @@ func TestVerifierNeedsClockAndSecrets(t *testing.T) {
 		func() (*Verifier, error) { return NewVerifier(clock, secretOf("shop"), Secret{}) },
 	} {
 		_, err := f()
-		require.ErrorContains(t, err, "webhook: verifier has")
+		require.Regexp(t, "^webhook: (a verifier requires|verifier has an empty secret)", err)
 	}
 }

@@ -62,7 +62,7 @@ func New(cfg Config) (*Webhook, error) {
 		return nil, err
 	}
 	if cfg.Secret.key == nil || cfg.Now == nil {
-		return nil, errors.New("webhook: config has no secret or no clock")
+		return nil, errors.New("webhook: Secret and Now are required")
 	}
 	transport := cfg.Transport
 	if transport == nil {
@@ -86,17 +86,17 @@ func CheckURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Hostname() == "":
-		return errors.New("webhook: the URL cannot be read: want one like https://shop.example/orders")
+		return errors.New("webhook: invalid URL: expected one like https://shop.example/orders")
 	case u.User != nil:
-		return fmt.Errorf("webhook: the URL at %s has a user: leave it out, messages are signed", u.Host)
+		return fmt.Errorf("webhook: the URL at %s contains a user name: remove it; messages are authenticated by their signature", u.Host)
 	case u.Fragment != "":
-		return fmt.Errorf("webhook: the URL at %s has a part behind #, which is never sent: leave it out", u.Host)
+		return fmt.Errorf("webhook: the URL at %s has a #fragment, which is never sent: remove it", u.Host)
 	case u.Scheme == "https" || u.Scheme == "http" && isLoopback(u.Hostname()):
 		return nil
 	case u.Scheme == "http":
-		return fmt.Errorf("webhook: http to %s shows every order to the network between: want https, or http to 127.0.0.1, [::1] or localhost", u.Host)
+		return fmt.Errorf("webhook: http to %s would send orders unencrypted: use https, or http to 127.0.0.1, [::1] or localhost", u.Host)
 	}
-	return fmt.Errorf("webhook: the URL at %s has scheme %q: want https", u.Host, u.Scheme)
+	return fmt.Errorf("webhook: the URL at %s has scheme %q: use https", u.Host, u.Scheme)
 }
 
 // isLoopback reports whether a host is this machine.
@@ -132,7 +132,7 @@ func (w *Webhook) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 		if errors.As(err, &whole) {
 			err = whole.Err // without the URL, whose query can hold a secret
 		}
-		return fmt.Errorf("webhook: the receiver was not reached: %w", err)
+		return fmt.Errorf("webhook: cannot reach the receiver: %w", err)
 	}
 	defer response.Body.Close()
 	// It is read also if nobody looks at it, so that the connection serves again. An
@@ -168,7 +168,7 @@ func judge(response *http.Response, answer []byte) error {
 		return fmt.Errorf("webhook: the receiver answered %s: %w", status, orders.ErrGone)
 	case class == 3:
 		// Where it leads is not told: it may repeat a token in the URL's query.
-		return fmt.Errorf("webhook: the receiver answered %s: a signed message follows no redirect, name the right URL", status)
+		return fmt.Errorf("webhook: the receiver answered %s: redirects are not followed; configure the final URL", status)
 	case len(answer) == 0:
 		return fmt.Errorf("webhook: the receiver answered %s", status)
 	}

@@ -72,10 +72,10 @@ func TestOnlyA2xxAcknowledges(t *testing.T) {
 		{201, "", ""},
 		{204, "", ""},
 		{299, "odd", ""},
-		{304, "", "304 Not Modified: a signed message follows no redirect"},
+		{304, "", "304 Not Modified: redirects are not followed"},
 		{400, "amount is not what was asked", `the receiver answered 400 Bad Request: "amount is not what was asked"`},
 		{401, "", "the receiver answered 401 Unauthorized"},
-		{410, "", "the receiver answered 410 Gone: the receiver wants no more messages"},
+		{410, "", "the receiver answered 410 Gone: the receiver has stopped delivery"},
 		{500, "bad\x1b[31m\nnews", `the receiver answered 500 Internal Server Error: "bad\x1b[31m\nnews"`},
 		{503, strings.Repeat("x", 10_000), `503 Service Unavailable: "` + strings.Repeat("x", maxQuote) + `"`},
 	} {
@@ -128,13 +128,13 @@ func TestOnly410EndsDelivery(t *testing.T) {
 // What is signed for one receiver is shown to no other, and the answer names what to do. It
 // repeats no part of a URL, which can hold a token.
 func TestRedirectIsNotFollowed(t *testing.T) {
-	elsewhere := answering(t, func(http.ResponseWriter, *http.Request) { t.Error("the message has wandered") })
+	elsewhere := answering(t, func(http.ResponseWriter, *http.Request) { t.Error("the message followed the redirect") })
 	for _, status := range []int{301, 302, 303, 307, 308} {
 		server := answering(t, func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, elsewhere.URL+"/?token=hunter2", status)
 		})
 		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, told)
-		require.ErrorContains(t, err, "follows no redirect, name the right URL")
+		require.ErrorContains(t, err, "redirects are not followed; configure the final URL")
 		require.NotContains(t, err.Error(), "hunter2")
 	}
 }
@@ -213,7 +213,7 @@ func TestUnreachableReceiverIsNamedWithoutItsURL(t *testing.T) {
 	broken := errors.New("no route to host")
 	w := newWebhook(t, "https://shop.example/orders?token=hush", transportFunc(func(*http.Request) (*http.Response, error) { return nil, broken }))
 	err := w.Deliver(t.Context(), fastpay.ID{1}, told)
-	require.EqualError(t, err, "webhook: the receiver was not reached: no route to host")
+	require.EqualError(t, err, "webhook: cannot reach the receiver: no route to host")
 	require.ErrorIs(t, err, broken)
 }
 
@@ -225,17 +225,17 @@ func TestURLsThatMessagesAreNotSentTo(t *testing.T) {
 		"http://127.8.8.8":                           "",
 		"http://[::1]:8080":                          "",
 		"http://localhost:8080":                      "",
-		"http://shop.example/orders?token=hush":      "webhook: http to shop.example shows every order to the network between",
-		"http://192.0.2.1":                           "webhook: http to 192.0.2.1 shows",
-		"http://localhost.example":                   "webhook: http to localhost.example shows",
-		"http://0.0.0.0":                             "webhook: http to 0.0.0.0 shows",
-		"ftp://shop.example?token=hush":              `webhook: the URL at shop.example has scheme "ftp": want https`,
-		"https://user:hush@shop.example":             "webhook: the URL at shop.example has a user",
-		"https://shop.example/orders?token=hush#top": "webhook: the URL at shop.example has a part behind #",
-		"shop.example?token=hush":                    "webhook: the URL cannot be read",
-		"https://":                                   "webhook: the URL cannot be read",
-		"https://shop.example:hush":                  "webhook: the URL cannot be read",
-		"":                                           "webhook: the URL cannot be read",
+		"http://shop.example/orders?token=hush":      "webhook: http to shop.example would send orders unencrypted",
+		"http://192.0.2.1":                           "webhook: http to 192.0.2.1 would send",
+		"http://localhost.example":                   "webhook: http to localhost.example would send",
+		"http://0.0.0.0":                             "webhook: http to 0.0.0.0 would send",
+		"ftp://shop.example?token=hush":              `webhook: the URL at shop.example has scheme "ftp": use https`,
+		"https://user:hush@shop.example":             "webhook: the URL at shop.example contains a user name",
+		"https://shop.example/orders?token=hush#top": "webhook: the URL at shop.example has a #fragment",
+		"shop.example?token=hush":                    "webhook: invalid URL",
+		"https://":                                   "webhook: invalid URL",
+		"https://shop.example:hush":                  "webhook: invalid URL",
+		"":                                           "webhook: invalid URL",
 	} {
 		_, err := New(Config{URL: url, Secret: secretOf("shop"), Now: clock})
 		if says == "" {
@@ -247,6 +247,6 @@ func TestURLsThatMessagesAreNotSentTo(t *testing.T) {
 	}
 	for _, cfg := range []Config{{URL: "https://shop.example", Now: clock}, {URL: "https://shop.example", Secret: secretOf("shop")}} {
 		_, err := New(cfg)
-		require.ErrorContains(t, err, "no secret or no clock")
+		require.ErrorContains(t, err, "Secret and Now are required")
 	}
 }

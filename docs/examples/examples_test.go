@@ -218,7 +218,7 @@ func testPeers(t *testing.T, p *place) {
 		shop, sold := open()
 		var told []string
 		for !slices.Contains(told, "final "+id+` exact "invoice 9"`) {
-			require.True(t, sold.Scan(), "it told %q", told)
+			require.True(t, sold.Scan(), "it printed %q", told)
 			told = append(told, sold.Text())
 		}
 		require.Contains(t, told, "accepted "+id+` exact "invoice 9"`)

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Waits over HTTP for a payment, and takes it once its QC is verified here: docs/integrators.md
+# Waits over HTTP for a payment, and accepts it once its QC is verified locally: docs/integrators.md
 # explains it.
 #
 #   receive.sh URL NETWORK.toml PAYEE UNITS
 #
-# URL is an aggregator's, NETWORK.toml comes from somebody you trust. It waits for a payment
-# that comes from now on, of pathUSD and at least UNITS, the token's smallest units. `allegro` is
-# in the PATH. It ends with 0 at CERTIFIED, which is good for a coffee: who sells cars asks a
-# chain node of their own for the final block.
+# URL is an aggregator's, NETWORK.toml comes from a trusted source. The script waits for a new
+# pathUSD payment of at least UNITS, the token's smallest units. `allegro` must be in the PATH.
+# The script exits with 0 at CERTIFIED, which is enough for a coffee. For a car, wait until your
+# own chain node reports the final block.
 set -euo pipefail
 usage() {
   printf '%s\n' 'usage: receive.sh URL NETWORK.toml PAYEE UNITS' "UNITS are the token's smallest units, in digits: 1000000 are 1.00 pathUSD" >&2
@@ -21,20 +21,20 @@ here=$(mktemp -d)
 listener=
 trap '[ -z "$listener" ] || kill "$listener" || true; rm -r "$here"' EXIT
 
-# ask ARGUMENTS: one request, again while nobody answers or the aggregator says that it cannot now.
+# ask ARGUMENTS: sends one request, and retries while the aggregator is down or busy.
 ask() { curl --silent --show-error --max-time 60 --retry 10 --retry-connrefused "$@"; }
 
 # latest: the ids of the latest payments from and to the payee.
 latest() { ask --fail "$url/api/v1/payments?limit=200&address=$payee" | jq -r '.payments[].tx_id'; }
 
-# take ID: believes the QC and not the aggregator. Beside the votes: is it this payee's money,
-# enough of it, and is there time left for the chain to take it?
+# take ID: verifies the QC instead of trusting the aggregator. It also checks the payee, the
+# amount, and that the chain has enough time left to settle the payment.
 least_left=$((min_settle / 2))
 take() {
-  ! grep -qx "$1" <<<"$known" || return 0 # what changes about these is not new
-  [ "$(ask "$url/api/v1/payments/$1/qc" -o "$here/qc.json" -w '%{http_code}')" = 200 ] || return 0 # an event tells when there is one
+  ! grep -qx "$1" <<<"$known" || return 0 # ignore updates of known payments
+  [ "$(ask "$url/api/v1/payments/$1/qc" -o "$here/qc.json" -w '%{http_code}')" = 200 ] || return 0 # no QC yet: another event will follow
   allegro qc verify "$here/qc.json" --network "$network" -o json >"$here/verified.json"
-  # Units may be more than jq's numbers hold: of two the longer one is greater.
+  # Amounts may exceed jq's precision, so compare them as strings, by length first.
   if jq -e --arg id "$1" --arg payee "${payee,,}" --arg units "$units" --argjson until $(($(date +%s) + least_left)) '
     .tx_id == $id and (.view.payee | ascii_downcase) == $payee and .symbol == "pathUSD"
     and (.view.amount | [length, .]) >= ($units | [length, .]) and (.view.valid_before | tonumber) >= $until' "$here/verified.json" >/dev/null; then
@@ -45,7 +45,7 @@ take() {
   known+=$'\n'$1
 }
 
-# take_latest: takes what the list has and no event tells.
+# take_latest: checks the latest payments, in case their events were missed.
 take_latest() {
   local ids id
   ids=$(latest)
@@ -54,20 +54,20 @@ take_latest() {
 
 known=$(latest)
 echo "waiting for $units units at $payee"
-event= last= # id of the last event: who comes back with it misses nothing
+event= last= # id of the last event, with which a reconnect misses nothing
 while :; do
-  # A stream says every 15 s that it is alive.
+  # The stream sends a keep-alive every 15 s.
   exec {events}< <(exec curl --silent --no-buffer --speed-limit 1 --speed-time 40 -H "Last-Event-ID: $last" "$url/api/v1/events?types=payment&address=$payee")
   listener=$!
   while read -r -u "$events" field value; do
     case $field in
       id:)
-        # The first stream began at the newest event: the list has what came before.
+        # The first stream starts at the newest event, so read earlier payments from the list.
         [ -n "$last" ] || take_latest
         last=$value ;;
       event:) event=$value ;;
       data:)
-        # After a reset events are missing: the list has what they told.
+        # A reset means that events were lost, so read the list again.
         if [ "$event" = reset ]; then take_latest; else id=$(jq -r .tx_id <<<"$value") && take "$id"; fi ;;
     esac
   done

@@ -44,7 +44,7 @@ func (p *place) startReceiver(t *testing.T, address string) (r *receiver, url st
 	url, ok := strings.CutPrefix(line, "listening at ")
 	if !ok {
 		r.kill()
-		t.Fatalf("the receiver does not listen: %q %s", line, &problems)
+		t.Fatalf("the receiver is not listening: %q %s", line, &problems)
 	}
 	return r, url
 }
@@ -67,7 +67,7 @@ func next[T any](t *testing.T, p *place, from <-chan T) (v T) {
 	select {
 	case v = <-from:
 	case <-p.ctx.Done():
-		t.Fatal("nothing came: ", p.ctx.Err())
+		t.Fatal("no message arrived: ", p.ctx.Err())
 	}
 	return v
 }

@@ -23,8 +23,8 @@ const (
 
 // Why there is no sum.
 var (
-	ErrBusy   = errors.New("too many are asking for transfers")
-	ErrPruned = errors.New("the chain's node no longer has the logs of that time")
+	ErrBusy   = errors.New("too many concurrent transfer queries")
+	ErrPruned = errors.New("the chain node has pruned the logs of that period")
 )
 
 // Chain is what a Counter asks of a node. [tempo.Chain] is one.

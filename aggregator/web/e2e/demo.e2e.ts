@@ -184,7 +184,7 @@ describe('the page of a demo', () => {
     for (const [text, says] of [
       [uri.replace(/network=[0-9a-f]{64}/, `network=${'0'.repeat(64)}`), 'It is for another network'],
       [uri.replace(/expires=\d+/, 'expires=1000000000'), 'It has expired'],
-      [`${uri}&tip=1`, 'this request asks for "tip", which this version does not know'],
+      [`${uri}&tip=1`, 'it has the parameter "tip", which this version does not support'],
     ] as const) {
       await asked.fill(text);
       await page.getByText(says).waitFor();

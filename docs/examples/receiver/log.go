@@ -63,7 +63,7 @@ func (l *orderLog) note(d *orders.Document) (isNew bool) {
 	}
 	_, err := fmt.Fprintln(l.file, d.MessageID, d.Payer, d.Asset, d.Amount, verdictOf(d), d.Note)
 	if err = errors.Join(err, l.file.Sync()); err != nil {
-		log.Fatal("receiver: noting an order: ", err)
+		log.Fatal("receiver: recording an order: ", err)
 	}
 	l.has[d.MessageID] = true
 	return true

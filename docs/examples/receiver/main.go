@@ -30,11 +30,11 @@ func main() { log.Fatal("receiver: ", run(os.Args[1:], os.Stdout)) }
 // run is the program.
 func run(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("receiver", flag.ContinueOnError)
-	networkPath := flags.String("network", "network.toml", "network `FILE`, from somebody you trust")
+	networkPath := flags.String("network", "network.toml", "network `FILE` from a trusted source")
 	secretPath := flags.String("secret", "webhook.secret", "`FILE` with the secret that the peer signs with")
 	payee := flags.String("payee", "", "`ADDRESS` of the shop")
-	ordersPath := flags.String("orders", "orders.log", "`FILE` of what was told")
-	address := flags.String("listen", "127.0.0.1:8080", "`ADDRESS` to listen at; TLS is the business of a proxy before it")
+	ordersPath := flags.String("orders", "orders.log", "`FILE` in which received messages are recorded")
+	address := flags.String("listen", "127.0.0.1:8080", "`ADDRESS` to listen on; use a reverse proxy for TLS")
 	node := flags.String("chain", "", "`URL` of a chain node; without one, ordinary transfers are refused")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -56,7 +56,7 @@ func run(args []string, out io.Writer) error {
 		return err
 	}
 	if !common.IsHexAddress(*payee) {
-		return fmt.Errorf("payee %q is no address: want 0x and 40 hex digits", *payee)
+		return fmt.Errorf("payee %q is not an address: expected 0x and 40 hex digits", *payee)
 	}
 	told, err := openLog(*ordersPath)
 	if err != nil {

@@ -27,7 +27,7 @@ func (s *shop) prove(ctx context.Context, d *orders.Document) error {
 		t := orders.Transfer{TxHash: r.TxHash, LogIndex: r.LogIndex, Block: r.Block.Number, Memo: r.Memo}
 		if t == *d.Transfer && t.ID().Hex() == d.TxID && r.From.Hex() == d.Payer && r.Token.Hex() == d.Asset && r.Amount.Dec() == d.Amount {
 			if _, inLane := s.rules.LaneOf(r.Sender, r.NonceKey); inLane { // else its QC could be shown for a second order
-				return errors.New("a payment of the network has to come with its QC")
+				return errors.New("an Allegro payment must come with its QC")
 			}
 			return nil
 		}

@@ -24,7 +24,7 @@ import (
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("shop: want HOME INVOICE")
+		log.Fatal("usage: shop HOME INVOICE")
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()

@@ -47,7 +47,7 @@ type submit struct {
 // run is the program.
 func run(args []string, in io.Reader, out io.Writer) error {
 	flags := flag.NewFlagSet("sign", flag.ContinueOnError)
-	networkPath := flags.String("network", "network.toml", "network `FILE`, from somebody you trust and not from the aggregator")
+	networkPath := flags.String("network", "network.toml", "network `FILE` from a trusted source, not from the aggregator")
 	keyPath := flags.String("key", "key.hex", "`FILE` with the account's private key")
 	to := flags.String("to", "", "`ADDRESS` of the payee")
 	amount := flags.String("amount", "", "`UNITS` of the network's first token")
@@ -72,14 +72,14 @@ func run(args []string, in io.Reader, out io.Writer) error {
 		return fmt.Errorf("amount %q: %w", *amount, err)
 	}
 	if !common.IsHexAddress(*to) {
-		return fmt.Errorf("payee %q is no address: want 0x and 40 hex digits", *to)
+		return fmt.Errorf("payee %q is not an address: expected 0x and 40 hex digits", *to)
 	}
 	var p plan
 	if err := json.NewDecoder(in).Decode(&p); err != nil {
 		return fmt.Errorf("reading the plan: %w", err)
 	}
 	if len(p.Envelope) == 0 {
-		return errors.New("standard input has no plan: it has what the aggregator answered instead")
+		return errors.New("standard input has no plan: the aggregator probably returned an error")
 	}
 	want := order{to: common.HexToAddress(*to), asset: common.Address(network.Assets[0].Address), amount: *units, maxFee: *maxFee}
 	signed, err := sign(rules, key, &p, &want)
@@ -106,9 +106,9 @@ func sign(rules *fastpay.Rules, key *ecdsa.PrivateKey, p *plan, want *order) (*s
 	case env.Sender != crypto.PubkeyToAddress(key.PublicKey):
 		return nil, fmt.Errorf("the plan is for payer %s, not for this account: nothing was signed", env.Sender)
 	case env.Recipient != want.to, env.Asset != want.asset, !env.Amount.Eq(&want.amount):
-		return nil, fmt.Errorf("the plan pays %s units of %s to %s, which is not the order: nothing was signed", env.Amount.Dec(), env.Asset, env.Recipient)
+		return nil, fmt.Errorf("the plan pays %s units of %s to %s, which differs from the order: nothing was signed", env.Amount.Dec(), env.Asset, env.Recipient)
 	case env.ID() != p.TxID:
-		return nil, fmt.Errorf("the plan names tx id %s, its envelope has %s: nothing was signed", p.TxID, env.ID())
+		return nil, fmt.Errorf("the plan names tx id %s, but its envelope has %s: nothing was signed", p.TxID, env.ID())
 	}
 	committee, ok := rules.Committee(env.CommitteeID)
 	if !ok {

@@ -30,7 +30,7 @@ func main() {
 
 // run is the program.
 func run(ctx context.Context, args []string, out io.Writer) (err error) {
-	usage := errors.New("want HOME pay PAYEE AMOUNT INVOICE or HOME receive AMOUNT INVOICE")
+	usage := errors.New("usage: wallet HOME pay PAYEE AMOUNT INVOICE, or wallet HOME receive AMOUNT INVOICE")
 	if len(args) == 0 {
 		return usage
 	}

@@ -15,7 +15,7 @@ import (
 // pay pays an invoice once, however often it is called, and waits for the QC.
 func (w *wallet) pay(ctx context.Context, out io.Writer, payee, amount, invoice string) error {
 	if !common.IsHexAddress(payee) {
-		return fmt.Errorf("payee %q is no address: want 0x and 40 hex digits", payee)
+		return fmt.Errorf("payee %q is not an address: expected 0x and 40 hex digits", payee)
 	}
 	units, err := netfile.ParseAmount(amount, w.asset.Decimals)
 	if err != nil {

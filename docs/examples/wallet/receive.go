@@ -73,7 +73,7 @@ func (w *wallet) handOver(out io.Writer, id fastpay.ID) error {
 	var now, least uint64
 	w.Replica().Read(func(b *fastpay.Board) { now, least = b.Finalized().Time, leastLeft(b.Rules()) })
 	if validBefore := qc.Tx().Envelope().ValidBefore; validBefore < now+least {
-		return fmt.Errorf("payment %s expires at chain time %d, it is %d now: hand over nothing before it is FINALIZED", id, validBefore, now)
+		return fmt.Errorf("payment %s expires at chain time %d and the chain time is %d: do not hand over goods until it is FINALIZED", id, validBefore, now)
 	}
 	file, err := json.Marshal(qc.File())
 	if err != nil {

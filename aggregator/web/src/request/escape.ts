@@ -20,9 +20,9 @@ export function unescape(text: string): string {
       bytes.push(c.charCodeAt(0));
     } else if (c === '%') {
       const digits = String.fromCharCode(...written.slice(i + 1, i + 3));
-      if (!/^[0-9A-F]{2}$/.test(digits)) throw new Error(`%${digits} is no byte: want % and two upper-case hex digits`);
+      if (!/^[0-9A-F]{2}$/.test(digits)) throw new Error(`%${digits} is not a valid escape: expected % and two upper-case hex digits`);
       const byte = Number.parseInt(digits, 16);
-      if (LITERAL.test(String.fromCharCode(byte))) throw new Error(`%${digits} stands for ${String.fromCharCode(byte)}, which must stand for itself`);
+      if (LITERAL.test(String.fromCharCode(byte))) throw new Error(`%${digits} encodes ${String.fromCharCode(byte)}, which must not be escaped`);
       bytes.push(byte);
       i += 2;
     } else {

@@ -7,10 +7,10 @@ const BASE58 = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz';
 /** What is wrong with a multiaddr that a request is to name; null if nothing is. */
 export function peerFault(text: string): string | null {
   const size = new TextEncoder().encode(text).length;
-  if (size > MAX_PEER) return `peer has ${size} bytes: at most ${MAX_PEER} are possible`;
+  if (size > MAX_PEER) return `peer has ${size} bytes: it must be at most ${MAX_PEER}`;
   const [, protocol = '', host = '', port = '', id = ''] = /^\/(ip4|ip6|dns4|dns6|dns)\/([^/]+)\/(?:tcp\/([^/]+)|udp\/(?:[^/]+)\/quic-v1)\/p2p\/([^/]+)$/.exec(text) ?? [];
-  if (protocol === '') return `peer ${JSON.stringify(text)} is no address that peers dial: want one like /ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…`;
-  const fault = hostFault(protocol, host) ?? portFault(port || (text.split('/')[4] ?? '')) ?? (isPeerId(id) ? null : 'want a peer id like 12D3KooW…');
+  if (protocol === '') return `peer ${JSON.stringify(text)} is not a dialable address: expected one like /ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…`;
+  const fault = hostFault(protocol, host) ?? portFault(port || (text.split('/')[4] ?? '')) ?? (isPeerId(id) ? null : 'expected a peer id like 12D3KooW…');
   return fault === null ? null : `peer ${text}: ${fault}`;
 }
 
@@ -36,7 +36,7 @@ function isLoopback(protocol: string, host: string): boolean {
 }
 
 function hostFault(protocol: string, host: string): string | null {
-  if (protocol.startsWith('dns')) return /^[a-z0-9.-]+$/.test(host) ? null : 'want a host name of lower-case letters, digits, hyphens and dots';
+  if (protocol.startsWith('dns')) return /^[a-z0-9.-]+$/.test(host) ? null : 'expected a host name of lower-case letters, digits, hyphens and dots';
   if (protocol === 'ip4') {
     const parts = host.split('.');
     if (parts.length !== 4 || !parts.every((p) => /^(0|[1-9][0-9]{0,2})$/.test(p) && Number(p) < 256)) return `${host} is not an ip4 address`;
@@ -48,13 +48,13 @@ function hostFault(protocol: string, host: string): string | null {
   } catch {
     return `${host} is not an ip6 address`;
   }
-  if (/^::ffff:[0-9a-f]+:[0-9a-f]+$/.test(spelled)) return `${host} is an IPv4 address: want /ip4/`;
-  if (spelled !== host) return `want /ip6/${spelled}`;
+  if (/^::ffff:[0-9a-f]+:[0-9a-f]+$/.test(spelled)) return `${host} is an IPv4 address: expected /ip4/`;
+  if (spelled !== host) return `expected /ip6/${spelled}`;
   return host === '::' ? 'it cannot be dialed' : null;
 }
 
 function portFault(text: string): string | null {
-  if (!/^[1-9][0-9]*$/.test(text)) return `${text} is no port: want a number from 1 to 65535, without zeros in front`;
+  if (!/^[1-9][0-9]*$/.test(text)) return `${text} is not a port: expected a number from 1 to 65535, without leading zeros`;
   return Number(text) > 65535 ? `port ${text} is above 65535` : null;
 }
 

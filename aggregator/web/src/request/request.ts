@@ -51,24 +51,24 @@ const LINK = /^https?:\/\/[^#]+#\/request\/\d+\//;
 export function parseRequest(pasted: string): PaymentRequest {
   const uri = pasted.replace(WRAPPED, '').replace(LINK, '');
   const size = new TextEncoder().encode(uri).length;
-  if (size > MAX_LENGTH) throw new Error(`it has ${size} bytes: at most ${MAX_LENGTH} are possible`);
+  if (size > MAX_LENGTH) throw new Error(`it has ${size} bytes: it must be at most ${MAX_LENGTH}`);
   if (uri.slice(0, SCHEME.length).toLowerCase() !== SCHEME) throw new Error(`it does not start with ${SCHEME} and a payee`);
   const at = uri.indexOf('?');
   const payee = uri.slice(SCHEME.length, at < 0 ? undefined : at);
   checkAddress('payee', payee);
-  if (at < 0) throw new Error('it has nothing behind the payee: want ?network=…');
+  if (at < 0) throw new Error('it has nothing after the payee: expected ?network=…');
   const query = uri.slice(at + 1);
-  if (query.includes('?') && query.toLowerCase().includes(`${SCHEME}0x`)) throw new Error('another request follows in the same text: paste one, once');
+  if (query.includes('?') && query.toLowerCase().includes(`${SCHEME}0x`)) throw new Error('the text contains more than one request: paste only one');
   const values = new Map<string, string[]>();
   let last = -1;
   for (const pair of query.split('&')) {
     const equals = pair.indexOf('=');
     const key = equals < 0 ? pair : pair.slice(0, equals);
     const place = KEYS.indexOf(key);
-    if (place < 0) throw new Error(`this request asks for ${JSON.stringify(key)}, which this version does not know`);
+    if (place < 0) throw new Error(`it has the parameter ${JSON.stringify(key)}, which this version does not support`);
     if (equals < 0) throw new Error(`${key} has no value`);
-    if (place === last && key !== 'peer') throw new Error(`${key} stands in it twice`);
-    if (place < last) throw new Error(`${key} stands behind ${KEYS[last]}: the order is ${KEYS.join(', ')}, and only peer is repeated`);
+    if (place === last && key !== 'peer') throw new Error(`${key} appears twice`);
+    if (place < last) throw new Error(`${key} comes after ${KEYS[last]}: the order must be ${KEYS.join(', ')}, and only peer may be repeated`);
     checkPresent(last, place);
     last = place;
     const value = told(key, () => unescape(pair.slice(equals + 1)));
@@ -90,15 +90,15 @@ export function parseRequest(pasted: string): PaymentRequest {
 /** What a request cannot ask for; null if nothing is wrong. */
 export function requestFault(r: PaymentRequest): string | null {
   if (r.amount <= 0n) return 'amount is 0: ask for at least 1 token unit';
-  if (r.amount > MAX_AMOUNT) return 'amount is too large: amounts are below 2^128 units';
-  if (r.expires > MAX_EXPIRES) return `expires is ${r.expires}: times after the year 9999, ${MAX_EXPIRES}, are not possible`;
-  if (r.peers.length > MAX_PEERS) return `it has ${r.peers.length} peers: at most ${MAX_PEERS} are possible`;
+  if (r.amount > MAX_AMOUNT) return 'amount is too large: it must be below 2^128 units';
+  if (r.expires > MAX_EXPIRES) return `expires is ${r.expires}: it must be at most ${MAX_EXPIRES}, the end of the year 9999`;
+  if (r.peers.length > MAX_PEERS) return `it has ${r.peers.length} peers: it must have at most ${MAX_PEERS}`;
   const note = noteFault(r.note);
   if (note !== null) return note;
   for (const [i, peer] of r.peers.entries()) {
     const fault = peerFault(peer);
     if (fault !== null) return fault;
-    if (r.peers.indexOf(peer) !== i) return `peer ${peer} stands in it twice`;
+    if (r.peers.indexOf(peer) !== i) return `peer ${peer} appears twice`;
   }
   return null;
 }
@@ -106,7 +106,7 @@ export function requestFault(r: PaymentRequest): string | null {
 /** What is wrong with a note: it could hide or pose as something else where it is shown. */
 export function noteFault(note: string): string | null {
   const size = new TextEncoder().encode(note).length;
-  if (size > MAX_NOTE) return `note has ${size} bytes: at most ${MAX_NOTE} are possible`;
+  if (size > MAX_NOTE) return `note has ${size} bytes: it must be at most ${MAX_NOTE}`;
   for (const c of note) {
     if (/^\p{Cs}$/u.test(c)) return 'note is not UTF-8';
     if (!/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(c)) {
@@ -132,20 +132,20 @@ function checkPresent(last: number, place: number): void {
 }
 
 function checkAddress(what: string, text: string): string {
-  if (!/^0x[0-9a-fA-F]{40}$/.test(text)) throw new Error(`${what} ${JSON.stringify(text)} is not an address: want 0x and 40 hex digits`);
+  if (!/^0x[0-9a-fA-F]{40}$/.test(text)) throw new Error(`${what} ${JSON.stringify(text)} is not an address: expected 0x and 40 hex digits`);
   if (addressFault(text) === null) return text;
-  if (text === text.toLowerCase()) throw new Error(`${what} ${text} has no checksum, so that a typing error would not show: want its upper and lower case`);
+  if (text === text.toLowerCase()) throw new Error(`${what} ${text} has no checksum, so a typo would go unnoticed: use its mixed-case form`);
   throw new Error(`${what} ${text} has a wrong checksum: a digit was mistyped`);
 }
 
 function digestOf(text: string): string {
-  if (!/^[0-9a-f]{64}$/.test(text)) throw new Error(`${JSON.stringify(text)} is not a digest: want 64 lower-case hex digits`);
+  if (!/^[0-9a-f]{64}$/.test(text)) throw new Error(`${JSON.stringify(text)} is not a digest: expected 64 lower-case hex digits`);
   return `0x${text}`;
 }
 
 function amountOf(text: string): bigint {
   if (!/^(0|[1-9][0-9]*)$/.test(text) || BigInt(text) > MAX_AMOUNT) {
-    throw new Error(`${JSON.stringify(text)} is not a number of token units: want decimal digits without zeros in front, below 2^128`);
+    throw new Error(`${JSON.stringify(text)} is not a number of token units: expected decimal digits without leading zeros, below 2^128`);
   }
   return BigInt(text);
 }
@@ -153,7 +153,7 @@ function amountOf(text: string): bigint {
 function expiresOf(text: string | undefined): bigint {
   if (text === undefined) return 0n;
   if (!/^[1-9][0-9]*$/.test(text) || BigInt(text) >= 1n << 64n) {
-    throw new Error(`${JSON.stringify(text)} is not a time: want Unix seconds without zeros in front, or leave it out`);
+    throw new Error(`${JSON.stringify(text)} is not a time: expected Unix seconds without leading zeros, or leave it out`);
   }
   return BigInt(text);
 }
