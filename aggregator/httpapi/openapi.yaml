@@ -526,6 +526,16 @@ components:
             BUDGET_EXHAUSTED, PAYER_LIMIT or SETTLEMENT_BACKLOG. Later versions may add codes.
         hint: {type: string, description: 'Suggested remedy'}
         details: {type: object}
+        fields: {$ref: '#/components/schemas/ErrorFields'}
+    ErrorFields:
+      type: object
+      additionalProperties: false
+      description: The numbers in the message of a reject code, such as INSUFFICIENT_FUNDS. Read them here instead of parsing the message
+      required: [template]
+      properties:
+        template: {type: string, description: 'The message, with {name} in place of each amount and time'}
+        amounts: {type: object, additionalProperties: {type: string, pattern: '^-?(0|[1-9][0-9]*)$'}, description: 'Token units by name. INSUFFICIENT_FUNDS has spendable, which can be negative, needed, confirmed, certified_in and certified_out'}
+        times: {type: object, additionalProperties: {type: integer, minimum: 0}, description: 'Chain times in Unix seconds by name, such as until'}
     SubmitRequest:
       type: object
       additionalProperties: false

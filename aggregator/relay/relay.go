@@ -3,7 +3,6 @@ package relay
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -139,12 +138,13 @@ func (r *Relay) checkSlot(env *fastpay.Envelope, o *planner.Order) error {
 		return nil
 	}
 	first := taken.Envelope()
+	until := fastpay.ChainTime("until", first.ValidBefore)
 	if o.Matches(env.Sender, &first) {
-		return fmt.Errorf("%w: the identical payment %s is waiting for a quorum: submit it again; prepare a new one only to pay twice, or after it expires at chain time %d",
-			fastpay.TemporaryUnavailable, taken.ID(), first.ValidBefore)
+		return fastpay.Errorf("%w: the identical payment %s is waiting for a quorum: submit it again; prepare a new one only to pay twice, or after it expires at %v",
+			fastpay.TemporaryUnavailable, taken.ID(), until)
 	}
-	return fmt.Errorf("%w: payment %s is already signed for slot %d and is waiting for a quorum: submit it again, or wait until it expires at chain time %d",
-		fastpay.TemporaryUnavailable, taken.ID(), first.Seq, first.ValidBefore)
+	return fastpay.Errorf("%w: payment %s is already signed for slot %d and is waiting for a quorum: submit it again, or wait until it expires at %v",
+		fastpay.TemporaryUnavailable, taken.ID(), first.Seq, until)
 }
 
 // inSlot returns a payment that counts and has not expired in the slot of an envelope, nil if
