@@ -7,19 +7,21 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/aggregator/archive"
+	"github.com/allegro-p2p/allegro/aggregator/httpapi"
 	"github.com/allegro-p2p/allegro/aggregator/relay"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
-	"github.com/allegro-p2p/allegro/p2p/notekeeper"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
 	"github.com/allegro-p2p/allegro/tempo"
+	log "github.com/ipfs/go-log/v2"
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/sync/errgroup"
 )
+
+var logger = log.Logger("allegro/aggregator")
 
 // Config is what an aggregator needs.
 type Config struct {
@@ -95,11 +97,11 @@ func (c *Config) Validate() error {
 
 // Aggregator is a mirror as a peer. Make it with [New] and run it once.
 type Aggregator struct {
-	cfg     Config
-	replica *replica.Replica
-	archive *archive.Archive
-	node    *p2p.Node
-	relay   *relay.Relay
+	cfg       Config
+	assembly  *peer.Assembly
+	archive   *archive.Archive
+	relay     *relay.Relay
+	transfers httpapi.Transfers // nil if Config.Chain lacks the capability
 }
 
 // New returns an aggregator with what its store holds. Nothing runs yet.
@@ -108,39 +110,38 @@ func New(cfg Config) (*Aggregator, error) {
 		return nil, err
 	}
 	a := &Aggregator{cfg: cfg}
+	var ok bool
+	if a.transfers, ok = cfg.Chain.(httpapi.Transfers); !ok {
+		logger.Warn("Config.Chain lacks the methods HeaderByNumber, KeepsLogs and Received of httpapi.Transfers: the page cannot show ordinary transfers")
+	}
 	var err error
-	a.replica, err = replica.New(replica.Config{
+	a.assembly, err = peer.Assemble(p2p.RoleAggregator, replica.Config{
 		Rules: cfg.Rules, Limits: cfg.Limits, Chain: cfg.Chain, Store: cfg.Store,
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("aggregator: %w", err)
+		return nil, err
 	}
 	a.archive, err = archive.Open(archive.Config{
-		Rules: cfg.Rules, Store: cfg.Store, Source: a.replica, Limits: cfg.Limits, Retention: cfg.Retention,
+		Rules: cfg.Rules, Store: cfg.Store, Source: a.Replica(), Limits: cfg.Limits, Retention: cfg.Retention,
 		Now: cfg.Now, Registerer: cfg.Registerer,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("aggregator: %w", err)
 	}
-	node := cfg.Node
-	node.Role, node.Rules, node.Registerer = p2p.RoleAggregator, cfg.Rules, cfg.Registerer
-	node.Sink, node.Responder, node.Held = a.replica, &archive.Responder{Replica: a.replica, Archive: a.archive}, a.replica
-	node.NoteKeeper = notekeeper.New(cfg.Rules.ChainID(), a.replica, cfg.Store, cfg.Registerer)
-	if a.node, err = p2p.New(node); err != nil {
-		return nil, fmt.Errorf("aggregator: %w", err)
+	if err := a.assembly.Connect(cfg.Node, a.Replica(), &archive.Responder{Replica: a.Replica(), Archive: a.archive}); err != nil {
+		return nil, err
 	}
-	a.node.OnPeer(a.replica.PeerEvent)
-	a.relay = relay.New(relay.Config{Rules: cfg.Rules, Replica: a.replica, Node: a.node, Chain: cfg.Chain, Now: cfg.Now, Archive: a.archive, Lanes: cfg.Chain})
+	a.relay = relay.New(relay.Config{Rules: cfg.Rules, Replica: a.Replica(), Node: a.Node(), Chain: cfg.Chain, Now: cfg.Now, Archive: a.archive, Lanes: cfg.Chain})
 	a.watch()
 	return a, nil
 }
 
 // Node is the peer, for commands and tests that look at the network.
-func (a *Aggregator) Node() *p2p.Node { return a.node }
+func (a *Aggregator) Node() *p2p.Node { return a.assembly.Node }
 
 // Replica is what the aggregator knows now.
-func (a *Aggregator) Replica() *replica.Replica { return a.replica }
+func (a *Aggregator) Replica() *replica.Replica { return a.assembly.Replica }
 
 // Archive is what the aggregator has on disk, and may show.
 func (a *Aggregator) Archive() *archive.Archive { return a.archive }
@@ -150,21 +151,13 @@ func (a *Aggregator) Relay() *relay.Relay { return a.relay }
 
 // Run mirrors the network until ctx ends, and returns why it ended.
 func (a *Aggregator) Run(ctx context.Context) error {
-	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return a.node.Run(ctx) })
-	g.Go(func() error { return a.replica.Run(ctx, a.node) })
-	g.Go(func() error { return a.archive.Run(ctx) })
-	g.Go(func() error { return a.followChain(ctx) })
-	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {
-		return fmt.Errorf("aggregator: %w", err)
-	}
-	return nil
+	return a.assembly.Run(ctx, a.archive.Run, a.followChain)
 }
 
 // followChain feeds what the node shows to the Board and the relay.
 func (a *Aggregator) followChain(ctx context.Context) error {
 	return a.cfg.Follower.Run(ctx, func(u tempo.Update) error {
-		peer.Advance(a.replica, u)
+		peer.Advance(a.Replica(), u)
 		a.relay.Follow(fastpay.Block(u.Finalized), u.Progress(), u.FinalizedSeen)
 		return nil
 	})

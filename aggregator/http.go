@@ -6,6 +6,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/aggregator/httpapi"
 	"github.com/allegro-p2p/allegro/aggregator/web"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/prometheus/client_golang/prometheus"
@@ -30,19 +31,13 @@ func (a *Aggregator) HTTP(cfg HTTPConfig) (*httpapi.Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("aggregator: %w", err)
 	}
-	describer := document.NewDescriber(cfg.File, a.cfg.Rules, a.node, a.replica)
-	transfers, _ := a.cfg.Chain.(httpapi.Transfers)
+	describer := document.NewDescriber(cfg.File, a.cfg.Rules, a.Node(), a.Replica())
 	return httpapi.New(httpapi.Config{
-		File: cfg.File, Rules: a.cfg.Rules, Archive: NewBulletin(a.archive, describer), Chain: a.replica, Node: a.node, Relay: a.relay,
+		File: cfg.File, Rules: a.cfg.Rules, Archive: NewBulletin(a.archive, describer), Chain: a.Replica(), Node: a.Node(), Relay: a.relay,
 		Page: page, Describer: describer, Health: a.Health, Demo: cfg.Demo, Version: cfg.Version, Boot: a.cfg.Boot, Hosts: cfg.Hosts, Origins: cfg.Origins,
-		Transfers: transfers, Limits: httpapi.DefaultLimits(), Now: a.cfg.Now, Registerer: a.cfg.Registerer, Gatherer: cfg.Gatherer,
+		Transfers: a.transfers, Limits: httpapi.DefaultLimits(), Now: a.cfg.Now, Registerer: a.cfg.Registerer, Gatherer: cfg.Gatherer,
 	})
 }
 
 // URL is where a browser on this machine finds what is served at an address.
-func URL(addr net.Addr) string {
-	if tcp, ok := addr.(*net.TCPAddr); ok && tcp.IP.IsUnspecified() {
-		return fmt.Sprintf("http://127.0.0.1:%d", tcp.Port)
-	}
-	return fmt.Sprintf("http://%s", addr)
-}
+func URL(addr net.Addr) string { return httpkit.URL(addr) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	lru "github.com/hashicorp/golang-lru/v2"
 	log "github.com/ipfs/go-log/v2"
@@ -56,11 +57,18 @@ type Source interface {
 	Update(f func(*fastpay.Board)) error
 }
 
+// Committer is an optional capability of a [Source] that uses the archive's store. [replica.Replica] implements it.
+type Committer interface {
+	// Commit makes the source's unsaved payments and votes durable in the same synced write as more.
+	Commit(more *replica.Write) error
+}
+
 // Archive keeps payments. Make it with [Open] and run it once; it can be asked from
 // the start. Safe for concurrent use.
 type Archive struct {
 	cfg     Config
 	metrics *metrics
+	store   func(*replica.Write) error // makes a write durable
 
 	// Run alone uses these, and open before it.
 	state   state
@@ -78,9 +86,9 @@ type Archive struct {
 	visible sync.RWMutex
 	cache   *lru.Cache[fastpay.ID, *entry]
 	recent  recent
-	indexed uint64        // the place up to which all payments have their terms
-	unsent  int           // planned payments that are not known to be submitted
-	changed chan struct{} // closed at the next change
+	indexed uint64 // the place up to which all payments have their terms
+	unsent  int    // planned payments that are not known to be submitted
+	changed wake.Broadcast
 	failed  error
 }
 
@@ -92,9 +100,15 @@ func Open(cfg Config) (*Archive, error) {
 		return nil, fmt.Errorf("archive: %w", err)
 	}
 	a := &Archive{
-		cfg: cfg, metrics: newMetrics(cfg.Registerer), cache: cache, recent: newRecent(), changed: make(chan struct{}),
+		cfg: cfg, metrics: newMetrics(cfg.Registerer), cache: cache, recent: newRecent(),
 		leading: make(map[fastpay.ID]struct{}), free: make(map[fastpay.ID]struct{}),
 		maxFree: withSlack(cfg.Limits.Open), maxDropped: withSlack(cfg.Limits.Settled),
+	}
+	if source, ok := cfg.Source.(Committer); ok {
+		a.store = source.Commit
+	} else {
+		a.store = func(w *replica.Write) error { return cfg.Store.Commit(w, true) }
+		logger.Warn("Config.Source lacks the method Commit of archive.Committer: the archive's writes do not include the source's own data")
 	}
 	if a.state, err = loadState(cfg.Store); err != nil {
 		return nil, err
@@ -159,13 +173,7 @@ func (a *Archive) fail(err error) {
 	defer a.visible.Unlock()
 	a.failed = fmt.Errorf("the archive has stopped: %w", err)
 	logger.Errorw("the archive has stopped", "error", err)
-	a.notify()
-}
-
-// notify wakes who waits for a change. The caller holds visible.
-func (a *Archive) notify() {
-	close(a.changed)
-	a.changed = make(chan struct{})
+	a.changed.Notify()
 }
 
 // step archives some of what has changed, and reports whether there is more.
@@ -356,22 +364,8 @@ func (c *commit) run() error {
 	for _, id := range c.order {
 		a.show(id, c.entries[id])
 	}
-	a.notify()
+	a.changed.Notify()
 	return nil
-}
-
-// committer is a [Source] whose evidence becomes durable together with what the archive has
-// of it.
-type committer interface {
-	Commit(more *replica.Write) error
-}
-
-// store makes changes durable.
-func (a *Archive) store(w *replica.Write) error {
-	if source, ok := a.cfg.Source.(committer); ok {
-		return source.Commit(w)
-	}
-	return a.cfg.Store.Commit(w, true)
 }
 
 // show makes a changed entry visible; nil: it was dropped. The caller holds visible.

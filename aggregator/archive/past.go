@@ -61,15 +61,10 @@ func (p *Responder) account(req p2p.SyncRequest) (p2p.SyncResponse, error) {
 		resp.Items = append(resp.Items, itemOf(&page.Records[i]))
 	}
 	if n := p2p.FitSync(resp.Items); n < len(resp.Items) {
-		return p.account(smaller(req, n))
+		req.Limit = max(n, 1)
+		return p.account(req)
 	}
 	return resp, nil
-}
-
-// smaller asks for fewer payments: as many as fit into an answer.
-func smaller(req p2p.SyncRequest, limit int) p2p.SyncRequest {
-	req.Limit = max(limit, 1)
-	return req
 }
 
 func itemOf(r *replica.Record) p2p.SyncItem {

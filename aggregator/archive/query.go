@@ -241,8 +241,4 @@ func (a *Archive) Since(version uint64, max int) (records []replica.Record, upTo
 
 // Changed is closed at the next change. Take it before reading, so that no change is
 // missed.
-func (a *Archive) Changed() <-chan struct{} {
-	a.visible.RLock()
-	defer a.visible.RUnlock()
-	return a.changed
-}
+func (a *Archive) Changed() <-chan struct{} { return a.changed.Next() }

@@ -10,6 +10,7 @@ import "github.com/allegro-p2p/allegro/internal/httpkit"
 //		Code    string         `json:"code"`  // a reject code of the protocol or one of the constants here
 //		Hint    string         `json:"hint,omitempty"`
 //		Details map[string]any `json:"details,omitempty"`
+//		Fields  *fastpay.Fields `json:"fields,omitempty"`
 //	}
 type Error httpkit.Error
 

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"encoding/hex"
 	"strings"
 
 	"github.com/allegro-p2p/allegro/internal/httpkit"
@@ -26,9 +25,3 @@ func (s *Server) asset(text string) (netfile.Asset, error) {
 	}
 	return netfile.Asset{}, httpkit.BadRequestf("asset %q is not in the network file, which lists %s", text, strings.Join(symbols, ", "))
 }
-
-// hashOf reads a hash that a document of this server has.
-func hashOf(text string) common.Hash { return common.HexToHash(text) }
-
-// hexOf writes bytes as lower-case 0x-hex.
-func hexOf(b []byte) string { return "0x" + hex.EncodeToString(b) }

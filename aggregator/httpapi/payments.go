@@ -11,6 +11,8 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
 // Payments is a page of a list of payments, the newest first.
@@ -121,17 +123,17 @@ func (s *Server) serveCertificates(_ context.Context, r *http.Request) (any, err
 	if err != nil {
 		return nil, err
 	}
-	id := hashOf(payment.TxID)
+	id := common.HexToHash(payment.TxID)
 	certificates, err := s.cfg.Archive.Certificates(id)
 	if err != nil {
 		return nil, err
 	}
 	doc := Certificates{Schema: CertificatesSchema, TxID: payment.TxID, CommitteeID: payment.CommitteeID, Certificates: []Certificate{}}
-	committee, _ := s.cfg.Rules.Committee(hashOf(payment.CommitteeID))
+	committee, _ := s.cfg.Rules.Committee(common.HexToHash(payment.CommitteeID))
 	for _, c := range certificates {
 		for _, vote := range payment.Votes {
 			if committee != nil && vote.Index == c.Signer() {
-				doc.Certificates = append(doc.Certificates, Certificate{vote, hexOf(committee.Key(c.Signer())), hexOf(c.Encode())})
+				doc.Certificates = append(doc.Certificates, Certificate{vote, hexutil.Encode(committee.Key(c.Signer())), hexutil.Encode(c.Encode())})
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
 // PrepareRequest asks for the payment that a wallet is to sign.
@@ -124,13 +125,11 @@ func (s *Server) servePrepare(ctx context.Context, r *http.Request) (any, error)
 	if !ok {
 		return nil, fmt.Errorf("the plan is for committee %s, which is not in the network file", env.CommitteeID)
 	}
-	id := committee.TxID(env)
-	doc := Prepared{TxID: id.Hex(), Envelope: hexOf(env.Encode()), Fields: fieldsOf(env), Fee: env.Fee.Dec(), SigningHash: id.Hex(), Transaction: "0x", Stage: stage, Explain: why}
-	if committee.LaneKind() != fastpay.VaultLane {
-		tx := env.Transaction(committee)
-		doc.SigningHash, doc.Transaction = tx.SignHash().Hex(), hexOf(tx.EncodeForSigning())
-	}
-	return doc, nil
+	hash, tx := s.format.toSign(committee, env)
+	return Prepared{
+		TxID: committee.TxID(env).Hex(), Envelope: hexutil.Encode(env.Encode()), Fields: fieldsOf(env), Fee: env.Fee.Dec(),
+		SigningHash: hash.Hex(), Transaction: hexutil.Encode(tx), Stage: stage, Explain: why,
+	}, nil
 }
 
 // plan plans a payment, or finds the one that was planned for a key before.
@@ -139,11 +138,10 @@ func (s *Server) plan(ctx context.Context, key string, from common.Address, o pl
 		env, funds, err := s.cfg.Relay.Plan(ctx, from, o)
 		return relay.Planned{Envelope: env, Funds: &funds}, err
 	}
-	once, ok := s.cfg.Relay.(Rememberer)
-	if !ok {
+	if s.rememberer == nil {
 		return relay.Planned{}, httpkit.BadRequestf("this aggregator does not support %s: omit the header", httpkit.KeyHeader)
 	}
-	planned, err := once.PlanOnce(ctx, key, from, o)
+	planned, err := s.rememberer.PlanOnce(ctx, key, from, o)
 	if errors.Is(err, relay.ErrOtherOrder) {
 		return planned, &Error{
 			Status: http.StatusUnprocessableEntity, Code: KeyReused, Message: fmt.Sprintf("%s %q: %v", httpkit.KeyHeader, key, err),

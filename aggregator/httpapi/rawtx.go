@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -24,30 +22,6 @@ type rawTx struct {
 	amount uint256.Int
 	fee    uint256.Int
 	memo   common.Hash
-}
-
-// signedInVault takes a payment whose money is in a vault: no chain transaction stands for it, so what its payer signed is
-// sent as peers send it, as a FastPayTx.
-func (s *Server) signedInVault(raw []byte, req *SubmitRequest) (*fastpay.Tx, error) {
-	tx, err := s.cfg.Rules.ParseTx(raw)
-	if err != nil {
-		return nil, err
-	}
-	env := tx.Envelope()
-	if req.Expiry != nil && *req.Expiry != env.ValidBefore {
-		return nil, httpkit.BadRequestf("expiry %d differs from the signed valid_before %d", *req.Expiry, env.ValidBefore)
-	}
-	if req.Envelope != "" && !strings.EqualFold(req.Envelope, hexOf(env.Encode())) {
-		return nil, fmt.Errorf("%w: the envelope differs from the one in signed_tx", fastpay.NotPaymentTx)
-	}
-	if req.ParentQCHash == "" {
-		return tx, nil
-	}
-	parent, err := httpkit.ParseHash("parent_qc_hash", req.ParentQCHash)
-	if err == nil && !cites(&env, parent) {
-		err = fmt.Errorf("%w: the envelope does not cite parent_qc_hash %s", fastpay.InvalidParentQC, parent)
-	}
-	return tx, err
 }
 
 // parseRawTx decodes a signed transaction. The error wraps [fastpay.InvalidFormat] if
@@ -93,8 +67,8 @@ func (s *Server) paymentOf(ctx context.Context, raw *rawTx, envelope []byte, par
 	if err != nil {
 		return nil, err
 	}
-	if parent != nil && !cites(&env, *parent) {
-		return nil, fmt.Errorf("%w: the envelope does not cite parent_qc_hash %s", fastpay.InvalidParentQC, parent)
+	if err := checkParent(&env, parent); err != nil {
+		return nil, err
 	}
 	committee, ok := s.cfg.Rules.Committee(env.CommitteeID)
 	if !ok {
@@ -107,15 +81,6 @@ func (s *Server) paymentOf(ctx context.Context, raw *rawTx, envelope []byte, par
 		return nil, fmt.Errorf("%w: the transaction does not match the envelope: sign the transaction that /payments/prepare returns", fastpay.NotPaymentTx)
 	}
 	return s.cfg.Rules.NewTx(env, raw.Signature)
-}
-
-func cites(env *fastpay.Envelope, parent fastpay.ID) bool {
-	for _, id := range env.Parents {
-		if id == parent {
-			return true
-		}
-	}
-	return false
 }
 
 // rebuild finds the envelope of a transaction. What the transaction does not say, its

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -38,12 +39,10 @@ type ring struct {
 	events  []event    // ascending by seq
 	bytes   int        // of their data
 	last    uint64     // seq of the newest event ever
-	changed chan struct{}
+	changed wake.Broadcast
 }
 
-func newRing(maxEvents, maxBytes int) *ring {
-	return &ring{maxEvents: maxEvents, maxBytes: maxBytes, changed: make(chan struct{})}
-}
+func newRing(maxEvents, maxBytes int) *ring { return &ring{maxEvents: maxEvents, maxBytes: maxBytes} }
 
 // add appends an event and wakes the readers.
 func (r *ring) add(kind EventType, data []byte, accounts []common.Address) {
@@ -57,8 +56,7 @@ func (r *ring) add(kind EventType, data []byte, accounts []common.Address) {
 		r.events[0] = event{} // lets go of the data
 		r.events = r.events[1:]
 	}
-	close(r.changed)
-	r.changed = make(chan struct{})
+	r.changed.Notify()
 }
 
 // after returns up to limit events behind one, and a channel that is closed when there
@@ -69,10 +67,10 @@ func (r *ring) after(seq uint64, limit int) (events []event, more <-chan struct{
 	defer r.mu.Unlock()
 	first := r.last - uint64(len(r.events)) + 1 // seq of the oldest one held
 	if seq > r.last || seq+1 < first {
-		return nil, r.changed, false
+		return nil, r.changed.Next(), false
 	}
 	rest := r.events[seq+1-first:]
-	return slices.Clone(rest[:min(limit, len(rest))]), r.changed, true
+	return slices.Clone(rest[:min(limit, len(rest))]), r.changed.Next(), true
 }
 
 // newest is the seq of the last event.

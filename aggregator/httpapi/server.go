@@ -83,7 +83,10 @@ type Server struct {
 	playing chan struct{} // holds one while a scene is played
 	kit     *httpkit.Kit
 
-	received *received.Counter // nil without Config.Transfers
+	received   *received.Counter // nil without Config.Transfers
+	rememberer Rememberer        // nil if Config.Relay lacks the capability
+	vaultDemo  VaultDemo         // nil if Config.Demo lacks the capability
+	format     paymentFormat
 }
 
 // New returns a server. Nothing listens yet.
@@ -98,6 +101,14 @@ func New(cfg Config) (*Server, error) {
 	}
 	if s.cfg.Health == nil {
 		s.cfg.Health = archiveAlone(&s.cfg)
+	}
+	s.format = newPaymentFormat(s)
+	var ok bool
+	if s.rememberer, ok = cfg.Relay.(Rememberer); !ok {
+		logger.Warn("Config.Relay lacks the method PlanOnce of httpapi.Rememberer: requests with an Idempotency-Key are refused")
+	}
+	if s.vaultDemo, ok = cfg.Demo.(VaultDemo); !ok && cfg.Demo != nil {
+		logger.Warn("Config.Demo lacks the method TakeBack of httpapi.VaultDemo: /demo/take-back lists no attempts")
 	}
 	var err error
 	s.kit, err = httpkit.New(httpkit.Config{

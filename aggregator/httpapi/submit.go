@@ -10,7 +10,6 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
-	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
 const (
@@ -105,31 +104,7 @@ func (s *Server) signed(ctx context.Context, req *SubmitRequest) (*fastpay.Tx, e
 	if err != nil {
 		return nil, err
 	}
-	if s.cfg.File.Chain.Lane == netfile.VaultLane {
-		return s.signedInVault(bytes, req)
-	}
-	raw, err := parseRawTx(bytes)
-	if err != nil {
-		return nil, err
-	}
-	if req.Expiry != nil && *req.Expiry != raw.ValidBefore {
-		return nil, httpkit.BadRequestf("expiry %d differs from the signed valid_before %d", *req.Expiry, raw.ValidBefore)
-	}
-	var envelope []byte
-	if req.Envelope != "" {
-		if envelope, err = httpkit.ParseHex("envelope", req.Envelope); err != nil {
-			return nil, err
-		}
-	}
-	var parent *fastpay.ID
-	if req.ParentQCHash != "" {
-		id, err := httpkit.ParseHash("parent_qc_hash", req.ParentQCHash)
-		if err != nil {
-			return nil, err
-		}
-		parent = &id
-	}
-	return s.paymentOf(ctx, raw, envelope, parent)
+	return s.format.parse(ctx, bytes, req)
 }
 
 // submit hands a payment to the validators, once, or again and again until a quorum has

@@ -43,8 +43,8 @@ func (s *Server) serveTakeBack(context.Context, *http.Request) (any, error) {
 		return nil, noDemo()
 	}
 	var doc DemoTakeBack
-	if demo, ok := s.cfg.Demo.(VaultDemo); ok {
-		doc = demo.TakeBack()
+	if s.vaultDemo != nil {
+		doc = s.vaultDemo.TakeBack()
 	}
 	// An empty list is not written as null.
 	doc.Attempts, doc.FormerAccounts = append([]DemoAttempt{}, doc.Attempts...), append([]string{}, doc.FormerAccounts...)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -18,36 +19,11 @@ const (
 	never = 100 * 365 * 24 * time.Hour
 )
 
-// bell wakes one goroutine. A ring is not lost while that is busy.
-type bell chan struct{}
-
-func newBell() bell { return make(bell, 1) }
-
-func (b bell) ring() {
-	select {
-	case b <- struct{}{}:
-	default:
-	}
-}
-
-// wait blocks until the bell rings or the time has passed. It reports false if ctx has ended.
-func (b bell) wait(ctx context.Context, most time.Duration) bool {
-	select {
-	case <-b:
-	case <-time.After(most):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}
-
-// sleep blocks until the time has passed or ctx has ended.
-func sleep(ctx context.Context, d time.Duration) { bell(nil).wait(ctx, d) }
-
 // errands are the payments that one keeper is asked about until they are removed. Safe for concurrent use.
 type errands[V any] struct {
 	limit   int
 	dropped prometheus.Counter
-	added   bell
+	added   wake.Signal
 	mu      sync.Mutex
 	byID    map[fastpay.ID]*errand[V]
 }
@@ -59,7 +35,7 @@ type errand[V any] struct {
 }
 
 func newErrands[V any](limit int, dropped prometheus.Counter) *errands[V] {
-	return &errands[V]{limit: limit, dropped: dropped, added: newBell(), byID: make(map[fastpay.ID]*errand[V])}
+	return &errands[V]{limit: limit, dropped: dropped, added: wake.NewSignal(), byID: make(map[fastpay.ID]*errand[V])}
 }
 
 // add makes an errand due at once. A keeper that is too far behind leaves it to the others.
@@ -71,7 +47,7 @@ func (e *errands[V]) add(id fastpay.ID, value V) {
 		return
 	}
 	e.byID[id] = &errand[V]{value, time.Now(), firstPause}
-	e.added.ring()
+	e.added.Notify()
 }
 
 func (e *errands[V]) remove(id fastpay.ID) (present bool) {
@@ -89,7 +65,9 @@ func (e *errands[V]) next(ctx context.Context) map[fastpay.ID]V {
 		if len(due) > 0 {
 			return due
 		}
-		e.added.wait(ctx, wait)
+		if wake.Wait(ctx, e.added, wait) != nil {
+			break
+		}
 	}
 	return nil
 }

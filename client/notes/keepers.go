@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"golang.org/x/time/rate"
 )
@@ -18,7 +19,7 @@ type keeper struct {
 	id       p2p.PeerID
 	pace     *rate.Limiter
 	older    atomic.Bool // it does not speak the protocol
-	accounts bell        // the wallet has further ones
+	accounts wake.Signal // the wallet has further ones
 	letters  *errands[*letter]
 	expected *errands[*expected]
 
@@ -29,7 +30,7 @@ type keeper struct {
 
 // keepers are the connected ones. Safe for concurrent use.
 type keepers struct {
-	joined bell
+	joined wake.Signal
 	mu     sync.Mutex
 	byID   map[p2p.PeerID]*keeper
 }
@@ -47,12 +48,12 @@ func (p *Post) PeerEvent(e p2p.PeerEvent) {
 	if e.Joined && (e.Peer.Member != nil || e.Peer.Outbound && e.Peer.Role != p2p.RoleClient) {
 		behind := p.dropped.WithLabelValues("keeper_behind")
 		ks.byID[id] = &keeper{
-			id: id, pace: rate.NewLimiter(requestsPerSecond, requestsPerSecond), accounts: newBell(),
+			id: id, pace: rate.NewLimiter(requestsPerSecond, requestsPerSecond), accounts: wake.NewSignal(),
 			letters: newErrands[*letter](maxLetters, behind), expected: newErrands[*expected](maxExpected, behind),
 		}
-		ks.joined.ring()
+		ks.joined.Notify()
 	}
-	p.out.changed.ring()
+	p.out.changed.Notify()
 }
 
 // start calls run for each new keeper, with a context that ends when the keeper leaves.
@@ -101,7 +102,7 @@ func (p *Post) ask(ctx context.Context, k *keeper, req *p2p.NotesRequest) (res p
 	if errors.Is(err, p2p.ErrUnsupported) {
 		k.older.Store(true)
 		k.stop()
-		p.out.changed.ring()
+		p.out.changed.Notify()
 	}
 	if err != nil {
 		logger.Debugw("request to a note keeper failed", "peer", k.id, "error", err)

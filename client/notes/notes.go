@@ -8,6 +8,7 @@ import (
 	"crypto/ecdsa"
 	"fmt"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	log "github.com/ipfs/go-log/v2"
@@ -50,7 +51,7 @@ func Open(cfg Config) (*Post, error) {
 	p := &Post{
 		cfg:     cfg,
 		offers:  offers{keys: make(map[common.Address]p2p.NoteKey)},
-		keepers: keepers{byID: make(map[p2p.PeerID]*keeper), joined: newBell()},
+		keepers: keepers{byID: make(map[p2p.PeerID]*keeper), joined: wake.NewSignal()},
 		dropped: promauto.With(cfg.Registerer).NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_client_notes_dropped_total", Help: "Note texts that were not sent or not read, and note keys that were rejected, by reason.",
 		}, []string{"reason"}),
@@ -70,7 +71,7 @@ func (p *Post) Run(ctx context.Context, network Network) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return p.resume(ctx) })
 	g.Go(func() error { return p.judge(ctx) })
-	for p.keepers.joined.wait(ctx, never) {
+	for wake.Wait(ctx, p.keepers.joined, never) == nil {
 		p.keepers.start(ctx, network, func(ctx context.Context, k *keeper) {
 			g.Go(func() error { return p.offerTo(ctx, k) })
 			g.Go(func() error { return p.fetchFrom(ctx, k) })

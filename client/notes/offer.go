@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -36,7 +37,7 @@ func (p *Post) Offer(accounts ...common.Address) {
 	}
 	p.offers.mu.Unlock()
 	for _, k := range p.keepers.list() {
-		k.accounts.ring()
+		k.accounts.Notify()
 	}
 }
 
@@ -57,7 +58,7 @@ func (p *Post) offerTo(ctx context.Context, k *keeper) error {
 		stack, taken = append(stack, added...), taken+len(added)
 		if len(stack) == 0 {
 			stack = nil
-			k.accounts.wait(ctx, offerAgain-time.Since(began))
+			_ = wake.Wait(ctx, k.accounts, offerAgain-time.Since(began)) // the loop checks ctx
 			continue
 		}
 		rest := max(len(stack)-p2p.MaxNoteItems, 0)
@@ -71,11 +72,11 @@ func (p *Post) offerTo(ctx context.Context, k *keeper) error {
 			_, answered = p.ask(ctx, k, &p2p.NotesRequest{Keys: keys})
 		}
 		if !answered {
-			sleep(ctx, offerRetry)
+			_ = wake.Sleep(ctx, offerRetry) // the loop checks ctx
 			continue
 		}
 		stack = stack[:rest]
-		sleep(ctx, time.Duration(len(offered))*offerPause+time.Duration(len(keys))*keyPause)
+		_ = wake.Sleep(ctx, time.Duration(len(offered))*offerPause+time.Duration(len(keys))*keyPause) // the loop checks ctx
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -37,7 +38,7 @@ const (
 
 // outbox has the texts that are pending.
 type outbox struct {
-	changed bell
+	changed wake.Signal
 	mu      sync.Mutex // guards letters, and their fields that are not stored
 	letters map[fastpay.ID]*letter
 }
@@ -56,7 +57,7 @@ type letter struct {
 }
 
 func (p *Post) openOutbox() (err error) {
-	p.out.changed = newBell()
+	p.out.changed = wake.NewSignal()
 	p.out.letters, err = load[letter](p.cfg.Store, storekey.ClientNoteLetter)
 	for _, l := range p.out.letters {
 		l.done = make(chan struct{})
@@ -125,12 +126,12 @@ func (p *Post) begin(id fastpay.ID, l *letter) {
 	for _, k := range p.keepers.list() {
 		k.letters.add(id, l)
 	}
-	p.out.changed.ring()
+	p.out.changed.Notify()
 }
 
 // judge ends letters as answers come and time passes, until ctx ends.
 func (p *Post) judge(ctx context.Context) (err error) {
-	for wait := never; err == nil && p.out.changed.wait(ctx, wait); {
+	for wait := never; err == nil && wake.Wait(ctx, p.out.changed, wait) == nil; {
 		wait, err = p.finishDue(time.Now())
 	}
 	return err

@@ -27,7 +27,7 @@ func (p *Post) sendTo(ctx context.Context, k *keeper) {
 			p.takeAnswer(k, id, l, p.sealWith(res.Keys, id, l), slices.Contains(res.Kept, id))
 			l.sealing.Unlock()
 		}
-		p.out.changed.ring()
+		p.out.changed.Notify()
 	}
 }
 

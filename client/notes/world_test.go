@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/notekeeper"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -54,7 +55,7 @@ func older(context.Context, *p2p.NotesRequest) (p2p.NotesResponse, error) {
 }
 
 func dead(ctx context.Context, _ *p2p.NotesRequest) (p2p.NotesResponse, error) {
-	sleep(ctx, 5*time.Second)
+	_ = wake.Sleep(ctx, 5*time.Second)
 	return p2p.NotesResponse{}, context.DeadlineExceeded
 }
 
@@ -121,7 +122,7 @@ func (w *world) store() *replica.Store {
 func (w *world) keeper() fullPeer {
 	k := notekeeper.New(chainID, w, w.store(), nil)
 	return func(ctx context.Context, req *p2p.NotesRequest) (p2p.NotesResponse, error) {
-		sleep(ctx, roundTrip)
+		_ = wake.Sleep(ctx, roundTrip)
 		return k.Answer(ctx, req)
 	}
 }

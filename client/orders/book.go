@@ -12,6 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 	"github.com/prometheus/client_golang/prometheus"
@@ -84,10 +85,13 @@ type Requests interface {
 type Book struct {
 	cfg       Config
 	metrics   *metrics
-	inVault   bool          // the network's money is in a vault
-	certified bool          // the policy may accept a payment before a block has it
-	wake      chan struct{} // holds one: there are new messages
-	grown     chan struct{} // holds one: there are more payees
+	inVault   bool           // the network's money is in a vault
+	certified bool           // the policy may accept a payment before a block has it
+	sponsor   common.Address // the account that pays the chain fees of self-settlement as a sponsor; zero in a vault
+	fetcher   Fetcher
+	saver     Saver
+	queued    wake.Signal // there are new messages
+	grown     wake.Signal // there are more payees
 
 	mu          sync.Mutex // guards everything below
 	payees      map[common.Address]bool
@@ -162,12 +166,17 @@ func Open(cfg Config) (*Book, error) {
 		cfg.Jitter = rand.Float64
 	}
 	b := &Book{
-		cfg: cfg, metrics: newMetrics(cfg.Registerer), wake: make(chan struct{}, 1), grown: make(chan struct{}, 1), payees: map[common.Address]bool{cfg.Account: true},
+		cfg: cfg, metrics: newMetrics(cfg.Registerer), queued: wake.NewSignal(), grown: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
 		open: make(map[fastpay.ID]*openOrder), over: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
 		outstanding: make(map[common.Address]*tally), untold: make(map[line][]untold),
 		hurried: make(map[line]bool), tries: make(map[told]try), early: make(map[fastpay.ID]time.Time),
 	}
-	cfg.Replica.Read(func(board *fastpay.Board) { b.inVault = board.Rules().Committees()[0].LaneKind() == fastpay.VaultLane })
+	b.resolveCapabilities()
+	cfg.Replica.Read(func(board *fastpay.Board) {
+		if b.inVault = board.Rules().LaneKind() == fastpay.VaultLane; !b.inVault {
+			b.sponsor = cfg.Account
+		}
+	})
 	b.certified = cfg.Policy.AcceptsCertified(b.inVault)
 	if err := errors.Join(b.load(), b.loadTied(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
@@ -237,10 +246,7 @@ func (b *Book) Watch(accounts ...common.Address) {
 			b.added = append(b.added, a)
 		}
 	}
-	select {
-	case b.grown <- struct{}{}:
-	default:
-	}
+	b.grown.Notify()
 }
 
 // Run follows the payments to the accounts until ctx ends or the store fails. Call it
@@ -296,14 +302,6 @@ func (b *Book) step() (wait time.Duration, err error) {
 		err = errors.Join(b.decideAwaiting(), b.forget())
 	}
 	return g.wait, err
-}
-
-// notify lets the deliverer look.
-func (b *Book) notify() {
-	select {
-	case b.wake <- struct{}{}:
-	default:
-	}
 }
 
 // queue adds a message to a line. The caller holds mu.

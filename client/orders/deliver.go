@@ -99,7 +99,7 @@ func (b *Book) Deliver(ctx context.Context, d Deliverer) (err error) {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-b.wake:
+		case <-b.queued:
 		case <-timer:
 		case r := <-t.results:
 			if err := t.takeAll(ctx, r); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
 // Event is a message with its place among all messages of the book. Any number of readers can follow the
@@ -19,11 +20,10 @@ type Event struct {
 // eventLog is how far the events have come. The book's mu guards it.
 type eventLog struct {
 	made, durable uint64
-	more          chan struct{} // closed when further ones are durable
+	more          wake.Broadcast
 }
 
 func (l *eventLog) load(store Store) error {
-	l.more = make(chan struct{})
 	return store.Range([]byte{storekey.ClientEvent}, []byte{storekey.ClientEvent + 1}, true, func(key, _ []byte) (bool, error) {
 		l.made = binary.BigEndian.Uint64(key[1:9])
 		l.durable = l.made
@@ -40,8 +40,8 @@ func (l *eventLog) add(write changes, id fastpay.ID, kind Kind) {
 // publish lets readers have the events so far, which are on disk now.
 func (l *eventLog) publish() {
 	if l.durable < l.made {
-		close(l.more)
-		l.durable, l.more = l.made, make(chan struct{})
+		l.durable = l.made
+		l.more.Notify()
 	}
 }
 
@@ -50,7 +50,7 @@ func (l *eventLog) publish() {
 func (b *Book) LastEvent() (number uint64, more <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.events.durable, b.events.more
+	return b.events.durable, b.events.more.Next()
 }
 
 // Events returns up to limit events behind a number, the oldest first. Those of orders whose details were let

@@ -143,8 +143,7 @@ func (t *turn) decide(l *laneTransfer) (decided bool, err error) {
 // paymentOf returns the note of a transfer's payment, zeros if that is not held, and whether the payment is
 // still expected to become an order.
 func (b *Book) paymentOf(r *Received) (note common.Hash, expected bool) {
-	w, ok := b.cfg.Replica.(wallet)
-	expected = ok && w.Behind()
+	expected = b.fetcher.Behind()
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
 		if tx, held := board.Tx(r.Memo); held && effectOf(tx) == r.effect() {
 			note, expected = tx.Envelope().Note, !board.Stage(r.Memo).BadEnd()

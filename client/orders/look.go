@@ -45,8 +45,7 @@ type glance struct {
 // over, and forgets who waits for nothing any more. The caller holds mu.
 func (b *Book) look() (g glance) {
 	now := b.cfg.Now()
-	w, ok := b.cfg.Replica.(wallet)
-	behind := ok && w.Behind()
+	behind := b.fetcher.Behind()
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
 		ids, upTo := board.Since(b.cursor, board.Len())
 		latest := board.Latest()
@@ -214,9 +213,7 @@ func (b *Book) factOf(board *fastpay.Board, tx *fastpay.Tx) fact {
 	}
 	order, complete, unread := board.CoveredClosure(tx.ID(), maxClosure)
 	if !complete {
-		if w, ok := b.cfg.Replica.(wallet); ok {
-			w.Complete(f.id)
-		}
+		b.fetcher.Complete(f.id)
 		return f
 	}
 	if len(order) == 0 {
@@ -226,7 +223,7 @@ func (b *Book) factOf(board *fastpay.Board, tx *fastpay.Tx) fact {
 	deadline, _ := board.Deadline(f.id) // the closure is complete
 	expires = min(expires, deadline)
 	f.closure = len(order)
-	f.payment.OwnParent = !b.inVault && slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return tx.Sender() == b.cfg.Account })
+	f.payment.OwnParent = slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return tx.Sender() == b.sponsor })
 	f.payment.Depth, f.payment.Complete = depth, true
 	f.payment.Unfunded = board.Unfunded(order)
 	// A payment of a lane that was never read looks certified whatever the chain has made of
@@ -240,15 +237,6 @@ func (b *Book) factOf(board *fastpay.Board, tx *fastpay.Tx) fact {
 
 // mayAccept reports whether the policy can accept a payment in a stage.
 func (b *Book) mayAccept(s fastpay.Stage) bool { return b.certified || s.Executed() }
-
-// wallet is a [Replica] that does not hold all payments of the network.
-type wallet interface {
-	// Complete asks for what a payment stands on. The Board changes when it has come.
-	Complete(id fastpay.ID)
-	// Behind reports whether the wallet still has to hear what it missed while it was away. That it
-	// has is a change.
-	Behind() bool
-}
 
 // maxClosure bounds the payments that a decision at CERTIFIED looks at: what stands on more
 // waits for a block.

@@ -87,7 +87,7 @@ func (b *Book) redeliver(ids []fastpay.ID, r Redelivery) (messages int, err erro
 	if err := t.commit(); err != nil {
 		return 0, err
 	}
-	b.notify()
+	b.queued.Notify()
 	return messages, nil
 }
 

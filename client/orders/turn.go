@@ -31,12 +31,6 @@ func (b *Book) newTurn() *turn {
 	return &turn{book: b, write: make(changes), paid: make(map[paidFor]uint256.Int)}
 }
 
-// saver is a [Replica] that keeps its evidence in the book's store.
-type saver interface {
-	// Save writes what has come so far. The store's next sync makes it durable.
-	Save() error
-}
-
 type madeMessage struct {
 	line line
 	untold
@@ -57,8 +51,8 @@ func (t *turn) commit() error {
 	for key, sum := range t.paid {
 		t.write.set(paidKey(key.note, key.asset), sum.Bytes())
 	}
-	if r, ok := b.cfg.Replica.(saver); ok && t.relies {
-		if err := r.Save(); err != nil {
+	if t.relies {
+		if err := b.saver.Save(); err != nil {
 			return err
 		}
 	}
@@ -70,7 +64,7 @@ func (t *turn) commit() error {
 		b.queue(m.line, m.untold)
 	}
 	if len(t.made) > 0 {
-		b.notify()
+		b.queued.Notify()
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	contract "github.com/allegro-p2p/allegro/tempo/vault"
@@ -96,10 +97,8 @@ func (b *batcher) awaitBlock(ctx context.Context, head tempo.Header) bool {
 		if latest, err := b.cfg.Chain.Header(ctx, tempo.Latest); err != nil || latest.Number > head.Number {
 			return err == nil
 		}
-		select {
-		case <-ctx.Done():
+		if wake.Sleep(ctx, blockPoll) != nil {
 			return false
-		case <-time.After(blockPoll):
 		}
 	}
 }

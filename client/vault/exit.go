@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -131,10 +131,8 @@ func (c *Client) completeOnce(ctx context.Context, payer tempo.Payer, e Exit) (c
 		if left := completionWindow - now%completionWindow; left >= completionMargin {
 			return c.cfg.Chain.TransactBefore(ctx, payer, now+left, completeExitGas, c.exitCalls(e, completeStep)...)
 		}
-		select {
-		case <-ctx.Done():
-			return common.Hash{}, ctx.Err()
-		case <-time.After(blockPoll):
+		if err := wake.Sleep(ctx, blockPoll); err != nil {
+			return common.Hash{}, err
 		}
 	}
 }
