@@ -1,6 +1,7 @@
 package processes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,231 +49,175 @@ func (n *Net) File() (*netfile.File, error) { return netfile.Load(n.NetworkPath(
 // QCs are written into dir. In a vault the first client tries to take its money back, and cannot pay
 // afterwards: see [testnet.TakeBack].
 func (n *Net) Play(ctx context.Context, dir string, report func(testnet.Event)) (_ *testnet.Result, err error) {
-	clients := n.clients()
-	if len(clients) < 2 {
-		return nil, errors.New("testnet: a scene needs two clients")
-	}
 	file, err := n.File()
 	if err != nil {
 		return nil, err
 	}
-	rules, err := file.Rules()
-	if err != nil {
+	d := &driver{Net: n, qcDir: dir}
+	if d.rules, err = file.Rules(); err != nil {
 		return nil, err
 	}
-	chain, err := tempo.Dial(ctx, n.ChainURL(), tempo.Options{Vault: rules.Committees()[0].Vault()})
-	if err != nil {
+	if d.chain, err = tempo.Dial(ctx, n.ChainURL(), tempo.Options{Vault: d.rules.Committees()[0].Vault()}); err != nil {
 		return nil, err
 	}
-	defer chain.Close()
-	s := &scene{Net: n, chain: chain, clients: clients, last: clients[len(clients)-1], dir: dir, rules: rules, report: report, result: &testnet.Result{Verdict: testnet.Failed}}
-	settle := s.settle
-	if file.Chain.Lane == netfile.VaultLane {
-		end, perr := s.prepareTakeBack(ctx, file)
-		if perr != nil {
-			return nil, fmt.Errorf("preparing the attempts of %s: %w", clients[0], perr)
+	defer d.chain.Close()
+	spec := &n.state.Spec
+	s := &testnet.Scene{Driver: d, Accounts: spec.Clients, BlockTime: spec.BlockTime, Now: time.Now}
+	for _, c := range spec.Clients {
+		s.Clients = append(s.Clients, c.Name)
+	}
+	s.Report = func(e testnet.Event) {
+		switch e.Kind {
+		case testnet.EventSubmitted:
+			return // the command returns only after the first vote
+		case testnet.EventAccepted, testnet.EventCertified:
+			e.Height = e.Hop.HeightAtQC
+		}
+		report(e)
+	}
+	if spec.Lane == netfile.VaultLane && len(s.Clients) > 1 {
+		var end func() error
+		if s.TakeBack, end, err = d.prepareTakeBack(ctx, file, s.Clients[0]); err != nil {
+			return nil, fmt.Errorf("preparing the attempts of %s: %w", s.Clients[0], err)
 		}
 		defer func() { err = errors.Join(err, end()) }()
-		settle = s.settleAgainstPayer
 	}
-	if err := s.start(ctx); err != nil {
-		return nil, err
-	}
-	// What became of the payments is the result, whatever it is.
-	if err := s.pay(ctx); err != nil {
-		s.result.Reason = err.Error()
-	} else if err := settle(ctx); err != nil {
-		s.result.Reason = err.Error()
-	}
+	res, err := s.Play(ctx)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	return s.result, s.finish(ctx)
+	return res, err
 }
 
-// scene is one run of it.
-type scene struct {
+// driver is the [testnet.SceneDriver] that runs the allegro command in the clients' homes.
+type driver struct {
 	*Net
-	chain   *tempo.Chain
-	clients []string
-	last    string // the last client
-	dir     string
-	rules   *fastpay.Rules
-	report  func(testnet.Event)
-	result  *testnet.Result
-	checked []*fastpay.QC // by the last client, one for each payment
-
-	takeBack *testnet.TakeBack // nil without a vault
+	chain *tempo.Chain
+	rules *fastpay.Rules
+	qcDir string
+	edge  replica.BlockSeen
 }
 
-// start waits for a block edge at the last client.
-func (s *scene) start(ctx context.Context) error {
-	self, err := s.await(ctx, s.last, "block", 2*s.state.Spec.BlockTime+sceneWait)
+func (d *driver) AwaitEdge(ctx context.Context, name string) (uint64, error) {
+	self, err := d.await(ctx, name, "block", 2*d.state.Spec.BlockTime+sceneWait)
 	if err != nil {
-		return fmt.Errorf("waiting for a block: %w", err)
+		return 0, fmt.Errorf("waiting for a block: %w", err)
 	}
 	if self.Running == nil || self.Running.Chain.Height == nil || self.Running.Chain.HeadSeen == nil {
-		return errors.New("waiting for a block: the peer does not tell the height")
+		return 0, errors.New("waiting for a block: the peer reports no height")
 	}
-	if err := testnet.AwaitBurst(ctx, s.state.Spec.BlockTime); err != nil {
+	if err := testnet.AwaitBurst(ctx, d.state.Spec.BlockTime); err != nil {
+		return 0, err
+	}
+	head, err := d.chain.Header(ctx, tempo.Latest) // faster than another command
+	if err != nil {
+		return 0, fmt.Errorf("waiting for a block: %w", err)
+	}
+	d.edge.Block.Number, d.edge.Seen = max(number(self.Running.Chain.Height), head.Number), moment(self.Running.Chain.HeadSeen)
+	return d.edge.Block.Number, nil
+}
+
+// Height returns the edge, because another command would delay the scene.
+func (d *driver) Height(string) uint64 { return d.edge.Block.Number }
+
+func (d *driver) Pay(ctx context.Context, hop *testnet.Hop) error {
+	var doc Payment
+	err := d.ask(ctx, hop.From, &doc, "pay", "--to", hop.To, "--amount", "10", "--note", hop.Name, "--wait", "accepted", "--timeout", sceneWait.String())
+	if err != nil {
 		return err
 	}
-	head, err := s.chain.Header(ctx, tempo.Latest) // quicker than another command to the client
-	if err != nil {
-		return fmt.Errorf("waiting for a block: %w", err)
+	hop.ID, hop.Submitted = common.HexToHash(doc.TxID), moment(doc.FirstSeenMicros)
+	for _, p := range doc.Parents {
+		hop.Parents = append(hop.Parents, common.HexToHash(p))
 	}
-	s.result.Edge, s.result.Start = max(number(self.Running.Chain.Height), head.Number), time.Now()
-	s.result.Blocks = []replica.BlockSeen{{Block: fastpay.Block{Number: s.result.Edge}, Seen: moment(self.Running.Chain.HeadSeen)}}
-	s.report(testnet.Event{Kind: testnet.EventEdge, At: s.result.Start, Height: s.result.Edge})
 	return nil
 }
 
-// pay makes the payments, each as soon as its payer holds the QC of the one before.
-func (s *scene) pay(ctx context.Context) error {
-	for i := range len(s.clients) - 1 {
-		hop := &testnet.Hop{Name: fmt.Sprintf("T%d", i+1), From: s.clients[i], To: s.clients[i+1], Amount: *uint256.NewInt(testnet.HopAmount)}
-		s.result.Hops = append(s.result.Hops, hop)
-		var doc Payment
-		err := s.ask(ctx, hop.From, &doc, "pay", "--to", hop.To, "--amount", "10", "--note", hop.Name, "--wait", "accepted", "--timeout", sceneWait.String())
-		if err != nil {
-			return fmt.Errorf("%s: %w", hop.Name, err)
-		}
-		hop.ID, hop.Submitted = common.HexToHash(doc.TxID), moment(doc.FirstSeenMicros)
-		for _, p := range doc.Parents {
-			hop.Parents = append(hop.Parents, common.HexToHash(p))
-		}
-		err = s.look(ctx, hop, hop.To, fastpay.StageCertified)
-		s.report(testnet.Event{Kind: testnet.EventAccepted, At: hop.Accepted, Hop: hop, Height: hop.HeightAtQC})
-		if err != nil {
-			return err
-		}
-		s.report(testnet.Event{Kind: testnet.EventCertified, At: hop.Certified, Hop: hop, Height: hop.HeightAtQC})
+// Await runs as few commands as possible: one command waits for both the first vote and the QC.
+func (d *driver) Await(ctx context.Context, name string, hop *testnet.Hop, stage fastpay.Stage, timeout time.Duration) error {
+	if stage == fastpay.StageAccepted {
+		stage = fastpay.StageCertified
 	}
-	return s.verify(ctx)
+	if name == hop.To && stage == fastpay.StageCertified && !hop.Certified.IsZero() {
+		return nil
+	}
+	var doc Payment
+	err := d.ask(ctx, name, &doc, "tx", "show", hop.ID.Hex(), "--wait", string(stage), "--timeout", cmp.Or(timeout, sceneWait).String())
+	if err != nil || name != hop.To {
+		return err
+	}
+	return doc.copyTo(hop)
 }
 
-// look waits for a stage at a client and copies what that client knows.
-func (s *scene) look(ctx context.Context, hop *testnet.Hop, name string, want fastpay.Stage) error {
-	var doc Payment
-	timeout := sceneWait
-	if want.Rank() >= fastpay.StageIncluded.Rank() {
-		timeout = testnet.InclusionLimit(len(s.result.Hops), s.state.Spec.BlockTime)
+func (p *Payment) copyTo(hop *testnet.Hop) error {
+	if p.Stage != nil {
+		hop.Stage = fastpay.Stage(*p.Stage)
 	}
-	err := s.ask(ctx, name, &doc, "tx", "show", hop.ID.Hex(), "--wait", string(want), "--timeout", timeout.String())
-	if doc.Stage != nil {
-		hop.Stage = fastpay.Stage(*doc.Stage)
-	}
-	for _, v := range doc.Votes {
+	for _, v := range p.Votes {
 		if at := moment(v.SeenMicros); hop.Accepted.IsZero() || at.Before(hop.Accepted) {
 			hop.Accepted = at
 		}
 	}
-	hop.Certified, hop.HeightAtQC, hop.Signers = moment(doc.CertifiedMicros), number(doc.HeightAtQC), doc.Signers
-	if doc.LeadMicros != nil {
-		lead, perr := strconv.ParseInt(*doc.LeadMicros, 10, 64)
-		if perr != nil {
-			return errors.Join(err, fmt.Errorf("lead of %s: %w", hop.Name, perr))
+	hop.Certified, hop.HeightAtQC, hop.Signers = moment(p.CertifiedMicros), number(p.HeightAtQC), p.Signers
+	if p.LeadMicros != nil {
+		lead, err := strconv.ParseInt(*p.LeadMicros, 10, 64)
+		if err != nil {
+			return fmt.Errorf("reading lead_micros: %w", err)
 		}
 		hop.NextBlock = hop.Certified.Add(time.Duration(lead) * time.Microsecond)
 	}
 	if hop.Stage.Rank() >= fastpay.StageIncluded.Rank() {
-		hop.Included = number(doc.IncludedHeight)
-		if doc.ChainTxHash != nil {
-			hop.ChainTx = common.HexToHash(*doc.ChainTxHash)
+		hop.Included = number(p.IncludedHeight)
+		if p.ChainTxHash != nil {
+			hop.ChainTx = common.HexToHash(*p.ChainTxHash)
 		}
 	}
+	return nil
+}
+
+// VerifyQC writes the QC to a file and verifies the file against the client's network file.
+func (d *driver) VerifyQC(ctx context.Context, name string, hop *testnet.Hop) (*fastpay.QC, error) {
+	path := filepath.Join(d.qcDir, fmt.Sprintf("qc-%s-%s.json", hop.Name, name))
+	if clients := d.state.Spec.Clients; name == clients[len(clients)-1].Name {
+		path = filepath.Join(d.qcDir, fmt.Sprintf("qc-%s.json", hop.Name))
+	}
+	if _, err := d.Command(ctx, name, "qc", "get", hop.ID.Hex(), "--out", path); err != nil {
+		return nil, err
+	}
+	if _, err := d.Command(ctx, name, "qc", "verify", path, "--network", filepath.Join(d.dir, name, networkName)); err != nil {
+		return nil, err
+	}
+	data, err := os.ReadFile(path)
 	if err != nil {
-		return fmt.Errorf("%s at %s: %w", hop.Name, name, err)
+		return nil, err
 	}
-	return nil
+	return d.rules.ParseQCFile(data)
 }
 
-// verify lets every client but the payer get the QCs it holds and check them with
-// nothing but the network file. The last client must hold all of them.
-func (s *scene) verify(ctx context.Context) error {
-	for _, hop := range s.result.Hops {
-		if err := s.look(ctx, hop, s.last, fastpay.StageCertified); err != nil {
-			return err
-		}
-		if err := s.look(ctx, hop, hop.To, fastpay.StageCertified); err != nil {
-			return err
-		}
-		for _, name := range s.clients {
-			if name == hop.From {
-				continue
-			}
-			path := filepath.Join(s.dir, fmt.Sprintf("qc-%s-%s.json", hop.Name, name))
-			if name == s.last {
-				path = filepath.Join(s.dir, fmt.Sprintf("qc-%s.json", hop.Name))
-			}
-			_, err := s.Command(ctx, name, "qc", "get", hop.ID.Hex(), "--out", path)
-			if err == nil {
-				_, err = s.Command(ctx, name, "qc", "verify", path, "--network", filepath.Join(s.Net.dir, name, networkName))
-			}
-			if err == nil {
-				hop.VerifiedBy = append(hop.VerifiedBy, name)
-			}
-			if name != s.last {
-				continue
-			}
-			if err != nil {
-				return fmt.Errorf("QC of %s at %s: %w", hop.Name, name, err)
-			}
-			data, err := os.ReadFile(path)
-			if err != nil {
-				return fmt.Errorf("QC of %s: %w", hop.Name, err)
-			}
-			qc, err := s.rules.ParseQCFile(data)
-			if err != nil {
-				return fmt.Errorf("QC of %s: %w", hop.Name, err)
-			}
-			s.checked, hop.Fee = append(s.checked, qc), qc.Tx().Fee()
-		}
-	}
-	s.report(testnet.Event{Kind: testnet.EventVerified, At: time.Now(), Height: s.result.Edge, Checked: s.checked})
-	return nil
-}
-
-// settle waits for the chain.
-func (s *scene) settle(ctx context.Context) error {
-	for i, hop := range s.result.Hops {
-		if err := s.look(ctx, hop, hop.To, fastpay.StageIncluded); err != nil {
-			return err
-		}
-		if i == 0 {
-			s.result.Blocks = append(s.result.Blocks, replica.BlockSeen{Block: fastpay.Block{Number: hop.HeightAtQC + 1}, Seen: hop.NextBlock})
-			s.report(testnet.Event{Kind: testnet.EventBlock, At: hop.NextBlock, Hop: hop, Height: hop.HeightAtQC + 1})
-		}
-		s.report(testnet.Event{Kind: testnet.EventIncluded, At: time.Now(), Hop: hop, Height: hop.Included})
-	}
-	return nil
-}
-
-// finish reads the balances at the chain's latest block and comes to the verdict.
-func (s *scene) finish(ctx context.Context) error {
-	head, err := s.chain.Header(ctx, tempo.Latest)
+func (d *driver) Balance(ctx context.Context, name string) (uint256.Int, error) {
+	self, err := d.await(ctx, name, "api", answerWait)
 	if err != nil {
-		return fmt.Errorf("reading balances: %w", err)
+		return uint256.Int{}, err
 	}
-	c := s.rules.Committees()[0]
-	for i, name := range s.clients {
-		self, err := s.await(ctx, name, "api", answerWait)
-		if err != nil {
-			return err
-		}
-		if self.Account == nil {
-			return fmt.Errorf("%s has no account", name)
-		}
-		owner := common.Address(*self.Account)
-		lane := fastpay.Lane{ChainID: s.rules.ChainID(), Asset: testnet.Asset, Sender: owner}
-		account, err := s.chain.Account(ctx, head, testnet.Asset, owner, lane.NonceKey(c))
-		if err != nil {
-			return fmt.Errorf("reading the balance of %s: %w", name, err)
-		}
-		s.result.Balances = append(s.result.Balances, testnet.Balance{Name: name, Have: account.Balance, Want: s.result.ExpectedBalance(s.state.Spec.Clients, i)})
+	if self.Account == nil {
+		return uint256.Int{}, errors.New("the peer has no account")
 	}
-	s.result.Judge()
-	return nil
+	head, err := d.chain.Header(ctx, tempo.Latest)
+	if err != nil {
+		return uint256.Int{}, err
+	}
+	lane := fastpay.Lane{ChainID: d.rules.ChainID(), Asset: testnet.Asset, Sender: common.Address(*self.Account)}
+	account, err := d.chain.Account(ctx, head, lane.Asset, lane.Sender, lane.NonceKey(d.rules.Committees()[0]))
+	return account.Balance, err
+}
+
+// Blocks returns the edge and, once the first payment is included, the block that followed its QC.
+func (d *driver) Blocks(_ string, res *testnet.Result) []replica.BlockSeen {
+	blocks := []replica.BlockSeen{d.edge}
+	if first := res.Hops[0]; first.Included > 0 {
+		blocks = append(blocks, replica.BlockSeen{Block: fastpay.Block{Number: first.HeightAtQC + 1}, Seen: first.NextBlock})
+	}
+	return blocks
 }
 
 // number reads a decimal text; 0 if it is missing.

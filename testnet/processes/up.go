@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/api"
-	"github.com/allegro-p2p/allegro/p2p"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -313,15 +312,4 @@ func (n *Net) Pages(ctx context.Context) (map[string]string, error) {
 		}
 	}
 	return pages, nil
-}
-
-// clients are the names of the clients, in order.
-func (n *Net) clients() []string {
-	var out []string
-	for _, m := range n.state.Spec.peers() {
-		if m.Role == p2p.RoleClient {
-			out = append(out, m.Name)
-		}
-	}
-	return out
 }
