@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"context"
+	"crypto/ecdsa"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -13,7 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
-	"github.com/allegro-p2p/allegro/tempo/vault"
+	"github.com/allegro-p2p/allegro/testnet/internal/lanes"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -32,10 +33,8 @@ func (n *Network) startChain(ctx context.Context) error {
 			return err
 		}
 		n.Chain = chain
-		if n.inVault() {
-			if err := n.openVault(ctx, cfg.FinalityLag); err != nil {
-				return errors.Join(err, chain.Close())
-			}
+		if err := n.openVault(ctx, cfg.FinalityLag); err != nil {
+			return errors.Join(err, chain.Close())
 		}
 		ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 		n.stopChain = stop
@@ -60,14 +59,11 @@ func (n *Network) startChain(ctx context.Context) error {
 	for i := range n.cfg.Validators {
 		grants = append(grants, Grant{Token: common.Address(n.file.Fees.FeeToken), To: addressOf(n.cfg.accountKey("sponsor", ValidatorName(i))), Units: SponsorBalance})
 	}
-	if err := nodes.Fund(ctx, n.file, grants); err != nil || !n.inVault() {
+	if err := nodes.Fund(ctx, n.file, grants); err != nil {
 		return err
 	}
 	return nodes.OpenVault(ctx, n.file, n.cfg.vaultMaker(), n.vaultHolders())
 }
-
-// inVault reports whether the clients' money is in a vault.
-func (n *Network) inVault() bool { return n.cfg.Lane == netfile.VaultLane }
 
 // Grants is what the clients' accounts hold at first. A network that is joined has to have
 // given it to them.
@@ -115,28 +111,24 @@ func (n *Network) makeRules(chainID uint64) (err error) {
 
 // setTerms writes the fees and the vault into the file of a new network.
 func (c *Config) setTerms(f *netfile.File) error {
-	first := &f.Committees[0]
 	if !c.Fees.IsZero() {
-		first.SetFees(c.Lane, c.Fees)
+		f.Committees[0].SetFees(c.Lane, c.Fees)
 	}
-	switch {
-	case c.Lane != netfile.VaultLane:
-		return nil
-	case c.VaultVersion == vault.V1:
-		f.Chain.Vault = VaultAt(c.vaultMaker())
-		return nil
-	case c.Salt != "":
-		// Validators have the same keys in every network. Without this, networks on one chain would share a vault.
+	contract := lanes.Contract{Version: c.VaultVersion, Creator: func() (*ecdsa.PrivateKey, error) { return c.vaultMaker(), nil }}
+	if c.Salt != "" {
+		// Validators have the same keys in every network. Without a salt, networks on one chain would share a vault.
 		seed := keySeed("vault", c.Salt)
-		first.End += uint64(binary.BigEndian.Uint32(seed[:]))
+		contract.Salt = binary.BigEndian.Uint32(seed[:])
 	}
-	return NameVault(f)
+	return c.kind().Complete(f, contract)
 }
+
+func (c *Config) kind() lanes.Kind { return lanes.Of(c.Lane) }
 
 // chainConfig is the embedded chain with the accounts' balances.
 func (n *Network) chainConfig() devchain.Config {
 	cfg := devchain.DefaultConfig()
-	cfg.BlockTime, cfg.Manual, cfg.Now, cfg.Fork = n.cfg.BlockTime, n.cfg.Manual, n.cfg.Now, devchain.T12
+	cfg.BlockTime, cfg.Manual, cfg.Now, cfg.Fork = n.cfg.BlockTime, n.cfg.Manual, n.cfg.Now, n.cfg.kind().Fork
 	fees := common.Address(n.file.Fees.FeeToken)
 	cfg.Alloc = map[common.Address]map[common.Address]*uint256.Int{Asset: {}}
 	if fees != Asset {
@@ -148,8 +140,8 @@ func (n *Network) chainConfig() devchain.Config {
 	for i := range n.cfg.Validators {
 		cfg.Alloc[fees][addressOf(n.cfg.accountKey("sponsor", ValidatorName(i)))] = uint256.NewInt(SponsorBalance)
 	}
-	if n.cfg.Lane == netfile.SubBlockLane {
-		cfg.Fork, cfg.BaseFee = devchain.T3, BaseFee
+	if n.cfg.kind().OwnNodes {
+		cfg.BaseFee = BaseFee
 		for i := range n.cfg.Validators {
 			cfg.Validators = append(cfg.Validators, nodeKey(ValidatorName(i)))
 		}
@@ -164,7 +156,7 @@ func (n *Network) chainConfig() devchain.Config {
 // each validator has one of its own.
 func (n *Network) ownNode(peer string) (key [32]byte, own bool) {
 	for i := range n.cfg.Validators {
-		if name := ValidatorName(i); name == peer && n.cfg.Lane == netfile.SubBlockLane {
+		if name := ValidatorName(i); name == peer && n.cfg.kind().OwnNodes {
 			return nodeKey(name), true
 		}
 	}
@@ -206,7 +198,7 @@ func (n *Network) checkLane(ctx context.Context, chain *tempo.Chain) error {
 	if err := validator.CheckLane(ctx, n.committee.LaneKind(), chain); err != nil {
 		return err
 	}
-	if n.cfg.Lane != netfile.SubBlockLane {
+	if !n.cfg.kind().OwnNodes {
 		return nil
 	}
 	var keys []string

@@ -19,6 +19,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/vault"
+	"github.com/allegro-p2p/allegro/testnet/internal/lanes"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/holiman/uint256"
@@ -173,6 +174,7 @@ func PlaceOnLoopback(name string, cfg *p2p.Config) {
 
 // Validate reports the first thing that a network cannot be made with.
 func (c *Config) Validate() error {
+	laneErr := lanes.Check(c.Lane, c.VaultVersion, !c.Fees.IsZero())
 	switch {
 	case c.Join != nil && (c.Validators != 0 || len(c.ChainURLs) == 0 || !c.Funded):
 		return errors.New("testnet: a network that is joined has its validators, its chain and its money: set ChainURLs and Funded, and no Validators")
@@ -184,16 +186,12 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("testnet: %w", CheckBlockTime(c.BlockTime))
 	case c.Manual && len(c.ChainURLs) > 0:
 		return errors.New("testnet: only the embedded chain leaves its blocks to others")
-	case c.Lane != netfile.PaymentLane && c.Lane != netfile.VaultLane && c.Lane != netfile.SubBlockLane:
-		return fmt.Errorf("testnet: lane %q is unknown: use %q, %q or %q", c.Lane, netfile.PaymentLane, netfile.VaultLane, netfile.SubBlockLane)
+	case laneErr != nil:
+		return fmt.Errorf("testnet: %w", laneErr)
 	case c.OneHome && c.Lane != netfile.SubBlockLane:
 		return fmt.Errorf("testnet: lanes have one home only with lane %q", netfile.SubBlockLane)
-	case c.TakeBack && c.Lane != netfile.VaultLane:
+	case c.TakeBack && !c.kind().TakeBack:
 		return fmt.Errorf("testnet: a payer that takes back its money has it, unless that is in a vault: use lane %q", netfile.VaultLane)
-	case c.VaultVersion > vault.V2:
-		return fmt.Errorf("testnet: vault version %d is unknown: use %d or %d", c.VaultVersion, vault.V1, vault.V2)
-	case !c.Fees.IsZero() && (c.Lane == netfile.SubBlockLane || c.VaultVersion == vault.V1):
-		return errors.New("testnet: fees require a payment lane or a version 2 vault")
 	case c.Dir == "":
 		return errors.New("testnet: no folder for the peers")
 	case c.Now == nil || c.FS == nil || c.Place == nil:
@@ -273,12 +271,7 @@ func (c *Config) file(chainID uint64) *netfile.File {
 		name := ValidatorName(i)
 		member := netfile.Member{Name: name, Weight: 1, Sponsor: netfile.Address(addressOf(c.accountKey("sponsor", name)))}
 		copy(member.Key[:], voteKey(name).Public().(ed25519.PublicKey))
-		switch c.Lane {
-		case netfile.SubBlockLane:
-			member.NodeKey = nodeKey(name)
-		case netfile.VaultLane:
-			member.NodeKey = vaultMember(name)
-		}
+		member.NodeKey = c.kind().NodeKey(nodeKey(name), vaultMember(name))
 		committee.Members = append(committee.Members, member)
 	}
 	f.Committees = []netfile.Committee{committee}

@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"context"
-	"crypto/ecdsa"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -21,7 +20,7 @@ import (
 
 // faucetKey is the key of the first account of the mnemonic "test test test test test
 // test test test test test test junk", which development chains fund. Everybody has it.
-const faucetKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
+var faucetKey = crypto.ToECDSAUnsafe(common.FromHex("ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"))
 
 // faucet is the account of faucetKey.
 var faucet = devchain.DevAccounts()[0]
@@ -143,13 +142,9 @@ func (n *Nodes) CheckFunded(ctx context.Context, f *netfile.File, grants []Grant
 
 // newFundings makes the transactions that make grants.
 func newFundings(f *netfile.File, grants []Grant, occasion string) ([]funding, error) {
-	key, err := crypto.HexToECDSA(faucetKey)
-	if err != nil {
-		return nil, fmt.Errorf("key of the development account: %w", err)
-	}
 	var fundings []funding
 	for some := range slices.Chunk(grants, fundCalls) {
-		made, err := newFunding(f, key, some, occasion)
+		made, err := newFunding(f, some, occasion)
 		if err != nil {
 			return nil, err
 		}
@@ -159,7 +154,7 @@ func newFundings(f *netfile.File, grants []Grant, occasion string) ([]funding, e
 }
 
 // newFunding makes a transaction that makes some grants.
-func newFunding(f *netfile.File, key *ecdsa.PrivateKey, grants []Grant, occasion string) (funding, error) {
+func newFunding(f *netfile.File, grants []Grant, occasion string) (funding, error) {
 	feeToken := common.Address(f.Fees.FeeToken)
 	tx := &tx76.Transaction{ChainID: f.Chain.ID, MaxFeePerGas: *uint256.NewInt(fundPrice), Gas: uint64(len(grants)) * fundGas, FeeToken: &feeToken}
 	for _, g := range grants {
@@ -171,7 +166,7 @@ func newFunding(f *netfile.File, key *ecdsa.PrivateKey, grants []Grant, occasion
 	}
 	tx.NonceKey = onceFor("allegro/testnet/fund"+occasion, tx.Calls)
 	var err error
-	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), key); err != nil {
+	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), faucetKey); err != nil {
 		return funding{}, err
 	}
 	return funding{tx76.Lane{Owner: faucet, NonceKey: tx.NonceKey}, tx.Encode()}, nil

@@ -90,6 +90,9 @@ func (s *Scene) Play(ctx context.Context) (*Result, error) {
 	if len(s.Clients) < 2 {
 		return nil, errors.New("testnet: a scene requires at least two clients")
 	}
+	if len(s.Accounts) > len(s.Clients) {
+		return nil, errors.New("testnet: the scene has more accounts than clients")
+	}
 	s.gate, s.takeBacks = cmp.Or(s.gate, new(listGate)), cmp.Or(s.takeBacks, new(takeBacks))
 	s.last = s.Clients[len(s.Clients)-1]
 	edge, err := s.Driver.AwaitEdge(ctx, s.last)

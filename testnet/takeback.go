@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -229,10 +230,8 @@ func awaitOutcome(ctx context.Context, chain *tempo.Chain, lane tx76.Lane, nonce
 		if next > nonce {
 			return chain.OutcomeAt(ctx, head.Number, head.Hash, lane.Owner, lane.NonceKey, nonce)
 		}
-		select {
-		case <-time.After(fundPoll):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := wake.Sleep(ctx, fundPoll); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
+	"github.com/allegro-p2p/allegro/testnet/internal/lanes"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 )
 
@@ -40,7 +40,7 @@ const faucetDeposit = 10_000 * Dollar
 // FaucetHolder is the development account as a holder. The page gives new wallets money from that account, which in a
 // vault can only pay what it has put in.
 func FaucetHolder() Holder {
-	return Holder{crypto.ToECDSAUnsafe(common.FromHex(faucetKey)), faucetDeposit}
+	return Holder{faucetKey, faucetDeposit}
 }
 
 // vaultHolders are all who start with money in this network's vault.
@@ -52,21 +52,11 @@ func (n *Network) vaultHolders() []Holder {
 }
 
 // VaultAt is the address of the version 1 vault that an account makes with its first transaction.
-func VaultAt(maker *ecdsa.PrivateKey) netfile.Address {
-	return netfile.Address(crypto.CreateAddress(addressOf(maker), 0))
-}
+func VaultAt(maker *ecdsa.PrivateKey) netfile.Address { return lanes.VaultV1(maker) }
 
 // NameVault sets the vault of a new network to the version 2 contract that follows from its first committee and its
 // max_life. Call it when the rest of the file is complete.
-func NameVault(f *netfile.File) error {
-	f.Chain.VaultVersion, f.Chain.Vault = uint64(vault.V2), netfile.Address(vault.Factory) // any address gives the same result
-	rules, err := f.Rules()
-	if err != nil {
-		return err
-	}
-	f.Chain.Vault = netfile.Address(vaultlist.Address(rules.Committees()[0], rules.MaxLife()))
-	return nil
-}
+func NameVault(f *netfile.File) error { return lanes.SetVaultV2(f) }
 
 // VaultMember is what a vault knows a member by, made of its vote key.
 func VaultMember(vote ed25519.PrivateKey) (netfile.Key, error) {
@@ -81,7 +71,7 @@ func VaultMember(vote ed25519.PrivateKey) (netfile.Key, error) {
 // does so once, however often it is called. maker sends the creation; for version 1 it must not have created a contract.
 func (n *Nodes) OpenVault(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) error {
 	steps, err := n.vaultSteps(ctx, f, maker, holders)
-	if err != nil {
+	if err != nil || len(steps) == 0 {
 		return err
 	}
 	if err := n.execute(ctx, f, steps); err != nil {
@@ -111,6 +101,9 @@ func (n *Nodes) execute(ctx context.Context, f *netfile.File, steps [][]funding)
 
 // vaultSteps are the transactions that open a vault: those of a step want the blocks of the one before.
 func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][]funding, error) {
+	if f.Chain.Lane != netfile.VaultLane {
+		return nil, nil
+	}
 	rules, err := f.Rules()
 	if err != nil {
 		return nil, err
@@ -151,15 +144,11 @@ func sponsoredByFaucet(f *netfile.File, from *ecdsa.PrivateKey, tip, gas uint64,
 		NonceKey: onceFor("allegro/testnet/vault", calls), FeeToken: &feeToken, Sponsored: addressOf(from) != faucet,
 	}
 	tx.MaxPriorityFeePerGas.SetUint64(tip)
-	faucet, err := crypto.HexToECDSA(faucetKey)
-	if err != nil {
-		return made, fmt.Errorf("key of the development account: %w", err)
-	}
 	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), from); err != nil {
 		return made, err
 	}
 	if tx.Sponsored {
-		if err := tx.SignSponsor(addressOf(from), faucet); err != nil {
+		if err := tx.SignSponsor(addressOf(from), faucetKey); err != nil {
 			return made, err
 		}
 	}

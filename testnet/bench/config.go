@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
 // Config says which network is measured. Start from [DefaultConfig].
@@ -59,7 +61,7 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%d accounts of %d clients: at least two are needed, and every client holds as many", c.Accounts, c.Clients)
 	case c.Aggregators < 0 || c.RoundTrip < 0:
 		return errors.New("aggregators and round trip cannot be below 0")
-	case c.Program != "" && c.Vault:
+	case c.Program != "" && !c.kind().processes:
 		return errors.New("a network with a vault is measured in one process: leave out processes")
 	case c.Program != "" && c.RoundTrip > 0:
 		return errors.New("processes are as far apart as this machine lets them be: only peers of one process have a distance")
@@ -72,4 +74,19 @@ func (c *Config) report(what string, done float64) {
 	if c.Report != nil {
 		c.Report(Progress{what, min(done, 1)})
 	}
+}
+
+// kind holds the properties in which benchmarks of ordinary accounts and of a vault differ.
+type kind struct {
+	lane         netfile.Lane
+	maxBlockTime time.Duration
+	ceiling      *BlockCeiling // nil if blocks are not the limit
+	processes    bool          // validators can run as processes
+}
+
+func (c *Config) kind() kind {
+	if c.Vault {
+		return kind{lane: netfile.VaultLane, maxBlockTime: quietVault, ceiling: new(vaultCeiling)}
+	}
+	return kind{lane: netfile.PaymentLane, maxBlockTime: quietTime, processes: true}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/link"
 	"github.com/allegro-p2p/allegro/p2p/peer"
@@ -58,20 +58,19 @@ const (
 
 // MeasureCrowd connects so many wallets to a network of processes, each with an account of its own, and
 // measures for twice as long as load says: the first time nobody pays, the second time load does.
-func MeasureCrowd(ctx context.Context, cfg Config, wallets int, load Load) (_ *Crowd, err error) {
+func MeasureCrowd(ctx context.Context, cfg Config, wallets int, load Load) (out *Crowd, err error) {
 	if wallets < 1 || cfg.Program == "" {
 		return nil, errors.New("bench: a crowd is of one wallet at least, and needs validators that are processes")
 	}
 	cfg.Settle, cfg.blocks = true, crowdBlocks
-	if cfg.Dir, err = os.MkdirTemp(cfg.Dir, "allegro-bench-"); err != nil {
-		return nil, fmt.Errorf("bench: %w", err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(cfg.Dir)) }()
-	n, err := Start(ctx, cfg)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, n.Close()) }()
+	err = within(ctx, cfg, func(n *Network) (err error) {
+		out, err = n.measureCrowd(ctx, wallets, load)
+		return err
+	})
+	return out, err
+}
+
+func (n *Network) measureCrowd(ctx context.Context, wallets int, load Load) (_ *Crowd, err error) {
 	before, err := n.memory()
 	if err != nil {
 		return nil, err
@@ -82,10 +81,10 @@ func MeasureCrowd(ctx context.Context, cfg Config, wallets int, load Load) (_ *C
 	if err := c.join(ctx, wallets); err != nil {
 		return nil, err
 	}
-	out := &Crowd{Wallets: wallets, Validators: cfg.Validators, Joined: time.Since(began)}
+	out := &Crowd{Wallets: wallets, Validators: n.cfg.Validators, Joined: time.Since(began)}
 	joins := c.joins.Load()
 	quiet := time.Now()
-	if out.Idle, err = c.traffic(func() error { return pause(ctx, load.For) }); err != nil {
+	if out.Idle, err = c.traffic(func() error { return wake.Sleep(ctx, load.For) }); err != nil {
 		return nil, err
 	}
 	if out.Busy, err = c.traffic(func() error {
@@ -104,15 +103,6 @@ func MeasureCrowd(ctx context.Context, cfg Config, wallets int, load Load) (_ *C
 	}
 	out.Memory = (after - before) / int64(wallets*len(n.remotes))
 	return out, c.pay(ctx, out)
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // memory is that of all processes together.

@@ -140,11 +140,7 @@ type RowDocument struct {
 
 // document is a network and its load in JSON.
 func (c *Config) document(l Load) *NetworkDocument {
-	doc := &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), nil}
-	if c.Vault {
-		doc.Block = new(vaultCeiling)
-	}
-	return doc
+	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), c.kind().ceiling}
 }
 
 // newDocument is a document of this machine and moment.

@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
 // fastPayAuthorities is the committee of FastPay's benchmark.
@@ -113,10 +115,8 @@ func awaitListener(ctx context.Context, address string) error {
 		if err == nil {
 			return conn.Close()
 		}
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-ctx.Done():
-			return fmt.Errorf("FastPay: waiting for the authority at %s: %w", address, ctx.Err())
+		if err := wake.Sleep(ctx, 50*time.Millisecond); err != nil {
+			return fmt.Errorf("FastPay: waiting for the authority at %s: %w", address, err)
 		}
 	}
 }

@@ -133,9 +133,8 @@ func (n *Network) config() testnet.Config {
 		// Validators pause while the node's pool is full, so hardly any settlement is measured.
 		cfg.EditChain = func(c *devchain.Config) { c.PoolLimit = min(n.cfg.Accounts, firstAtOnce) }
 	}
-	if n.cfg.Vault {
-		cfg.Lane, cfg.BlockTime = netfile.VaultLane, min(cfg.BlockTime, quietVault)
-	}
+	kind := n.cfg.kind()
+	cfg.Lane, cfg.BlockTime = kind.lane, min(cfg.BlockTime, kind.maxBlockTime)
 	cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = 1 << 30 }
 	if n.cfg.Tell {
 		cfg.EditClient = func(name string, c *client.Config) {

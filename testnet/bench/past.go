@@ -10,6 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/testnet"
 	"golang.org/x/sync/errgroup"
@@ -78,10 +79,8 @@ func (n *Network) state(ctx context.Context) (s state, err error) {
 	before := processTime()
 	for begin := time.Now(); time.Since(begin) < idleTime; {
 		n.cfg.report("idle peers", float64(time.Since(begin))/float64(idleTime))
-		select {
-		case <-time.After(idleTime / 20):
-		case <-ctx.Done():
-			return s, ctx.Err()
+		if err := wake.Sleep(ctx, idleTime/20); err != nil {
+			return s, err
 		}
 	}
 	s.cpu = processTime() - before

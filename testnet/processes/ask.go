@@ -8,6 +8,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
 // answerWait is how long a peer that has just been started may take to answer at all.
@@ -48,9 +49,7 @@ func (n *Net) answered(ctx context.Context, name, what string, timeout time.Dura
 				return err == nil, ctx.Err()
 			}
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-waiting.Done():
+		if wake.Sleep(waiting, pollInterval) != nil {
 			return false, ctx.Err()
 		}
 	}

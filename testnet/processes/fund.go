@@ -28,11 +28,7 @@ func (n *Net) fund(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	urls := n.state.Spec.ChainURLs
-	if n.ownChain() {
-		urls = []string{n.ChainURL()}
-	}
-	nodes, err := testnet.DialNodes(ctx, urls)
+	nodes, err := n.dialNodes(ctx)
 	if err != nil {
 		return err
 	}
@@ -76,4 +72,11 @@ func (n *Net) grants() ([]testnet.Grant, error) {
 	}
 	slices.SortFunc(grants, func(a, b testnet.Grant) int { return cmp.Or(a.Token.Cmp(b.Token), a.To.Cmp(b.To)) })
 	return grants, nil
+}
+
+func (n *Net) dialNodes(ctx context.Context) (*testnet.Nodes, error) {
+	if n.ownChain() {
+		return testnet.DialNodes(ctx, []string{n.ChainURL()})
+	}
+	return testnet.DialNodes(ctx, n.state.Spec.ChainURLs)
 }

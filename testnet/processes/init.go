@@ -18,18 +18,19 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/devnode"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/testnet/internal/lanes"
 	"github.com/ethereum/go-ethereum/common"
 	"golang.org/x/sync/errgroup"
 )
 
 // identity is what `allegro init` tells of a home it made.
 type identity struct {
-	Name         string   `json:"name"`
-	PeerID       string   `json:"peer_id"`
-	ValidatorKey *string  `json:"validator_key"`
-	VaultKey     string   `json:"vault_key"`
-	Account      *string  `json:"account"`
-	Addresses    []string `json:"addresses"`
+	Name         string      `json:"name"`
+	PeerID       string      `json:"peer_id"`
+	ValidatorKey *string     `json:"validator_key"`
+	VaultKey     netfile.Key `json:"vault_key"`
+	Account      *string     `json:"account"`
+	Addresses    []string    `json:"addresses"`
 }
 
 // Init makes a testnet in a folder that does not exist or is empty: homes with keys of
@@ -84,16 +85,10 @@ func (n *Net) make(ctx context.Context, chainID uint64) error {
 		return err
 	}
 	if n.ownChain() {
-		n.state.ChainAddr, n.state.Fork = onLoopback(ports[0]), devchain.T12
+		n.state.ChainAddr, n.state.Fork = onLoopback(ports[0]), n.state.Spec.kind().Fork
 	}
-	if n.state.Spec.Lane == netfile.SubBlockLane {
-		n.state.Fork = devchain.T3
+	if n.state.Spec.kind().OwnNodes {
 		if err := n.makeNodeKeys(); err != nil {
-			return err
-		}
-	}
-	if n.state.Spec.Lane == netfile.VaultLane {
-		if err := n.makeVaultMaker(); err != nil {
 			return err
 		}
 	}
@@ -190,15 +185,11 @@ func (n *Net) writeNetwork(chainID uint64, peers []member, made []identity) erro
 	for i, m := range peers {
 		switch m.Role {
 		case p2p.RoleValidator:
-			entry := netfile.Member{Name: m.Name, Weight: 1, NodeKey: n.state.NodeKeys[m.Name], Addresses: made[i].Addresses}
+			entry := netfile.Member{Name: m.Name, Weight: 1, Addresses: made[i].Addresses}
 			if err := entry.Key.UnmarshalText([]byte(*made[i].ValidatorKey)); err != nil {
 				return fmt.Errorf("vote key of %s: %w", m.Name, err)
 			}
-			if n.state.Spec.Lane == netfile.VaultLane {
-				if err := entry.NodeKey.UnmarshalText([]byte(made[i].VaultKey)); err != nil {
-					return fmt.Errorf("vault key of %s: %w", m.Name, err)
-				}
-			}
+			entry.NodeKey = n.state.Spec.kind().NodeKey(n.state.NodeKeys[m.Name], made[i].VaultKey)
 			if err := entry.Sponsor.UnmarshalText([]byte(*made[i].Account)); err != nil {
 				return fmt.Errorf("sponsor of %s: %w", m.Name, err)
 			}
@@ -209,10 +200,8 @@ func (n *Net) writeNetwork(chainID uint64, peers []member, made []identity) erro
 	}
 	committee.SetFees(n.state.Spec.Lane, n.state.Spec.Fees())
 	file.Committees = []netfile.Committee{committee}
-	if n.state.Spec.Lane == netfile.VaultLane {
-		if err := n.nameVault(file); err != nil {
-			return err
-		}
+	if err := n.state.Spec.kind().Complete(file, lanes.Contract{Version: n.state.Spec.VaultVersion, Creator: n.makeVaultMaker}); err != nil {
+		return err
 	}
 	data, err := file.Encode()
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/testnet/internal/lanes"
 )
 
 // Spec says what a network is made of.
@@ -56,11 +57,14 @@ func (s *Spec) Fees() fastpay.Fees {
 	return netfile.DefaultFees(s.Lane)
 }
 
+func (s *Spec) kind() lanes.Kind { return lanes.Of(s.Lane) }
+
 // maxPeers bounds each kind of peer: each is a process of its own.
 const maxPeers = 20
 
 // Validate reports the first thing that a network cannot be made of.
 func (s *Spec) Validate() error {
+	laneErr := lanes.Check(s.Lane, s.VaultVersion, s.Fee)
 	switch {
 	case s.Validators < 1 || s.Validators > maxPeers:
 		return fmt.Errorf("%d validators: between 1 and %d processes are possible", s.Validators, maxPeers)
@@ -68,14 +72,10 @@ func (s *Spec) Validate() error {
 		return fmt.Errorf("%d clients and %d aggregators: at most %d each are possible", len(s.Clients), s.Aggregators, maxPeers)
 	case testnet.CheckBlockTime(s.BlockTime) != nil:
 		return testnet.CheckBlockTime(s.BlockTime)
-	case s.Lane != netfile.PaymentLane && s.Lane != netfile.VaultLane && s.Lane != netfile.SubBlockLane:
-		return fmt.Errorf("lane %q is unknown: use %q, %q or %q", s.Lane, netfile.PaymentLane, netfile.VaultLane, netfile.SubBlockLane)
-	case s.Lane == netfile.SubBlockLane && (len(s.ChainURLs) > 0 || s.Tempo != ""):
+	case laneErr != nil:
+		return laneErr
+	case s.kind().OwnNodes && (len(s.ChainURLs) > 0 || s.Tempo != ""):
 		return errors.New("sub-block lanes want a chain before T4 with a node for each validator: leave out the nodes of another's chain")
-	case s.VaultVersion > vault.V2:
-		return fmt.Errorf("vault version %d is unknown: use %d or %d", s.VaultVersion, vault.V1, vault.V2)
-	case s.Fee && (s.Lane == netfile.SubBlockLane || s.VaultVersion == vault.V1):
-		return errors.New("fees require a payment lane or a version 2 vault")
 	case s.Finality != netfile.Finalized && s.Finality != netfile.Latest:
 		return fmt.Errorf("finality %q: use %s or %s", s.Finality, netfile.Finalized, netfile.Latest)
 	case s.MaxLife%time.Second != 0 || s.MaxLife < 0:

@@ -75,7 +75,7 @@ func (n *Net) Play(ctx context.Context, dir string, report func(testnet.Event)) 
 		}
 		report(e)
 	}
-	if spec.Lane == netfile.VaultLane && len(s.Clients) > 1 {
+	if spec.kind().TakeBack && len(s.Clients) > 1 {
 		var end func() error
 		if s.TakeBack, end, err = d.prepareTakeBack(ctx, file, s.Clients[0]); err != nil {
 			return nil, fmt.Errorf("preparing the attempts of %s: %w", s.Clients[0], err)

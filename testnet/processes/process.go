@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/home"
-	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
 )
@@ -58,7 +58,7 @@ func (n *Net) chainProcess() *process {
 	if n.state.Spec.Tempo != "" {
 		p.args = []string{"devchain", "--tempo", n.state.Spec.Tempo, "--listen", n.state.ChainAddr, "--data", dir, "--block-time", n.state.Spec.BlockTime.String(), "-o", "json"}
 	}
-	if n.state.Spec.Lane == netfile.SubBlockLane {
+	if n.state.Spec.kind().OwnNodes {
 		p.args = append(p.args, "--fork", string(devchain.T3))
 		for i := range n.state.Spec.Validators {
 			p.args = append(p.args, "--validator", n.state.NodeKeys[testnet.ValidatorName(i)].String())
@@ -200,10 +200,8 @@ func (p *process) stop(ctx context.Context) error {
 				}
 			}
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
-			return fmt.Errorf("stopping %s: %w", p.name, ctx.Err())
+		if err := wake.Sleep(ctx, pollInterval); err != nil {
+			return fmt.Errorf("stopping %s: %w", p.name, err)
 		}
 	}
 }
