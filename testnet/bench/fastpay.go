@@ -2,7 +2,6 @@ package bench
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,20 +21,24 @@ import (
 // fastPayAuthorities is the committee of FastPay's benchmark.
 const fastPayAuthorities = 4
 
-// fastPay is a checkout of FastPay's sources, github.com/novifinancial/fastpay, built.
+// fastPay holds the paths of the programs of FastPay, github.com/novifinancial/fastpay.
 type fastPay struct{ client, server string }
 
-// buildFastPay builds the sources, which takes minutes the first time.
-func buildFastPay(ctx context.Context, sources string) (*fastPay, error) {
-	build := exec.CommandContext(ctx, "cargo", "build", "--release")
-	build.Dir = sources
-	// The sources pin a compiler of 2020, and are full of what today's warns of.
-	build.Env = append(os.Environ(), "RUSTUP_TOOLCHAIN=stable", "RUSTFLAGS=--cap-lints warn")
-	if out, err := build.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("building FastPay in %s: %w: %s", sources, err, bytes.TrimSpace(out[max(len(out)-2000, 0):]))
+// findFastPay returns the programs in dir or in dir/target/release. Both must be in the same directory.
+func findFastPay(dir string) (*fastPay, error) {
+	dir, err := filepath.Abs(dir) // they run in another directory
+	if err != nil {
+		return nil, fmt.Errorf("FastPay: %w", err)
 	}
-	programs, err := filepath.Abs(filepath.Join(sources, "target", "release"))
-	return &fastPay{filepath.Join(programs, "client"), filepath.Join(programs, "server")}, err
+	release := filepath.Join(dir, "target", "release")
+	for _, in := range []string{dir, release} {
+		client, clientErr := exec.LookPath(filepath.Join(in, "client"))
+		server, serverErr := exec.LookPath(filepath.Join(in, "server"))
+		if clientErr == nil && serverErr == nil {
+			return &fastPay{client, server}, nil
+		}
+	}
+	return nil, fmt.Errorf("FastPay's programs server and client are not both in %s or in %s: build them with cargo build --release", dir, release)
 }
 
 // run runs FastPay's own benchmark, four authorities and a client over TCP, nothing on disk,

@@ -128,9 +128,8 @@ func Table(ctx context.Context, cfg TableConfig) (*Document, error) {
 		}
 	}
 	if cfg.FastPay != "" {
-		cfg.report("building FastPay", 0)
 		var err error
-		if t.fastPay, err = buildFastPay(ctx, cfg.FastPay); err != nil {
+		if t.fastPay, err = findFastPay(cfg.FastPay); err != nil {
 			return nil, err
 		}
 	}

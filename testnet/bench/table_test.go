@@ -1,6 +1,9 @@
 package bench
 
 import (
+	"os"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -52,4 +55,33 @@ func TestFastPaysLog(t *testing.T) {
 	require.EqualValues(t, 2495, perSecond)
 	_, err = certifiedByFastPay(strings.NewReader("Broadcasting 5 confirmation orders\n"), clock)
 	require.ErrorContains(t, err, "no certificates")
+}
+
+func TestFastPaysPrograms(t *testing.T) {
+	dir := t.TempDir()
+	release := filepath.Join(dir, "target", "release")
+	require.NoError(t, os.MkdirAll(release, 0o700))
+	install := func(dir, name string) string {
+		path := filepath.Join(dir, name)
+		if runtime.GOOS == "windows" {
+			path += ".exe"
+		}
+		require.NoError(t, os.WriteFile(path, nil, 0o700))
+		return path
+	}
+
+	server := install(release, "server")
+	_, err := Table(t.Context(), TableConfig{FastPay: dir})
+	require.ErrorContains(t, err, "server and client are not both in "+dir+" or in "+release)
+
+	client := install(release, "client")
+	found, err := findFastPay(dir)
+	require.NoError(t, err)
+	require.Equal(t, &fastPay{client, server}, found)
+
+	want := &fastPay{install(dir, "client"), install(dir, "server")}
+	t.Chdir(dir)
+	found, err = findFastPay(".")
+	require.NoError(t, err)
+	require.Equal(t, want, found)
 }
