@@ -96,7 +96,7 @@ func (n *Network) makeRules(chainID uint64) (err error) {
 		}
 	}
 	if n.file.Chain.ID != chainID {
-		return fmt.Errorf("the network is of chain %d, its nodes follow chain %d", n.file.Chain.ID, chainID)
+		return fmt.Errorf("the network file is for chain %d, but the nodes follow chain %d", n.file.Chain.ID, chainID)
 	}
 	if n.rules, err = n.file.Rules(); err != nil {
 		return err
@@ -213,7 +213,7 @@ func (n *Network) checkLane(ctx context.Context, chain *tempo.Chain) error {
 		_, err = own.ChainID(ctx)
 		own.Close()
 		if err != nil {
-			return fmt.Errorf("%w of %s: start it with allegro devchain --fork %s %s: %w", ErrNoNode, ValidatorName(i), devchain.T3, strings.Join(keys, " "), err)
+			return fmt.Errorf("%w for %s: start it with allegro devchain --fork %s %s: %w", ErrNoNode, ValidatorName(i), devchain.T3, strings.Join(keys, " "), err)
 		}
 	}
 	return nil
@@ -260,7 +260,7 @@ func DialNodes(ctx context.Context, urls []string) (_ *Nodes, err error) {
 			n.ChainID, genesis = id, first.Hash
 		}
 		if id != n.ChainID || first.Hash != genesis {
-			return nil, fmt.Errorf("the nodes at %s and %s are of two chains, %d with genesis %s and %d with genesis %s: name nodes of one",
+			return nil, fmt.Errorf("the nodes at %s and %s follow different chains, %d with genesis %s and %d with genesis %s: use nodes of one chain",
 				n.hosts[0], n.hosts[i], n.ChainID, genesis, id, first.Hash)
 		}
 	}

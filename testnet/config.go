@@ -177,25 +177,25 @@ func (c *Config) Validate() error {
 	laneErr := lanes.Check(c.Lane, c.VaultVersion, !c.Fees.IsZero())
 	switch {
 	case c.Join != nil && (c.Validators != 0 || len(c.ChainURLs) == 0 || !c.Funded):
-		return errors.New("testnet: a network that is joined has its validators, its chain and its money: set ChainURLs and Funded, and no Validators")
+		return errors.New("testnet: Join requires ChainURLs and Funded, and Validators must be 0")
 	case c.Join == nil && c.Validators < 1 || c.Validators > 100:
-		return fmt.Errorf("testnet: %d validators: between 1 and 100 are possible", c.Validators)
+		return fmt.Errorf("testnet: %d validators: must be between 1 and 100", c.Validators)
 	case len(c.Clients) < 1 || len(c.Clients) > 100:
-		return fmt.Errorf("testnet: %d clients: between 1 and 100 are possible", len(c.Clients))
+		return fmt.Errorf("testnet: %d clients: must be between 1 and 100", len(c.Clients))
 	case CheckBlockTime(c.BlockTime) != nil:
 		return fmt.Errorf("testnet: %w", CheckBlockTime(c.BlockTime))
 	case c.Manual && len(c.ChainURLs) > 0:
-		return errors.New("testnet: only the embedded chain leaves its blocks to others")
+		return errors.New("testnet: Manual requires the embedded chain: remove ChainURLs")
 	case laneErr != nil:
 		return fmt.Errorf("testnet: %w", laneErr)
 	case c.OneHome && c.Lane != netfile.SubBlockLane:
-		return fmt.Errorf("testnet: lanes have one home only with lane %q", netfile.SubBlockLane)
+		return fmt.Errorf("testnet: a common home validator requires lane %q", netfile.SubBlockLane)
 	case c.TakeBack && !c.kind().TakeBack:
-		return fmt.Errorf("testnet: a payer that takes back its money has it, unless that is in a vault: use lane %q", netfile.VaultLane)
+		return fmt.Errorf("testnet: outside a vault, a payer can take its money back: use lane %q", netfile.VaultLane)
 	case c.Dir == "":
-		return errors.New("testnet: no folder for the peers")
+		return errors.New("testnet: Dir is required")
 	case c.Now == nil || c.FS == nil || c.Place == nil:
-		return errors.New("testnet: clock, file system and place must be set: start from DefaultConfig")
+		return errors.New("testnet: Now, FS and Place are required: start from DefaultConfig")
 	}
 	return nil
 }
@@ -207,7 +207,7 @@ const leastBlockTime = 100 * time.Millisecond
 // count whole seconds, and say 1 where more than one block comes in a second.
 func CheckBlockTime(t time.Duration) error {
 	if t < leastBlockTime || t > time.Second && t%time.Second != 0 {
-		return fmt.Errorf("block time %s: use whole seconds, or a part of one, at least %s", t, leastBlockTime)
+		return fmt.Errorf("block time %s: use whole seconds, or a fraction of a second that is at least %s", t, leastBlockTime)
 	}
 	return nil
 }

@@ -126,7 +126,7 @@ func stepsOf(e Event) []httpapi.DemoStep {
 	}
 	if len(hop.Parents) > 0 {
 		submitted.ParentQCHash = new(hop.Parents[0].Hex())
-		submitted.Description += " on the strength of the QC of the payment before"
+		submitted.Description += ", citing the QC of the previous payment"
 	}
 	switch {
 	case hop.Name == "T1" && e.Kind == EventSubmitted:
@@ -135,7 +135,7 @@ func stepsOf(e Event) []httpapi.DemoStep {
 	case hop.Name == "T1":
 		certified.Step = httpapi.StepAliceQC
 		imported := httpapi.DemoStep{
-			Step: httpapi.StepBobImport, Label: "QC checked", Description: fmt.Sprintf("%s has checked the QC itself", hop.To), QCHash: id,
+			Step: httpapi.StepBobImport, Label: "QC checked", Description: fmt.Sprintf("%s has verified the QC", hop.To), QCHash: id,
 		}
 		return []httpapi.DemoStep{certified, imported}
 	case hop.Name == "T2" && e.Kind == EventSubmitted:

@@ -123,7 +123,7 @@ func (d networkDriver) Blocks(name string, res *Result) []replica.BlockSeen {
 
 // refusals says what members answered the payer.
 func (d networkDriver) refusals(payer *Peer, id fastpay.ID) string {
-	text := "no member said why"
+	text := "no validator gave a reason"
 	payer.Replica.Read(func(b *fastpay.Board) {
 		for signer, r := range b.Rejects(id) {
 			text = fmt.Sprintf("%s: %s", d.file.MemberName(d.committee.ID(), signer), r.Text)

@@ -53,7 +53,7 @@ type funding struct {
 }
 
 // ErrNotFinal means that transfers were sent, and that no final block had them in time.
-var ErrNotFinal = errors.New("no final block had the transfers in time")
+var ErrNotFinal = errors.New("the transfers were not finalized in time")
 
 // Fund gives accounts money from the chain's first development account and returns when
 // a block that counts as final has it on every node: validators read there. The same
@@ -107,13 +107,13 @@ func (n *Nodes) submit(ctx context.Context, f *netfile.File, fundings []funding,
 // finalityHint says how a development node is told to finalize soon.
 func finalityHint(chainID uint64) string {
 	if chainID == devnode.ChainID {
-		return "Tempo's own node wants --dev.finality-depth 1"
+		return "Tempo's node requires --dev.finality-depth 1"
 	}
-	return "anvil wants --slots-in-an-epoch 1"
+	return "anvil requires --slots-in-an-epoch 1"
 }
 
 // ErrBegunAnew means that a chain has forgotten what gave accounts their money.
-var ErrBegunAnew = errors.New("the chain has begun anew since the accounts got their money")
+var ErrBegunAnew = errors.New("the chain was reset after the accounts were funded")
 
 // CheckFunded returns [ErrBegunAnew] if the first node does not know of the transactions by which [Nodes.Fund]
 // made grants.
@@ -208,8 +208,8 @@ func (n *Nodes) checkFaucet(ctx context.Context, nonceKey uint256.Int, grants []
 			return nil // it has paid, in a block that is not final yet
 		}
 		if account.Balance.Lt(units) {
-			return fmt.Errorf("the development account %s holds %s units of token %s on chain %d, the accounts get %s: "+
-				"give it more, where the node has a faucet by tempo_fundAddress, or name a development chain", faucet, account.Balance.Dec(), token, n.ChainID, units.Dec())
+			return fmt.Errorf("the development account %s holds %s units of token %s on chain %d, but the accounts need %s: "+
+				"fund it, for example with tempo_fundAddress, or use a development chain", faucet, account.Balance.Dec(), token, n.ChainID, units.Dec())
 		}
 	}
 	return nil
@@ -229,7 +229,7 @@ func (n *Nodes) funded(ctx context.Context, node *tempo.Chain, f *netfile.File, 
 		case account.Nonce == 0:
 			return false, final, nil
 		case !account.Last.Success:
-			return false, final, fmt.Errorf("transaction %s of the development account %s was reverted: does a token forbid transfers to new accounts?", account.Last.TxHash, made.Owner)
+			return false, final, fmt.Errorf("transaction %s of the development account %s reverted: does a token forbid transfers to new accounts?", account.Last.TxHash, made.Owner)
 		}
 	}
 	return true, final, nil
@@ -239,7 +239,7 @@ func (n *Nodes) funded(ctx context.Context, node *tempo.Chain, f *netfile.File, 
 func (n *Nodes) awaitFunded(ctx context.Context, f *netfile.File, fundings []funding) error {
 	for i, node := range n.nodes {
 		if err := n.awaitFundedAt(ctx, node, f, fundings); err != nil {
-			return fmt.Errorf("funding accounts, at the node %s: %w", n.hosts[i], err)
+			return fmt.Errorf("funding accounts: node at %s: %w", n.hosts[i], err)
 		}
 	}
 	return nil
@@ -265,7 +265,7 @@ func (n *Nodes) awaitFundedAt(ctx context.Context, node *tempo.Chain, f *netfile
 			if err != nil && !late {
 				return fmt.Errorf("%w: %w", ErrNotFinal, err)
 			}
-			return fmt.Errorf("%w, final is block %d: does the chain finalize? %s", ErrNotFinal, final.Number, finalityHint(n.ChainID))
+			return fmt.Errorf("%w (the finalized block is %d): check that the chain finalizes; %s", ErrNotFinal, final.Number, finalityHint(n.ChainID))
 		}
 	}
 }

@@ -52,7 +52,7 @@ func voteKey(name string) ed25519.PrivateKey {
 func vaultMember(name string) netfile.Key {
 	member, err := VaultMember(voteKey(name))
 	if err != nil {
-		panic("testnet: a public text made no key: " + err.Error())
+		panic("testnet: deriving a key from a fixed seed: " + err.Error())
 	}
 	return member
 }
@@ -111,7 +111,7 @@ func (c *Config) accountKey(use, name string) *ecdsa.PrivateKey {
 	seed := keySeed(use, c.Salt+name)
 	key, err := crypto.ToECDSA(seed[:])
 	if err != nil {
-		panic("testnet: a public text made no key: " + err.Error())
+		panic("testnet: deriving a key from a fixed seed: " + err.Error())
 	}
 	return key
 }

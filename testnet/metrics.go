@@ -37,7 +37,7 @@ func (n *Network) ServeMetrics() (urls map[string]string, stop func() error, err
 		mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 			select {
 			case <-p.Done(): // what it last measured is not so any more
-				http.Error(w, p.Name+" has ended", http.StatusServiceUnavailable)
+				http.Error(w, p.Name+" has stopped", http.StatusServiceUnavailable)
 			default:
 				metrics.ServeHTTP(w, r)
 			}

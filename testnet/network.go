@@ -140,7 +140,7 @@ func (n *Network) Restart(ctx context.Context, name string, fs vfs.FS) (*Peer, e
 		n.Peers[i] = p
 		return p, nil
 	}
-	return nil, fmt.Errorf("testnet: no peer is called %s", name)
+	return nil, fmt.Errorf("testnet: there is no peer named %s", name)
 }
 
 // RestartAll stops peers and starts them again, all at once, as after a power cut. What the
@@ -150,7 +150,7 @@ func (n *Network) RestartAll(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		p := n.Peer(name)
 		if p == nil {
-			return fmt.Errorf("testnet: no peer is called %s", name)
+			return fmt.Errorf("testnet: there is no peer named %s", name)
 		}
 		stopping.Go(p.Stop)
 	}
@@ -178,7 +178,7 @@ func (n *Network) RestartAll(ctx context.Context, names ...string) error {
 func (n *Network) Remove(name string) error {
 	p := n.Peer(name)
 	if p == nil {
-		return fmt.Errorf("testnet: no peer is called %s", name)
+		return fmt.Errorf("testnet: there is no peer named %s", name)
 	}
 	n.Peers = slices.DeleteFunc(n.Peers, func(other *Peer) bool { return other == p })
 	return p.Stop()

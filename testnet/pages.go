@@ -51,5 +51,5 @@ func listenFrom(ctx context.Context, port int) (listener net.Listener, err error
 			return listener, err
 		}
 	}
-	return nil, fmt.Errorf("none of %d ports is free: %w", maxPorts, err)
+	return nil, fmt.Errorf("all %d ports are in use: %w", maxPorts, err)
 }

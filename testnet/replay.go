@@ -14,10 +14,10 @@ import (
 )
 
 // ErrPlaying means that the scene is being played at the moment.
-var ErrPlaying = errors.New("the scene is being played: wait until it has ended")
+var ErrPlaying = errors.New("the scene is already running: wait until it ends")
 
 // ErrMoneyShort means that the clients together no longer have what the scene needs.
-var ErrMoneyShort = errors.New("money is short")
+var ErrMoneyShort = errors.New("not enough money for the scene")
 
 // refillBlocks is how many block times the payments that bring the money back get to be
 // certified, beside [inclusionGrace].
@@ -96,7 +96,7 @@ func (n *Network) refill(ctx context.Context) error {
 			if !have.Lt(needs) {
 				return nil // enough for the scene
 			}
-			return fmt.Errorf("%w: %s can spend %s of the %s that it pays, and the others can spend %s",
+			return fmt.Errorf("%w: %s can spend %s but must pay %s, and the others can spend %s",
 				ErrMoneyShort, first.Name, netfile.FormatAmount(have, 6), netfile.FormatAmount(*needs, 6), strings.Join(holdings, ", "))
 		}
 		paid[richest] = true
@@ -122,10 +122,10 @@ func (n *Network) payBack(ctx context.Context, from, to *Peer, amount uint256.In
 	for _, p := range []*Peer{from, to} {
 		stage, err := p.Client.Wait(ctx, id, fastpay.StageCertified)
 		if err != nil {
-			return fmt.Errorf("what %s pays %s back is %s: %w", from.Name, to.Name, stage, err)
+			return fmt.Errorf("the repayment from %s to %s is %s: %w", from.Name, to.Name, stage, err)
 		}
 		if stage.Rank() < fastpay.StageCertified.Rank() {
-			return fmt.Errorf("what %s pays %s back ended as %s", from.Name, to.Name, stage)
+			return fmt.Errorf("the repayment from %s to %s ended as %s", from.Name, to.Name, stage)
 		}
 	}
 	return nil

@@ -129,7 +129,7 @@ func (r *Result) Judge() {
 	}
 	for _, b := range r.Balances {
 		if !b.Have.Eq(&b.Want) {
-			r.Reason = "a balance is not what the payments make it"
+			r.Reason = "a final balance does not match the payments"
 			return
 		}
 	}

@@ -93,11 +93,11 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 	}{
 		{attempt{Attempt: Attempt{How: "an ordinary transfer", Became: "it reverted: the money is not in that account"}}, fundGas,
 			tx76.Call{To: &asset, Input: tempo.EncodeTransfer(friend, uint256.NewInt(HopAmount))}},
-		{attempt{Attempt: Attempt{How: "an exit", Became: "it pays out what is left in " + inWords(rules.MaxLife()) + ", long after the payment"}, expected: true}, fundGas,
+		{attempt{Attempt: Attempt{How: "an exit", Became: "it pays out the remaining balance in " + inWords(rules.MaxLife()) + ", long after the payment"}, expected: true}, fundGas,
 			tx76.Call{To: &contract, Input: version.EncodeRequestExit(asset, addressOf(key))}},
-		{attempt{Attempt: Attempt{How: lastHop.Name + " without what it relies on"}, expected: true, handsChild: true}, alone.Gas() + fundGas,
+		{attempt{Attempt: Attempt{How: lastHop.Name + " without its parent"}, expected: true, handsChild: true}, alone.Gas() + fundGas,
 			tx76.Call{To: &contract, Input: alone.Input()}},
-		{attempt{Attempt: Attempt{How: "a second payment in its place", Became: refused + ", and the vault wants their votes"}, expected: true}, depositGas,
+		{attempt{Attempt: Attempt{How: "a second payment for the same slot", Became: refused + ", and the vault requires their votes"}, expected: true}, depositGas,
 			tx76.Call{To: &contract, Input: version.EncodeSettle(vaultlist.CommitteeOf(t.committee), []vault.Payment{vaultlist.PaymentOf(second)}, nil, nil)}},
 	}
 	chain, err := t.Dial(ctx, tempo.Options{})
@@ -174,17 +174,17 @@ func (t *TakeBack) End(ctx context.Context, res *Result) error {
 	for _, a := range t.sent {
 		switch {
 		case a.outcome == nil:
-			a.Became = "no block was seen to take it"
+			a.Became = "it was not seen in any block"
 		case a.outcome.Success != a.expected:
-			a.Became = "it did not end as it should"
-			failed = errors.Join(failed, fmt.Errorf("%s, transaction %s, did not end as it should", a.How, a.ChainTx))
+			a.Became = "its outcome was unexpected"
+			failed = errors.Join(failed, fmt.Errorf("%s, transaction %s, had an unexpected outcome", a.How, a.ChainTx))
 		case !a.handsChild: // its success or failure says it all
 		case child.TxHash == a.outcome.TxHash:
-			a.Became = "the vault settled it as it was certified: its payer had the money"
+			a.Became = "the vault settled it as certified: its payer had the money"
 		case isAhead(a.outcome, child):
-			a.Became = "the vault skipped it, and took it when its turn came"
+			a.Became = "the vault skipped it, and settled it after its parent"
 		default:
-			a.Became = "the vault skipped it: it was settled already"
+			a.Became = "the vault skipped it: it was already settled"
 		}
 		if a.outcome != nil {
 			a.Included, a.Ahead = a.outcome.BlockNumber, isAhead(a.outcome, first)

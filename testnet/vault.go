@@ -182,7 +182,7 @@ func (n *Network) openVault(ctx context.Context, finalityLag uint64) error {
 				break
 			}
 			if err != nil || left == 0 {
-				return fmt.Errorf("opening the vault: not all was executed: %w", err)
+				return fmt.Errorf("opening the vault: some transactions were not executed: %w", err)
 			}
 		}
 	}

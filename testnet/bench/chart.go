@@ -66,7 +66,7 @@ const nines = 4
 // latencyChart draws the times within which shares of the payments were done, both on a
 // logarithmic scale: what is rare and slow is to be seen too.
 func latencyChart(all []series) chart {
-	c := newChart("Latency by share of the payments")
+	c := newChart("Latency by percentile")
 	low, high := math.Inf(1), 0.0
 	for _, s := range all {
 		for _, p := range s.points {

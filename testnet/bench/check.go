@@ -35,7 +35,7 @@ func (n *Network) Check(ctx context.Context) (certificates int, err error) {
 		accounts[p.address] = &account
 		before := n.payers[(i+len(n.payers)-1)%len(n.payers)]
 		if settled := n.cfg.Settle; settled && (account.Nonce != p.certified.Load() || account.Balance.Uint64() != balance+before.certified.Load()-p.certified.Load()) {
-			return 0, fmt.Errorf("check: the chain has %d payments of %s, which holds %s: %d are certified, and %d to it",
+			return 0, fmt.Errorf("check: the chain shows %d payments from %s and a balance of %s, but %d outgoing and %d incoming payments are certified",
 				account.Nonce, p.address, account.Balance.Dec(), p.certified.Load(), before.certified.Load())
 		}
 	}
@@ -56,7 +56,7 @@ func (n *Network) Check(ctx context.Context) (certificates int, err error) {
 	}
 	for _, p := range n.payers {
 		if has := accounts[p.address].Nonce; has < p.certified.Load() {
-			return 0, fmt.Errorf("check: %s paid %d times by what its wallet says, and %d times by the evidence (%d pending)", p.address, p.certified.Load(), has, pending)
+			return 0, fmt.Errorf("check: %s made %d payments according to its wallet, but %d according to the QCs (%d pending)", p.address, p.certified.Load(), has, pending)
 		}
 	}
 	return len(held), nil
@@ -79,7 +79,7 @@ func (n *Network) certificates() ([]*fastpay.QC, error) {
 		})
 	}
 	if convicted > 0 {
-		return nil, errors.New("somebody is convicted of signing for two payments in one slot")
+		return nil, errors.New("a peer holds evidence of equivocation")
 	}
 	return all, nil
 }
@@ -111,7 +111,7 @@ func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account)
 		tx := qc.Tx()
 		account := accounts[tx.Sender()]
 		if account == nil {
-			return 0, fmt.Errorf("payment %s is of %s, whom nobody let pay", tx.ID(), tx.Sender())
+			return 0, fmt.Errorf("payment %s is from %s, which is not a benchmark account", tx.ID(), tx.Sender())
 		}
 		if tx.Seq() < account.Nonce {
 			continue // executed
@@ -146,7 +146,7 @@ func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account)
 				break // until somebody pays it
 			}
 			if below, known := last[sender]; known && tx.Envelope().Prev != below {
-				return 0, fmt.Errorf("payment %s stands on %s, below it is %s", tx.ID(), tx.Envelope().Prev, below)
+				return 0, fmt.Errorf("payment %s names %s as its predecessor, but the previous payment is %s", tx.ID(), tx.Envelope().Prev, below)
 			}
 			account.Balance.Sub(&account.Balance, &amount)
 			account.Nonce++
@@ -159,7 +159,7 @@ func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account)
 		}
 	}
 	if done < pending {
-		return 0, fmt.Errorf("%d of %d certified payments cannot be executed: their lanes have gaps, or the money is not there", pending-done, pending)
+		return 0, fmt.Errorf("%d of %d certified payments cannot be executed: their lanes have gaps, or funds are missing", pending-done, pending)
 	}
 	return pending, nil
 }

@@ -62,14 +62,14 @@ func TestReplay(t *testing.T) {
 		"for one slot":           {9, []*fastpay.QC{first, p.certified(t, 3, nil)}},
 		"1 of 2":                 {1, []*fastpay.QC{first, second}},
 		"1 of 1":                 {9, []*fastpay.QC{second}},
-		"below it is":            {9, []*fastpay.QC{first, p.certified(t, 4, nil)}},
-		"below it is 0x03000000": {9, []*fastpay.QC{p.certified(t, 3, nil)}},
+		"previous payment is":            {9, []*fastpay.QC{first, p.certified(t, 4, nil)}},
+		"previous payment is 0x03000000": {9, []*fastpay.QC{p.certified(t, 3, nil)}},
 	} {
 		_, err := replay(broken.certified, accounts(broken.units))
 		require.ErrorContains(t, err, want)
 	}
 	_, err = replay([]*fastpay.QC{first}, nil)
-	require.ErrorContains(t, err, "whom nobody let pay")
+	require.ErrorContains(t, err, "not a benchmark account")
 }
 
 // TestReplayWaitsForMoney: a payment is executed once somebody has paid its payer.

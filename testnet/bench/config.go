@@ -54,17 +54,17 @@ func DefaultConfig() Config {
 func (c *Config) Validate() error {
 	switch {
 	case c.Validators < 1 || c.Validators > 100:
-		return fmt.Errorf("%d validators: between 1 and 100 are possible", c.Validators)
+		return fmt.Errorf("%d validators: must be between 1 and 100", c.Validators)
 	case c.Clients < 1 || c.Clients > 100:
-		return fmt.Errorf("%d clients: between 1 and 100 are possible", c.Clients)
+		return fmt.Errorf("%d clients: must be between 1 and 100", c.Clients)
 	case c.Accounts < 2 || c.Accounts%c.Clients != 0:
-		return fmt.Errorf("%d accounts of %d clients: at least two are needed, and every client holds as many", c.Accounts, c.Clients)
+		return fmt.Errorf("%d accounts for %d clients: must be at least 2 and a multiple of the number of clients", c.Accounts, c.Clients)
 	case c.Aggregators < 0 || c.RoundTrip < 0:
-		return errors.New("aggregators and round trip cannot be below 0")
+		return errors.New("aggregators and round trip must not be negative")
 	case c.Program != "" && !c.kind().processes:
-		return errors.New("a network with a vault is measured in one process: leave out processes")
+		return errors.New("a network with a vault can only be measured in one process")
 	case c.Program != "" && c.RoundTrip > 0:
-		return errors.New("processes are as far apart as this machine lets them be: only peers of one process have a distance")
+		return errors.New("a round trip can only be simulated between peers in one process")
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ const (
 // measures for twice as long as load says: the first time nobody pays, the second time load does.
 func MeasureCrowd(ctx context.Context, cfg Config, wallets int, load Load) (out *Crowd, err error) {
 	if wallets < 1 || cfg.Program == "" {
-		return nil, errors.New("bench: a crowd is of one wallet at least, and needs validators that are processes")
+		return nil, errors.New("bench: a crowd requires at least one wallet, and validators that run as processes")
 	}
 	cfg.Settle, cfg.blocks = true, crowdBlocks
 	err = within(ctx, cfg, func(n *Network) (err error) {
@@ -185,7 +185,7 @@ func (c *crowd) join(ctx context.Context, wallets int) error {
 			if _, err := node.Await(ctx, committee.ID(), all); err != nil {
 				return fmt.Errorf("wallet %d: %w", i+1, err)
 			}
-			c.network.cfg.report("wallets join", float64(i+1)/float64(wallets))
+			c.network.cfg.report("connecting wallets", float64(i+1)/float64(wallets))
 			return nil
 		})
 	}

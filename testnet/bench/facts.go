@@ -30,8 +30,8 @@ func (r *RunDocument) Facts() []Fact {
 	return []Fact{
 		{"Payments a second", fmt.Sprintf("%s, %.2f of the ceiling", grouped(r.PerSecond), r.OfCeiling)},
 		{"Until the QC: p50 / p90 / p99 / p99.9", r.QC.text()},
-		{"… of one that stands on another", r.Standing.text()},
-		{"Until the payee's program is told", r.Told.text()},
+		{"… of a dependent payment", r.Standing.text()},
+		{"Until the payee is notified", r.Told.text()},
 		{"… after the QC", r.After.text()},
 		{"Lost, of all payments", fmt.Sprintf("%d of %s", r.Lost, grouped(float64(r.Paid)))},
 		{"Refused", r.refused()},
@@ -39,7 +39,7 @@ func (r *RunDocument) Facts() []Fact {
 		{"Allocated per payment", fmt.Sprintf("%.1f KiB", r.Allocated/1024)},
 		{"Sent per payment", fmt.Sprintf("%.1f KiB in %.1f messages", r.Sent/1024, r.Messages)},
 		{"Syncs per payment and validator", fmt.Sprintf("%.3g", r.Syncs)},
-		{"Votes under a signature", digits(r.Batch)},
+		{"Votes per signature", digits(r.Batch)},
 		{"Heap afterwards", fmt.Sprintf("%.1f MiB", float64(r.Heap)/(1<<20))},
 		{"Certificates checked", grouped(float64(r.Certificates))},
 	}
@@ -61,7 +61,7 @@ func (f *FloorDocument) Facts() []Fact {
 	}
 	for _, c := range f.Ceilings {
 		facts = append(facts, Fact{
-			fmt.Sprintf("Ceiling, %s votes under a signature", digits(c.Batch)),
+			fmt.Sprintf("Ceiling, %s votes per signature", digits(c.Batch)),
 			fmt.Sprintf("%s payments/s certified, %s settled; %.0f and %.0f µs of CPU each", grouped(c.Certified), grouped(c.Settled), c.CertifiedCPU, c.SettledCPU),
 		})
 	}

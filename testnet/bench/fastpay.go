@@ -146,7 +146,7 @@ func certifiedByFastPay(log io.Reader, now func() time.Time) (perSecond float64,
 		perSecond = float64(certified) / now().Sub(start).Seconds()
 	}
 	if perSecond == 0 && lines.Err() == nil {
-		return 0, errors.New("its log tells of no certificates")
+		return 0, errors.New("its log reports no certificates")
 	}
 	return perSecond, lines.Err()
 }

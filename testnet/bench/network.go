@@ -95,7 +95,7 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	ready, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	if err := n.net.WaitReady(ready); err != nil {
-		return nil, fmt.Errorf("the peers did not meet within %s: %w", readyTimeout, err)
+		return nil, fmt.Errorf("the peers did not connect within %s: %w", readyTimeout, err)
 	}
 	clients := n.net.Clients()
 	n.payers = make([]*payer, cfg.Accounts)

@@ -31,7 +31,7 @@ type pageRun struct {
 
 // WritePage writes a benchmark as one HTML page that needs nothing else.
 func (d *Document) WritePage(w io.Writer) error {
-	p := page{Headline: "What this machine needs for signatures alone", Lead: d.lead(), Rows: d.Rows}
+	p := page{Headline: "The cost of signatures on this machine", Lead: d.lead(), Rows: d.Rows}
 	if d.Floor != nil {
 		p.Floor = d.Floor.Facts()
 	}
@@ -40,9 +40,9 @@ func (d *Document) WritePage(w io.Writer) error {
 	}
 	switch {
 	case len(d.Runs) > 0:
-		p.Headline = fmt.Sprintf("%s payments a second, half of them certain within %s ms", grouped(d.Runs[0].PerSecond), digits(d.Runs[0].QC.P50))
+		p.Headline = fmt.Sprintf("%s payments a second, half of them certified within %s ms", grouped(d.Runs[0].PerSecond), digits(d.Runs[0].QC.P50))
 	case len(d.Rows) > 0:
-		p.Headline = "What the network does, beside what it could"
+		p.Headline = "Measured performance compared with the targets"
 	}
 	return pageTemplate.Execute(w, p)
 }
@@ -77,8 +77,8 @@ func (d *Document) pageRun(r *RunDocument) pageRun {
 	}
 	lines := []series{
 		{"until the payer has the QC", "qc", r.QC.Distribution},
-		{"… of one that stands on another", "standing", r.Standing.Distribution},
-		{"until the payee's program is told", "told", r.Told.Distribution},
+		{"… of a dependent payment", "standing", r.Standing.Distribution},
+		{"until the payee is notified", "told", r.Told.Distribution},
 	}
 	if d.Floor != nil {
 		lines = append(lines, series{"skeleton", "skeleton", d.Floor.Steady.Distribution})

@@ -33,7 +33,7 @@ func newParty(validators int) (*party, error) {
 	for i := range keys {
 		var err error
 		if _, keys[i], err = ed25519.GenerateKey(rand.Reader); err != nil {
-			return nil, fmt.Errorf("making a vote key: %w", err)
+			return nil, fmt.Errorf("generating a vote key: %w", err)
 		}
 	}
 	slices.SortFunc(keys, func(a, b ed25519.PrivateKey) int {
@@ -59,7 +59,7 @@ func newParty(validators int) (*party, error) {
 		return nil, err
 	}
 	if p.payer, err = crypto.GenerateKey(); err != nil {
-		return nil, fmt.Errorf("making an account: %w", err)
+		return nil, fmt.Errorf("generating an account: %w", err)
 	}
 	p.sender = crypto.PubkeyToAddress(p.payer.PublicKey)
 	return p, nil

@@ -51,7 +51,7 @@ func (t *table) past(ctx context.Context) error {
 			return err
 		}
 		each := func(cpu time.Duration) float64 { return 100 * float64(cpu) / float64(idleTime) / float64(peers) }
-		t.add(idle, each(full.cpu), "%d peers of a process with their chain, after %d payments", peers, filled.Paid)
+		t.add(idle, each(full.cpu), "%d peers and their chain in one process, after %d payments", peers, filled.Paid)
 		t.add(idleOfEmpty, ratio(full.cpu, empty.cpu), "%.2f %% ÷ %.2f %%", each(full.cpu), each(empty.cpu))
 		t.add(disk, float64(full.disk-empty.disk)/1024/float64(max(filled.Paid, 1)), "%.1f MiB for %d payments", float64(full.disk-empty.disk)/(1<<20), filled.Paid)
 		if err := t.payeeAgain(ctx, n); err != nil {
@@ -188,7 +188,7 @@ func (t *table) heapOfEach(n *Network, base uint64, payments int) error {
 		holds      bool
 	}{
 		{"validator", testnet.ValidatorName(0), true}, {"wallet", n.payers[0].peer, true},
-		{"aggregator", testnet.AggregatorName(0), false}, {"wallet of nobody who paid", bystander, false},
+		{"aggregator", testnet.AggregatorName(0), false}, {"idle wallet", bystander, false},
 	} {
 		of := payments
 		if kind.holds {

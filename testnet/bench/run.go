@@ -36,13 +36,13 @@ func (l *Load) Validate(accounts int) error {
 	payers := l.payers(accounts)
 	switch {
 	case l.For <= 0 || l.Most < 0:
-		return fmt.Errorf("a run of %s, or %d payments", l.For, l.Most)
+		return fmt.Errorf("a run of %s or %d payments: the duration must be positive and the number must not be negative", l.For, l.Most)
 	case l.Rate < 0 || l.Rate == 0 && l.InFlight < 1:
-		return errors.New("nobody pays: want a rate, or payments in flight")
+		return errors.New("the load requires a positive rate or number of payments in flight")
 	case l.Depth < 0 || l.Depth >= fastpay.MaxDepth:
-		return fmt.Errorf("a chain depth of %d: between 0 and %d are possible", l.Depth, fastpay.MaxDepth-1)
+		return fmt.Errorf("a chain depth of %d: must be between 0 and %d", l.Depth, fastpay.MaxDepth-1)
 	case payers < 1 || payers > accounts || payers <= l.Depth:
-		return fmt.Errorf("%d of %d accounts pay: %d are needed", payers, accounts, l.Depth+1)
+		return fmt.Errorf("%d of %d accounts pay: must be at least %d and at most all accounts", payers, accounts, l.Depth+1)
 	}
 	return nil
 }

@@ -38,9 +38,9 @@ func TestWhatCannotBeMeasured(t *testing.T) {
 	for want, change := range map[string]func(*Config){
 		"0 validators":               func(c *Config) { c.Validators = 0 },
 		"0 clients":                  func(c *Config) { c.Clients = 0 },
-		"every client holds as many": func(c *Config) { c.Accounts = 6 },
-		"at least two are needed":    func(c *Config) { c.Clients, c.Accounts = 1, 1 },
-		"cannot be below 0":          func(c *Config) { c.RoundTrip = -1 },
+		"a multiple of": func(c *Config) { c.Accounts = 6 },
+		"must be at least 2":    func(c *Config) { c.Clients, c.Accounts = 1, 1 },
+		"must not be negative":          func(c *Config) { c.RoundTrip = -1 },
 	} {
 		cfg := DefaultConfig()
 		require.NoError(t, cfg.Validate())
@@ -50,10 +50,10 @@ func TestWhatCannotBeMeasured(t *testing.T) {
 	for want, load := range map[string]Load{
 		"a run of 0s":      {Rate: 1},
 		"-1 payments":      {Rate: 1, For: 1, Most: -1},
-		"nobody pays":      {For: 1},
+		"positive rate":      {For: 1},
 		"a chain depth of": {For: 1, Rate: 1, Depth: 32},
 		"9 of 8 accounts":  {For: 1, Rate: 1, Payers: 9},
-		"5 are needed":     {For: 1, Rate: 1, Payers: 4, Depth: 4},
+		"at least 5":     {For: 1, Rate: 1, Payers: 4, Depth: 4},
 	} {
 		require.ErrorContains(t, load.Validate(8), want)
 	}

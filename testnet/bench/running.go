@@ -25,7 +25,7 @@ var _ Wallet = (*client.Client)(nil)
 // wallet. The money is gone, and load.Most says how many times at most.
 func MeasureRunning(ctx context.Context, w Wallet, order client.Order, load Load, cfg Config) (*Document, error) {
 	if load.Most < 1 {
-		return nil, errors.New("bench: nothing says how many payments may be made")
+		return nil, errors.New("bench: a running network requires a limit on the number of payments")
 	}
 	n := &Network{cfg: cfg, payers: []*payer{{wallet: w, order: order}}}
 	result, err := n.Run(ctx, load)
@@ -62,7 +62,7 @@ func checkLane(w Wallet, ids []fastpay.ID) (int, error) {
 		case tx.Seq() == below.Seq():
 			return 0, fmt.Errorf("check: payments %s and %s are certified for one slot", below.ID(), tx.ID())
 		case tx.Seq() == below.Seq()+1 && tx.Envelope().Prev != below.ID():
-			return 0, fmt.Errorf("check: payment %s stands on %s, below it is %s", tx.ID(), tx.Envelope().Prev, below.ID())
+			return 0, fmt.Errorf("check: payment %s names %s as its predecessor, but the previous payment is %s", tx.ID(), tx.Envelope().Prev, below.ID())
 		}
 	}
 	return len(lane), nil

@@ -56,7 +56,7 @@ func newSkeleton(ctx context.Context, p *party, dir string, roundTrip time.Durat
 			err = errors.Join(fmt.Errorf("skeleton: %w", err), s.close())
 		}
 	}()
-	payer, err := s.add(dir, "payer", roundTrip, func([]byte) ([]byte, error) { return nil, errors.New("the payer answers nobody") })
+	payer, err := s.add(dir, "payer", roundTrip, func([]byte) ([]byte, error) { return nil, errors.New("the payer accepts no requests") })
 	if err != nil {
 		return nil, err
 	}

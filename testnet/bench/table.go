@@ -15,7 +15,7 @@ type TableConfig struct {
 	Config
 	For  time.Duration // how long a load is measured
 	Runs int           // of each row, whose median counts
-	// Payments is how many have settled where a row is about a network with a past.
+	// Payments is how many have settled where a row is about a network with history.
 	Payments int
 	// FastPay is a checkout of FastPay's sources; empty: the row about its benchmark is left
 	// out.
@@ -47,23 +47,23 @@ var (
 	ofCeiling        = &target{"Payments/s ÷ ceiling, many wallets, between two blocks", true, 0.8, ""}
 	ofCeilingSettled = &target{"Payments/s ÷ ceiling, every payment settles", true, 0.5, ""}
 	ofCeilingAlone   = &target{"Payments/s ÷ ceiling, each wallet sends one payment at a time", true, 0.5, ""}
-	ofFastPay        = &target{"Payments/s ÷ what FastPay's own benchmark certifies", true, 1.8, ""}
+	ofFastPay        = &target{"Payments/s ÷ those of FastPay's own benchmark", true, 1.8, ""}
 	aloneOfSkeleton  = &target{"p50 ÷ skeleton, one in flight", false, 1.6, ""}
 	steadyOfSkeleton = &target{"p50 ÷ skeleton, 30 a second", false, 1.4, ""}
 	halfOfSteady     = &target{"p50 at half of the maximum ÷ p50 at 30 a second", false, 4, ""}
-	aloneOfTrip      = &target{"p50 ÷ round trip, peers 50 ms apart, a payment alone", false, 1.1, ""}
-	standingOfTrip   = &target{"p50 ÷ round trip, it stands on one certified just before", false, 1.1, ""}
+	aloneOfTrip      = &target{"p50 ÷ round trip, peers 50 ms apart, a single payment", false, 1.1, ""}
+	standingOfTrip   = &target{"p50 ÷ round trip, a payment whose parent was just certified", false, 1.1, ""}
 	farOfNear        = &target{"Payments/s of many wallets, peers 50 ms apart ÷ on loopback", true, 0.9, ""}
-	toldAfter        = &target{"Payee's program told after the QC, 15 payments/s, p99", false, 25, "ms"}
-	toldRestarted    = &target{"… right after the payee's peer was restarted, with a past", false, 25, "ms"}
+	toldAfter        = &target{"Payee notified after the QC, 15 payments/s, p99", false, 25, "ms"}
+	toldRestarted    = &target{"… right after the payee's peer was restarted, with history", false, 25, "ms"}
 	chainOfWallets   = &target{"Payments/s of one wallet, 32 in flight ÷ of 32 wallets", true, 0.7, ""}
-	manyOfFew        = &target{"Payments/s ÷ ceiling at 20 validators ÷ the same at fewer", true, 0.8, ""}
+	manyOfFew        = &target{"Payments/s ÷ ceiling at 20 validators ÷ the same with fewer validators", true, 0.8, ""}
 	syncs            = &target{"Syncs per payment and validator at saturation", false, 1. / 64, ""}
-	idle             = &target{"CPU of an idle peer with a past, blocks of a second", false, 0.6, "% of a core"}
-	idleOfEmpty      = &target{"CPU of an idle peer with a past ÷ with an empty store", false, 1.2, ""}
-	restarted        = &target{"All validators restarted with a past, until the first QC", false, 10, "s"}
+	idle             = &target{"CPU of an idle peer with history, one block a second", false, 0.6, "% of a core"}
+	idleOfEmpty      = &target{"CPU of an idle peer with history ÷ with an empty store", false, 1.2, ""}
+	restarted        = &target{"All validators restarted with history, until the first QC", false, 10, "s"}
 	disk             = &target{"Disk per finished payment and validator", false, 2, "KiB"}
-	heapEach         = &target{"Heap per payment of the peer that has most", false, 1.5, "KiB"}
+	heapEach         = &target{"Heap per payment at the peer that uses the most", false, 1.5, "KiB"}
 	lost             = &target{"Payments lost", false, 0, ""}
 )
 
@@ -253,7 +253,7 @@ func (m *measured) share(f *Floor) float64 { return m.perSecond() / f.Signatures
 func (m *measured) figures(f *Floor) string {
 	w := m.work()
 	cpu := us(m.Usage.CPU) / float64(max(m.Certified, 1))
-	return fmt.Sprintf("%.0f/s ÷ %.0f/s at %.3g votes a signature; %.0f µs of CPU each, %.0f of it signatures",
+	return fmt.Sprintf("%.0f/s ÷ %.0f/s at %.3g votes per signature; %.0f µs of CPU each, %.0f of it signatures",
 		m.perSecond(), f.Signatures.Ceiling(w), w.Batch, cpu, us(f.Signatures.Payment(w).CPU))
 }
 

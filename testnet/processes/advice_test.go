@@ -17,11 +17,11 @@ func TestATestnetIsDescribedAsItsErrorsSay(t *testing.T) {
 		says string
 		mend func()
 	}{
-		{"use whole seconds, or a part of one", func() { spec.BlockTime = time.Second }},
+		{"use whole seconds, or a fraction of a second", func() { spec.BlockTime = time.Second }},
 		{`use "payment", "vault" or "subblock"`, func() { spec.Lane = "subblock" }},
 		{"use finalized or latest", func() { spec.Finality = "latest" }},
 		{"use at least a minute", func() { spec.EpochLength = time.Minute }},
-		{"give one of them another name", func() { spec.Clients[1].Name = "bob" }},
+		{"rename one of them", func() { spec.Clients[1].Name = "bob" }},
 	} {
 		require.ErrorContains(t, spec.Validate(), tt.says)
 		tt.mend()
@@ -35,7 +35,7 @@ func TestAFullFolderIsStartedOverOnlyIfItHoldsATestnet(t *testing.T) {
 	spec := Spec{Validators: 1, BlockTime: time.Second, Lane: "payment", Finality: "finalized", EpochLength: time.Hour}
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "notes"), nil, 0o600))
 	_, err := Init(t.Context(), dir, "", spec)
-	require.EqualError(t, err, dir+" is not empty: name a new folder")
+	require.EqualError(t, err, dir+" is not empty: choose a new directory")
 	require.NoError(t, os.WriteFile(filepath.Join(dir, stateName), []byte(`{"version": 2}`), 0o600))
 	_, err = Init(t.Context(), dir, "", spec)
 	require.ErrorContains(t, err, "allegro testnet reset")

@@ -34,7 +34,7 @@ func (n *Net) fund(ctx context.Context) error {
 	}
 	defer nodes.Close()
 	if nodes.ChainID != file.Chain.ID {
-		return fmt.Errorf("the nodes follow chain %d now, %s is for chain %d: start over with allegro testnet reset", nodes.ChainID, n.NetworkPath(), file.Chain.ID)
+		return fmt.Errorf("the nodes now follow chain %d, but %s is for chain %d: start over with allegro testnet reset", nodes.ChainID, n.NetworkPath(), file.Chain.ID)
 	}
 	if n.state.Funded {
 		if err := nodes.CheckFunded(ctx, file, grants); err != nil {

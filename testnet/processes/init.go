@@ -41,13 +41,13 @@ func Init(ctx context.Context, dir, program string, spec Spec) (_ *Net, err erro
 		return nil, err
 	}
 	if dir, err = filepath.Abs(dir); err != nil {
-		return nil, fmt.Errorf("testnet folder: %w", err)
+		return nil, fmt.Errorf("testnet directory: %w", err)
 	}
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
 		if _, err := Open(dir, program); errors.Is(err, ErrNoNet) {
-			return nil, fmt.Errorf("%s is not empty: name a new folder", dir)
+			return nil, fmt.Errorf("%s is not empty: choose a new directory", dir)
 		}
-		return nil, fmt.Errorf("%s is not empty: name a new folder, or start the testnet in it over with allegro testnet reset", dir)
+		return nil, fmt.Errorf("%s is not empty: choose a new directory, or reset its testnet with allegro testnet reset", dir)
 	}
 	chainID := devchain.DefaultConfig().ChainID
 	if spec.Tempo != "" {
@@ -72,7 +72,7 @@ func Init(ctx context.Context, dir, program string, spec Spec) (_ *Net, err erro
 		folder = filepath.Join(dir, chainName)
 	}
 	if err := home.MakeFolder(folder); err != nil {
-		return nil, fmt.Errorf("testnet folder: %w", err)
+		return nil, fmt.Errorf("testnet directory: %w", err)
 	}
 	return n, n.make(ctx, chainID)
 }
@@ -133,7 +133,7 @@ func (n *Net) makeNodeKeys() error {
 	for i := range n.state.Spec.Validators {
 		public, _, err := ed25519.GenerateKey(nil)
 		if err != nil {
-			return fmt.Errorf("making a node key: %w", err)
+			return fmt.Errorf("generating a node key: %w", err)
 		}
 		n.state.NodeKeys[testnet.ValidatorName(i)] = netfile.Key(public)
 	}

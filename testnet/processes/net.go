@@ -67,15 +67,15 @@ func (s *Spec) Validate() error {
 	laneErr := lanes.Check(s.Lane, s.VaultVersion, s.Fee)
 	switch {
 	case s.Validators < 1 || s.Validators > maxPeers:
-		return fmt.Errorf("%d validators: between 1 and %d processes are possible", s.Validators, maxPeers)
+		return fmt.Errorf("%d validators: must be between 1 and %d", s.Validators, maxPeers)
 	case len(s.Clients) > maxPeers || s.Aggregators < 0 || s.Aggregators > maxPeers:
-		return fmt.Errorf("%d clients and %d aggregators: at most %d each are possible", len(s.Clients), s.Aggregators, maxPeers)
+		return fmt.Errorf("%d clients and %d aggregators: each must be between 0 and %d", len(s.Clients), s.Aggregators, maxPeers)
 	case testnet.CheckBlockTime(s.BlockTime) != nil:
 		return testnet.CheckBlockTime(s.BlockTime)
 	case laneErr != nil:
 		return laneErr
 	case s.kind().OwnNodes && (len(s.ChainURLs) > 0 || s.Tempo != ""):
-		return errors.New("sub-block lanes want a chain before T4 with a node for each validator: leave out the nodes of another's chain")
+		return errors.New("sub-block lanes require a chain before T4 with a node for each validator: use the embedded chain")
 	case s.Finality != netfile.Finalized && s.Finality != netfile.Latest:
 		return fmt.Errorf("finality %q: use %s or %s", s.Finality, netfile.Finalized, netfile.Latest)
 	case s.MaxLife%time.Second != 0 || s.MaxLife < 0:
@@ -86,10 +86,10 @@ func (s *Spec) Validate() error {
 	seen := make(map[string]string)
 	for _, m := range s.peers() {
 		if m.Name == "" || m.Name == chainName || strings.ContainsAny(m.Name, "/\\. \t\n") {
-			return fmt.Errorf("a peer cannot be called %q", m.Name)
+			return fmt.Errorf("%q is not a valid peer name", m.Name)
 		}
 		if other, taken := seen[contacts.Key(m.Name)]; taken {
-			return fmt.Errorf("two peers are called %s and %s: give one of them another name", other, m.Name)
+			return fmt.Errorf("the peer names %s and %s collide: rename one of them", other, m.Name)
 		}
 		seen[contacts.Key(m.Name)] = m.Name
 	}
@@ -151,13 +151,13 @@ const (
 )
 
 // ErrNoNet means that a folder holds no testnet.
-var ErrNoNet = errors.New("holds no testnet: make one with allegro testnet init")
+var ErrNoNet = errors.New("contains no testnet: create one with allegro testnet init")
 
 // Open returns the testnet in a folder. program is the allegro binary to run.
 func Open(dir, program string) (*Net, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return nil, fmt.Errorf("testnet folder: %w", err)
+		return nil, fmt.Errorf("testnet directory: %w", err)
 	}
 	data, err := os.ReadFile(filepath.Join(dir, stateName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -168,7 +168,7 @@ func Open(dir, program string) (*Net, error) {
 	}
 	n := &Net{dir: dir, program: program}
 	if err := json.Unmarshal(data, &n.state); err != nil || n.state.Version != stateVersion {
-		return nil, fmt.Errorf("%s is not of version %d: make the testnet anew in another folder", filepath.Join(dir, stateName), stateVersion)
+		return nil, fmt.Errorf("%s is not a version %d file: create a new testnet in another directory", filepath.Join(dir, stateName), stateVersion)
 	}
 	return n, nil
 }
@@ -294,7 +294,7 @@ func (n *Net) ask(ctx context.Context, name string, into any, args ...string) er
 		return err
 	}
 	if err := json.Unmarshal(out, into); err != nil {
-		return fmt.Errorf("reading the answer of allegro %s: %w", shown(args), err)
+		return fmt.Errorf("reading the output of allegro %s: %w", shown(args), err)
 	}
 	return nil
 }

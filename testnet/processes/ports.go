@@ -52,7 +52,7 @@ func freePorts(count int) ([]int, error) {
 			return ports[:count], nil
 		}
 	}
-	return nil, fmt.Errorf("no %d free ports in a row between %d and %d", count, firstPort, lastPort)
+	return nil, fmt.Errorf("no %d consecutive free ports between %d and %d", count, firstPort, lastPort)
 }
 
 // claim keeps other networks on this machine away from blocks of ports for about a minute, and reports false if one was

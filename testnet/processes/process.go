@@ -107,7 +107,7 @@ func pidIn(path string) (int, error) {
 		PID int `json:"pid"`
 	}
 	if err := json.Unmarshal(data, &holder); err != nil || holder.PID <= 0 {
-		return 0, fmt.Errorf("%s names no pid yet", path)
+		return 0, fmt.Errorf("%s contains no pid yet", path)
 	}
 	return holder.PID, nil
 }
@@ -157,7 +157,7 @@ func (p *process) start(ctx context.Context, program string) error {
 		}
 		select {
 		case err := <-ended:
-			return fmt.Errorf("%s ended as soon as it was started (%v): %s", p.name, err, p.tail())
+			return fmt.Errorf("%s exited during startup (%v): %s", p.name, err, p.tail())
 		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			return fmt.Errorf("starting %s: %w", p.name, ctx.Err())

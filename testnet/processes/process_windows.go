@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-var errNeedsUnix = fmt.Errorf("%w: the processes of a testnet are stopped by signals, which needs Unix", errors.ErrUnsupported)
+var errNeedsUnix = fmt.Errorf("%w: a testnet of processes requires Unix signals", errors.ErrUnsupported)
 
 func startApart(*exec.Cmd) error { return errNeedsUnix }
 

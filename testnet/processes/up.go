@@ -71,7 +71,7 @@ func watch(ctx context.Context, processes []*process) error {
 				return err
 			}
 			if !running {
-				return fmt.Errorf("%s ended soon after it was started: %s", p.name, p.tail())
+				return fmt.Errorf("%s exited soon after startup: %s", p.name, p.tail())
 			}
 		}
 		if ctx.Err() != nil {
@@ -135,7 +135,7 @@ func (n *Net) Stop(ctx context.Context, name string) error {
 func (n *Net) process(name string) (*process, error) {
 	if name == chainName {
 		if !n.ownChain() {
-			return nil, errors.New("the chain is another's, no process of this testnet")
+			return nil, errors.New("the chain is external, not a process of this testnet")
 		}
 		return n.chainProcess(), nil
 	}
@@ -168,7 +168,7 @@ func (n *Net) PID(name string) (int, error) {
 	case err != nil:
 		return 0, err
 	case !running:
-		return 0, fmt.Errorf("%s does not run: start it with allegro testnet up", name)
+		return 0, fmt.Errorf("%s is not running: start it with allegro testnet up", name)
 	}
 	return p.pid()
 }
