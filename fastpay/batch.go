@@ -39,13 +39,13 @@ func BatchDigest(committeeID common.Hash, key ed25519.PublicKey, count int, root
 
 // BatchRoot sorts ids in place and returns the root of a batch over them, where money is in ordinary accounts; see
 // [Committee.BatchRoot]. It fails if there are none, too many, or doubles.
-func BatchRoot(ids []ID) (common.Hash, error) { return usualHashes.batchRoot(ids) }
+func BatchRoot(ids []ID) (common.Hash, error) { return accountTraits.merkle.batchRoot(ids) }
 
 // BatchRoot sorts ids in place and returns the root of a batch of the committee's over them. It fails if there are none,
 // too many, or doubles.
-func (c *Committee) BatchRoot(ids []ID) (common.Hash, error) { return c.hashes().batchRoot(ids) }
+func (c *Committee) BatchRoot(ids []ID) (common.Hash, error) { return c.traits.merkle.batchRoot(ids) }
 
-func (h *hashes) batchRoot(ids []ID) (common.Hash, error) {
+func (h *merkleHasher) batchRoot(ids []ID) (common.Hash, error) {
 	sort.Slice(ids, func(i, j int) bool { return ids[i].Cmp(ids[j]) < 0 })
 	if err := checkBatchIDs(ids); err != nil {
 		return common.Hash{}, err
@@ -84,15 +84,7 @@ func SignBatch(c *Committee, signer int, ids []ID, key ed25519.PrivateKey) (*Bat
 
 // SignRoot signs the root of a batch of so many votes with a member's key.
 func (c *Committee) SignRoot(key ed25519.PrivateKey, count int, root common.Hash) ([ed25519.SignatureSize]byte, error) {
-	if c.inVault() {
-		voter, err := VaultKey(key)
-		if err != nil {
-			return [ed25519.SignatureSize]byte{}, err
-		}
-		return SignForVault(vaultDigest(c.id, count, root), voter)
-	}
-	digest := BatchDigest(c.id, key.Public().(ed25519.PublicKey), count, root)
-	return [ed25519.SignatureSize]byte(ed25519.Sign(key, digest[:])), nil
+	return c.scheme.signVote(key, c.scheme.voteDigest(c, key.Public().(ed25519.PublicKey), count, root))
 }
 
 // ParseBatch decodes and verifies a CertBatch.
@@ -132,7 +124,7 @@ func verifyBatch(c *Committee, index uint64, ids []ID, signature [ed25519.Signat
 	if err := checkBatchIDs(ids); err != nil {
 		return nil, err
 	}
-	if roots != trusted && !roots.verify(c, signer, len(ids), c.hashes().tree(ids).root(), &signature) {
+	if roots != trusted && !roots.verify(c, signer, len(ids), c.traits.merkle.tree(ids).root(), &signature) {
 		return nil, invalid("batch of %d votes: signature of member %d does not verify", len(ids), signer)
 	}
 	return &Batch{committee: c, signer: signer, ids: ids, signature: signature}, nil
@@ -175,7 +167,7 @@ func (b *Batch) Encode() []byte {
 // merkle returns the batch's tree.
 func (b *Batch) merkle() tree {
 	return *b.tree.get(func() *tree {
-		t := b.committee.hashes().tree(b.ids)
+		t := b.committee.traits.merkle.tree(b.ids)
 		return &t
 	})
 }

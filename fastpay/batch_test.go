@@ -42,7 +42,7 @@ func TestBatchRefusals(t *testing.T) {
 	signed := func(ids ...ID) []byte {
 		body := batchBody{CommitteeID: n.c.ID(), Signer: 1, IDs: ids}
 		if len(ids) > 0 {
-			digest := BatchDigest(n.c.ID(), n.c.Key(1), len(ids), usualHashes.tree(ids).root())
+			digest := BatchDigest(n.c.ID(), n.c.Key(1), len(ids), accountTraits.merkle.tree(ids).root())
 			body.Signature = [64]byte(ed25519.Sign(n.keys[n.c.ID()][1], digest[:]))
 		}
 		return encode(&body)
@@ -94,7 +94,7 @@ func TestBatchRootSortsAndRefusesDoubles(t *testing.T) {
 	slices.Reverse(mixed)
 	root, err := BatchRoot(mixed)
 	noError(t, err)
-	equal(t, "root", root, usualHashes.tree(ids(7)).root())
+	equal(t, "root", root, accountTraits.merkle.tree(ids(7)).root())
 	if !slices.Equal(mixed, ids(7)) {
 		t.Error("ids are not sorted")
 	}

@@ -84,7 +84,7 @@ func verifyCertificate(c *Committee, id ID, body certificateBody, roots *roots) 
 	if body.Count == 0 || body.Count > MaxBatch || body.Index >= body.Count {
 		return nil, invalid("certificate of member %d: place %d of %d is impossible", signer, body.Index, body.Count)
 	}
-	root, ok := c.hashes().fold(id, body.Index, body.Count, body.Path)
+	root, ok := c.traits.merkle.fold(id, body.Index, body.Count, body.Path)
 	if !ok {
 		return nil, invalid("certificate of member %d: a path of %d elements does not fit place %d of %d", signer, len(body.Path), body.Index, body.Count)
 	}
@@ -105,7 +105,7 @@ func (c *Certificate) Signer() int { return int(c.body.Signer) }
 
 // Root is the Merkle root that the member signed.
 func (c *Certificate) Root() common.Hash {
-	root, _ := c.committee.hashes().fold(c.id, c.body.Index, c.body.Count, c.body.Path) // it was verified
+	root, _ := c.committee.traits.merkle.fold(c.id, c.body.Index, c.body.Count, c.body.Path) // it was verified
 	return root
 }
 

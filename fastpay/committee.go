@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"fmt"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -35,6 +36,8 @@ type Member struct {
 type Committee struct {
 	id     common.Hash
 	body   committeeBody
+	scheme scheme
+	traits *traits
 	domain common.Hash // of EIP-712, in a vault
 	total  uint64
 	quorum uint64
@@ -49,7 +52,7 @@ type Gas struct {
 }
 
 // usualGas is that of committees which name none.
-var usualGas = Gas{Limit: PaymentGas}
+var defaultGas = Gas{Limit: PaymentGas}
 
 // committeeBody is the RLP form of a committee.
 type committeeBody struct {
@@ -65,41 +68,42 @@ type committeeBody struct {
 // NewCommittee checks and builds a committee. Members must ascend strictly by
 // key. For a [VaultLane] there is [NewVaultCommittee].
 func NewCommittee(chainID, epoch, start, end uint64, kind LaneKind, members []Member) (*Committee, error) {
-	if kind != PaymentLane && kind != SubBlockLane {
+	s, ok := map[LaneKind]scheme{PaymentLane: accountScheme{}, SubBlockLane: subBlockScheme{}}[kind]
+	if !ok {
 		return nil, fmt.Errorf("committee: lane kind %d is unknown: use 0 (payment lane) or 1 (sub-block lane)", kind)
 	}
-	c, err := newCommittee(chainID, epoch, start, end, kind, members)
+	c, err := newCommittee(s, committeeBody{chainID, epoch, start, end, kind, members, nil})
 	if err != nil {
 		return nil, err
 	}
-	c.id = H(tagCommittee, encode(&c.body))
-	return c, nil
+	for i, m := range members {
+		if (m.NodeKey != [32]byte{}) != (kind == SubBlockLane) {
+			return nil, fmt.Errorf("committee: member %d: a node key belongs to a sub-block lane, and only there", i)
+		}
+	}
+	return c.withTerms(defaultTerms)
 }
 
 // newCommittee does so without an id.
-func newCommittee(chainID, epoch, start, end uint64, kind LaneKind, members []Member) (*Committee, error) {
-	if chainID == 0 {
+func newCommittee(s scheme, body committeeBody) (*Committee, error) {
+	members := slices.Clone(body.Members)
+	body.Members = members
+	if body.ChainID == 0 {
 		return nil, fmt.Errorf("committee: chain id is 0")
 	}
-	if start >= end {
-		return nil, fmt.Errorf("committee: start %d is not before end %d", start, end)
+	if body.Start >= body.End {
+		return nil, fmt.Errorf("committee: start %d is not before end %d", body.Start, body.End)
 	}
 	if len(members) == 0 || len(members) > MaxMembers {
 		return nil, fmt.Errorf("committee: %d members: between 1 and %d are possible", len(members), MaxMembers)
 	}
-	c := &Committee{
-		body:  committeeBody{chainID, epoch, start, end, kind, append([]Member(nil), members...), nil},
-		index: make(map[[ed25519.PublicKeySize]byte]int, len(members)),
-	}
-	for i, m := range c.body.Members {
+	c := &Committee{body: body, scheme: s, traits: s.traits(), index: make(map[[ed25519.PublicKeySize]byte]int, len(members))}
+	for i, m := range members {
 		if m.Weight == 0 || m.Weight > MaxWeight {
 			return nil, fmt.Errorf("committee: member %d weighs %d: between 1 and 2^32 are possible", i, m.Weight)
 		}
-		if i > 0 && bytes.Compare(c.body.Members[i-1].Key[:], m.Key[:]) >= 0 {
+		if i > 0 && bytes.Compare(members[i-1].Key[:], m.Key[:]) >= 0 {
 			return nil, fmt.Errorf("committee: member %d is not above its predecessor by key: sort the keys and remove doubles", i)
-		}
-		if none := m.NodeKey == [32]byte{}; kind != VaultLane && none != (kind == PaymentLane) {
-			return nil, fmt.Errorf("committee: member %d: a node key belongs to a sub-block lane, and only there", i)
 		}
 		c.total += m.Weight
 		c.index[m.Key] = i

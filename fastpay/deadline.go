@@ -96,7 +96,7 @@ func (b *Board) expiredBy(rec *record) *record {
 	if lane.expired(rec.tx) {
 		return rec
 	}
-	if !lane.dying || !rec.certified || !rec.committee.inVault() {
+	if !lane.dying || !rec.certified || !rec.committee.traits.slotsReserved {
 		return nil
 	}
 	if first := b.deadline(rec).inLane; lane.expired(first.tx) {

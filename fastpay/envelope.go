@@ -168,10 +168,7 @@ func (e *Envelope) Transaction(c *Committee) *tx76.Transaction {
 
 // signHash is the sign hash of [Envelope.Transaction], whose tx id the caller knows. Every
 // payment is hashed at every peer, so the encoding is written out here.
-func (e *Envelope) signHash(id ID, c *Committee) common.Hash {
-	if c.inVault() {
-		return id
-	}
+func (e *Envelope) transactionHash(id ID, c *Committee) common.Hash {
 	var buf [512]byte
 	gas, nonceKey := c.Gas(), e.Lane().NonceKey(c)
 	b := rlp.AppendUint64(buf[:0], e.ChainID)
@@ -240,12 +237,10 @@ func (e *Envelope) check(c *Committee) error {
 		return invalid("fee is %s: payments of this committee cannot carry a fee", e.Fee.Dec())
 	case e.MaxFee.BitLen() > 128:
 		return invalid("max_fee has more than 16 bytes")
-	case c.inVault() && !e.MaxFee.IsZero():
-		return invalid("max_fee is %s: who settles payments in a vault names the fee", e.MaxFee.Dec())
-	case c.inVault() && e.Recipient == c.Vault():
-		return invalid("recipient %s is the vault", e.Recipient)
-	case !c.inVault() && e.Payout:
-		return invalid("the money is in no vault that it could leave")
+	}
+	switch err := c.scheme.checkEnvelope(c, *e); {
+	case err != nil:
+		return err
 	case e.ValidBefore == 0:
 		return invalid("valid_before is 0: a payment needs an expiry")
 	case e.Recipient == e.Sender && !e.Payout: // who pays out to itself takes money out of the vault

@@ -92,7 +92,7 @@ func (r *Rules) parseExcerpt(raw []byte, roots *roots) (*Excerpt, error) {
 	if roots == trusted {
 		return x, nil
 	}
-	b, ok := x.committee.hashes().twigs(x.places, x.ids, x.count, x.proof)
+	b, ok := x.committee.traits.merkle.twigs(x.places, x.ids, x.count, x.proof)
 	if !ok {
 		return nil, invalid("excerpt: a proof of %d hashes does not fit %d places of %d", len(x.proof), len(x.places), x.count)
 	}
@@ -114,7 +114,7 @@ func (x *Excerpt) IDs() []ID { return x.ids }
 // Certificate returns the portable vote for the i-th tx id.
 func (x *Excerpt) Certificate(i int) *Certificate {
 	b := x.twigs.get(func() *twigs {
-		b, _ := x.committee.hashes().twigs(x.places, x.ids, x.count, x.proof) // it fitted when it was verified
+		b, _ := x.committee.traits.merkle.twigs(x.places, x.ids, x.count, x.proof) // it fitted when it was verified
 		return b
 	})
 	return newCertificate(x.committee, x.ids[i], certificateBody{
@@ -132,7 +132,7 @@ type twig struct {
 }
 
 // twigs reports false if the proof has too few or too many hashes.
-func (h *hashes) twigs(places []uint16, ids []ID, count int, proof []common.Hash) (*twigs, bool) {
+func (h *merkleHasher) twigs(places []uint16, ids []ID, count int, proof []common.Hash) (*twigs, bool) {
 	level := make([]twig, len(ids), 2*len(ids))
 	for i, id := range ids {
 		level[i] = twig{int(places[i]), h.leaf(id)}

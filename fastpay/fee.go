@@ -61,7 +61,7 @@ func (e *Envelope) feeTransfer(c *Committee) []byte {
 // has no balance and has never paid through the network.
 func (l *Ledger) RequiredFee(env *Envelope, snap *Snapshot) (uint256.Int, error) {
 	fees := l.committee.Fees()
-	if fees.Surcharge.IsZero() || env.Payout || env.Seq == 0 && !l.committee.inVault() {
+	if fees.Surcharge.IsZero() || env.Payout || env.Seq == 0 && l.committee.traits.laneCreatesState {
 		return fees.Max(), nil
 	}
 	lane := Lane{env.ChainID, env.Asset, env.Recipient}
@@ -95,7 +95,7 @@ func (l *Ledger) checkFee(tx *Tx, snap *Snapshot) error {
 // payment too. A sponsor's receive policy reverts nothing and is ignored: otherwise one validator could block every
 // lane whose home it is.
 func (e *evaluation) feePolicy(tx *Tx) (refusal error, known bool) {
-	if tx.env.Fee.IsZero() || e.committee.inVault() {
+	if tx.env.Fee.IsZero() || !e.committee.traits.feeIsTransfer {
 		return nil, true
 	}
 	refusal, known = e.transferPolicy(Transfer{tx.env.Asset, tx.env.Sender, e.committee.FeeRecipient(tx.Lane())})

@@ -28,7 +28,7 @@ func withFees(t testing.TB, c *Committee, fees Fees) *Committee {
 		sponsors = append(sponsors, account(50+i))
 	}
 	var err error
-	if c.inVault() {
+	if c.LaneKind() == VaultLane {
 		c, err = NewVaultCommitteeV2(c.ChainID(), c.Epoch(), c.Start(), c.End(), c.Vault(), c.body.Members)
 	} else {
 		c, err = c.WithGas(Gas{Limit: FeePaymentGas})
@@ -61,11 +61,11 @@ func TestFeeIsSignedAsASecondCall(t *testing.T) {
 	equal(t, "encoding", string(tx.env.Encode()), string(encode(&tx.env)))
 
 	chain := tx.Transaction(n.c)
-	equal(t, "sign hash", tx.env.signHash(tx.id, n.c), chain.SignHash())
+	equal(t, "sign hash", tx.env.transactionHash(tx.id, n.c), chain.SignHash())
 	equal(t, "calls", len(chain.Calls), 2)
 	equal(t, "token of the fee", *chain.Calls[1].To, usd)
 	home := account(50 + tx.Lane().Home(n.c, 0))
-	want := append(common.FromHex("a9059cbb"), words(addressWord(home), wordOf(300))...)
+	want := append(common.FromHex("a9059cbb"), abiWords(addressWord(home), wordOf(300))...)
 	equal(t, "second call", hexOf(chain.Calls[1].Input), hexOf(want))
 }
 
@@ -182,7 +182,7 @@ func TestFeesThatACommitteeCannotHave(t *testing.T) {
 	errOf := func(_ *Committee, err error) error { return err }
 	for name, err := range map[string]error{
 		"the usual gas limit":  errOf(n.c.WithFees(feesOf(2, 3), sponsors)),
-		"a lowered gas limit":  errOf(charging.WithGas(usualGas)),
+		"a lowered gas limit":  errOf(charging.WithGas(defaultGas)),
 		"too few sponsors":     errOf(charging.WithFees(feesOf(2, 3), sponsors[1:])),
 		"a token as sponsor":   errOf(charging.WithFees(feesOf(2, 3), append([]common.Address{{0x20, 0xc0}}, sponsors[1:]...))),
 		"a version 1 vault":    errOf(newVaultNetwork(t).c.WithFees(feesOf(2, 3), nil)),
@@ -241,12 +241,12 @@ func vectorOfFees(t *testing.T, n *network, txs ...*Tx) feeVectors {
 		Committee: vectorOfCommittee(c), Fee: fees.Base.Dec(), Surcharge: fees.Surcharge.Dec(),
 		Sponsors: c.terms().sponsors, Vault: c.Vault(), RLP: encode(&c.body),
 	}
-	if c.inVault() {
+	if c.LaneKind() == VaultLane {
 		v.Body = c.VaultBody()
 	}
 	for _, tx := range txs {
 		p := feePaymentVector{vectorOfPayment(c, tx), tx.env.Payout, tx.env.Fee.Dec(), c.FeeRecipient(tx.Lane())}
-		p.SignHash = tx.env.signHash(tx.id, c)
+		p.SignHash = c.scheme.signHash(c, tx.env, tx.id)
 		v.Payments = append(v.Payments, p)
 	}
 	var votes []*Certificate

@@ -46,35 +46,23 @@ func (l Lane) Restart(k, r uint64) common.Hash {
 }
 
 // NonceKey is the 2D nonce key of the lane's chain transactions under c.
-func (l Lane) NonceKey(c *Committee) uint256.Int {
-	if c.LaneKind() != SubBlockLane {
-		return l.nonceKey(c.LaneKind(), nil)
-	}
-	home := c.Member(l.Home(c, 0))
-	return l.nonceKey(SubBlockLane, &home)
-}
+func (l Lane) NonceKey(c *Committee) uint256.Int { return c.scheme.nonceKey(c, l) }
 
-// nonceKey is the key of a lane; a sub-block lane has a home. An account in a vault has one too, by which package tempo
-// tells what used its slots: the chain itself knows no such key.
-func (l Lane) nonceKey(kind LaneKind, home *Member) uint256.Int {
-	var key [32]byte
-	if kind == VaultLane {
-		key[0] = 0x56
-		copy(key[12:], l.Asset[:])
-		return *new(uint256.Int).SetBytes32(key[:])
-	}
+// nonceKey returns a nonce key that starts with prefix and continues with a hash of the lane's chain and asset.
+func (l Lane) nonceKey(prefix []byte) uint256.Int {
 	var buf, list [40]byte
 	b := appendString(rlp.AppendUint64(buf[:0], l.ChainID), l.Asset[:])
-	t := H(tagNonceKey, append(appendList(list[:0], len(b)), b...))
-	if home == nil {
-		key[0] = 0x41
-		copy(key[1:], t[:31])
-	} else {
-		key[0] = 0x5b
-		copy(key[1:16], home.NodeKey[:15])
-		copy(key[16:], t[:16])
-	}
+	hash := H(tagNonceKey, append(appendList(list[:0], len(b)), b...))
+	var key [32]byte
+	copy(key[copy(key[:], prefix):], hash[:])
 	return *new(uint256.Int).SetBytes32(key[:])
+}
+
+// subBlockKey returns the nonce key of a sub-block lane with the given home validator.
+func (l Lane) subBlockKey(home Member) uint256.Int {
+	prefix := [16]byte{0x5b}
+	copy(prefix[1:], home.NodeKey[:])
+	return l.nonceKey(prefix[:])
 }
 
 // Home is the index of the member that submits the lane's payments at the given

@@ -157,7 +157,7 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if err := e.anticipate(tx); err != nil {
 		return nil, err
 	}
-	if refusal, _ := e.policy(tx); refusal != nil && l.committee.inVault() {
+	if refusal, _ := e.policy(tx); refusal != nil && l.committee.traits.policyFirst {
 		return nil, forbidden(refusal) // a vault that is short voids the credits too, which would hide the reason
 	}
 	if err := e.checkFunds(tx, lane, below, account, now); err != nil {

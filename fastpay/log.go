@@ -267,7 +267,7 @@ func (b *Board) restoreTx(raw []byte, into *Restored) error {
 		into.Skipped++
 		return nil
 	}
-	tx := newTx(body.Envelope, c.txID(&body.Envelope, envelope), body.Envelope.Lane().ID(), body.Signature)
+	tx := newTx(body.Envelope, c.scheme.txID(c, body.Envelope, envelope), body.Envelope.Lane().ID(), body.Signature)
 	if b.rules.checkPolicy(&tx.env) != nil {
 		if into.refused == nil {
 			into.refused = make(map[ID]*Tx)

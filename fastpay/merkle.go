@@ -9,26 +9,13 @@ import (
 type tree [][]common.Hash
 
 // hashes are what the trees of a committee's votes are made of.
-type hashes struct {
+type merkleHasher struct {
 	leaf func(ID) common.Hash
 	node func(left, right common.Hash) common.Hash
 }
 
-var usualHashes = hashes{
-	leaf: func(id ID) common.Hash { return H(tagLeaf, id[:]) },
-	node: func(left, right common.Hash) common.Hash { return H(tagNode, left[:], right[:]) },
-}
-
-// hashes returns those of the committee.
-func (c *Committee) hashes() *hashes {
-	if c.inVault() {
-		return &vaultHashes
-	}
-	return &usualHashes
-}
-
 // tree builds the tree over 1 to MaxBatch ids.
-func (h *hashes) tree(ids []ID) tree {
+func (h *merkleHasher) tree(ids []ID) tree {
 	level := make([]common.Hash, len(ids), 2*len(ids)+10) // with all levels above
 	for i, id := range ids {
 		level[i] = h.leaf(id)
@@ -87,7 +74,7 @@ func (t tree) proof(places []int) []common.Hash {
 
 // fold computes the root from leaf i of count and its path. It reports false if
 // the path has too few or too many elements.
-func (h *hashes) fold(id ID, i, count uint64, path []common.Hash) (common.Hash, bool) {
+func (h *merkleHasher) fold(id ID, i, count uint64, path []common.Hash) (common.Hash, bool) {
 	node := h.leaf(id)
 	for w := count; w > 1; w = (w + 1) / 2 {
 		if i%2 == 1 || i != w-1 {

@@ -52,7 +52,7 @@ func TestMerkleTreeIsTheOneOfSection1(t *testing.T) {
 		for i, id := range ids {
 			leaves[i] = H("allegro/v1/leaf", id[:])
 		}
-		tree := usualHashes.tree(ids)
+		tree := accountTraits.merkle.tree(ids)
 		root := slowRoot(leaves)
 		equal(t, "root", tree.root(), root)
 		for i, id := range ids {
@@ -60,7 +60,7 @@ func TestMerkleTreeIsTheOneOfSection1(t *testing.T) {
 			if often := n <= 40 || i%31 == 0 || i == n-1; often && !slices.Equal(path, slowPath(leaves, i)) {
 				t.Errorf("%d leaves: path of leaf %d is not that of section 1", n, i)
 			}
-			got, ok := usualHashes.fold(id, uint64(i), uint64(n), path)
+			got, ok := accountTraits.merkle.fold(id, uint64(i), uint64(n), path)
 			if !ok || got != root {
 				t.Errorf("%d leaves: path of leaf %d leads to %s, %v", n, i, got, ok)
 			}
@@ -72,10 +72,10 @@ func TestMerkleTreeIsTheOneOfSection1(t *testing.T) {
 func TestMerklePathProvesNothingElse(t *testing.T) {
 	for _, n := range batchSizes() {
 		ids := ids(n)
-		tree := usualHashes.tree(ids)
+		tree := accountTraits.merkle.tree(ids)
 		root := tree.root()
 		proves := func(id ID, i, count int, path []common.Hash) bool {
-			got, ok := usualHashes.fold(id, uint64(i), uint64(count), path)
+			got, ok := accountTraits.merkle.fold(id, uint64(i), uint64(count), path)
 			return ok && got == root
 		}
 		for i, id := range ids {

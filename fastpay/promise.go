@@ -64,8 +64,8 @@ func (r *Rules) paymentOf(qc []byte) (id ID, ok bool) {
 	envelope := payment.raw()
 	c, known := r.Committee(committee)
 	var e Envelope
-	if l.err != nil || payment.err != nil || !known || c.inVault() && e.decode(envelope) != nil {
+	if l.err != nil || payment.err != nil || !known || e.decode(envelope) != nil {
 		return id, false
 	}
-	return c.txID(&e, envelope), true
+	return c.scheme.txID(c, e, envelope), true
 }

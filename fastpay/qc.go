@@ -98,7 +98,7 @@ func verifyQC(c *Committee, body qcBody, held Memory, roots *roots) (*QC, error)
 	if err := txb.Envelope.check(c); err != nil {
 		return nil, err
 	}
-	tx, err := verifyTx(c, &txb, c.txID(&txb.Envelope, envelope), held)
+	tx, err := verifyTx(c, &txb, c.scheme.txID(c, txb.Envelope, envelope), held)
 	if err != nil {
 		return nil, err
 	}

@@ -77,7 +77,7 @@ func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
 // checkFee is rule 8.
 func (e *reckoning) checkFee(tx *Tx, fees Fees) error {
 	required := fees.Base.Uint64() + fees.Surcharge.Uint64()
-	if tx.env.Fee.Uint64() < required && !tx.env.Payout && (tx.env.Seq > 0 || e.committee.inVault()) {
+	if tx.env.Fee.Uint64() < required && !tx.env.Payout && (tx.env.Seq > 0 || e.committee.LaneKind() == VaultLane) {
 		payee, ok := e.account(Lane{tx.env.ChainID, tx.env.Asset, tx.env.Recipient})
 		if !ok {
 			return e.needs()

@@ -27,14 +27,9 @@ func newRoots() *roots { return &roots{young: make(map[common.Hash]struct{})} }
 
 // verify reports whether a member signed the root of a batch.
 func (r *roots) verify(c *Committee, signer, count int, root common.Hash, signature *[64]byte) bool {
-	digest := BatchDigest(c.ID(), c.Key(signer), count, root)
-	verify := func() bool { return c.verify(signer, digest, signature[:]) }
-	if c.inVault() {
-		digest = vaultDigest(c.ID(), count, root)
-		verify = func() bool { return verifyVaultVote(c.Member(signer).NodeKey, digest, signature) }
-	}
+	digest := c.scheme.voteDigest(c, c.Key(signer), count, root)
 	if r == nil {
-		return verify()
+		return c.scheme.verifyVote(c, signer, digest, *signature)
 	}
 	// With the member's key the two together are all that is verified.
 	var both [128]byte
@@ -45,7 +40,7 @@ func (r *roots) verify(c *Committee, signer, count int, root common.Hash, signat
 	if r.has(key) {
 		return true
 	}
-	if !verify() {
+	if !c.scheme.verifyVote(c, signer, digest, *signature) {
 		return false
 	}
 	r.add(key)

@@ -114,6 +114,15 @@ func (r *Rules) Assets() []Asset { return r.cfg.Assets }
 // MaxFee is the max_fee, in attodollars per gas, that a wallet names.
 func (r *Rules) MaxFee() uint256.Int { return r.cfg.MaxFees[0] }
 
+// MaxFeeFor returns the max_fee that a wallet sets in a payment for committee c: [Rules.MaxFee], or 0 in a vault, where
+// the account that settles the payment chooses the gas price.
+func (r *Rules) MaxFeeFor(c *Committee) uint256.Int {
+	if !c.traits.signsMaxFee {
+		return uint256.Int{}
+	}
+	return r.MaxFee()
+}
+
 // MinSettle, MaxLife and DefaultLife are in seconds; see [Config].
 func (r *Rules) MinSettle() uint64 { return r.cfg.MinSettle }
 
@@ -166,12 +175,11 @@ func (r *Rules) NonceKeys() []uint256.Int {
 		lane := Lane{ChainID: r.ChainID(), Asset: a.Address}
 		for _, c := range r.Committees() {
 			if c.LaneKind() != SubBlockLane {
-				add(lane.nonceKey(c.LaneKind(), nil))
+				add(lane.NonceKey(c))
 				continue
 			}
 			for i := range c.Len() {
-				home := c.Member(i)
-				add(lane.nonceKey(SubBlockLane, &home))
+				add(lane.subBlockKey(c.Member(i)))
 			}
 		}
 	}
@@ -191,7 +199,7 @@ func (r *Rules) checkPolicy(e *Envelope) error {
 	if r.offices.Load().sponsors[e.Sender] {
 		return refuse(NotPaymentTx, "sender %s is a sponsor's account, which cannot pay through the network", e.Sender)
 	}
-	if c, ok := r.Committee(e.CommitteeID); ok && c.inVault() {
+	if c, ok := r.Committee(e.CommitteeID); ok && !c.traits.signsMaxFee {
 		return nil // who settles names the fee
 	}
 	for i := range r.cfg.MaxFees {

@@ -42,9 +42,9 @@ const (
 var stages = []stageRow{
 	{StageUnknown, 0, false, false, "none", "validators of more than two thirds of the weight have not voted for it yet"},
 	{StageAccepted, 1, false, false, "none", "validators of more than two thirds of the weight have not voted for it yet"},
-	{StageCertified, 2, false, false, "conditional", untilFinal},
-	{StageQueuedOnchain, 3, false, false, "conditional", untilFinal},
-	{StageIncluded, 4, false, true, "conditional", untilFinal},
+	{StageCertified, 2, false, false, conditional, conditionalRisk},
+	{StageQueuedOnchain, 3, false, false, conditional, conditionalRisk},
+	{StageIncluded, 4, false, true, conditional, conditionalRisk},
 	{StageFinalized, 5, true, true, "final", "a finalized block has executed it"},
 	{StageRejected, 0, true, false, "none", "validators refused it for good, so that no quorum is left"},
 	{StageExpired, 0, true, false, "none", "its time to be executed has passed"},
@@ -52,7 +52,9 @@ var stages = []stageRow{
 	{StageFailed, 0, true, true, "none", "the chain executed it without effect"},
 }
 
-const untilFinal = "until a finalized block has it, another transaction of the payer, a receive policy, or the issuer's freeze of its payer " +
+const conditional = "conditional"
+
+const conditionalRisk = "until a finalized block has it, another transaction of the payer, a receive policy, or the issuer's freeze of its payer " +
 	"or of the payer of a payment that it depends on can void it"
 
 type stageRow struct {
@@ -121,15 +123,14 @@ func (s Stage) Guarantee() (word, why string) {
 }
 
 // untilBlock says what a certificate is worth where the money is in a vault.
-const untilBlock = "the payer cannot take it back: it is lost only if no block executes it before its deadline, or if the issuer " +
+const securedRisk = "the payer cannot take it back: it is lost only if no block executes it before its deadline, or if the issuer " +
 	"freezes its payer or the payer of a payment that it depends on"
 
 // GuaranteeOf is [Stage.Guarantee] for a payment of a committee. Where its money is in a vault, "secured" stands for
 // "conditional".
 func (c *Committee) GuaranteeOf(s Stage) (word, why string) {
-	word, why = s.Guarantee()
-	if c.inVault() && word == "conditional" {
-		return "secured", untilBlock
+	if word, why = s.Guarantee(); word == conditional {
+		return c.traits.guarantee, c.traits.risk
 	}
 	return word, why
 }

@@ -54,18 +54,14 @@ func (c *Committee) VerifyWord(proposal common.Hash, w Word) error {
 // VerifyWordFor returns an error if a word is no member's for a proposed successor. In a vault it counts only if the
 // contract takes it too.
 func (c *Committee) VerifyWordFor(p *Proposal, w Word) error {
-	size := ed25519.SignatureSize
-	if c.inVault() {
-		size *= 2
-	}
-	if len(w.Signature) != size {
+	if size := c.traits.successionVoteSize; len(w.Signature) != size {
 		return invalid("succession: a signature has %d bytes, want %d", len(w.Signature), size)
 	}
 	forPeers, forVault := w.Signature[:ed25519.SignatureSize], w.Signature[ed25519.SignatureSize:]
 	if err := c.VerifyWord(p.hash, Word{w.Signer, forPeers}); err != nil {
 		return err
 	}
-	if c.inVault() && !verifyVaultVote(c.Member(int(w.Signer)).NodeKey, VaultSuccessorDigest(c.ID(), p.committee.ID()), (*[64]byte)(forVault)) {
+	if !c.scheme.verifyAppointment(c, p.committee, int(w.Signer), forVault) {
 		return invalid("succession: signature of member %d for the vault does not verify", w.Signer)
 	}
 	return nil
@@ -122,11 +118,10 @@ func (s *Succession) Proposal() *Proposal { return s.proposal }
 // VaultWords returns the part of each word that the contract of a vault reads, ascending by signer; none without a vault.
 // Do not modify the signatures.
 func (s *Succession) VaultWords() (parts []Word) {
-	if !s.proposal.committee.inVault() {
-		return nil
-	}
 	for _, w := range s.words {
-		parts = append(parts, Word{w.Signer, w.Signature[ed25519.SignatureSize:]})
+		if len(w.Signature) > ed25519.SignatureSize {
+			parts = append(parts, Word{w.Signer, w.Signature[ed25519.SignatureSize:]})
+		}
 	}
 	return parts
 }

@@ -85,13 +85,13 @@ func (t *terms) DecodeRLP(s *rlp.Stream) error {
 // terms returns the committee's terms, with the defaults of a committee that names none.
 func (c *Committee) terms() *terms {
 	if c.body.Terms == nil {
-		return &usualTerms
+		return &defaultTerms
 	}
 	return c.body.Terms
 }
 
 // usualTerms are the terms of a committee that names none.
-var usualTerms = terms{gas: usualGas}
+var defaultTerms = terms{gas: defaultGas}
 
 // withTerms returns a copy of the committee with other terms, and the id that follows from them.
 func (c *Committee) withTerms(t terms) (*Committee, error) {
@@ -100,14 +100,7 @@ func (c *Committee) withTerms(t terms) (*Committee, error) {
 	}
 	with := *c
 	with.body.Terms = &t
-	if with.inVault() {
-		with.id, with.domain = with.vaultID(), domainOf(c.ChainID(), &t)
-		return &with, nil
-	}
-	if t.gas == usualGas {
-		with.body.Terms = nil
-	}
-	with.id = H(tagCommittee, encode(&with.body))
+	with.scheme.setID(&with)
 	return &with, nil
 }
 
@@ -118,7 +111,7 @@ func (c *Committee) checkTerms(t *terms) error {
 		return fmt.Errorf("gas limit %d: between %d and %d are possible", t.gas.Limit, PaymentGas, maxGas)
 	case t.gas.Tip.BitLen() > 128:
 		return errors.New("the tip has more than 16 bytes")
-	case !payment && t.gas != usualGas:
+	case !payment && t.gas != defaultGas:
 		return errors.New("only payments of a payment lane have gas of their own")
 	case t.fees.IsZero():
 		return nil
@@ -154,7 +147,7 @@ func (c *Committee) WithGas(g Gas) (*Committee, error) {
 func (c *Committee) WithFees(fees Fees, sponsors []common.Address) (*Committee, error) {
 	t := *c.terms()
 	t.fees, t.sponsors = fees, nil
-	if !fees.IsZero() && !c.inVault() {
+	if !fees.IsZero() && c.traits.feeIsTransfer {
 		t.sponsors = slices.Clone(sponsors)
 	}
 	return c.withTerms(t)
@@ -176,7 +169,7 @@ func (b *committeeBody) committee() (*Committee, error) {
 	if err != nil || t == nil {
 		return c, err
 	}
-	if t.version != 0 || t.gas == usualGas {
+	if t.version != 0 || t.gas == defaultGas {
 		return nil, fmt.Errorf("committee: it names the gas that payments have anyway, or a vault that they are not in")
 	}
 	return c.withTerms(*t)

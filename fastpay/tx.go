@@ -59,7 +59,7 @@ func (r *Rules) SignTx(e Envelope, key *ecdsa.PrivateKey) (*Tx, error) {
 		return nil, invalid("signature is of %s, the sender is %s", owner, e.Sender)
 	}
 	id := c.TxID(&e)
-	sig, err := tx76.SignSecp256k1(e.signHash(id, c), key)
+	sig, err := tx76.SignSecp256k1(c.scheme.signHash(c, e, id), key)
 	if err != nil {
 		return nil, fmt.Errorf("signing payment: %w", err)
 	}
@@ -67,12 +67,7 @@ func (r *Rules) SignTx(e Envelope, key *ecdsa.PrivateKey) (*Tx, error) {
 }
 
 // TxID is the one identity of a payment of the committee.
-func (c *Committee) TxID(e *Envelope) ID {
-	if c.inVault() {
-		return c.vaultTxID(e)
-	}
-	return e.ID()
-}
+func (c *Committee) TxID(e *Envelope) ID { return c.scheme.txID(c, *e, nil) }
 
 // TxID is the identity of a payment of one of the network's committees.
 func (r *Rules) TxID(e *Envelope) ID {
@@ -80,14 +75,6 @@ func (r *Rules) TxID(e *Envelope) ID {
 		return c.TxID(e)
 	}
 	return e.ID()
-}
-
-// txID is TxID of an envelope that came as some bytes.
-func (c *Committee) txID(e *Envelope, raw []byte) ID {
-	if c.inVault() {
-		return c.vaultTxID(e)
-	}
-	return H(tagTx, raw)
 }
 
 // NewTx puts an envelope and the signature that its payer made elsewhere together, and
@@ -134,7 +121,7 @@ func (r *Rules) parseTx(raw []byte, policy func(*Envelope) error, held Memory) (
 	if err != nil {
 		return nil, err
 	}
-	return verifyTx(c, &body, c.txID(&body.Envelope, envelope), held)
+	return verifyTx(c, &body, c.scheme.txID(c, body.Envelope, envelope), held)
 }
 
 // verifyTx checks the payer's signature over the chain transaction that the
@@ -148,7 +135,7 @@ func verifyTx(c *Committee, body *txBody, id ID, held Memory) (*Tx, error) {
 	if len(sig) > maxSignature {
 		return nil, invalid("signature has %d bytes, at most %d are possible", len(sig), maxSignature)
 	}
-	sender, kind, err := tx76.Recover(body.Envelope.signHash(id, c), sig)
+	sender, kind, err := tx76.Recover(c.scheme.signHash(c, body.Envelope, id), sig)
 	switch {
 	case err != nil:
 		return nil, invalid("signature: %v", err)

@@ -76,7 +76,7 @@ func (u *use) outcome(lane *laneRecords, c *Committee, seq uint64) tx76.Outcome 
 		Success: true, Plain: 1,
 		Transfers: []tx76.MemoTransfer{{Token: env.Asset, From: env.Sender, To: env.Recipient, Amount: *new(uint256.Int).Set(&env.Amount), Memo: u.payment.id}},
 	}
-	if c.inVault() {
+	if !c.traits.feeIsTransfer {
 		o.VaultFee = env.Fee
 	}
 	return o

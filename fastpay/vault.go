@@ -5,15 +5,10 @@ import (
 	"crypto/ed25519"
 	"encoding/binary"
 	"fmt"
-	"math/big"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 )
-
-// What the money's place changes (section 11). A vault is a contract that holds it and executes certified payments
-// alone, so what payers sign and members vote for has the form that the contract reads. That is in the files
-// named vault*.go. Everything else in this package is the same for both kinds.
 
 // Hashes of the contract's types and of what its members sign.
 var (
@@ -50,7 +45,7 @@ func NewVaultCommitteeV2(chainID, epoch, start, end uint64, vault common.Address
 }
 
 func newVaultCommittee(chainID, epoch, start, end uint64, t terms, members []Member) (*Committee, error) {
-	c, err := newCommittee(chainID, epoch, start, end, VaultLane, members)
+	c, err := newCommittee(vaultScheme{}, committeeBody{chainID, epoch, start, end, VaultLane, members, nil})
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +67,7 @@ func newVaultCommittee(chainID, epoch, start, end uint64, t terms, members []Mem
 		}
 		seen[m.NodeKey] = true
 	}
-	t.gas = usualGas
+	t.gas = defaultGas
 	return c.withTerms(t)
 }
 
@@ -82,9 +77,6 @@ func (c *Committee) Vault() common.Address { return c.terms().vault }
 
 // VaultVersion returns the version of the vault contract, 1 or 2. It returns 0 in ordinary accounts.
 func (c *Committee) VaultVersion() int { return c.terms().version }
-
-// inVault reports whether the committee's payments are in a vault.
-func (c *Committee) inVault() bool { return c.body.LaneKind == VaultLane }
 
 // VaultKey is the key by which a member votes where a contract reads that, made of its vote key.
 func VaultKey(key ed25519.PrivateKey) (*ecdsa.PrivateKey, error) {
@@ -98,7 +90,7 @@ func VaultVoter(key *ecdsa.PrivateKey) [32]byte {
 }
 
 // words joins what Solidity's abi.encode puts one after the other.
-func words(all ...common.Hash) []byte { return joined(all) }
+func abiWords(all ...common.Hash) []byte { return joined(all) }
 
 func addressWord(a common.Address) common.Hash { return common.BytesToHash(a[:]) }
 
@@ -119,42 +111,9 @@ func (c *Committee) VaultBody() common.Hash {
 	return H(tagCommittee, encode(&body))
 }
 
-// vaultID is the id by which the contract knows the committee: it computes the same.
-func (c *Committee) vaultID() common.Hash {
-	const offset = 7 * 32 // of the members behind what is below
-	list := words(vaultCommittee, wordOf(c.body.ChainID), addressWord(c.Vault()), c.VaultBody(), wordOf(c.body.Start), wordOf(c.body.End),
-		wordOf(offset), wordOf(uint64(c.Len())))
-	for _, m := range c.body.Members {
-		member := common.Hash(m.NodeKey)
-		binary.BigEndian.PutUint64(member[4:12], m.Weight) // above the address
-		list = append(list, member[:]...)
-	}
-	return crypto.Keccak256Hash(list)
-}
-
 func domainOf(chainID uint64, t *terms) common.Hash {
 	version := crypto.Keccak256Hash([]byte(fmt.Sprint(t.version)))
-	return crypto.Keccak256Hash(words(vaultDomain, vaultName, version, wordOf(chainID), addressWord(t.vault)))
-}
-
-// vaultTxID is what the payer of an envelope signs, by EIP-712, and the payment's id.
-func (c *Committee) vaultTxID(e *Envelope) ID {
-	domain := c.domain
-	if e.ChainID != c.body.ChainID {
-		domain = domainOf(e.ChainID, c.terms())
-	}
-	payout := uint64(0)
-	if e.Payout {
-		payout = 1
-	}
-	var buf [11]common.Hash
-	fields := append(buf[:0], vaultPayment, e.CommitteeID, addressWord(e.Asset), addressWord(e.Sender), wordOf(e.Seq), addressWord(e.Recipient), e.Amount.Bytes32())
-	if c.VaultVersion() == 2 {
-		fields[0] = vaultPaymentV2
-		fields = append(fields, e.Fee.Bytes32())
-	}
-	body := crypto.Keccak256Hash(joined(append(fields, wordOf(payout), wordOf(e.ValidBefore), e.VaultContext())))
-	return crypto.Keccak256Hash([]byte{0x19, 0x01}, domain[:], body[:])
+	return crypto.Keccak256Hash(abiWords(vaultDomain, vaultName, version, wordOf(chainID), addressWord(t.vault)))
 }
 
 // VaultContext is the hash of what the contract does not look at of a payment.
@@ -163,24 +122,12 @@ func (e *Envelope) VaultContext() common.Hash {
 	if len(e.Parents) > 0 {
 		parents = crypto.Keccak256Hash(joined(e.Parents))
 	}
-	return crypto.Keccak256Hash(words(vaultContext, e.Prev, wordOf(e.Restart), parents, e.Note))
-}
-
-// vaultHashes is the tree that the contract builds. Its nodes need no tags: an id is computed from the payment, and
-// is the hash of other bytes than a node.
-var vaultHashes = hashes{
-	leaf: func(id ID) common.Hash { return id },
-	node: func(left, right common.Hash) common.Hash { return crypto.Keccak256Hash(left[:], right[:]) },
-}
-
-// vaultDigest is what members sign for a batch. It is the same for all of them, so that the contract computes it once.
-func vaultDigest(committee common.Hash, count int, root common.Hash) common.Hash {
-	return crypto.Keccak256Hash(words(vaultVotes, committee, wordOf(uint64(count)), root))
+	return crypto.Keccak256Hash(abiWords(vaultContext, e.Prev, wordOf(e.Restart), parents, e.Note))
 }
 
 // VaultSuccessorDigest is what members sign so that the contract knows who follows them.
 func VaultSuccessorDigest(old, next common.Hash) common.Hash {
-	return crypto.Keccak256Hash(words(vaultSuccessor, old, next))
+	return crypto.Keccak256Hash(abiWords(vaultSuccessor, old, next))
 }
 
 // SignForVault signs a digest in the short form of EIP-2098, which the contract takes: r, then s with the parity of y
@@ -193,18 +140,4 @@ func SignForVault(digest common.Hash, key *ecdsa.PrivateKey) (signature [64]byte
 	copy(signature[:], long)
 	signature[32] |= long[64] << 7
 	return signature, nil
-}
-
-// verifyVaultVote reports whether a signature is that of a member's address.
-func verifyVaultVote(voter [32]byte, digest common.Hash, signature *[64]byte) bool {
-	var long [65]byte
-	copy(long[:], signature[:])
-	long[64] = long[32] >> 7
-	long[32] &= 0x7f
-	// One signature to a vote, as for the payer's: the contract would take both.
-	if !crypto.ValidateSignatureValues(long[64], new(big.Int).SetBytes(long[:32]), new(big.Int).SetBytes(long[32:64]), true) {
-		return false
-	}
-	key, err := crypto.Ecrecover(digest[:], long[:])
-	return err == nil && addressWord(common.Address(crypto.Keccak256(key[1:])[12:])) == common.Hash(voter)
 }

@@ -266,8 +266,8 @@ func makeVaultVectors(t testing.TB) vaultVectors {
 	var certificates []*Certificate
 	for i, b := range n.ballots(t, first.ID(), second.ID(), ID{1}) {
 		if i == 0 {
-			root := vaultHashes.tree(b.ids).root()
-			v.Batch = vaultBatchVector{b.ids, root, vaultDigest(n.c.ID(), len(b.ids), root), b.signature[:], b.Encode()}
+			root := vaultTraits.merkle.tree(b.ids).root()
+			v.Batch = vaultBatchVector{b.ids, root, n.c.scheme.voteDigest(n.c, nil, len(b.ids), root), b.signature[:], b.Encode()}
 		}
 		certificates = append(certificates, certificateOf(b, first.ID()))
 	}

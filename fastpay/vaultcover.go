@@ -28,7 +28,7 @@ func (b *Board) CoveredClosure(id ID, max int) (order []*Tx, complete, unread bo
 
 func (b *Board) payeeClosure(id ID, max int) closure {
 	c := closure{board: b, max: max, alone: true}
-	if rec := b.records[id]; rec != nil && rec.committee.inVault() {
+	if rec := b.records[id]; rec != nil && rec.committee.traits.balanceReliable {
 		c.cover = newCover()
 	}
 	return c
@@ -139,9 +139,9 @@ func (c *closure) searchBelow(p *flow) bool {
 // when the rest does not do.
 type holding struct {
 	tx76.Holding
-	at      Block
-	spent   uint256.Int // since then, by the slots up to Nonce
-	inVault bool
+	at     Block
+	spent  uint256.Int // since then, by the slots up to Nonce
+	traits *traits
 }
 
 // outlasts reports whether no exit can have emptied the account since it was read.
@@ -156,7 +156,7 @@ func (b *Board) NoteHolding(l Lane, read tx76.Holding, at Block) {
 		return
 	}
 	b.chain.updates++
-	lane.holding = &holding{Holding: read, at: at, inVault: b.rules.Committees()[0].inVault()}
+	lane.holding = &holding{Holding: read, at: at, traits: b.rules.Committees()[0].traits}
 	lane.spend()
 	// A lane that is not known up to its nonce would be asked about again at once, with the same answer.
 	if lane.holdingWanted && lane.holding.Nonce >= lane.nonce {
@@ -172,7 +172,7 @@ func (l *laneRecords) spend() {
 		switch u := l.use(h.Nonce); {
 		case u != nil && u.payment != nil:
 			amount = new(u.payment.Debit())
-		case u != nil && h.inVault && len(u.other.Transfers) == 1: // elsewhere an outcome does not show all debits
+		case u != nil && h.traits.balanceReliable && len(u.other.Transfers) == 1: // elsewhere an outcome does not show all debits
 			amount = new(uint256.Int).Add(&u.other.Transfers[0].Amount, &u.other.VaultFee)
 		default:
 			return

@@ -17,21 +17,17 @@ const MaxList = 256
 
 // ListDigest is what members sign for a list of at least one payment.
 func (c *Committee) ListDigest(ids []ID) common.Hash {
-	return crypto.Keccak256Hash(words(vaultList, c.id, crypto.Keccak256Hash(joined(ids))))
+	return crypto.Keccak256Hash(abiWords(vaultList, c.id, crypto.Keccak256Hash(joined(ids))))
 }
 
 // SignList signs a list with a member's key; see [Board.MayCosign].
 func (c *Committee) SignList(key ed25519.PrivateKey, ids []ID) ([64]byte, error) {
-	voter, err := VaultKey(key)
-	if err != nil {
-		return [64]byte{}, err
-	}
-	return SignForVault(c.ListDigest(ids), voter)
+	return vaultScheme{}.signVote(key, c.ListDigest(ids))
 }
 
 // VerifyList reports whether the member at a signer index has signed a list.
 func (c *Committee) VerifyList(signer int, ids []ID, signature [64]byte) bool {
-	return verifyVaultVote(c.Member(signer).NodeKey, c.ListDigest(ids), &signature)
+	return vaultScheme{}.verifyVote(c, signer, c.ListDigest(ids), signature)
 }
 
 // MayCosign reports whether a member of a committee may sign a list that has a payment: it has voted for the payment, or
@@ -43,4 +39,6 @@ func (b *Board) MayCosign(c *Committee, signer int, id ID) bool {
 
 // settlesAlone reports whether the holder of a payment can have the chain execute it without the members. A vault knows
 // nothing of what stands on a payment: it wants the payment's own QC.
-func (r *record) settlesAlone() bool { return r.certified && (r.proved() || !r.committee.inVault()) }
+func (r *record) settlesAlone() bool {
+	return r.certified && (r.proved() || !r.committee.traits.needsOwnQC)
+}

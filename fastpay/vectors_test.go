@@ -233,7 +233,7 @@ func vectorOfCommittee(c *Committee) committeeVector {
 		m := c.Member(i)
 		v.Members = append(v.Members, memberVector{m.Key[:], m.Weight, m.NodeKey[:]})
 	}
-	if gas := c.Gas(); gas != usualGas {
+	if gas := c.Gas(); gas != defaultGas {
 		v.Gas = &gasVector{gas.Tip.Dec(), gas.Limit}
 	}
 	return v
@@ -258,7 +258,7 @@ func vectorOfPayment(c *Committee, tx *Tx) paymentVector {
 }
 
 func vectorOfBatch(c *Committee, ids []ID) batchVector {
-	tree := usualHashes.tree(ids)
+	tree := accountTraits.merkle.tree(ids)
 	v := batchVector{CommitteeID: c.ID(), Key: []byte(c.Key(0)), IDs: ids, Leaves: tree[0], Nodes: tree[1:], Root: tree.root()}
 	for i := range ids {
 		v.Paths = append(v.Paths, tree.path(i))

@@ -42,7 +42,7 @@ func TestRootsAreVerifiedOnce(t *testing.T) {
 	n := newNetwork4(t)
 	r := newRoots()
 	batch := n.batch(t, n.c, 1, ids(5)...)
-	root := usualHashes.tree(batch.ids).root()
+	root := accountTraits.merkle.tree(batch.ids).root()
 	equal(t, "verifies", r.verify(n.c, 1, 5, root, &batch.signature), true)
 	equal(t, "remembered", len(r.young), 1)
 	equal(t, "verifies again", r.verify(n.c, 1, 5, root, &batch.signature), true)
@@ -68,7 +68,7 @@ func TestSignHashIsThatOfTheChainTransaction(t *testing.T) {
 		n.envelope(3, 4, 300, func(e *Envelope) { e.MaxFee.SetUint64(0); e.Amount.Lsh(&e.Amount, 100); e.ChainID = 1 }),
 	} {
 		for _, c := range []*Committee{n.c, sub, withGas(t, n.c, 1, 1_000_000), withGas(t, n.c, 0, 1_500_000), withGas(t, n.c, 1<<40, maxGas)} {
-			equal(t, "sign hash", e.signHash(e.ID(), c), e.Transaction(c).SignHash())
+			equal(t, "sign hash", e.transactionHash(e.ID(), c), e.Transaction(c).SignHash())
 		}
 	}
 }

@@ -84,7 +84,7 @@ func (t *Turn) plan(ctx context.Context, from common.Address, o Order, find find
 	now := t.now()
 	env := fastpay.Envelope{
 		ChainID: lane.ChainID, CommitteeID: t.committee.ID(), Asset: o.Asset, Sender: from,
-		Recipient: o.To, Amount: o.Amount, MaxFee: rules.MaxFee(), Note: fastpay.NoteHash(o.Note), Payout: o.Payout,
+		Recipient: o.To, Amount: o.Amount, MaxFee: rules.MaxFeeFor(t.committee), Note: fastpay.NoteHash(o.Note), Payout: o.Payout,
 	}
 	var plan fastpay.Plan
 	err := t.withState(ctx, func(l *fastpay.Ledger) (err error) {
@@ -119,9 +119,6 @@ func (t *Turn) plan(ctx context.Context, from common.Address, o Order, find find
 		return fastpay.Envelope{}, plan.Funds, err
 	}
 	env.Seq, env.Prev, env.Restart, env.Parents, env.ValidBefore = plan.Seq, plan.Prev, plan.Restart, plan.Parents, expiry
-	if t.committee.LaneKind() == fastpay.VaultLane {
-		env.MaxFee = uint256.Int{} // who settles it names the fee
-	}
 	return env, plan.Funds, nil
 }
 

@@ -28,7 +28,8 @@ type Config struct {
 // Planner holds one peer's view of what accounts may spend. Its methods are safe for
 // concurrent use.
 type Planner struct {
-	cfg Config
+	cfg   Config
+	exits ExitReader
 
 	mu     sync.Mutex    // guards next
 	next   *pin          // the block to move to at the next turn; nil if there is no newer one
@@ -52,7 +53,7 @@ type pin struct {
 
 // New returns a Planner without promises that has not seen the chain.
 func New(cfg Config) *Planner {
-	p := &Planner{cfg: cfg, turn: make(chan struct{}, 1), pinned: make(chan struct{})}
+	p := &Planner{cfg: cfg, exits: exitReader(cfg), turn: make(chan struct{}, 1), pinned: make(chan struct{})}
 	cfg.Replica.Read(func(b *fastpay.Board) { p.board = b })
 	return p
 }

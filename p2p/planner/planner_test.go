@@ -302,3 +302,25 @@ func TestReadingComesToAnEnd(t *testing.T) {
 	require.ErrorContains(t, err, "wait until incoming payments are executed")
 	require.LessOrEqual(t, w.snap.Len(), fastpay.MaxSnapshot)
 }
+
+// A chain without ExitingAt works for ordinary accounts. In a vault the planner names the missing method.
+func TestAMissingCapabilityIsNamed(t *testing.T) {
+	w := newWorld(t)
+	require.NoError(t, w.Err())
+
+	member := fastpay.Member{Key: w.committee.Member(0).Key, Weight: 1, NodeKey: [32]byte{31: 1}}
+	committee, err := fastpay.NewVaultCommittee(1337, 1, 0, 100_000, common.Address{1}, []fastpay.Member{member})
+	require.NoError(t, err)
+	cfg := w.cfg
+	cfg.Rules, err = fastpay.NewRules(fastpay.Config{
+		Committees: []*fastpay.Committee{committee}, Assets: cfg.Rules.Assets(), MaxFees: []uint256.Int{{}},
+		MinSettle: 60, DefaultLife: 600, MaxLife: 3_600,
+	})
+	require.NoError(t, err)
+	w.Planner = New(cfg)
+	require.ErrorContains(t, w.Err(), "ExitingAt")
+	turn := w.see(t, 1, 1_000)
+	defer turn.Release()
+	_, err = turn.Funds(t.Context(), alice, asset)
+	require.ErrorIs(t, err, w.Err())
+}

@@ -21,13 +21,37 @@ type Chain interface {
 	RefusalAt(ctx context.Context, number uint64, hash common.Hash, token, from, to common.Address) (refusal, err error)
 }
 
-// exits is a [Chain] that tells who leaves a vault. Where money is in ordinary accounts it is not asked.
-type exits interface {
+// ExitReader is the capability that a [Chain] must also have if the network's money is in a vault.
+type ExitReader interface {
+	// ExitingAt reports whether the owner has asked to withdraw its whole balance of the token from the vault.
 	ExitingAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (bool, error)
 }
 
-// errNoExits tells that a chain of others' making is not made for vaults.
-var errNoExits = errors.New("planner: the chain does not tell who leaves the vault")
+// noExits is the ExitReader of ordinary accounts. If err is set, it stands in for a reader that the chain lacks.
+type noExits struct{ err error }
+
+// ExitingAt implements [ExitReader].
+func (n noExits) ExitingAt(context.Context, uint64, common.Hash, common.Address, common.Address) (bool, error) {
+	return false, n.err
+}
+
+// exitReader selects the ExitReader for the kind of network.
+func exitReader(cfg Config) ExitReader {
+	if cfg.Rules.LaneKind() != fastpay.VaultLane {
+		return noExits{}
+	}
+	if reader, ok := cfg.Chain.(ExitReader); ok {
+		return reader
+	}
+	return noExits{fmt.Errorf("a vault network requires a chain with the method ExitingAt (planner.ExitReader), which %T lacks", cfg.Chain)}
+}
+
+// Err returns an error that names the missing method if the configured chain lacks a capability that the network
+// requires. In that case every attempt to plan a payment fails with the same error.
+func (p *Planner) Err() error {
+	missing, _ := p.exits.(noExits)
+	return missing.err
+}
 
 // withState runs a decision under the replica's lock, reading what its snapshot lacks
 // at the node, until it is decided.
@@ -62,14 +86,8 @@ func (t *Turn) fill(ctx context.Context, need *fastpay.NeedError) error {
 		if err != nil {
 			return err
 		}
-		if t.committee.LaneKind() == fastpay.VaultLane {
-			chain, tells := p.cfg.Chain.(exits)
-			if !tells {
-				return errNoExits
-			}
-			if account.Exiting, err = chain.ExitingAt(ctx, at.Number, at.Hash, lane.Asset, lane.Sender); err != nil {
-				return err
-			}
+		if account.Exiting, err = p.exits.ExitingAt(ctx, at.Number, at.Hash, lane.Asset, lane.Sender); err != nil {
+			return err
 		}
 		p.snap.SetAccount(lane, account)
 		p.cfg.Replica.Read(func(*fastpay.Board) { p.forgetBelow(lane.ID(), account.Nonce) })
