@@ -40,6 +40,14 @@ func OrNull(s string) *string {
 	return &s
 }
 
+// omitZero formats an optional value. It returns "" for the zero value, so that omitempty leaves it out.
+func omitZero[T comparable](v T) string {
+	if v == *new(T) {
+		return ""
+	}
+	return fmt.Sprint(v)
+}
+
 // List is a list that is never null.
 func List(list []string) []string {
 	if list == nil {

@@ -90,7 +90,7 @@ func NetworkOf(f *netfile.File) Network {
 		Schema: NetworkSchema, Version: number(f.Version), Name: f.Name, Digest: digest.Hex(),
 		Chain: NetworkChain{
 			ID: number(f.Chain.ID), BlockTimeSeconds: number(f.Chain.BlockTimeSeconds), Finality: string(f.Chain.Finality),
-			Lane: string(f.Chain.Lane), FIFO: f.Chain.FIFO,
+			Lane: string(f.Chain.Lane), Vault: omitZero(f.Chain.Vault), VaultVersion: omitZero(f.Chain.VaultVersion), FIFO: f.Chain.FIFO,
 		},
 		Assets: []NetworkAsset{}, Committees: []NetworkCommittee{},
 		Fees: NetworkFees{MaxFeePerGas: []string{}, FeeToken: f.Fees.FeeToken.String()},
@@ -99,12 +99,6 @@ func NetworkOf(f *netfile.File) Network {
 			DefaultLifeSeconds: number(f.Limits.DefaultLifeSeconds), SponsoredPerPayerPerHour: number(f.Limits.SponsoredPerPayerPerHour),
 		},
 	}
-	if f.Chain.Lane == netfile.VaultLane {
-		doc.Chain.Vault = f.Chain.Vault.String()
-	}
-	if f.Chain.VaultVersion != 0 {
-		doc.Chain.VaultVersion = number(f.Chain.VaultVersion)
-	}
 	for _, a := range f.Assets {
 		doc.Assets = append(doc.Assets, NetworkAsset{a.Symbol, a.Address.String(), a.Decimals, a.MinAmount.String()})
 	}
@@ -112,18 +106,9 @@ func NetworkOf(f *netfile.File) Network {
 		doc.Fees.MaxFeePerGas = append(doc.Fees.MaxFeePerGas, fee.String())
 	}
 	for _, c := range f.Committees {
-		committee := NetworkCommittee{Epoch: number(c.Epoch), Start: number(c.Start), End: number(c.End), Members: []NetworkMember{}}
-		if c.GasLimit != 0 {
-			committee.GasLimit = number(c.GasLimit)
-		}
-		if c.TipPerGas != (netfile.Amount{}) {
-			committee.TipPerGas = c.TipPerGas.String()
-		}
-		if c.Fee != (netfile.Amount{}) {
-			committee.Fee = c.Fee.String()
-		}
-		if c.Surcharge != (netfile.Amount{}) {
-			committee.Surcharge = c.Surcharge.String()
+		committee := NetworkCommittee{
+			Epoch: number(c.Epoch), Start: number(c.Start), End: number(c.End), Members: []NetworkMember{},
+			GasLimit: omitZero(c.GasLimit), TipPerGas: omitZero(c.TipPerGas), Fee: omitZero(c.Fee), Surcharge: omitZero(c.Surcharge),
 		}
 		for _, m := range c.Members {
 			committee.Members = append(committee.Members, NetworkMember{

@@ -8,16 +8,8 @@ import (
 // DefaultFees returns fees that cover the gas of any payment in a dollar token with six decimals, at a price of
 // 2.1e10 attodollars per gas: the highest base fee that Tempo has had, plus the usual tip. Sub-block lanes have no fees.
 func DefaultFees(lane Lane) fastpay.Fees {
-	surcharge := *uint256.NewInt(6_000) // a new storage slot, 250,000 gas, and a payout
-	switch lane {
-	case PaymentLane:
-		// An ordinary account can be emptied between the vote and the block, so every payment may have to create
-		// its payee's balance again.
-		return fastpay.Fees{Base: *uint256.NewInt(7_000), Surcharge: surcharge}
-	case VaultLane:
-		return fastpay.Fees{Base: *uint256.NewInt(3_000), Surcharge: surcharge} // a batch of one payment
-	}
-	return fastpay.Fees{}
+	kind := laneKinds[lane]
+	return fastpay.Fees{Base: *uint256.NewInt(kind.fee), Surcharge: *uint256.NewInt(kind.surcharge)}
 }
 
 // Fees returns the fees that the committee requires.
@@ -28,7 +20,7 @@ func (c Committee) Fees() fastpay.Fees {
 // SetFees sets the committee's fees. On a payment lane it raises the gas limit to the least that fees require.
 func (c *Committee) SetFees(lane Lane, fees fastpay.Fees) {
 	c.Fee, c.Surcharge = Amount(fees.Base), Amount(fees.Surcharge)
-	if lane == PaymentLane && !fees.IsZero() {
-		c.GasLimit = max(c.GasLimit, fastpay.FeePaymentGas)
+	if !fees.IsZero() {
+		c.GasLimit = max(c.GasLimit, laneKinds[lane].feeGasLimit)
 	}
 }

@@ -59,29 +59,11 @@ func (f *File) committee(c Committee) (*fastpay.Committee, error) {
 		members = append(members, fastpay.Member{Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey})
 		sponsors = append(sponsors, common.Address(m.Sponsor))
 	}
-	made, err := f.Chain.committee(c, members)
+	made, err := f.Chain.Lane.kind().newCommittee(f.Chain, c, members)
 	if err != nil {
 		return nil, err
 	}
 	return made.WithFees(c.Fees(), sponsors)
-}
-
-// committee builds a committee of the chain's kind of lane, without its fees.
-func (ch Chain) committee(c Committee, members []fastpay.Member) (*fastpay.Committee, error) {
-	kind := fastpay.PaymentLane
-	switch {
-	case ch.Lane == VaultLane && ch.VaultVersion == 2:
-		return fastpay.NewVaultCommitteeV2(ch.ID, c.Epoch, c.Start, c.End, common.Address(ch.Vault), members)
-	case ch.Lane == VaultLane:
-		return fastpay.NewVaultCommittee(ch.ID, c.Epoch, c.Start, c.End, common.Address(ch.Vault), members)
-	case ch.Lane == SubBlockLane:
-		kind = fastpay.SubBlockLane
-	}
-	made, err := fastpay.NewCommittee(ch.ID, c.Epoch, c.Start, c.End, kind, members)
-	if err != nil {
-		return nil, err
-	}
-	return made.WithGas(c.Gas())
 }
 
 // usualGas is that of payments whose committee names none.

@@ -55,7 +55,7 @@ func (f *File) Risks() []Risk {
 	}
 	fee := Risk{"committee.fee", fmt.Sprintf("the fee is %s units and the surcharge %s, which may not cover a payment's gas: anybody can make the validators lose money",
 		have.Base.Dec(), have.Surcharge.Dec()), "raise them with allegro committee propose --fee and --surcharge"}
-	if f.Chain.Lane == SubBlockLane || f.Chain.Lane == VaultLane && f.Chain.VaultVersion != 2 {
+	if !f.Chain.Lane.kind().chargesFees(f.Chain) {
 		fee.Remedy = "this kind of network cannot charge fees: " + newNetwork
 	}
 	risks = append(risks, fee)

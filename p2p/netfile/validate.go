@@ -33,9 +33,6 @@ var publicChains = map[uint64]string{
 // Public reports whether the chain is one of Tempo's public ones.
 func (c Chain) Public() bool { return publicChains[c.ID] != "" }
 
-// maxVaultBlockTime lets a list of payments meet two blocks before it expires.
-const maxVaultBlockTime = 12
-
 // Validate reports the first fault of the file, with the table and key it is in
 // and the remedy. A valid file has rules and an encoding.
 func (f *File) Validate() error {
@@ -73,7 +70,7 @@ func (f *File) check() error {
 }
 
 func (c Chain) check() error {
-	switch {
+	switch kind, known := laneKinds[c.Lane]; {
 	case c.ID == 0:
 		return fmt.Errorf("chain.id is missing or 0: want the chain's EIP-155 id")
 	case c.BlockTimeSeconds == 0 || c.BlockTimeSeconds > maxLife:
@@ -82,20 +79,11 @@ func (c Chain) check() error {
 		return fmt.Errorf("chain.finality is %q: want %q or, for a development chain without finality, %q", c.Finality, Finalized, Latest)
 	case c.Finality == Latest && publicChains[c.ID] != "":
 		return fmt.Errorf("chain.finality is %q on %s, whose newest block can vanish: use %q", Latest, publicChains[c.ID], Finalized)
-	case c.Lane != PaymentLane && c.Lane != VaultLane && c.Lane != SubBlockLane:
+	case !known:
 		return fmt.Errorf("chain.lane is %q: want %q, %q or, for Tempo before T4, %q", c.Lane, PaymentLane, VaultLane, SubBlockLane)
-	case c.Lane == VaultLane && c.Vault == Address{}:
-		return fmt.Errorf("chain.vault is missing: name the contract that holds the money")
-	case c.Lane == VaultLane && c.BlockTimeSeconds > maxVaultBlockTime:
-		return fmt.Errorf("chain.block_time_seconds is %d: with lane %q at most %d are possible, since what settles payments expires after 25", c.BlockTimeSeconds, VaultLane, maxVaultBlockTime)
-	case c.Lane != VaultLane && c.Vault != Address{}:
-		return fmt.Errorf("chain.vault belongs to lane %q: leave it out with lane %q", VaultLane, c.Lane)
-	case c.Lane != VaultLane && c.VaultVersion != 0:
-		return fmt.Errorf("chain.vault_version belongs to lane %q: leave it out with lane %q", VaultLane, c.Lane)
-	case c.VaultVersion != 0 && c.VaultVersion != 2:
-		return fmt.Errorf("chain.vault_version is %d: it must be 2, or left out for version 1", c.VaultVersion)
+	default:
+		return kind.check(c)
 	}
-	return nil
 }
 
 // LeastSettleSeconds is the lowest min_settle_seconds that the chain allows, in

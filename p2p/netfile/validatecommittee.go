@@ -13,9 +13,9 @@ func checkCommittees(committees []Committee, lane Lane, fees Fees) error {
 	if len(committees) == 0 {
 		return fmt.Errorf("no committee: list the validators under [[committee]]")
 	}
-	if lane == VaultLane && len(committees) > 1 {
+	if len(committees) > lane.kind().maxCommittees {
 		return fmt.Errorf("%d committees with lane %q: a vault takes a later one only with the signatures of the one before: "+
-			"list the first alone, and let its running validators choose the next (allegro committee propose)", len(committees), VaultLane)
+			"list the first alone, and let its running validators choose the next (allegro committee propose)", len(committees), lane)
 	}
 	for i, c := range committees {
 		if err := c.check(lane, fees); err != nil {
@@ -76,18 +76,16 @@ func (c Committee) check(lane Lane, fees Fees) error {
 // check checks one member and returns the peer id that its addresses name, "" if
 // it has none.
 func (m Member) check(lane Lane) (peer string, err error) {
-	none := Key{}
+	none, nodeKey := Key{}, lane.kind().nodeKey
 	switch {
 	case m.Key == none:
 		return "", fmt.Errorf("key is missing: want its Ed25519 vote key, 0x and 64 hex digits")
 	case m.Weight == 0 || m.Weight > fastpay.MaxWeight:
 		return "", fmt.Errorf("weight is %d: want between 1 and 2^32", m.Weight)
-	case lane == VaultLane && m.NodeKey == none:
-		return "", fmt.Errorf("node_key is missing: lane %q needs the address of its votes, as allegro init prints it", VaultLane)
-	case lane == PaymentLane && m.NodeKey != none:
-		return "", fmt.Errorf("node_key belongs to lane %q: leave it empty with lane %q", SubBlockLane, PaymentLane)
-	case lane == SubBlockLane && m.NodeKey == none:
-		return "", fmt.Errorf("node_key is missing: lane %q needs its Tempo consensus key", SubBlockLane)
+	case nodeKey != "" && m.NodeKey == none:
+		return "", fmt.Errorf("node_key is missing: lane %q needs %s", lane, nodeKey)
+	case nodeKey == "" && m.NodeKey != none:
+		return "", fmt.Errorf("node_key belongs to lane %q: leave it empty with lane %q", SubBlockLane, lane)
 	case m.Sponsor == Address{}:
 		return "", fmt.Errorf("sponsor is missing: name the account that pays the fees of what it submits")
 	}
