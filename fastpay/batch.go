@@ -3,8 +3,7 @@ package fastpay
 import (
 	"crypto/ed25519"
 	"encoding/binary"
-	"errors"
-	"sort"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -19,14 +18,6 @@ type Batch struct {
 	ids       []ID
 	signature [ed25519.SignatureSize]byte
 	tree      grown[tree] // what certificates are made from: it takes twice the room of the ids
-}
-
-// batchBody is the RLP form of a CertBatch.
-type batchBody struct {
-	CommitteeID common.Hash
-	Signer      uint64
-	IDs         []ID
-	Signature   [ed25519.SignatureSize]byte
 }
 
 // BatchDigest is what a member signs for a batch of count tx ids with a Merkle
@@ -46,7 +37,7 @@ func BatchRoot(ids []ID) (common.Hash, error) { return accountTraits.merkle.batc
 func (c *Committee) BatchRoot(ids []ID) (common.Hash, error) { return c.traits.merkle.batchRoot(ids) }
 
 func (h *merkleHasher) batchRoot(ids []ID) (common.Hash, error) {
-	sort.Slice(ids, func(i, j int) bool { return ids[i].Cmp(ids[j]) < 0 })
+	slices.SortFunc(ids, ID.Cmp)
 	if err := checkBatchIDs(ids); err != nil {
 		return common.Hash{}, err
 	}
@@ -97,16 +88,10 @@ func (r *Rules) parseBatch(raw []byte, roots *roots) (*Batch, error) {
 	l := readList(raw)
 	var committee common.Hash
 	l.fixed(committee[:])
-	signer, list := l.uint(), l.list()
-	ids := make([]ID, 0, len(list.rest)/33)
-	for list.more() {
-		var id ID
-		list.fixed(id[:])
-		ids = append(ids, id)
-	}
+	signer, ids := l.uint(), l.hashes()
 	var signature [ed25519.SignatureSize]byte
 	l.fixed(signature[:])
-	if err := errors.Join(list.err, l.end()); err != nil {
+	if err := l.end(); err != nil {
 		return nil, invalid("batch is not canonical rlp: %v", err)
 	}
 	c, err := r.committee(committee)
@@ -153,15 +138,10 @@ func (b *Batch) IDs() []ID { return b.ids }
 
 // Encode returns the canonical bytes.
 func (b *Batch) Encode() []byte {
-	ids := 33 * len(b.ids)
-	size := 33 + int(rlp.ListSize(uint64(ids))) + 66 + rlp.IntSize(uint64(b.signer))
+	size := 33 + int(rlp.ListSize(33*uint64(len(b.ids)))) + 66 + rlp.IntSize(uint64(b.signer))
 	out := appendList(make([]byte, 0, size+4), size)
 	out = rlp.AppendUint64(appendString(out, b.committee.id[:]), uint64(b.signer))
-	out = appendList(out, ids)
-	for i := range b.ids {
-		out = appendString(out, b.ids[i][:])
-	}
-	return appendString(out, b.signature[:])
+	return appendString(appendHashes(out, b.ids), b.signature[:])
 }
 
 // merkle returns the batch's tree.
@@ -174,13 +154,10 @@ func (b *Batch) merkle() tree {
 
 // Certificate returns the portable vote for the i-th tx id.
 func (b *Batch) Certificate(i int) *Certificate {
-	return newCertificate(b.committee, b.ids[i], certificateBody{
+	return &Certificate{b.committee, b.ids[i], certificateBody{
 		Signer: uint64(b.signer), Index: uint64(i), Count: uint64(len(b.ids)), Path: b.merkle().path(i), Signature: b.signature,
-	})
+	}}
 }
 
 // indexOf returns the place of id in the batch.
-func (b *Batch) indexOf(id ID) (int, bool) {
-	i := sort.Search(len(b.ids), func(i int) bool { return b.ids[i].Cmp(id) >= 0 })
-	return i, i < len(b.ids) && b.ids[i] == id
-}
+func (b *Batch) indexOf(id ID) (int, bool) { return slices.BinarySearchFunc(b.ids, id, ID.Cmp) }

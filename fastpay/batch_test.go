@@ -9,6 +9,14 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
+// batchBody is the RLP form of a CertBatch.
+type batchBody struct {
+	CommitteeID common.Hash
+	Signer      uint64
+	IDs         []ID
+	Signature   [ed25519.SignatureSize]byte
+}
+
 func TestBatchRoundTrip(t *testing.T) {
 	n := newNetwork4(t)
 	for _, size := range []int{1, 2, 64, MaxBatch} {

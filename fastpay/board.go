@@ -131,14 +131,8 @@ func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 	slot := lane.open(tx.env.Seq)
 	others, used := slot.records, slot.use
 	slot.records = append(slot.records, rec)
-	if b.accounts[tx.env.Sender] == nil {
-		b.accounts[tx.env.Sender] = newAccountRecords()
-	}
-	b.accounts[tx.env.Sender].sent.push(rec)
-	if b.accounts[tx.env.Recipient] == nil {
-		b.accounts[tx.env.Recipient] = newAccountRecords()
-	}
-	b.accounts[tx.env.Recipient].received.push(rec)
+	b.account(tx.env.Sender).sent.push(rec)
+	b.account(tx.env.Recipient).received.push(rec)
 	b.toggleDigest(rec)
 	b.open.push(rec)
 	b.bump(rec)
@@ -345,14 +339,9 @@ func (b *Board) Version() uint64 { return b.version }
 // change first, and the version up to which the answer is complete. It costs as much as
 // there are such changes.
 func (b *Board) Since(version uint64, max int) (ids []ID, upTo uint64) {
-	rec := b.changes.last
-	if rec == nil || rec.version <= version {
+	rec, n := b.changedAfter(version)
+	if n == 0 {
 		return nil, b.version
-	}
-	n := 1
-	for p := rec.links[byChange].prev; p != nil && p.version > version; p = p.links[byChange].prev {
-		rec = p
-		n++
 	}
 	upTo, ids = version, make([]ID, 0, min(n, max))
 	for ; rec != nil; rec = rec.links[byChange].next {
@@ -362,6 +351,14 @@ func (b *Board) Since(version uint64, max int) (ids []ID, upTo uint64) {
 		ids, upTo = append(ids, rec.tx.id), rec.version
 	}
 	return ids, b.version
+}
+
+// changedAfter returns the first record that changed after a version, and the number of such records.
+func (b *Board) changedAfter(version uint64) (first *record, n int) {
+	for rec := b.changes.last; rec != nil && rec.version > version; rec = rec.links[byChange].prev {
+		first, n = rec, n+1
+	}
+	return first, n
 }
 
 // LaneFrom returns the payments of a lane at slots from seq on, by slot.
@@ -395,9 +392,7 @@ func (b *Board) Account(account common.Address, max int) []ID {
 		list.each(func(rec *record) bool { recs = append(recs, rec); return true })
 	}
 	sort.Slice(recs, func(i, j int) bool { return recs[i].version > recs[j].version })
-	if len(recs) > max {
-		recs = recs[:max]
-	}
+	recs = recs[:min(len(recs), max)]
 	ids := make([]ID, len(recs))
 	for i, rec := range recs {
 		ids[i] = rec.tx.id

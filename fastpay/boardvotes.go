@@ -1,6 +1,7 @@
 package fastpay
 
 import (
+	"maps"
 	"slices"
 	"sort"
 
@@ -40,38 +41,28 @@ func (l *strayLog) push(id ID, limit int) (oldest ID, full bool) {
 // AddBatch stores a member's votes, also those for payments that are not known
 // yet. It returns [ErrKnown] if it brings nothing new.
 func (b *Board) AddBatch(batch *Batch) error {
-	fresh := false
-	for i, id := range batch.ids {
-		fresh = b.take(id, batch.committee, newVote(batch.signer, i, batch)) || fresh
-	}
-	if !fresh {
-		return ErrKnown
-	}
-	b.logBallot(batch)
-	return nil
+	return b.addBallot(batch, batch.committee, batch.signer, batch.ids)
 }
 
 // AddExcerpt stores the votes of a part of a batch. It returns [ErrKnown] if it brings
 // nothing new.
-func (b *Board) AddExcerpt(x *Excerpt) error {
-	fresh := false
-	for i, id := range x.ids {
-		fresh = b.take(id, x.committee, newVote(x.signer, i, x)) || fresh
-	}
-	if !fresh {
-		return ErrKnown
-	}
-	b.logBallot(x)
-	return nil
-}
+func (b *Board) AddExcerpt(x *Excerpt) error { return b.addBallot(x, x.committee, x.signer, x.ids) }
 
 // AddCertificate stores a portable vote. It returns [ErrKnown] if the member's
 // vote is held.
 func (b *Board) AddCertificate(c *Certificate) error {
-	if !b.take(c.id, c.committee, newVote(c.Signer(), 0, c)) {
+	return b.addBallot(c, c.committee, c.Signer(), []ID{c.id})
+}
+
+func (b *Board) addBallot(from ballot, committee *Committee, signer int, ids []ID) error {
+	fresh := false
+	for i, id := range ids {
+		fresh = b.take(id, committee, newVote(signer, i, from)) || fresh
+	}
+	if !fresh {
 		return ErrKnown
 	}
-	b.logBallot(c)
+	b.logBallot(from)
 	return nil
 }
 
@@ -302,10 +293,9 @@ func (b *Board) AddEvidence(e *Evidence) error {
 // Evidence returns all convictions, in the order of their keys.
 func (b *Board) Evidence() []*Evidence {
 	out := make([]*Evidence, 0, len(b.evidence))
-	for _, e := range b.evidence {
-		out = append(out, e)
+	for _, key := range slices.SortedFunc(maps.Keys(b.evidence), common.Hash.Cmp) {
+		out = append(out, b.evidence[key])
 	}
-	sort.Slice(out, func(i, j int) bool { ki, kj := out[i].Key(), out[j].Key(); return ki.Cmp(kj) < 0 })
 	return out
 }
 

@@ -2,7 +2,6 @@ package fastpay
 
 import (
 	"crypto/ed25519"
-	"errors"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -32,30 +31,16 @@ func (b *certificateBody) appendTo(dst []byte) []byte {
 	size := rlp.IntSize(b.Signer) + rlp.IntSize(b.Index) + rlp.IntSize(b.Count) + int(rlp.ListSize(uint64(path))) + 66
 	dst = appendList(dst, size)
 	dst = rlp.AppendUint64(rlp.AppendUint64(rlp.AppendUint64(dst, b.Signer), b.Index), b.Count)
-	dst = appendList(dst, path)
-	for i := range b.Path {
-		dst = appendString(dst, b.Path[i][:])
-	}
-	return appendString(dst, b.Signature[:])
+	return appendString(appendHashes(dst, b.Path), b.Signature[:])
 }
 
 // decode reads what appendTo writes, and nothing else.
 func (b *certificateBody) decode(raw []byte) error {
 	l := readList(raw)
 	b.Signer, b.Index, b.Count = l.uint(), l.uint(), l.uint()
-	path := l.list()
-	b.Path = make([]common.Hash, 0, min(len(path.rest)/33, 10))
-	for path.more() {
-		var h common.Hash
-		path.fixed(h[:])
-		b.Path = append(b.Path, h)
-	}
+	b.Path = l.hashes()
 	l.fixed(b.Signature[:])
-	return errors.Join(path.err, l.end())
-}
-
-func newCertificate(c *Committee, id ID, body certificateBody) *Certificate {
-	return &Certificate{c, id, body}
+	return l.end()
 }
 
 // ParseCertificate decodes a certificate and verifies that it is a vote of its
@@ -91,7 +76,7 @@ func verifyCertificate(c *Committee, id ID, body certificateBody, roots *roots) 
 	if roots != trusted && !roots.verify(c, signer, int(body.Count), root, &body.Signature) {
 		return nil, invalid("certificate of member %d: signature does not verify for payment %s", signer, short(id))
 	}
-	return newCertificate(c, id, body), nil
+	return &Certificate{c, id, body}, nil
 }
 
 // ID is the payment voted for.

@@ -238,7 +238,7 @@ func (b *Board) indebt(rec *record) {
 // chain has not executed: not a lane's genesis, a restart, or an executed slot.
 func (b *Board) pendingBelow(rec *record) (ID, bool) {
 	env := &rec.tx.env
-	if env.Seq == 0 || env.Restart > 0 && env.Prev == rec.lane.lane.Restart(env.Seq, env.Restart) {
+	if env.Seq == 0 || opensGeneration(rec.tx) {
 		return ID{}, false
 	}
 	return env.Prev, rec.lane.use(env.Seq-1) == nil && env.Seq-1 >= rec.lane.nonce

@@ -77,10 +77,7 @@ func (e *Envelope) appendTo(dst []byte) []byte {
 	b = appendString(b, e.Recipient[:])
 	b = appendUint256(b, &e.Amount)
 	b = appendUint256(b, &e.MaxFee)
-	b = appendList(b, 33*len(e.Parents))
-	for i := range e.Parents {
-		b = appendString(b, e.Parents[i][:])
-	}
+	b = appendHashes(b, e.Parents)
 	b = rlp.AppendUint64(b, e.ValidBefore)
 	b = rlp.AppendUint64(b, e.Restart)
 	b = appendString(b, e.Note[:])
@@ -107,17 +104,8 @@ func (e *Envelope) decode(raw []byte) error {
 	r.fixed(e.Recipient[:])
 	r.uint256(&e.Amount)
 	r.uint256(&e.MaxFee)
-	parents := r.list()
-	if n := len(parents.rest) / 33; n > 0 {
-		e.Parents = make([]ID, 0, n)
-	}
-	for parents.more() {
-		var id ID
-		parents.fixed(id[:])
-		e.Parents = append(e.Parents, id)
-	}
-	if parents.err != nil {
-		return parents.err
+	if parents := r.hashes(); len(parents) > 0 {
+		e.Parents = parents
 	}
 	e.ValidBefore = r.uint()
 	e.Restart = r.uint()
@@ -149,7 +137,7 @@ func (e *Envelope) Lane() Lane { return Lane{e.ChainID, e.Asset, e.Sender} }
 // its memo names the tx id, so that one signature binds both.
 func (e *Envelope) Transaction(c *Committee) *tx76.Transaction {
 	asset, gas := e.Asset, c.Gas()
-	calls := []tx76.Call{{To: &asset, Input: transferWithMemo(e.Recipient, e.Amount, e.ID())}}
+	calls := []tx76.Call{{To: &asset, Input: appendTransferWithMemo(make([]byte, 0, 4+3*32), e.Recipient, &e.Amount, e.ID())}}
 	if !e.Fee.IsZero() {
 		calls = append(calls, tx76.Call{To: &asset, Input: e.feeTransfer(c)})
 	}
@@ -198,12 +186,7 @@ func (e *Envelope) transactionHash(id ID, c *Committee) common.Hash {
 	return crypto.Keccak256Hash(appendList(append(header[:0], tx76.Type), len(b)), b)
 }
 
-// transferWithMemo is the call data of TIP-20's
-// transferWithMemo(address,uint256,bytes32).
-func transferWithMemo(to common.Address, amount uint256.Int, memo common.Hash) []byte {
-	return appendTransferWithMemo(make([]byte, 0, 4+3*32), to, &amount, memo)
-}
-
+// appendTransferWithMemo appends the call data of TIP-20's transferWithMemo(address,uint256,bytes32).
 func appendTransferWithMemo(dst []byte, to common.Address, amount *uint256.Int, memo common.Hash) []byte {
 	value := amount.Bytes32()
 	dst = append(binary.BigEndian.AppendUint32(dst, 0x95777d59), make([]byte, 12)...)

@@ -117,9 +117,9 @@ func (x *Excerpt) Certificate(i int) *Certificate {
 		b, _ := x.committee.traits.merkle.twigs(x.places, x.ids, x.count, x.proof) // it fitted when it was verified
 		return b
 	})
-	return newCertificate(x.committee, x.ids[i], certificateBody{
+	return &Certificate{x.committee, x.ids[i], certificateBody{
 		Signer: uint64(x.signer), Index: uint64(x.places[i]), Count: uint64(x.count), Path: b.path(int(x.places[i])), Signature: x.signature,
-	})
+	}}
 }
 
 // twigs are the nodes of a batch's Merkle tree that some leaves and a proof give, from

@@ -2,6 +2,7 @@ package fastpay
 
 import (
 	"crypto/sha256"
+	"fmt"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -69,12 +70,7 @@ func decode(what string, data []byte, v any) error {
 // never meet in one topic.
 func TopicPrefix(committeeID common.Hash) string {
 	h := H(tagTopic, committeeID[:])
-	const digits = "0123456789abcdef"
-	name := []byte("/allegro/2/")
-	for _, b := range h[:4] {
-		name = append(name, digits[b>>4], digits[b&15])
-	}
-	return string(name)
+	return fmt.Sprintf("/allegro/2/%x", h[:4])
 }
 
 // HelloDigest is what a validator signs with Ed25519 to prove to the requester

@@ -23,14 +23,9 @@ func (b *Board) Changes(version uint64, visit func(Item)) {
 
 // ChangesUntil does that until visit wants no more.
 func (b *Board) ChangesUntil(version uint64, visit func(Item) bool) {
-	rec := b.changes.last
-	if rec == nil || rec.version <= version {
-		return
-	}
-	for p := rec.links[byChange].prev; p != nil && p.version > version; p = p.links[byChange].prev {
-		rec = p
-	}
-	for ; rec != nil && visit(Item{b, rec}); rec = rec.links[byChange].next {
+	rec, _ := b.changedAfter(version)
+	for rec != nil && visit(Item{b, rec}) {
+		rec = rec.links[byChange].next
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/holiman/uint256"
 )
 
 // Ledger decides which payments one party may promise: a validator by voting,
@@ -394,17 +393,10 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *standing, acco
 		}
 	}
 	if debit := tx.Debit(); !s.covers(&account.Balance, &debit) {
-		return e.tooLittle(&s, account, &debit)
+		funds := s.funds(account)
+		return e.shortfall(&funds, &debit)
 	}
 	return nil
-}
-
-// tooLittle refuses a payment of an amount with all that was counted, and at which
-// block: who asks why sees where the evaluations of two peers differ.
-func (e *evaluation) tooLittle(s *standing, account Account, amount *uint256.Int) error {
-	rest := account.Balance.ToBig()
-	rest.Sub(rest.Add(rest, s.in.ToBig()), s.out.ToBig())
-	return e.shortfall(&Funds{Confirmed: account.Balance, CertifiedIn: s.in.ToBig(), CertifiedOut: s.out.ToBig(), Spendable: rest, SpendableInAll: rest}, amount)
 }
 
 // checkParent refuses a payment that cites what cannot fund it, or cannot yet.

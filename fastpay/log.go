@@ -83,9 +83,7 @@ func appendUse(log []byte, lane *laneRecords, c *Committee, seq uint64, u *use) 
 		return appendEntry(log, entrySettled, u.payment.id[:], u.block.Hash[:], u.tx[:], numbers)
 	}
 	o := u.outcome(lane, c, seq)
-	plain := uint64(o.Plain)
-	o.Plain = 0
-	body := outcomeBody{o.Sender, o.NonceKey.Bytes32(), o.Nonce, o.TxHash, o.BlockHash, o.BlockNumber, o.BlockTime, o.TxIndex, o.Success, o.Attempted, o.Outflow, o.Transfers, plain}
+	body := outcomeBody{o.Sender, o.NonceKey.Bytes32(), o.Nonce, o.TxHash, o.BlockHash, o.BlockNumber, o.BlockTime, o.TxIndex, o.Success, o.Attempted, o.Outflow, o.Transfers, uint64(o.Plain)}
 	if len(o.Blocked) == 0 && !o.OutOfGas && o.VaultFee.IsZero() {
 		return appendEntry(log, entryOutcome, encode(&body))
 	}
@@ -267,7 +265,7 @@ func (b *Board) restoreTx(raw []byte, into *Restored) error {
 		into.Skipped++
 		return nil
 	}
-	tx := newTx(body.Envelope, c.scheme.txID(c, body.Envelope, envelope), body.Envelope.Lane().ID(), body.Signature)
+	tx := body.tx(c.scheme.txID(c, body.Envelope, envelope))
 	if b.rules.checkPolicy(&tx.env) != nil {
 		if into.refused == nil {
 			into.refused = make(map[ID]*Tx)

@@ -53,7 +53,7 @@ func (r *Rules) Relieved(c *Committee) (at uint64, chosen bool) {
 // End is the chain time that no payment of a committee outlives: its end, or the beginning of its successor's
 // office if that comes first.
 func (r *Rules) End(c *Committee) uint64 {
-	if at, relieved := r.offices.Load().relieved[c.ID()]; relieved {
+	if at, relieved := r.Relieved(c); relieved {
 		return min(at, c.End())
 	}
 	return c.End()
@@ -106,7 +106,7 @@ func (r *Rules) Succeed(s *Succession) error {
 // One that ends with the office of its committee, since a successor takes over, needs no more than the chain
 // does: else nobody could pay for MinSettle before each change.
 func (r *Rules) LeastLeft(c *Committee, expiry uint64) uint64 {
-	if at, relieved := r.offices.Load().relieved[c.ID()]; relieved && expiry == at {
+	if at, relieved := r.Relieved(c); relieved && expiry == at {
 		return r.cfg.LeastSettle
 	}
 	return r.cfg.MinSettle

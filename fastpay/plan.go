@@ -217,22 +217,27 @@ func (e *evaluation) uncited(lane Lane, records *laneRecords, top *standing, seq
 
 // fundsOf sums up.
 func (e *evaluation) fundsOf(lane Lane, account Account, top *standing, spare []*record) Funds {
-	f := Funds{Confirmed: account.Balance, CertifiedIn: top.in.ToBig(), CertifiedOut: top.out.ToBig(), Fees: e.committee.Fees()}
-	all := account.Balance.ToBig()
-	all.Sub(all.Add(all, f.CertifiedIn), f.CertifiedOut)
-	f.Spendable = new(big.Int).Set(all)
+	f := top.funds(account)
+	f.Fees = e.committee.Fees()
 	for i, c := range spare {
 		amount := c.tx.env.Amount.ToBig()
 		f.CertifiedIn.Add(f.CertifiedIn, amount)
-		all.Add(all, amount)
+		f.SpendableInAll.Add(f.SpendableInAll, amount)
 		if i < MaxParents {
 			f.Spendable.Add(f.Spendable, amount)
 		}
 	}
 	// Where no payment can be made now, none can follow it either.
 	if least := e.board.rules.assets[lane.Asset].MinAmount; f.Spendable.Cmp(least.ToBig()) < 0 {
-		all.Set(f.Spendable)
+		f.SpendableInAll.Set(f.Spendable)
 	}
-	f.SpendableInAll = all
+	return f
+}
+
+// funds returns an account's funds, counting only the credits that its pending payments cite.
+func (s *standing) funds(account Account) Funds {
+	f := Funds{Confirmed: account.Balance, CertifiedIn: s.in.ToBig(), CertifiedOut: s.out.ToBig(), Spendable: account.Balance.ToBig()}
+	f.Spendable.Add(f.Spendable, f.CertifiedIn).Sub(f.Spendable, f.CertifiedOut)
+	f.SpendableInAll = new(big.Int).Set(f.Spendable)
 	return f
 }

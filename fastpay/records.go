@@ -75,12 +75,12 @@ func (r *record) place(signer int) (int, bool) {
 // The lists that a record stands in. Each is of one kind, so that a record needs one pair
 // of links for each kind and no element of its own.
 const (
-	byChange  = iota // all payments, by their last change
-	byAge            // open, kept or settled ones, the oldest first
-	byPayer          // those of one payer
-	byPayee          // those of one payee
-	byExpiry         // undecided ones, by valid_before
-	linkKinds = 5
+	byChange = iota // all payments, by their last change
+	byAge           // open, kept or settled ones, the oldest first
+	byPayer         // those of one payer
+	byPayee         // those of one payee
+	byExpiry        // undecided ones, by valid_before
+	linkKinds
 )
 
 type link struct{ prev, next *record }
@@ -137,8 +137,14 @@ type accountRecords struct {
 	received, past recordList
 }
 
-func newAccountRecords() *accountRecords {
-	return &accountRecords{sent: recordList{kind: byPayer}, received: recordList{kind: byPayee}, past: recordList{kind: byPayee}}
+// account returns the records of an account, and creates them if necessary.
+func (b *Board) account(owner common.Address) *accountRecords {
+	a := b.accounts[owner]
+	if a == nil {
+		a = &accountRecords{sent: recordList{kind: byPayer}, received: recordList{kind: byPayee}, past: recordList{kind: byPayee}}
+		b.accounts[owner] = a
+	}
+	return a
 }
 
 func (a *accountRecords) len() int { return a.sent.len + a.received.len + a.past.len }

@@ -3,6 +3,7 @@ package fastpay
 import (
 	"errors"
 
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
 )
@@ -93,6 +94,19 @@ func (r *reader) uint256(z *uint256.Int) {
 	}
 }
 
+// hashes reads a list of hashes. The result is never nil.
+func (r *reader) hashes() []common.Hash {
+	list := r.list()
+	hashes := make([]common.Hash, 0, len(list.rest)/33)
+	for list.more() {
+		var h common.Hash
+		list.fixed(h[:])
+		hashes = append(hashes, h)
+	}
+	r.err = list.err
+	return hashes
+}
+
 // more reports whether the list has another value.
 func (r *reader) more() bool { return r.err == nil && len(r.rest) > 0 }
 
@@ -114,6 +128,14 @@ func appendString(dst, s []byte) []byte {
 		dst = appendLength(dst, 0xb7, len(s))
 	}
 	return append(dst, s...)
+}
+
+func appendHashes(dst []byte, hashes []common.Hash) []byte {
+	dst = appendList(dst, 33*len(hashes))
+	for i := range hashes {
+		dst = appendString(dst, hashes[i][:])
+	}
+	return dst
 }
 
 func appendUint256(dst []byte, z *uint256.Int) []byte {

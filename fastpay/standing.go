@@ -207,7 +207,7 @@ func (e *evaluation) put(r *record, account Account) *standing {
 	b, env := e.board, &r.tx.env
 	s := &standing{snap: e.snap.id, shake: b.standings.shake, rev: b.standings.rev + e.snap.filled, settled: true, depth: 1, first: r}
 	if env.Seq == account.Nonce {
-		s.linked = env.Prev == account.Tip || env.Restart > 0 && env.Prev == r.lane.lane.Restart(env.Seq, env.Restart)
+		s.linked = env.Prev == account.Tip || opensGeneration(r.tx)
 		s.held = true
 		s.branch = &branch{from: env.Seq}
 	} else if below := r.lane.predecessor(r); below == nil {

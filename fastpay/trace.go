@@ -140,8 +140,5 @@ func (b *Board) dependencies(rec *record) []Dependency {
 }
 
 func (b *Board) dependency(id ID) Dependency {
-	rec, held := b.records[id]
-	d := Dependency{ID: id, Held: held, Stage: b.Stage(id)}
-	d.Certified = held && rec.proved()
-	return d
+	return Dependency{ID: id, Held: b.records[id] != nil, Stage: b.Stage(id), Certified: b.Proved(id)}
 }

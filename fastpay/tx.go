@@ -146,12 +146,12 @@ func verifyTx(c *Committee, body *txBody, id ID, held Memory) (*Tx, error) {
 	case sender != body.Envelope.Sender:
 		return nil, invalid("signature is of %s, the sender is %s", sender, body.Envelope.Sender)
 	}
-	return newTx(body.Envelope, id, body.Envelope.Lane().ID(), sig), nil
+	return body.tx(id), nil
 }
 
-// newTx returns a payment with a signature of its own, whatever the message that it came in.
-func newTx(e Envelope, id ID, lane common.Hash, signature []byte) *Tx {
-	return &Tx{env: e, signature: bytes.Clone(signature), id: id, lane: lane}
+// tx returns the payment with a copy of the signature, so that it does not keep the whole message in memory.
+func (b *txBody) tx(id ID) *Tx {
+	return &Tx{env: b.Envelope, signature: bytes.Clone(b.Signature), id: id, lane: b.Envelope.Lane().ID()}
 }
 
 // ID is the tx id.

@@ -42,7 +42,7 @@ func (d *Describer) payment(rec *replica.Record, c *fastpay.Committee) Payment {
 	env, id := tx.Envelope(), tx.ID()
 	doc := Payment{
 		Schema: PaymentSchema, TxID: id.Hex(), From: env.Sender.Hex(), To: env.Recipient.Hex(), Asset: env.Asset.Hex(),
-		Amount: env.Amount.Dec(), Fee: env.Fee.Dec(), Seq: strconv.FormatUint(env.Seq, 10), Parents: []string{},
+		Amount: env.Amount.Dec(), Fee: env.Fee.Dec(), Seq: strconv.FormatUint(env.Seq, 10), Parents: hexList(env.Parents), Note: hashOrNull(env.Note),
 		ValidBefore: strconv.FormatUint(env.ValidBefore, 10), Restart: strconv.FormatUint(env.Restart, 10),
 		CommitteeID: env.CommitteeID.Hex(), Raw: hexOf(tx.Encode()), Threshold: c.Quorum(), Total: c.Total(),
 		Votes: []Vote{}, Signers: []string{}, Waiting: []WaitingFor{}, Heads: []Head{},
@@ -51,12 +51,6 @@ func (d *Describer) payment(rec *replica.Record, c *fastpay.Committee) Payment {
 	}
 	if c.LaneKind() == fastpay.SubBlockLane {
 		doc.Home = new(d.name(c, tx.Lane().Home(c, 0)))
-	}
-	for _, p := range env.Parents {
-		doc.Parents = append(doc.Parents, p.Hex())
-	}
-	if env.Note != (common.Hash{}) {
-		doc.Note = new(env.Note.Hex())
 	}
 	if asset, ok := d.file.AssetByAddress(env.Asset); ok {
 		doc.Symbol, doc.Decimals = &asset.Symbol, &asset.Decimals
@@ -148,19 +142,13 @@ func (d *Describer) explainWaiting(doc *Payment, c *fastpay.Committee) {
 
 // stageEvidence is what of the chain a stage rests on, as a document.
 func stageEvidence(e *fastpay.StageEvidence) *StageEvidence {
-	hash := func(h common.Hash) *string {
-		if h == (common.Hash{}) {
-			return nil
-		}
-		return new(h.Hex())
-	}
 	var claimant, receipt *string
 	if e.Cause == fastpay.CauseReceivePolicy {
 		claimant, receipt = new(e.Claimant.Hex()), new(hexutil.Encode([]byte(e.Receipt)))
 	}
 	return &StageEvidence{
 		Cause: string(e.Cause), Block: strconv.FormatUint(e.Block.Number, 10), BlockHash: e.Block.Hash.Hex(),
-		BlockTime: strconv.FormatUint(e.Block.Time, 10), ChainTxHash: hash(e.ChainTx), OutflowTxHash: hash(e.Outflow), Parent: hash(e.Parent),
+		BlockTime: strconv.FormatUint(e.Block.Time, 10), ChainTxHash: hashOrNull(e.ChainTx), OutflowTxHash: hashOrNull(e.Outflow), Parent: hashOrNull(e.Parent),
 		Claimant: claimant, Receipt: receipt,
 	}
 }

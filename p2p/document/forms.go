@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"github.com/ethereum/go-ethereum/common"
 )
 
 // Decimal writes a number as documents have it.
@@ -46,6 +48,16 @@ func omitZero[T comparable](v T) string {
 		return ""
 	}
 	return fmt.Sprint(v)
+}
+
+func hashOrNull(h common.Hash) *string { return OrNull(omitZero(h)) }
+
+func hexList(hashes []common.Hash) []string {
+	out := make([]string, len(hashes))
+	for i, h := range hashes {
+		out[i] = h.Hex()
+	}
+	return out
 }
 
 // List is a list that is never null.

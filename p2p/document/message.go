@@ -2,6 +2,7 @@ package document
 
 import (
 	"fmt"
+	"maps"
 	"strconv"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -97,9 +98,7 @@ func (m *Messages) Of(h *p2p.Heard) Message {
 // none is looked up again.
 func (m *Messages) named(id p2p.PeerID) PeerName {
 	if m.names[id] == "" {
-		for _, p := range m.d.node.Peers() {
-			m.names[p.ID] = p.Name
-		}
+		maps.Copy(m.names, m.d.peerNames())
 	}
 	return PeerName{PeerID: id.String(), Name: OrNull(m.names[id])}
 }
@@ -115,21 +114,13 @@ func (d *Describer) content(h *p2p.Heard) *Content {
 		if err != nil {
 			return nil
 		}
-		votes := &GossipedVotes{Validator: d.memberName(b.CommitteeID(), b.Signer()), TxIDs: []string{}}
-		for _, id := range b.IDs() {
-			votes.TxIDs = append(votes.TxIDs, id.Hex())
-		}
-		return &Content{Votes: votes}
+		return &Content{Votes: &GossipedVotes{Validator: d.memberName(b.CommitteeID(), b.Signer()), TxIDs: hexList(b.IDs())}}
 	case "head":
 		head, err := d.rules.ParseHead(h.Data)
 		if err != nil {
 			return nil
 		}
-		v := head.View()
-		return &Content{Head: &Head{
-			Validator: d.memberName(head.CommitteeID(), head.Signer()), Height: strconv.FormatUint(v.Height, 10),
-			FinalizedHeight: strconv.FormatUint(v.FinalizedHeight, 10), Time: strconv.FormatUint(v.Time, 10),
-		}}
+		return &Content{Head: new(d.head(head))}
 	default:
 		e, err := d.rules.ParseEvidence(h.Data)
 		if err != nil {
@@ -153,10 +144,7 @@ func (d *Describer) gossipedPayments(data []byte) *Content {
 		env := p.Tx.Envelope()
 		doc := GossipedPayment{
 			TxID: p.Tx.ID().Hex(), From: env.Sender.Hex(), To: env.Recipient.Hex(), Asset: env.Asset.Hex(), Amount: env.Amount.Dec(),
-			Fee: env.Fee.Dec(), Seq: strconv.FormatUint(env.Seq, 10), Parents: []string{}, QCs: len(p.Parents),
-		}
-		for _, parent := range env.Parents {
-			doc.Parents = append(doc.Parents, parent.Hex())
+			Fee: env.Fee.Dec(), Seq: strconv.FormatUint(env.Seq, 10), Parents: hexList(env.Parents), QCs: len(p.Parents),
 		}
 		if asset, ok := d.file.AssetByAddress(env.Asset); ok {
 			doc.Symbol, doc.Decimals = &asset.Symbol, &asset.Decimals

@@ -40,12 +40,17 @@ func PeerOf(p p2p.PeerInfo) Peer {
 	return doc
 }
 
-// Topics describes the joined gossip topics.
-func (d *Describer) Topics() Topics {
+func (d *Describer) peerNames() map[p2p.PeerID]string {
 	names := make(map[p2p.PeerID]string)
 	for _, p := range d.node.Peers() {
 		names[p.ID] = p.Name
 	}
+	return names
+}
+
+// Topics describes the joined gossip topics.
+func (d *Describer) Topics() Topics {
+	names := d.peerNames()
 	named := func(ids []p2p.PeerID) []PeerName {
 		out := []PeerName{}
 		for _, id := range ids {
@@ -82,10 +87,7 @@ func (t *Topics) Named(name string) (found []Topic, err error) {
 
 // Scores describes the scores of the neighbours.
 func (d *Describer) Scores() Scores {
-	names := make(map[p2p.PeerID]string)
-	for _, p := range d.node.Peers() {
-		names[p.ID] = p.Name
-	}
+	names := d.peerNames()
 	doc := Scores{Schema: ScoresSchema, Scores: []Score{}}
 	for _, s := range d.node.Scores() {
 		doc.Scores = append(doc.Scores, Score{
@@ -101,14 +103,18 @@ func (d *Describer) Heads(c *fastpay.Committee) []Head {
 	out := []Head{}
 	d.replica.Read(func(b *fastpay.Board) {
 		for _, h := range b.Heads(c.ID()) {
-			v := h.View()
-			out = append(out, Head{
-				Validator: d.name(c, h.Signer()), Height: strconv.FormatUint(v.Height, 10),
-				FinalizedHeight: strconv.FormatUint(v.FinalizedHeight, 10), Time: strconv.FormatUint(v.Time, 10),
-			})
+			out = append(out, d.head(h))
 		}
 	})
 	return out
+}
+
+func (d *Describer) head(h *fastpay.Head) Head {
+	v := h.View()
+	return Head{
+		Validator: d.memberName(h.CommitteeID(), h.Signer()), Height: strconv.FormatUint(v.Height, 10),
+		FinalizedHeight: strconv.FormatUint(v.FinalizedHeight, 10), Time: strconv.FormatUint(v.Time, 10),
+	}
 }
 
 // Committee describes a committee with what this peer knows of its members.

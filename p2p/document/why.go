@@ -2,7 +2,6 @@ package document
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -187,12 +186,7 @@ func (d *Describer) whyStep(s *fastpay.Step, rec *replica.Record, known bool, me
 	for _, i := range s.Members {
 		doc.About = append(doc.About, d.name(c, i))
 	}
-	if s.On != (fastpay.ID{}) {
-		doc.On = new(s.On.Hex())
-	}
-	if s.Case.DeadlineOf != (fastpay.ID{}) {
-		doc.DeadlineOf = s.Case.DeadlineOf.Hex()
-	}
+	doc.On, doc.DeadlineOf = hashOrNull(s.On), omitZero(s.Case.DeadlineOf)
 	for _, m := range members[c.ID()] {
 		doc.Validators = append(doc.Validators, d.part(&m, rec, c, payment.Heads))
 	}
@@ -250,10 +244,7 @@ func (d *Describer) conviction(e *fastpay.Evidence) Conviction {
 	a, b := e.Payments()
 	doc := Conviction{Kind: "payer", Offender: a.Sender().Hex(), TxA: a.ID().Hex(), TxB: b.ID().Hex()}
 	if signer, member := e.Signer(); member {
-		doc.Kind, doc.Offender = "validator", "member "+strconv.Itoa(signer)
-		if c, ok := d.rules.Committee(e.CommitteeID()); ok {
-			doc.Offender = d.name(c, signer)
-		}
+		doc.Kind, doc.Offender = "validator", d.memberName(e.CommitteeID(), signer)
 	}
 	return doc
 }

@@ -31,9 +31,10 @@ type Planner struct {
 	cfg   Config
 	exits ExitReader
 
-	mu     sync.Mutex    // guards next
-	next   *pin          // the block to move to at the next turn; nil if there is no newer one
-	pinned chan struct{} // closed once the chain was seen
+	mu       sync.Mutex    // guards next
+	next     *pin          // the block to move to at the next turn; nil if there is no newer one
+	pinned   chan struct{} // closed once the chain was seen
+	firstPin sync.Once
 
 	// turn is held by whoever uses what is below. It is a channel, not a mutex,
 	// because the node may be asked while it is held.
@@ -93,11 +94,7 @@ func (p *Planner) Follow(block fastpay.Block, step tx76.Progress, seen time.Time
 	if len(p.next.step.Touched) > fastpay.MaxSnapshot {
 		p.next.step, p.next.forget = tx76.Progress{}, true
 	}
-	select {
-	case <-p.pinned:
-	default:
-		close(p.pinned)
-	}
+	p.firstPin.Do(func() { close(p.pinned) })
 }
 
 // move goes to the newest pinned block. The caller holds the turn.
@@ -182,8 +179,7 @@ func (t *Turn) Funds(ctx context.Context, owner, asset common.Address) (Funds, e
 	funds, until := Funds{Block: t.planner.snap.Block()}, t.leastExpiry(t.now())
 	err := t.withState(ctx, func(l *fastpay.Ledger) error {
 		plan, err := l.PlanUntil(lane, t.planner.snap, nil, until)
-		var need *fastpay.NeedError
-		if errors.As(err, &need) {
+		if _, need := errors.AsType[*fastpay.NeedError](err); need {
 			return err
 		}
 		account, _ := t.planner.snap.Account(lane.ID()) // the plan has read it

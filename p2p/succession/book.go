@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
@@ -28,9 +29,10 @@ type Book struct {
 	rules *fastpay.Rules
 	save  func(*fastpay.Succession) error
 
-	mu      sync.Mutex
-	changed chan struct{} // closed at the next change
-	elects  bool          // this peer's operator approves proposals
+	changed wake.Broadcast
+
+	mu     sync.Mutex
+	elects bool // this peer's operator approves proposals
 
 	// What follows is of the successor of the last committee.
 	proposals []*fastpay.Proposal                  // the newest of each member, and what somebody stands by
@@ -54,7 +56,7 @@ type choice struct {
 // New returns the book of a peer with the rules of its network, which it extends, and the file that follows them.
 // save makes a succession durable before anybody relies on it.
 func New(file *netfile.File, rules *fastpay.Rules, save func(*fastpay.Succession) error) *Book {
-	b := &Book{rules: rules, save: save, file: file, changed: make(chan struct{})}
+	b := &Book{rules: rules, save: save, file: file}
 	b.begin()
 	return b
 }
@@ -72,17 +74,7 @@ func (b *Book) Network() *netfile.File { return b.file }
 func (b *Book) Rules() *fastpay.Rules { return b.rules }
 
 // Changed is closed when the book knows more, or when others may.
-func (b *Book) Changed() <-chan struct{} {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.changed
-}
-
-// changedLocked wakes who waits.
-func (b *Book) changedLocked() {
-	close(b.changed)
-	b.changed = make(chan struct{})
-}
+func (b *Book) Changed() <-chan struct{} { return b.changed.Next() }
 
 // Last is the committee whose successor the book is about.
 func (b *Book) Last() *fastpay.Committee {
@@ -212,7 +204,7 @@ func (b *Book) relieveLocked() {
 func (b *Book) relieve(c *fastpay.Committee, at uint64) {
 	if was, _ := b.rules.Relieved(c); was != at {
 		b.rules.Relieve(c, at)
-		b.changedLocked()
+		b.changed.Notify()
 	}
 }
 
@@ -246,7 +238,7 @@ func (b *Book) proposeLocked(raw []byte) error {
 	})
 	b.proposals = append(b.proposals, p)
 	logger.Infow("a successor of the committee is proposed", "proposal", p.Hash(), "epoch", p.Committee().Epoch(), "start", p.Committee().Start())
-	b.changedLocked()
+	b.changed.Notify()
 	return nil
 }
 
@@ -301,7 +293,7 @@ func (b *Book) Proposal(hash common.Hash) *fastpay.Proposal {
 	}
 	if b.eager == 0 {
 		b.eager = eagerness
-		b.changedLocked()
+		b.changed.Notify()
 	}
 	return nil
 }
@@ -369,7 +361,7 @@ func (b *Book) wordLocked(hash common.Hash, w fastpay.Word) error {
 		b.words[hash] = make(map[int]fastpay.Word)
 	}
 	b.words[hash][int(w.Signer)] = w
-	b.changedLocked()
+	b.changed.Notify()
 	if s := b.Last().NewSuccession(b.read, b.wordsLocked(hash)); s != nil {
 		return b.succeedLocked(s)
 	}
@@ -396,6 +388,6 @@ func (b *Book) succeedLocked(s *fastpay.Succession) error {
 	b.begin()
 	c := s.Proposal().Committee()
 	logger.Infow("another committee has taken office", "epoch", c.Epoch(), "committee", c.ID(), "start", c.Start())
-	b.changedLocked()
+	b.changed.Notify()
 	return nil
 }
