@@ -17,7 +17,7 @@ type Batch struct {
 	signer    int
 	ids       []ID
 	signature [ed25519.SignatureSize]byte
-	tree      grown[tree] // what certificates are made from: it takes twice the room of the ids
+	tree      weakCache[tree] // what certificates are made from: it takes twice the room of the ids
 }
 
 // BatchDigest is what a member signs for a batch of count tx ids with a Merkle
@@ -81,7 +81,7 @@ func (c *Committee) SignRoot(key ed25519.PrivateKey, count int, root common.Hash
 // ParseBatch decodes and verifies a CertBatch.
 func (r *Rules) ParseBatch(raw []byte) (*Batch, error) { return r.parseBatch(raw, nil) }
 
-func (r *Rules) parseBatch(raw []byte, roots *roots) (*Batch, error) {
+func (r *Rules) parseBatch(raw []byte, sigs *sigCache) (*Batch, error) {
 	if len(raw) > MaxMessageSize {
 		return nil, invalid("batch has %d bytes, at most %d are possible", len(raw), MaxMessageSize)
 	}
@@ -98,10 +98,10 @@ func (r *Rules) parseBatch(raw []byte, roots *roots) (*Batch, error) {
 	if err != nil {
 		return nil, err
 	}
-	return verifyBatch(c, signer, ids, signature, roots)
+	return verifyBatch(c, signer, ids, signature, sigs)
 }
 
-func verifyBatch(c *Committee, index uint64, ids []ID, signature [ed25519.SignatureSize]byte, roots *roots) (*Batch, error) {
+func verifyBatch(c *Committee, index uint64, ids []ID, signature [ed25519.SignatureSize]byte, sigs *sigCache) (*Batch, error) {
 	signer, err := c.signer(index)
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func verifyBatch(c *Committee, index uint64, ids []ID, signature [ed25519.Signat
 	if err := checkBatchIDs(ids); err != nil {
 		return nil, err
 	}
-	if roots != trusted && !roots.verify(c, signer, len(ids), c.traits.merkle.tree(ids).root(), &signature) {
+	if sigs != skipVerify && !sigs.verify(c, signer, len(ids), c.traits.merkle.tree(ids).root(), &signature) {
 		return nil, invalid("batch of %d votes: signature of member %d does not verify", len(ids), signer)
 	}
 	return &Batch{committee: c, signer: signer, ids: ids, signature: signature}, nil

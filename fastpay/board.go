@@ -65,12 +65,12 @@ type Board struct {
 	payers   int               // convictions of payers in evidence
 	members  map[signerKey]int // convictions of members
 
-	gone   []Gone      // since TakeGone
-	proven []*Evidence // since TakeProven
+	evicted     []Gone      // since TakeGone
+	ownEvidence []*Evidence // since TakeProven
 
-	chain     chainRecords
-	standings standings
-	dropped   Dropped
+	chain   chainRecords
+	paths   pathCache
+	dropped Dropped
 
 	logging bool
 	log     []byte // since TakeLog
@@ -87,20 +87,20 @@ type Dropped struct {
 func NewBoard(rules *Rules, limits BoardLimits) *Board {
 	return &Board{
 		rules: rules, limits: limits,
-		records:   make(map[ID]*record),
-		lanes:     make(map[common.Hash]*laneRecords),
-		accounts:  make(map[common.Address]*accountRecords),
-		strays:    make(map[strayKey][]vote),
-		strayLog:  make(map[signerKey]*strayLog),
-		changes:   recordList{kind: byChange},
-		open:      recordList{kind: byAge},
-		kept:      recordList{kind: byAge},
-		settled:   recordList{kind: byAge},
-		heads:     make(map[signerKey]*Head),
-		evidence:  make(map[common.Hash]*Evidence),
-		members:   make(map[signerKey]int),
-		chain:     newChainRecords(),
-		standings: standings{awaited: make(map[ID]struct{})},
+		records:  make(map[ID]*record),
+		lanes:    make(map[common.Hash]*laneRecords),
+		accounts: make(map[common.Address]*accountRecords),
+		strays:   make(map[strayKey][]vote),
+		strayLog: make(map[signerKey]*strayLog),
+		changes:  recordList{kind: byChange},
+		open:     recordList{kind: byAge},
+		kept:     recordList{kind: byAge},
+		settled:  recordList{kind: byAge},
+		heads:    make(map[signerKey]*Head),
+		evidence: make(map[common.Hash]*Evidence),
+		members:  make(map[signerKey]int),
+		chain:    newChainRecords(),
+		paths:    pathCache{awaited: make(map[ID]struct{})},
 	}
 }
 
@@ -128,22 +128,22 @@ func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 	lane := b.lane(tx)                                    // only now: making room can forget a lane
 	rec := &record{tx: tx, committee: committee, lane: lane}
 	b.records[tx.id] = rec
-	slot := lane.open(tx.env.Seq)
+	slot := lane.ensureSlot(tx.env.Seq)
 	others, used := slot.records, slot.use
 	slot.records = append(slot.records, rec)
 	b.account(tx.env.Sender).sent.push(rec)
 	b.account(tx.env.Recipient).received.push(rec)
 	b.toggleDigest(rec)
 	b.open.push(rec)
-	b.bump(rec)
-	b.standings.arrived(tx.id)
+	b.markChanged(rec)
+	b.paths.arrived(tx.id)
 	if b.logging {
 		b.log = appendEntry(b.log, entryTx, tx.Encode())
 	}
 
 	for _, other := range others {
 		if e, err := NewPayerEvidence(other.tx, tx); err == nil {
-			b.convict(e)
+			b.addOwnEvidence(e)
 		}
 	}
 	if strays, ok := b.strays[strayKey{tx.env.CommitteeID, tx.id}]; ok {
@@ -155,7 +155,7 @@ func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 	if inherits {
 		b.certify(rec)
 	}
-	b.arrive(rec, used)
+	b.reconcile(rec, used)
 	return rec, nil
 }
 
@@ -181,7 +181,7 @@ func (b *Board) makeRoom(tx *Tx) bool {
 }
 
 // age is the list of a record by age.
-func (b *Board) age(rec *record) *recordList {
+func (b *Board) ageList(rec *record) *recordList {
 	switch {
 	case rec.final:
 		return &b.settled
@@ -194,9 +194,9 @@ func (b *Board) age(rec *record) *recordList {
 
 // protect makes a change after which a record may be protected.
 func (b *Board) protect(rec *record, change func()) {
-	before := b.age(rec)
+	before := b.ageList(rec)
 	change()
-	if after := b.age(rec); after != before {
+	if after := b.ageList(rec); after != before {
 		before.remove(rec)
 		after.push(rec)
 	}
@@ -205,16 +205,16 @@ func (b *Board) protect(rec *record, change func()) {
 // remove forgets a payment.
 func (b *Board) remove(rec *record) {
 	tx := rec.tx
-	b.gone = append(b.gone, b.farewell(rec))
+	b.evicted = append(b.evicted, b.evictionRecord(rec))
 	delete(b.records, tx.id)
 	payer, payee := b.accounts[tx.env.Sender], b.accounts[tx.env.Recipient]
 	payer.sent.remove(rec)
 	if rec.final {
-		payee.past.remove(rec)
+		payee.receivedFinal.remove(rec)
 	} else {
 		payee.received.remove(rec)
 		b.toggleDigest(rec)
-		b.undue(rec)
+		b.removeExpiring(rec)
 	}
 	for account, recs := range map[common.Address]*accountRecords{tx.env.Sender: payer, tx.env.Recipient: payee} {
 		if recs.len() == 0 {
@@ -232,9 +232,9 @@ func (b *Board) remove(rec *record) {
 			slot.use = nil // nobody asks about it any more
 		}
 	}
-	lane.tidy(tx.env.Seq)
+	lane.dropIfEmpty(tx.env.Seq)
 	b.changes.remove(rec)
-	b.age(rec).remove(rec)
+	b.ageList(rec).remove(rec)
 	b.forgetLane(lane)
 }
 
@@ -246,7 +246,7 @@ func (b *Board) forgetLane(lane *laneRecords) {
 		}
 	}
 	delete(b.lanes, lane.id)
-	delete(b.chain.asking, lane)
+	delete(b.chain.toQuery, lane)
 }
 
 func (b *Board) lane(tx *Tx) *laneRecords {
@@ -254,9 +254,9 @@ func (b *Board) lane(tx *Tx) *laneRecords {
 	if !ok {
 		lane = &laneRecords{lane: tx.Lane(), id: tx.lane, since: b.chain.finalized.Number}
 		b.lanes[tx.lane] = lane
-		loose := b.chain.loose[tx.lane]
-		delete(b.chain.loose, tx.lane)
-		for _, o := range loose {
+		unmatched := b.chain.unmatched[tx.lane]
+		delete(b.chain.unmatched, tx.lane)
+		for _, o := range unmatched {
 			b.NoteOutcome(o)
 		}
 	}
@@ -264,7 +264,7 @@ func (b *Board) lane(tx *Tx) *laneRecords {
 }
 
 // bump gives a record the newest version.
-func (b *Board) bump(rec *record) {
+func (b *Board) markChanged(rec *record) {
 	b.version++
 	if rec.version != 0 {
 		if b.changes.last == rec {
@@ -286,7 +286,7 @@ func (b *Board) Pin(tx *Tx) {
 func (b *Board) pin(rec *record) {
 	if !rec.pinned {
 		b.protect(rec, func() { rec.pinned = true })
-		b.hold(rec)
+		b.noteProtected(rec)
 	}
 }
 
@@ -294,7 +294,7 @@ func (b *Board) pin(rec *record) {
 func (b *Board) MarkQueued(id ID) {
 	if rec, ok := b.records[id]; ok && !rec.queued {
 		rec.queued = true
-		b.bump(rec)
+		b.markChanged(rec)
 	}
 }
 
@@ -311,7 +311,7 @@ func (b *Board) NoteReject(id ID, signer int, r Reject) {
 	}
 	if rec.rejects[signer] != r {
 		rec.rejects[signer] = r
-		b.bump(rec)
+		b.markChanged(rec)
 	}
 }
 
@@ -388,7 +388,7 @@ func (b *Board) Account(account common.Address, max int) []ID {
 		return nil
 	}
 	recs := make([]*record, 0, a.len())
-	for _, list := range []*recordList{&a.sent, &a.received, &a.past} {
+	for _, list := range []*recordList{&a.sent, &a.received, &a.receivedFinal} {
 		list.each(func(rec *record) bool { recs = append(recs, rec); return true })
 	}
 	sort.Slice(recs, func(i, j int) bool { return recs[i].version > recs[j].version })

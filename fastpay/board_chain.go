@@ -28,25 +28,25 @@ type chainRecords struct {
 	since     uint64
 	following bool
 	// recent are the slots that blocks have used which are not final yet, by block.
-	recent []landing
+	recent []recentUse
 	// loose are outcomes in blocks that are not final yet of lanes without payments here:
 	// one that comes now was not watched when the block came.
-	loose map[common.Hash][]tx76.Outcome
+	unmatched map[common.Hash][]tx76.Outcome
 	// asking are lanes with a question for the node, or that had one: see [Board.Questions].
-	asking map[*laneRecords]struct{}
+	toQuery map[*laneRecords]struct{}
 	// due are the undecided payments by valid_before, as far as that lies ahead.
-	due   map[uint64]*recordList
-	block *Block // of the last use that was noted
+	expiring map[uint64]*recordList
+	block    *Block // of the last use that was noted
 	// updates counts the changes to what is known of the chain.
 	updates uint64
 }
 
 func newChainRecords() chainRecords {
-	return chainRecords{loose: make(map[common.Hash][]tx76.Outcome), asking: make(map[*laneRecords]struct{}), due: make(map[uint64]*recordList)}
+	return chainRecords{unmatched: make(map[common.Hash][]tx76.Outcome), toQuery: make(map[*laneRecords]struct{}), expiring: make(map[uint64]*recordList)}
 }
 
 // landing is a slot that a block has used.
-type landing struct {
+type recentUse struct {
 	block uint64
 	lane  *laneRecords
 	seq   uint64
@@ -69,14 +69,14 @@ func (b *Board) ApplyChain(v ChainView) {
 	for i := range v.Outcomes {
 		b.NoteOutcome(v.Outcomes[i])
 	}
-	b.settle()
-	b.expire()
+	b.finalize()
+	b.queryExpired()
 }
 
 // missed notes that a block has used a lane, and that it is not known what for.
-func (b *Board) missed(lane *laneRecords, number uint64) {
+func (b *Board) markMissed(lane *laneRecords, number uint64) {
 	lane.missed = max(lane.missed, number)
-	b.chain.asking[lane] = struct{}{}
+	b.chain.toQuery[lane] = struct{}{}
 }
 
 // unread reports whether the node has yet to say what became of the lane.
@@ -84,29 +84,29 @@ func (l *laneRecords) unread() bool { return l.readAt == (Block{}) || l.readAt.N
 
 // revert forgets what used slots in blocks from number on.
 func (b *Board) revert(number uint64) {
-	b.dropLoose(func(o *tx76.Outcome) bool { return o.BlockNumber >= number })
+	b.dropUnmatched(func(o *tx76.Outcome) bool { return o.BlockNumber >= number })
 	recent := b.chain.recent
 	for len(recent) > 0 && recent[len(recent)-1].block >= number {
 		l := recent[len(recent)-1]
 		recent = recent[:len(recent)-1]
-		l.lane.open(l.seq).use = nil
+		l.lane.ensureSlot(l.seq).use = nil
 		l.lane.nonce = min(l.lane.nonce, l.seq)
 		l.lane.holding = nil
 		l.lane.countHoles()
-		b.bumpSlot(l.lane, l.seq)
-		l.lane.tidy(l.seq)
+		b.markSlotChanged(l.lane, l.seq)
+		l.lane.dropIfEmpty(l.seq)
 	}
 	b.chain.recent = recent
 }
 
 // dropLoose forgets some outcomes of lanes without payments.
-func (b *Board) dropLoose(drop func(*tx76.Outcome) bool) {
-	for id, outcomes := range b.chain.loose {
+func (b *Board) dropUnmatched(drop func(*tx76.Outcome) bool) {
+	for id, outcomes := range b.chain.unmatched {
 		left := slices.DeleteFunc(outcomes, func(o tx76.Outcome) bool { return drop(&o) })
 		if len(left) == 0 {
-			delete(b.chain.loose, id)
+			delete(b.chain.unmatched, id)
 		} else {
-			b.chain.loose[id] = left
+			b.chain.unmatched[id] = left
 		}
 	}
 }
@@ -133,7 +133,7 @@ func (b *Board) NoteOutcome(o tx76.Outcome) {
 	lane := b.lanes[id]
 	if lane == nil {
 		if o.BlockNumber > b.chain.finalized.Number {
-			b.chain.loose[id] = append(b.chain.loose[id], o)
+			b.chain.unmatched[id] = append(b.chain.unmatched[id], o)
 		}
 		return
 	}
@@ -141,35 +141,35 @@ func (b *Board) NoteOutcome(o tx76.Outcome) {
 		return
 	}
 	if o.Partial {
-		b.missed(lane, o.BlockNumber)
+		b.markMissed(lane, o.BlockNumber)
 		return
 	}
-	b.land(lane, o.Nonce, b.newUse(&o, lane.at(o.Nonce)))
+	b.recordUse(lane, o.Nonce, b.newUse(&o, lane.at(o.Nonce)))
 }
 
 // land notes what used a slot.
-func (b *Board) land(lane *laneRecords, seq uint64, u *use) {
+func (b *Board) recordUse(lane *laneRecords, seq uint64, u *slotUse) {
 	b.chain.updates++
-	b.raise(lane, seq+1)
-	slot := lane.open(seq)
+	b.raiseNonce(lane, seq+1)
+	slot := lane.ensureSlot(seq)
 	if len(slot.records) > 0 {
 		lane.holes--
 	}
 	slot.use = u
-	lane.spend()
-	b.bumpSlot(lane, seq)
+	lane.applyDebits()
+	b.markSlotChanged(lane, seq)
 	for _, rec := range slot.records {
-		b.indebt(rec)
+		b.carryCitations(rec)
 	}
 	if u.block.Number <= b.chain.finalized.Number {
-		b.finish(lane, seq)
+		b.finalizeSlot(lane, seq)
 	} else {
-		b.note(landing{u.block.Number, lane, seq})
+		b.addRecent(recentUse{u.block.Number, lane, seq})
 	}
 }
 
 // note keeps recent uses in the order of their blocks, in which they nearly always come.
-func (b *Board) note(l landing) {
+func (b *Board) addRecent(l recentUse) {
 	recent := append(b.chain.recent, l)
 	for i := len(recent) - 1; i > 0 && recent[i-1].block > l.block; i-- {
 		recent[i], recent[i-1] = recent[i-1], recent[i]
@@ -178,7 +178,7 @@ func (b *Board) note(l landing) {
 }
 
 // raise moves a lane's nonce up.
-func (b *Board) raise(lane *laneRecords, nonce uint64) {
+func (b *Board) raiseNonce(lane *laneRecords, nonce uint64) {
 	if nonce <= lane.nonce {
 		return
 	}
@@ -193,29 +193,29 @@ func (b *Board) raise(lane *laneRecords, nonce uint64) {
 	}
 	lane.nonce = nonce
 	if lane.holes > 0 {
-		b.chain.asking[lane] = struct{}{}
+		b.chain.toQuery[lane] = struct{}{}
 	}
 }
 
-func (b *Board) bumpSlot(lane *laneRecords, k uint64) {
+func (b *Board) markSlotChanged(lane *laneRecords, k uint64) {
 	for _, rec := range lane.at(k) {
-		b.bump(rec)
+		b.markChanged(rec)
 	}
 }
 
 // settle lists payments that a finalized block has decided, and evicts the
 // oldest of them beyond the limit. A lane's last executed slot stays: the next
 // payment stands on it.
-func (b *Board) settle() {
+func (b *Board) finalize() {
 	recent, n := b.chain.recent, 0
 	for n < len(recent) && recent[n].block <= b.chain.finalized.Number {
 		n++
 	}
 	for _, l := range recent[:n] {
-		b.finish(l.lane, l.seq)
+		b.finalizeSlot(l.lane, l.seq)
 	}
 	b.chain.recent = append(recent[:0], recent[n:]...)
-	b.dropLoose(func(o *tx76.Outcome) bool { return o.BlockNumber <= b.chain.finalized.Number })
+	b.dropUnmatched(func(o *tx76.Outcome) bool { return o.BlockNumber <= b.chain.finalized.Number })
 	for n := b.settled.len; n > b.limits.Settled; n-- {
 		rec := b.settled.first
 		if rec.tx.env.Seq+1 >= rec.lane.nonce {
@@ -230,94 +230,94 @@ func (b *Board) settle() {
 
 // finish lists the payments of a slot that a finalized block has used. What used a slot
 // below it without a payment is asked for no more.
-func (b *Board) finish(lane *laneRecords, seq uint64) {
+func (b *Board) finalizeSlot(lane *laneRecords, seq uint64) {
 	for _, rec := range lane.at(seq) {
-		b.finishRecord(rec)
+		b.finalizeRecord(rec)
 	}
 	if i, ok := lane.find(seq); ok && i > 0 {
 		if below := &lane.slots[i-1]; len(below.records) == 0 {
 			below.use = nil
-			lane.tidy(below.seq)
+			lane.dropIfEmpty(below.seq)
 		}
 	}
 	b.forgetLane(lane)
 }
 
-func (b *Board) finishRecord(rec *record) {
+func (b *Board) finalizeRecord(rec *record) {
 	if rec.final {
 		return
 	}
 	b.toggleDigest(rec)
-	b.undue(rec)
+	b.removeExpiring(rec)
 	payee := b.accounts[rec.tx.env.Recipient]
 	payee.received.remove(rec)
-	payee.past.push(rec)
+	payee.receivedFinal.push(rec)
 	b.protect(rec, func() { rec.final = true })
 	rec.deadline = nil
-	if rec.standing != nil {
-		b.standings.over = append(b.standings.over, rec)
+	if rec.path != nil {
+		b.paths.finalized = append(b.paths.finalized, rec)
 	}
 	if u := rec.use(); b.logging && u != nil {
 		b.log = appendUse(b.log, rec.lane, rec.committee, rec.tx.env.Seq, u)
 	}
-	b.bump(rec)
+	b.markChanged(rec)
 }
 
 // arrive fits a payment that is new into what the chain has done by now.
-func (b *Board) arrive(rec *record, used *use) {
+func (b *Board) reconcile(rec *record, used *slotUse) {
 	lane, expiry := rec.lane, rec.tx.env.ValidBefore
-	lane.dying = lane.dying || lane.expired(rec.tx)
+	lane.hasExpired = lane.hasExpired || lane.expired(rec.tx)
 	if rec.certified && lane.expired(rec.tx) {
-		b.bumpSuccessors(rec)
+		b.markSuccessorsChanged(rec)
 	}
 	switch {
 	case used != nil:
 		if used.block.Number <= b.chain.finalized.Number {
-			b.finishRecord(rec)
+			b.finalizeRecord(rec)
 			return
 		}
 	case rec.tx.env.Seq < lane.nonce && len(lane.at(rec.tx.env.Seq)) == 1:
 		lane.holes++
 	}
 	if used == nil && (lane.unread() || lane.holes > 0) {
-		b.chain.asking[lane] = struct{}{}
+		b.chain.toQuery[lane] = struct{}{}
 	}
 	if expiry <= b.chain.finalized.Time {
-		b.chain.asking[lane] = struct{}{}
+		b.chain.toQuery[lane] = struct{}{}
 		return
 	}
-	due := b.chain.due[expiry]
+	due := b.chain.expiring[expiry]
 	if due == nil {
 		due = &recordList{kind: byExpiry}
-		b.chain.due[expiry] = due
+		b.chain.expiring[expiry] = due
 	}
 	due.push(rec)
 }
 
 // undue takes a payment off the list of those that will expire.
-func (b *Board) undue(rec *record) {
+func (b *Board) removeExpiring(rec *record) {
 	expiry := rec.tx.env.ValidBefore
-	due := b.chain.due[expiry]
+	due := b.chain.expiring[expiry]
 	if due == nil || due.first != rec && rec.links[byExpiry].prev == nil {
 		return // its time has come
 	}
 	if due.remove(rec); due.len == 0 {
-		delete(b.chain.due, expiry)
+		delete(b.chain.expiring, expiry)
 	}
 }
 
 // expire has the lanes asked about whose payments' time has come.
-func (b *Board) expire() {
-	for expiry, due := range b.chain.due {
+func (b *Board) queryExpired() {
+	for expiry, due := range b.chain.expiring {
 		if expiry > b.chain.finalized.Time {
 			continue
 		}
 		due.each(func(rec *record) bool {
 			due.remove(rec)
-			b.chain.asking[rec.lane] = struct{}{}
+			b.chain.toQuery[rec.lane] = struct{}{}
 			return true
 		})
-		delete(b.chain.due, expiry)
+		delete(b.chain.expiring, expiry)
 	}
 }
 
@@ -344,11 +344,11 @@ func (b *Board) Questions(max int) []LaneQuestion {
 	if !b.chain.following {
 		return nil // what the blocks until then use nobody would tell
 	}
-	for lane := range b.chain.asking {
-		if rec := b.asks(lane); rec != nil {
+	for lane := range b.chain.toQuery {
+		if rec := b.unresolved(lane); rec != nil {
 			open = append(open, question{lane, rec})
 		} else if b.chain.finalized != (Block{}) {
-			delete(b.chain.asking, lane)
+			delete(b.chain.toQuery, lane)
 		}
 	}
 	sort.Slice(open, func(i, j int) bool {
@@ -379,12 +379,12 @@ func (b *Board) Holds(l tx76.Lane) bool {
 // payment may be known only once it has an answer.
 func (b *Board) Asks(id ID) bool {
 	rec := b.records[id]
-	return rec != nil && b.asks(rec.lane) != nil
+	return rec != nil && b.unresolved(rec.lane) != nil
 }
 
 // asks returns a payment of the lane whose fate is open, or nil: one that is
 // promised or certified if there is any, of the lowest slot.
-func (b *Board) asks(lane *laneRecords) *record {
+func (b *Board) unresolved(lane *laneRecords) *record {
 	first, _ := lane.find(lane.nonce)
 	if lane.holes > 0 {
 		first = 0
@@ -419,7 +419,7 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 		return nil
 	}
 	b.chain.updates++
-	b.raise(lane, nonce)
+	b.raiseNonce(lane, nonce)
 	before := lane.readAt
 	if b.chain.following && at.Number >= max(lane.readAt.Number, lane.since, b.chain.since) {
 		lane.readAt = at
@@ -437,13 +437,13 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	// What the reading tells is news of payments that were never asked about, and of those
 	// whose time has passed.
 	first, _ := lane.find(lane.nonce)
-	lane.dying = false
+	lane.hasExpired = false
 	var lowest *record // of the certified payments that have just expired
 	for _, s := range lane.slots[first:] {
 		for _, rec := range s.records {
-			lane.dying = lane.dying || lane.expired(rec.tx)
+			lane.hasExpired = lane.hasExpired || lane.expired(rec.tx)
 			if before == (Block{}) || before.Time < rec.tx.env.ValidBefore && rec.tx.env.ValidBefore <= lane.readAt.Time {
-				b.bump(rec)
+				b.markChanged(rec)
 				if lowest == nil && rec.certified && lane.expired(rec.tx) {
 					lowest = rec
 				}
@@ -451,7 +451,7 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 		}
 	}
 	if lowest != nil {
-		b.bumpSuccessors(lowest)
+		b.markSuccessorsChanged(lowest)
 	}
 	return missing
 }
@@ -529,7 +529,7 @@ func (b *Board) stage(rec *record) Stage {
 }
 
 // stageOf is the stage of a payment whose slot is used.
-func (b *Board) stageOf(tx *Tx, u *use) Stage {
+func (b *Board) stageOf(tx *Tx, u *slotUse) Stage {
 	switch b.evidenceOf(tx, u).Cause {
 	case CauseSettled:
 		if u.block.Number <= b.chain.finalized.Number {
@@ -562,7 +562,7 @@ func (b *Board) refused(rec *record) bool {
 	c := rec.committee
 	left := c.Total()
 	for signer, r := range rec.rejects {
-		if _, voted := rec.place(signer); !voted && !r.Retryable && signer < c.Len() {
+		if _, voted := rec.findVote(signer); !voted && !r.Retryable && signer < c.Len() {
 			left -= c.Weight(signer)
 		}
 	}

@@ -464,7 +464,7 @@ func TestOldOutcomesOfForeignSlotsGo(t *testing.T) {
 	w := newWatcher(m)
 	noError(t, m.mine(5, burns(0)))
 	w.follow(1)
-	equal(t, "lanes without payments", len(w.lanes)+len(w.Board.chain.loose), 0)
+	equal(t, "lanes without payments", len(w.lanes)+len(w.Board.chain.unmatched), 0)
 	noError(t, w.AddTx(n.pay(t, 0, 1, 1, at(9, id(1)))))
 	for range 5 {
 		noError(t, m.mine(5, burns(0)))

@@ -127,7 +127,7 @@ func (c *closure) pendingPath(id ID) (path []*record, lowest, ok bool) {
 
 // add appends a payment after the credits that it may spend. Its predecessor is in the closure or executed.
 func (c *closure) add(rec *record, lowest bool) bool {
-	if !c.addCredits(rec, c.board.citations(rec, lowest)) || c.cover != nil && !c.pays(rec) {
+	if !c.addCredits(rec, c.board.citations(rec, lowest)) || c.cover != nil && !c.debit(rec) {
 		return false
 	}
 	if len(c.order) >= c.max {
@@ -151,7 +151,7 @@ func (c *closure) addCredits(rec *record, cited []ID) bool {
 		case state == citationVoid, state == citationPending && c.visit(id):
 		case c.cover != nil:
 			c.gaps = true
-			c.cover.lacking = append(c.cover.lacking, id)
+			c.cover.missing = append(c.cover.missing, id)
 		case state == citationUnresolved && rec.funded:
 		default:
 			c.gaps = true
@@ -199,16 +199,16 @@ func (r *record) slotUsed() bool { return r.tx.env.Seq < r.lane.nonce || r.use()
 // may need the same credits.
 func (b *Board) citations(rec *record, lowest bool) []ID {
 	lane, env := rec.lane, &rec.tx.env
-	if !lowest || len(lane.owed) == 0 {
+	if !lowest || len(lane.carried) == 0 {
 		return env.Parents
 	}
-	lane.owed = slices.DeleteFunc(lane.owed, func(d debt) bool {
+	lane.carried = slices.DeleteFunc(lane.carried, func(d carriedCitation) bool {
 		q, state := b.citation(d.cited, d.by)
 		return state == citationVoid || q == nil && d.by.final // nobody stores executed payments forever
 	})
 	var cited []ID
-	for _, d := range lane.owed {
-		if d.binds(rec) {
+	for _, d := range lane.carried {
+		if d.appliesTo(rec) {
 			cited = append(cited, d.cited)
 		}
 	}
@@ -216,20 +216,20 @@ func (b *Board) citations(rec *record, lowest bool) []ID {
 }
 
 // binds reports whether validators may have counted a debt's credit for a payment: credits count along one generation.
-func (d debt) binds(rec *record) bool {
+func (d carriedCitation) appliesTo(rec *record) bool {
 	by, env := &d.by.tx.env, &rec.tx.env
 	return by.Seq < env.Seq && by.Restart == env.Restart && by.CommitteeID == env.CommitteeID
 }
 
 // indebt records the citations of a payment as debts of its lane, once it is both certified and executed. No certified payment
 // depends on any other record of a used slot, and a payer can create those at will.
-func (b *Board) indebt(rec *record) {
+func (b *Board) carryCitations(rec *record) {
 	if !rec.certified || rec.use() == nil {
 		return
 	}
 	for _, id := range rec.tx.env.Parents {
-		if _, state := b.citation(id, rec); state != citationVoid && !slices.Contains(rec.lane.owed, debt{id, rec}) {
-			rec.lane.owed = append(rec.lane.owed, debt{id, rec})
+		if _, state := b.citation(id, rec); state != citationVoid && !slices.Contains(rec.lane.carried, carriedCitation{id, rec}) {
+			rec.lane.carried = append(rec.lane.carried, carriedCitation{id, rec})
 		}
 	}
 }
@@ -249,7 +249,7 @@ func (b *Board) pendingBelow(rec *record) (ID, bool) {
 func (b *Board) dead(id ID) bool {
 	for {
 		rec, ok := b.records[id]
-		if !ok || !rec.lane.dying || rec.use() != nil {
+		if !ok || !rec.lane.hasExpired || rec.use() != nil {
 			return false
 		}
 		if b.stage(rec) == StageExpired {
@@ -288,7 +288,7 @@ func (b *Board) Lack(id ID) Lack {
 		_, complete := c.of(id)
 		unread = complete && c.cover.unread
 		if !complete || unread {
-			todo = append(todo, c.cover.lacking...)
+			todo = append(todo, c.cover.missing...)
 		}
 	}
 	for len(todo) > 0 && len(seen) < maxLack {
@@ -353,12 +353,12 @@ func (l *laneRecords) firstMissing(from, last uint64) uint64 {
 // payment before the chain has executed it cannot.
 func (b *Board) Unfunded(order []*Tx) bool {
 	return slices.ContainsFunc(order, func(tx *Tx) bool {
-		return b.nothing(tx.env.Prev) || slices.ContainsFunc(tx.env.Parents, b.nothing)
+		return b.failed(tx.env.Prev) || slices.ContainsFunc(tx.env.Parents, b.failed)
 	})
 }
 
 // nothing reports whether a known payment has come to nothing, or can only.
-func (b *Board) nothing(id ID) bool {
+func (b *Board) failed(id ID) bool {
 	rec, ok := b.records[id]
 	if !ok {
 		return false

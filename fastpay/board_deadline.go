@@ -96,7 +96,7 @@ func (b *Board) expiredBy(rec *record) *record {
 	if lane.expired(rec.tx) {
 		return rec
 	}
-	if !lane.dying || !rec.certified || !rec.committee.traits.slotsReserved {
+	if !lane.hasExpired || !rec.certified || !rec.committee.traits.slotsReserved {
 		return nil
 	}
 	if first := b.deadline(rec).inLane; lane.expired(first.tx) {
@@ -106,12 +106,12 @@ func (b *Board) expiredBy(rec *record) *record {
 }
 
 // bumpSuccessors reports a change of the certified payments after one that has expired: their deadline has passed.
-func (b *Board) bumpSuccessors(rec *record) {
+func (b *Board) markSuccessorsChanged(rec *record) {
 	first, _ := rec.lane.find(rec.tx.env.Seq + 1)
 	for _, slot := range rec.lane.slots[first:] {
 		for _, next := range slot.records {
 			if next.certified && !rec.lane.expired(next.tx) {
-				b.bump(next)
+				b.markChanged(next)
 			}
 		}
 	}

@@ -152,7 +152,7 @@ func (c *Case) voting() Diagnosis {
 		return Diagnosis{Reason: ReasonRival, On: r.ID}
 	}
 	if c.weight(func(i int) bool { return c.Voted[i] || c.Reached[i] }) < c.Committee.Quorum() {
-		return Diagnosis{Reason: ReasonUnreached, Members: c.away(func(i int) bool { return !c.Voted[i] })}
+		return Diagnosis{Reason: ReasonUnreached, Members: c.unreached(func(i int) bool { return !c.Voted[i] })}
 	}
 	for _, d := range c.WaitsFor {
 		if !d.Certified && d.Stage.Rank() < StageCertified.Rank() {
@@ -185,7 +185,7 @@ func (c *Case) settling() Diagnosis {
 		return Diagnosis{Reason: ReasonHome, Members: []int{c.Home}}
 	}
 	if !slices.Contains(c.Reached, true) {
-		return Diagnosis{Reason: ReasonUnreached, Members: c.away(func(int) bool { return true })}
+		return Diagnosis{Reason: ReasonUnreached, Members: c.unreached(func(int) bool { return true })}
 	}
 	var unfunded []int
 	for i, reached := range c.Reached {
@@ -252,7 +252,7 @@ func (c *Case) refused() Diagnosis {
 }
 
 // away are the members that are not reached, of those that count.
-func (c *Case) away(counts func(signer int) bool) []int {
+func (c *Case) unreached(counts func(signer int) bool) []int {
 	var out []int
 	for i, reached := range c.Reached {
 		if !reached && counts(i) {

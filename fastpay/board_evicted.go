@@ -4,13 +4,13 @@ package fastpay
 // use.
 type Gone struct {
 	rec      *record
-	use      *use // what a finalized block made of the slot; nil if none has used it
+	use      *slotUse // what a finalized block made of the slot; nil if none has used it
 	stage    Stage
 	evidence StageEvidence // if there is a use
 }
 
 // farewell is what is left of a record that is about to be forgotten.
-func (b *Board) farewell(rec *record) Gone {
+func (b *Board) evictionRecord(rec *record) Gone {
 	g := Gone{rec: rec}
 	if u := rec.use(); rec.final && u != nil {
 		g.use, g.stage, g.evidence = u, b.stageOf(rec.tx, u), b.evidenceOf(rec.tx, u)
@@ -21,8 +21,8 @@ func (b *Board) farewell(rec *record) Gone {
 // TakeGone returns the payments that the limits made the Board forget since the last call of it or of
 // [Board.TakeRemoved].
 func (b *Board) TakeGone() []Gone {
-	out := b.gone
-	b.gone = nil
+	out := b.evicted
+	b.evicted = nil
 	return out
 }
 
@@ -54,7 +54,7 @@ func (g *Gone) AppendLog(log []byte) []byte {
 	rec := g.rec
 	log = appendEntry(log, entryTx, rec.tx.Encode())
 	for _, v := range rec.votes {
-		log = appendBallot(log, v.from.certificate(int(v.place)))
+		log = appendBallot(log, v.from.certificate(int(v.index)))
 	}
 	if g.use != nil {
 		log = appendUse(log, rec.lane, rec.committee, rec.tx.env.Seq, g.use)

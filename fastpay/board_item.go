@@ -55,7 +55,7 @@ func (i Item) Committee() *Committee { return i.rec.committee }
 func (i Item) Promised() bool { return i.rec.pinned }
 
 // Voted reports whether a member's vote is held.
-func (i Item) Voted(signer int) bool { _, voted := i.rec.place(signer); return voted }
+func (i Item) Voted(signer int) bool { _, voted := i.rec.findVote(signer); return voted }
 
 // Votes is the number of members whose votes are held.
 func (i Item) Votes() int { return len(i.rec.votes) }

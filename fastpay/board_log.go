@@ -18,14 +18,14 @@ import (
 
 // Kinds of entries. A reader passes over those that it does not know.
 const (
-	entryTx          byte = 1 // a FastPayTx
-	entryBatch       byte = 2 // a CertBatch
-	entryExcerpt     byte = 3 // a part of one
-	entryCertificate byte = 4 // committee id ‖ tx id ‖ certificate
-	entryPromise     byte = 5 // tx id ‖ height
-	entrySettled     byte = 6 // tx id ‖ what a finalized block did with the payment
-	entryOutcome     byte = 7 // what else used a slot, in a finalized block
-	entryRefused     byte = 8 // the same with what a payee refused, or of who ran out of gas
+	entryTx              byte = 1 // a FastPayTx
+	entryBatch           byte = 2 // a CertBatch
+	entryExcerpt         byte = 3 // a part of one
+	entryCertificate     byte = 4 // committee id ‖ tx id ‖ certificate
+	entryPromise         byte = 5 // tx id ‖ height
+	entrySettled         byte = 6 // tx id ‖ what a finalized block did with the payment
+	entryOutcome         byte = 7 // what else used a slot, in a finalized block
+	entryExtendedOutcome byte = 8 // the same with what a payee refused, or of who ran out of gas
 )
 
 func appendEntry(log []byte, kind byte, parts ...[]byte) []byte {
@@ -74,7 +74,7 @@ func appendBallot(log []byte, from ballot) []byte {
 }
 
 // appendUse appends what a finalized block did with a slot.
-func appendUse(log []byte, lane *laneRecords, c *Committee, seq uint64, u *use) []byte {
+func appendUse(log []byte, lane *laneRecords, c *Committee, seq uint64, u *slotUse) []byte {
 	if u.payment != nil {
 		var numbers []byte
 		for _, n := range []uint64{u.block.Number, u.block.Time, u.index} {
@@ -87,11 +87,11 @@ func appendUse(log []byte, lane *laneRecords, c *Committee, seq uint64, u *use) 
 	if len(o.Blocked) == 0 && !o.OutOfGas && o.VaultFee.IsZero() {
 		return appendEntry(log, entryOutcome, encode(&body))
 	}
-	return appendEntry(log, entryRefused, encode(&refusedBody{body, o.Blocked, o.OutOfGas, o.VaultFee}))
+	return appendEntry(log, entryExtendedOutcome, encode(&extendedOutcomeBody{body, o.Blocked, o.OutOfGas, o.VaultFee}))
 }
 
 // refusedBody is the RLP form of an outcome of which outcomeBody does not say all.
-type refusedBody struct {
+type extendedOutcomeBody struct {
 	Outcome  outcomeBody
 	Blocked  []tx76.Blocked
 	OutOfGas bool
@@ -186,7 +186,7 @@ func (b *Board) Restore(log []byte, into *Restored) error {
 			return fmt.Errorf("%w: entry of kind %d: %w", errLog, kind, err)
 		}
 	}
-	b.expire()
+	b.queryExpired()
 	return nil
 }
 
@@ -224,8 +224,8 @@ func (b *Board) restore(kind byte, entry []byte, into *Restored) error {
 		return nil
 	case entrySettled:
 		return b.restoreSettled(entry)
-	case entryOutcome, entryRefused:
-		var more refusedBody
+	case entryOutcome, entryExtendedOutcome:
+		var more extendedOutcomeBody
 		body := &more.Outcome
 		into := any(&more)
 		if kind == entryOutcome {
@@ -240,14 +240,14 @@ func (b *Board) restore(kind byte, entry []byte, into *Restored) error {
 			Blocked: more.Blocked, OutOfGas: more.OutOfGas, VaultFee: more.VaultFee,
 		}
 		o.NonceKey.SetBytes32(body.NonceKey[:])
-		b.final(o.BlockNumber, o.BlockHash, o.BlockTime)
+		b.restoreFinalized(o.BlockNumber, o.BlockHash, o.BlockTime)
 		b.NoteOutcome(o)
 	}
 	return nil
 }
 
 // final moves the newest finalized block to one that an earlier run has seen.
-func (b *Board) final(number uint64, hash common.Hash, time uint64) {
+func (b *Board) restoreFinalized(number uint64, hash common.Hash, time uint64) {
 	if number > b.chain.finalized.Number {
 		b.chain.finalized = Block{Number: number, Hash: hash, Time: time}
 	}
@@ -285,13 +285,13 @@ func (b *Board) restoreTx(raw []byte, into *Restored) error {
 func (b *Board) restoreBallot(kind byte, entry []byte) bool {
 	switch kind {
 	case entryBatch:
-		batch, err := b.rules.parseBatch(entry, trusted)
+		batch, err := b.rules.parseBatch(entry, skipVerify)
 		if err == nil {
 			_ = b.AddBatch(batch)
 		}
 		return err == nil
 	case entryExcerpt:
-		x, err := b.rules.parseExcerpt(entry, trusted)
+		x, err := b.rules.parseExcerpt(entry, skipVerify)
 		if err == nil {
 			_ = b.AddExcerpt(x)
 		}
@@ -300,7 +300,7 @@ func (b *Board) restoreBallot(kind byte, entry []byte) bool {
 	if len(entry) < 64 {
 		return false
 	}
-	c, err := b.rules.parseCertificate(common.Hash(entry[:32]), ID(entry[32:64]), entry[64:], trusted)
+	c, err := b.rules.parseCertificate(common.Hash(entry[:32]), ID(entry[32:64]), entry[64:], skipVerify)
 	if err == nil {
 		_ = b.AddCertificate(c)
 	}
@@ -322,11 +322,11 @@ func (b *Board) restoreSettled(entry []byte) error {
 		numbers[i], rest = n, rest[k:]
 	}
 	at := Block{Number: numbers[0], Hash: common.Hash(entry[32:64]), Time: numbers[1]}
-	b.final(at.Number, at.Hash, at.Time)
+	b.restoreFinalized(at.Number, at.Hash, at.Time)
 	rec := b.records[ID(entry[:32])]
 	if rec == nil || rec.use() != nil {
 		return nil
 	}
-	b.land(rec.lane, rec.tx.env.Seq, &use{block: b.blockOf(at), tx: common.Hash(entry[64:96]), index: numbers[2], payment: rec.tx})
+	b.recordUse(rec.lane, rec.tx.env.Seq, &slotUse{block: b.blockOf(at), tx: common.Hash(entry[64:96]), index: numbers[2], payment: rec.tx})
 	return nil
 }

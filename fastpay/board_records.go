@@ -27,11 +27,11 @@ type record struct {
 	deadline *deadline // cached; nil until it was needed, and once final
 	blocked  revision  // at which its closure was last found incomplete
 
-	note     any    // the owner's
-	version  uint64 // of the last change
-	links    [linkKinds]link
-	standing *standing // nil until it was needed, and once final
-	citers   citers
+	note    any    // the owner's
+	version uint64 // of the last change
+	links   [linkKinds]link
+	path    *pathState // nil until it was needed, and once final
+	citers  citers
 }
 
 // protected reports whether the payment must be kept until it is final.
@@ -43,32 +43,32 @@ func (r *record) proved() bool { return r.weight >= r.committee.Quorum() }
 // vote is one member's vote for a payment, and where it came from.
 type vote struct {
 	signer int32
-	place  int32 // in the ballot
+	index  int32 // in the ballot
 	from   ballot
 }
 
-func newVote(signer, place int, from ballot) vote { return vote{int32(signer), int32(place), from} }
+func newVote(signer, index int, from ballot) vote { return vote{int32(signer), int32(index), from} }
 
 // ballot is what votes come in: a [Batch], an [Excerpt] or a [Certificate].
 type ballot interface {
 	// certificate returns the portable vote at a place.
-	certificate(place int) *Certificate
+	certificate(index int) *Certificate
 }
 
-func (b *Batch) certificate(place int) *Certificate   { return b.Certificate(place) }
-func (x *Excerpt) certificate(place int) *Certificate { return x.Certificate(place) }
+func (b *Batch) certificate(index int) *Certificate   { return b.Certificate(index) }
+func (x *Excerpt) certificate(index int) *Certificate { return x.Certificate(index) }
 func (c *Certificate) certificate(int) *Certificate   { return c }
 
 // vote returns a member's vote.
 func (r *record) vote(signer int) (vote, bool) {
-	i, held := r.place(signer)
+	i, held := r.findVote(signer)
 	if !held {
 		return vote{}, false
 	}
 	return r.votes[i], true
 }
 
-func (r *record) place(signer int) (int, bool) {
+func (r *record) findVote(signer int) (int, bool) {
 	return slices.BinarySearchFunc(r.votes, signer, func(v vote, signer int) int { return int(v.signer) - signer })
 }
 
@@ -134,34 +134,34 @@ func (l *recordList) each(visit func(*record) bool) {
 type accountRecords struct {
 	sent recordList // byPayer
 	// received are those that are not final yet, past the others; both byPayee.
-	received, past recordList
+	received, receivedFinal recordList
 }
 
 // account returns the records of an account, and creates them if necessary.
 func (b *Board) account(owner common.Address) *accountRecords {
 	a := b.accounts[owner]
 	if a == nil {
-		a = &accountRecords{sent: recordList{kind: byPayer}, received: recordList{kind: byPayee}, past: recordList{kind: byPayee}}
+		a = &accountRecords{sent: recordList{kind: byPayer}, received: recordList{kind: byPayee}, receivedFinal: recordList{kind: byPayee}}
 		b.accounts[owner] = a
 	}
 	return a
 }
 
-func (a *accountRecords) len() int { return a.sent.len + a.received.len + a.past.len }
+func (a *accountRecords) len() int { return a.sent.len + a.received.len + a.receivedFinal.len }
 
 // laneRecords is what is known of one lane.
 type laneRecords struct {
-	lane   Lane
-	id     common.Hash
-	slots  []slot // ascending; each has payments or an outcome
-	nonce  uint64 // as last read or seen
-	readAt Block  // the block at which nonce was last read; zero if never, or too early
-	missed uint64 // the newest block that has used the lane for something that is not known
-	since  uint64 // the block that was final when the first payment came: what later ones use is noted
-	holes  int    // slots below nonce with payments whose outcome is not known
-	dying  bool   // a payment has expired unexecuted, as far as readAt tells
-	owed   []debt
-	view   laneView
+	lane       Lane
+	id         common.Hash
+	slots      []slot // ascending; each has payments or an outcome
+	nonce      uint64 // as last read or seen
+	readAt     Block  // the block at which nonce was last read; zero if never, or too early
+	missed     uint64 // the newest block that has used the lane for something that is not known
+	since      uint64 // the block that was final when the first payment came: what later ones use is noted
+	holes      int    // slots below nonce with payments whose outcome is not known
+	hasExpired bool   // a payment has expired unexecuted, as far as readAt tells
+	carried    []carriedCitation
+	view       laneView
 
 	holding       *holding // nil until the node has reported it
 	holdingWanted bool     // a closure needs a newer one
@@ -169,7 +169,7 @@ type laneRecords struct {
 
 // debt is a payment that an executed one of a lane cites: what stands on that one may need
 // its money, which the balance did not have when the members decided.
-type debt struct {
+type carriedCitation struct {
 	cited ID
 	by    *record
 }
@@ -178,7 +178,7 @@ type debt struct {
 type slot struct {
 	seq     uint64
 	records []*record
-	use     *use // nil until a block has used it
+	use     *slotUse // nil until a block has used it
 }
 
 // find returns the place of a slot among the lane's, or where it would be.
@@ -203,7 +203,7 @@ func (l *laneRecords) at(seq uint64) []*record {
 }
 
 // use returns what the chain made of a slot, nil if nothing is known.
-func (l *laneRecords) use(seq uint64) *use {
+func (l *laneRecords) use(seq uint64) *slotUse {
 	if i, ok := l.find(seq); ok {
 		return l.slots[i].use
 	}
@@ -211,7 +211,7 @@ func (l *laneRecords) use(seq uint64) *use {
 }
 
 // open returns a slot to change, which it adds if needed.
-func (l *laneRecords) open(seq uint64) *slot {
+func (l *laneRecords) ensureSlot(seq uint64) *slot {
 	i, ok := l.find(seq)
 	if !ok {
 		l.slots = slices.Insert(l.slots, i, slot{seq: seq})
@@ -220,7 +220,7 @@ func (l *laneRecords) open(seq uint64) *slot {
 }
 
 // tidy drops a slot that holds nothing.
-func (l *laneRecords) tidy(seq uint64) {
+func (l *laneRecords) dropIfEmpty(seq uint64) {
 	i, ok := l.find(seq)
 	if !ok || len(l.slots[i].records) > 0 || l.slots[i].use != nil {
 		return

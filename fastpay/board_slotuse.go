@@ -8,7 +8,7 @@ import (
 
 // use is what a block made of a slot. Nearly always it settled a payment that is held, and
 // then the payment says all the rest.
-type use struct {
+type slotUse struct {
 	block   *Block // shared by all uses of a block; its Parent is not known
 	tx      common.Hash
 	index   uint64        // of the transaction in the block
@@ -17,8 +17,8 @@ type use struct {
 }
 
 // newUse returns what an outcome says, given the payments of its slot.
-func (b *Board) newUse(o *tx76.Outcome, payments []*record) *use {
-	u := &use{block: b.blockOf(Block{Number: o.BlockNumber, Hash: o.BlockHash, Time: o.BlockTime}), tx: o.TxHash, index: o.TxIndex}
+func (b *Board) newUse(o *tx76.Outcome, payments []*record) *slotUse {
+	u := &slotUse{block: b.blockOf(Block{Number: o.BlockNumber, Hash: o.BlockHash, Time: o.BlockTime}), tx: o.TxHash, index: o.TxIndex}
 	for _, rec := range payments {
 		if Settles(rec.tx, o) {
 			u.payment = rec.tx
@@ -39,7 +39,7 @@ func (b *Board) blockOf(at Block) *Block {
 }
 
 // use returns what used the payment's slot, nil if nothing is known to have.
-func (r *record) use() *use { return r.lane.use(r.tx.env.Seq) }
+func (r *record) use() *slotUse { return r.lane.use(r.tx.env.Seq) }
 
 // usedAfter reports whether the payment's slot was used in a later block than that of the
 // number.
@@ -49,7 +49,7 @@ func (r *record) usedAfter(number uint64) bool {
 }
 
 // settled reports whether the slot was used by the payment, with its full effect.
-func (u *use) settled(tx *Tx) bool {
+func (u *slotUse) settled(tx *Tx) bool {
 	if u.payment != nil {
 		return u.payment.id == tx.id
 	}
@@ -57,7 +57,7 @@ func (u *use) settled(tx *Tx) bool {
 }
 
 // before reports whether a use came before another one on the chain.
-func (u *use) before(other *use) bool {
+func (u *slotUse) before(other *slotUse) bool {
 	if u.block.Number != other.block.Number {
 		return u.block.Number < other.block.Number
 	}
@@ -65,7 +65,7 @@ func (u *use) before(other *use) bool {
 }
 
 // outcome returns the outcome that the use was made of.
-func (u *use) outcome(lane *laneRecords, c *Committee, seq uint64) tx76.Outcome {
+func (u *slotUse) outcome(lane *laneRecords, c *Committee, seq uint64) tx76.Outcome {
 	if u.other != nil {
 		return *u.other
 	}

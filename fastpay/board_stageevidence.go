@@ -88,7 +88,7 @@ func (l *laneRecords) expired(tx *Tx) bool {
 }
 
 // evidenceOf is the evidence about a payment whose slot is used.
-func (b *Board) evidenceOf(tx *Tx, u *use) StageEvidence {
+func (b *Board) evidenceOf(tx *Tx, u *slotUse) StageEvidence {
 	e := StageEvidence{ChainTx: u.tx, Block: *u.block}
 	if u.settled(tx) {
 		e.Cause = CauseSettled
@@ -141,7 +141,7 @@ func (t *Tx) refusedIn(o *tx76.Outcome) *tx76.Blocked {
 // lateParent returns a cited payment that had not been executed with its full effect
 // when the chain executed the payment. One that is not held is blamed only if nothing
 // else is known: what was executed long ago is forgotten first.
-func (b *Board) lateParent(tx *Tx, u *use) (late ID, found bool) {
+func (b *Board) lateParent(tx *Tx, u *slotUse) (late ID, found bool) {
 	for _, id := range tx.env.Parents {
 		rec, ok := b.records[id]
 		if !ok {

@@ -110,7 +110,7 @@ func checkBoard(t testing.TB, b *Board) {
 	for account, a := range b.accounts {
 		sent += listed("sent", &a.sent, func(rec *record) bool { return rec.tx.Sender() == account })
 		received += listed("received", &a.received, func(rec *record) bool { return rec.tx.Recipient() == account && !rec.final })
-		received += listed("past", &a.past, func(rec *record) bool { return rec.tx.Recipient() == account && rec.final })
+		received += listed("past", &a.receivedFinal, func(rec *record) bool { return rec.tx.Recipient() == account && rec.final })
 		if a.len() == 0 {
 			t.Error("an account without payments is listed")
 		}
@@ -118,7 +118,7 @@ func checkBoard(t testing.TB, b *Board) {
 	equal(t, "payments by payer", sent, len(b.records))
 	equal(t, "payments by payee", received, len(b.records))
 	due := 0
-	for expiry, l := range b.chain.due {
+	for expiry, l := range b.chain.expiring {
 		due += listed("due", l, func(rec *record) bool { return rec.tx.env.ValidBefore == expiry && !rec.final })
 	}
 	for id, rec := range b.records {

@@ -57,7 +57,7 @@ func (b *Board) caseOf(rec *record, o Outlook) Case {
 	if committee.LaneKind() == SubBlockLane {
 		c.Home = rec.tx.Lane().Home(committee, 0)
 	}
-	if e, said := b.StageEvidence(rec.tx.id); said {
+	if e, known := b.StageEvidence(rec.tx.id); known {
 		c.Evidence = &e
 	}
 	for signer, r := range rec.rejects {

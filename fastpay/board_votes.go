@@ -57,7 +57,7 @@ func (b *Board) AddCertificate(c *Certificate) error {
 func (b *Board) addBallot(from ballot, committee *Committee, signer int, ids []ID) error {
 	fresh := false
 	for i, id := range ids {
-		fresh = b.take(id, committee, newVote(signer, i, from)) || fresh
+		fresh = b.storeVote(id, committee, newVote(signer, i, from)) || fresh
 	}
 	if !fresh {
 		return ErrKnown
@@ -68,10 +68,10 @@ func (b *Board) addBallot(from ballot, committee *Committee, signer int, ids []I
 
 // take stores a vote with its payment, or as a stray, and reports whether it is new.
 // Evidence is made of batches: a vote that comes with one replaces the same vote without.
-func (b *Board) take(id ID, committee *Committee, v vote) bool {
+func (b *Board) storeVote(id ID, committee *Committee, v vote) bool {
 	rec, held := b.records[id]
 	if !held {
-		return b.stray(strayKey{committee.id, id}, v)
+		return b.storeStray(strayKey{committee.id, id}, v)
 	}
 	if rec.committee != committee && rec.tx.env.CommitteeID != committee.id {
 		return false // a vote of another committee counts for nothing
@@ -91,7 +91,7 @@ func (v vote) better(held vote) bool {
 }
 
 // stray stores a vote for a payment that is not held.
-func (b *Board) stray(key strayKey, v vote) bool {
+func (b *Board) storeStray(key strayKey, v vote) bool {
 	strays := b.strays[key]
 	if i := slices.IndexFunc(strays, func(s vote) bool { return s.signer == v.signer }); i >= 0 {
 		if !v.better(strays[i]) {
@@ -125,7 +125,7 @@ func (b *Board) stray(key strayKey, v vote) bool {
 // addVote counts a vote for a known payment of the vote's committee.
 func (b *Board) addVote(rec *record, v vote) {
 	proved := rec.proved()
-	if i, held := rec.place(int(v.signer)); held {
+	if i, held := rec.findVote(int(v.signer)); held {
 		rec.votes[i] = v
 	} else {
 		if rec.votes == nil {
@@ -134,7 +134,7 @@ func (b *Board) addVote(rec *record, v vote) {
 		rec.votes = slices.Insert(rec.votes, i, v)
 		rec.weight += rec.committee.Weight(int(v.signer))
 	}
-	b.bump(rec)
+	b.markChanged(rec)
 	if batch, ok := v.from.(*Batch); ok {
 		for _, other := range rec.lane.at(rec.tx.env.Seq) {
 			if other == rec {
@@ -143,7 +143,7 @@ func (b *Board) addVote(rec *record, v vote) {
 			ov, _ := other.vote(int(v.signer))
 			if of, ok := ov.from.(*Batch); ok {
 				if e, err := NewValidatorEvidence(rec.tx, batch, other.tx, of); err == nil {
-					b.convict(e)
+					b.addOwnEvidence(e)
 				}
 			}
 		}
@@ -152,7 +152,7 @@ func (b *Board) addVote(rec *record, v vote) {
 		if !rec.final {
 			b.toggleProof(rec)
 		}
-		b.standings.resolved(rec)
+		b.paths.resolved(rec)
 		b.certify(rec)
 	}
 }
@@ -179,8 +179,8 @@ func (b *Board) AddQC(qc *QC) error {
 func (b *Board) certify(rec *record) {
 	for rec != nil && !rec.certified {
 		b.protect(rec, func() { rec.certified = true })
-		b.hold(rec)
-		b.indebt(rec)
+		b.noteProtected(rec)
+		b.carryCitations(rec)
 		rec = rec.lane.predecessor(rec)
 	}
 }
@@ -213,7 +213,7 @@ func (b *Board) QC(id ID) (*QC, bool) {
 func (r *record) certificates() []*Certificate {
 	out := make([]*Certificate, len(r.votes))
 	for i, v := range r.votes {
-		out[i] = v.from.certificate(int(v.place))
+		out[i] = v.from.certificate(int(v.index))
 	}
 	return out
 }
@@ -243,7 +243,7 @@ func (b *Board) Voted(id ID, signer int) bool {
 	if !ok {
 		return false
 	}
-	_, voted := rec.place(signer)
+	_, voted := rec.findVote(signer)
 	return voted
 }
 
@@ -257,13 +257,13 @@ func (b *Board) Certificate(id ID, signer int) (*Certificate, bool) {
 	if !ok {
 		return nil, false
 	}
-	return v.from.certificate(int(v.place)), true
+	return v.from.certificate(int(v.index)), true
 }
 
 // convict stores evidence of this peer's own, if there is room.
-func (b *Board) convict(e *Evidence) {
+func (b *Board) addOwnEvidence(e *Evidence) {
 	if b.AddEvidence(e) == nil {
-		b.proven = append(b.proven, e)
+		b.ownEvidence = append(b.ownEvidence, e)
 	}
 }
 
@@ -302,8 +302,8 @@ func (b *Board) Evidence() []*Evidence {
 // TakeProven returns the evidence that the Board itself put together since the
 // last call. Its owner tells the network.
 func (b *Board) TakeProven() []*Evidence {
-	out := b.proven
-	b.proven = nil
+	out := b.ownEvidence
+	b.ownEvidence = nil
 	return out
 }
 

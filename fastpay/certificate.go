@@ -49,7 +49,7 @@ func (r *Rules) ParseCertificate(committeeID common.Hash, id ID, raw []byte) (*C
 	return r.parseCertificate(committeeID, id, raw, nil)
 }
 
-func (r *Rules) parseCertificate(committeeID common.Hash, id ID, raw []byte, roots *roots) (*Certificate, error) {
+func (r *Rules) parseCertificate(committeeID common.Hash, id ID, raw []byte, sigs *sigCache) (*Certificate, error) {
 	c, err := r.committee(committeeID)
 	if err != nil {
 		return nil, err
@@ -58,10 +58,10 @@ func (r *Rules) parseCertificate(committeeID common.Hash, id ID, raw []byte, roo
 	if err := body.decode(raw); err != nil {
 		return nil, invalid("certificate is not canonical rlp: %v", err)
 	}
-	return verifyCertificate(c, id, body, roots)
+	return verifyCertificate(c, id, body, sigs)
 }
 
-func verifyCertificate(c *Committee, id ID, body certificateBody, roots *roots) (*Certificate, error) {
+func verifyCertificate(c *Committee, id ID, body certificateBody, sigs *sigCache) (*Certificate, error) {
 	signer, err := c.signer(body.Signer)
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func verifyCertificate(c *Committee, id ID, body certificateBody, roots *roots) 
 	if !ok {
 		return nil, invalid("certificate of member %d: a path of %d elements does not fit place %d of %d", signer, len(body.Path), body.Index, body.Count)
 	}
-	if roots != trusted && !roots.verify(c, signer, int(body.Count), root, &body.Signature) {
+	if sigs != skipVerify && !sigs.verify(c, signer, int(body.Count), root, &body.Signature) {
 		return nil, invalid("certificate of member %d: signature does not verify for payment %s", signer, short(id))
 	}
 	return &Certificate{c, id, body}, nil
@@ -96,7 +96,7 @@ func (c *Certificate) Root() common.Hash {
 
 // Proof is what proves the vote to who knows the payment and the member: the payment's place in a batch of count, the
 // hashes beside the way up to the root, and the signature. Do not modify.
-func (c *Certificate) Proof() (place, count uint64, path []common.Hash, signature [ed25519.SignatureSize]byte) {
+func (c *Certificate) Proof() (index, count uint64, path []common.Hash, signature [ed25519.SignatureSize]byte) {
 	return c.body.Index, c.body.Count, c.body.Path, c.body.Signature
 }
 

@@ -8,7 +8,7 @@ import (
 
 // maxStrangers bounds the approvals of accounts that sponsor no member of the committee in office. They
 // may be future members, or anybody who pays the fee for it.
-const maxStrangers = 4096
+const maxOutsiders = 4096
 
 // Approval is an operator's word for a proposal: a payment of his sponsor account to [ApprovalAddress].
 type Approval struct {
@@ -62,7 +62,7 @@ func (e *Election) Chosen() *Proposal {
 // Read takes in the approvals of the next final block that has some, in their order. proposal returns what a
 // hash stands for, nil if it is not known. If the members stand by an unknown one nothing is taken in: lacking is
 // its hash, and no decision may rely on this block before it is known.
-func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.Hash) *Proposal) (chosen *Proposal, lacking common.Hash) {
+func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.Hash) *Proposal) (chosen *Proposal, missing common.Hash) {
 	if p := e.Chosen(); p != nil && time >= p.committee.Start() {
 		return nil, common.Hash{} // the office is over, and members may have signed for that successor
 	}
@@ -70,7 +70,7 @@ func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.
 	for _, a := range approvals {
 		next = append(slices.DeleteFunc(next, func(old Approval) bool { return old.Sponsor == a.Sponsor }), a)
 	}
-	next = e.forgetStrangers(next)
+	next = e.dropOutsiders(next)
 	hash, found := e.quorumOf(next)
 	if !found || slices.Contains(e.state.Void, hash) {
 		e.state.Approvals = next
@@ -81,7 +81,7 @@ func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.
 		return nil, hash
 	}
 	e.state.Approvals = next
-	if !standsBy(p.committee, func(i int) common.Address { return p.seats[i].Sponsor }, next, hash) {
+	if !approvedByQuorum(p.committee, func(i int) common.Address { return p.seats[i].Sponsor }, next, hash) {
 		return nil, common.Hash{}
 	}
 	if p.committee.Start() < time+e.maxLife {
@@ -100,20 +100,20 @@ func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.
 
 // forgetStrangers drops the oldest approvals of accounts that sponsor no member, if there are too many. All
 // members drop the same ones.
-func (e *Election) forgetStrangers(approvals []Approval) []Approval {
-	strangers := 0
+func (e *Election) dropOutsiders(approvals []Approval) []Approval {
+	outsiders := 0
 	for _, a := range approvals {
 		if !slices.Contains(e.sponsors, a.Sponsor) {
-			strangers++
+			outsiders++
 		}
 	}
-	if strangers <= maxStrangers {
+	if outsiders <= maxOutsiders {
 		return approvals
 	}
 	return slices.DeleteFunc(approvals, func(a Approval) bool {
-		drop := strangers > maxStrangers && !slices.Contains(e.sponsors, a.Sponsor)
+		drop := outsiders > maxOutsiders && !slices.Contains(e.sponsors, a.Sponsor)
 		if drop {
-			strangers--
+			outsiders--
 		}
 		return drop
 	})
@@ -127,7 +127,7 @@ func (e *Election) quorumOf(approvals []Approval) (common.Hash, bool) {
 			continue
 		}
 		seen[a.Proposal] = true
-		if standsBy(e.committee, func(i int) common.Address { return e.sponsors[i] }, approvals, a.Proposal) {
+		if approvedByQuorum(e.committee, func(i int) common.Address { return e.sponsors[i] }, approvals, a.Proposal) {
 			return a.Proposal, true
 		}
 	}
@@ -135,7 +135,7 @@ func (e *Election) quorumOf(approvals []Approval) (common.Hash, bool) {
 }
 
 // standsBy reports whether members that weigh a quorum of a committee approve of a proposal.
-func standsBy(c *Committee, sponsor func(signer int) common.Address, approvals []Approval, hash common.Hash) bool {
+func approvedByQuorum(c *Committee, sponsor func(signer int) common.Address, approvals []Approval, hash common.Hash) bool {
 	approved := make(map[common.Address]bool)
 	for _, a := range approvals {
 		if a.Proposal == hash {

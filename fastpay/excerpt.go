@@ -16,36 +16,36 @@ type Excerpt struct {
 	committee *Committee
 	signer    int
 	count     int      // votes in the whole batch
-	places    []uint16 // in the batch, ascending
+	indexes   []uint16 // in the batch, ascending
 	ids       []ID     // at those places
 	proof     []common.Hash
 	signature [ed25519.SignatureSize]byte
-	twigs     grown[twigs] // what certificates are made from
+	tree      weakCache[partialTree] // what certificates are made from
 }
 
 // Excerpt returns the votes at some places of the batch, which ascend strictly.
-func (b *Batch) Excerpt(places []int) *Excerpt {
+func (b *Batch) Excerpt(indexes []int) *Excerpt {
 	x := &Excerpt{committee: b.committee, signer: b.signer, count: len(b.ids), signature: b.signature}
-	for _, i := range places {
-		x.places = append(x.places, uint16(i))
+	for _, i := range indexes {
+		x.indexes = append(x.indexes, uint16(i))
 		x.ids = append(x.ids, b.ids[i])
 	}
-	x.proof = b.merkle().proof(places)
+	x.proof = b.merkle().proof(indexes)
 	return x
 }
 
 // Encode returns the bytes [committee_id32, signer_index, count, places, ids, proof,
 // signature64]: two bytes a place, 32 an id and a hash of the proof.
 func (x *Excerpt) Encode() []byte {
-	places := make([]byte, 0, 2*len(x.places))
-	for _, p := range x.places {
-		places = binary.BigEndian.AppendUint16(places, p)
+	indexes := make([]byte, 0, 2*len(x.indexes))
+	for _, p := range x.indexes {
+		indexes = binary.BigEndian.AppendUint16(indexes, p)
 	}
-	ids, proof := joined(x.ids), joined(x.proof)
-	b := make([]byte, 0, 160+len(places)+len(ids)+len(proof))
+	ids, proof := concatHashes(x.ids), concatHashes(x.proof)
+	b := make([]byte, 0, 160+len(indexes)+len(ids)+len(proof))
 	b = appendString(b, x.committee.id[:])
 	b = rlp.AppendUint64(rlp.AppendUint64(b, uint64(x.signer)), uint64(x.count))
-	b = appendString(appendString(appendString(b, places), ids), proof)
+	b = appendString(appendString(appendString(b, indexes), ids), proof)
 	b = appendString(b, x.signature[:])
 	return append(appendList(make([]byte, 0, len(b)+4), len(b)), b...)
 }
@@ -53,7 +53,7 @@ func (x *Excerpt) Encode() []byte {
 // ParseExcerpt decodes and verifies a part of a batch.
 func (r *Rules) ParseExcerpt(raw []byte) (*Excerpt, error) { return r.parseExcerpt(raw, nil) }
 
-func (r *Rules) parseExcerpt(raw []byte, roots *roots) (*Excerpt, error) {
+func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
 	if len(raw) > MaxMessageSize {
 		return nil, invalid("excerpt has %d bytes, at most %d are possible", len(raw), MaxMessageSize)
 	}
@@ -61,7 +61,7 @@ func (r *Rules) parseExcerpt(raw []byte, roots *roots) (*Excerpt, error) {
 	var committee common.Hash
 	l.fixed(committee[:])
 	signer, count := l.uint(), l.uint()
-	places, ids, proof := l.bytes(), l.bytes(), l.bytes()
+	indexes, ids, proof := l.bytes(), l.bytes(), l.bytes()
 	x := &Excerpt{}
 	l.fixed(x.signature[:])
 	if err := l.end(); err != nil {
@@ -78,25 +78,25 @@ func (r *Rules) parseExcerpt(raw []byte, roots *roots) (*Excerpt, error) {
 		return nil, invalid("excerpt of a batch of %d votes: between 1 and %d are possible", count, MaxBatch)
 	}
 	x.count = int(count)
-	if len(places) == 0 || len(places)%2 != 0 || len(ids) != 16*len(places) || len(proof)%32 != 0 {
-		return nil, invalid("excerpt with %d bytes of places, %d of ids and %d of proof", len(places), len(ids), len(proof))
+	if len(indexes) == 0 || len(indexes)%2 != 0 || len(ids) != 16*len(indexes) || len(proof)%32 != 0 {
+		return nil, invalid("excerpt with %d bytes of places, %d of ids and %d of proof", len(indexes), len(ids), len(proof))
 	}
-	for i := 0; i < len(places); i += 2 {
-		p := binary.BigEndian.Uint16(places[i:])
-		if int(p) >= x.count || i > 0 && p <= x.places[len(x.places)-1] {
+	for i := 0; i < len(indexes); i += 2 {
+		p := binary.BigEndian.Uint16(indexes[i:])
+		if int(p) >= x.count || i > 0 && p <= x.indexes[len(x.indexes)-1] {
 			return nil, invalid("excerpt: places of a batch of %d do not ascend strictly", x.count)
 		}
-		x.places = append(x.places, p)
+		x.indexes = append(x.indexes, p)
 	}
-	x.ids, x.proof = split(ids), split(proof)
-	if roots == trusted {
+	x.ids, x.proof = splitHashes(ids), splitHashes(proof)
+	if sigs == skipVerify {
 		return x, nil
 	}
-	b, ok := x.committee.traits.merkle.twigs(x.places, x.ids, x.count, x.proof)
+	b, ok := x.committee.traits.merkle.partialTree(x.indexes, x.ids, x.count, x.proof)
 	if !ok {
-		return nil, invalid("excerpt: a proof of %d hashes does not fit %d places of %d", len(x.proof), len(x.places), x.count)
+		return nil, invalid("excerpt: a proof of %d hashes does not fit %d places of %d", len(x.proof), len(x.indexes), x.count)
 	}
-	if !roots.verify(x.committee, x.signer, x.count, b.root(), &x.signature) {
+	if !sigs.verify(x.committee, x.signer, x.count, b.root(), &x.signature) {
 		return nil, invalid("excerpt of %d votes: signature of member %d does not verify", len(x.ids), x.signer)
 	}
 	return x, nil
@@ -113,43 +113,43 @@ func (x *Excerpt) IDs() []ID { return x.ids }
 
 // Certificate returns the portable vote for the i-th tx id.
 func (x *Excerpt) Certificate(i int) *Certificate {
-	b := x.twigs.get(func() *twigs {
-		b, _ := x.committee.traits.merkle.twigs(x.places, x.ids, x.count, x.proof) // it fitted when it was verified
+	b := x.tree.get(func() *partialTree {
+		b, _ := x.committee.traits.merkle.partialTree(x.indexes, x.ids, x.count, x.proof) // it fitted when it was verified
 		return b
 	})
 	return &Certificate{x.committee, x.ids[i], certificateBody{
-		Signer: uint64(x.signer), Index: uint64(x.places[i]), Count: uint64(x.count), Path: b.path(int(x.places[i])), Signature: x.signature,
+		Signer: uint64(x.signer), Index: uint64(x.indexes[i]), Count: uint64(x.count), Path: b.path(int(x.indexes[i])), Signature: x.signature,
 	}}
 }
 
 // twigs are the nodes of a batch's Merkle tree that some leaves and a proof give, from
 // the leaves up to the root, each level ascending by place.
-type twigs [][]twig
+type partialTree [][]treeNode
 
-type twig struct {
-	place int
+type treeNode struct {
+	index int
 	hash  common.Hash
 }
 
 // twigs reports false if the proof has too few or too many hashes.
-func (h *merkleHasher) twigs(places []uint16, ids []ID, count int, proof []common.Hash) (*twigs, bool) {
-	level := make([]twig, len(ids), 2*len(ids))
+func (h *merkleHasher) partialTree(indexes []uint16, ids []ID, count int, proof []common.Hash) (*partialTree, bool) {
+	level := make([]treeNode, len(ids), 2*len(ids))
 	for i, id := range ids {
-		level[i] = twig{int(places[i]), h.leaf(id)}
+		level[i] = treeNode{int(indexes[i]), h.leaf(id)}
 	}
-	var out twigs
+	var out partialTree
 	for w := count; w > 1; w = (w + 1) / 2 {
-		full := make([]twig, 0, 2*len(level))
-		next := make([]twig, 0, len(level))
+		full := make([]treeNode, 0, 2*len(level))
+		next := make([]treeNode, 0, len(level))
 		for i := 0; i < len(level); i++ {
 			n := level[i]
-			sibling := n.place ^ 1
+			sibling := n.index ^ 1
 			if sibling >= w { // an odd last node moves up unchanged
-				full, next = append(full, n), append(next, twig{n.place / 2, n.hash})
+				full, next = append(full, n), append(next, treeNode{n.index / 2, n.hash})
 				continue
 			}
 			var other common.Hash
-			if i+1 < len(level) && level[i+1].place == sibling {
+			if i+1 < len(level) && level[i+1].index == sibling {
 				i++
 				other = level[i].hash
 			} else if len(proof) > 0 {
@@ -158,11 +158,11 @@ func (h *merkleHasher) twigs(places []uint16, ids []ID, count int, proof []commo
 				return nil, false
 			}
 			left, right := n.hash, other
-			if sibling < n.place {
+			if sibling < n.index {
 				left, right = right, left
 			}
-			full = append(full, twig{n.place &^ 1, left}, twig{n.place | 1, right})
-			next = append(next, twig{n.place / 2, h.node(left, right)})
+			full = append(full, treeNode{n.index &^ 1, left}, treeNode{n.index | 1, right})
+			next = append(next, treeNode{n.index / 2, h.node(left, right)})
 		}
 		out = append(out, full)
 		level = next
@@ -171,23 +171,23 @@ func (h *merkleHasher) twigs(places []uint16, ids []ID, count int, proof []commo
 	return &out, len(proof) == 0
 }
 
-func (b *twigs) root() common.Hash { return (*b)[len(*b)-1][0].hash }
+func (b *partialTree) root() common.Hash { return (*b)[len(*b)-1][0].hash }
 
 // path returns the siblings from a leaf that was given up to the root.
-func (b *twigs) path(place int) []common.Hash {
+func (b *partialTree) path(index int) []common.Hash {
 	path := []common.Hash{}
 	for _, level := range (*b)[:len(*b)-1] {
-		i := sort.Search(len(level), func(i int) bool { return level[i].place >= place^1 })
-		if i < len(level) && level[i].place == place^1 {
+		i := sort.Search(len(level), func(i int) bool { return level[i].index >= index^1 })
+		if i < len(level) && level[i].index == index^1 {
 			path = append(path, level[i].hash)
 		}
-		place /= 2
+		index /= 2
 	}
 	return path
 }
 
 // joined returns hashes as one string.
-func joined(hashes []common.Hash) []byte {
+func concatHashes(hashes []common.Hash) []byte {
 	out := make([]byte, 0, 32*len(hashes))
 	for i := range hashes {
 		out = append(out, hashes[i][:]...)
@@ -196,7 +196,7 @@ func joined(hashes []common.Hash) []byte {
 }
 
 // split returns the hashes of one string, whose length is a multiple of 32.
-func split(s []byte) []common.Hash {
+func splitHashes(s []byte) []common.Hash {
 	out := make([]common.Hash, len(s)/32)
 	for i := range out {
 		copy(out[i][:], s[32*i:])

@@ -13,15 +13,15 @@ func TestExcerptProvesWhatItsBatchDoes(t *testing.T) {
 	for _, size := range []int{1, 2, 3, 7, 8, 33, MaxBatch - 1, MaxBatch} {
 		batch := n.batch(t, n.c, 2, ids(size)...)
 		for _, some := range []int{1, 2, size / 2, size} {
-			places := rng.Perm(size)[:min(max(some, 1), size)]
-			slices.Sort(places)
-			x, err := n.ParseExcerpt(batch.Excerpt(places).Encode())
+			indexes := rng.Perm(size)[:min(max(some, 1), size)]
+			slices.Sort(indexes)
+			x, err := n.ParseExcerpt(batch.Excerpt(indexes).Encode())
 			noError(t, err)
 			equal(t, "signer", x.Signer(), 2)
-			for i, place := range places {
-				equal(t, "id", x.IDs()[i], batch.IDs()[place])
-				if i < 40 && !slices.Equal(x.Certificate(i).Encode(), batch.Certificate(place).Encode()) {
-					t.Fatalf("batch of %d, excerpt of %d: the certificate at place %d is another one", size, len(places), place)
+			for i, index := range indexes {
+				equal(t, "id", x.IDs()[i], batch.IDs()[index])
+				if i < 40 && !slices.Equal(x.Certificate(i).Encode(), batch.Certificate(index).Encode()) {
+					t.Fatalf("batch of %d, excerpt of %d: the certificate at place %d is another one", size, len(indexes), index)
 				}
 			}
 		}

@@ -126,7 +126,7 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	e := newEvaluation(l.board, l.committee, snap)
 	account, ok := snap.Account(tx.lane)
 	if !ok {
-		return nil, e.anticipate(tx)
+		return nil, e.collectNeeds(tx)
 	}
 	if tx.env.Seq < account.Nonce {
 		return nil, refuse(NonceSeqTooLow, "seq %d is used on the chain, the lane's nonce is %d at block %d", tx.env.Seq, account.Nonce, snap.block.Number)
@@ -153,11 +153,11 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 		return nil, errExiting
 	}
 	// Only now: what the rules above refuse must not cost the node a call.
-	if err := e.anticipate(tx); err != nil {
+	if err := e.collectNeeds(tx); err != nil {
 		return nil, err
 	}
 	if refusal, _ := e.policy(tx); refusal != nil && l.committee.traits.policyFirst {
-		return nil, forbidden(refusal) // a vault that is short voids the credits too, which would hide the reason
+		return nil, policyError(refusal) // a vault that is short voids the credits too, which would hide the reason
 	}
 	if err := e.checkFunds(tx, lane, below, account, now); err != nil {
 		return nil, err
@@ -264,7 +264,7 @@ func (l *Ledger) checkSlot(tx *Tx, lane *laneRecords) error {
 
 // checkPrefix is rule 5. It returns the standing of the payment below, nil if the payment
 // stands on what the chain has.
-func (e *evaluation) checkPrefix(tx *Tx, lane *laneRecords, account Account) (*standing, error) {
+func (e *evaluation) checkPrefix(tx *Tx, lane *laneRecords, account Account) (*pathState, error) {
 	k := tx.env.Seq
 	if k == account.Nonce {
 		if tx.env.Prev != account.Tip && !opensGeneration(tx) {
@@ -281,7 +281,7 @@ func (e *evaluation) checkPrefix(tx *Tx, lane *laneRecords, account Account) (*s
 	case at.tx.id != tx.env.Prev:
 		return nil, refuse(NonceSeqTooHigh, "prev is %s, the payment at seq %d is %s", short(tx.env.Prev), k-1, short(at.tx.id))
 	}
-	s := e.stand(at)
+	s := e.pathOf(at)
 	if s == nil {
 		return nil, e.needs()
 	}
@@ -292,11 +292,11 @@ func (e *evaluation) checkPrefix(tx *Tx, lane *laneRecords, account Account) (*s
 }
 
 // checkTimes is rule 6 but for the credits.
-func (l *Ledger) checkTimes(tx *Tx, lane *laneRecords, v *laneView, below *standing, snap *Snapshot, now uint64) error {
+func (l *Ledger) checkTimes(tx *Tx, lane *laneRecords, v *laneView, below *pathState, snap *Snapshot, now uint64) error {
 	rules := l.board.rules
 	vb := tx.env.ValidBefore
 	switch {
-	case l.open(tx, lane, v) >= MaxDepth:
+	case l.uncertified(tx, lane, v) >= MaxDepth:
 		return refuse(NonceSeqTooHigh, "%d payments of the lane wait for their quorum, %d may", MaxDepth, MaxDepth)
 	case vb <= now:
 		return refuse(Expired, "valid_before %d has passed, chain time is %d", vb, now)
@@ -315,7 +315,7 @@ func (l *Ledger) checkTimes(tx *Tx, lane *laneRecords, v *laneView, below *stand
 
 // open counts the own promises above the highest certified slot, up to MaxDepth: they
 // follow each other without a gap.
-func (l *Ledger) open(tx *Tx, lane *laneRecords, v *laneView) int {
+func (l *Ledger) uncertified(tx *Tx, lane *laneRecords, v *laneView) int {
 	base := v.nonce
 	for i := range v.generations {
 		if g := &v.generations[i]; g.committee == l.committee && g.restart >= tx.env.Restart {
@@ -347,7 +347,7 @@ func hasMargin(expiry uint64, snap *Snapshot, now uint64, rules *Rules, c *Commi
 // anticipate reports everything at once that the snapshot surely lacks for a
 // payment: its lane, the lanes of the parents that are known, the policy. What
 // lies further back shows when those are read.
-func (e *evaluation) anticipate(tx *Tx) error {
+func (e *evaluation) collectNeeds(tx *Tx) error {
 	if _, ok := e.snap.Account(tx.lane); !ok {
 		e.need(tx.lane, tx.Lane())
 	}
@@ -362,8 +362,8 @@ func (e *evaluation) anticipate(tx *Tx) error {
 
 // checkFunds is rule 7 and the part of rule 6 that concerns credits: avail
 // covers the amount and the fee.
-func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *standing, account Account, now uint64) error {
-	s := standing{}
+func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, account Account, now uint64) error {
+	s := pathState{}
 	if below != nil {
 		s = *below
 	}
@@ -384,7 +384,7 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *standing, acco
 		}
 	}
 	if s.credit != nil {
-		p, expiry := s.credit.tx, s.credit.standing.expiry()
+		p, expiry := s.credit.tx, s.credit.path.expiry()
 		if !hasMargin(expiry, e.snap, now, e.board.rules, e.committee) {
 			return refuse(TemporaryUnavailable, "credit %s expires at %d: wait until it is executed", short(p.id), expiry)
 		}
@@ -445,11 +445,11 @@ func (e *evaluation) checkPolicy(tx *Tx) error {
 	if !known {
 		return e.needs()
 	}
-	return forbidden(refusal)
+	return policyError(refusal)
 }
 
 // forbidden is the refusal of a payment whose token or payee refuses it; nil of nil.
-func forbidden(refusal error) error {
+func policyError(refusal error) error {
 	switch {
 	case refusal == nil:
 		return nil
@@ -460,5 +460,5 @@ func forbidden(refusal error) error {
 	case errors.Is(refusal, tx76.ErrVaultPayee):
 		return refuse(NotPaymentTx, "%v", refusal)
 	}
-	return passing{refuse(NotPaymentTx, "the token refuses the transfer: %v", refusal)}
+	return temporary{refuse(NotPaymentTx, "the token refuses the transfer: %v", refusal)}
 }

@@ -11,12 +11,12 @@ import (
 // standing is what a payment's lane comes to at one block, from the lane's nonce up to and
 // with the payment (section 4.3). Each follows from that of the payment below it, so that a
 // decision costs the same however many payments wait for a block.
-type standing struct {
+type pathState struct {
 	snap  uint64 // the snapshot it is of
-	shake uint64 // see standings
+	forks uint64 // see standings
 	rev   uint64
 	// settled: no further evidence can change it at this block.
-	settled bool
+	stable bool
 
 	linked bool        // the path ends on exactly what the chain has there, on the genesis or on a restart
 	held   bool        // each payment of the path is the position at its slot (section 4.1)
@@ -31,10 +31,10 @@ type standing struct {
 }
 
 // expiry is the effective expiry: the least valid_before on the path.
-func (s *standing) expiry() uint64 { return s.first.tx.env.ValidBefore }
+func (s *pathState) expiry() uint64 { return s.first.tx.env.ValidBefore }
 
 // covers reports whether a balance and the credits pay for all debits and amount more.
-func (s *standing) covers(balance, amount *uint256.Int) bool {
+func (s *pathState) covers(balance, amount *uint256.Int) bool {
 	have, over := new(uint256.Int).AddOverflow(balance, &s.in)
 	return over || !have.Lt(new(uint256.Int).Add(&s.out, amount))
 }
@@ -48,30 +48,30 @@ type branch struct {
 
 // standings says which standings hold. One that may change with further evidence names what
 // it waits for, and none of those holds any more when some of it comes.
-type standings struct {
+type pathCache struct {
 	snap    uint64          // the snapshot that was asked about last
 	rev     uint64          // counts what was awaited and has come
-	shake   uint64          // counts slots that got another candidate for their position
+	forks   uint64          // counts slots that got another candidate for their position
 	awaited map[ID]struct{} // payments that are not held
 	// over are payments that the chain has finished and that have a standing: the snapshot
 	// may be of a block before, where they count.
-	over []*record
+	finalized []*record
 }
 
 // ask turns to another snapshot, to which no standing applies.
-func (s *standings) ask(snap uint64) {
+func (s *pathCache) reset(snap uint64) {
 	s.snap = snap
 	s.rev++
 	clear(s.awaited)
-	for _, rec := range s.over {
-		rec.standing, rec.citers = nil, citers{}
+	for _, rec := range s.finalized {
+		rec.path, rec.citers = nil, citers{}
 	}
-	clear(s.over)
-	s.over = s.over[:0]
+	clear(s.finalized)
+	s.finalized = s.finalized[:0]
 }
 
 // arrived notes that a payment has come.
-func (s *standings) arrived(id ID) {
+func (s *pathCache) arrived(id ID) {
 	if _, awaited := s.awaited[id]; awaited {
 		delete(s.awaited, id)
 		s.rev++
@@ -79,7 +79,7 @@ func (s *standings) arrived(id ID) {
 }
 
 // resolved notes that a payment is promised or certified, or has a QC.
-func (s *standings) resolved(rec *record) {
+func (s *pathCache) resolved(rec *record) {
 	if rec.awaited {
 		rec.awaited = false
 		s.rev++
@@ -88,11 +88,11 @@ func (s *standings) resolved(rec *record) {
 
 // hold follows up that a payment has become a candidate for the position of its slot: it is
 // promised or certified.
-func (b *Board) hold(rec *record) {
-	b.standings.resolved(rec)
+func (b *Board) noteProtected(rec *record) {
+	b.paths.resolved(rec)
 	for _, other := range rec.lane.at(rec.tx.env.Seq) {
 		if other != rec && other.protected() {
-			b.standings.shake++
+			b.paths.forks++
 		}
 	}
 	rec.lane.view.note(rec)
@@ -117,8 +117,8 @@ type evaluation struct {
 }
 
 func newEvaluation(b *Board, c *Committee, snap *Snapshot) *evaluation {
-	if b.standings.snap != snap.id {
-		b.standings.ask(snap.id)
+	if b.paths.snap != snap.id {
+		b.paths.reset(snap.id)
 	}
 	return &evaluation{board: b, committee: c, snap: snap}
 }
@@ -152,18 +152,18 @@ func (e *evaluation) needs() error {
 }
 
 // holds reports whether a standing is still that of its payment.
-func (e *evaluation) holds(s *standing) bool {
-	return s != nil && s.snap == e.snap.id && s.shake == e.board.standings.shake &&
-		(s.settled || s.rev == e.board.standings.rev+e.snap.filled)
+func (e *evaluation) isCurrent(s *pathState) bool {
+	return s != nil && s.snap == e.snap.id && s.forks == e.board.paths.forks &&
+		(s.stable || s.rev == e.board.paths.rev+e.snap.filled)
 }
 
 // stand returns the standing of a payment that the chain has not executed. It is nil if the
 // snapshot lacks something.
-func (e *evaluation) stand(rec *record) *standing {
+func (e *evaluation) pathOf(rec *record) *pathState {
 	todo := []*record{rec}
 	for len(todo) > 0 {
 		r := todo[len(todo)-1]
-		if e.holds(r.standing) {
+		if e.isCurrent(r.path) {
 			todo = todo[:len(todo)-1]
 			continue
 		}
@@ -173,12 +173,12 @@ func (e *evaluation) stand(rec *record) *standing {
 		}
 		before := len(todo)
 		if r.tx.env.Seq > account.Nonce {
-			if below := r.lane.predecessor(r); below != nil && !e.holds(below.standing) {
+			if below := r.lane.predecessor(r); below != nil && !e.isCurrent(below.path) {
 				todo = append(todo, below)
 			}
 		}
 		for _, id := range r.tx.env.Parents {
-			if q := e.board.records[id]; q != nil && e.worth(q, r) == creditPending && !e.holds(q.standing) {
+			if q := e.board.records[id]; q != nil && e.precheck(q, r) == creditPending && !e.isCurrent(q.path) {
 				todo = append(todo, q)
 			}
 		}
@@ -188,35 +188,35 @@ func (e *evaluation) stand(rec *record) *standing {
 		if len(e.needLanes) > 0 {
 			return nil
 		}
-		s := e.put(r, account)
+		s := e.extend(r, account)
 		if s == nil {
 			return nil
 		}
-		if r.final && r.standing == nil {
-			e.board.standings.over = append(e.board.standings.over, r)
+		if r.final && r.path == nil {
+			e.board.paths.finalized = append(e.board.paths.finalized, r)
 		}
-		r.standing = s
+		r.path = s
 	}
-	return rec.standing
+	return rec.path
 }
 
 // put computes a payment's standing from that of the payment below it and those of the
 // credits that it cites. It returns nil if the snapshot lacks something: a standing without that credit
 // would be reused by a later decision, which would then not ask for the missing state.
-func (e *evaluation) put(r *record, account Account) *standing {
+func (e *evaluation) extend(r *record, account Account) *pathState {
 	b, env := e.board, &r.tx.env
-	s := &standing{snap: e.snap.id, shake: b.standings.shake, rev: b.standings.rev + e.snap.filled, settled: true, depth: 1, first: r}
+	s := &pathState{snap: e.snap.id, forks: b.paths.forks, rev: b.paths.rev + e.snap.filled, stable: true, depth: 1, first: r}
 	if env.Seq == account.Nonce {
 		s.linked = env.Prev == account.Tip || opensGeneration(r.tx)
 		s.held = true
 		s.branch = &branch{from: env.Seq}
 	} else if below := r.lane.predecessor(r); below == nil {
-		s.settled = false
-		b.standings.awaited[env.Prev] = struct{}{}
+		s.stable = false
+		b.paths.awaited[env.Prev] = struct{}{}
 		s.branch = &branch{from: env.Seq}
 	} else {
-		p := below.standing
-		s.linked, s.held, s.settled, s.depth = p.linked, p.held, p.settled, p.depth
+		p := below.path
+		s.linked, s.held, s.stable, s.depth = p.linked, p.held, p.stable, p.depth
 		s.in, s.out, s.credit = p.in, p.out, p.credit
 		if p.expiry() <= env.ValidBefore {
 			s.first = p.first
@@ -229,7 +229,7 @@ func (e *evaluation) put(r *record, account Account) *standing {
 	}
 	s.out.Add(&s.out, new(env.Debit()))
 	if !r.protected() {
-		s.held, s.settled, r.awaited = false, false, true
+		s.held, s.stable, r.awaited = false, false, true
 	}
 	s.held = s.held && r.lane.position(env.Seq, env.Restart, e.committee) == r
 	unread := false
@@ -244,10 +244,10 @@ func (e *evaluation) put(r *record, account Account) *standing {
 
 // cite adds a credit to the standing of a payment that cites it, unless the path has it. It returns the
 // credit's state.
-func (e *evaluation) cite(s *standing, r *record, id ID) creditState {
+func (e *evaluation) cite(s *pathState, r *record, id ID) creditState {
 	q, state := e.credit(id, r)
 	if state.open() {
-		s.settled = false
+		s.stable = false
 	}
 	if state != creditPending || e.cited(q, r, s.branch) {
 		return state
@@ -260,10 +260,10 @@ func (e *evaluation) cite(s *standing, r *record, id ID) creditState {
 }
 
 // count adds a credit.
-func (s *standing) count(q *record) {
+func (s *pathState) count(q *record) {
 	s.in.Add(&s.in, &q.tx.env.Amount)
-	s.depth = max(s.depth, q.standing.depth+1)
-	if s.credit == nil || q.standing.expiry() < s.credit.standing.expiry() {
+	s.depth = max(s.depth, q.path.depth+1)
+	if s.credit == nil || q.path.expiry() < s.credit.path.expiry() {
 		s.credit = q
 	}
 }
@@ -274,7 +274,7 @@ func (e *evaluation) cited(q, r *record, on *branch) bool {
 		q.citers = citers{snap: e.snap.id}
 	}
 	for _, c := range q.citers.by {
-		if c != r && c.lane == r.lane && c.standing != nil && on.has(c, r.tx.env.Seq) {
+		if c != r && c.lane == r.lane && c.path != nil && on.has(c, r.tx.env.Seq) {
 			return true
 		}
 	}
@@ -284,7 +284,7 @@ func (e *evaluation) cited(q, r *record, on *branch) bool {
 // has reports whether a payment below seq is on a branch, or below it.
 func (b *branch) has(c *record, seq uint64) bool {
 	for ; b != nil; b = b.below {
-		if c.standing.branch == b && c.tx.env.Seq < seq {
+		if c.path.branch == b && c.tx.env.Seq < seq {
 			return true
 		}
 		seq = min(seq, b.from)
@@ -296,51 +296,51 @@ func (b *branch) has(c *record, seq uint64) bool {
 type creditState uint8
 
 const (
-	creditUnread   creditState = iota // the snapshot lacks its lane, or whether it can be paid
-	creditUnknown                     // its FastPayTx or its QC is not held
-	creditExecuted                    // the balance has it
-	creditForeign                     // of another committee
-	creditStranger                    // it does not pay who cites it, or not where it is cited from
-	creditRefused                     // its token or its payee refuses it
-	creditDead                        // its expiry has been reached
-	creditUnsound                     // its path is broken or not covered
-	creditDoubtful                    // the same, as far as is known
-	creditPending                     // counts in full
+	creditUnread     creditState = iota // the snapshot lacks its lane, or whether it can be paid
+	creditUnknown                       // its FastPayTx or its QC is not held
+	creditExecuted                      // the balance has it
+	creditForeign                       // of another committee
+	creditMismatched                    // it does not pay who cites it, or not where it is cited from
+	creditRefused                       // its token or its payee refuses it
+	creditExpired                       // its expiry has been reached
+	creditUncovered                     // its path is broken or not covered
+	creditUndecided                     // the same, as far as is known
+	creditPending                       // counts in full
 )
 
 // open reports whether further evidence can make a credit count.
 func (s creditState) open() bool {
-	return s == creditUnknown || s == creditDoubtful
+	return s == creditUnknown || s == creditUndecided
 }
 
 // credit evaluates a payment that r cites. Payments cite by hash, so there is no cycle.
 func (e *evaluation) credit(id ID, r *record) (*record, creditState) {
 	q := e.board.records[id]
 	if q == nil {
-		e.board.standings.awaited[id] = struct{}{}
+		e.board.paths.awaited[id] = struct{}{}
 		return nil, creditUnknown
 	}
-	if state := e.worth(q, r); state != creditPending {
+	if state := e.precheck(q, r); state != creditPending {
 		return q, state
 	}
-	s := e.stand(q)
+	s := e.pathOf(q)
 	if s == nil {
 		return q, creditUnread
 	}
 	account, _ := e.account(q.lane) // its standing has read it
 	switch {
 	case e.snap.block.Time >= s.expiry():
-		return q, creditDead
+		return q, creditExpired
 	case s.linked && s.covers(&account.Balance, new(uint256.Int)) && s.depth <= MaxDepth:
-		return q, e.accepted(q)
-	case s.settled:
-		return q, creditUnsound
+		return q, e.checkCreditPolicy(q)
+	case s.stable:
+		return q, creditUncovered
 	}
-	return q, creditDoubtful
+	return q, creditUndecided
 }
 
 // accepted evaluates whether the chain will let a credit reach its payee.
-func (e *evaluation) accepted(q *record) creditState {
+func (e *evaluation) checkCreditPolicy(q *record) creditState {
 	switch refusal, known := e.policy(q.tx); {
 	case !known:
 		return creditUnread
@@ -352,7 +352,7 @@ func (e *evaluation) accepted(q *record) creditState {
 
 // worth evaluates as much of a cited payment as needs no standing: it may count if the
 // answer is creditPending.
-func (e *evaluation) worth(q, r *record) creditState {
+func (e *evaluation) precheck(q, r *record) creditState {
 	account, ok := e.account(q.lane)
 	env := &q.tx.env
 	switch {
@@ -366,9 +366,9 @@ func (e *evaluation) worth(q, r *record) creditState {
 		q.awaited = true
 		return creditUnknown
 	case e.snap.block.Time >= env.ValidBefore:
-		return creditDead
+		return creditExpired
 	case env.Recipient != r.tx.env.Sender || env.Asset != r.tx.env.Asset || env.Payout:
-		return creditStranger
+		return creditMismatched
 	}
 	return creditPending
 }

@@ -72,9 +72,9 @@ func (l *Ledger) plan(lane Lane, snap *Snapshot, amount *uint256.Int, until uint
 	if err := e.needs(); err != nil {
 		return Plan{}, err
 	}
-	s := standing{}
+	s := pathState{}
 	if top != nil {
-		s = *top.standing
+		s = *top.path
 	}
 	var spare []*record
 	if funds || amount != nil && !s.covers(&account.Balance, amount) {
@@ -94,7 +94,7 @@ func (l *Ledger) plan(lane Lane, snap *Snapshot, amount *uint256.Int, until uint
 		return plan, slotErr
 	}
 	if s.credit != nil {
-		plan.Expiry = s.credit.standing.expiry()
+		plan.Expiry = s.credit.path.expiry()
 	}
 	if amount == nil {
 		return plan, nil
@@ -105,7 +105,7 @@ func (l *Ledger) plan(lane Lane, snap *Snapshot, amount *uint256.Int, until uint
 		}
 		plan.Parents = append(plan.Parents, c.tx.id)
 		s.count(c)
-		plan.Expiry = s.credit.standing.expiry()
+		plan.Expiry = s.credit.path.expiry()
 	}
 	if !s.covers(&account.Balance, amount) {
 		return plan, e.shortfall(&plan.Funds, amount)
@@ -159,7 +159,7 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 		return plan, nil, nil
 	}
 	plan.Seq, plan.Prev = top.tx.env.Seq+1, top.tx.id
-	if top.standing.expiry() <= now {
+	if top.path.expiry() <= now {
 		return plan, top, Errorf("%w: a payment of the lane expired unexecuted: the lane restarts when the last one expires at %v, it is %d",
 			TemporaryUnavailable, ChainTime("until", last), ChainTime("now", now))
 	}
@@ -174,7 +174,7 @@ func (l *Ledger) topOf(e *evaluation, lane *laneRecords, g *generation, nonce ui
 		if at == nil {
 			continue
 		}
-		s := e.stand(at)
+		s := e.pathOf(at)
 		if s == nil {
 			return nil
 		}
@@ -187,7 +187,7 @@ func (l *Ledger) topOf(e *evaluation, lane *laneRecords, g *generation, nonce ui
 
 // uncited returns the pending credits of a lane's account that none of its
 // pending payments cites and that live until a time at least, the largest first.
-func (e *evaluation) uncited(lane Lane, records *laneRecords, top *standing, seq, until uint64) []*record {
+func (e *evaluation) uncited(lane Lane, records *laneRecords, top *pathState, seq, until uint64) []*record {
 	account := e.board.accounts[lane.Sender]
 	if account == nil {
 		return nil
@@ -199,14 +199,14 @@ func (e *evaluation) uncited(lane Lane, records *laneRecords, top *standing, seq
 			return true
 		}
 		q, state := e.credit(rec.tx.id, next)
-		if state == creditPending && q.standing.expiry() >= until && !e.cited(q, next, top.branch) {
+		if state == creditPending && q.path.expiry() >= until && !e.cited(q, next, top.branch) {
 			out = append(out, q)
 		}
 		return true
 	}
 	account.received.each(look)
 	// The board may know of final blocks that the snapshot is not at yet.
-	for rec := account.past.last; rec != nil && rec.usedAfter(e.snap.block.Number); rec = rec.links[byPayee].prev {
+	for rec := account.receivedFinal.last; rec != nil && rec.usedAfter(e.snap.block.Number); rec = rec.links[byPayee].prev {
 		look(rec)
 	}
 	slices.SortFunc(out, func(a, b *record) int {
@@ -216,7 +216,7 @@ func (e *evaluation) uncited(lane Lane, records *laneRecords, top *standing, seq
 }
 
 // fundsOf sums up.
-func (e *evaluation) fundsOf(lane Lane, account Account, top *standing, spare []*record) Funds {
+func (e *evaluation) fundsOf(lane Lane, account Account, top *pathState, spare []*record) Funds {
 	f := top.funds(account)
 	f.Fees = e.committee.Fees()
 	for i, c := range spare {
@@ -235,7 +235,7 @@ func (e *evaluation) fundsOf(lane Lane, account Account, top *standing, spare []
 }
 
 // funds returns an account's funds, counting only the credits that its pending payments cite.
-func (s *standing) funds(account Account) Funds {
+func (s *pathState) funds(account Account) Funds {
 	f := Funds{Confirmed: account.Balance, CertifiedIn: s.in.ToBig(), CertifiedOut: s.out.ToBig(), Spendable: account.Balance.ToBig()}
 	f.Spendable.Add(f.Spendable, f.CertifiedIn).Sub(f.Spendable, f.CertifiedOut)
 	f.SpendableInAll = new(big.Int).Set(f.Spendable)

@@ -29,10 +29,10 @@ func (p *Promise) Encode() []byte {
 // since changed what payments it takes. An error that wraps [WrongCommittee]
 // means that the file no longer lists the promise's committee.
 func (r *Rules) ParsePromise(data []byte) (*Promise, error) {
-	return r.parsePromise(data, nothing{}, nil, func(ID) bool { return false })
+	return r.parsePromise(data, noMemory{}, nil, func(ID) bool { return false })
 }
 
-func (r *Rules) parsePromise(data []byte, held Memory, roots *roots, proved func(ID) bool) (*Promise, error) {
+func (r *Rules) parsePromise(data []byte, held Memory, sigs *sigCache, proved func(ID) bool) (*Promise, error) {
 	var body promiseBody
 	if err := decode("promise", data, &body); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (r *Rules) parsePromise(data []byte, held Memory, roots *roots, proved func
 		if id, ok := r.paymentOf(raw); ok && proved(id) {
 			continue
 		}
-		qc, err := r.parseQC(raw, held, roots)
+		qc, err := r.parseQC(raw, held, sigs)
 		if err != nil {
 			return nil, fmt.Errorf("QC %d of the promise: %w", i, err)
 		}

@@ -32,13 +32,13 @@ type Snapshot struct {
 	id       uint64 // tells it from every other one
 	filled   uint64 // how often something was filled in
 	block    Block
-	accounts map[common.Hash]holder // by lane id
-	tokens   map[purse]struct{}     // of those lanes
+	accounts map[common.Hash]ownedAccount // by lane id
+	tokens   map[chainAsset]struct{}      // of those lanes
 	policies map[Transfer]error
 }
 
 // holder is a lane's state with whose it is.
-type holder struct {
+type ownedAccount struct {
 	Account
 	owner common.Address
 }
@@ -48,7 +48,7 @@ type holder struct {
 var snapshots atomic.Uint64
 
 // purse is what the lanes of different owners have in common.
-type purse struct {
+type chainAsset struct {
 	chainID uint64
 	asset   common.Address
 }
@@ -63,7 +63,7 @@ type Transfer struct {
 func NewSnapshot(block Block) *Snapshot {
 	return &Snapshot{
 		id: snapshots.Add(1), block: block,
-		accounts: make(map[common.Hash]holder), tokens: make(map[purse]struct{}), policies: make(map[Transfer]error),
+		accounts: make(map[common.Hash]ownedAccount), tokens: make(map[chainAsset]struct{}), policies: make(map[Transfer]error),
 	}
 }
 
@@ -81,8 +81,8 @@ func (s *Snapshot) SetAccount(l Lane, a Account) {
 	if len(s.accounts) >= MaxSnapshot {
 		clear(s.accounts)
 	}
-	s.accounts[l.ID()] = holder{a, l.Sender}
-	s.tokens[purse{l.ChainID, l.Asset}] = struct{}{}
+	s.accounts[l.ID()] = ownedAccount{a, l.Sender}
+	s.tokens[chainAsset{l.ChainID, l.Asset}] = struct{}{}
 	s.filled++
 }
 
@@ -120,12 +120,12 @@ func (s *Snapshot) Advance(block Block, touched []common.Address, policiesChange
 // the step does not tell of are forgotten.
 func (s *Snapshot) Follow(rules *Rules, block Block, step tx76.Progress) *Snapshot {
 	if step.Followed != nil {
-		maps.DeleteFunc(s.accounts, func(_ common.Hash, a holder) bool { return !step.Followed.Has(a.owner) })
+		maps.DeleteFunc(s.accounts, func(_ common.Hash, a ownedAccount) bool { return !step.Followed.Has(a.owner) })
 	}
-	told := make(map[common.Address]struct{}, len(step.Touched))
+	updated := make(map[common.Address]struct{}, len(step.Touched))
 	for i := range step.Balances {
 		m := &step.Balances[i]
-		told[m.Account] = struct{}{}
+		updated[m.Account] = struct{}{}
 		id := Lane{rules.ChainID(), m.Token, m.Account}.ID()
 		a, held := s.accounts[id]
 		if !held {
@@ -140,7 +140,7 @@ func (s *Snapshot) Follow(rules *Rules, block Block, step tx76.Progress) *Snapsh
 	}
 	for i := range step.Outcomes {
 		o := &step.Outcomes[i]
-		told[o.Sender] = struct{}{}
+		updated[o.Sender] = struct{}{}
 		lane, ours := rules.LaneOf(o.Sender, o.NonceKey)
 		if !ours {
 			continue
@@ -157,10 +157,10 @@ func (s *Snapshot) Follow(rules *Rules, block Block, step tx76.Progress) *Snapsh
 		a.Nonce, a.Tip = o.Nonce+1, lane.PositionOf(o)
 		s.accounts[id] = a
 	}
-	s.reconsider(step.PoliciesOf)
+	s.dropPolicies(step.PoliciesOf)
 	read := slices.Clone(step.Leaving)
 	for _, account := range step.Touched {
-		if _, known := told[account]; !known {
+		if _, known := updated[account]; !known {
 			read = append(read, account)
 		}
 	}
@@ -168,7 +168,7 @@ func (s *Snapshot) Follow(rules *Rules, block Block, step tx76.Progress) *Snapsh
 }
 
 // reconsider forgets which transfers from accounts, to them or of them may be made.
-func (s *Snapshot) reconsider(accounts []common.Address) {
+func (s *Snapshot) dropPolicies(accounts []common.Address) {
 	if len(accounts) == 0 {
 		return
 	}

@@ -52,20 +52,20 @@ func (t tree) path(i int) []common.Hash {
 
 // proof returns the hashes that lead from the leaves at some places, which ascend, to the
 // root: level by level those siblings that do not follow from the places themselves.
-func (t tree) proof(places []int) []common.Hash {
+func (t tree) proof(indexes []int) []common.Hash {
 	var proof []common.Hash
-	at := append([]int(nil), places...)
+	at := append([]int(nil), indexes...)
 	for _, level := range t[:len(t)-1] {
 		above := at[:0]
 		for i := 0; i < len(at); i++ {
-			place := at[i]
-			switch sibling := place ^ 1; {
+			index := at[i]
+			switch sibling := index ^ 1; {
 			case i+1 < len(at) && at[i+1] == sibling:
 				i++
 			case sibling < len(level):
 				proof = append(proof, level[sibling])
 			}
-			above = append(above, place/2)
+			above = append(above, index/2)
 		}
 		at = above
 	}

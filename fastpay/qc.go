@@ -29,7 +29,7 @@ type qcBody struct {
 // ParseQC decodes and verifies a QC of a committee of this network. It returns an error that wraps [WrongCommittee] if the
 // payment is valid beyond the end of its committee's epoch: the keys of a replaced committee can still sign.
 func (r *Rules) ParseQC(raw []byte) (*QC, error) {
-	qc, err := r.parseQC(raw, nothing{}, nil)
+	qc, err := r.parseQC(raw, noMemory{}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (r *Rules) ParseQC(raw []byte) (*QC, error) {
 	return qc, nil
 }
 
-func (r *Rules) parseQC(raw []byte, held Memory, roots *roots) (*QC, error) {
+func (r *Rules) parseQC(raw []byte, held Memory, sigs *sigCache) (*QC, error) {
 	body, err := decodeQC(raw)
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func (r *Rules) parseQC(raw []byte, held Memory, roots *roots) (*QC, error) {
 	if err != nil {
 		return nil, err
 	}
-	return verifyQC(c, body, held, roots)
+	return verifyQC(c, body, held, sigs)
 }
 
 // ParseQC decodes and verifies a QC with the committee alone: no chain, no
@@ -61,7 +61,7 @@ func (c *Committee) ParseQC(raw []byte) (*QC, error) {
 	if body.CommitteeID != c.ID() {
 		return nil, refuse(WrongCommittee, "QC is of committee %s, not of %s", short(body.CommitteeID), short(c.ID()))
 	}
-	return verifyQC(c, body, nothing{}, nil)
+	return verifyQC(c, body, noMemory{}, nil)
 }
 
 func decodeQC(raw []byte) (qcBody, error) {
@@ -86,7 +86,7 @@ func decodeQC(raw []byte) (qcBody, error) {
 }
 
 // verifyQC checks form, payer's signature, every certificate and the weight.
-func verifyQC(c *Committee, body qcBody, held Memory, roots *roots) (*QC, error) {
+func verifyQC(c *Committee, body qcBody, held Memory, sigs *sigCache) (*QC, error) {
 	var txb txBody
 	envelope, err := txb.decode(body.Tx)
 	if err != nil {
@@ -110,7 +110,7 @@ func verifyQC(c *Committee, body qcBody, held Memory, roots *roots) (*QC, error)
 		if i > 0 && cb.Signer <= body.Certificates[i-1].Signer {
 			return nil, invalid("QC: certificates do not ascend strictly by signer at %d", i)
 		}
-		cert, err := verifyCertificate(c, tx.ID(), cb, roots)
+		cert, err := verifyCertificate(c, tx.ID(), cb, sigs)
 		if err != nil {
 			return nil, err
 		}

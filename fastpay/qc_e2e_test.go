@@ -22,13 +22,13 @@ func TestLargestQC(t *testing.T) {
 	batch := append(ids(MaxBatch-1), tx.ID())
 	root, err := BatchRoot(batch)
 	noError(t, err)
-	place, _ := slices.BinarySearchFunc(batch, tx.ID(), ID.Cmp)
+	index, _ := slices.BinarySearchFunc(batch, tx.ID(), ID.Cmp)
 	one := Batch{committee: n.c, ids: batch}
 	votes := make([]*Certificate, MaxMembers)
 	for i := range votes {
 		digest := BatchDigest(n.c.ID(), n.c.Key(i), MaxBatch, root)
 		one.signer, one.signature = i, [ed25519.SignatureSize]byte(ed25519.Sign(n.keys[n.c.ID()][i], digest[:]))
-		votes[i] = one.Certificate(place)
+		votes[i] = one.Certificate(index)
 		equal(t, "elements of a path", len(votes[i].body.Path), 10)
 	}
 

@@ -124,7 +124,7 @@ func (r *Rules) ParseQCFile(data []byte) (*QC, error) {
 	if err := json.Unmarshal(canonical, &want); err != nil {
 		return nil, fmt.Errorf("encoding QC file: %w", err)
 	}
-	if err := compare(json.NewDecoder(bytes.NewReader(data)), "", want); err != nil {
+	if err := compareJSON(json.NewDecoder(bytes.NewReader(data)), "", want); err != nil {
 		return nil, invalid("QC file does not say what the bytes say: %v", err)
 	}
 	return qc, nil
@@ -132,7 +132,7 @@ func (r *Rules) ParseQCFile(data []byte) (*QC, error) {
 
 // compare reads a value of a JSON document, which stands at a place in it, and returns the first
 // difference from what it must be. It consumes want.
-func compare(d *json.Decoder, at string, want any) error {
+func compareJSON(d *json.Decoder, at string, want any) error {
 	has, err := d.Token()
 	if err != nil {
 		return err
@@ -150,15 +150,15 @@ func compare(d *json.Decoder, at string, want any) error {
 			name := fmt.Sprint(key)
 			value, wanted := want[name]
 			if !wanted {
-				return fmt.Errorf("%s is no key of its schema, or stands there twice", below(at, name))
+				return fmt.Errorf("%s is no key of its schema, or stands there twice", joinPath(at, name))
 			}
 			delete(want, name)
-			if err := compare(d, below(at, name), value); err != nil {
+			if err := compareJSON(d, joinPath(at, name), value); err != nil {
 				return err
 			}
 		}
 		if missing := slices.Sorted(maps.Keys(want)); len(missing) > 0 {
-			return fmt.Errorf("%s is missing", below(at, missing[0]))
+			return fmt.Errorf("%s is missing", joinPath(at, missing[0]))
 		}
 	case []any:
 		if has != json.Delim('[') {
@@ -168,7 +168,7 @@ func compare(d *json.Decoder, at string, want any) error {
 			if !d.More() {
 				return fmt.Errorf("%s has %d entries, the bytes say %d", at, i, len(want))
 			}
-			if err := compare(d, fmt.Sprintf("%s[%d]", at, i), value); err != nil {
+			if err := compareJSON(d, fmt.Sprintf("%s[%d]", at, i), value); err != nil {
 				return err
 			}
 		}
@@ -189,4 +189,4 @@ func compare(d *json.Decoder, at string, want any) error {
 }
 
 // below is the place of a key in the object at a place.
-func below(at, key string) string { return strings.TrimPrefix(at+"."+key, ".") }
+func joinPath(at, key string) string { return strings.TrimPrefix(at+"."+key, ".") }

@@ -448,10 +448,10 @@ func (e *reckoning) evaluate(c *credit, id ID) creditState {
 		c.expiry = min(c.expiry, t.env.ValidBefore)
 	}
 	if e.snap.block.Time >= c.expiry {
-		return creditDead
+		return creditExpired
 	}
 	if !linked {
-		return creditUnsound
+		return creditUncovered
 	}
 	credits, rest := e.balance(path, account)
 	c.depth = 1
@@ -459,7 +459,7 @@ func (e *reckoning) evaluate(c *credit, id ID) creditState {
 		c.depth = max(c.depth, cited.depth+1)
 	}
 	if rest.Sign() < 0 || c.depth > MaxDepth {
-		return creditUnsound
+		return creditUncovered
 	}
 	return creditPending
 }
@@ -515,7 +515,7 @@ func (e *reckoning) checkPolicy(tx *Tx) error {
 	if !known {
 		return e.needs()
 	}
-	return forbidden(refusal)
+	return policyError(refusal)
 }
 
 // agrees reports whether a decision is the reference's. The ledger looks at one payment of

@@ -144,7 +144,7 @@ func Classify(err error) Class {
 	var code Code
 	if errors.As(err, &code) {
 		if c, ok := classes[code]; ok {
-			c.Retryable = (c.Retryable || errors.As(err, new(passing))) && !errors.As(err, new(lasting))
+			c.Retryable = (c.Retryable || errors.As(err, new(temporary))) && !errors.As(err, new(permanent))
 			return c
 		}
 	}
@@ -175,18 +175,18 @@ func (r *Reject) Error() string { return r.Text }
 func (r *Reject) Unwrap() error { return r.Code }
 
 // Lasting marks a refusal that no later block ends although its code says otherwise.
-func Lasting(err error) error { return lasting{err} }
+func Lasting(err error) error { return permanent{err} }
 
-type lasting struct{ error }
+type permanent struct{ error }
 
 // Unwrap returns the refusal.
-func (l lasting) Unwrap() error { return l.error }
+func (l permanent) Unwrap() error { return l.error }
 
 // passing marks a refusal that a later block can end although its code says otherwise.
-type passing struct{ error }
+type temporary struct{ error }
 
 // Unwrap returns the refusal.
-func (p passing) Unwrap() error { return p.error }
+func (p temporary) Unwrap() error { return p.error }
 
 // refuse returns an error of the code whose text starts with the code.
 func refuse(code Code, format string, args ...any) error {

@@ -44,8 +44,8 @@ type Rules struct {
 	assets map[common.Address]Asset
 	keys   map[uint256.Int]common.Address // assets by the nonce key of their payment lanes
 
-	growing sync.Mutex // held by who replaces offices
-	offices atomic.Pointer[offices]
+	epochsMu sync.Mutex // held by who replaces offices
+	epochs   atomic.Pointer[epochs]
 }
 
 // NewRules checks and builds the rules.
@@ -54,9 +54,9 @@ func NewRules(cfg Config) (*Rules, error) {
 		cfg.LeastSettle = cfg.MinSettle
 	}
 	r := &Rules{cfg: cfg, assets: make(map[common.Address]Asset), keys: make(map[uint256.Int]common.Address)}
-	now := &offices{
+	now := &epochs{
 		committees: cfg.Committees, byID: make(map[common.Hash]*Committee),
-		sponsors: make(map[common.Address]bool), relieved: make(map[common.Hash]uint64),
+		sponsors: make(map[common.Address]bool), replacedAt: make(map[common.Hash]uint64),
 	}
 	if len(cfg.Committees) == 0 {
 		return nil, fmt.Errorf("rules: no committee")
@@ -98,7 +98,7 @@ func NewRules(cfg Config) (*Rules, error) {
 			}
 		}
 	}
-	r.offices.Store(now)
+	r.epochs.Store(now)
 	return r, nil
 }
 
@@ -137,7 +137,7 @@ func (r *Rules) committee(id common.Hash) (*Committee, error) {
 	c, ok := r.Committee(id)
 	if !ok {
 		// It may have followed, and this party hears of it in a moment.
-		return nil, passing{refuse(WrongCommittee, "committee %s is not in this network file: update it", short(id))}
+		return nil, temporary{refuse(WrongCommittee, "committee %s is not in this network file: update it", short(id))}
 	}
 	return c, nil
 }
@@ -196,7 +196,7 @@ func (r *Rules) checkPolicy(e *Envelope) error {
 	if e.Amount.Lt(&a.MinAmount) {
 		return refuse(NotPaymentTx, "amount %s is below the network's least amount %s", e.Amount.Dec(), a.MinAmount.Dec())
 	}
-	if r.offices.Load().sponsors[e.Sender] {
+	if r.epochs.Load().sponsors[e.Sender] {
 		return refuse(NotPaymentTx, "sender %s is a sponsor's account, which cannot pay through the network", e.Sender)
 	}
 	if c, ok := r.Committee(e.CommitteeID); ok && !c.traits.signsMaxFee {

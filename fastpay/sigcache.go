@@ -9,24 +9,24 @@ import (
 
 // maxRoots is the number of signatures after which the older half of what is remembered
 // goes: those of some seconds at the highest rate.
-const maxRoots = 4_096
+const maxCachedSigs = 4_096
 
 // roots remembers whose signatures over roots of batches have been verified: a batch comes
 // as a whole, as excerpts and as certificates, and its one signature costs more than all
 // the rest of it. nil remembers nothing. Safe for concurrent use.
-type roots struct {
+type sigCache struct {
 	mu         sync.Mutex // guards what follows
 	young, old map[common.Hash]struct{}
 }
 
 // trusted are the roots of what this peer verified before it stored it: their signatures are
 // taken for good.
-var trusted = new(roots)
+var skipVerify = new(sigCache)
 
-func newRoots() *roots { return &roots{young: make(map[common.Hash]struct{})} }
+func newSigCache() *sigCache { return &sigCache{young: make(map[common.Hash]struct{})} }
 
 // verify reports whether a member signed the root of a batch.
-func (r *roots) verify(c *Committee, signer, count int, root common.Hash, signature *[64]byte) bool {
+func (r *sigCache) verify(c *Committee, signer, count int, root common.Hash, signature *[64]byte) bool {
 	digest := c.scheme.voteDigest(c, c.Key(signer), count, root)
 	if r == nil {
 		return c.scheme.verifyVote(c, signer, digest, *signature)
@@ -47,7 +47,7 @@ func (r *roots) verify(c *Committee, signer, count int, root common.Hash, signat
 	return true
 }
 
-func (r *roots) has(key common.Hash) bool {
+func (r *sigCache) has(key common.Hash) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_, young := r.young[key]
@@ -55,11 +55,11 @@ func (r *roots) has(key common.Hash) bool {
 	return young || old
 }
 
-func (r *roots) add(key common.Hash) {
+func (r *sigCache) add(key common.Hash) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.young) >= maxRoots/2 {
-		r.young, r.old = make(map[common.Hash]struct{}, maxRoots/2), r.young
+	if len(r.young) >= maxCachedSigs/2 {
+		r.young, r.old = make(map[common.Hash]struct{}, maxCachedSigs/2), r.young
 	}
 	r.young[key] = struct{}{}
 }

@@ -16,7 +16,7 @@ const MaxSuccession = MaxProposal + 80<<10
 // more to know the other, and no chain. Immutable; safe for concurrent use.
 type Succession struct {
 	proposal *Proposal
-	words    []Word
+	votes    []Word
 	raw      []byte
 }
 
@@ -30,7 +30,7 @@ type Word struct {
 // successionBody is the RLP form of a succession.
 type successionBody struct {
 	Content rlp.RawValue // of the proposal
-	Words   []Word       // ascending by signer
+	Votes   []Word       // ascending by signer
 }
 
 // SuccessionDigest is what a member of a committee signs with Ed25519 once the successor's office has begun.
@@ -69,15 +69,15 @@ func (c *Committee) VerifyWordFor(p *Proposal, w Word) error {
 
 // NewSuccession puts together what verified words say. They ascend by signer. It returns nil if they weigh less
 // than the quorum.
-func (c *Committee) NewSuccession(p *Proposal, words []Word) *Succession {
+func (c *Committee) NewSuccession(p *Proposal, votes []Word) *Succession {
 	weight := uint64(0)
-	for _, w := range words {
+	for _, w := range votes {
 		weight += c.Weight(int(w.Signer))
 	}
 	if weight < c.Quorum() {
 		return nil
 	}
-	return &Succession{p, slices.Clone(words), encode(&successionBody{p.content, words})}
+	return &Succession{p, slices.Clone(votes), encode(&successionBody{p.content, votes})}
 }
 
 // ParseSuccession decodes and verifies which committee has followed this one.
@@ -97,8 +97,8 @@ func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 		return nil, err
 	}
 	weight := uint64(0)
-	for i, w := range body.Words {
-		if i > 0 && w.Signer <= body.Words[i-1].Signer {
+	for i, w := range body.Votes {
+		if i > 0 && w.Signer <= body.Votes[i-1].Signer {
 			return nil, invalid("succession: signatures do not ascend strictly by signer at %d", i)
 		}
 		if err := c.VerifyWordFor(p, w); err != nil {
@@ -109,7 +109,7 @@ func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 	if weight < c.Quorum() {
 		return nil, invalid("succession weighs %d of %d, the quorum is %d", weight, c.Total(), c.Quorum())
 	}
-	return &Succession{p, body.Words, raw}, nil
+	return &Succession{p, body.Votes, raw}, nil
 }
 
 // Proposal is what was chosen, with the new committee.
@@ -118,7 +118,7 @@ func (s *Succession) Proposal() *Proposal { return s.proposal }
 // VaultWords returns the part of each word that the contract of a vault reads, ascending by signer; none without a vault.
 // Do not modify the signatures.
 func (s *Succession) VaultWords() (parts []Word) {
-	for _, w := range s.words {
+	for _, w := range s.votes {
 		if len(w.Signature) > ed25519.SignatureSize {
 			parts = append(parts, Word{w.Signer, w.Signature[ed25519.SignatureSize:]})
 		}

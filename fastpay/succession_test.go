@@ -184,12 +184,12 @@ func TestStrangersDriveNoMemberOut(t *testing.T) {
 	election.Read(2_000, e.approve(p, 0, 1), e.proposal)
 	for block := range 3 {
 		var flood []Approval
-		for i := range maxStrangers / 2 {
+		for i := range maxOutsiders / 2 {
 			flood = append(flood, Approval{common.Address{0xff, byte(block), byte(i >> 8), byte(i)}, common.Hash{1}})
 		}
 		election.Read(2_001, flood, e.proposal)
 	}
-	equal(t, "approvals", len(election.State().Approvals), 2+maxStrangers)
+	equal(t, "approvals", len(election.State().Approvals), 2+maxOutsiders)
 	if chosen, _ := election.Read(2_002, e.approve(p, 2), e.proposal); chosen != p {
 		t.Errorf("chosen is %v", chosen)
 	}

@@ -106,7 +106,7 @@ func (r *Rules) checkEnvelope(e *Envelope, policy func(*Envelope) error) (*Commi
 // ParseTx decodes and verifies a FastPayTx: canonical form, a known committee,
 // the rules of the network, and the payer's signature.
 func (r *Rules) ParseTx(raw []byte) (*Tx, error) {
-	return r.parseTx(raw, r.checkPolicy, nothing{})
+	return r.parseTx(raw, r.checkPolicy, noMemory{})
 }
 
 // parseTx asks a policy once the form is good and before the signature is

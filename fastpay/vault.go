@@ -90,7 +90,7 @@ func VaultVoter(key *ecdsa.PrivateKey) [32]byte {
 }
 
 // words joins what Solidity's abi.encode puts one after the other.
-func abiWords(all ...common.Hash) []byte { return joined(all) }
+func abiWords(all ...common.Hash) []byte { return concatHashes(all) }
 
 func addressWord(a common.Address) common.Hash { return common.BytesToHash(a[:]) }
 
@@ -120,7 +120,7 @@ func domainOf(chainID uint64, t *terms) common.Hash {
 func (e *Envelope) VaultContext() common.Hash {
 	parents := noParents
 	if len(e.Parents) > 0 {
-		parents = crypto.Keccak256Hash(joined(e.Parents))
+		parents = crypto.Keccak256Hash(concatHashes(e.Parents))
 	}
 	return crypto.Keccak256Hash(abiWords(vaultContext, e.Prev, wordOf(e.Restart), parents, e.Note))
 }

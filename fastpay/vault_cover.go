@@ -38,7 +38,7 @@ func (b *Board) payeeClosure(id ID, max int) closure {
 type cover struct {
 	flows   map[Lane]*flow
 	unread  bool
-	lacking []ID // payments that may lead to money which is missing
+	missing []ID // payments that may lead to money which is missing
 }
 
 func newCover() *cover { return &cover{flows: make(map[Lane]*flow)} }
@@ -86,7 +86,7 @@ func (c *closure) countArrived(p *flow, rec *record) {
 }
 
 // pays books a payment, and reports false if its payer lacks the money even with what executed payments below it cite.
-func (c *closure) pays(rec *record) bool {
+func (c *closure) debit(rec *record) bool {
 	b, env, lane := c.board, &rec.tx.env, rec.lane
 	payer := c.cover.flow(lane.lane)
 	if payer.lowest == nil {
@@ -105,10 +105,10 @@ func (c *closure) pays(rec *record) bool {
 				return false
 			}
 		}
-	case known && h.outlasts(b) && payer.covered(h):
+	case known && h.stillValid(b) && payer.covered(h):
 	default:
 		c.cover.unread, lane.holdingWanted = true, true
-		b.chain.asking[lane] = struct{}{}
+		b.chain.toQuery[lane] = struct{}{}
 	}
 	if !env.Payout {
 		payee := c.cover.flow(Lane{ChainID: env.ChainID, Asset: env.Asset, Sender: env.Recipient})
@@ -125,13 +125,13 @@ func (c *closure) searchBelow(p *flow) bool {
 	}
 	below := c.board.records[p.executed]
 	if below == nil || below.lane != p.lowest.lane {
-		c.cover.lacking = append(c.cover.lacking, p.executed)
+		c.cover.missing = append(c.cover.missing, p.executed)
 		return false
 	}
 	p.executed = below.tx.env.Prev
 	p.searched++
 	c.countArrived(p, below)
-	c.board.indebt(below)
+	c.board.carryCitations(below)
 	return c.addCredits(p.lowest, below.tx.env.Parents)
 }
 
@@ -145,7 +145,7 @@ type holding struct {
 }
 
 // outlasts reports whether no exit can have emptied the account since it was read.
-func (h *holding) outlasts(b *Board) bool {
+func (h *holding) stillValid(b *Board) bool {
 	return !h.Exiting && b.chain.latest.Time < h.at.Time+b.rules.MaxLife()
 }
 
@@ -157,16 +157,16 @@ func (b *Board) NoteHolding(l Lane, read tx76.Holding, at Block) {
 	}
 	b.chain.updates++
 	lane.holding = &holding{Holding: read, at: at, traits: b.rules.Committees()[0].traits}
-	lane.spend()
+	lane.applyDebits()
 	// A lane that is not known up to its nonce would be asked about again at once, with the same answer.
 	if lane.holdingWanted && lane.holding.Nonce >= lane.nonce {
 		lane.holdingWanted = false
-		b.bumpSlot(lane, lane.holding.Nonce)
+		b.markSlotChanged(lane, lane.holding.Nonce)
 	}
 }
 
 // spend takes what blocks have executed off the lane's holding.
-func (l *laneRecords) spend() {
+func (l *laneRecords) applyDebits() {
 	for h := l.holding; h != nil; h.Nonce++ {
 		var amount *uint256.Int
 		switch u := l.use(h.Nonce); {

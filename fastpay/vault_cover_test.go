@@ -31,7 +31,7 @@ func (p payee) block(seconds uint64, txs ...*Tx) {
 		view.Finalized = p.Finalized()
 	}
 	for _, tx := range txs {
-		u := use{block: &at, payment: tx}
+		u := slotUse{block: &at, payment: tx}
 		view.Outcomes = append(view.Outcomes, u.outcome(&laneRecords{lane: tx.Lane()}, p.n.c, tx.Seq()))
 	}
 	p.ApplyChain(view)

@@ -17,7 +17,7 @@ const MaxList = 256
 
 // ListDigest is what members sign for a list of at least one payment.
 func (c *Committee) ListDigest(ids []ID) common.Hash {
-	return crypto.Keccak256Hash(abiWords(vaultList, c.id, crypto.Keccak256Hash(joined(ids))))
+	return crypto.Keccak256Hash(abiWords(vaultList, c.id, crypto.Keccak256Hash(concatHashes(ids))))
 }
 
 // SignList signs a list with a member's key; see [Board.MayCosign].

@@ -64,7 +64,7 @@ func (vaultScheme) txID(c *Committee, e Envelope, _ []byte) ID {
 		fields[0] = vaultPaymentV2
 		fields = append(fields, e.Fee.Bytes32())
 	}
-	body := crypto.Keccak256Hash(joined(append(fields, wordOf(payout), wordOf(e.ValidBefore), e.VaultContext())))
+	body := crypto.Keccak256Hash(concatHashes(append(fields, wordOf(payout), wordOf(e.ValidBefore), e.VaultContext())))
 	return crypto.Keccak256Hash([]byte{0x19, 0x01}, domain[:], body[:])
 }
 

@@ -195,7 +195,7 @@ func makeVectors(t testing.TB) goldenVectors {
 
 // vectorOfChange has the network's first committee sign for one of the members of the second, which is at a
 // place in the vectors.
-func vectorOfChange(t testing.TB, n *network, next *Committee, place int) changeVector {
+func vectorOfChange(t testing.TB, n *network, next *Committee, index int) changeVector {
 	var seats []Seat
 	for i := range next.Len() {
 		seat := Seat{Name: fmt.Sprintf("new-%d", i), Sponsor: account(50 + i), Addresses: []string{fmt.Sprintf("/ip4/10.0.0.%d/tcp/9000", i+1)}}
@@ -212,7 +212,7 @@ func vectorOfChange(t testing.TB, n *network, next *Committee, place int) change
 	}
 	s, err := n.c.ParseSuccession(n.c.NewSuccession(p, words).Encode())
 	noError(t, err)
-	return changeVector{Before: 0, After: place, Proposal: p.Hash(), Succession: s.Encode()}
+	return changeVector{Before: 0, After: index, Proposal: p.Hash(), Succession: s.Encode()}
 }
 
 // certificateOf is the certificate of one payment of a batch.

@@ -12,22 +12,22 @@ type Memory interface {
 type Verifier struct {
 	rules *Rules
 	held  Memory
-	roots *roots
+	sigs  *sigCache
 }
 
 // NewVerifier returns the verifier of one peer. held may be nil: then only the signatures
 // of votes are remembered.
 func NewVerifier(rules *Rules, held Memory) *Verifier {
 	if held == nil {
-		held = nothing{}
+		held = noMemory{}
 	}
-	return &Verifier{rules, held, newRoots()}
+	return &Verifier{rules, held, newSigCache()}
 }
 
 // nothing is the memory of a peer that has none.
-type nothing struct{}
+type noMemory struct{}
 
-func (nothing) Tx(ID) (*Tx, bool) { return nil, false }
+func (noMemory) Tx(ID) (*Tx, bool) { return nil, false }
 
 // Rules are the rules of the peer's network.
 func (v *Verifier) Rules() *Rules { return v.rules }
@@ -71,23 +71,23 @@ func (v *Verifier) ParsePayment(item []byte) (Payment, error) {
 }
 
 // ParseQC does what [Rules.ParseQC] does.
-func (v *Verifier) ParseQC(raw []byte) (*QC, error) { return v.rules.parseQC(raw, v.held, v.roots) }
+func (v *Verifier) ParseQC(raw []byte) (*QC, error) { return v.rules.parseQC(raw, v.held, v.sigs) }
 
 // ParseBatch does what [Rules.ParseBatch] does.
-func (v *Verifier) ParseBatch(raw []byte) (*Batch, error) { return v.rules.parseBatch(raw, v.roots) }
+func (v *Verifier) ParseBatch(raw []byte) (*Batch, error) { return v.rules.parseBatch(raw, v.sigs) }
 
 // ParseExcerpt does what [Rules.ParseExcerpt] does.
 func (v *Verifier) ParseExcerpt(raw []byte) (*Excerpt, error) {
-	return v.rules.parseExcerpt(raw, v.roots)
+	return v.rules.parseExcerpt(raw, v.sigs)
 }
 
 // ParseCertificate does what [Rules.ParseCertificate] does.
 func (v *Verifier) ParseCertificate(committee, id ID, raw []byte) (*Certificate, error) {
-	return v.rules.parseCertificate(committee, id, raw, v.roots)
+	return v.rules.parseCertificate(committee, id, raw, v.sigs)
 }
 
 // ParsePromise does what [Rules.ParsePromise] does, but leaves out the QCs of payments for
 // which proved is true.
 func (v *Verifier) ParsePromise(data []byte, proved func(ID) bool) (*Promise, error) {
-	return v.rules.parsePromise(data, v.held, v.roots, proved)
+	return v.rules.parsePromise(data, v.held, v.sigs, proved)
 }

@@ -40,7 +40,7 @@ func TestVerifierVerifiesOnce(t *testing.T) {
 // changed one is not taken for it.
 func TestRootsAreVerifiedOnce(t *testing.T) {
 	n := newNetwork4(t)
-	r := newRoots()
+	r := newSigCache()
 	batch := n.batch(t, n.c, 1, ids(5)...)
 	root := accountTraits.merkle.tree(batch.ids).root()
 	equal(t, "verifies", r.verify(n.c, 1, 5, root, &batch.signature), true)
@@ -52,11 +52,11 @@ func TestRootsAreVerifiedOnce(t *testing.T) {
 	equal(t, "another member", r.verify(n.c, 2, 5, root, &batch.signature), false)
 	equal(t, "another count", r.verify(n.c, 1, 6, root, &batch.signature), false)
 	equal(t, "another root", r.verify(n.c, 1, 5, common.Hash{1}, &batch.signature), false)
-	for i := range 3 * maxRoots {
+	for i := range 3 * maxCachedSigs {
 		r.add(id(i))
 	}
-	if have := len(r.young) + len(r.old); have > maxRoots {
-		t.Errorf("%d roots are remembered, %d may be", have, maxRoots)
+	if have := len(r.young) + len(r.old); have > maxCachedSigs {
+		t.Errorf("%d roots are remembered, %d may be", have, maxCachedSigs)
 	}
 }
 

@@ -7,11 +7,11 @@ import (
 
 // grown is what can be computed again, kept until memory is collected: for whoever asks for all
 // votes of a batch one after another. Safe for concurrent use.
-type grown[T any] struct {
+type weakCache[T any] struct {
 	last atomic.Pointer[weak.Pointer[T]]
 }
 
-func (g *grown[T]) get(grow func() *T) *T {
+func (g *weakCache[T]) get(grow func() *T) *T {
 	if last := g.last.Load(); last != nil {
 		if v := last.Value(); v != nil {
 			return v

@@ -78,10 +78,10 @@ type List struct {
 	// MaxGas bounds the gas limit of the call; 0 selects [DefaultMaxGas]. The first payment is always added.
 	MaxGas uint64
 
-	ids   []fastpay.ID
-	votes []vault.Vote
-	made  [][2]common.Address // token and owner of the new accounts whose gas is counted
-	paid  []common.Address    // tokens whose transfer of fees is counted
+	ids         []fastpay.ID
+	votes       []vault.Vote
+	newAccounts [][2]common.Address // token and owner of the new accounts whose gas is counted
+	feeTokens   []common.Address    // tokens whose transfer of fees is counted
 
 	gas, size, payout uint64
 }
@@ -116,12 +116,12 @@ func (l *List) AddPayment(tx *fastpay.Tx, isNew bool) bool {
 	next.Payments, next.ids = append(l.Payments, payment), append(l.ids, tx.ID())
 	e := tx.Envelope()
 	payee := [2]common.Address{e.Asset, e.Recipient}
-	if isNew = isNew && !slices.Contains(l.made, payee); isNew {
-		next.made = append(l.made, payee)
+	if isNew = isNew && !slices.Contains(l.newAccounts, payee); isNew {
+		next.newAccounts = append(l.newAccounts, payee)
 	}
-	firstFee := !e.Fee.IsZero() && !slices.Contains(l.paid, e.Asset)
+	firstFee := !e.Fee.IsZero() && !slices.Contains(l.feeTokens, e.Asset)
 	if firstFee {
-		next.paid = append(l.paid, e.Asset)
+		next.feeTokens = append(l.feeTokens, e.Asset)
 	}
 	next.count(&e, len(payment.Signature), isNew, firstFee)
 	if len(l.Payments) > 0 && (len(next.ids) > fastpay.MaxList || next.Gas() > cmp.Or(l.MaxGas, DefaultMaxGas) || next.bytes() > maxSettleInput) {

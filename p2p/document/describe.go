@@ -132,7 +132,7 @@ func (d *Describer) explainWaiting(doc *Payment, c *fastpay.Committee) {
 			continue
 		}
 		problem := "no vote yet"
-		if text := notReached(&m); text != "" {
+		if text := unreachedReason(&m); text != "" {
 			problem = "not reached: " + text
 		}
 		doc.Waiting = append(doc.Waiting, WaitingFor{Validator: name, Problem: &problem})

@@ -124,7 +124,7 @@ func (d *Describer) Committee(c *fastpay.Committee) Committee {
 	for i, m := range d.node.Members(c.ID()) {
 		member := &doc.Members[i]
 		reached := m.Votes()
-		member.Reached, member.Problem = &reached, OrNull(notReached(&m))
+		member.Reached, member.Problem = &reached, OrNull(unreachedReason(&m))
 		if m.Peer != "" {
 			member.PeerID = new(m.Peer.String())
 		}
@@ -178,7 +178,7 @@ func (d *Describer) Chain() Chain {
 }
 
 // notReached says why a member's votes cannot be had; empty if they can.
-func notReached(m *p2p.MemberInfo) string {
+func unreachedReason(m *p2p.MemberInfo) string {
 	if m.Reached() && !m.Votes() {
 		return "it is connected and gives no votes, as it says"
 	}

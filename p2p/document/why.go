@@ -227,7 +227,7 @@ func (d *Describer) part(m *p2p.MemberInfo, rec *replica.Record, c *fastpay.Comm
 		Validator: d.name(c, m.Index), Index: m.Index, Weight: m.Weight,
 		Voted:       slices.ContainsFunc(rec.Certificates, func(cert *fastpay.Certificate) bool { return cert.Signer() == m.Index }),
 		VotedMicros: microsOrNull(rec.Timeline.Votes[m.Index]),
-		Reached:     m.Reached(), SinceMicros: microsOrNull(m.Since), Problem: OrNull(notReached(m)),
+		Reached:     m.Reached(), SinceMicros: microsOrNull(m.Since), Problem: OrNull(unreachedReason(m)),
 	}
 	if r, refused := rec.Rejects[m.Index]; refused && !doc.Voted {
 		doc.Code, doc.Text, doc.Retryable = new(string(r.Code)), new(r.Text), new(r.Retryable)

@@ -83,15 +83,15 @@ func (f *File) Digest() common.Hash {
 }
 
 // place says where the accounts' money is.
-func (c Chain) place() string {
-	place := string(c.Lane)
+func (c Chain) laneText() string {
+	text := string(c.Lane)
 	if c.VaultVersion != 0 {
-		place += fmt.Sprint(c.VaultVersion)
+		text += fmt.Sprint(c.VaultVersion)
 	}
 	if c.Vault == (Address{}) {
-		return place
+		return text
 	}
-	return fmt.Sprintf("%s 0x%x", place, c.Vault[:])
+	return fmt.Sprintf("%s 0x%x", text, c.Vault[:])
 }
 
 // agreement puts what counts into an order that does not depend on the file's.
@@ -101,7 +101,7 @@ func (f *File) agreement() *agreement {
 		ChainID:   f.Chain.ID,
 		BlockTime: f.Chain.BlockTimeSeconds,
 		Finality:  string(f.Chain.Finality),
-		Lane:      f.Chain.place(),
+		Lane:      f.Chain.laneText(),
 		FIFO:      f.Chain.FIFO,
 		FeeToken:  common.Address(f.Fees.FeeToken),
 		Limits:    agreedLimits{f.Limits.MinSettleSeconds, f.Limits.MaxLifeSeconds, f.Limits.DefaultLifeSeconds, f.Limits.SponsoredPerPayerPerHour},
@@ -122,7 +122,7 @@ func (f *File) agreement() *agreement {
 		if fees := c.Fees(); !fees.IsZero() {
 			agreed.Fees = &fees
 		}
-		if gas := c.Gas(); gas != usualGas || agreed.Fees != nil {
+		if gas := c.Gas(); gas != defaultGas || agreed.Fees != nil {
 			agreed.Gas = &gas
 		}
 		a.Committees = append(a.Committees, agreed)

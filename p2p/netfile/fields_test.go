@@ -70,9 +70,9 @@ func eachChange(visit func(key string, f *File)) {
 }
 
 // leaves calls visit for every value of a table that is no table itself.
-func leaves(table reflect.Value, place string, visit func(key string, v reflect.Value)) {
+func leaves(table reflect.Value, text string, visit func(key string, v reflect.Value)) {
 	for i := range table.NumField() {
-		key := strings.TrimPrefix(place+"."+strict.KeyOf(table.Type().Field(i)), ".")
+		key := strings.TrimPrefix(text+"."+strict.KeyOf(table.Type().Field(i)), ".")
 		switch v := table.Field(i); {
 		case v.Kind() == reflect.Struct:
 			leaves(v, key, visit)

@@ -25,7 +25,7 @@ type File struct {
 	// while the network ran.
 	Successions []Succession `toml:"successions,multiline,omitempty" comment:"The committees that followed by themselves, each with the signatures of the one before. Peers learn them\nfrom each other: the list is for who begins with this file."`
 
-	known *fastpay.Rules // which know of successions that Successions lacks; nil: there are none
+	liveRules *fastpay.Rules // which know of successions that Successions lacks; nil: there are none
 }
 
 // Chain is the chain that payments settle on.

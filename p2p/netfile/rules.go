@@ -48,7 +48,7 @@ func (f *File) rules() (*fastpay.Rules, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r, f.succeed(r)
+	return r, f.applySuccessions(r)
 }
 
 // committee builds one of the file's committees.
@@ -59,19 +59,19 @@ func (f *File) committee(c Committee) (*fastpay.Committee, error) {
 		members = append(members, fastpay.Member{Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey})
 		sponsors = append(sponsors, common.Address(m.Sponsor))
 	}
-	made, err := f.Chain.Lane.kind().newCommittee(f.Chain, c, members)
+	built, err := f.Chain.Lane.kind().newCommittee(f.Chain, c, members)
 	if err != nil {
 		return nil, err
 	}
-	return made.WithFees(c.Fees(), sponsors)
+	return built.WithFees(c.Fees(), sponsors)
 }
 
 // usualGas is that of payments whose committee names none.
-var usualGas = fastpay.Gas{Limit: fastpay.PaymentGas}
+var defaultGas = fastpay.Gas{Limit: fastpay.PaymentGas}
 
 // Gas is what the chain transactions of the committee's payments have.
 func (c Committee) Gas() fastpay.Gas {
-	return fastpay.Gas{Limit: cmp.Or(c.GasLimit, usualGas.Limit), Tip: uint256.Int(c.TipPerGas)}
+	return fastpay.Gas{Limit: cmp.Or(c.GasLimit, defaultGas.Limit), Tip: uint256.Int(c.TipPerGas)}
 }
 
 // bySigner returns a copy of members in the order of their signer indexes:

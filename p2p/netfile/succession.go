@@ -36,19 +36,19 @@ func (s *Succession) UnmarshalText(text []byte) error {
 // Following returns a copy of the file that has all committees which its rules come to know.
 func (f *File) Following(rules *fastpay.Rules) *File {
 	next := *f
-	next.known = rules
+	next.liveRules = rules
 	return &next
 }
 
 // Now returns the file as it is to be written for who begins with it today.
 func (f *File) Now() *File {
 	next := *f
-	if next.known != nil {
+	if next.liveRules != nil {
 		next.Successions = nil
-		for _, s := range next.known.Successions() {
+		for _, s := range next.liveRules.Successions() {
 			next.Successions = append(next.Successions, s.Encode())
 		}
-		next.known = nil
+		next.liveRules = nil
 	}
 	return &next
 }
@@ -104,7 +104,7 @@ func (f *File) AllCommittees() []Committee {
 func committeeOf(p *fastpay.Proposal) Committee {
 	c := p.Committee()
 	out := Committee{Epoch: c.Epoch(), Start: c.Start(), End: c.End(), Fee: Amount(c.Fees().Base), Surcharge: Amount(c.Fees().Surcharge)}
-	if gas := c.Gas(); gas != usualGas {
+	if gas := c.Gas(); gas != defaultGas {
 		out.GasLimit, out.TipPerGas = gas.Limit, Amount(gas.Tip)
 	}
 	for i, seat := range p.Seats() {
@@ -174,7 +174,7 @@ func (f *File) Sponsors(committeeID common.Hash) []common.Address {
 }
 
 // succeed adds the committees that followed by succession to the rules of those that the file lists.
-func (f *File) succeed(r *fastpay.Rules) error {
+func (f *File) applySuccessions(r *fastpay.Rules) error {
 	for i, raw := range f.Successions {
 		committees := r.Committees()
 		s, err := f.ParseSuccession(committees[len(committees)-1], raw)

@@ -109,7 +109,7 @@ func (t *Turn) plan(ctx context.Context, from common.Address, o Order, find find
 		if !o.Parents.Auto {
 			limitExpiry(b, &plan)
 		}
-		err = refusedBelow(b, plan.Prev)
+		err = checkPredecessors(b, plan.Prev)
 	})
 	if err != nil {
 		return fastpay.Envelope{}, plan.Funds, err
@@ -155,7 +155,7 @@ func limitExpiry(b *fastpay.Board, plan *fastpay.Plan) {
 
 // refusedBelow returns an error if a payment that the next one would stand on was
 // refused for good by so many members that it never certifies.
-func refusedBelow(b *fastpay.Board, prev fastpay.ID) error {
+func checkPredecessors(b *fastpay.Board, prev fastpay.ID) error {
 	for {
 		tx, ok := b.Tx(prev)
 		stage := b.Stage(prev)
@@ -176,20 +176,20 @@ func refusedBelow(b *fastpay.Board, prev fastpay.ID) error {
 func (t *Turn) now() uint64 {
 	p := t.planner
 	at := p.snap.Block()
-	var said []uint64
+	var reported []uint64
 	p.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, h := range b.Heads(t.committee.ID()) {
 			if h.View().FinalizedHeight == at.Number {
-				said = append(said, h.View().Time)
+				reported = append(reported, h.View().Time)
 			}
 		}
 	})
 	own := at.Time + uint64(max(p.cfg.Now().Sub(p.seen), 0)/time.Second)
-	if len(said) == 0 {
+	if len(reported) == 0 {
 		return own
 	}
-	slices.Sort(said)
-	return min(max(said[len(said)/2], at.Time), own+clockSlack)
+	slices.Sort(reported)
+	return min(max(reported[len(reported)/2], at.Time), own+clockSlack)
 }
 
 // leastExpiry is the time until which a payment that is signed now has to live at least. In the last minutes of

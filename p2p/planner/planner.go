@@ -32,7 +32,7 @@ type Planner struct {
 	exits ExitReader
 
 	mu       sync.Mutex    // guards next
-	next     *pin          // the block to move to at the next turn; nil if there is no newer one
+	next     *pendingBlock // the block to move to at the next turn; nil if there is no newer one
 	pinned   chan struct{} // closed once the chain was seen
 	firstPin sync.Once
 
@@ -45,7 +45,7 @@ type Planner struct {
 }
 
 // pin is a block to move to.
-type pin struct {
+type pendingBlock struct {
 	block  fastpay.Block
 	step   tx76.Progress // since the block before the first of the pins put together
 	forget bool          // step is not complete
@@ -85,7 +85,7 @@ func (p *Planner) Follow(block fastpay.Block, step tx76.Progress, seen time.Time
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.next == nil {
-		p.next = &pin{block: block, seen: seen}
+		p.next = &pendingBlock{block: block, seen: seen}
 		p.next.step.Add(step)
 	} else if block.Number > p.next.block.Number {
 		p.next.block, p.next.seen = block, seen
@@ -98,7 +98,7 @@ func (p *Planner) Follow(block fastpay.Block, step tx76.Progress, seen time.Time
 }
 
 // move goes to the newest pinned block. The caller holds the turn.
-func (p *Planner) move() {
+func (p *Planner) advance() {
 	p.mu.Lock()
 	next := p.next
 	p.next = nil
@@ -155,7 +155,7 @@ func (p *Planner) Take(ctx context.Context) (*Turn, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	p.move()
+	p.advance()
 	return &Turn{p, p.cfg.Rules.CommitteeAt(p.snap.Block().Time)}, nil
 }
 

@@ -243,8 +243,8 @@ func TestMembersTimeIsBounded(t *testing.T) {
 			w := newWorld(t)
 			turn := w.see(t, 1, 1_000)
 			defer turn.Release()
-			for signer, said := range tc.said {
-				view := fastpay.HeadView{Height: 1, FinalizedHeight: 1, Time: said}
+			for signer, reported := range tc.said {
+				view := fastpay.HeadView{Height: 1, FinalizedHeight: 1, Time: reported}
 				digest := fastpay.HeadDigest(w.committee, signer, view)
 				h, err := fastpay.NewHead(w.committee, signer, view, ed25519.Sign(w.keys[signer], digest[:]))
 				require.NoError(t, err)

@@ -31,21 +31,21 @@ type Book struct {
 
 	changed wake.Broadcast
 
-	mu     sync.Mutex
-	elects bool // this peer's operator approves proposals
+	mu            sync.Mutex
+	wantProposals bool // this peer's operator approves proposals
 
 	// What follows is of the successor of the last committee.
-	proposals []*fastpay.Proposal                  // the newest of each member, and what somebody stands by
-	approvals []fastpay.Approval                   // what operators stand by, as this peer has read in the chain
-	kept      []common.Hash                        // what this peer's own operator approves
-	words     map[common.Hash]map[int]fastpay.Word // by proposal and signer index
-	read      *fastpay.Proposal                    // what this peer has read in the chain, if it is a member
-	told      map[int]choice                       // what other members have read
-	eager     int                                  // how often others are asked at once, since a proposal is lacking
+	proposals  []*fastpay.Proposal                  // the newest of each member, and what somebody stands by
+	approvals  []fastpay.Approval                   // what operators stand by, as this peer has read in the chain
+	kept       []common.Hash                        // what this peer's own operator approves
+	votes      map[common.Hash]map[int]fastpay.Word // by proposal and signer index
+	chosen     *fastpay.Proposal                    // what this peer has read in the chain, if it is a member
+	reported   map[int]choice                       // what other members have read
+	eagerPolls int                                  // how often others are asked at once, since a proposal is lacking
 }
 
 // eagerness is how often others are asked at once for a proposal that somebody has named: a few seconds.
-const eagerness = 40
+const maxEagerPolls = 40
 
 // choice is the proposal that stands, as a member says.
 type choice struct {
@@ -57,14 +57,14 @@ type choice struct {
 // save makes a succession durable before anybody relies on it.
 func New(file *netfile.File, rules *fastpay.Rules, save func(*fastpay.Succession) error) *Book {
 	b := &Book{rules: rules, save: save, file: file}
-	b.begin()
+	b.reset()
 	return b
 }
 
 // begin forgets what was about the successor that is in office now.
-func (b *Book) begin() {
-	b.proposals, b.approvals, b.kept, b.words = nil, nil, nil, make(map[common.Hash]map[int]fastpay.Word)
-	b.read, b.told = nil, make(map[int]choice)
+func (b *Book) reset() {
+	b.proposals, b.approvals, b.kept, b.votes = nil, nil, nil, make(map[common.Hash]map[int]fastpay.Word)
+	b.chosen, b.reported = nil, make(map[int]choice)
 }
 
 // Network is the network file, with all committees that have followed.
@@ -103,26 +103,26 @@ func (b *Book) Successors(req p2p.SuccessionRequest) (resp p2p.SuccessionRespons
 			}
 		}
 	}
-	if b.read != nil {
-		resp.Chosen, resp.Start = b.read.Hash(), b.read.Committee().Start()
-		resp.Words = b.wordsLocked(b.read.Hash())
+	if b.chosen != nil {
+		resp.Chosen, resp.Start = b.chosen.Hash(), b.chosen.Committee().Start()
+		resp.Words = b.votesLocked(b.chosen.Hash())
 	}
 	return resp
 }
 
 // wordsLocked returns what members have said of a proposal, by signer.
-func (b *Book) wordsLocked(proposal common.Hash) []fastpay.Word {
-	words := slices.Collect(maps.Values(b.words[proposal]))
-	slices.SortFunc(words, func(x, y fastpay.Word) int { return cmp.Compare(x.Signer, y.Signer) })
-	return words
+func (b *Book) votesLocked(proposal common.Hash) []fastpay.Word {
+	votes := slices.Collect(maps.Values(b.votes[proposal]))
+	slices.SortFunc(votes, func(x, y fastpay.Word) int { return cmp.Compare(x.Signer, y.Signer) })
+	return votes
 }
 
 // Request is what to ask another peer now.
 func (b *Book) Request() p2p.SuccessionRequest {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.eager = max(b.eager-1, 0)
-	req := p2p.SuccessionRequest{Committee: b.Last().ID(), Proposals: b.elects}
+	b.eagerPolls = max(b.eagerPolls-1, 0)
+	req := p2p.SuccessionRequest{Committee: b.Last().ID(), Proposals: b.wantProposals}
 	for _, p := range b.proposals {
 		req.Held = append(req.Held, p.Hash())
 	}
@@ -155,10 +155,10 @@ func (b *Book) Take(req p2p.SuccessionRequest, resp p2p.SuccessionResponse, memb
 		}
 	}
 	if signer, ok := last.Index(member); ok {
-		b.toldLocked(signer, choice{resp.Chosen, resp.Start})
+		b.reportLocked(signer, choice{resp.Chosen, resp.Start})
 	}
 	for _, w := range resp.Words {
-		if err := b.wordLocked(resp.Chosen, w); err != nil {
+		if err := b.addVoteLocked(resp.Chosen, w); err != nil {
 			return err
 		}
 	}
@@ -166,29 +166,29 @@ func (b *Book) Take(req p2p.SuccessionRequest, resp p2p.SuccessionResponse, memb
 }
 
 // toldLocked notes what a member has read.
-func (b *Book) toldLocked(signer int, c choice) {
+func (b *Book) reportLocked(signer int, c choice) {
 	if c.proposal == (common.Hash{}) {
-		delete(b.told, signer)
+		delete(b.reported, signer)
 	} else {
-		b.told[signer] = c
+		b.reported[signer] = c
 	}
-	b.relieveLocked()
+	b.updateStartLocked()
 }
 
 // relieveLocked tells the rules when the successor takes office: by what this peer has read in the chain itself,
 // else as soon as members say that cannot all be dishonest.
-func (b *Book) relieveLocked() {
+func (b *Book) updateStartLocked() {
 	last := b.Last()
-	if b.read != nil {
-		b.relieve(last, b.read.Committee().Start())
+	if b.chosen != nil {
+		b.setSuccessorStart(last, b.chosen.Committee().Start())
 		return
 	}
-	choices := slices.Collect(maps.Values(b.told))
+	choices := slices.Collect(maps.Values(b.reported))
 	slices.SortFunc(choices, func(x, y choice) int { return cmp.Compare(x.start, y.start) })
 	at := uint64(0)
 	for _, c := range choices {
 		weight := uint64(0)
-		for signer, other := range b.told {
+		for signer, other := range b.reported {
 			if other.proposal == c.proposal {
 				weight += last.Weight(signer)
 			}
@@ -198,10 +198,10 @@ func (b *Book) relieveLocked() {
 			break
 		}
 	}
-	b.relieve(last, at)
+	b.setSuccessorStart(last, at)
 }
 
-func (b *Book) relieve(c *fastpay.Committee, at uint64) {
+func (b *Book) setSuccessorStart(c *fastpay.Committee, at uint64) {
 	if was, _ := b.rules.Relieved(c); was != at {
 		b.rules.Relieve(c, at)
 		b.changed.Notify()
@@ -212,7 +212,7 @@ func (b *Book) relieve(c *fastpay.Committee, at uint64) {
 func (b *Book) WantProposals() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.elects = true
+	b.wantProposals = true
 }
 
 // Propose takes in a proposal of this peer's own.
@@ -233,8 +233,8 @@ func (b *Book) proposeLocked(raw []byte) error {
 	// One of each member is enough, so that nobody can flood peers; but what an operator stands by may be chosen
 	// any time.
 	b.proposals = slices.DeleteFunc(b.proposals, func(old *fastpay.Proposal) bool {
-		stands := slices.ContainsFunc(b.approvals, func(a fastpay.Approval) bool { return a.Proposal == old.Hash() })
-		return old.Proposer() == p.Proposer() && !stands && !slices.Contains(b.kept, old.Hash())
+		approved := slices.ContainsFunc(b.approvals, func(a fastpay.Approval) bool { return a.Proposal == old.Hash() })
+		return old.Proposer() == p.Proposer() && !approved && !slices.Contains(b.kept, old.Hash())
 	})
 	b.proposals = append(b.proposals, p)
 	logger.Infow("a successor of the committee is proposed", "proposal", p.Hash(), "epoch", p.Committee().Epoch(), "start", p.Committee().Start())
@@ -291,8 +291,8 @@ func (b *Book) Proposal(hash common.Hash) *fastpay.Proposal {
 			return p
 		}
 	}
-	if b.eager == 0 {
-		b.eager = eagerness
+	if b.eagerPolls == 0 {
+		b.eagerPolls = maxEagerPolls
 		b.changed.Notify()
 	}
 	return nil
@@ -302,7 +302,7 @@ func (b *Book) Proposal(hash common.Hash) *fastpay.Proposal {
 func (b *Book) Eager() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.eager > 0
+	return b.eagerPolls > 0
 }
 
 // Await returns a proposal once a peer has told it.
@@ -324,7 +324,7 @@ func (b *Book) Await(ctx context.Context, hash common.Hash) (*fastpay.Proposal, 
 func (b *Book) Chosen() *fastpay.Proposal {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.read
+	return b.chosen
 }
 
 // Choose notes what a member of the last committee has read in the chain: the proposal that stands, or nil.
@@ -334,35 +334,35 @@ func (b *Book) Choose(p *fastpay.Proposal) {
 	if p != nil && p.Predecessor() != b.Last().ID() {
 		return // it is in office already
 	}
-	b.read = p
-	b.relieveLocked()
+	b.chosen = p
+	b.updateStartLocked()
 }
 
 // Say takes in this member's word for the committee that has taken office.
 func (b *Book) Say(proposal common.Hash, w fastpay.Word) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.wordLocked(proposal, w)
+	return b.addVoteLocked(proposal, w)
 }
 
 // wordLocked takes in a member's word, if it is for the proposal that this member has read itself: others are given
 // the succession once it has its quorum.
-func (b *Book) wordLocked(hash common.Hash, w fastpay.Word) error {
-	if b.read == nil || b.read.Hash() != hash {
+func (b *Book) addVoteLocked(hash common.Hash, w fastpay.Word) error {
+	if b.chosen == nil || b.chosen.Hash() != hash {
 		return nil
 	}
-	if _, known := b.words[hash][int(w.Signer)]; known {
+	if _, known := b.votes[hash][int(w.Signer)]; known {
 		return nil
 	}
-	if err := b.Last().VerifyWordFor(b.read, w); err != nil {
+	if err := b.Last().VerifyWordFor(b.chosen, w); err != nil {
 		return err
 	}
-	if b.words[hash] == nil {
-		b.words[hash] = make(map[int]fastpay.Word)
+	if b.votes[hash] == nil {
+		b.votes[hash] = make(map[int]fastpay.Word)
 	}
-	b.words[hash][int(w.Signer)] = w
+	b.votes[hash][int(w.Signer)] = w
 	b.changed.Notify()
-	if s := b.Last().NewSuccession(b.read, b.wordsLocked(hash)); s != nil {
+	if s := b.Last().NewSuccession(b.chosen, b.votesLocked(hash)); s != nil {
 		return b.succeedLocked(s)
 	}
 	return nil
@@ -385,7 +385,7 @@ func (b *Book) succeedLocked(s *fastpay.Succession) error {
 	if err := b.rules.Succeed(s); err != nil {
 		return err
 	}
-	b.begin()
+	b.reset()
 	c := s.Proposal().Committee()
 	logger.Infow("another committee has taken office", "epoch", c.Epoch(), "committee", c.ID(), "start", c.Start())
 	b.changed.Notify()

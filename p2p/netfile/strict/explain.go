@@ -54,8 +54,8 @@ func explain(root reflect.Type, text []byte, err error) error {
 	switch t, known := typeOf(root, bad.Key()); {
 	case key == "":
 		return fmt.Errorf("line %d: %w", line, reason)
-	case known && !hasText(t):
-		return fmt.Errorf("line %d: key %s wants %s", line, key, wants(t))
+	case known && !parsesText(t):
+		return fmt.Errorf("line %d: key %s wants %s", line, key, expected(t))
 	default:
 		return fmt.Errorf("line %d: key %s: %w", line, key, reason)
 	}
@@ -63,13 +63,13 @@ func explain(root reflect.Type, text []byte, err error) error {
 
 // hasText reports whether values of type t, or of a list of t, say themselves
 // what is wrong with their text.
-func hasText(t reflect.Type) bool {
+func parsesText(t reflect.Type) bool {
 	text := reflect.TypeFor[encoding.TextUnmarshaler]()
-	return reflect.PointerTo(t).Implements(text) || t.Kind() == reflect.Slice && hasText(t.Elem())
+	return reflect.PointerTo(t).Implements(text) || t.Kind() == reflect.Slice && parsesText(t.Elem())
 }
 
 // wants says what a key of type t takes.
-func wants(t reflect.Type) string {
+func expected(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Bool:
 		return "true or false"
@@ -78,7 +78,7 @@ func wants(t reflect.Type) string {
 	case reflect.Uint64:
 		return "a whole number from 0 to 2^63-1"
 	case reflect.Pointer:
-		return wants(t.Elem())
+		return expected(t.Elem())
 	case reflect.Slice:
 		if t.Elem().Kind() == reflect.Struct {
 			return "tables under [[…]]"

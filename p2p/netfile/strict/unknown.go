@@ -18,9 +18,9 @@ func unknownKey(root reflect.Type, path []string, dotted bool) error {
 		}
 		table = element(field)
 	}
-	key, place := strings.Join(path[:at+1], "."), strings.Join(path[:at], ".")
-	if nearTable, near := nearest(root, path[at], place); near != "" {
-		if dotted || nearTable != place {
+	key, parent := strings.Join(path[:at+1], "."), strings.Join(path[:at], ".")
+	if nearTable, near := nearest(root, path[at], parent); near != "" {
+		if dotted || nearTable != parent {
 			near = strings.TrimPrefix(nearTable+"."+near, ".")
 		}
 		return fmt.Errorf("key %s is unknown: did you mean %s?", key, near)
@@ -29,15 +29,15 @@ func unknownKey(root reflect.Type, path []string, dotted bool) error {
 }
 
 // slips is how many edits a word of some length may differ from what was meant.
-func slips(length int) int { return length/3 + 1 }
+func maxEdits(length int) int { return length/3 + 1 }
 
 // nearest returns the key that is most like name and its table; place is the table
 // that name stands in. "" if none is alike.
-func nearest(root reflect.Type, name, place string) (bestTable, best string) {
-	bestCost := slips(len(name)) + 1
+func nearest(root reflect.Type, name, parent string) (bestTable, best string) {
+	bestCost := maxEdits(len(name)) + 1
 	walk(root, "", func(table, key string) {
 		cost := distance(strings.ToLower(name), key)
-		if table != place {
+		if table != parent {
 			cost++ // a slip of the fingers is likelier than one of the place
 		}
 		if cost < bestCost {
@@ -50,7 +50,7 @@ func nearest(root reflect.Type, name, place string) (bestTable, best string) {
 // Nearest returns that of some names which name was probably meant to be; "" if none
 // is alike.
 func Nearest(name string, names []string) string {
-	best, bestCost := "", slips(len(name))+1
+	best, bestCost := "", maxEdits(len(name))+1
 	for _, n := range names {
 		if cost := distance(strings.ToLower(name), strings.ToLower(n)); cost < bestCost {
 			best, bestCost = n, cost
