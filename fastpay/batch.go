@@ -48,7 +48,7 @@ func (h *merkleHasher) batchRoot(ids []ID) (common.Hash, error) {
 // [BatchDigest], and verifies it.
 func NewBatch(c *Committee, signer int, ids []ID, signature []byte) (*Batch, error) {
 	if len(signature) != ed25519.SignatureSize {
-		return nil, invalid("batch signature has %d bytes, want %d", len(signature), ed25519.SignatureSize)
+		return nil, invalid("batch signature has %d bytes: must have %d", len(signature), ed25519.SignatureSize)
 	}
 	return verifyBatch(c, uint64(signer), append([]ID(nil), ids...), [ed25519.SignatureSize]byte(signature), nil)
 }
@@ -59,7 +59,7 @@ func SignBatch(c *Committee, signer int, ids []ID, key ed25519.PrivateKey) (*Bat
 		return nil, err
 	}
 	if !c.Key(signer).Equal(key.Public()) {
-		return nil, invalid("batch: the key is not that of member %d", signer)
+		return nil, invalid("batch: the key does not belong to validator %d", signer)
 	}
 	ids = append([]ID(nil), ids...)
 	root, err := c.BatchRoot(ids)
@@ -83,7 +83,7 @@ func (r *Rules) ParseBatch(raw []byte) (*Batch, error) { return r.parseBatch(raw
 
 func (r *Rules) parseBatch(raw []byte, sigs *sigCache) (*Batch, error) {
 	if len(raw) > MaxMessageSize {
-		return nil, invalid("batch has %d bytes, at most %d are possible", len(raw), MaxMessageSize)
+		return nil, invalid("batch has %d bytes: must be at most %d", len(raw), MaxMessageSize)
 	}
 	l := readList(raw)
 	var committee common.Hash
@@ -110,18 +110,18 @@ func verifyBatch(c *Committee, index uint64, ids []ID, signature [ed25519.Signat
 		return nil, err
 	}
 	if sigs != skipVerify && !sigs.verify(c, signer, len(ids), c.traits.merkle.tree(ids).root(), &signature) {
-		return nil, invalid("batch of %d votes: signature of member %d does not verify", len(ids), signer)
+		return nil, invalid("batch of %d votes: signature of validator %d does not verify", len(ids), signer)
 	}
 	return &Batch{committee: c, signer: signer, ids: ids, signature: signature}, nil
 }
 
 func checkBatchIDs(ids []ID) error {
 	if len(ids) == 0 || len(ids) > MaxBatch {
-		return invalid("batch of %d votes: between 1 and %d are possible", len(ids), MaxBatch)
+		return invalid("batch of %d votes: must have between 1 and %d", len(ids), MaxBatch)
 	}
 	for i := 1; i < len(ids); i++ {
 		if ids[i-1].Cmp(ids[i]) >= 0 {
-			return invalid("batch: tx ids do not ascend strictly at %d", i)
+			return invalid("batch: tx ids are not strictly ascending at index %d", i)
 		}
 	}
 	return nil

@@ -157,7 +157,7 @@ func (d *Dump) Next(log []byte, max int) (_ []byte, more bool) {
 }
 
 // errLog says that a log is none.
-var errLog = errors.New("log of evidence is damaged")
+var errLog = errors.New("the evidence log is damaged")
 
 // Restored is what reading logs has brought beside the Board itself.
 type Restored struct {

@@ -67,14 +67,14 @@ func verifyCertificate(c *Committee, id ID, body certificateBody, sigs *sigCache
 		return nil, err
 	}
 	if body.Count == 0 || body.Count > MaxBatch || body.Index >= body.Count {
-		return nil, invalid("certificate of member %d: place %d of %d is impossible", signer, body.Index, body.Count)
+		return nil, invalid("certificate of validator %d: index %d is not valid in a batch of %d", signer, body.Index, body.Count)
 	}
 	root, ok := c.traits.merkle.fold(id, body.Index, body.Count, body.Path)
 	if !ok {
-		return nil, invalid("certificate of member %d: a path of %d elements does not fit place %d of %d", signer, len(body.Path), body.Index, body.Count)
+		return nil, invalid("certificate of validator %d: a path of %d elements does not fit index %d of %d", signer, len(body.Path), body.Index, body.Count)
 	}
 	if sigs != skipVerify && !sigs.verify(c, signer, int(body.Count), root, &body.Signature) {
-		return nil, invalid("certificate of member %d: signature does not verify for payment %s", signer, short(id))
+		return nil, invalid("certificate of validator %d: signature does not verify for payment %s", signer, short(id))
 	}
 	return &Certificate{c, id, body}, nil
 }

@@ -78,7 +78,7 @@ func NewCommittee(chainID, epoch, start, end uint64, kind LaneKind, members []Me
 	}
 	for i, m := range members {
 		if (m.NodeKey != [32]byte{}) != (kind == SubBlockLane) {
-			return nil, fmt.Errorf("committee: member %d: a node key belongs to a sub-block lane, and only there", i)
+			return nil, fmt.Errorf("committee: member %d: a node key is required in a sub-block lane and not allowed in a payment lane", i)
 		}
 	}
 	return c.withTerms(defaultTerms)
@@ -95,15 +95,15 @@ func newCommittee(s scheme, body committeeBody) (*Committee, error) {
 		return nil, fmt.Errorf("committee: start %d is not before end %d", body.Start, body.End)
 	}
 	if len(members) == 0 || len(members) > MaxMembers {
-		return nil, fmt.Errorf("committee: %d members: between 1 and %d are possible", len(members), MaxMembers)
+		return nil, fmt.Errorf("committee: %d members: must have between 1 and %d", len(members), MaxMembers)
 	}
 	c := &Committee{body: body, scheme: s, traits: s.traits(), index: make(map[[ed25519.PublicKeySize]byte]int, len(members))}
 	for i, m := range members {
 		if m.Weight == 0 || m.Weight > MaxWeight {
-			return nil, fmt.Errorf("committee: member %d weighs %d: between 1 and 2^32 are possible", i, m.Weight)
+			return nil, fmt.Errorf("committee: member %d has weight %d: must be between 1 and 2^32", i, m.Weight)
 		}
 		if i > 0 && bytes.Compare(members[i-1].Key[:], m.Key[:]) >= 0 {
-			return nil, fmt.Errorf("committee: member %d is not above its predecessor by key: sort the keys and remove doubles", i)
+			return nil, fmt.Errorf("committee: member %d is out of order: sort the members by key and remove duplicates", i)
 		}
 		c.total += m.Weight
 		c.index[m.Key] = i

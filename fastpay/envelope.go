@@ -122,9 +122,9 @@ func (e *Envelope) decode(raw []byte) error {
 	case r.err != nil:
 		return r.err
 	case payout > 1 || payout == 0 && !hasFee:
-		return errors.New("payout is 1 or left out, or 0 before a fee")
+		return errors.New("payout must be 1 or omitted, or 0 if a fee follows")
 	case hasFee && e.Fee.IsZero():
-		return errors.New("a fee of 0 must be left out")
+		return errors.New("a fee of 0 must be omitted")
 	}
 	return r.end()
 }
@@ -207,7 +207,7 @@ func (e *Envelope) check(c *Committee) error {
 	debit := e.Debit()
 	switch {
 	case e.ChainID != c.ChainID():
-		return refuse(WrongChain, "payment is for chain %d, this network settles on chain %d", e.ChainID, c.ChainID())
+		return refuse(WrongChain, "payment is for chain %d, but this network settles on chain %d", e.ChainID, c.ChainID())
 	case e.Seq == math.MaxUint64:
 		return invalid("seq %d is above the highest nonce", e.Seq)
 	case e.Amount.IsZero():
@@ -233,7 +233,7 @@ func (e *Envelope) check(c *Committee) error {
 	}
 	for i := 1; i < len(e.Parents); i++ {
 		if e.Parents[i-1].Cmp(e.Parents[i]) >= 0 {
-			return invalid("parents do not ascend strictly at %d", i)
+			return invalid("parents are not strictly ascending at index %d", i)
 		}
 	}
 	return checkRecipient(e.Recipient)

@@ -85,7 +85,7 @@ func (r *Rules) Succeed(s *Succession) error {
 	now := r.epochs.Load()
 	last, successor := now.committees[len(now.committees)-1], s.proposal.committee
 	if last.ID() != s.proposal.predecessor {
-		return fmt.Errorf("rules: the committee of epoch %d follows %s, the last one here is %s: the network file names another successor",
+		return fmt.Errorf("rules: the committee of epoch %d follows %s, but the last known committee is %s: the network file names a different successor",
 			successor.Epoch(), short(s.proposal.predecessor), short(last.ID()))
 	}
 	next := &epochs{

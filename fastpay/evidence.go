@@ -62,7 +62,7 @@ func NewValidatorEvidence(a *Tx, voteA *Batch, b *Tx, voteB *Batch) (*Evidence, 
 // ParseEvidence decodes and verifies evidence.
 func (r *Rules) ParseEvidence(raw []byte) (*Evidence, error) {
 	if len(raw) > MaxMessageSize {
-		return nil, invalid("evidence has %d bytes, at most %d are possible", len(raw), MaxMessageSize)
+		return nil, invalid("evidence has %d bytes: must be at most %d", len(raw), MaxMessageSize)
 	}
 	var body evidenceBody
 	if err := decode("evidence", raw, &body); err != nil {
@@ -91,7 +91,7 @@ func (r *Rules) ParseEvidence(raw []byte) (*Evidence, error) {
 		}
 		return verifyValidatorEvidence(a, voteA, b, voteB, raw)
 	default:
-		return nil, invalid("evidence of kind %d is unknown", body.Kind)
+		return nil, invalid("evidence kind %d is unknown", body.Kind)
 	}
 }
 
@@ -114,7 +114,7 @@ func verifyPayerEvidence(a, b *Tx, raw []byte) (*Evidence, error) {
 		return nil, err
 	}
 	if a.env.Restart > b.env.Restart || b.env.Restart >= a.env.ValidBefore {
-		return nil, invalid("evidence: a lawful restart lies between the two payments")
+		return nil, invalid("evidence: a valid restart separates the two payments")
 	}
 	return &Evidence{kind: PayerEvidence, a: a, b: b, raw: raw}, nil
 }
@@ -127,13 +127,13 @@ func verifyValidatorEvidence(a *Tx, voteA *Batch, b *Tx, voteB *Batch, raw []byt
 	_, namesB := voteB.indexOf(b.id)
 	switch {
 	case a.env.Restart != b.env.Restart:
-		return nil, invalid("evidence: votes in two generations are lawful")
+		return nil, invalid("evidence: votes in different generations do not conflict")
 	case voteA.signer != voteB.signer:
-		return nil, invalid("evidence: the votes are of two members")
+		return nil, invalid("evidence: the votes are from different validators")
 	case voteA.CommitteeID() != a.CommitteeID() || voteB.CommitteeID() != a.CommitteeID():
-		return nil, invalid("evidence: votes and payments are of different committees")
+		return nil, invalid("evidence: the votes and payments belong to different committees")
 	case !namesA || !namesB:
-		return nil, invalid("evidence: a vote does not name its payment")
+		return nil, invalid("evidence: a batch does not contain its payment")
 	}
 	return &Evidence{kind: ValidatorEvidence, a: a, b: b, raw: raw, signer: voteA.signer}, nil
 }
@@ -141,7 +141,7 @@ func verifyValidatorEvidence(a *Tx, voteA *Batch, b *Tx, voteB *Batch, raw []byt
 // sameSlot checks what both kinds need: two payments, one slot, one committee.
 func sameSlot(a, b *Tx) error {
 	if a.id == b.id || a.lane != b.lane || a.env.Seq != b.env.Seq || a.env.CommitteeID != b.env.CommitteeID {
-		return invalid("evidence: want two different payments of one slot and committee")
+		return invalid("evidence: requires two different payments with the same slot and committee")
 	}
 	return nil
 }

@@ -232,7 +232,7 @@ func ExampleRules_ParseQCFile() {
 	fmt.Println("with another amount:", err)
 	// Output:
 	// as written: <nil>
-	// with another amount: INVALID_FORMAT: QC file does not say what the bytes say: view.amount is 99000000, the bytes say 10500000
+	// with another amount: INVALID_FORMAT: QC file does not match its encoded QC: view.amount is 99000000, the bytes say 10500000
 }
 
 // A Board holds what was verified and says how far a payment has come by it.

@@ -55,7 +55,7 @@ func (r *Rules) ParseExcerpt(raw []byte) (*Excerpt, error) { return r.parseExcer
 
 func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
 	if len(raw) > MaxMessageSize {
-		return nil, invalid("excerpt has %d bytes, at most %d are possible", len(raw), MaxMessageSize)
+		return nil, invalid("excerpt has %d bytes: must be at most %d", len(raw), MaxMessageSize)
 	}
 	l := readList(raw)
 	var committee common.Hash
@@ -75,16 +75,16 @@ func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
 		return nil, err
 	}
 	if count == 0 || count > MaxBatch {
-		return nil, invalid("excerpt of a batch of %d votes: between 1 and %d are possible", count, MaxBatch)
+		return nil, invalid("excerpt of a batch of %d votes: must have between 1 and %d", count, MaxBatch)
 	}
 	x.count = int(count)
 	if len(indexes) == 0 || len(indexes)%2 != 0 || len(ids) != 16*len(indexes) || len(proof)%32 != 0 {
-		return nil, invalid("excerpt with %d bytes of places, %d of ids and %d of proof", len(indexes), len(ids), len(proof))
+		return nil, invalid("excerpt has invalid lengths: %d bytes of indexes, %d of ids and %d of proof", len(indexes), len(ids), len(proof))
 	}
 	for i := 0; i < len(indexes); i += 2 {
 		p := binary.BigEndian.Uint16(indexes[i:])
 		if int(p) >= x.count || i > 0 && p <= x.indexes[len(x.indexes)-1] {
-			return nil, invalid("excerpt: places of a batch of %d do not ascend strictly", x.count)
+			return nil, invalid("excerpt: indexes must be strictly ascending and below the batch size %d", x.count)
 		}
 		x.indexes = append(x.indexes, p)
 	}
@@ -94,10 +94,10 @@ func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
 	}
 	b, ok := x.committee.traits.merkle.partialTree(x.indexes, x.ids, x.count, x.proof)
 	if !ok {
-		return nil, invalid("excerpt: a proof of %d hashes does not fit %d places of %d", len(x.proof), len(x.indexes), x.count)
+		return nil, invalid("excerpt: a proof of %d hashes does not fit %d indexes of %d", len(x.proof), len(x.indexes), x.count)
 	}
 	if !sigs.verify(x.committee, x.signer, x.count, b.root(), &x.signature) {
-		return nil, invalid("excerpt of %d votes: signature of member %d does not verify", len(x.ids), x.signer)
+		return nil, invalid("excerpt of %d votes: signature of validator %d does not verify", len(x.ids), x.signer)
 	}
 	return x, nil
 }

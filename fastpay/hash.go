@@ -51,7 +51,7 @@ func H(tag string, parts ...[]byte) common.Hash {
 func encode(v any) []byte {
 	b, err := rlp.EncodeToBytes(v)
 	if err != nil {
-		panic("fastpay: value without an RLP form: " + err.Error())
+		panic("fastpay: cannot encode value as RLP: " + err.Error())
 	}
 	return b
 }

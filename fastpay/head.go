@@ -63,7 +63,7 @@ func HeadDigest(c *Committee, signer int, v HeadView) common.Hash {
 // [HeadDigest], and verifies it.
 func NewHead(c *Committee, signer int, v HeadView, signature []byte) (*Head, error) {
 	if len(signature) != ed25519.SignatureSize {
-		return nil, invalid("head signature has %d bytes, want %d", len(signature), ed25519.SignatureSize)
+		return nil, invalid("head signature has %d bytes: must have %d", len(signature), ed25519.SignatureSize)
 	}
 	body := newHeadBody(c, signer, v)
 	body.Signature = [ed25519.SignatureSize]byte(signature)
@@ -89,13 +89,13 @@ func verifyHead(c *Committee, body headBody, raw []byte) (*Head, error) {
 		return nil, err
 	}
 	if body.ChainID != c.ChainID() {
-		return nil, refuse(WrongChain, "head is of chain %d, this network settles on chain %d", body.ChainID, c.ChainID())
+		return nil, refuse(WrongChain, "head is for chain %d, but this network settles on chain %d", body.ChainID, c.ChainID())
 	}
 	if body.FinalizedHeight > body.Height {
-		return nil, invalid("head of member %d: finalized height %d is above height %d", signer, body.FinalizedHeight, body.Height)
+		return nil, invalid("head of validator %d: finalized height %d is above height %d", signer, body.FinalizedHeight, body.Height)
 	}
 	if !c.verify(signer, body.digest(), body.Signature[:]) {
-		return nil, invalid("head of member %d: signature does not verify", signer)
+		return nil, invalid("head of validator %d: signature does not verify", signer)
 	}
 	return &Head{c, body, raw}, nil
 }

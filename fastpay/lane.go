@@ -122,7 +122,7 @@ func NewAccount(l Lane, balance uint256.Int, nonce uint64, last *tx76.Outcome) (
 	case nonce == 0:
 		a.Tip = l.Genesis()
 	case last == nil || last.Nonce != nonce-1 || last.Sender != l.Sender:
-		return Account{}, fmt.Errorf("lane %s: no outcome of slot %d: the node must keep its receipts", short(l.ID()), nonce-1)
+		return Account{}, fmt.Errorf("lane %s: the outcome of slot %d is missing: the chain node must keep its receipts", short(l.ID()), nonce-1)
 	default:
 		a.Tip = l.PositionOf(last)
 	}

@@ -129,7 +129,7 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 		return nil, e.collectNeeds(tx)
 	}
 	if tx.env.Seq < account.Nonce {
-		return nil, refuse(NonceSeqTooLow, "seq %d is used on the chain, the lane's nonce is %d at block %d", tx.env.Seq, account.Nonce, snap.block.Number)
+		return nil, refuse(NonceSeqTooLow, "seq %d is already used on the chain: the lane's nonce is %d at block %d", tx.env.Seq, account.Nonce, snap.block.Number)
 	}
 	lane := l.board.lanes[tx.lane]
 	if lane == nil {
@@ -172,20 +172,20 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 }
 
 // errExiting refuses payments of an account that is about to leave its vault.
-var errExiting = refuse(InsufficientFunds, "the account leaves the vault: it can pay again once it has, and has paid in anew")
+var errExiting = refuse(InsufficientFunds, "the account has a pending exit: complete it and deposit again before paying")
 
 // checkCommittee is rule 2.
 func (l *Ledger) checkCommittee(tx *Tx, snap *Snapshot) error {
 	c := l.committee
 	switch {
 	case tx.env.CommitteeID != c.ID():
-		return refuse(WrongCommittee, "payment is for committee %s, committee %s (epoch %d) decides here", short(tx.env.CommitteeID), short(c.ID()), c.Epoch())
+		return refuse(WrongCommittee, "payment is for committee %s, but the active committee is %s (epoch %d)", short(tx.env.CommitteeID), short(c.ID()), c.Epoch())
 	case snap.block.Time < c.Start():
-		return Errorf("%w: epoch %d starts at %v, it is %d", TemporaryUnavailable, c.Epoch(), ChainTime("start", c.Start()), ChainTime("now", snap.block.Time))
+		return Errorf("%w: epoch %d starts at %v (now %d)", TemporaryUnavailable, c.Epoch(), ChainTime("start", c.Start()), ChainTime("now", snap.block.Time))
 	case tx.env.ValidBefore > l.board.rules.End(c):
 		return refuse(WrongCommittee, "valid_before %d outlives the committee, which ends at %d", tx.env.ValidBefore, l.board.rules.End(c))
 	case tx.env.Restart > snap.block.Time:
-		return refuse(TemporaryUnavailable, "restart %d lies after the finalized time %d", tx.env.Restart, snap.block.Time)
+		return refuse(TemporaryUnavailable, "restart %d is after the finalized time %d", tx.env.Restart, snap.block.Time)
 	}
 	return nil
 }
@@ -210,7 +210,7 @@ func (l *Ledger) checkGeneration(tx *Tx, v *laneView, account Account) error {
 			continue
 		}
 		if old := &g.last.tx.env; g.restart < r && old.ValidBefore > r && (refusal == nil || old.Seq >= tx.env.Seq) {
-			refusal = conflict(tx, old.Seq, "restart %d cannot void payment %s at seq %d, which lives until %d", r, short(g.last.tx.id), old.Seq, old.ValidBefore)
+			refusal = conflict(tx, old.Seq, "restart %d cannot void payment %s at seq %d, which is valid until %d", r, short(g.last.tx.id), old.Seq, old.ValidBefore)
 		}
 		if top := g.promised - 1; g.restart > r && g.promised > 0 && (refusal == nil || top >= tx.env.Seq) {
 			refusal = conflict(tx, top, "generation %d at seq %d is newer than %d", g.restart, top, r)
@@ -224,12 +224,12 @@ func (l *Ledger) checkGeneration(tx *Tx, v *laneView, account Account) error {
 	}
 	if account.Nonce == 0 {
 		if r != 0 {
-			return refuse(Equivocation, "restart is %d at the lane's genesis, want 0", r)
+			return refuse(Equivocation, "restart is %d at the lane's genesis: must be 0", r)
 		}
 		return nil
 	}
 	if g, known := l.board.generationOf(account.Tip, tx.lane, account.Nonce-1); known && g != r {
-		return refuse(Equivocation, "restart is %d, the executed payment below has %d", r, g)
+		return refuse(Equivocation, "restart is %d, but the executed predecessor has %d", r, g)
 	}
 	return nil
 }
@@ -268,25 +268,25 @@ func (e *evaluation) checkPrefix(tx *Tx, lane *laneRecords, account Account) (*p
 	k := tx.env.Seq
 	if k == account.Nonce {
 		if tx.env.Prev != account.Tip && !opensGeneration(tx) {
-			return nil, refuse(Equivocation, "prev is %s, the chain has %s below seq %d", short(tx.env.Prev), short(account.Tip), k)
+			return nil, refuse(Equivocation, "prev is %s, but the chain has %s before seq %d", short(tx.env.Prev), short(account.Tip), k)
 		}
 		return nil, nil
 	}
 	at := lane.position(k-1, tx.env.Restart, e.committee)
 	switch {
 	case at == nil:
-		return nil, refuse(NonceSeqTooHigh, "the payment at seq %d is not known here, or two are certified there and a block decides", k-1)
+		return nil, refuse(NonceSeqTooHigh, "the payment at seq %d is not known here, or two payments are certified for it and a block has yet to execute one", k-1)
 	case at.tx.env.Restart != tx.env.Restart:
 		return nil, refuse(NonceSeqTooHigh, "seq %d holds payment %s of generation %d, not %d", k-1, short(at.tx.id), at.tx.env.Restart, tx.env.Restart)
 	case at.tx.id != tx.env.Prev:
-		return nil, refuse(NonceSeqTooHigh, "prev is %s, the payment at seq %d is %s", short(tx.env.Prev), k-1, short(at.tx.id))
+		return nil, refuse(NonceSeqTooHigh, "prev is %s, but the payment at seq %d is %s", short(tx.env.Prev), k-1, short(at.tx.id))
 	}
 	s := e.pathOf(at)
 	if s == nil {
 		return nil, e.needs()
 	}
 	if !s.held {
-		return nil, refuse(NonceSeqTooHigh, "the payments below %s at seq %d are not all known here", short(at.tx.id), k-1)
+		return nil, refuse(NonceSeqTooHigh, "the payments before %s at seq %d are not all known here", short(at.tx.id), k-1)
 	}
 	return s, nil
 }
@@ -297,18 +297,18 @@ func (l *Ledger) checkTimes(tx *Tx, lane *laneRecords, v *laneView, below *pathS
 	vb := tx.env.ValidBefore
 	switch {
 	case l.uncertified(tx, lane, v) >= MaxDepth:
-		return refuse(NonceSeqTooHigh, "%d payments of the lane wait for their quorum, %d may", MaxDepth, MaxDepth)
+		return refuse(NonceSeqTooHigh, "%d payments of the lane are waiting for a quorum, which is the limit", MaxDepth)
 	case vb <= now:
-		return refuse(Expired, "valid_before %d has passed, chain time is %d", vb, now)
+		return refuse(Expired, "valid_before %d has passed: the chain time is %d", vb, now)
 	case vb-now < rules.LeastLeft(l.committee, vb):
-		return refuse(Expired, "%d seconds to valid_before are too few to settle, %d are needed", vb-now, rules.LeastLeft(l.committee, vb))
+		return refuse(Expired, "only %d seconds remain until valid_before, but settlement requires %d", vb-now, rules.LeastLeft(l.committee, vb))
 	case vb > snap.block.Time+rules.MaxLife():
 		// By the block, not by now: a successor may have been chosen in one that this party has not seen yet.
 		return refuse(TemporaryUnavailable, "valid_before %d is more than the network's %d seconds after block %d", vb, rules.MaxLife(), snap.block.Number)
 	}
 	if below != nil && !hasMargin(below.expiry(), snap, now, rules, l.committee) {
 		p := below.first.tx
-		return refuse(TemporaryUnavailable, "payment %s at seq %d below expires at %d: wait until it is executed", short(p.id), p.env.Seq, p.env.ValidBefore)
+		return refuse(TemporaryUnavailable, "earlier payment %s at seq %d expires at %d: wait until it is executed", short(p.id), p.env.Seq, p.env.ValidBefore)
 	}
 	return nil
 }
@@ -389,7 +389,7 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, acc
 			return refuse(TemporaryUnavailable, "credit %s expires at %d: wait until it is executed", short(p.id), expiry)
 		}
 		if tx.env.ValidBefore > expiry {
-			return refuse(TemporaryUnavailable, "payment lives until %d, its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(p.id), expiry)
+			return refuse(TemporaryUnavailable, "payment is valid until %d, but its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(p.id), expiry)
 		}
 	}
 	if debit := tx.Debit(); !s.covers(&account.Balance, &debit) {
@@ -402,14 +402,14 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, acc
 // checkParent refuses a payment that cites what cannot fund it, or cannot yet.
 func checkParent(tx *Tx, id ID, q *record, state creditState) error {
 	if state == creditUnknown {
-		return refuse(MissingParentQC, "parent %s: its QC is not held here", short(id))
+		return refuse(MissingParentQC, "parent %s: its QC is not known here", short(id))
 	}
 	p := q.tx
 	switch {
 	case p.env.Recipient != tx.env.Sender || p.env.Asset != tx.env.Asset || p.env.ChainID != tx.env.ChainID:
 		return refuse(InvalidParentQC, "parent %s does not pay %s in %s", short(id), tx.env.Sender, tx.env.Asset)
 	case p.env.Payout:
-		return refuse(InvalidParentQC, "parent %s leaves the vault", short(id))
+		return refuse(InvalidParentQC, "parent %s is a payout, which leaves the vault", short(id))
 	case state == creditForeign:
 		return refuse(TemporaryUnavailable, "parent %s is pending under another committee: wait until it is executed", short(id))
 	}

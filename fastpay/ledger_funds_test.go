@@ -20,11 +20,11 @@ func TestParentWithoutQCIsMissing(t *testing.T) {
 	child := s.pay(0, 2, 1, citing(parent))
 	s.refuses(child, MissingParentQC, "parent "+short(parent.ID()))
 	noError(t, s.me.board.AddTx(parent))
-	s.refuses(child, MissingParentQC, "its QC is not held")
+	s.refuses(child, MissingParentQC, "its QC is not known")
 	// Certified as an ancestor makes a position, but no credit (4.1).
 	s.certified(s.pay(1, 2, 1, on(parent)))
 	equal(t, "certified", s.me.board.records[parent.ID()].certified, true)
-	s.refuses(child, MissingParentQC, "its QC is not held")
+	s.refuses(child, MissingParentQC, "its QC is not known")
 	s.certified(parent)
 	s.accepts(child)
 }
@@ -69,7 +69,7 @@ func TestCreditCitedOnlyByAPositionCountsZeroWithoutItsQC(t *testing.T) {
 	noError(t, s.me.board.AddTx(parent))
 	s.refuses(s.pay(0, 2, 7, on(below)), InsufficientFunds, "6 units")
 	s.accepts(s.pay(0, 2, 6, on(below)))
-	s.refuses(s.pay(0, 2, 1, on(below), citing(parent)), MissingParentQC, "its QC is not held")
+	s.refuses(s.pay(0, 2, 1, on(below), citing(parent)), MissingParentQC, "its QC is not known")
 	s.certified(parent)
 	s.accepts(s.pay(0, 2, 16, on(below)))
 }
@@ -110,7 +110,7 @@ func TestEffectiveExpiryIsTheLeastOnThePath(t *testing.T) {
 	base := s.certified(s.pay(1, 2, 1, until(1_300)))
 	middle := s.certified(s.pay(1, 2, 1, on(base), until(1_250)))
 	parent := s.certified(s.pay(1, 0, 5, on(middle), until(1_400)))
-	s.refuses(s.pay(0, 2, 11, citing(parent), until(1_251)), TemporaryUnavailable, "payment lives until 1251, its credit "+short(parent.ID())+" only until 1250")
+	s.refuses(s.pay(0, 2, 11, citing(parent), until(1_251)), TemporaryUnavailable, "payment is valid until 1251, but its credit "+short(parent.ID())+" only until 1250")
 	s.accepts(s.pay(0, 2, 11, citing(parent), until(1_250)))
 	s.mine(5, includes(base), includes(middle))
 	s.refuses(s.pay(0, 2, 11, citing(parent), until(1_401)), TemporaryUnavailable, "only until 1400")

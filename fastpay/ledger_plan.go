@@ -141,7 +141,7 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 	for i := range view.generations {
 		// Nobody who votes now counts it, and anybody can have it executed.
 		if old := &view.generations[i]; old.committee != l.committee && old.last.tx.env.ValidBefore > now {
-			return plan, nil, Errorf("%w: payment %s was signed for another committee and can be executed until %v: the lane waits for that, it is %d",
+			return plan, nil, Errorf("%w: payment %s was signed for another committee and can still execute: the account must wait until it does, or until %v (now %d)",
 				TemporaryUnavailable, short(old.last.tx.id), ChainTime("until", old.last.tx.env.ValidBefore), ChainTime("now", now))
 		}
 	}
@@ -160,7 +160,7 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 	}
 	plan.Seq, plan.Prev = top.tx.env.Seq+1, top.tx.id
 	if top.path.expiry() <= now {
-		return plan, top, Errorf("%w: a payment of the lane expired unexecuted: the lane restarts when the last one expires at %v, it is %d",
+		return plan, top, Errorf("%w: an earlier payment expired without executing: the account can pay again when its last pending payment expires at %v (now %d)",
 			TemporaryUnavailable, ChainTime("until", last), ChainTime("now", now))
 	}
 	return plan, top, nil

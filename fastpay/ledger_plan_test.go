@@ -255,7 +255,7 @@ func TestPlanRestartsOnlyAfterEverythingExpired(t *testing.T) {
 	s.certified(s.pay(0, 1, 5, on(low), until(1_300)))
 	s.mine(100) // the lower one is dead, the upper one not yet
 	p, err := s.me.plan(0, 1)
-	refused(t, err, TemporaryUnavailable, "restarts when the last one expires at chain time 1300, it is 1200")
+	refused(t, err, TemporaryUnavailable, "when its last pending payment expires at chain time 1300 (now 1200)")
 	fundsAre(t, p.Funds, 10, 0, 9, 1)
 	s.mine(100)
 	p = s.planned(10)

@@ -129,7 +129,7 @@ func TestOnlyTheCommitteeInOfficeDecides(t *testing.T) {
 
 func TestRestartMustNotLieInTheFuture(t *testing.T) {
 	s := newScene(t, 10)
-	s.refuses(s.pay(0, 1, 5, reopen(0, 1_101)), TemporaryUnavailable, "restart 1101 lies after the finalized time")
+	s.refuses(s.pay(0, 1, 5, reopen(0, 1_101)), TemporaryUnavailable, "restart 1101 is after the finalized time")
 	s.accepts(s.pay(0, 1, 5, reopen(0, 1_100)))
 }
 
@@ -137,7 +137,7 @@ func TestUsedSlotIsRefused(t *testing.T) {
 	s := newScene(t, 10)
 	tx := s.pay(0, 1, 5)
 	s.mine(5, includes(tx))
-	s.refuses(s.pay(0, 1, 6), NonceSeqTooLow, "seq 0 is used on the chain")
+	s.refuses(s.pay(0, 1, 6), NonceSeqTooLow, "seq 0 is already used on the chain")
 	s.accepts(s.pay(0, 1, 5, on(tx)))
 }
 
@@ -161,7 +161,7 @@ func TestRestartVoidsTogetherOrNotAtAll(t *testing.T) {
 			s.mine(200) // time 1300
 			s.refuses(s.pay(0, 1, 9, reopen(0, 1_199)), Equivocation, "cannot void")
 			s.refuses(s.pay(0, 1, 9, reopen(0, 1_200)), Equivocation, "cannot void payment "+short(high.ID()))
-			s.refuses(s.pay(0, 1, 9, reopen(0, 1_299)), Equivocation, "at seq 1, which lives until 1300")
+			s.refuses(s.pay(0, 1, 9, reopen(0, 1_299)), Equivocation, "at seq 1, which is valid until 1300")
 			s.accepts(s.pay(0, 1, 9, reopen(0, 1_300)))
 		})
 	}
@@ -213,7 +213,7 @@ func TestGenerationAtTheNonceFollowsTheChain(t *testing.T) {
 		first := s.certified(s.pay(0, 1, 5, reopen(0, 1_050)))
 		s.mine(5, includes(first))
 		for _, wrong := range []uint64{0, 1_049, 1_051} {
-			s.refuses(s.pay(0, 1, 5, at(1, first.ID()), func(e *Envelope) { e.Restart = wrong }), Equivocation, "the executed payment below has 1050")
+			s.refuses(s.pay(0, 1, 5, at(1, first.ID()), func(e *Envelope) { e.Restart = wrong }), Equivocation, "the executed predecessor has 1050")
 		}
 		s.accepts(s.pay(0, 1, 5, on(first)))
 		s.accepts(s.pay(0, 1, 5, reopen(1, 1_105)))
@@ -340,7 +340,7 @@ func TestWholePrefixMustBeKnown(t *testing.T) {
 	s.certified(a)
 	s.refuses(d, NonceSeqTooHigh, "the payment at seq 2 is not known")
 	s.certified(c)
-	s.refuses(d, NonceSeqTooHigh, "the payments below "+short(c.ID()))
+	s.refuses(d, NonceSeqTooHigh, "the payments before "+short(c.ID()))
 	noError(t, s.me.board.AddTx(b)) // certified through c
 	s.accepts(d)
 }
@@ -366,7 +366,7 @@ func TestPrefixMustBeOneHashPath(t *testing.T) {
 		s.promise(s.pay(0, 1, 1)) // the other branch's rival
 		rival := s.pay(0, 2, 1)
 		b := s.certified(s.pay(0, 1, 1, on(rival)))
-		s.refuses(s.pay(0, 1, 1, on(b)), NonceSeqTooHigh, "the payments below "+short(b.ID()))
+		s.refuses(s.pay(0, 1, 1, on(b)), NonceSeqTooHigh, "the payments before "+short(b.ID()))
 	})
 	t.Run("two generations", func(t *testing.T) {
 		s := newScene(t, 10)
@@ -409,7 +409,7 @@ func TestAtMost32PaymentsWaitForTheirQuorum(t *testing.T) {
 		txs = append(txs, s.promise(next))
 		next = s.pay(0, 1, 1, on(next))
 	}
-	s.refuses(next, NonceSeqTooHigh, "32 payments of the lane wait for their quorum")
+	s.refuses(next, NonceSeqTooHigh, "32 payments of the lane are waiting for a quorum")
 	s.certified(txs[0])
 	above := s.promise(next)
 	next = s.pay(0, 1, 1, on(above))

@@ -81,7 +81,7 @@ func (c *Committee) ParseProposal(raw []byte, sponsors []common.Address) (*Propo
 		return nil, err
 	}
 	if !c.verify(proposer, p.hash, p.signature) {
-		return nil, invalid("proposal: signature of member %d does not verify", proposer)
+		return nil, invalid("proposal: signature of validator %d does not verify", proposer)
 	}
 	for i, seat := range p.seats {
 		m := p.committee.Member(i)
@@ -90,7 +90,7 @@ func (c *Committee) ParseProposal(raw []byte, sponsors []common.Address) (*Propo
 		}
 		digest := SeatDigest(c.ChainID(), m, seat)
 		if !ed25519.Verify(m.Key[:], digest[:], seat.Proof) {
-			return nil, invalid("proposal: %s has not signed for its seat with the vote key that it is to have", seat.Name)
+			return nil, invalid("proposal: %s has not signed its seat with its vote key", seat.Name)
 		}
 	}
 	return p, nil
@@ -110,7 +110,7 @@ func (c *Committee) checkProposal(p *Proposal) error {
 // decodeProposal decodes a proposal, whosever successor it is for.
 func decodeProposal(raw []byte) (*Proposal, error) {
 	if len(raw) > MaxProposal {
-		return nil, invalid("proposal has %d bytes, at most %d are possible", len(raw), MaxProposal)
+		return nil, invalid("proposal has %d bytes: must be at most %d", len(raw), MaxProposal)
 	}
 	var body proposalBody
 	if err := decode("proposal", raw, &body); err != nil {
@@ -142,13 +142,13 @@ func decodeContent(raw []byte) (*Proposal, error) {
 func (c *Committee) checkSuccessor(next *Committee, seats []Seat) error {
 	switch {
 	case next.ChainID() != c.ChainID() || next.LaneKind() != c.LaneKind():
-		return fmt.Errorf("it is for another chain or other lanes than the committee before")
+		return fmt.Errorf("its chain or lane kind differs from the current committee's")
 	case next.Vault() != c.Vault() || next.VaultVersion() != c.VaultVersion():
-		return fmt.Errorf("its money is in vault %s, that of the committee before in %s", next.Vault(), c.Vault())
+		return fmt.Errorf("it uses vault %s, but the current committee uses %s", next.Vault(), c.Vault())
 	case next.Epoch() != c.Epoch()+1:
-		return fmt.Errorf("its epoch is %d, after %d comes %d", next.Epoch(), c.Epoch(), c.Epoch()+1)
+		return fmt.Errorf("its epoch is %d: must be %d", next.Epoch(), c.Epoch()+1)
 	case next.Start() <= c.Start():
-		return fmt.Errorf("it starts at %d, before the committee that it follows", next.Start())
+		return fmt.Errorf("it starts at %d: must start after the current committee does", next.Start())
 	case len(seats) != next.Len():
 		return fmt.Errorf("it describes %d of %d members", len(seats), next.Len())
 	}
@@ -158,7 +158,7 @@ func (c *Committee) checkSuccessor(next *Committee, seats []Seat) error {
 			return fmt.Errorf("the fees of %s go to %s, not to its sponsor %s", seat.Name, paid[i], seat.Sponsor)
 		}
 		if other, taken := names[seat.Sponsor]; taken {
-			return fmt.Errorf("%s and %s have one sponsor: each approves with its own", other, seat.Name)
+			return fmt.Errorf("%s and %s have the same sponsor: each validator needs its own account to approve proposals", other, seat.Name)
 		}
 		names[seat.Sponsor] = seat.Name
 	}

@@ -59,7 +59,7 @@ func (c *Committee) ParseQC(raw []byte) (*QC, error) {
 		return nil, err
 	}
 	if body.CommitteeID != c.ID() {
-		return nil, refuse(WrongCommittee, "QC is of committee %s, not of %s", short(body.CommitteeID), short(c.ID()))
+		return nil, refuse(WrongCommittee, "QC is for committee %s, not for %s", short(body.CommitteeID), short(c.ID()))
 	}
 	return verifyQC(c, body, noMemory{}, nil)
 }
@@ -67,7 +67,7 @@ func (c *Committee) ParseQC(raw []byte) (*QC, error) {
 func decodeQC(raw []byte) (qcBody, error) {
 	var body qcBody
 	if len(raw) > MaxQCSize {
-		return body, invalid("QC has %d bytes, at most %d are possible", len(raw), MaxQCSize)
+		return body, invalid("QC has %d bytes: must be at most %d", len(raw), MaxQCSize)
 	}
 	l := readList(raw)
 	l.fixed(body.CommitteeID[:])
@@ -103,12 +103,12 @@ func verifyQC(c *Committee, body qcBody, held Memory, sigs *sigCache) (*QC, erro
 		return nil, err
 	}
 	if len(body.Certificates) > c.Len() {
-		return nil, invalid("QC has %d certificates of %d members", len(body.Certificates), c.Len())
+		return nil, invalid("QC has %d certificates, but the committee has only %d members", len(body.Certificates), c.Len())
 	}
 	qc := &QC{committee: c, tx: tx}
 	for i, cb := range body.Certificates {
 		if i > 0 && cb.Signer <= body.Certificates[i-1].Signer {
-			return nil, invalid("QC: certificates do not ascend strictly by signer at %d", i)
+			return nil, invalid("QC: certificates are not strictly ascending by signer at index %d", i)
 		}
 		cert, err := verifyCertificate(c, tx.ID(), cb, sigs)
 		if err != nil {
@@ -118,7 +118,7 @@ func verifyQC(c *Committee, body qcBody, held Memory, sigs *sigCache) (*QC, erro
 		qc.weight += c.Weight(cert.Signer())
 	}
 	if qc.weight < c.Quorum() {
-		return nil, invalid("QC weighs %d of %d, the quorum is %d", qc.weight, c.Total(), c.Quorum())
+		return nil, invalid("QC has weight %d of %d, but the quorum is %d", qc.weight, c.Total(), c.Quorum())
 	}
 	return qc, nil
 }

@@ -103,10 +103,10 @@ func (r *Rules) ParseQCFile(data []byte) (*QC, error) {
 		QC     string `json:"qc"`
 	}
 	if err := json.Unmarshal(data, &f); err != nil {
-		return nil, invalid("QC file is not the JSON of schema %s: %v", QCFileSchema, err)
+		return nil, invalid("QC file is not valid JSON of schema %s: %v", QCFileSchema, err)
 	}
 	if f.Schema != QCFileSchema {
-		return nil, invalid("QC file has schema %q, want %q", f.Schema, QCFileSchema)
+		return nil, invalid("QC file has schema %q, expected %q", f.Schema, QCFileSchema)
 	}
 	raw := common.FromHex(f.QC)
 	if hexOf(raw) != f.QC {
@@ -125,7 +125,7 @@ func (r *Rules) ParseQCFile(data []byte) (*QC, error) {
 		return nil, fmt.Errorf("encoding QC file: %w", err)
 	}
 	if err := compareJSON(json.NewDecoder(bytes.NewReader(data)), "", want); err != nil {
-		return nil, invalid("QC file does not say what the bytes say: %v", err)
+		return nil, invalid("QC file does not match its encoded QC: %v", err)
 	}
 	return qc, nil
 }
@@ -150,7 +150,7 @@ func compareJSON(d *json.Decoder, at string, want any) error {
 			name := fmt.Sprint(key)
 			value, wanted := want[name]
 			if !wanted {
-				return fmt.Errorf("%s is no key of its schema, or stands there twice", joinPath(at, name))
+				return fmt.Errorf("%s is an unknown or duplicate key", joinPath(at, name))
 			}
 			delete(want, name)
 			if err := compareJSON(d, joinPath(at, name), value); err != nil {
@@ -166,23 +166,23 @@ func compareJSON(d *json.Decoder, at string, want any) error {
 		}
 		for i, value := range want {
 			if !d.More() {
-				return fmt.Errorf("%s has %d entries, the bytes say %d", at, i, len(want))
+				return fmt.Errorf("%s has %d entries, but the QC has %d", at, i, len(want))
 			}
 			if err := compareJSON(d, fmt.Sprintf("%s[%d]", at, i), value); err != nil {
 				return err
 			}
 		}
 		if d.More() {
-			return fmt.Errorf("%s has more entries than the %d that the bytes say", at, len(want))
+			return fmt.Errorf("%s has more entries than the QC's %d", at, len(want))
 		}
 	default:
 		switch {
 		case has == want:
 			return nil
 		case fmt.Sprint(has) == fmt.Sprint(want): // a number, or a text of its digits
-			return fmt.Errorf("%s is %#v, the bytes say %#v", at, has, want)
+			return fmt.Errorf("%s is %#v, but the QC has %#v", at, has, want)
 		}
-		return fmt.Errorf("%s is %v, the bytes say %v", at, has, want)
+		return fmt.Errorf("%s is %v, but the QC has %v", at, has, want)
 	}
 	_, err = d.Token() // the end of the object or list
 	return err

@@ -45,7 +45,7 @@ func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
 		return e.anticipate(tx)
 	}
 	if tx.env.Seq < account.Nonce {
-		return refuse(NonceSeqTooLow, "seq %d is used on the chain, the lane's nonce is %d at block %d", tx.env.Seq, account.Nonce, snap.block.Number)
+		return refuse(NonceSeqTooLow, "seq %d is already used on the chain: the lane's nonce is %d at block %d", tx.env.Seq, account.Nonce, snap.block.Number)
 	}
 	lane := l.view(tx.lane, account.Nonce)
 	if err := l.checkGeneration(tx, lane, account); err != nil {
@@ -176,12 +176,12 @@ func (l *reference) checkGeneration(tx *Tx, v *refView, account Account) error {
 	}
 	if account.Nonce == 0 {
 		if r != 0 {
-			return refuse(Equivocation, "restart is %d at the lane's genesis, want 0", r)
+			return refuse(Equivocation, "restart is %d at the lane's genesis: must be 0", r)
 		}
 		return nil
 	}
 	if g, known := l.board.generationOf(account.Tip, tx.lane, account.Nonce-1); known && g != r {
-		return refuse(Equivocation, "restart is %d, the executed payment below has %d", r, g)
+		return refuse(Equivocation, "restart is %d, but the executed predecessor has %d", r, g)
 	}
 	return nil
 }
@@ -213,7 +213,7 @@ func (l *reference) checkPrefix(tx *Tx, v *refView, account Account) ([]*Tx, err
 	k := tx.env.Seq
 	if k == account.Nonce {
 		if tx.env.Prev != account.Tip && !opensGeneration(tx) && !l.off(ruleLink) {
-			return nil, refuse(Equivocation, "prev is %s, the chain has %s below seq %d", short(tx.env.Prev), short(account.Tip), k)
+			return nil, refuse(Equivocation, "prev is %s, but the chain has %s before seq %d", short(tx.env.Prev), short(account.Tip), k)
 		}
 		return nil, nil
 	}
@@ -263,7 +263,7 @@ func (l *reference) checkTimes(tx *Tx, v *refView, prefix []*Tx, snap *Snapshot,
 	case open >= MaxDepth:
 		return refuse(NonceSeqTooHigh, "%d payments of the lane wait for their quorum, %d may", open, MaxDepth)
 	case vb <= now:
-		return refuse(Expired, "valid_before %d has passed, chain time is %d", vb, now)
+		return refuse(Expired, "valid_before %d has passed: the chain time is %d", vb, now)
 	case vb-now < rules.LeastLeft(l.committee, vb):
 		return refuse(Expired, "%d seconds to valid_before are too few to settle", vb-now)
 	case vb > snap.block.Time+rules.MaxLife():
@@ -271,7 +271,7 @@ func (l *reference) checkTimes(tx *Tx, v *refView, prefix []*Tx, snap *Snapshot,
 	}
 	for _, p := range prefix {
 		if !hasMargin(p.env.ValidBefore, snap, now, rules, l.committee) && !l.off(ruleMargin) {
-			return refuse(TemporaryUnavailable, "payment %s at seq %d below expires at %d: wait until it is executed", short(p.id), p.env.Seq, p.env.ValidBefore)
+			return refuse(TemporaryUnavailable, "earlier payment %s at seq %d expires at %d: wait until it is executed", short(p.id), p.env.Seq, p.env.ValidBefore)
 		}
 	}
 	return nil
@@ -358,7 +358,7 @@ func (e *reckoning) checkFunds(tx *Tx, prefix []*Tx, account Account, now uint64
 			return refuse(TemporaryUnavailable, "credit %s expires at %d: wait until it is executed", short(c.rec.tx.id), c.expiry)
 		}
 		if tx.env.ValidBefore > c.expiry {
-			return refuse(TemporaryUnavailable, "payment lives until %d, its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(c.rec.tx.id), c.expiry)
+			return refuse(TemporaryUnavailable, "payment is valid until %d, but its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(c.rec.tx.id), c.expiry)
 		}
 	}
 	if rest.Sign() < 0 {
@@ -370,7 +370,7 @@ func (e *reckoning) checkFunds(tx *Tx, prefix []*Tx, account Account, now uint64
 // checkParent refuses a payment that cites what cannot fund it, or cannot yet.
 func (e *reckoning) checkParent(tx *Tx, c *credit, id ID) error {
 	if c.state == creditUnknown {
-		return refuse(MissingParentQC, "parent %s: its QC is not held here", short(id))
+		return refuse(MissingParentQC, "parent %s: its QC is not known here", short(id))
 	}
 	p := c.rec.tx
 	switch {

@@ -58,7 +58,7 @@ var (
 	// ErrKnown: this peer holds it already.
 	ErrKnown = errors.New("already known")
 	// ErrBusy: a bounded queue is full; the same bytes may be sent again later.
-	ErrBusy = fmt.Errorf("%w: a queue is full, send again later", TemporaryUnavailable)
+	ErrBusy = fmt.Errorf("%w: a queue is full: send again later", TemporaryUnavailable)
 )
 
 // Verdict is what gossip does with a message (section 3).

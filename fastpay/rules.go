@@ -63,10 +63,10 @@ func NewRules(cfg Config) (*Rules, error) {
 	}
 	for i, c := range cfg.Committees {
 		if c.ChainID() != cfg.Committees[0].ChainID() {
-			return nil, fmt.Errorf("rules: committee of epoch %d is of chain %d, the first one of chain %d", c.Epoch(), c.ChainID(), cfg.Committees[0].ChainID())
+			return nil, fmt.Errorf("rules: committee of epoch %d is for chain %d, but the first committee is for chain %d", c.Epoch(), c.ChainID(), cfg.Committees[0].ChainID())
 		}
 		if i > 0 && (c.Epoch() <= cfg.Committees[i-1].Epoch() || c.Start() < cfg.Committees[i-1].End()) {
-			return nil, fmt.Errorf("rules: committee of epoch %d must come after epoch %d and start when that one has ended", c.Epoch(), cfg.Committees[i-1].Epoch())
+			return nil, fmt.Errorf("rules: committee of epoch %d must come after epoch %d and must not start before that epoch ends", c.Epoch(), cfg.Committees[i-1].Epoch())
 		}
 		now.byID[c.ID()] = c
 	}
@@ -86,7 +86,7 @@ func NewRules(cfg Config) (*Rules, error) {
 		return nil, fmt.Errorf("rules: no max_fee")
 	}
 	if cfg.MinSettle == 0 || cfg.DefaultLife < cfg.MinSettle || cfg.MaxLife < cfg.DefaultLife {
-		return nil, fmt.Errorf("rules: want 1 <= min_settle <= default_life <= max_life, have %d, %d, %d", cfg.MinSettle, cfg.DefaultLife, cfg.MaxLife)
+		return nil, fmt.Errorf("rules: requires 1 <= min_settle <= default_life <= max_life, got %d, %d, %d", cfg.MinSettle, cfg.DefaultLife, cfg.MaxLife)
 	}
 	for _, s := range cfg.Sponsors {
 		now.sponsors[s] = true
@@ -194,7 +194,7 @@ func (r *Rules) checkPolicy(e *Envelope) error {
 		return refuse(NotPaymentTx, "asset %s is not listed in the network file", e.Asset)
 	}
 	if e.Amount.Lt(&a.MinAmount) {
-		return refuse(NotPaymentTx, "amount %s is below the network's least amount %s", e.Amount.Dec(), a.MinAmount.Dec())
+		return refuse(NotPaymentTx, "amount %s is below the network's minimum of %s", e.Amount.Dec(), a.MinAmount.Dec())
 	}
 	if r.epochs.Load().sponsors[e.Sender] {
 		return refuse(NotPaymentTx, "sender %s is a sponsor's account, which cannot pay through the network", e.Sender)
@@ -207,5 +207,5 @@ func (r *Rules) checkPolicy(e *Envelope) error {
 			return nil
 		}
 	}
-	return refuse(NotPaymentTx, "max_fee %s is not one the network file allows", e.MaxFee.Dec())
+	return refuse(NotPaymentTx, "max_fee %s is not allowed by the network file", e.MaxFee.Dec())
 }

@@ -22,7 +22,7 @@ func TestRulesRefusals(t *testing.T) {
 		want   string
 	}{
 		{"no committee", func(c *Config) { c.Committees = nil }, "no committee"},
-		{"two chains", func(c *Config) { c.Committees = []*Committee{n.c, committee(7, 2, epochEnd, epochEnd+1)} }, "is of chain 7"},
+		{"two chains", func(c *Config) { c.Committees = []*Committee{n.c, committee(7, 2, epochEnd, epochEnd+1)} }, "is for chain 7"},
 		{"epochs out of order", func(c *Config) { c.Committees = []*Committee{n.next, n.c} }, "must come after epoch 2"},
 		{"one epoch twice", func(c *Config) { c.Committees = []*Committee{n.c, committee(testChainID, 1, epochEnd, epochEnd+1)} }, "must come after epoch 1"},
 		{"epochs overlap", func(c *Config) { c.Committees = []*Committee{n.c, committee(testChainID, 2, epochEnd-1, epochEnd+1)} }, "start when that one has ended"},

@@ -84,7 +84,7 @@ func (accountScheme) signHash(c *Committee, e Envelope, id ID) common.Hash {
 
 func (accountScheme) checkEnvelope(_ *Committee, e Envelope) error {
 	if e.Payout {
-		return invalid("the money is in no vault that it could leave")
+		return invalid("a payout requires a network with a vault")
 	}
 	return nil
 }

@@ -40,22 +40,22 @@ const (
 // stages is the one table of what follows from a stage alone: in the order of a payment's life, and
 // then its bad ends.
 var stages = []stageRow{
-	{StageUnknown, 0, false, false, "none", "validators of more than two thirds of the weight have not voted for it yet"},
-	{StageAccepted, 1, false, false, "none", "validators of more than two thirds of the weight have not voted for it yet"},
+	{StageUnknown, 0, false, false, "none", "it does not have a quorum of votes yet"},
+	{StageAccepted, 1, false, false, "none", "it does not have a quorum of votes yet"},
 	{StageCertified, 2, false, false, conditional, conditionalRisk},
 	{StageQueuedOnchain, 3, false, false, conditional, conditionalRisk},
 	{StageIncluded, 4, false, true, conditional, conditionalRisk},
 	{StageFinalized, 5, true, true, "final", "a finalized block has executed it"},
-	{StageRejected, 0, true, false, "none", "validators refused it for good, so that no quorum is left"},
-	{StageExpired, 0, true, false, "none", "its time to be executed has passed"},
-	{StageConflicted, 0, true, false, "none", "the chain has something else in its place, or its money went elsewhere"},
+	{StageRejected, 0, true, false, "none", "too many validators rejected it permanently, so it cannot reach a quorum"},
+	{StageExpired, 0, true, false, "none", "it expired before a block executed it"},
+	{StageConflicted, 0, true, false, "none", "another transaction used its slot, or its money went elsewhere"},
 	{StageFailed, 0, true, true, "none", "the chain executed it without effect"},
 }
 
 const conditional = "conditional"
 
-const conditionalRisk = "until a finalized block has it, another transaction of the payer, a receive policy, or the issuer's freeze of its payer " +
-	"or of the payer of a payment that it depends on can void it"
+const conditionalRisk = "until it is in a finalized block, it can be voided by another transaction of the payer, by a receive policy, " +
+	"or by the issuer freezing its payer or the payer of a payment that it depends on"
 
 type stageRow struct {
 	stage     Stage
@@ -95,7 +95,7 @@ func ParseStage(text string) (Stage, error) {
 		}
 		names = append(names, strings.ToLower(string(s)))
 	}
-	return StageUnknown, fmt.Errorf("stage %q is none: want %s", text, strings.Join(names, ", "))
+	return StageUnknown, fmt.Errorf("%q is not a stage: use one of %s", text, strings.Join(names, ", "))
 }
 
 // Terminal reports whether the stage can change only by a reorganisation of

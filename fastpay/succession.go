@@ -46,7 +46,7 @@ func (c *Committee) VerifyWord(proposal common.Hash, w Word) error {
 		return err
 	}
 	if !c.verify(signer, SuccessionDigest(c.ID(), proposal), w.Signature) {
-		return invalid("succession: signature of member %d does not verify", signer)
+		return invalid("succession: signature of validator %d does not verify", signer)
 	}
 	return nil
 }
@@ -55,14 +55,14 @@ func (c *Committee) VerifyWord(proposal common.Hash, w Word) error {
 // contract takes it too.
 func (c *Committee) VerifyWordFor(p *Proposal, w Word) error {
 	if size := c.traits.successionVoteSize; len(w.Signature) != size {
-		return invalid("succession: a signature has %d bytes, want %d", len(w.Signature), size)
+		return invalid("succession: a signature has %d bytes: must have %d", len(w.Signature), size)
 	}
 	forPeers, forVault := w.Signature[:ed25519.SignatureSize], w.Signature[ed25519.SignatureSize:]
 	if err := c.VerifyWord(p.hash, Word{w.Signer, forPeers}); err != nil {
 		return err
 	}
 	if !c.scheme.verifyAppointment(c, p.committee, int(w.Signer), forVault) {
-		return invalid("succession: signature of member %d for the vault does not verify", w.Signer)
+		return invalid("succession: vault signature of validator %d does not verify", w.Signer)
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (c *Committee) NewSuccession(p *Proposal, votes []Word) *Succession {
 // ParseSuccession decodes and verifies which committee has followed this one.
 func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 	if len(raw) > MaxSuccession {
-		return nil, invalid("succession has %d bytes, at most %d are possible", len(raw), MaxSuccession)
+		return nil, invalid("succession has %d bytes: must be at most %d", len(raw), MaxSuccession)
 	}
 	var body successionBody
 	if err := decode("succession", raw, &body); err != nil {
@@ -99,7 +99,7 @@ func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 	weight := uint64(0)
 	for i, w := range body.Votes {
 		if i > 0 && w.Signer <= body.Votes[i-1].Signer {
-			return nil, invalid("succession: signatures do not ascend strictly by signer at %d", i)
+			return nil, invalid("succession: signatures are not strictly ascending by signer at index %d", i)
 		}
 		if err := c.VerifyWordFor(p, w); err != nil {
 			return nil, err
@@ -107,7 +107,7 @@ func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 		weight += c.Weight(int(w.Signer))
 	}
 	if weight < c.Quorum() {
-		return nil, invalid("succession weighs %d of %d, the quorum is %d", weight, c.Total(), c.Quorum())
+		return nil, invalid("succession has weight %d of %d, but the quorum is %d", weight, c.Total(), c.Quorum())
 	}
 	return &Succession{p, body.Votes, raw}, nil
 }

@@ -198,14 +198,14 @@ func TestStrangersDriveNoMemberOut(t *testing.T) {
 func TestProposalRefusals(t *testing.T) {
 	for want, edit := range map[string]func(e *electorate, next **Committee, seats []Seat) (by int){
 		"signature of member 1 does not verify": func(*electorate, **Committee, []Seat) int { return -1 },
-		"has not signed for its seat": func(_ *electorate, _ **Committee, s []Seat) int {
+		"has not signed its seat": func(_ *electorate, _ **Committee, s []Seat) int {
 			s[0].Proof, s[1].Proof, s[2].Proof, s[3].Proof = nil, nil, nil, nil
 			return 0
 		},
-		"have one sponsor":                     func(_ *electorate, _ **Committee, s []Seat) int { s[1].Sponsor = s[0].Sponsor; return 0 },
-		"its epoch is 3, after 1 comes 2":      func(_ *electorate, n **Committee, _ []Seat) int { *n = with(*n, 3, (*n).Start()); return 0 },
-		"before the committee that it follows": func(_ *electorate, n **Committee, _ []Seat) int { *n = with(*n, 2, epochStart); return 0 },
-		"it describes 4 of 3 members":          func(e *electorate, n **Committee, _ []Seat) int { *n, _ = e.draft(50_000, []int{0, 1, 2}); return 0 },
+		"have the same sponsor":                  func(_ *electorate, _ **Committee, s []Seat) int { s[1].Sponsor = s[0].Sponsor; return 0 },
+		"its epoch is 3, after 1 comes 2":        func(_ *electorate, n **Committee, _ []Seat) int { *n = with(*n, 3, (*n).Start()); return 0 },
+		"must start after the current committee": func(_ *electorate, n **Committee, _ []Seat) int { *n = with(*n, 2, epochStart); return 0 },
+		"it describes 4 of 3 members":            func(e *electorate, n **Committee, _ []Seat) int { *n, _ = e.draft(50_000, []int{0, 1, 2}); return 0 },
 		"names the gas that payments have anyway": func(_ *electorate, n **Committee, _ []Seat) int {
 			same := **n
 			same.body.Terms = &terms{gas: Gas{Limit: PaymentGas}}

@@ -77,7 +77,7 @@ func (t *terms) DecodeRLP(s *rlp.Stream) error {
 		t.version = 2
 	}
 	if len(items) == 5 && t.fees.IsZero() {
-		return errors.New("fees of zero must be left out")
+		return errors.New("fees of zero must be omitted")
 	}
 	return nil
 }
@@ -108,11 +108,11 @@ func (c *Committee) checkTerms(t *terms) error {
 	payment := c.body.LaneKind == PaymentLane
 	switch {
 	case t.gas.Limit < PaymentGas || t.gas.Limit > maxGas:
-		return fmt.Errorf("gas limit %d: between %d and %d are possible", t.gas.Limit, PaymentGas, maxGas)
+		return fmt.Errorf("gas limit is %d: must be between %d and %d", t.gas.Limit, PaymentGas, maxGas)
 	case t.gas.Tip.BitLen() > 128:
 		return errors.New("the tip has more than 16 bytes")
 	case !payment && t.gas != defaultGas:
-		return errors.New("only payments of a payment lane have gas of their own")
+		return errors.New("only a payment lane can set a tip or a gas limit")
 	case t.fees.IsZero():
 		return nil
 	case t.fees.Base.BitLen() > 64 || t.fees.Surcharge.BitLen() > 64:
@@ -161,7 +161,7 @@ func (b *committeeBody) committee() (*Committee, error) {
 	t := b.Terms
 	if b.LaneKind == VaultLane {
 		if t == nil {
-			return nil, fmt.Errorf("committee: it names no vault")
+			return nil, fmt.Errorf("committee: the vault address is missing")
 		}
 		return newVaultCommittee(b.ChainID, b.Epoch, b.Start, b.End, *t, b.Members)
 	}
@@ -170,7 +170,7 @@ func (b *committeeBody) committee() (*Committee, error) {
 		return c, err
 	}
 	if t.version != 0 || t.gas == defaultGas {
-		return nil, fmt.Errorf("committee: it names the gas that payments have anyway, or a vault that they are not in")
+		return nil, fmt.Errorf("committee: the terms must not repeat the default gas settings or name a vault for this lane kind")
 	}
 	return c.withTerms(*t)
 }

@@ -56,7 +56,7 @@ func (r *Rules) SignTx(e Envelope, key *ecdsa.PrivateKey) (*Tx, error) {
 		return nil, err
 	}
 	if owner := crypto.PubkeyToAddress(key.PublicKey); owner != e.Sender {
-		return nil, invalid("signature is of %s, the sender is %s", owner, e.Sender)
+		return nil, invalid("signature is from %s, but the sender is %s", owner, e.Sender)
 	}
 	id := c.TxID(&e)
 	sig, err := tx76.SignSecp256k1(c.scheme.signHash(c, e, id), key)
@@ -133,18 +133,18 @@ func verifyTx(c *Committee, body *txBody, id ID, held Memory) (*Tx, error) {
 	}
 	sig := body.Signature
 	if len(sig) > maxSignature {
-		return nil, invalid("signature has %d bytes, at most %d are possible", len(sig), maxSignature)
+		return nil, invalid("signature has %d bytes: must be at most %d", len(sig), maxSignature)
 	}
 	sender, kind, err := tx76.Recover(c.scheme.signHash(c, body.Envelope, id), sig)
 	switch {
 	case err != nil:
 		return nil, invalid("signature: %v", err)
 	case kind == tx76.Keychain:
-		return nil, invalid("signature is of a keychain key: sign with the account's own key")
+		return nil, invalid("signature is from a keychain key: sign with the account's own key")
 	case kind == tx76.Secp256k1 && !tx76.IsCanonicalSecp256k1(sig):
-		return nil, invalid("signature is not canonical: want r, low s, v of 27 or 28")
+		return nil, invalid("signature is not canonical: expected r, low s, and v of 27 or 28")
 	case sender != body.Envelope.Sender:
-		return nil, invalid("signature is of %s, the sender is %s", sender, body.Envelope.Sender)
+		return nil, invalid("signature is from %s, but the sender is %s", sender, body.Envelope.Sender)
 	}
 	return body.tx(id), nil
 }
@@ -216,7 +216,7 @@ type paymentBody struct {
 // verified: see [Rules.ParsePayment].
 func SplitPayments(data []byte) ([][]byte, error) {
 	if len(data) > MaxMessageSize {
-		return nil, invalid("message has %d bytes, at most %d are possible", len(data), MaxMessageSize)
+		return nil, invalid("message has %d bytes: must be at most %d", len(data), MaxMessageSize)
 	}
 	var out [][]byte
 	items := readList(data)
@@ -230,7 +230,7 @@ func SplitPayments(data []byte) ([][]byte, error) {
 		return nil, invalid("tx message is not canonical rlp: %v", items.err)
 	}
 	if len(out) == 0 {
-		return nil, invalid("no payment in a message: between 1 and %d are possible", MaxPayments)
+		return nil, invalid("no payment in a message: must have between 1 and %d", MaxPayments)
 	}
 	return out, nil
 }

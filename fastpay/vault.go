@@ -50,20 +50,20 @@ func newVaultCommittee(chainID, epoch, start, end uint64, t terms, members []Mem
 		return nil, err
 	}
 	if t.vault == (common.Address{}) {
-		return nil, fmt.Errorf("committee: a vault has an address")
+		return nil, fmt.Errorf("committee: the vault address is missing")
 	}
 	if len(members) > maxVaultMembers {
-		return nil, fmt.Errorf("committee: %d members: a vault counts %d at most", len(members), maxVaultMembers)
+		return nil, fmt.Errorf("committee: %d members: a vault supports at most %d", len(members), maxVaultMembers)
 	}
 	seen := make(map[[32]byte]bool, len(members))
 	for i, m := range members {
 		switch {
 		case addressWord(common.Address(m.NodeKey[12:])) != common.Hash(m.NodeKey) || m.NodeKey == [32]byte{}:
-			return nil, fmt.Errorf("committee: member %d: the node key is not the address of its votes", i)
+			return nil, fmt.Errorf("committee: member %d: the node key must be its voting address", i)
 		case seen[m.NodeKey]:
-			return nil, fmt.Errorf("committee: member %d votes with the address of another one", i)
+			return nil, fmt.Errorf("committee: member %d has the same voting address as another member", i)
 		case m.Weight >= 1<<32:
-			return nil, fmt.Errorf("committee: member %d weighs %d: less than 2^32 is possible in a vault", i, m.Weight)
+			return nil, fmt.Errorf("committee: member %d has weight %d: must be below 2^32 in a vault", i, m.Weight)
 		}
 		seen[m.NodeKey] = true
 	}

@@ -73,7 +73,7 @@ func (vaultScheme) signHash(_ *Committee, _ Envelope, id ID) common.Hash { retur
 func (vaultScheme) checkEnvelope(c *Committee, e Envelope) error {
 	switch {
 	case !e.MaxFee.IsZero():
-		return invalid("max_fee is %s: who settles payments in a vault names the fee", e.MaxFee.Dec())
+		return invalid("max_fee is %s: must be 0 in a vault, where the settling account chooses the gas price", e.MaxFee.Dec())
 	case e.Recipient == c.Vault():
 		return invalid("recipient %s is the vault", e.Recipient)
 	}

@@ -165,20 +165,20 @@ func guarantee(c *fastpay.Committee, stage fastpay.Stage, e *fastpay.StageEviden
 		if e.Parent != (fastpay.ID{}) {
 			return word, fmt.Sprintf("its deadline has passed: payment %s, which precedes it in its lane, had expired by block %d", e.Parent, e.Block.Number)
 		}
-		return word, fmt.Sprintf("its time to be executed has passed: block %d is not before its valid_before, and its slot was unused until then", e.Block.Number)
+		return word, fmt.Sprintf("it expired before a block executed it: its slot was still unused when block %d reached its valid_before", e.Block.Number)
 	case fastpay.CauseBeforeParent:
-		return word, fmt.Sprintf("the chain executed it without effect, by transaction %s: payment %s, which it relies on, had not been executed before", e.ChainTx, e.Parent)
+		return word, fmt.Sprintf("the chain executed it without effect, in transaction %s: payment %s, which it depends on, had not executed yet", e.ChainTx, e.Parent)
 	case fastpay.CauseReverted:
-		return word, fmt.Sprintf("the chain executed it without effect, by transaction %s: the issuer forbids the transfer, or the money had gone", e.ChainTx)
+		return word, fmt.Sprintf("the chain executed it without effect, in transaction %s: the issuer forbids the transfer, or the payer no longer had the money", e.ChainTx)
 	case fastpay.CauseOutOfGas:
-		return word, fmt.Sprintf("the chain executed it without effect, by transaction %s: it ran out of gas, as a payment can that its payee refuses", e.ChainTx)
+		return word, fmt.Sprintf("the chain executed it without effect, in transaction %s: it ran out of gas, which can happen if the payee refuses it", e.ChainTx)
 	case fastpay.CauseReceivePolicy:
-		return word, fmt.Sprintf("the payee's receive policy refused it, in transaction %s: the chain's guard holds the money, and %s alone can claim it", e.ChainTx, e.Claimant)
+		return word, fmt.Sprintf("the payee's receive policy refused it, in transaction %s: the chain's guard holds the money, and only %s can claim it", e.ChainTx, e.Claimant)
 	case fastpay.CauseOutflow:
-		return word, fmt.Sprintf("the chain executed it without effect, by transaction %s: transaction %s had moved money out of the payer's account", e.ChainTx, e.Outflow)
+		return word, fmt.Sprintf("the chain executed it without effect, in transaction %s: transaction %s had moved money out of the payer's account", e.ChainTx, e.Outflow)
 	case fastpay.CauseRedirected:
-		return word, fmt.Sprintf("transaction %s names it and is not this payment", e.ChainTx)
+		return word, fmt.Sprintf("transaction %s carries its id but made a different transfer", e.ChainTx)
 	default:
-		return word, fmt.Sprintf("transaction %s took its place on the chain", e.ChainTx)
+		return word, fmt.Sprintf("transaction %s used its slot on the chain", e.ChainTx)
 	}
 }

@@ -31,7 +31,7 @@ func ParseMoment(text string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q is no date: want one like 2026-12-24, in UTC, or 2026-12-24T18:30:00+01:00", text)
+	return time.Time{}, fmt.Errorf("%q is not a date: write it like 2026-12-24 (UTC) or 2026-12-24T18:30:00+01:00", text)
 }
 
 // OrNull is a text, or null if it is empty.

@@ -80,7 +80,7 @@ func (t *Topics) Named(name string) (found []Topic, err error) {
 		}
 	}
 	if len(found) == 0 {
-		return nil, fmt.Errorf("topic %q is not joined: this peer has %s", name, strings.Join(kinds, ", "))
+		return nil, fmt.Errorf("this peer has not joined topic %q: its topics are %s", name, strings.Join(kinds, ", "))
 	}
 	return found, nil
 }
@@ -180,7 +180,7 @@ func (d *Describer) Chain() Chain {
 // notReached says why a member's votes cannot be had; empty if they can.
 func unreachedReason(m *p2p.MemberInfo) string {
 	if m.Reached() && !m.Votes() {
-		return "it is connected and gives no votes, as it says"
+		return "it is connected but reports that it is not voting"
 	}
 	if m.Problem == "" && !m.Reached() {
 		return "it is being dialed"

@@ -25,12 +25,12 @@ func (a *Address) UnmarshalText(text []byte) error {
 	digits, ok := strings.CutPrefix(s, "0x")
 	raw, err := hex.DecodeString(digits)
 	if !ok || err != nil || len(raw) != common.AddressLength {
-		return fmt.Errorf("%q is not an address: want 0x and %d hex digits", s, 2*common.AddressLength)
+		return fmt.Errorf("%q is not an address: expected 0x and %d hex digits", s, 2*common.AddressLength)
 	}
 	parsed := Address(raw)
 	mixed := strings.ToLower(digits) != digits && strings.ToUpper(digits) != digits
 	if mixed && parsed.String() != s {
-		return fmt.Errorf("address %s has a wrong checksum, a letter or digit of it was mistyped: copy it from its source again", s)
+		return fmt.Errorf("address %s has a wrong checksum, so it was probably mistyped: copy it from its source again", s)
 	}
 	*a = parsed
 	return nil

@@ -33,7 +33,7 @@ func (a Amount) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 func (a *Amount) UnmarshalText(text []byte) error {
 	s := strings.TrimSpace(string(text))
 	if !isDigits(s) {
-		return fmt.Errorf("%q is not an amount: want decimal digits, without sign, point or exponent", s)
+		return fmt.Errorf("%q is not an amount: expected decimal digits without a sign, point or exponent", s)
 	}
 	n, err := parseUnits(s)
 	if err != nil {
@@ -73,11 +73,11 @@ func ParseAmount(text string, decimals uint8) (uint256.Int, error) {
 		return uint256.Int{}, fmt.Errorf("%q is not an amount: write it like 10 or 10.50", text)
 	}
 	if thousands, grouped := ungroup(text, ","); grouped && len(fraction) == groupDigits {
-		return uint256.Int{}, fmt.Errorf("amount %s means %s in some countries and %s.%s in others: write the one that you mean", text, thousands, whole, fraction)
+		return uint256.Int{}, fmt.Errorf("amount %s means %s in some countries and %s.%s in others: write it without the comma", text, thousands, whole, fraction)
 	}
 	fraction = strings.TrimRight(fraction, "0")
 	if len(fraction) > int(decimals) {
-		return uint256.Int{}, fmt.Errorf("amount %s has %d digits behind the point, the asset has %d decimals: round it", text, len(fraction), decimals)
+		return uint256.Int{}, fmt.Errorf("amount %s has %d decimal places, but the asset has only %d: round it", text, len(fraction), decimals)
 	}
 	units, err := parseUnits(strings.TrimLeft(whole+fraction+strings.Repeat("0", int(decimals)-len(fraction)), "0"))
 	if err != nil {
@@ -138,7 +138,7 @@ func parseUnits(digits string) (uint256.Int, error) {
 		return n, nil
 	}
 	if len(digits) > maxAmountDigits || n.SetFromDecimal(digits) != nil || n.BitLen() > maxAmountBits {
-		return uint256.Int{}, fmt.Errorf("is too large: amounts are below 2^%d units", maxAmountBits)
+		return uint256.Int{}, fmt.Errorf("is too large: must be below 2^%d units", maxAmountBits)
 	}
 	return n, nil
 }

@@ -77,7 +77,7 @@ type agreedMember struct {
 func (f *File) Digest() common.Hash {
 	encoded, err := rlp.EncodeToBytes(f.agreement())
 	if err != nil {
-		panic("netfile: agreement without an RLP form: " + err.Error())
+		panic("netfile: cannot encode the network as RLP: " + err.Error())
 	}
 	return fastpay.H(digestTag, encoded)
 }

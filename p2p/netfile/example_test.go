@@ -36,5 +36,5 @@ func ExampleParseAmount() {
 	fmt.Println(err)
 	// Output:
 	// 10500000 <nil>
-	// amount 10.0000001 has 7 digits behind the point, the asset has 6 decimals: round it
+	// amount 10.0000001 has 7 decimal places, but the asset has only 6: round it
 }

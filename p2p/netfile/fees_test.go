@@ -51,7 +51,7 @@ func TestInvalidFeesAreRefused(t *testing.T) {
 		"a payment lane or a version 2 vault": func(f *File) { inVault(f, 0); f.Committees[0].Fee = amount(1) },
 		"chain.vault_version is 3":            func(f *File) { inVault(f, 3) },
 		"chain.vault_version is 1":            func(f *File) { inVault(f, 1) },
-		"chain.vault_version belongs to lane": func(f *File) { f.Chain.VaultVersion = 2 },
+		"chain.vault_version requires lane":   func(f *File) { f.Chain.VaultVersion = 2 },
 	} {
 		f := sample()
 		change(f)

@@ -14,16 +14,16 @@ const Version = 1
 // A key that the file leaves out has its zero value, which is refused wherever
 // a value is needed.
 type File struct {
-	Version    uint64      `toml:"version" comment:"What all peers of one network share. Peers whose files differ in anything but names and\naddresses do not talk to each other.\nVersion of this file's format."`
-	Name       string      `toml:"name" comment:"Name of the network, for people."`
+	Version    uint64      `toml:"version" comment:"Settings that all peers of a network share. Peers refuse to connect if their files differ\nin anything but names and addresses.\nVersion of this file's format."`
+	Name       string      `toml:"name" comment:"Display name of the network."`
 	Chain      Chain       `toml:"chain" comment:"The chain that payments settle on."`
-	Assets     []Asset     `toml:"asset" comment:"A TIP-20 token that can be paid with. min_amount is the least amount of a payment in token\nunits: with 6 decimals, \"1\" is 0.000001."`
-	Fees       Fees        `toml:"fees" comment:"What a payment and its sponsor may spend on fees."`
-	Limits     Limits      `toml:"limits" comment:"Times in seconds, and how much a member sponsors."`
-	Committees []Committee `toml:"committee" comment:"The validators of one epoch, which vote on chain time from start until end (Unix seconds).\nEpochs ascend, and each one starts when its predecessor has ended or later."`
+	Assets     []Asset     `toml:"asset" comment:"A TIP-20 token that payments can use. min_amount is the smallest payment, in token\nunits: with 6 decimals, \"1\" is 0.000001."`
+	Fees       Fees        `toml:"fees" comment:"Gas prices and the token in which gas is paid."`
+	Limits     Limits      `toml:"limits" comment:"Payment lifetimes in seconds, and the limit on sponsored payments."`
+	Committees []Committee `toml:"committee" comment:"The validators of one epoch, which vote from start until end (chain time, in Unix seconds).\nEpochs are listed in ascending order and must not overlap."`
 	// Successions name the committees that followed the last one of Committees: those that the operators chose
 	// while the network ran.
-	Successions []Succession `toml:"successions,multiline,omitempty" comment:"The committees that followed by themselves, each with the signatures of the one before. Peers learn them\nfrom each other: the list is for who begins with this file."`
+	Successions []Succession `toml:"successions,multiline,omitempty" comment:"Committees that were chosen while the network ran, each signed by the previous one. Running peers\nreceive them from each other; the list is for peers that start from this file."`
 
 	liveRules *fastpay.Rules // which know of successions that Successions lacks; nil: there are none
 }
@@ -43,11 +43,11 @@ type Chain struct {
 	// Vault is the contract that holds the money of the network's accounts, with a VaultLane alone.
 	Vault Address `toml:"vault,omitzero" comment:"The contract that holds the accounts' money, with lane \"vault\"."`
 	// VaultVersion is the version of that contract. 0 means 1, as in files written before version 2.
-	VaultVersion uint64 `toml:"vault_version,omitzero" comment:"Version of that contract. Left out: 1."`
+	VaultVersion uint64 `toml:"vault_version,omitzero" comment:"Version of the vault contract. Default: 1."`
 	// FIFO says that the chain executes transactions in order of submission, so
 	// that a payment and its parents may be handed over at once. If it is false,
 	// a member submits a payment when its parents have their receipts.
-	FIFO bool `toml:"fifo" comment:"Whether the chain executes in order of submission: a payment and its parents may be handed\nover at once. If not, it goes out when its parents have their receipts."`
+	FIFO bool `toml:"fifo" comment:"Whether the chain executes transactions in order of submission. If so, a payment and its parents\nare submitted together. If not, it is submitted when its parents have receipts."`
 }
 
 // Finality names the blocks that validators take as settled (section 4).
@@ -86,7 +86,7 @@ type Asset struct {
 type Fees struct {
 	// MaxFeePerGas are the values of max_fee that a payment may name, in
 	// attodollars per gas. A wallet names the first one.
-	MaxFeePerGas []Amount `toml:"max_fee_per_gas" comment:"The values that a payment may name, in attodollars; wallets name the first one."`
+	MaxFeePerGas []Amount `toml:"max_fee_per_gas" comment:"The values that a payment may use, in attodollars. Wallets use the first one."`
 	// FeeToken is the TIP-20 token that sponsors pay fees in.
 	FeeToken Address `toml:"fee_token" comment:"The token that sponsors pay fees in."`
 }
@@ -95,17 +95,17 @@ type Fees struct {
 type Limits struct {
 	// MinSettleSeconds is the least time a payment must have to go when it is
 	// signed, at least [Chain.LeastSettleSeconds].
-	MinSettleSeconds uint64 `toml:"min_settle_seconds" comment:"Least time to go for a payment that is signed: at least three block times, the finality lag\nand three seconds."`
+	MinSettleSeconds uint64 `toml:"min_settle_seconds" comment:"Minimum remaining lifetime of a payment when validators vote for it. Must be at least three block\ntimes plus the finality lag plus three seconds."`
 	// MaxLifeSeconds is the most time a payment may have to go when it is
 	// signed, at most a day: a slot stays taken that long if its payment never
 	// certifies. Wallets need ten seconds between it and MinSettleSeconds.
-	MaxLifeSeconds uint64 `toml:"max_life_seconds" comment:"Most time to go for a payment that is signed, at most 86400: a payment that never certifies\nblocks its payer's lane that long."`
+	MaxLifeSeconds uint64 `toml:"max_life_seconds" comment:"Maximum lifetime of a payment, at most 86400. A payment that is never certified\nblocks its payer's lane for that long."`
 	// DefaultLifeSeconds is what a wallet gives a payment.
-	DefaultLifeSeconds uint64 `toml:"default_life_seconds" comment:"What wallets give a payment."`
+	DefaultLifeSeconds uint64 `toml:"default_life_seconds" comment:"The lifetime that wallets give a payment."`
 	// SponsoredPerPayerPerHour is the number of payments that one member
 	// sponsors for one payer in an hour, at least 1: it bounds what a payer can
 	// cost.
-	SponsoredPerPayerPerHour uint64 `toml:"sponsored_per_payer_per_hour" comment:"Payments that a member sponsors for one payer in an hour."`
+	SponsoredPerPayerPerHour uint64 `toml:"sponsored_per_payer_per_hour" comment:"Number of payments per hour that each validator sponsors for one payer."`
 }
 
 // Committee is the set of validators of one epoch.
@@ -115,14 +115,14 @@ type Committee struct {
 	End   uint64 `toml:"end"`   // chain time in seconds that none of its payments outlives
 	// GasLimit and TipPerGas are what the chain transactions of its payments have; payers sign them. Left out:
 	// 1,000,000 and none, as in files of earlier versions. TipPerGas is in attodollars.
-	GasLimit  uint64 `toml:"gas_limit,omitzero" comment:"Gas limit of its payments, and the tip in attodollars per gas by which blocks take them before\nothers. Left out: 1000000 and none."`
+	GasLimit  uint64 `toml:"gas_limit,omitzero" comment:"Gas limit of the committee's payments, and their priority fee in attodollars per gas.\nDefaults: 1000000 and 0."`
 	TipPerGas Amount `toml:"tip_per_gas,omitzero"`
 	// Fee is required of every payment, and Surcharge in addition of one that creates state on the chain. Both are in
 	// units of the payment's asset.
-	Fee       Amount `toml:"fee,omitzero" comment:"Fee that the payer adds to each payment, and the surcharge for a payment that creates an\naccount on the chain, in token units. Left out: none."`
+	Fee       Amount `toml:"fee,omitzero" comment:"Fee that the payer adds to each payment, and the surcharge for a payment that creates an\naccount on the chain, in token units. Default: 0."`
 	Surcharge Amount `toml:"surcharge,omitzero"`
 	// Members stand in any order; their signer indexes follow from the keys.
-	Members []Member `toml:"member" comment:"A validator: its Ed25519 vote key, its weight in the quorum, what its chain node or the\nvault knows it by (node_key, not with lane \"payment\"), the account that sponsors what it submits (which cannot\npay through the network) and where to dial it, each address ending in /p2p/ and its peer id."`
+	Members []Member `toml:"member" comment:"A validator: its Ed25519 vote key, its weight in the quorum, the key that identifies it to its\nchain node or to the vault (node_key; empty with lane \"payment\"), the account that pays its gas (sponsor; it\ncannot pay through the network), and its addresses, each ending in /p2p/ and its peer id."`
 }
 
 // Member is a validator of a committee.

@@ -10,7 +10,7 @@ import (
 func CheckHost(name string) error {
 	u, err := url.Parse("http://" + name)
 	if err != nil || u.Host != name || u.Hostname() == "" || u.Port() != "" || strings.Contains(name, "*") {
-		return fmt.Errorf("host %q: want a name without scheme, port or wildcard", name)
+		return fmt.Errorf("host %q: must be a name without scheme, port or wildcard", name)
 	}
 	return nil
 }

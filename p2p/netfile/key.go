@@ -32,7 +32,7 @@ func (k *Key) UnmarshalText(text []byte) error {
 	digits, ok := strings.CutPrefix(string(text), "0x")
 	raw, err := hex.DecodeString(digits)
 	if !ok || err != nil || len(raw) != len(k) {
-		return fmt.Errorf("%q is not a key: want 0x and %d hex digits", text, 2*len(k))
+		return fmt.Errorf("%q is not a key: expected 0x and %d hex digits", text, 2*len(k))
 	}
 	*k = Key(raw)
 	return nil

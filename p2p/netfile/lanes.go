@@ -35,7 +35,7 @@ var laneKinds = map[Lane]laneKind{
 	},
 	VaultLane: {
 		// The fee covers a settlement batch that holds only one payment.
-		fee: 3_000, surcharge: defaultSurcharge, maxCommittees: 1, nodeKey: "the address of its votes, as allegro init prints it",
+		fee: 3_000, surcharge: defaultSurcharge, maxCommittees: 1, nodeKey: "its voting address, which allegro init prints",
 		check: checkVault, chargesFees: func(c Chain) bool { return c.VaultVersion == 2 }, newCommittee: vaultCommittee,
 	},
 }
@@ -50,9 +50,9 @@ const (
 func checkAccounts(c Chain) error {
 	switch {
 	case c.Vault != Address{}:
-		return fmt.Errorf("chain.vault belongs to lane %q: leave it out with lane %q", VaultLane, c.Lane)
+		return fmt.Errorf("chain.vault requires lane %q: leave it out with lane %q", VaultLane, c.Lane)
 	case c.VaultVersion != 0:
-		return fmt.Errorf("chain.vault_version belongs to lane %q: leave it out with lane %q", VaultLane, c.Lane)
+		return fmt.Errorf("chain.vault_version requires lane %q: leave it out with lane %q", VaultLane, c.Lane)
 	}
 	return nil
 }
@@ -60,9 +60,9 @@ func checkAccounts(c Chain) error {
 func checkVault(c Chain) error {
 	switch {
 	case c.Vault == Address{}:
-		return errors.New("chain.vault is missing: name the contract that holds the money")
+		return errors.New("chain.vault is missing: set it to the address of the contract that holds the money")
 	case c.BlockTimeSeconds > maxVaultBlockTime:
-		return fmt.Errorf("chain.block_time_seconds is %d: with lane %q at most %d are possible, since what settles payments expires after 25", c.BlockTimeSeconds, VaultLane, maxVaultBlockTime)
+		return fmt.Errorf("chain.block_time_seconds is %d: with lane %q it must be at most %d, because settlement transactions expire after 25 seconds", c.BlockTimeSeconds, VaultLane, maxVaultBlockTime)
 	case c.VaultVersion != 0 && c.VaultVersion != 2:
 		return fmt.Errorf("chain.vault_version is %d: it must be 2, or left out for version 1", c.VaultVersion)
 	}

@@ -31,7 +31,7 @@ func (f *File) Parts() map[string]common.Hash {
 	add := func(name string, values ...any) {
 		encoded, err := rlp.EncodeToBytes(append([]any{name}, values...))
 		if err != nil {
-			panic("netfile: part without an RLP form: " + err.Error())
+			panic("netfile: cannot encode a part as RLP: " + err.Error())
 		}
 		parts[name] = fastpay.H(partTag, encoded)
 	}

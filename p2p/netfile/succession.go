@@ -27,7 +27,7 @@ func (s *Succession) UnmarshalText(text []byte) error {
 	digits, ok := strings.CutPrefix(strings.TrimSpace(string(text)), "0x")
 	raw, err := hex.DecodeString(digits)
 	if !ok || err != nil {
-		return fmt.Errorf("%.20q is not a succession: want 0x and hex digits, as allegro committee export writes it", text)
+		return fmt.Errorf("%.20q is not a succession: expected 0x and hex digits, as allegro committee export writes it", text)
 	}
 	*s = raw
 	return nil
@@ -80,7 +80,7 @@ func (f *File) Continue(dir string) (*File, error) {
 		return f, nil
 	}
 	if err := next.check(); err != nil {
-		return nil, fmt.Errorf("network file contradicts the committees that have followed, which %s has: use the file that this peer had: %w",
+		return nil, fmt.Errorf("network file contradicts the committee changes stored in %s: restore this peer's previous network file: %w",
 			filepath.Join(dir, SuccessionsName), err)
 	}
 	return &next, nil

@@ -72,15 +72,15 @@ func (f *File) check() error {
 func (c Chain) check() error {
 	switch kind, known := laneKinds[c.Lane]; {
 	case c.ID == 0:
-		return fmt.Errorf("chain.id is missing or 0: want the chain's EIP-155 id")
+		return fmt.Errorf("chain.id is missing or 0: set it to the chain's EIP-155 id")
 	case c.BlockTimeSeconds == 0 || c.BlockTimeSeconds > maxLife:
-		return fmt.Errorf("chain.block_time_seconds is %d: want between 1 and %d", c.BlockTimeSeconds, maxLife)
+		return fmt.Errorf("chain.block_time_seconds is %d: must be between 1 and %d", c.BlockTimeSeconds, maxLife)
 	case c.Finality != Finalized && c.Finality != Latest:
-		return fmt.Errorf("chain.finality is %q: want %q or, for a development chain without finality, %q", c.Finality, Finalized, Latest)
+		return fmt.Errorf("chain.finality is %q: must be %q or, for a development chain without finality, %q", c.Finality, Finalized, Latest)
 	case c.Finality == Latest && publicChains[c.ID] != "":
-		return fmt.Errorf("chain.finality is %q on %s, whose newest block can vanish: use %q", Latest, publicChains[c.ID], Finalized)
+		return fmt.Errorf("chain.finality is %q on %s, whose latest block can be replaced: use %q", Latest, publicChains[c.ID], Finalized)
 	case !known:
-		return fmt.Errorf("chain.lane is %q: want %q, %q or, for Tempo before T4, %q", c.Lane, PaymentLane, VaultLane, SubBlockLane)
+		return fmt.Errorf("chain.lane is %q: must be %q, %q or, for Tempo before T4, %q", c.Lane, PaymentLane, VaultLane, SubBlockLane)
 	default:
 		return kind.check(c)
 	}
@@ -109,15 +109,15 @@ func checkAssets(assets []Asset) error {
 		symbol := strings.ToLower(a.Symbol)
 		switch {
 		case symbols[symbol]:
-			return fmt.Errorf("asset %s: the symbol stands for two assets: rename one", a.Symbol)
+			return fmt.Errorf("asset %s: two assets have this symbol: rename one", a.Symbol)
 		case a.Address == (Address{}):
 			return fmt.Errorf("asset %s: address is missing", a.Symbol)
 		case addresses[a.Address]:
 			return fmt.Errorf("asset %s: address %s is listed twice: remove one", a.Symbol, a.Address)
 		case a.Decimals > maxDecimals:
-			return fmt.Errorf("asset %s: decimals is %d: at most %d are possible", a.Symbol, a.Decimals, maxDecimals)
+			return fmt.Errorf("asset %s: decimals is %d: must be at most %d", a.Symbol, a.Decimals, maxDecimals)
 		case a.MinAmount == Amount{}:
-			return fmt.Errorf("asset %s: min_amount is missing or 0: want at least \"1\"", a.Symbol)
+			return fmt.Errorf("asset %s: min_amount is missing or 0: must be at least \"1\"", a.Symbol)
 		case !a.MinAmount.fits():
 			return fmt.Errorf("asset %s: min_amount %s is not below 2^%d", a.Symbol, a.MinAmount, maxAmountBits)
 		}
@@ -128,7 +128,7 @@ func checkAssets(assets []Asset) error {
 
 func (f Fees) check() error {
 	if len(f.MaxFeePerGas) == 0 {
-		return fmt.Errorf("fees.max_fee_per_gas is empty: list the values that a payment may name, such as \"0\"")
+		return fmt.Errorf("fees.max_fee_per_gas is empty: list the values that a payment may use, such as \"0\"")
 	}
 	seen := make(map[Amount]bool)
 	for _, fee := range f.MaxFeePerGas {
@@ -141,7 +141,7 @@ func (f Fees) check() error {
 		seen[fee] = true
 	}
 	if f.FeeToken == (Address{}) {
-		return fmt.Errorf("fees.fee_token is missing: name the token that sponsors pay fees in")
+		return fmt.Errorf("fees.fee_token is missing: set it to the token that sponsors pay fees in")
 	}
 	return nil
 }
@@ -152,15 +152,15 @@ func (l Limits) check(c Chain) error {
 	case l.MinSettleSeconds < least:
 		return fmt.Errorf("limits.min_settle_seconds is %d: blocks of %d s with finality %q need at least %d", l.MinSettleSeconds, c.BlockTimeSeconds, c.Finality, least)
 	case l.DefaultLifeSeconds < l.MinSettleSeconds:
-		return fmt.Errorf("limits.default_life_seconds is %d: want at least min_settle_seconds, %d", l.DefaultLifeSeconds, l.MinSettleSeconds)
+		return fmt.Errorf("limits.default_life_seconds is %d: must be at least min_settle_seconds, %d", l.DefaultLifeSeconds, l.MinSettleSeconds)
 	case l.MaxLifeSeconds < l.DefaultLifeSeconds && l.DefaultLifeSeconds >= l.MinSettleSeconds+walletSlack:
-		return fmt.Errorf("limits.max_life_seconds is %d: want at least default_life_seconds, %d", l.MaxLifeSeconds, l.DefaultLifeSeconds)
+		return fmt.Errorf("limits.max_life_seconds is %d: must be at least default_life_seconds, %d", l.MaxLifeSeconds, l.DefaultLifeSeconds)
 	case l.MaxLifeSeconds > maxLife:
-		return fmt.Errorf("limits.max_life_seconds is %d: at most %d, one day, is possible", l.MaxLifeSeconds, maxLife)
+		return fmt.Errorf("limits.max_life_seconds is %d: must be at most %d (one day)", l.MaxLifeSeconds, maxLife)
 	case l.MaxLifeSeconds < l.MinSettleSeconds+walletSlack:
-		return fmt.Errorf("limits.max_life_seconds is %d: wallets stay 5 s inside it and min_settle_seconds, so that none could pay: want at least %d", l.MaxLifeSeconds, l.MinSettleSeconds+walletSlack)
+		return fmt.Errorf("limits.max_life_seconds is %d: must be at least %d, because wallets keep a margin of 5 s from both it and min_settle_seconds", l.MaxLifeSeconds, l.MinSettleSeconds+walletSlack)
 	case l.SponsoredPerPayerPerHour == 0:
-		return fmt.Errorf("limits.sponsored_per_payer_per_hour is missing or 0: no payment would settle, want at least 1")
+		return fmt.Errorf("limits.sponsored_per_payer_per_hour is missing or 0: must be at least 1, or no payment can settle")
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func checkName(what, s string) error {
 	case s == "":
 		return fmt.Errorf("%s is missing", what)
 	case len(s) > maxName:
-		return fmt.Errorf("%s %q has %d bytes: at most %d are possible", what, s, len(s), maxName)
+		return fmt.Errorf("%s %q has %d bytes: must be at most %d", what, s, len(s), maxName)
 	case !utf8.ValidString(s) || strings.ContainsFunc(s, unfit):
 		return fmt.Errorf("%s %q has a space or an invisible character: remove it", what, s)
 	}

@@ -26,7 +26,7 @@ func TestValidate(t *testing.T) {
 		{"name that is not UTF-8", func(f *File) { f.Name = "demo\xff" }, "has a space or an invisible character"},
 
 		{"no chain id", func(f *File) { f.Chain.ID = 0 }, "chain.id is missing or 0"},
-		{"no block time", func(f *File) { f.Chain.BlockTimeSeconds = 0 }, "chain.block_time_seconds is 0: want between 1 and 86400"},
+		{"no block time", func(f *File) { f.Chain.BlockTimeSeconds = 0 }, "chain.block_time_seconds is 0: must be between 1 and 86400"},
 		{"block time that overflows", func(f *File) { f.Chain.BlockTimeSeconds = 1 << 62 }, "chain.block_time_seconds is 4611686018427387904"},
 		{"finality", func(f *File) { f.Chain.Finality = "safe" }, `chain.finality is "safe": want "finalized" or, for a development chain without finality, "latest"`},
 		{"latest on a development chain", func(f *File) { f.Chain.Finality = Latest }, ""},
@@ -35,7 +35,7 @@ func TestValidate(t *testing.T) {
 
 		{"no asset", func(f *File) { f.Assets = nil }, "no asset: list a token under [[asset]]"},
 		{"no symbol", func(f *File) { f.Assets[0].Symbol = "" }, "asset: symbol is missing"},
-		{"symbol twice", func(f *File) { f.Assets[1].Symbol = "PATHusd" }, "asset PATHusd: the symbol stands for two assets"},
+		{"symbol twice", func(f *File) { f.Assets[1].Symbol = "PATHusd" }, "asset PATHusd: two assets have this symbol"},
 		{"no asset address", func(f *File) { f.Assets[1].Address = Address{} }, "asset AlphaUSD: address is missing"},
 		{"asset twice", func(f *File) { f.Assets[1].Address = f.Assets[0].Address }, "asset AlphaUSD: address 0x20C0000000000000000000000000000000000000 is listed twice"},
 		{"decimals", func(f *File) { f.Assets[0].Decimals = 39 }, "asset pathUSD: decimals is 39: at most 38"},
@@ -51,9 +51,9 @@ func TestValidate(t *testing.T) {
 		{"min_settle", func(f *File) { f.Limits.MinSettleSeconds = 22 }, `limits.min_settle_seconds is 22: blocks of 5 s with finality "finalized" need at least 23`},
 		{"least min_settle without finality", func(f *File) { f.Chain.Finality, f.Limits.MinSettleSeconds = Latest, 18 }, ""},
 		{"min_settle without finality", func(f *File) { f.Chain.Finality, f.Limits.MinSettleSeconds = Latest, 17 }, "need at least 18"},
-		{"default_life", func(f *File) { f.Limits.DefaultLifeSeconds = 599 }, "limits.default_life_seconds is 599: want at least min_settle_seconds, 600"},
-		{"max_life", func(f *File) { f.Limits.MaxLifeSeconds = 3599 }, "limits.max_life_seconds is 3599: want at least default_life_seconds, 3600"},
-		{"max_life no wallet can use", func(f *File) { f.Limits.DefaultLifeSeconds, f.Limits.MaxLifeSeconds = 600, 609 }, "limits.max_life_seconds is 609: wallets stay 5 s inside it and min_settle_seconds, so that none could pay: want at least 610"},
+		{"default_life", func(f *File) { f.Limits.DefaultLifeSeconds = 599 }, "limits.default_life_seconds is 599: must be at least min_settle_seconds, 600"},
+		{"max_life", func(f *File) { f.Limits.MaxLifeSeconds = 3599 }, "limits.max_life_seconds is 3599: must be at least default_life_seconds, 3600"},
+		{"max_life no wallet can use", func(f *File) { f.Limits.DefaultLifeSeconds, f.Limits.MaxLifeSeconds = 600, 609 }, "limits.max_life_seconds is 609: wallets stay 5 s inside it and min_settle_seconds, so that none could pay: must be at least 610"},
 		{"least max_life", func(f *File) { f.Limits.DefaultLifeSeconds, f.Limits.MaxLifeSeconds = 600, 610 }, ""},
 		{"long max_life", func(f *File) { f.Limits.MaxLifeSeconds = 86_401 }, "limits.max_life_seconds is 86401: at most 86400"},
 		{"no sponsoring", func(f *File) { f.Limits.SponsoredPerPayerPerHour = 0 }, "limits.sponsored_per_payer_per_hour is missing or 0"},
@@ -62,18 +62,18 @@ func TestValidate(t *testing.T) {
 		{"empty time", func(f *File) { f.Committees[0].End = 0 }, "committee of epoch 1: start 0 is not before end 0"},
 		{"gap between committees", func(f *File) { f.Committees[0].End-- }, ""},
 		{"overlap", func(f *File) { f.Committees[0].End++ }, "committee of epoch 2 starts at 2000000000, before epoch 1 ends at 2000000001"},
-		{"epoch twice", func(f *File) { f.Committees[1].Epoch = 1 }, "committee of epoch 1 stands behind that of epoch 1: epochs must ascend"},
+		{"epoch twice", func(f *File) { f.Committees[1].Epoch = 1 }, "committee of epoch 1 is listed after epoch 1: epochs must be ascending"},
 		{"no member", func(f *File) { f.Committees[1].Members = nil }, "committee of epoch 2: 0 members"},
 		{"too many members", func(f *File) { f.Committees[1].Members = make([]Member, fastpay.MaxMembers+1) }, "1025 members: between 1 and 1024"},
 
 		{"no member name", func(f *File) { dave(f).Name = "" }, "committee of epoch 2: member: name is missing"},
-		{"member name twice", func(f *File) { dave(f).Name = "Edgar" }, "member edgar: the name stands for two members"},
+		{"member name twice", func(f *File) { dave(f).Name = "Edgar" }, "member edgar: two members have this name"},
 		{"other name in another epoch", func(f *File) { dave(f).Name = "david" }, ""},
 		{"no key", func(f *File) { dave(f).Key = Key{} }, "committee of epoch 2: member dave: key is missing"},
-		{"key twice", func(f *File) { dave(f).Key = keyOfName("frida") }, "member frida: key is that of member dave"},
-		{"no weight", func(f *File) { dave(f).Weight = 0 }, "member dave: weight is 0: want between 1 and 2^32"},
+		{"key twice", func(f *File) { dave(f).Key = keyOfName("frida") }, "member frida: member dave has the same key"},
+		{"no weight", func(f *File) { dave(f).Weight = 0 }, "member dave: weight is 0: must be between 1 and 2^32"},
 		{"weight", func(f *File) { dave(f).Weight = 1<<32 + 1 }, "member dave: weight is 4294967297"},
-		{"node key", func(f *File) { dave(f).NodeKey = Key{1} }, `member dave: node_key belongs to lane "subblock"`},
+		{"node key", func(f *File) { dave(f).NodeKey = Key{1} }, `member dave: node_key must be empty with lane "payment"`},
 		{"no node key", func(f *File) { f.Chain.Lane = SubBlockLane }, "member dave: node_key is missing"},
 		{"no sponsor", func(f *File) { dave(f).Sponsor = Address{} }, "member dave: sponsor is missing"},
 
@@ -83,13 +83,13 @@ func TestValidate(t *testing.T) {
 		{"empty address", func(f *File) { dave(f).Addresses = []string{""} }, "member dave: address \"\" is not a multiaddr"},
 		{"no peer id", func(f *File) { dave(f).Addresses = []string{"/ip4/127.0.0.1/tcp/4001"} }, "does not end in a peer id: append /p2p/"},
 		{"bad peer id", func(f *File) { dave(f).Addresses = []string{"/ip4/127.0.0.1/tcp/4001/p2p/12D3KooW"} }, "is not a multiaddr"},
-		{"peer id alone", func(f *File) { dave(f).Addresses = []string{peerPart("dave")} }, "does not say where to dial"},
+		{"peer id alone", func(f *File) { dave(f).Addresses = []string{peerPart("dave")} }, "has no host to dial"},
 		{"relay", func(f *File) {
 			dave(f).Addresses = []string{"/ip4/127.0.0.1/tcp/4001" + peerPart("relay") + "/p2p-circuit" + peerPart("dave")}
 		}, "names two peers"},
 		{"address twice", func(f *File) { dave(f).Addresses[1] = dave(f).Addresses[0] }, "is listed twice"},
-		{"two peers", func(f *File) { dave(f).Addresses[1] = "/ip4/127.0.0.1/tcp/4002" + peerPart("other") }, "names another peer than the member's first address"},
-		{"peer of another member", func(f *File) { dave(f).Addresses = f.Committees[1].Members[2].Addresses }, "is that of member dave"},
+		{"two peers", func(f *File) { dave(f).Addresses[1] = "/ip4/127.0.0.1/tcp/4002" + peerPart("other") }, "has a different peer id than the member's first address"},
+		{"peer of another member", func(f *File) { dave(f).Addresses = f.Committees[1].Members[2].Addresses }, "also belongs to member dave"},
 	} {
 		f := sample()
 		c.change(f)

@@ -14,8 +14,8 @@ func checkCommittees(committees []Committee, lane Lane, fees Fees) error {
 		return fmt.Errorf("no committee: list the validators under [[committee]]")
 	}
 	if len(committees) > lane.kind().maxCommittees {
-		return fmt.Errorf("%d committees with lane %q: a vault takes a later one only with the signatures of the one before: "+
-			"list the first alone, and let its running validators choose the next (allegro committee propose)", len(committees), lane)
+		return fmt.Errorf("%d committees with lane %q: a vault accepts a later committee only with the signatures of the previous one: "+
+			"list only the first, and let its running validators choose the next (allegro committee propose)", len(committees), lane)
 	}
 	for i, c := range committees {
 		if err := c.check(lane, fees); err != nil {
@@ -26,7 +26,7 @@ func checkCommittees(committees []Committee, lane Lane, fees Fees) error {
 		}
 		last := committees[i-1]
 		if c.Epoch <= last.Epoch {
-			return fmt.Errorf("committee of epoch %d stands behind that of epoch %d: epochs must ascend", c.Epoch, last.Epoch)
+			return fmt.Errorf("committee of epoch %d is listed after epoch %d: epochs must be ascending", c.Epoch, last.Epoch)
 		}
 		if c.Start < last.End {
 			return fmt.Errorf("committee of epoch %d starts at %d, before epoch %d ends at %d: let it start at %d or later", c.Epoch, c.Start, last.Epoch, last.End, last.End)
@@ -40,7 +40,7 @@ func (c Committee) check(lane Lane, fees Fees) error {
 		return fmt.Errorf("start %d is not before end %d", c.Start, c.End)
 	}
 	if len(c.Members) == 0 || len(c.Members) > fastpay.MaxMembers {
-		return fmt.Errorf("%d members: between 1 and %d are possible under [[committee.member]]", len(c.Members), fastpay.MaxMembers)
+		return fmt.Errorf("%d members: list between 1 and %d under [[committee.member]]", len(c.Members), fastpay.MaxMembers)
 	}
 	for _, most := range fees.MaxFeePerGas {
 		if tip, fee := uint256.Int(c.TipPerGas), uint256.Int(most); tip.Gt(&fee) {
@@ -54,7 +54,7 @@ func (c Committee) check(lane Lane, fees Fees) error {
 		}
 		name := strings.ToLower(m.Name)
 		if names[name] {
-			return fmt.Errorf("member %s: the name stands for two members: rename one", m.Name)
+			return fmt.Errorf("member %s: two members have this name: rename one", m.Name)
 		}
 		names[name] = true
 		peer, err := m.check(lane)
@@ -62,11 +62,11 @@ func (c Committee) check(lane Lane, fees Fees) error {
 			return fmt.Errorf("member %s: %w", m.Name, err)
 		}
 		if other, taken := keys[m.Key]; taken {
-			return fmt.Errorf("member %s: key is that of member %s: every member has its own", m.Name, other)
+			return fmt.Errorf("member %s: member %s has the same key: keys must be unique", m.Name, other)
 		}
 		keys[m.Key] = m.Name
 		if other, taken := peers[peer]; taken && peer != "" {
-			return fmt.Errorf("member %s: peer id %s is that of member %s: every member has its own", m.Name, peer, other)
+			return fmt.Errorf("member %s: peer id %s also belongs to member %s: peer ids must be unique", m.Name, peer, other)
 		}
 		peers[peer] = m.Name
 	}
@@ -79,15 +79,15 @@ func (m Member) check(lane Lane) (peer string, err error) {
 	none, nodeKey := Key{}, lane.kind().nodeKey
 	switch {
 	case m.Key == none:
-		return "", fmt.Errorf("key is missing: want its Ed25519 vote key, 0x and 64 hex digits")
+		return "", fmt.Errorf("key is missing: expected its Ed25519 vote key, 0x and 64 hex digits")
 	case m.Weight == 0 || m.Weight > fastpay.MaxWeight:
-		return "", fmt.Errorf("weight is %d: want between 1 and 2^32", m.Weight)
+		return "", fmt.Errorf("weight is %d: must be between 1 and 2^32", m.Weight)
 	case nodeKey != "" && m.NodeKey == none:
 		return "", fmt.Errorf("node_key is missing: lane %q needs %s", lane, nodeKey)
 	case nodeKey == "" && m.NodeKey != none:
-		return "", fmt.Errorf("node_key belongs to lane %q: leave it empty with lane %q", SubBlockLane, lane)
+		return "", fmt.Errorf("node_key must be empty with lane %q", lane)
 	case m.Sponsor == Address{}:
-		return "", fmt.Errorf("sponsor is missing: name the account that pays the fees of what it submits")
+		return "", fmt.Errorf("sponsor is missing: set it to the account that pays the gas of the validator's transactions")
 	}
 	seen := make(map[string]bool)
 	for _, addr := range m.Addresses {
@@ -100,7 +100,7 @@ func (m Member) check(lane Lane) (peer string, err error) {
 		}
 		seen[addr] = true
 		if peer != "" && id != peer {
-			return "", fmt.Errorf("address %q names another peer than the member's first address: a member is one peer", addr)
+			return "", fmt.Errorf("address %q has a different peer id than the member's first address: all must have the same", addr)
 		}
 		peer = id
 	}

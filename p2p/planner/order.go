@@ -163,7 +163,7 @@ func checkPredecessors(b *fastpay.Board, prev fastpay.ID) error {
 			return nil // a quorum has voted for all that is below
 		}
 		if stage == fastpay.StageRejected {
-			return fastpay.Errorf("%w: the validators refused payment %s below: the lane restarts when that expires at %v",
+			return fastpay.Errorf("%w: the validators refused the earlier payment %s: the account can pay again when it expires at %v",
 				fastpay.TemporaryUnavailable, prev, fastpay.ChainTime("until", tx.Envelope().ValidBefore))
 		}
 		prev = tx.Envelope().Prev
@@ -214,11 +214,11 @@ func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 	end, least := rules.End(t.committee), t.leastExpiry(now)
 	if end < least {
 		if at, chosen := rules.Relieved(t.committee); chosen {
-			return 0, fastpay.Errorf("%w: %w at %v, it is %d", fastpay.TemporaryUnavailable, ErrRelieved,
+			return 0, fastpay.Errorf("%w: %w at %v (now %d)", fastpay.TemporaryUnavailable, ErrRelieved,
 				fastpay.ChainTime("start", at), fastpay.ChainTime("now", now))
 		}
-		return 0, fastpay.Errorf("%w: the term of the last committee ends at %v, it is %d, and no successor was chosen: "+
-			"nobody can pay until its operators have chosen one (allegro committee propose)",
+		return 0, fastpay.Errorf("%w: the last committee's epoch ends at %v (now %d) and no successor was chosen: "+
+			"payments resume when its operators have chosen one (allegro committee propose)",
 			fastpay.TemporaryUnavailable, fastpay.ChainTime("end", end), fastpay.ChainTime("now", now))
 	}
 	life := min(max(rules.DefaultLife(), rules.MinSettle()+clockSlack), rules.MaxLife()-clockSlack)
@@ -227,7 +227,7 @@ func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 		expiry = min(expiry, plan.Expiry)
 	}
 	if expiry < least {
-		return 0, fastpay.Errorf("%w: a cited payment ends at %v, too soon for another payment on top: wait until it is executed",
+		return 0, fastpay.Errorf("%w: a cited payment expires at %v, too soon to fund another payment: wait until it is executed",
 			fastpay.TemporaryUnavailable, fastpay.ChainTime("until", expiry))
 	}
 	return expiry, nil

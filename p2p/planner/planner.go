@@ -148,7 +148,7 @@ func (p *Planner) Take(ctx context.Context) (*Turn, error) {
 	select {
 	case <-p.pinned:
 	case <-ctx.Done():
-		return nil, fmt.Errorf("the chain was not seen yet: %w", ctx.Err())
+		return nil, fmt.Errorf("no finalized block has been received yet: %w", ctx.Err())
 	}
 	select {
 	case p.turn <- struct{}{}:

@@ -93,7 +93,7 @@ func TestNothingIsPlannedBeforeTheChainWasSeen(t *testing.T) {
 	cancel()
 	_, err := w.Take(ctx)
 	require.ErrorIs(t, err, context.Canceled)
-	require.ErrorContains(t, err, "the chain was not seen yet")
+	require.ErrorContains(t, err, "no finalized block has been received yet")
 }
 
 // TestAPlanIsAnEnvelopeToSign: first slot, no parents, the default life, and the

@@ -68,7 +68,7 @@ func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error
 			return fmt.Errorf("%w: more than %d lanes would have to be read: wait until incoming payments are executed", fastpay.TemporaryUnavailable, fastpay.MaxSnapshot)
 		}
 		if err := t.fill(ctx, need); err != nil {
-			return fmt.Errorf("%w: reading the node at block %d: %w", fastpay.TemporaryUnavailable, t.planner.snap.Block().Number, err)
+			return fmt.Errorf("%w: reading the chain node at block %d: %w", fastpay.TemporaryUnavailable, t.planner.snap.Block().Number, err)
 		}
 	}
 }

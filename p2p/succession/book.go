@@ -21,7 +21,7 @@ import (
 var logger = log.Logger("allegro/succession")
 
 // ErrStore means that a succession could not be made durable.
-var ErrStore = errors.New("the succession of committees could not be stored")
+var ErrStore = errors.New("the committee succession could not be stored")
 
 // Book is what a peer knows of the committees that follow those of its network file. Safe for concurrent use.
 type Book struct {
@@ -237,7 +237,7 @@ func (b *Book) proposeLocked(raw []byte) error {
 		return old.Proposer() == p.Proposer() && !approved && !slices.Contains(b.kept, old.Hash())
 	})
 	b.proposals = append(b.proposals, p)
-	logger.Infow("a successor of the committee is proposed", "proposal", p.Hash(), "epoch", p.Committee().Epoch(), "start", p.Committee().Start())
+	logger.Infow("received a proposal for the next committee", "proposal", p.Hash(), "epoch", p.Committee().Epoch(), "start", p.Committee().Start())
 	b.changed.Notify()
 	return nil
 }
@@ -315,7 +315,7 @@ func (b *Book) Await(ctx context.Context, hash common.Hash) (*fastpay.Proposal, 
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("no peer has told of proposal %s: %w", hash, ctx.Err())
+			return nil, fmt.Errorf("no peer has sent proposal %s: %w", hash, ctx.Err())
 		}
 	}
 }
@@ -387,7 +387,7 @@ func (b *Book) succeedLocked(s *fastpay.Succession) error {
 	}
 	b.reset()
 	c := s.Proposal().Committee()
-	logger.Infow("another committee has taken office", "epoch", c.Epoch(), "committee", c.ID(), "start", c.Start())
+	logger.Infow("new committee is active", "epoch", c.Epoch(), "committee", c.ID(), "start", c.Start())
 	b.changed.Notify()
 	return nil
 }

@@ -30,7 +30,7 @@ func Reason(text []byte, err error) error {
 	c, _ := utf8.DecodeRune(rest)
 	name := fmt.Sprintf("%U %q", c, c)
 	if c > unicode.MaxASCII && unicode.IsSpace(c) {
-		name = fmt.Sprintf("%U, a space of another kind,", c)
+		name = fmt.Sprintf("%U, a non-ASCII space,", c)
 	}
 	return errors.New(strings.Replace(reason, fmt.Sprintf("%U %q", rest[0], rest[0]), name, 1))
 }
@@ -55,7 +55,7 @@ func explain(root reflect.Type, text []byte, err error) error {
 	case key == "":
 		return fmt.Errorf("line %d: %w", line, reason)
 	case known && !parsesText(t):
-		return fmt.Errorf("line %d: key %s wants %s", line, key, expected(t))
+		return fmt.Errorf("line %d: key %s must be %s", line, key, expected(t))
 	default:
 		return fmt.Errorf("line %d: key %s: %w", line, key, reason)
 	}
@@ -81,12 +81,12 @@ func expected(t reflect.Type) string {
 		return expected(t.Elem())
 	case reflect.Slice:
 		if t.Elem().Kind() == reflect.Struct {
-			return "tables under [[…]]"
+			return "a list of tables under [[…]]"
 		}
-		return "a list of texts in quotes"
+		return "a list of quoted strings"
 	case reflect.Struct:
 		return "a table under […]"
 	default:
-		return "a text in quotes"
+		return "a quoted string"
 	}
 }

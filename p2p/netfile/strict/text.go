@@ -16,7 +16,7 @@ func Text(data []byte) ([]byte, error) {
 		return nil, err
 	}
 	if !utf8.Valid(text) {
-		return nil, errors.New("is not saved as UTF-8: choose that when you save it")
+		return nil, errors.New("is not saved as UTF-8: save it with that encoding")
 	}
 	return text, nil
 }

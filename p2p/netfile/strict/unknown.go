@@ -25,7 +25,7 @@ func unknownKey(root reflect.Type, path []string, dotted bool) error {
 		}
 		return fmt.Errorf("key %s is unknown: did you mean %s?", key, near)
 	}
-	return fmt.Errorf("key %s is unknown: the keys there are %s", key, strings.Join(names(table), ", "))
+	return fmt.Errorf("key %s is unknown: the valid keys are %s", key, strings.Join(names(table), ", "))
 }
 
 // slips is how many edits a word of some length may differ from what was meant.

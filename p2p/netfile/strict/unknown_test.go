@@ -22,7 +22,7 @@ func TestUnknownKey(t *testing.T) {
 		{[]string{"p2p", "listn"}, "key p2p.listn is unknown: did you mean p2p.listen?"},
 		{[]string{"chain", "listen"}, "key chain.listen is unknown: did you mean p2p.listen?"},
 		{[]string{"rpc"}, "key rpc is unknown: did you mean chain.rpc?"},
-		{[]string{"p2p", "completely"}, "key p2p.completely is unknown: the keys there are listen"},
+		{[]string{"p2p", "completely"}, "key p2p.completely is unknown: the valid keys are listen"},
 	} {
 		if got := UnknownKey(new(sample), c.path).Error(); got != c.want {
 			t.Errorf("%v: %s, want %s", c.path, got, c.want)
@@ -64,8 +64,8 @@ func TestDecodeReadsWhatEditorsSave(t *testing.T) {
 func TestReasonNamesTheCharacter(t *testing.T) {
 	for text, want := range map[string]string{
 		"[chain]\nrpc = “http://x”":        `line 2: unexpected character U+201C '“' at start of value`,
-		"[chain]\nrpc =\u00a0'x'":          "line 2: unexpected character U+00A0, a space of another kind, at start of value",
-		"[chain]\n\u202frpc = 'x'\n":       "line 2: invalid character at start of key: U+202F, a space of another kind,",
+		"[chain]\nrpc =\u00a0'x'":          "line 2: unexpected character U+00A0, a non-ASCII space, at start of value",
+		"[chain]\n\u202frpc = 'x'\n":       "line 2: invalid character at start of key: U+202F, a non-ASCII space,",
 		"[chain]\nrpc = =":                 "line 2: unexpected character U+003D '=' at start of value",
 		"[chain]\nrpc":                     "line 2: expected '=' after key",
 		"[chain]\nrpc = 'x' # \u00a0\nx\n": "line 3: expected '=' after key",
