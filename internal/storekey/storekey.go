@@ -16,6 +16,8 @@ const (
 	PeerHistoryIndex = 'I' // tx id → position in that history
 	PeerOutcome      = 'N' // account ‖ nonce key → transaction that used the lane's last slot
 	PeerSuccession   = 'S' // epoch → succession
+	PeerPayment1     = 'p' // tx id → payment and votes of store format 1
+	PeerPaid1        = 'j' // tx id → own payment of store format 1
 
 	PeerNoteKeys    = "Ok" // ring of note keys, at validators and aggregators
 	PeerSealedNotes = "On" // ring of sealed notes, at validators and aggregators
