@@ -18,8 +18,8 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// TestBrowser: a peer with the transports of a browser takes part in everything, over
-// either of them, and is a client like another.
+// A peer with a browser's transports can use hello, gossip, submit and sync over either transport, like any other
+// client.
 func TestBrowser(t *testing.T) {
 	for _, transport := range []string{"ws", "webrtc-direct"} {
 		t.Run(transport, func(t *testing.T) {
@@ -85,7 +85,7 @@ func browse(t *testing.T, transport string) {
 
 	payment := w.Payments(1)[0]
 	topic := fastpay.TopicPrefix(w.Now.ID()) + "/tx"
-	for _, p := range w.Payments(200) { // until the validator knows that the browser is there
+	for _, p := range w.Payments(200) { // repeat until gossip is established
 		if err := browser.PublishValue(ctx, topic, fastpay.EncodePayments([]fastpay.Payment{p})); err != nil {
 			t.Fatal(err)
 		}
@@ -123,7 +123,7 @@ func browse(t *testing.T, transport string) {
 	}
 }
 
-// browsedNode is a validator that certifies everything and listens for browsers.
+// browserNode returns a validator that votes for everything and accepts browsers.
 func browserNode(t *testing.T, w *p2p.World, change ...func(*p2p.Config)) (*p2p.Node, *p2ptest.Recorder) {
 	t.Helper()
 	cfg, rec := w.Config(0), &p2ptest.Recorder{}
@@ -147,7 +147,7 @@ func browserNode(t *testing.T, w *p2p.World, change ...func(*p2p.Config)) (*p2p.
 	return n, rec
 }
 
-// addrOf is the one address of a node that has mark in it.
+// addrOf returns the node's only address that contains mark.
 func addrOf(t *testing.T, n *p2p.Node, mark string) string {
 	t.Helper()
 	var found []string
@@ -162,8 +162,7 @@ func addrOf(t *testing.T, n *p2p.Node, mark string) string {
 	return found[0]
 }
 
-// TestBrowserOverTLS: a page that came over https reaches a node by its operator's certificate, also by
-// one that has been renewed since the node started.
+// A page served over HTTPS connects with the operator's certificate, even after the certificate is renewed.
 func TestBrowserOverTLS(t *testing.T) {
 	w := p2p.NewWorld(t, 1)
 	dir := t.TempDir()
@@ -212,7 +211,7 @@ func TestBrowserOverTLS(t *testing.T) {
 	}
 }
 
-// TestProxyForBrowsers: a node tells of a proxy that ends TLS for it.
+// A node advertises a proxy that terminates TLS for it.
 func TestProxyForBrowsers(t *testing.T) {
 	proxy := "/dns4/example.org/tcp/443/tls/ws"
 	v, _ := browserNode(t, p2p.NewWorld(t, 1), func(c *p2p.Config) { c.Announce = []string{"/ip4/192.0.2.1/tcp/4001", proxy} })
@@ -229,8 +228,8 @@ func TestProxyForBrowsers(t *testing.T) {
 	}
 }
 
-// TestBrowserAddrs: the addresses for browsers are on the ports that are there anyway,
-// stay the same over a restart, and reach other peers by hello, who do not dial them.
+// Browser addresses use the existing ports and survive a restart. Other peers receive them in the hello but do not dial
+// them.
 func TestBrowserAddrs(t *testing.T) {
 	w := p2p.NewWorld(t, 1)
 	first, _ := browserNode(t, w)
@@ -286,7 +285,7 @@ func TestBrowserAddrs(t *testing.T) {
 	}
 }
 
-// port is the TCP port of a node.
+// port returns the port that follows mark in a node's address.
 func port(t *testing.T, n *p2p.Node, mark string) string {
 	t.Helper()
 	for _, a := range n.Addrs() {

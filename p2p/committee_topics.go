@@ -12,13 +12,12 @@ import (
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
 
-// room is a joined committee's four topics. Those that the node hears are relayed, not
-// subscribed to: messages reach the sink from the validators, so that no subscription
-// buffer can overflow.
+// committeeTopics holds the four topics of a joined committee. The node relays them instead of subscribing: pubsub's
+// topic validators pass messages to the sink, so there is no subscription buffer to overflow.
 type committeeTopics struct {
 	committee *fastpay.Committee
 	topics    [gossip.Kinds]*pubsub.Topic
-	relays    [gossip.Kinds]pubsub.RelayCancelFunc // of the topics that are heard; guarded by gossip.mu
+	relays    [gossip.Kinds]pubsub.RelayCancelFunc // nil for topics that the node does not receive; guarded by gossipRouter.mu
 	events    [gossip.Kinds]*pubsub.TopicEventHandler
 
 	mu          sync.Mutex
@@ -27,12 +26,12 @@ type committeeTopics struct {
 	reach reach
 }
 
-// openRoom joins the topics. What was joined before an error is left again.
+// joinTopics joins a committee's topics. After an error it leaves those already joined.
 func (g *gossipRouter) joinTopics(c *fastpay.Committee) (_ *committeeTopics, err error) {
 	r := &committeeTopics{committee: c}
 	defer func() {
 		if err != nil {
-			_ = g.leaveTopics(r) // the first error is the one to tell
+			_ = g.leaveTopics(r) // report the first error
 		}
 	}()
 	for kind := range gossip.Kind(gossip.Kinds) {
@@ -54,7 +53,7 @@ func (g *gossipRouter) joinTopics(c *fastpay.Committee) (_ *committeeTopics, err
 	return r, nil
 }
 
-// closeRoom leaves the topics and returns the first error.
+// leaveTopics leaves the topics and returns the first error.
 func (g *gossipRouter) leaveTopics(r *committeeTopics) error {
 	var first error
 	for kind, topic := range r.topics {
@@ -78,7 +77,7 @@ func (g *gossipRouter) leaveTopics(r *committeeTopics) error {
 	return first
 }
 
-// follow keeps the topic's subscribers until ctx ends. left is told of each that is none any more.
+// trackSubscribers maintains a topic's subscriber list until ctx ends. It calls left for each peer that unsubscribes.
 func (r *committeeTopics) trackSubscribers(ctx context.Context, kind gossip.Kind, events *pubsub.TopicEventHandler, changed func(), left func(PeerID)) {
 	for {
 		e, err := events.NextPeerEvent(ctx)
@@ -99,8 +98,6 @@ func (r *committeeTopics) trackSubscribers(ctx context.Context, kind gossip.Kind
 	}
 }
 
-// subscribed reports whether p subscribes to payments and votes, the two topics
-// that a quorum needs.
 func (r *committeeTopics) subscribesToQuorumTopics(p PeerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -112,7 +109,6 @@ func (r *committeeTopics) subscribesToQuorumTopics(p PeerID) bool {
 	return true
 }
 
-// subscribes reports whether p subscribes to any of the topics.
 func (r *committeeTopics) subscribesToAny(p PeerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,7 +120,6 @@ func (r *committeeTopics) subscribesToAny(p PeerID) bool {
 	return false
 }
 
-// subscribersOf returns who subscribes to a topic.
 func (r *committeeTopics) subscribersOf(kind gossip.Kind) []PeerID {
 	r.mu.Lock()
 	defer r.mu.Unlock()

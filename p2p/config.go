@@ -13,82 +13,77 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Member is what the network file says about a validator beside the committee:
-// names and addresses are outside the committee's id.
+// Member holds a validator's name and addresses from the network file. They are not part of the committee's id.
 type Member struct {
-	Key   ed25519.PublicKey // vote key; the same in every committee the validator is in
-	Name  string            // for people
-	Addrs []string          // where to dial it, with /p2p/ (see [ParsePeer]); may be empty
+	Key   ed25519.PublicKey // vote key; the same in all of the validator's committees
+	Name  string            // display name
+	Addrs []string          // multiaddrs with /p2p/ (see [ParsePeer]); may be empty
 }
 
-// Config says how a [Node] takes part in a network. Start from [DefaultConfig]:
-// the zero Limits do not validate.
+// Config configures a [Node]. Start from [DefaultConfig], because zero Limits are invalid.
 type Config struct {
 	Identity Identity // transport key
 	Role     Role
-	Version  string // of the program, told in hello and identify: printable ASCII, 1 to 64 bytes
+	Version  string // program version, sent in hello and identify: 1 to 64 bytes of printable ASCII
 
-	Rules *fastpay.Rules // verifies what comes in; knows all committees
-	// Held is what the role holds, if it says so: what comes again is not verified again, and
-	// followers are told of other members' votes for it. It is asked all the time, from many
-	// goroutines, and must not block.
+	Rules *fastpay.Rules // verifies incoming messages, and lists all committees
+	// Held optionally looks up the payments that the role has stored. The node then skips verifying them again, and can
+	// relay other validators' votes for them to subscribed wallets. It is called often and concurrently, and must not
+	// block.
 	Held          fastpay.Memory
-	NetworkDigest common.Hash // of the network file: a peer with another one is disconnected
-	// NetworkParts are the digests of the network file's parts, by name. If a peer has some
-	// too, those decide that both have, and not NetworkDigest: see [netfile.File.Parts].
+	NetworkDigest common.Hash // digest of the network file; a peer with a different one is disconnected
+	// NetworkParts are the digests of the network file's parts, by name. If two peers have parts in common, they
+	// compare those instead of NetworkDigest. See [netfile.File.Parts].
 	NetworkParts map[string]common.Hash
-	Committee    common.Hash // joined from the start; its size decides the gossip mesh
-	Members      []Member    // validators to keep connected while a committee of theirs is joined
+	Committee    common.Hash // joined at start; its size determines the gossip mesh parameters
+	Members      []Member    // validators to stay connected to while one of their committees is joined
 
-	// ValidatorKey is this peer's vote key and SignHello signs with it; both are
-	// set on validators only. SignHello is called concurrently with what
-	// [fastpay.HelloDigest] hashes, and may ask another process.
+	// ValidatorKey is this peer's vote key, and SignHello signs with it. Only validators set them. SignHello receives
+	// the inputs of [fastpay.HelloDigest]. It is called concurrently and may call another process.
 	ValidatorKey ed25519.PublicKey
 	SignHello    func(ctx context.Context, committee common.Hash, requester, responder []byte, nonce [32]byte) ([]byte, error)
 
-	Listen   []string // see [ParseListen]; empty: this peer only dials
-	Announce []string // addresses to tell others instead of the ones listened on, without /p2p/
-	// Browser lets browsers connect: this peer also listens, and says so, for
-	// WebSocket on the ports of its TCP addresses and for WebRTC on those of its QUIC
-	// addresses. A browser is a client without addresses of its own.
+	Listen   []string // see [ParseListen]; if empty, this peer only dials
+	Announce []string // addresses to advertise in place of Listen, without /p2p/
+	// Browser lets browsers connect. The peer then also accepts and advertises WebSocket on its TCP ports and WebRTC on
+	// its QUIC ports. A browser is a client without listen addresses.
 	Browser bool
-	// Certificate and CertificateKey are PEM files for pages that came over https, which can dial
-	// WebSocket only over TLS: a certificate, with those that it is signed by, and its key. They are
-	// read again when they change. Empty: there is none. Browser must be set.
+	// Certificate and CertificateKey are the optional paths of a PEM certificate chain and its key. Pages served over
+	// HTTPS need them, because they can dial WebSocket only over TLS. The files are reloaded when they change. They
+	// require Browser.
 	Certificate, CertificateKey string
-	Peers                       []string // further peers to keep connected, see [ParsePeer]
-	// Public says that strangers can reach this peer: when overloaded, it then drops messages
-	// of addresses that send mostly useless ones.
+	Peers                       []string // additional peers to stay connected to; see [ParsePeer]
+	// Public means that untrusted peers can reach this node. Under overload it then drops messages from IP addresses
+	// that send mostly useless ones.
 	Public bool
 
 	Sink      Sink
 	Responder Responder
-	// Successions answers who asks which committees have followed; nil: nobody is answered.
+	// Successions serves requests for later committees. If nil, the node does not offer that stream.
 	Successions SuccessionResponder
-	// Cosigner answers members who want a list signed; nil: nobody is answered.
+	// Cosigner serves validators' requests to sign settlement batches. If nil, the node does not offer that stream.
 	Cosigner Cosigner
-	// NoteKeeper answers wallets that leave or fetch notes; nil: nobody is answered.
+	// NoteKeeper serves wallets that store or fetch payment notes. If nil, the node does not offer that stream.
 	NoteKeeper NoteKeeper
 
-	// Registerer gets this node's metrics and libp2p's; nil keeps none. Nodes of
-	// one process need different registries or wrapped ones.
+	// Registerer receives the metrics of this node and of libp2p, and may be nil. Nodes in one process need separate or
+	// wrapped registries.
 	Registerer prometheus.Registerer
 	Limits     Limits
-	// Jitter returns a random number in [0,1) that others cannot foresee. It spreads redials,
-	// and decides who forwards a member's votes. It is called concurrently.
+	// Jitter returns an unpredictable number in [0,1). It spreads redials and decides whether this node forwards a
+	// validator's votes. It is called concurrently.
 	Jitter func() float64
-	// Transport replaces TCP and QUIC over sockets: package p2ptest sets it to
-	// simulate a network.
+	// Transport replaces the TCP and QUIC transports. Package p2ptest sets it to simulate a network.
 	Transport []libp2p.Option
 }
 
-// DefaultConfig returns a Config with the limits of a role. The caller sets
-// Identity, Version, Rules, NetworkDigest, Committee, Sink and Responder.
+// DefaultConfig returns a Config with the default limits of a role. The caller sets Identity, Version, Rules,
+// NetworkDigest, Committee, Sink and Responder.
 func DefaultConfig(role Role) Config {
 	return Config{Role: role, Limits: DefaultLimits(role), Jitter: rand.Float64}
 }
 
-// Validate reports the first thing in c that a node cannot run with.
+// Validate returns an error for the first invalid setting.
 func (c *Config) Validate() error {
 	if c.Identity.key == nil {
 		return errors.New("p2p: Identity is required: load keys/p2p.key or generate one")

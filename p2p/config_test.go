@@ -70,7 +70,7 @@ func TestConfigValidate(t *testing.T) {
 	}
 }
 
-// nopRole is a sink and responder without a mind.
+// nopRole is a sink and responder that does nothing.
 type nopRole struct{}
 
 func (nopRole) GossipPayment(PeerID, fastpay.Payment) error    { return nil }

@@ -11,19 +11,18 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Cosigner signs the lists that other members of its committee want a vault to settle (section 11).
+// Cosigner signs the settlement batches that other validators of its committee will send to the vault (section 11).
 type Cosigner interface {
-	// Cosign may wait until ctx ends for payments that it does not know yet.
+	// Cosign signs a batch. It may wait until ctx ends for payments that it has not received yet.
 	Cosign(ctx context.Context, c *fastpay.Committee, list []fastpay.ID) ([64]byte, error)
 }
 
-// cosignTimeout bounds a request. It is short, for the list can go without the answer.
+// cosignTimeout is short because a batch can settle without this signature.
 const cosignTimeout = time.Second
 
-// cosignRate is per peer: a member makes about ten lists a second.
+// cosignRate limits each peer. A validator creates about ten batches a second.
 var cosignRate = Rate{PerSecond: 50, Burst: 100}
 
-// errNoMember refuses a request that only members of a committee may make.
 var errNotValidator = errors.New("the peer is not an authenticated validator of the committee")
 
 type cosignRequest struct {
@@ -37,7 +36,8 @@ type cosignResponse struct {
 	Further   extensionFields `rlp:"tail"`
 }
 
-// Cosign asks the member at a signer index to sign a list, and verifies the answer. It returns within a second.
+// Cosign requests a signature of a settlement batch from the validator with the given signer index, and verifies it. It
+// returns within a second.
 func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, list []fastpay.ID) ([64]byte, error) {
 	member, connected := n.roster.peerOf(c.Key(signer))
 	if !connected {
@@ -57,7 +57,6 @@ func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, lis
 	return answer.Signature, nil
 }
 
-// cosignService answers such requests.
 func (n *Node) cosignService() *wire.Service {
 	return &wire.Service{
 		Protocol: wire.Cosign, Limiter: cosignRate.limiter(), Timeout: cosignTimeout,
@@ -83,7 +82,7 @@ func (n *Node) acceptCosign(from PeerID, request []byte) (wire.Job, error) {
 	}}, nil
 }
 
-// speaksFor reports whether a peer has proved the vote key of a member.
+// isValidatorOf reports whether a peer has proved a vote key of the committee.
 func (n *Node) isValidatorOf(peer PeerID, c *fastpay.Committee) bool {
 	for i := range c.Len() {
 		if holder, _ := n.roster.peerOf(c.Key(i)); holder == peer {

@@ -22,41 +22,39 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// target is a peer that this node keeps connected.
+// target is a peer that this node stays connected to.
 type target struct {
 	id          PeerID
-	name        string              // for people; empty for a configured peer that is no member
-	keys        []ed25519.PublicKey // vote keys of the members it is said to be; none for others
-	configured  bool                // named in Config.Peers: kept whatever committee is joined
-	texts       []string            // addresses
+	name        string              // display name; empty unless the peer is a validator
+	keys        []ed25519.PublicKey // vote keys that the network file lists for it
+	configured  bool                // listed in Config.Peers, so it is dialed for every committee
+	texts       []string            // addrs as strings
 	addrs       []ma.Multiaddr
-	wake        wake.Signal  // of size 1: what is known of the peer has changed
-	lastMessage atomic.Int64 // when its last message came, in Unix nanoseconds
+	wake        wake.Signal  // notified when the peer's state changes
+	lastMessage atomic.Int64 // in Unix nanoseconds
 
 	mu     sync.Mutex
-	failed error // why the last attempt failed; nil before one has, and from a success on
+	failed error // error of the last attempt; nil after a success
 }
 
-// same reports whether another target is the same peer at the same addresses with the same keys.
+// equal reports whether two targets for one peer have the same settings.
 func (t *target) equal(other *target) bool {
 	return t.name == other.name && t.configured == other.configured && slices.Equal(t.texts, other.texts) &&
 		slices.EqualFunc(t.keys, other.keys, func(a, b ed25519.PublicKey) bool { return a.Equal(b) })
 }
 
-// tell records how an attempt to connect and greet ended.
+// setResult records the result of a dial or a hello.
 func (t *target) setResult(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.failed = err
 }
 
-// speaksFor reports whether the network file has the peer as the holder of a vote key.
 func (t *target) hasKey(key ed25519.PublicKey) bool {
 	return slices.ContainsFunc(t.keys, func(k ed25519.PublicKey) bool { return k.Equal(key) })
 }
 
-// problem is why the last attempt failed; empty if it did not, or none has ended
-// since the last connection.
+// lastError returns the error of the last attempt. It is empty if no attempt has failed since the last connection.
 func (t *target) lastError() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -66,23 +64,22 @@ func (t *target) lastError() string {
 	return t.failed.Error()
 }
 
-// dialer keeps the configured peers and the members of joined committees connected.
-// Each of them has a goroutine, which redials with a backoff that grows from
-// RedialMin to RedialMax until a hello succeeds.
+// dialer maintains connections to the configured peers and to the validators of joined committees. One goroutine per
+// peer redials, with a backoff from RedialMin to RedialMax, until a hello succeeds.
 type dialer struct {
 	host    host.Host
 	roster  *roster
 	metrics *metrics
 	limits  *Limits
 	jitter  func() float64
-	changed func() // called after a dial ended; must not block
+	changed func() // called after each dial; must not block
 
 	mu     sync.Mutex
-	known  []*target               // that may be kept; guarded by mu
+	known  []*target               // all candidates; guarded by mu
 	active map[PeerID]activeTarget // guarded by mu
 }
 
-// replace has other targets from now on. Who is the same as before is kept as he is.
+// replace sets the known targets. Unchanged active targets keep running, and changed ones are stopped.
 func (d *dialer) replace(targets []*target) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -100,7 +97,7 @@ func (d *dialer) replace(targets []*target) {
 	d.known = targets
 }
 
-// newTargets returns the peers that a config names, each once: members first.
+// newTargets returns each peer in cfg once, validators first.
 func newTargets(cfg *Config) ([]*target, error) {
 	byID := make(map[PeerID]*target)
 	var targets []*target
@@ -122,8 +119,7 @@ func newTargets(cfg *Config) ([]*target, error) {
 			byID[a.ID] = t
 			targets = append(targets, t)
 		}
-		// One that lost its vote key keeps its address and has a new key in the next
-		// committee.
+		// A validator that lost its vote key keeps its address and has a new key in the next committee.
 		if key != nil && !t.hasKey(key) {
 			t.keys = append(t.keys, key)
 		}
@@ -149,14 +145,14 @@ func newTargets(cfg *Config) ([]*target, error) {
 	return targets, nil
 }
 
-// keeping is a target that is kept connected.
+// activeTarget is a target whose goroutine is running.
 type activeTarget struct {
 	*target
 	stop context.CancelFunc
 }
 
-// keepOnly makes the dialer keep exactly the known targets that wanted selects; run
-// starts the goroutine of each. A target that is no longer kept is not disconnected.
+// maintainOnly activates exactly the known targets that wanted selects, and starts their goroutines with run. It does
+// not disconnect a target that it deactivates.
 func (d *dialer) maintainOnly(ctx context.Context, run func(func()), wanted func(*target) bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -179,7 +175,7 @@ func (d *dialer) maintainOnly(ctx context.Context, run func(func()), wanted func
 	}
 }
 
-// list returns the targets that are kept connected, in the order of the config.
+// list returns the active targets in configuration order.
 func (d *dialer) list() []*target {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -192,7 +188,7 @@ func (d *dialer) list() []*target {
 	return list
 }
 
-// poke makes a target look again at what is known of its peer.
+// notify wakes a target's goroutine so that it checks the peer's state.
 func (d *dialer) notify(id PeerID) {
 	d.mu.Lock()
 	k, kept := d.active[id]
@@ -203,7 +199,6 @@ func (d *dialer) notify(id PeerID) {
 	k.wake.Notify()
 }
 
-// hear notes that a message has come from a peer.
 func (d *dialer) recordMessage(id PeerID) {
 	d.mu.Lock()
 	k, kept := d.active[id]
@@ -213,7 +208,7 @@ func (d *dialer) recordMessage(id PeerID) {
 	}
 }
 
-// fail records that a connection was made but its hello failed.
+// fail records that a peer connected but its hello failed.
 func (d *dialer) fail(id PeerID, err error) {
 	d.mu.Lock()
 	k, kept := d.active[id]
@@ -223,12 +218,11 @@ func (d *dialer) fail(id PeerID, err error) {
 	}
 }
 
-// keep dials a target whenever it is not connected, and watches its connection while
-// it is, until ctx ends.
+// maintain dials a target while it is disconnected and monitors it while it is connected, until ctx ends.
 func (d *dialer) maintain(ctx context.Context, t *target) {
 	var (
-		next  time.Time     // not dialed before
-		delay time.Duration // the last one
+		next  time.Time     // earliest time of the next dial
+		delay time.Duration // current backoff
 	)
 	for ctx.Err() == nil {
 		if d.roster.isGreeted(t.id) {
@@ -243,7 +237,7 @@ func (d *dialer) maintain(ctx context.Context, t *target) {
 			wait = max(wait, left)
 		}
 		if d.roster.isConnected(t.id) {
-			wait = d.limits.RedialMax // its hello succeeds or the connection ends: both wake
+			wait = d.limits.RedialMax // a successful hello or a disconnect ends the wait early
 		}
 		if wait > 0 {
 			if wake.Wait(ctx, t.wake, wait) != nil {
@@ -260,21 +254,20 @@ func (d *dialer) maintain(ctx context.Context, t *target) {
 	}
 }
 
-// How a connection is watched: libp2p itself takes a minute to give up one whose
-// other end lost power.
+// The dialer pings its targets because libp2p takes a minute to close a connection whose other end has lost power.
 const (
 	pingEvery   = 5 * time.Second
 	pingTimeout = 5 * time.Second
-	// latencyEvery is how often a peer is pinged whose messages come all the time: thousands of
-	// wallets would else ask each validator for what they know.
+	// latencyEvery is the ping interval for a peer that keeps sending messages. It is long because thousands of wallets
+	// would otherwise ping each validator needlessly.
 	latencyEvery = time.Minute
-	// pingMisses is how many unanswered pings in a row end a connection: one may be a
-	// peer that is overloaded.
+	// pingMisses is the number of consecutive unanswered pings that closes a connection. A single miss may only mean
+	// that the peer is overloaded.
 	pingMisses = 2
 )
 
-// watch returns when a target has no greeted connection any more, or ctx ended. It
-// disconnects a target that is silent and does not answer pings.
+// monitor disconnects a target that sends nothing and answers no pings. It returns when the target has no connection
+// with a successful hello, or when ctx ends.
 func (d *dialer) monitor(ctx context.Context, t *target) {
 	misses := 0
 	var pinged time.Time
@@ -307,7 +300,6 @@ func (d *dialer) monitor(ctx context.Context, t *target) {
 	}
 }
 
-// ping returns why a peer does not answer.
 func (d *dialer) ping(ctx context.Context, id PeerID) error {
 	ctx, cancel := context.WithTimeout(network.WithNoDial(ctx, "ping"), pingTimeout)
 	defer cancel()
@@ -319,16 +311,15 @@ func (d *dialer) ping(ctx context.Context, id PeerID) error {
 	}
 }
 
-// spread shortens a delay by up to a half, so that peers do not redial in step.
+// withJitter shortens a delay by up to half, so that peers do not redial in lockstep.
 func (d *dialer) withJitter(delay time.Duration) time.Duration {
 	return delay/2 + time.Duration(d.jitter()*float64(delay/2))
 }
 
-// dial connects to a target once.
 func (d *dialer) dial(ctx context.Context, t *target) error {
 	ctx, cancel := context.WithTimeout(ctx, d.limits.DialTimeout)
 	defer cancel()
-	// Forced, because libp2p's own backoff grows to minutes.
+	// Force the dial, because libp2p's own backoff grows to minutes.
 	err := d.host.Connect(network.WithForceDirectDial(ctx, "redial"), peer.AddrInfo{ID: t.id, Addrs: t.addrs})
 	if err != nil {
 		d.metrics.dials.WithLabelValues(wire.ResultError).Inc()
@@ -341,8 +332,7 @@ func (d *dialer) dial(ctx context.Context, t *target) error {
 	return nil
 }
 
-// dialProblem puts libp2p's account of a dial into one line. Addresses that are for
-// browsers alone are left out, unless there are no others.
+// flattenDialError formats libp2p's dial error as one line. It omits browser addresses unless there are no others.
 func flattenDialError(err error) error {
 	var all *swarm.DialError
 	if !errors.As(err, &all) || len(all.DialErrors) == 0 {

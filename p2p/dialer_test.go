@@ -75,8 +75,8 @@ func TestTargets(t *testing.T) {
 	}
 }
 
-// A validator that lost its vote key keeps its peer id, and has a new key in the next
-// committee: it is dialed for both.
+// A validator that lost its vote key keeps its peer id and has a new key in the next committee. It is dialed for both
+// keys.
 func TestTargetWithTwoKeys(t *testing.T) {
 	w := NewWorld(t, 2)
 	at := "/ip4/1.2.3.4/tcp/1/p2p/" + IdentityFromSeed("a").PeerID().String()

@@ -1,25 +1,24 @@
-// Package p2p is Allegro's network: the only importer of libp2p. It turns bytes
-// of other peers into verified values of package fastpay and hands those to a
-// role, and it sends a role's values out. Section numbers in comments are those
-// of docs/spec.md.
+// Package p2p is Allegro's network layer, built on libp2p. It decodes and verifies other peers' messages, passes them
+// to a role (validator, client or aggregator) as values of package fastpay, and sends the role's messages. Section
+// numbers in comments refer to the protocol specification in docs/.
 //
-// A [Node] is one peer. It gossips on four topics per committee, answers three request
-// streams and tells wallets of their accounts on a fourth one, which stays open:
+// A [Node] is one peer. It gossips on four topics per committee and uses seven stream protocols:
 //
 //	/allegro/2/<8 hex>/{tx,cert,head,evidence}   gossip, verified before it is forwarded
-//	/allegro/hello/2                             who are you, of which network, of which committee
-//	/allegro/submit/2                            payments in, certificates or refusals out
-//	/allegro/sync/2                              what gossip lost
-//	/allegro/follow/2                            accounts in, payments from and to them and votes out
+//	/allegro/hello/2                             handshake: role, network file and proof of a vote key
+//	/allegro/submit/2                            sends payments to a validator; returns votes or rejections
+//	/allegro/sync/2                              fetches payments and votes that gossip missed
+//	/allegro/follow/2                            subscribes a wallet to its accounts; stays open
+//	/allegro/succession/2                        fetches later committees and proposals for the next one
+//	/allegro/cosign/2                            collects signatures of a vault's settlement batch
+//	/allegro/notes/2                             stores and fetches encrypted payment notes
 //
-// Gossip is never relied on: first messages after a join get lost and queues
-// drop. The submit stream is the reliable way for a payment, the sync stream for
-// everything else.
+// Gossip is best effort: the first messages after a join can be lost, and full queues drop messages. The submit stream
+// is the reliable path for a payment, and the sync stream for everything else.
 //
-// A client whose [Sink] is a [NewsSink] is a wallet: it hears of the accounts that it
-// follows, see [Node.Follow], and not of everybody's payments and votes.
+// A wallet is a client whose [Sink] is a [NewsSink]. It receives only the payments and votes of the accounts that it
+// subscribes to with [Node.Follow]. All other nodes are full peers, which receive all gossip.
 //
-// The role provides a [Sink] for gossip and a [Responder] for streams. Both are
-// called concurrently and get verified values only. What an error of a Sink means
-// for the sender is decided in one place, by [fastpay.Classify].
+// The role provides a [Sink] for gossip and a [Responder] for streams. Both are called concurrently and receive only
+// verified values. [fastpay.Classify] decides whether a Sink's error penalizes the sender.
 package p2p

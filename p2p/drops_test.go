@@ -16,8 +16,8 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// TestDropsAreWarnedOf: what pubsub says of a full queue is in the log at once, and then
-// once a minute with how much was lost since, whatever the other queues lose.
+// The first drop in a queue is logged immediately, and later ones once a minute with their count. Queues are
+// independent.
 func TestDropsAreWarnedOf(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		core, logs := observer.New(zap.WarnLevel)

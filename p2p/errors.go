@@ -6,33 +6,30 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 )
 
-// Errors of requests to a peer. Compare with [errors.Is]; an error that is none of
-// these is a lost connection or an ended context.
+// Errors of requests to a peer. Compare with [errors.Is]. Any other error is a lost connection or an ended context.
 var (
-	// ErrNotConnected: there is no connection to the peer. It is being redialed if
-	// it is configured or a committee member.
+	// ErrNotConnected means that there is no connection to the peer. Configured peers and validators are being
+	// redialed.
 	ErrNotConnected = wire.ErrNotConnected
-	// ErrUnsupported: the peer does not speak the protocol: it is no Allegro peer of
-	// this version.
+	// ErrUnsupported means that the peer does not offer the stream protocol, for example because it runs another
+	// version.
 	ErrUnsupported = wire.ErrUnsupported
-	// ErrUnknownKind: the peer speaks the protocol, but is of a version that does not know
-	// this kind of request. Ask in another way, or another peer.
+	// ErrUnknownKind means that the peer offers the protocol, but its version does not support this kind of request.
+	// Use another kind or another peer.
 	ErrUnknownKind = wire.ErrUnknownKind
-	// ErrRateLimited: the peer refused the request as one too many. Try again in a
-	// second.
+	// ErrRateLimited means that the request exceeded the peer's rate limit. Retry in a second.
 	ErrRateLimited = wire.ErrRateLimited
-	// ErrOverloaded: the peer has no room for the request. Try again later or ask
-	// another peer.
+	// ErrOverloaded means that the peer has no capacity for the request. Retry later or use another peer.
 	ErrOverloaded = wire.ErrOverloaded
-	// ErrBadAnswer: the peer's answer breaks the protocol. Ask another peer.
+	// ErrBadAnswer means that the peer's response violates the protocol. Use another peer.
 	ErrBadAnswer = wire.ErrBadAnswer
 )
 
-// Errors of publishing and of requests. Compare with [errors.Is].
+// Errors of publishing. Compare with [errors.Is].
 var (
-	// ErrNotJoined: the topics of that committee are not joined.
+	// ErrNotJoined means that the node has not joined the committee's topics.
 	ErrNotJoined = errors.New("committee is not joined")
-	// ErrTooLarge: one value does not fit into a message. A payment with many
-	// parents' QCs fits without them: receivers fetch those by sync.
+	// ErrTooLarge means that a value does not fit into a message. Send a payment with many parents without their QCs;
+	// receivers fetch those by sync.
 	ErrTooLarge = errors.New("too large for one message")
 )

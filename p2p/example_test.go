@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// An address to dial ends in the peer's id. An error says what was probably meant.
+// An address to dial ends with the peer's id. Errors suggest a correction.
 func ExampleParsePeer() {
 	addr, err := p2p.ParsePeer("/dns4/dave.example/udp/7101/quic-v1/p2p/12D3KooWJffCHfWKZJVSutW2VdijqWM3UqQzHBhwQwa6HT6NiApL")
 	if err != nil {
@@ -27,7 +27,7 @@ func ExampleParsePeer() {
 	// address "/ip4/192.0.2.1/7101": 7101 is not a protocol: did you mean /ip4/192.0.2.1/tcp/7101?
 }
 
-// A peer keeps its transport key in a file of its own and is known by the id of it.
+// A peer stores its transport key in a file. Its peer id is derived from that key.
 func ExampleIdentity_Save() {
 	dir, err := os.MkdirTemp("", "example-")
 	if err != nil {

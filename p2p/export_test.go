@@ -16,7 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/ping"
 )
 
-// What an adversary does with a node, for the tests of whole networks.
+// This file lets black-box tests make a node misbehave.
 
 // PublishRaw gossips bytes that no honest peer would.
 func (n *Node) PublishRaw(ctx context.Context, committeeID common.Hash, kind string, data []byte) error {
@@ -29,7 +29,7 @@ func (n *Node) PublishRaw(ctx context.Context, committeeID common.Hash, kind str
 	panic("no topic " + kind)
 }
 
-// PublishTo gossips a value to one peer alone, and says that all members have it.
+// PublishTo gossips a value to a single peer, and claims that all validators have it.
 func (n *Node) PublishTo(ctx context.Context, to PeerID, committeeID common.Hash, kind string, value []byte) error {
 	r, _ := n.gossip.topicsOf(committeeID)
 	for k, topic := range r.topics {
@@ -49,10 +49,10 @@ func (n *Node) PublishTo(ctx context.Context, to PeerID, committeeID common.Hash
 	panic("no topic " + kind)
 }
 
-// RefusePings lets the node answer no ping, as one that is overloaded.
+// RefusePings stops the node from answering pings, as if it were overloaded.
 func (n *Node) RefusePings() { n.host.RemoveStreamHandler(ping.ID) }
 
-// onlyTo is a [pubsub.RPCScheduler] that forgets what is for others.
+// onlyTo is a [pubsub.RPCScheduler] that drops the RPCs for all other peers.
 type onlyTo struct {
 	peer PeerID
 	rpcs []*pubsub.RPC
@@ -79,7 +79,7 @@ func (n *Node) OpenRaw(ctx context.Context, to PeerID, name string) (network.Str
 	return n.host.NewStream(ctx, to, protocol.ID(name))
 }
 
-// AnswerRaw answers a protocol in another way; nil: not at all.
+// AnswerRaw replaces the handler of a protocol, or removes it if answer is nil.
 func (n *Node) AnswerRaw(name string, answer network.StreamHandler) {
 	if answer == nil {
 		n.host.RemoveStreamHandler(protocol.ID(name))
@@ -88,16 +88,14 @@ func (n *Node) AnswerRaw(name string, answer network.StreamHandler) {
 	n.host.SetStreamHandler(protocol.ID(name), answer)
 }
 
-// EncodePayload puts a value into a gossip message.
 var EncodePayload = gossip.EncodePayload[Lack]
 
-// WriteFrame and ReadFrame are the framing of streams.
 var (
 	WriteFrame = wire.WriteFrame
 	ReadFrame  = wire.ReadFrame
 )
 
-// ConnCount is the number of connections to a peer.
+// ConnCount returns the number of connections to a peer.
 func (n *Node) ConnCount(id PeerID) int { return len(n.host.Network().ConnsToPeer(id)) }
 
 // ResetStreams resets the streams of a protocol that a peer has open.
@@ -111,7 +109,7 @@ func (n *Node) ResetStreams(from PeerID, name string) {
 	}
 }
 
-// Bounds of what waits for one reader, and for one follower.
+// Queue limits for one subscriber and one Tail.
 const (
 	MaxQueued      = maxQueued
 	MaxQueuedBytes = maxQueuedBytes
@@ -120,7 +118,7 @@ const (
 	TailMessages = tailMessages
 )
 
-// ResetGossip ends the gossip streams with a peer that this node has opened, or that the peer has.
+// ResetGossip resets the gossip streams with a peer that were opened in the given direction.
 func (n *Node) ResetGossip(with PeerID, opened network.Direction) {
 	for _, c := range n.host.Network().ConnsToPeer(with) {
 		for _, s := range c.GetStreams() {
@@ -131,7 +129,7 @@ func (n *Node) ResetGossip(with PeerID, opened network.Direction) {
 	}
 }
 
-// Protected returns of how many peers the connection manager has to keep the connections.
+// Protected counts the given peers that the connection manager protects.
 func (n *Node) Protected(of ...PeerID) (kept int) {
 	for _, id := range of {
 		if n.host.ConnManager().IsProtected(id, "") {
@@ -141,7 +139,7 @@ func (n *Node) Protected(of ...PeerID) (kept int) {
 	return kept
 }
 
-// SignedRecord is what peers exchange to be dialed: the node's addresses, signed.
+// SignedRecord returns the node's signed addresses, as used in peer exchange.
 func (n *Node) SignedRecord() []byte {
 	addrs := peer.PeerRecordFromAddrInfo(peer.AddrInfo{ID: n.host.ID(), Addrs: n.host.Addrs()})
 	envelope, err := record.Seal(addrs, n.cfg.Identity.key)

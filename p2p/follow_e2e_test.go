@@ -9,8 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// TestSlowFollower: one that does not take its news holds up nobody, and hears how much it
-// has missed.
+// A slow subscriber delays no other, and receives the number of updates that it has missed.
 func TestSlowFollower(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world

@@ -8,8 +8,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
-// serveFollow answers the follow protocol until ctx ends. Wallets do not: they hold no more
-// than their own.
+// serveFollow serves the follow protocol until ctx ends. Wallets do not serve it, because they hold only their own
+// payments.
 func (n *Node) serveFollow(ctx context.Context) {
 	n.host.SetStreamHandler(wire.Follow.ID, func(stream network.Stream) {
 		leave, ok := n.tasks.Enter()
@@ -28,8 +28,7 @@ func (n *Node) serveFollow(ctx context.Context) {
 	})
 }
 
-// followed tells the peer of a stream what it wants to know, until the stream breaks or ctx
-// ends.
+// serveSubscriber reads a wallet's subscriptions and sends it updates until the stream breaks or ctx ends.
 func (n *Node) serveSubscriber(ctx context.Context, stream network.Stream) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -43,7 +42,7 @@ func (n *Node) serveSubscriber(ctx context.Context, stream network.Stream) error
 	defer n.subscribers.remove(w)
 	n.tasks.Go(func() {
 		defer cancel()
-		_ = w.write(ctx, stream) // the stream is broken, or nobody wants to write
+		_ = w.write(ctx, stream) // a write error cancels ctx, which resets the stream
 	})
 	in := wire.NewFrameReader(stream, wire.Follow.MaxRequest)
 	for {

@@ -15,7 +15,7 @@ import (
 
 const followProtocol = "/allegro/follow/2"
 
-// voted returns the ids that votes are for, with how many members voted for each.
+// voted returns the number of validators that voted for each payment.
 func voted(news p2p.News) map[fastpay.ID]int {
 	votes := make(map[fastpay.ID]map[int]bool)
 	for _, x := range news.Votes {
@@ -45,8 +45,8 @@ func idsOf(txs []*fastpay.Tx) (ids []fastpay.ID) {
 	return ids
 }
 
-// TestFollow: a wallet is told by each member of the payments of its own accounts, in one
-// hop, and of nobody else's; the payee's gets the payment with the first vote.
+// Each validator sends a wallet the votes for its own accounts, and no others, in one hop. The payee gets the payment
+// with the first vote.
 func TestFollow(t *testing.T) {
 	simulate(t, 4, func(s *simulation) {
 		all := s.startAll()
@@ -104,7 +104,7 @@ func TestFollow(t *testing.T) {
 	})
 }
 
-// TestRefusalsAreTold to the payer alone.
+// Rejections go only to the payer.
 func TestRefusalsAreTold(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
@@ -123,8 +123,8 @@ func TestRefusalsAreTold(t *testing.T) {
 	})
 }
 
-// TestFollowLater: accounts that are followed later are told of from then on, and a peer
-// that tells of none of them yet does not count as reached.
+// Accounts that are added later get updates from then on. A validator counts as reachable only after it has confirmed
+// them.
 func TestFollowLater(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
@@ -137,7 +137,7 @@ func TestFollowLater(t *testing.T) {
 		s.ready(wallet)
 		wallet.Follow(w.Account(2), w.Account(1))
 		s.ready(wallet)
-		s.await(wallet, func() bool { return wallet.wallet.Told().Grown }) // so that it asks for what was before
+		s.await(wallet, func() bool { return wallet.wallet.Told().Grown }) // prompts the wallet to fetch earlier payments
 		tx := w.TxTo(5, w.Account(2))
 		v.Tell(w.BatchOf(0, tx), []*fastpay.Tx{tx})
 		s.await(wallet, func() bool { return len(wallet.wallet.Told().Payments) == 1 })
@@ -147,8 +147,7 @@ func TestFollowLater(t *testing.T) {
 	})
 }
 
-// TestFollowAgain: a wallet follows again after its connection was lost, and at once where
-// only the stream broke.
+// A wallet resubscribes after losing its connection, and does so immediately if only the stream broke.
 func TestFollowAgain(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
@@ -185,8 +184,7 @@ func TestFollowAgain(t *testing.T) {
 	})
 }
 
-// TestForgedNews: of a message that no honest peer sends, nothing reaches the wallet; what
-// others tell does.
+// Nothing in a forged update reaches the wallet, but other peers' updates still do.
 func TestForgedNews(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all, w := s.startAll(), s.world
@@ -225,7 +223,7 @@ func TestForgedNews(t *testing.T) {
 	})
 }
 
-// newsOf is a message to a follower, of a later version that says more.
+// newsOf encodes an update with an extra field from a later version.
 func newsOf(payments, votes [][]byte) []byte {
 	list := func(values [][]byte) []any {
 		out := []any{}
@@ -237,8 +235,8 @@ func newsOf(payments, votes [][]byte) []byte {
 	return mustRLP([]any{list(payments), list(votes), []any{}, uint(0), uint(1), "more"})
 }
 
-// TestRelay: a wallet that reaches too few members for a quorum gets the votes of all from
-// those that it reaches, also those that came before the payment.
+// A wallet that cannot reach a quorum gets all votes from the validators that it can reach, including votes that
+// preceded their payment.
 func TestRelay(t *testing.T) {
 	simulate(t, 4, func(s *simulation) {
 		var all []*testNode
@@ -272,12 +270,12 @@ func TestRelay(t *testing.T) {
 			s.Errorf("votes for %d payments, want those for the one that is known", len(got))
 		}
 		publish(1, early)
-		s.await(wallet, func() bool { return voted(wallet.wallet.Told())[early.ID()] == 3 }) // v0 tells of its own when it votes
+		s.await(wallet, func() bool { return voted(wallet.wallet.Told())[early.ID()] == 3 }) // v0 sends its own vote only when it votes
 		if got := idsOf(wallet.wallet.Told().Payments); !slices.Equal(got, []fastpay.ID{tx.ID(), early.ID()}) {
 			s.Errorf("the wallet is told the payments %v", got)
 		}
 
-		// With the members within reach, each speaks for itself.
+		// Once the validators are reachable, each sends only its own votes.
 		s.net.Heal()
 		s.ready(wallet)
 		time.Sleep(time.Second)
@@ -294,8 +292,7 @@ func TestRelay(t *testing.T) {
 	})
 }
 
-// TestTailOfAWallet: who reads along at a wallet sees all gossip, the wallet's sink does not,
-// and afterwards it does not come any more.
+// A Tail on a wallet sees all gossip, but the wallet's sink does not. The gossip stops when the Tail is closed.
 func TestTailOfAWallet(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all, w := s.startAll(), s.world
@@ -335,8 +332,7 @@ func TestTailOfAWallet(t *testing.T) {
 	})
 }
 
-// TestClientOfAllGossip: a client whose sink takes no news hears everything, as ever, and
-// tells followers what it hears.
+// A client whose sink is not a NewsSink receives all gossip, and relays it to its subscribers.
 func TestClientOfAllGossip(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world

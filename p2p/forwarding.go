@@ -6,17 +6,16 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 )
 
-// reach says how far a message of a room goes in one hop: its publisher sends it to every
-// subscriber that it is connected to. What all members have from there, and what nobody
-// else subscribes to, need not be forwarded; that would cost four times what receiving does.
+// reach describes which peers receive a committee's messages in one hop. A publisher sends to every connected
+// subscriber. If all validators have a message from there and no other peer subscribes, forwarding is unnecessary; it
+// would cost four times as much as receiving.
 type reach struct {
-	members     atomic.Int64                   // members that subscribe to payments and are connected, this node included
-	signers     atomic.Pointer[map[PeerID]int] // by the peers that speak for them; never changed, only replaced
-	membersOnly [gossip.Kinds]atomic.Bool      // nobody else subscribes here
+	members     atomic.Int64                   // connected validators that subscribe to payments and votes, including this node
+	signers     atomic.Pointer[map[PeerID]int] // signer index by peer; replaced, never modified
+	membersOnly [gossip.Kinds]atomic.Bool      // only validators subscribe to the topic at this node
 }
 
-// survey finds out how far the messages of a room go. It is called whenever a peer or a
-// subscription has changed.
+// updateReach recomputes a committee's reach. It is called whenever a peer or a subscription changes.
 func (n *Node) updateReach(r *committeeTopics) {
 	signers := make(map[PeerID]int)
 	for i := range r.committee.Len() {
@@ -45,24 +44,21 @@ func (n *Node) updateReach(r *committeeTopics) {
 	}
 }
 
-// provenance is what is known of where a message comes from.
+// provenance describes the origin of a message.
 type provenance struct {
-	reached uint64 // members that have it from its publisher, as that one says
-	author  int    // the member that signed it; nobody if it is no member's
+	reached uint64 // validators that received it directly, according to its publisher
+	author  int    // signer index of a vote batch, or noAuthor
 }
 
-// nobody is the author of what no member signs.
 const noAuthor = -1
 
-// settled reports whether a message that came from a peer need not be forwarded: it has
-// reached everybody who wants it. A member that this node does not reach either is not
-// waited for.
+// redundant reports whether a received message has reached all subscribers and need not be forwarded. It ignores
+// validators that this node cannot reach either. Evidence is always forwarded.
 //
-// A member may send different votes to different peers, and say that all have them. Then
-// nobody sees that they contradict each other, unless somebody forwards them. So one of those
-// that got votes from their author does, on average: each decides by chance, which is a
-// number in [0,1) that the author cannot know. Votes that came from somebody else did not
-// reach this peer, whatever the author says.
+// A dishonest validator could send conflicting votes to different peers and claim that all have received them. Only
+// forwarding reveals the conflict. So each peer that receives votes from their author forwards them with a probability
+// that makes one forwarder on average; the author cannot predict random. Votes that arrive from another peer are always
+// forwarded, because they evidently did not reach this node directly.
 func (r *committeeTopics) redundant(kind gossip.Kind, from PeerID, p provenance, random func() float64) bool {
 	members := r.reach.members.Load()
 	if p.reached < uint64(members) || !r.reach.membersOnly[kind].Load() || kind == gossip.Evidence {

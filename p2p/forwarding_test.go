@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// byChance gives a validator random numbers that are the same at every run.
+// seededJitter gives a validator deterministic random numbers.
 func seededJitter(i int) func(*p2p.Config) {
 	random := rand.New(rand.NewPCG(1, uint64(i)))
 	var mu sync.Mutex
@@ -23,13 +23,13 @@ func seededJitter(i int) func(*p2p.Config) {
 	}
 }
 
-// judge holds the evidence of a validator that is shown everything by gossip alone.
+// witness holds the Board of a validator that receives votes only by gossip.
 type witness struct {
 	mu    sync.Mutex
 	board *fastpay.Board
 }
 
-// convicted reports whether a member has been proven to vote twice.
+// convicted reports whether the Board has proof that a validator voted twice.
 func (j *witness) convicted() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -41,9 +41,8 @@ func (j *witness) convicted() bool {
 	return false
 }
 
-// TestTwoFacedMemberIsConvicted: a member that votes for one payment of a slot to one peer,
-// and for another one to the others, is found out, since those that get its votes forward
-// them now and then. If they never did, it would not be.
+// A validator that sends conflicting votes for one slot to different peers is detected, because they sometimes forward
+// votes. Without forwarding it is not detected.
 func TestTwoFacedMemberIsConvicted(t *testing.T) {
 	const slots = 20
 	never := func(int) func(*p2p.Config) {
@@ -87,7 +86,7 @@ func TestTwoFacedMemberIsConvicted(t *testing.T) {
 					notify(all[0], a)
 					notify(all[1], b)
 					notify(all[2], b)
-					time.Sleep(2 * time.Second) // IHAVE, too
+					time.Sleep(2 * time.Second) // long enough for IHAVE
 					convicted = 0
 					for _, j := range honest {
 						if j.convicted() {
@@ -106,8 +105,7 @@ func TestTwoFacedMemberIsConvicted(t *testing.T) {
 	}
 }
 
-// TestVotesAreForwardedOnce: of the members that get a batch of votes from its author, one
-// forwards it on average, and nobody forwards payments.
+// On average, one of the validators that receive a vote batch from its author forwards it. None forwards payments.
 func TestVotesAreForwardedOnce(t *testing.T) {
 	simulate(t, 4, func(s *simulation) {
 		var all []*testNode
@@ -133,7 +131,7 @@ func TestVotesAreForwardedOnce(t *testing.T) {
 			}
 			return n
 		}
-		if n := copies("cert") / 2; n < 0.7*batches || n > 1.3*batches { // each of them goes to two others
+		if n := copies("cert") / 2; n < 0.7*batches || n > 1.3*batches { // each forwarder sends to two others
 			s.Errorf("%d batches are forwarded %v times", batches, n)
 		}
 		if n := copies("tx"); n != 0 {

@@ -16,30 +16,30 @@ import (
 	"github.com/libp2p/go-libp2p/gologshim"
 )
 
-// gossip is a node's pubsub: it joins the topics of committees, verifies what comes
-// in and publishes what the role has to say. Safe for concurrent use.
+// gossipRouter wraps a node's pubsub. It joins the topics of committees, verifies incoming messages and publishes the
+// role's messages. It is safe for concurrent use.
 type gossipRouter struct {
 	rules        *fastpay.Rules
 	verify       *verifier
 	sink         sinks
 	subscribers  *subscriberSet
 	lacks        *lacks
-	wallet       bool           // it hears payments and votes only while somebody reads along
+	wallet       bool           // receive payments and votes only while a Tail is open
 	random       func() float64 // see [Config.Jitter]
 	metrics      *metrics
 	tracer       *gossip.Tracer
-	changed      func()       // called after subscriptions changed; must not block
-	unsubscribed func(PeerID) // called with who subscribes to nothing any more; must not block
+	changed      func()       // called after subscriptions change; must not block
+	unsubscribed func(PeerID) // called when a peer has left its last topic; must not block
 	pubsub       *pubsub.PubSub
 	scores       atomic.Pointer[map[PeerID]*pubsub.PeerScoreSnapshot]
 	tails        tails
 
 	mu         sync.Mutex
-	committees []*committeeTopics // joined committees, in order of joining; guarded by mu
+	committees []*committeeTopics // in the order joined; guarded by mu
 }
 
-// newGossip starts pubsub on a host that nobody is connected to yet. It runs until
-// ctx ends. standing is what the node knows about a peer beside its messages.
+// newGossip starts pubsub, which runs until ctx ends. The host must have no connections yet. appScore returns the
+// application-specific part of a peer's score.
 func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *verifier, f *subscriberSet, m *metrics, appScore func(PeerID) float64, changed func()) (*gossipRouter, error) {
 	g := &gossipRouter{
 		rules: cfg.Rules, verify: v, sink: sink, subscribers: f, lacks: &lacks{byKey: make(map[voteKey][]Lack)},
@@ -47,14 +47,14 @@ func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *ver
 	}
 	committee, _ := cfg.Rules.Committee(cfg.Committee)
 	opts := []pubsub.Option{
-		// What is gossiped signs itself; without an author the id must come from the
-		// content, or all messages would have one id.
+		// Gossiped values carry their own signatures. Without an author, the message id must be derived from the
+		// content, or all messages would have the same id.
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign),
 		pubsub.WithNoAuthor(),
 		pubsub.WithMessageIdFn(gossip.MessageID),
 		pubsub.WithGossipSubParams(gossip.Params(committee.Len())),
 		pubsub.WithFloodPublish(true),
-		// A floodsub peer would get everything, whatever the mesh is.
+		// Exclude floodsub, whose peers would receive every message regardless of the mesh.
 		pubsub.WithGossipSubProtocols(gossip.Protocols, pubsub.GossipSubDefaultFeatures),
 		pubsub.WithMaxMessageSize(gossip.MaxRPCSize),
 		pubsub.WithSeenMessagesTTL(gossip.SeenTTL),
@@ -77,7 +77,7 @@ func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *ver
 	return g, nil
 }
 
-// score returns a peer's score as it was at the last inspection.
+// score returns a peer's score at the last inspection.
 func (g *gossipRouter) score(p PeerID) float64 {
 	if scores := g.scores.Load(); scores != nil && (*scores)[p] != nil {
 		return (*scores)[p].Score
@@ -85,8 +85,8 @@ func (g *gossipRouter) score(p PeerID) float64 {
 	return 0
 }
 
-// join joins the topics of a committee; watch runs the goroutines that follow its
-// subscribers until ctx ends. Joining twice is no error.
+// join joins a committee's topics, and is idempotent. It uses watch to start the goroutines that track their
+// subscribers until ctx ends.
 func (g *gossipRouter) join(ctx context.Context, committeeID common.Hash, watch func(func())) error {
 	c, ok := g.rules.Committee(committeeID)
 	if !ok {
@@ -102,7 +102,7 @@ func (g *gossipRouter) join(ctx context.Context, committeeID common.Hash, watch 
 		return err
 	}
 	if err := g.updateRelaysLocked(r); err != nil {
-		_ = g.leaveTopics(r) // the first error is the one to tell
+		_ = g.leaveTopics(r) // report the first error
 		return err
 	}
 	for kind, events := range r.events {
@@ -112,7 +112,7 @@ func (g *gossipRouter) join(ctx context.Context, committeeID common.Hash, watch 
 	return nil
 }
 
-// tune subscribes to the topics that this node hears, and to no others.
+// updateRelays subscribes to the topics that this node needs, and unsubscribes from the others.
 func (g *gossipRouter) updateRelays() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -142,8 +142,7 @@ func (g *gossipRouter) updateRelaysLocked(r *committeeTopics) error {
 	return nil
 }
 
-// leave leaves the topics of a committee. Rejoining them within 10 s is penalised
-// by other peers.
+// leave leaves a committee's topics. Other peers penalize rejoining within 10 s.
 func (g *gossipRouter) leave(committeeID common.Hash) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -155,7 +154,6 @@ func (g *gossipRouter) leave(committeeID common.Hash) error {
 	return g.leaveTopics(r)
 }
 
-// close leaves all topics.
 func (g *gossipRouter) close() {
 	for _, r := range g.joined() {
 		if err := g.leave(r.committee.ID()); err != nil {
@@ -164,14 +162,13 @@ func (g *gossipRouter) close() {
 	}
 }
 
-// joined returns the rooms in order of joining.
+// joined returns the topics of all joined committees, in the order joined.
 func (g *gossipRouter) joined() []*committeeTopics {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return slices.Clone(g.committees)
 }
 
-// room returns the room of a joined committee.
 func (g *gossipRouter) topicsOf(committeeID common.Hash) (*committeeTopics, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -188,7 +185,7 @@ func (g *gossipRouter) topicsOfLocked(committeeID common.Hash) *committeeTopics 
 	return nil
 }
 
-// left is told that a peer has left a topic.
+// onUnsubscribe is called when a peer leaves a topic.
 func (g *gossipRouter) onUnsubscribe(p PeerID) {
 	if !g.subscribes(p) {
 		g.unsubscribed(p)

@@ -12,8 +12,8 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// TestGossipOfJunk: what can never be valid is not forwarded and costs its sender;
-// what an honest relay could have sent costs nothing.
+// A message that can never be valid is dropped and penalized. One that an honest peer could have relayed is only
+// dropped.
 func TestGossipOfJunk(t *testing.T) {
 	item := func(tx *fastpay.Tx) rlp.RawValue { return fastpay.Payment{Tx: tx}.Encode() }
 	message := func(value []byte) []byte { return p2p.EncodePayload(value, 0) }
@@ -81,7 +81,7 @@ func TestGossipOfJunk(t *testing.T) {
 				if n := all[0].count("allegro_gossip_rejected_total", "topic", c.kind, "code", string(c.code)); n != 1 {
 					s.Errorf("%v messages count as %s, want 1", n, c.code)
 				}
-				time.Sleep(3 * time.Second) // IHAVE, too
+				time.Sleep(3 * time.Second) // long enough for IHAVE
 				for _, a := range all {
 					if n := len(a.rec.Payments()) + len(a.rec.Batches()) + len(a.rec.Heads()) + len(a.rec.Evidence()); n != 0 {
 						s.Errorf("%s was shown %d values", a.host.Name(), n)
@@ -90,7 +90,7 @@ func TestGossipOfJunk(t *testing.T) {
 				if n := all[1].count("allegro_gossip_messages_total"); n != 0 {
 					s.Errorf("v0 forwarded it: v1 got %v messages", n)
 				}
-				time.Sleep(10 * time.Second) // scores are inspected
+				time.Sleep(10 * time.Second) // wait for the next score inspection
 				if score := all[0].peer(evil.ID()).Score; (score < 0) != c.rejected {
 					s.Errorf("the sender's score is %v", score)
 				}

@@ -78,7 +78,7 @@ func mustRLP(v any) []byte {
 	return b
 }
 
-// TestGossipVerdictOfSink: the sink's error decides, through the one table.
+// The sink's error determines the verdict, through fastpay.Classify.
 func TestGossipVerdictOfSink(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		v0 := s.start("v0", 0)
@@ -120,8 +120,7 @@ func TestGossipVerdictOfSink(t *testing.T) {
 	})
 }
 
-// TestOwnMessagesAreNotJudged: what the role publishes goes out even if its own sink
-// calls it known.
+// A node's own messages are published even if its sink would report them as known.
 func TestOwnMessagesAreNotJudged(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
@@ -138,7 +137,7 @@ func TestDuplicatesReachTheSinkOnce(t *testing.T) {
 		all := s.startAll()
 		client := s.start("c0", -1)
 		s.ready(client)
-		time.Sleep(2 * time.Second) // meshes form, so that neighbours forward
+		time.Sleep(2 * time.Second) // let the meshes form, so that peers forward
 		var calls atomic.Int32
 		all[0].rec.JudgeBy(func(p2p.PeerID, any) error { calls.Add(1); return nil })
 		payment := s.world.Payments(1)
@@ -161,7 +160,7 @@ func TestDuplicatesReachTheSinkOnce(t *testing.T) {
 	})
 }
 
-// TestPanicInSink: it costs the message, not the node.
+// A panic in the sink loses the message but does not crash the node.
 func TestPanicInSink(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
@@ -179,8 +178,7 @@ func TestPanicInSink(t *testing.T) {
 	})
 }
 
-// TestRepeatedJunkIsGraylisted: after three forged CertBatches nobody listens to a
-// peer any more.
+// After three forged vote batches, a peer's messages are ignored.
 func TestRepeatedJunkIsGraylisted(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
@@ -207,8 +205,7 @@ func TestRepeatedJunkIsGraylisted(t *testing.T) {
 	})
 }
 
-// TestGraftFloodIsGraylisted: a peer that prunes and grafts again and again is forgiven
-// what restarts come to, and beyond that not listened to.
+// Repeated grafts are tolerated up to the number that restarts cause. Beyond that, the peer's messages are ignored.
 func TestGraftFloodIsGraylisted(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
@@ -250,7 +247,7 @@ func TestGraftFloodIsGraylisted(t *testing.T) {
 	})
 }
 
-// TestPeerExchangeIsIgnored: nobody is dialed because a peer names him in a prune, be it a member.
+// A node does not dial the peers named in a prune message, even if a validator sent it.
 func TestPeerExchangeIsIgnored(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()

@@ -22,31 +22,30 @@ import (
 )
 
 const (
-	// helloAttempts is how often a hello is tried on one connection before it is
-	// closed, so that a redial starts afresh.
+	// helloAttempts is the number of hellos tried on a connection before it is closed and redialed.
 	helloAttempts = 3
-	// probeTimeout is what an older connection gets to answer when the peer has a
-	// new one: a peer that lost power leaves dead connections behind, which libp2p
-	// would go on using until they time out.
+	// probeTimeout is how long an older connection has to respond after the peer opens a new one. A peer that lost
+	// power leaves dead connections behind, which libp2p would keep using until they time out.
 	probeTimeout = 2 * time.Second
-	// healAfter is what subscriptions get to arrive again after a gossip stream was lost.
+	// resubscribeGrace is how long a peer has to announce its subscriptions again after a gossip stream is lost.
 	resubscribeGrace = time.Second
-	// subscribeWithin is what those of a member get after its hello: they may have been lost before it.
+	// subscribeGrace is how long a validator has to announce its subscriptions after its hello. They may have been lost
+	// before the hello.
 	subscribeGrace = 10 * time.Second
-	// learnedTTL is how long addresses heard in hello are dialed: until the next
-	// hello, in a network whose peers stay for hours.
+	// helloAddrTTL is how long addresses from a hello are kept, unless the next hello replaces them. Peers usually stay
+	// connected for hours.
 	helloAddrTTL = time.Hour
 )
 
-// Hello failures that end a connection.
+// Hello failures that close the connection.
 var (
 	errWrongNetwork = errors.New("different network file")
 	errForged       = errors.New("forged membership")
 	errOutdated     = errors.New("it supports only version 1 of the protocol")
 )
 
-// greet asks a new connection's peer who it is. It closes the connection if the peer
-// is of another network, claims a membership it cannot prove, or does not answer.
+// handshake sends a hello on a connection. It closes the connection if the peer belongs to another network, cannot
+// prove the membership that it claims, or does not respond.
 func (n *Node) handshake(ctx context.Context, conn network.Conn) {
 	id := conn.RemotePeer()
 	var err error
@@ -75,9 +74,8 @@ func (n *Node) handshake(ctx context.Context, conn network.Conn) {
 	n.rejectConn(conn, id, err)
 }
 
-// outdated reports whether a connection's peer speaks the protocol of older versions alone,
-// and what its program calls itself. The peer may have disconnected, as this one does not
-// speak that; what libp2p's identify has told of it stays known for a while.
+// outdated reports whether a peer supports only protocol version 1, and returns its user agent. Such a peer may already
+// have disconnected, but the results of libp2p's identify protocol stay in the peer store for a while.
 func (n *Node) outdated(ctx context.Context, conn network.Conn) (version string, outdated bool) {
 	ids, ok := n.host.(interface{ IDService() identify.IDService })
 	if !ok {
@@ -100,7 +98,7 @@ func (n *Node) outdated(ctx context.Context, conn network.Conn) (version string,
 	return "it", true
 }
 
-// helloResult is the metrics label of a failed hello.
+// helloResult returns the metric label of a failed hello.
 func helloResult(err error) string {
 	switch {
 	case errors.Is(err, errWrongNetwork):
@@ -112,7 +110,7 @@ func helloResult(err error) string {
 	}
 }
 
-// turnAway closes a connection whose hello failed and remembers why.
+// rejectConn closes a connection whose hello failed, and records the reason.
 func (n *Node) rejectConn(conn network.Conn, id PeerID, err error) {
 	switch {
 	case errors.Is(err, errWrongNetwork):
@@ -137,7 +135,7 @@ func (n *Node) rejectConn(conn network.Conn, id PeerID, err error) {
 	_ = conn.CloseWithError(network.ConnGated)
 }
 
-// hello asks the peer of a connection once and acts on the answer.
+// hello sends one hello request and processes the response.
 func (n *Node) hello(ctx context.Context, conn network.Conn, timeout time.Duration) error {
 	req := &helloRequest{
 		Version:     n.cfg.Version,
@@ -166,7 +164,7 @@ func (n *Node) hello(ctx context.Context, conn network.Conn, timeout time.Durati
 	return nil
 }
 
-// accept takes in what a successful hello said.
+// accept records a successful hello.
 func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloResponse, key ed25519.PublicKey) {
 	id := conn.RemotePeer()
 	if key != nil && key.Equal(n.cfg.ValidatorKey) {
@@ -191,7 +189,7 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 	}
 }
 
-// probe closes a connection that does not answer any more.
+// probe closes a connection if it no longer responds.
 func (n *Node) probe(ctx context.Context, conn network.Conn) {
 	req := &helloRequest{
 		Version: n.cfg.Version, Role: n.cfg.Role, Parts: n.parts, CommitteeID: n.committee(),
@@ -202,9 +200,9 @@ func (n *Node) probe(ctx context.Context, conn network.Conn) {
 	}
 }
 
-// heal disconnects a connected peer that subscribes to nothing any more. Pubsub forgets the
-// subscriptions with the gossip stream of either side, which may end alone or with one of several
-// connections. The peer, whose own stream may live, would announce them on a new one only.
+// resetIfUnsubscribed waits, and then disconnects a peer that has no subscriptions. Pubsub forgets a peer's
+// subscriptions when either side's gossip stream ends, which can happen while the peer stays connected. The peer's own
+// stream may still be open, and it announces its subscriptions only on a new stream.
 func (n *Node) resetIfUnsubscribed(ctx context.Context, id PeerID, after time.Duration) {
 	if wake.Sleep(ctx, after) != nil {
 		return
@@ -217,7 +215,6 @@ func (n *Node) resetIfUnsubscribed(ctx context.Context, id PeerID, after time.Du
 	}
 }
 
-// helloService answers hellos.
 func (n *Node) helloService() *wire.Service {
 	return &wire.Service{
 		Protocol: wire.Hello, Limiter: n.cfg.Limits.HelloRate.limiter(), Timeout: n.cfg.Limits.HelloTimeout,
@@ -232,15 +229,13 @@ func (n *Node) helloService() *wire.Service {
 	}
 }
 
-// answerHello answers another peer's hello.
 func (n *Node) answerHello(ctx context.Context, from PeerID, req *helloRequest) ([]byte, error) {
 	if err := compareNetworks(n.parts, req.Parts); err != nil {
-		// The answer tells the peer why; whichever of the two has its own answer
-		// first disconnects.
+		// The response shows the peer the mismatch. Whichever side gets its response first disconnects.
 		n.roster.ban(from, err.Error(), wrongNetworkBan)
 	}
 	if _, known := n.cfg.Rules.Committee(req.CommitteeID); known && n.roster.committeeChanged(from, req.CommitteeID) {
-		n.repeatHandshake(from) // it may be a member now, and could not prove it before
+		n.repeatHandshake(from) // it may be a validator of the new committee, which it could not prove before
 	}
 	resp := &helloResponse{
 		Version:     n.cfg.Version,
@@ -259,9 +254,9 @@ func (n *Node) answerHello(ctx context.Context, from PeerID, req *helloRequest) 
 	return resp.encode(), nil
 }
 
-// membership returns the committee in which this node proves its key: the asked one if
-// it is a member of it, else the newest one that it is in, be that yet to come. One
-// proof serves for all of them, and a connection outlives an epoch.
+// membership returns the committee in which this node proves its vote key: the requested one if the node is a member,
+// or else its newest one, even if that is not active yet. One proof is valid for all committees, because a connection
+// outlives an epoch.
 func (n *Node) membership(asked common.Hash) (*fastpay.Committee, int, bool) {
 	if c, ok := n.cfg.Rules.Committee(asked); ok {
 		if i, ok := c.Index(n.cfg.ValidatorKey); ok {
@@ -276,7 +271,7 @@ func (n *Node) membership(asked common.Hash) (*fastpay.Committee, int, bool) {
 	return nil, 0, false
 }
 
-// committee is the committee named in hello: the newest joined one.
+// committee returns the id of the newest joined committee, which the node sends in hellos.
 func (n *Node) committee() common.Hash {
 	if joined := n.gossip.joined(); len(joined) > 0 {
 		return slices.MaxFunc(joined, func(a, b *committeeTopics) int { return cmp.Compare(a.committee.Epoch(), b.committee.Epoch()) }).committee.ID()
@@ -284,8 +279,8 @@ func (n *Node) committee() common.Hash {
 	return n.cfg.Committee
 }
 
-// helloAddrs are the addresses this node tells others: those for peers before those for
-// browsers, which are left out first if there are too many.
+// helloAddrs returns the addresses to advertise. Browser addresses come last, so they are dropped first if there are
+// too many.
 func (n *Node) helloAddrs() [][]byte {
 	addrs := n.host.Addrs()
 	var out [][]byte
@@ -299,14 +294,13 @@ func (n *Node) helloAddrs() [][]byte {
 	return out
 }
 
-// learn keeps the addresses of the latest hello, and no older ones of that kind.
+// storeAddrs replaces the addresses from a peer's previous hello.
 func (n *Node) storeAddrs(id PeerID, addrs []ma.Multiaddr) {
 	store := n.host.Peerstore()
 	store.UpdateAddrs(id, helloAddrTTL, 0)
 	store.AddAddrs(id, addrs, helloAddrTTL)
 }
 
-// texts prints addresses.
 func texts(addrs []ma.Multiaddr) []string {
 	out := make([]string, len(addrs))
 	for i, a := range addrs {

@@ -45,8 +45,7 @@ func TestHelloTellsWhoIsWho(t *testing.T) {
 	})
 }
 
-// TestAnotherNetwork: a peer with another network file is disconnected, told why, and
-// left alone for a while.
+// A peer with a different network file is disconnected and banned temporarily. Both sides report the reason.
 func TestAnotherNetwork(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
@@ -76,7 +75,7 @@ func TestAnotherNetwork(t *testing.T) {
 	})
 }
 
-// TestForgedMembership: whoever claims a member's place without its key is refused.
+// A peer that claims to be a validator without its key is banned.
 func TestForgedMembership(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		v0 := s.start("v0", 0)
@@ -95,7 +94,7 @@ func TestForgedMembership(t *testing.T) {
 	})
 }
 
-// TestReplayedHello: a recorded signature does not bind a peer again.
+// A replayed signature does not prove a vote key.
 func TestReplayedHello(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		var mu sync.Mutex
@@ -118,8 +117,7 @@ func TestReplayedHello(t *testing.T) {
 	})
 }
 
-// TestTwins: two peers that prove one validator's key both speak for it, the newer one
-// first, and one is enough.
+// If two peers prove one vote key, the newer one represents the validator. The other takes over when it leaves.
 func TestTwins(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := s.start("v0", 0), s.start("c0", -1)
@@ -134,7 +132,7 @@ func TestTwins(t *testing.T) {
 	})
 }
 
-// TestSinceWhen: of each member it is known since when it is reached, or since when not.
+// MemberInfo.Since gives the time at which each validator connected or was lost.
 func TestSinceWhen(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		client := s.start("c0", -1)
@@ -168,7 +166,7 @@ func TestSinceWhen(t *testing.T) {
 	})
 }
 
-// TestNoAllegroPeer: a peer that does not speak hello is turned away.
+// A peer that does not support the hello protocol is disconnected.
 func TestNoAllegroPeer(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
@@ -182,8 +180,8 @@ func TestNoAllegroPeer(t *testing.T) {
 	})
 }
 
-// TestHangingHello: a peer that accepts connections and says nothing is tried three
-// times, then disconnected; readiness does not wait for it.
+// A peer that accepts connections but never responds is tried three times and then disconnected. It does not prevent
+// readiness.
 func TestHangingHello(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]
@@ -203,7 +201,7 @@ func TestHangingHello(t *testing.T) {
 	})
 }
 
-// TestHelloFlood: hellos are answered at a limited rate.
+// Hello requests are rate limited.
 func TestHelloFlood(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]

@@ -14,45 +14,43 @@ import (
 
 // Limits of a hello (section 3).
 const (
-	maxVersion    = 64  // bytes of a program version
-	maxHelloAddrs = 16  // addresses a peer may name: a few interfaces, two transports each, and the same for browsers
-	maxAddrBytes  = 256 // bytes of one address: the longest DNS name fits
-	maxRole       = 32  // bytes of a role: later versions may have others
-	maxPartName   = 64  // bytes of the name of a network file's part
+	maxVersion    = 64  // bytes in a program version
+	maxHelloAddrs = 16  // a few interfaces with two transports each, and the same for browsers
+	maxAddrBytes  = 256 // bytes in one address; fits the longest DNS name
+	maxRole       = 32  // bytes in a role; later versions may add roles
+	maxPartName   = 64  // bytes in the name of a network file part
 	maxParts      = 1024
 )
 
-// helloRequest asks who the responder is and says who the requester is. Its field
-// order is the RLP order:
-// [version, role, [part …], committee_id32, [address …], nonce32, [feature …]].
+// helloRequest identifies the requester and asks the responder to identify itself. Its RLP form is [version, role,
+// [part …], committee_id32, [address …], nonce32, [feature …]].
 type helloRequest struct {
 	Version     string
 	Role        Role
 	Parts       []networkPart
 	CommitteeID common.Hash
 	Addrs       [][]byte        // binary multiaddrs the requester listens on, without /p2p/
-	Nonce       [32]byte        // fresh and random, so that the answer cannot be a recording
-	Features    []string        // what else the requester understands, in short words; none yet
+	Nonce       [32]byte        // random, so that a response cannot be replayed
+	Features    []string        // optional features that the requester supports; none are defined
 	Further     extensionFields `rlp:"tail"`
 }
 
-// helloResponse is the answer. Its field order is the RLP order:
-// [version, role, [part …], committee_id32, [address …], signer_plus_one, signature, [feature …]].
-// CommitteeID is the one that SignerPlusOne counts in: the requester's if the
-// responder is a member of it, else one that the responder takes part in.
+// helloResponse has the RLP form [version, role, [part …], committee_id32, [address …], signer_plus_one, signature,
+// [feature …]]. SignerPlusOne refers to CommitteeID, which is the requester's committee if the responder is a member,
+// and otherwise one that the responder takes part in.
 type helloResponse struct {
 	Version       string
 	Role          Role
 	Parts         []networkPart
 	CommitteeID   common.Hash
 	Addrs         [][]byte
-	SignerPlusOne uint64 // 0: not a member; else the signer index plus one
+	SignerPlusOne uint64 // signer index plus one, or 0 if the responder is not a validator
 	Signature     []byte // empty, or 64 bytes over fastpay.HelloDigest
 	Features      []string
 	Further       extensionFields `rlp:"tail"`
 }
 
-// networkPart is the digest of a part of a peer's network file.
+// networkPart is the digest of one part of a network file.
 type networkPart struct {
 	Name    string
 	Digest  common.Hash
@@ -62,7 +60,7 @@ type networkPart struct {
 // wholeFile is the name of [Config.NetworkDigest] among the parts.
 const wholeFile = "file"
 
-// networkParts are what a node says of its network file.
+// networkParts returns the digests that a node sends in hellos.
 func networkParts(cfg *Config) []networkPart {
 	parts := []networkPart{{Name: wholeFile, Digest: cfg.NetworkDigest}}
 	for _, name := range slices.Sorted(maps.Keys(cfg.NetworkParts)) {
@@ -71,9 +69,8 @@ func networkParts(cfg *Config) []networkPart {
 	return parts
 }
 
-// compareNetworks returns an error if two peers' network files contradict each other: if a
-// part that both have differs. Whole files are compared only where there is no such part,
-// since one of them may have further parts.
+// compareNetworks returns an error if a part that both network files have differs. It compares the whole files only if
+// they have no part in common, because one file may have additional parts.
 func compareNetworks(own, theirs []networkPart) error {
 	digests := make(map[string]common.Hash, len(own))
 	for _, p := range own {
@@ -103,7 +100,7 @@ func compareNetworks(own, theirs []networkPart) error {
 	}
 }
 
-// fileDigest is the beginning of the digest of a peer's whole network file, for people.
+// fileDigest returns the abbreviated digest of a whole network file, for error messages.
 func fileDigest(parts []networkPart) string {
 	for _, p := range parts {
 		if p.Name == wholeFile {
@@ -139,7 +136,7 @@ func decodeHelloResponse(data []byte) (*helloResponse, error) {
 	return &m, nil
 }
 
-// checkHello checks the fields that both messages have.
+// checkHello validates the fields that requests and responses share.
 func checkHello(version string, role Role, parts []networkPart, addrs [][]byte) error {
 	if err := checkWord("version", version, maxVersion); err != nil {
 		return fmt.Errorf("%w: hello: %w", wire.ErrMalformed, err)
@@ -163,10 +160,8 @@ func checkHello(version string, role Role, parts []networkPart, addrs [][]byte) 
 	return nil
 }
 
-// memberKey verifies that the responder of a hello speaks for the committee
-// member it names, and returns that member's vote key: nil if it names none, or
-// one of a committee that this network file does not have. An error means a
-// forged membership.
+// memberKey verifies the responder's claim to be a validator and returns its vote key. The key is nil if it makes no
+// claim, or names a committee that this node does not know. An error means that the claim is forged.
 func (m *helloResponse) memberKey(rules *fastpay.Rules, requester, responder PeerID, nonce [32]byte) (ed25519.PublicKey, error) {
 	if m.SignerPlusOne == 0 {
 		return nil, nil

@@ -81,7 +81,7 @@ func TestHelloResponseForm(t *testing.T) {
 		"version with a control byte":  {func(m *helloResponse) { m.Version = "v\n1" }, false},
 		"signer index of 64 bits":      {func(m *helloResponse) { m.SignerPlusOne = 1<<64 - 1 }, true}, // membership is checked later
 		"no addresses":                 {func(m *helloResponse) { m.Addrs = nil }, true},
-		"address that is no multiaddr": {func(m *helloResponse) { m.Addrs = [][]byte{{0xff}} }, true}, // left out when it is used
+		"address that is no multiaddr": {func(m *helloResponse) { m.Addrs = [][]byte{{0xff}} }, true}, // dropped later, when it is used
 	} {
 		m := goodHelloResponse()
 		c.change(m)
@@ -181,8 +181,7 @@ func TestToldAddrs(t *testing.T) {
 	}
 }
 
-// TestComparedNetworks: only the parts that both files have are compared, and the whole
-// files where there is no such part.
+// Only the parts that both files have are compared. Without such a part, the whole files are compared.
 func TestComparedNetworks(t *testing.T) {
 	config := func(whole byte, parts map[string]byte) []networkPart {
 		cfg := Config{NetworkDigest: common.Hash{whole}, NetworkParts: make(map[string]common.Hash)}

@@ -13,8 +13,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/ping"
 )
 
-// TestStreamsForAll: whoever is connected can be identified, ping and gossip, at the same time. libp2p's own
-// limits let 64 do so for each GB of memory, and who was refused a ping took this node for dead.
+// All connected peers can use identify, ping and gossip at once. libp2p's default limits allow only 64 per GB of
+// memory, and a peer whose ping is refused treats this node as dead.
 func TestStreamsForAll(t *testing.T) {
 	limits := DefaultConfig(RoleValidator).Limits
 	limits.SetConnections(3000)

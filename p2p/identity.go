@@ -15,8 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// PeerID names a peer: the hash or inlined form of its transport key. It prints
-// as 12D3KooW… and is a comparable value.
+// PeerID identifies a peer by the hash or inlined form of its transport key. It is comparable and prints as 12D3KooW….
 type PeerID = peer.ID
 
 // ParsePeerID parses the printed form of a peer id.
@@ -28,19 +27,17 @@ func ParsePeerID(s string) (PeerID, error) {
 	return id, nil
 }
 
-// Identity is a peer's Ed25519 transport key. It is neither the validator's vote
-// key nor an account key: a peer may get a new identity without losing either.
-// Immutable; safe for concurrent use. The zero Identity is not usable.
+// Identity is a peer's Ed25519 transport key. It is separate from vote keys and account keys, so a peer can replace it
+// and keep those. It is immutable and safe for concurrent use. The zero Identity is not usable.
 type Identity struct {
 	key crypto.PrivKey
 	id  PeerID
 }
 
-// ErrKeyExists says that a key file is there already and was left alone.
+// ErrKeyExists means that a key file already exists and was left unchanged.
 var ErrKeyExists = errors.New("key file exists")
 
-// maxKeyFile bounds what is read of a key file, in bytes: a marshalled Ed25519
-// key has 68.
+// maxKeyFile is the largest key file that is read. A marshalled Ed25519 key has 68 bytes.
 const maxKeyFile = 4 << 10
 
 // NewIdentity returns a random identity.
@@ -52,8 +49,8 @@ func NewIdentity() (Identity, error) {
 	return newIdentity(key)
 }
 
-// IdentityFromSeed returns the identity that a public text determines. It is for
-// tests and demonstrations: whoever knows the text has the key.
+// IdentityFromSeed derives an identity from a string. Use it only in tests and demos: anyone who knows the string has
+// the key.
 func IdentityFromSeed(seed string) Identity {
 	digest := sha256.Sum256([]byte("allegro/p2p/identity/" + seed))
 	key, _, err := crypto.GenerateEd25519Key(bytes.NewReader(digest[:]))
@@ -75,12 +72,11 @@ func newIdentity(key crypto.PrivKey) (Identity, error) {
 	return Identity{key, id}, nil
 }
 
-// PeerID is the name under which others know the holder of the key.
+// PeerID returns the peer id of the key.
 func (i Identity) PeerID() PeerID { return i.id }
 
-// LoadIdentity reads a key file as [Identity.Save] writes it. It refuses a file
-// that the group or others can read. The error wraps [fs.ErrNotExist] if there is
-// no file.
+// LoadIdentity reads a key file written by [Identity.Save]. It refuses a file that the group or others can read. The
+// error wraps [fs.ErrNotExist] if the file does not exist.
 func LoadIdentity(path string) (Identity, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -106,10 +102,8 @@ func LoadIdentity(path string) (Identity, error) {
 	return newIdentity(key)
 }
 
-// Save writes the key to a new file of mode 0600: libp2p's protobuf form, so that
-// other tools read it too. The file appears whole or not at all. The directory
-// must exist. The error wraps [ErrKeyExists] if path is taken: a key is never
-// overwritten.
+// Save atomically creates a key file with mode 0600, in libp2p's protobuf format. The directory must exist. Save never
+// overwrites a key: if path exists, the error wraps [ErrKeyExists].
 func (i Identity) Save(path string) error {
 	data, err := crypto.MarshalPrivateKey(i.key)
 	if err != nil {
@@ -130,7 +124,7 @@ func (i Identity) Save(path string) error {
 	if err != nil {
 		return fmt.Errorf("writing transport key: %w", err)
 	}
-	// A link fails where a rename would overwrite a key that another process made.
+	// Unlike a rename, a link fails if another process has created the key in the meantime.
 	if err := os.Link(f.Name(), path); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return fmt.Errorf("transport key %s: %w: move it away first", path, ErrKeyExists)

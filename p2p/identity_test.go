@@ -80,7 +80,7 @@ func TestLoadIdentityRefuses(t *testing.T) {
 }
 
 func TestIdentityFromSeed(t *testing.T) {
-	// Demonstrations and tests rely on ids that never change.
+	// Demos and tests rely on stable ids.
 	const want = "12D3KooW"
 	a := IdentityFromSeed("alice")
 	if a.PeerID() != IdentityFromSeed("alice").PeerID() || a.PeerID() == IdentityFromSeed("bob").PeerID() {

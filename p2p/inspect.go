@@ -15,16 +15,16 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// TopicInfo is a joined gossip topic.
+// TopicInfo describes a joined gossip topic.
 type TopicInfo struct {
 	Name      string
 	Kind      string // "tx", "cert", "head" or "evidence"
 	Committee common.Hash
-	Peers     []PeerID // subscribers this node is connected to, ascending
-	Mesh      []PeerID // those that get each message at once, ascending
+	Peers     []PeerID // connected subscribers, sorted
+	Mesh      []PeerID // subscribers that receive each message immediately, sorted
 }
 
-// Topics describes the joined topics, committee by committee.
+// Topics describes the joined topics, grouped by committee.
 func (n *Node) Topics() []TopicInfo {
 	var out []TopicInfo
 	for _, r := range n.gossip.joined() {
@@ -42,9 +42,8 @@ func (n *Node) Topics() []TopicInfo {
 	return out
 }
 
-// Forwarded reports whether in each joined committee a neighbour has this node in its
-// mesh for payments, and forwards them as they come. To others their ids are offered with
-// some later heartbeat.
+// Forwarded reports whether this node is in a mesh for payments in every joined committee, so that payments are
+// forwarded to it immediately. Nodes outside the meshes are only offered message ids at a later heartbeat.
 func (n *Node) Forwarded() bool {
 	for _, r := range n.gossip.joined() {
 		if len(n.gossip.tracer.MeshPeers(gossip.TopicName(r.committee.ID(), gossip.Tx))) == 0 {
@@ -54,8 +53,8 @@ func (n *Node) Forwarded() bool {
 	return true
 }
 
-// Connect dials a peer once, at an address as [ParsePeer] takes it. Its hello follows
-// by itself; see [Node.Peers] and [Node.OnPeer].
+// Connect dials an address in the format of [ParsePeer] once. The hello follows automatically; see [Node.Peers] and
+// [Node.OnPeer].
 func (n *Node) Connect(ctx context.Context, addr string) error {
 	a, err := ParsePeer(addr)
 	if err != nil {
@@ -74,8 +73,7 @@ func (n *Node) Connect(ctx context.Context, addr string) error {
 	return nil
 }
 
-// Disconnect closes the connections to a peer. A configured peer or a committee
-// member is dialed again.
+// Disconnect closes the connections to a peer. Configured peers and validators are redialed.
 func (n *Node) Disconnect(id PeerID) error {
 	if n.host.Network().Connectedness(id) != network.Connected {
 		return fmt.Errorf("disconnecting %s: %w", id, ErrNotConnected)
@@ -101,17 +99,17 @@ func (n *Node) Ping(ctx context.Context, id PeerID) (time.Duration, error) {
 	}
 }
 
-// ScoreInfo is what gossip thinks of a neighbour, as it was at the last inspection.
+// ScoreInfo is a peer's gossipsub score at the last inspection.
 type ScoreInfo struct {
 	ID         PeerID
-	Score      float64            // the sum; below -2500 it is not listened to
-	Standing   float64            // what this node knows of it beside its messages
-	Colocation float64            // Deprecated: it is 0. Who shares an address with others is not scored.
-	Behaviour  float64            // broken promises and grafts in spite of a prune; not weighted
-	Invalid    map[string]float64 // rejected messages by kind of topic, decaying; those without aside
+	Score      float64            // total; below -2500 the peer's messages are ignored
+	Standing   float64            // application-specific part: a bonus for validators, a penalty for banned peers
+	Colocation float64            // Deprecated: always 0. Peers that share an IP address are not penalized.
+	Behaviour  float64            // unweighted count of unanswered IWANT requests and of grafts during a prune backoff
+	Invalid    map[string]float64 // decaying count of rejected messages by topic kind; zero counts are omitted
 }
 
-// Scores returns the scores of the neighbours, in order of their ids.
+// Scores returns the gossipsub scores of other peers, sorted by peer id.
 func (n *Node) Scores() []ScoreInfo {
 	scores := n.gossip.scores.Load()
 	if scores == nil {

@@ -9,38 +9,38 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// Lack is something that a member of a committee is there for and cannot do. Members tell theirs
-// beside each Head: nothing else shows that one which is connected gives no votes.
+// Lack is a duty that a validator currently cannot perform. Validators send theirs with each Head, because nothing else
+// reveals that a connected validator is not voting.
 type Lack string
 
 const (
-	LackVotes Lack = "vote"   // it has stopped signing, abstains, or recovers for long
-	LackFees  Lack = "settle" // its sponsor's account cannot pay for a payment
+	LackVotes Lack = "vote"   // it has halted, is abstaining, or has been recovering for a long time
+	LackFees  Lack = "settle" // its sponsor cannot pay the chain fee of a payment
 )
 
 const (
-	// maxLacks and maxLack bound what a member may tell: later versions may know more.
+	// maxLacks and maxLack limit the number and length of a validator's Lack values. Later versions may add values.
 	maxLacks = 16
 	maxLack  = 32
 )
 
-// lacks are what members say that they cannot do. Safe for concurrent use.
+// lacks holds the Lack values that validators report. It is safe for concurrent use.
 type lacks struct {
-	peerOf func(ed25519.PublicKey) (PeerID, bool) // the connected peer that has proved a vote key
+	peerOf func(ed25519.PublicKey) (PeerID, bool) // returns the connected peer that has proved a vote key
 
 	mu    sync.Mutex
 	own   []Lack
-	byKey map[voteKey][]Lack // by members of the network's committees
+	byKey map[voteKey][]Lack // only keys of known committees
 }
 
-// Lacks says what this member cannot do from now on. It is told with the next Head.
+// Lacks sets the duties that this validator cannot perform. They are sent with its next Head.
 func (n *Node) Lacks(all ...Lack) {
 	if n.gossip.lacks.set(all) {
 		n.changes.Notify()
 	}
 }
 
-// set notes what this member cannot do, and reports whether that is news.
+// set stores this validator's values and reports whether they changed.
 func (l *lacks) set(own []Lack) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,27 +49,24 @@ func (l *lacks) set(own []Lack) bool {
 	return news
 }
 
-// told is what stands beside a Head of this node.
 func (l *lacks) getOwn() []Lack {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.own
 }
 
-// by returns what a member last said of itself.
 func (l *lacks) get(key ed25519.PublicKey) []Lack {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.byKey[voteKey(key)]
 }
 
-// hear takes what stands beside a member's Head, which has been verified. It is not signed, so
-// it counts only if it comes from the member itself, and not from somebody who passes it on.
-// It reports whether that is news.
+// record stores the values that came with a verified Head, and reports whether they changed. They are not signed, so
+// they count only if the validator sent the message directly.
 func (l *lacks) record(c *fastpay.Committee, from PeerID, head []byte, extra []Lack) bool {
 	signer, err := signerOf(head)
 	if err != nil || signer >= uint64(c.Len()) {
-		return false // it is no Head then
+		return false // not a Head
 	}
 	key := c.Key(int(signer))
 	if peer, ok := l.peerOf(key); !ok || peer != from {
@@ -82,7 +79,7 @@ func (l *lacks) record(c *fastpay.Committee, from PeerID, head []byte, extra []L
 	return news
 }
 
-// signerOf reads whose Head it is: [chain_id, committee_id, signer_index, …].
+// signerOf returns the signer index of an encoded Head: [chain_id, committee_id, signer_index, …].
 func signerOf(head []byte) (signer uint64, err error) {
 	rest, _, err := rlp.SplitList(head)
 	for range 2 {
@@ -96,8 +93,7 @@ func signerOf(head []byte) (signer uint64, err error) {
 	return signer, err
 }
 
-// decodeLacks reads a list of words. What is no such list says nothing: it may be of a later
-// version.
+// decodeLacks decodes a list of strings. It ignores other data, which may come from a later version.
 func decodeLacks(data []byte) (out []Lack) {
 	words, _, err := rlp.SplitList(data)
 	for err == nil && len(words) > 0 && len(out) < maxLacks {
@@ -109,8 +105,8 @@ func decodeLacks(data []byte) (out []Lack) {
 	return out
 }
 
-// Votes reports whether the member is reached and gives votes.
+// Votes reports whether the validator is reachable and voting.
 func (m *MemberInfo) Votes() bool { return m.Reached() && !slices.Contains(m.Lacks, LackVotes) }
 
-// works reports whether the member does all that it is there for: others can lean on it.
+// operational reports whether the validator is voting and can pay chain fees.
 func (m *MemberInfo) operational() bool { return m.Votes() && !slices.Contains(m.Lacks, LackFees) }

@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What a member lacks stands behind what older peers read of a message, and counts only if the
-// member tells it itself.
+// Lack values come after the fields that older peers read, and count only if the validator sends them directly.
 func TestLacksAreTheMembersOwn(t *testing.T) {
 	c, err := fastpay.NewCommittee(31337, 1, 0, 100, fastpay.PaymentLane, []fastpay.Member{{Key: [32]byte{1}, Weight: 1}, {Key: [32]byte{2}, Weight: 1}})
 	require.NoError(t, err)
@@ -31,14 +30,14 @@ func TestLacksAreTheMembersOwn(t *testing.T) {
 	require.Equal(t, []Lack{LackVotes, LackFees}, l.get(c.Key(1)))
 	require.False(t, l.record(c, "\x02", value, decodeLacks(extra)), "it is known")
 
-	value, _, extra, err = gossip.SplitPayload(gossip.EncodePayload[Lack](head, 2)) // also that of an older member
+	value, _, extra, err = gossip.SplitPayload(gossip.EncodePayload[Lack](head, 2)) // as sent by an older validator
 	require.NoError(t, err)
 	require.Empty(t, extra)
 	require.True(t, l.record(c, "\x02", value, decodeLacks(extra)))
 	require.Empty(t, l.get(c.Key(1)))
 }
 
-// Who tells too much, or something else, is not remembered for it.
+// Excess and malformed values are dropped.
 func TestLacksAreBounded(t *testing.T) {
 	list := func(words ...Lack) []byte {
 		data, err := rlp.EncodeToBytes(words)

@@ -16,8 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
-// TestLateJoiner: who comes later has missed the gossip, can sync, and takes part
-// from then on.
+// A late peer misses earlier gossip, can fetch it by sync, and receives new gossip.
 func TestLateJoiner(t *testing.T) {
 	simulate(t, 4, func(s *simulation) {
 		all := s.startAll()
@@ -51,7 +50,7 @@ func TestLateJoiner(t *testing.T) {
 	})
 }
 
-// events records who came and went.
+// events records peer events.
 type events struct {
 	mu  sync.Mutex
 	log []string
@@ -88,8 +87,7 @@ func (s *simulation) startWatched(name string, i int) (*testNode, *events) {
 	return s.startWith(name, i, func(n *p2p.Node) { n.OnPeer(e.record(names)) }), e
 }
 
-// TestPartitionHeals: both sides notice that the other is gone, and find each other
-// again within seconds of the healing.
+// Both sides detect a partition, and reconnect within seconds after it heals.
 func TestPartitionHeals(t *testing.T) {
 	simulate(t, 4, func(s *simulation) {
 		v0, seen := s.startWatched("v0", 0)
@@ -140,8 +138,7 @@ func TestPartitionHeals(t *testing.T) {
 	})
 }
 
-// TestPowerLoss: a validator that lost power and is back is used again at once: the
-// dead connections that it left behind do not swallow requests.
+// A validator that returns after a power cut is usable right away. Its dead connections do not swallow requests.
 func TestPowerLoss(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		v0, seen := s.startWatched("v0", 0)
@@ -154,7 +151,7 @@ func TestPowerLoss(t *testing.T) {
 		time.Sleep(time.Second)
 		again := s.start("v2", 2)
 		s.ready(again)
-		time.Sleep(6 * time.Second) // dead connections are probed, and the peer redialed
+		time.Sleep(6 * time.Second) // dead connections are probed, and the peer is redialed
 		began := time.Now()
 		if _, err := v0.Submit(s.Context(), again.ID(), s.world.Payments(1)); err != nil || time.Since(began) > 2*roundTrip {
 			s.Errorf("a submit to the restarted validator takes %s: %v", time.Since(began), err)
@@ -170,8 +167,7 @@ func TestPowerLoss(t *testing.T) {
 	})
 }
 
-// TestSlowPings: who answers no pings is kept for as long as its messages come, and given up
-// once it is silent too.
+// A peer that answers no pings stays connected while it sends messages, and is disconnected once it stops.
 func TestSlowPings(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		v0, seen := s.startWatched("v0", 0)
@@ -191,8 +187,7 @@ func TestSlowPings(t *testing.T) {
 	})
 }
 
-// TestMovedPeer: a wallet that comes back from another address leaves a connection
-// behind that nothing ends; it does not cost the wallet its gossip.
+// A wallet that returns from a new address leaves a dead connection behind, but still receives gossip.
 func TestMovedPeer(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := s.start("v0", 0), s.start("c0", -1)
@@ -218,7 +213,7 @@ func TestMovedPeer(t *testing.T) {
 	})
 }
 
-// TestLeaveStopsDialing: members of no joined committee are let go.
+// Validators that are in no joined committee are no longer dialed.
 func TestLeaveStopsDialing(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		v0, gone := s.start("v0", 0), s.net.Host("v2").PeerID()
@@ -234,14 +229,14 @@ func TestLeaveStopsDialing(t *testing.T) {
 		if err := v0.Leave(s.world.Now.ID()); err != nil {
 			s.Fatal(err)
 		}
-		time.Sleep(10 * time.Second) // a dial may be under way
+		time.Sleep(10 * time.Second) // a dial may be in progress
 		if p := v0.peer(gone); p.ID != "" {
 			s.Errorf("a member of no joined committee is listed as %+v", p)
 		}
 		dials := v0.count("allegro_dials_total")
 		time.Sleep(time.Minute)
 		perDial := (v0.count("allegro_dials_total") - dials) / 60 * 15
-		if perDial > 1.5 { // v1 alone, every 15 s at most
+		if perDial > 1.5 { // only v1, at most every 15 s
 			s.Errorf("%v dials a cycle, want those of one member", perDial)
 		}
 		if err := v0.Join(s.world.Now.ID()); err != nil {
@@ -253,7 +248,7 @@ func TestLeaveStopsDialing(t *testing.T) {
 	})
 }
 
-// TestRoundTripOfTheConnected: a peer has a round trip while it is connected.
+// A peer has a latency only while it is connected.
 func TestRoundTripOfTheConnected(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
@@ -266,15 +261,14 @@ func TestRoundTripOfTheConnected(t *testing.T) {
 		if err := all[1].stop(); err != nil {
 			s.Fatal(err)
 		}
-		time.Sleep(10 * time.Second) // a dial may be under way
+		time.Sleep(10 * time.Second) // a dial may be in progress
 		if p := all[0].peer(all[1].ID()); p.State != p2p.PeerAbsent || p.Latency != 0 {
 			s.Errorf("a peer that has gone is listed as %+v", p)
 		}
 	})
 }
 
-// TestReadyWithoutAMember: a member that cannot be dialed is reported and does not
-// keep the others from being ready.
+// An unreachable validator is reported and does not prevent readiness.
 func TestReadyWithoutAMember(t *testing.T) {
 	simulate(t, 4, func(s *simulation) {
 		began := time.Now()
@@ -304,7 +298,7 @@ func TestReadyWithoutAMember(t *testing.T) {
 	})
 }
 
-// TestAloneIsReady: a committee of one needs nobody.
+// A committee of one is ready without any connection.
 func TestAloneIsReady(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.start("v0", 0, func(c *p2p.Config) { c.Public = true })
@@ -315,8 +309,7 @@ func TestAloneIsReady(t *testing.T) {
 	})
 }
 
-// TestCommitteeChange: peers join the next committee's topics early, at different
-// times, and leave the old ones later.
+// Peers join the next committee's topics early and at different times, and leave the old ones later.
 func TestCommitteeChange(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
@@ -429,8 +422,7 @@ func TestNodeRunsOnce(t *testing.T) {
 	})
 }
 
-// TestCloseWithoutRun: a node that never ran leaves nothing behind; the bubble would
-// panic otherwise.
+// A node that never ran leaks no goroutines; the bubble would panic otherwise.
 func TestCloseWithoutRun(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		cfg := s.world.Config(0)
@@ -447,8 +439,7 @@ func TestCloseWithoutRun(t *testing.T) {
 	})
 }
 
-// TestGossipStreamDies: gossip goes on after the stream of either side has died, however often,
-// while the connection lived on.
+// Gossip recovers every time either side's stream is reset while the connection stays open.
 func TestGossipStreamDies(t *testing.T) {
 	for _, dir := range []network.Direction{network.DirInbound, network.DirOutbound} {
 		t.Run(dir.String(), func(t *testing.T) {
@@ -471,8 +462,7 @@ func TestGossipStreamDies(t *testing.T) {
 	}
 }
 
-// TestGossipStreamDiesBeforeTheHello: a member whose subscriptions were lost while its hello was on
-// the way is reached all the same.
+// A validator becomes reachable even if its subscriptions were lost during its hello.
 func TestGossipStreamDiesBeforeTheHello(t *testing.T) {
 	for _, dir := range []network.Direction{network.DirInbound, network.DirOutbound} {
 		t.Run(dir.String(), func(t *testing.T) {

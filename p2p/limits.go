@@ -17,53 +17,47 @@ type Rate struct {
 
 func (r Rate) limiter() *wire.Limiter { return wire.NewLimiter(r.PerSecond, r.Burst) }
 
-// Limits are a node's numbers. A peer that sets them otherwise stays compatible;
-// what decides validity stands in package fastpay.
+// Limits holds a node's local limits and timeouts. Peers with different values remain compatible; the limits that
+// determine validity are in package fastpay.
 type Limits struct {
-	// Queue is the length of each gossip queue: validation, and outbound per peer.
-	// A full queue drops silently but for a counter; the library's 32 lose messages
-	// at a fifth of the rate that two cores can verify. Worst case: 1,024 messages
-	// of 256 KiB, 256 MiB, for validation and for each neighbour that stops
-	// reading; a message of 64 payments has about 16 KiB.
+	// Queue is the length of the gossip validation queue and of each peer's outbound queue. A full queue drops
+	// messages. Pubsub's default of 32 loses messages at a fifth of the rate that two cores can verify. In the worst
+	// case a queue holds 1,024 messages of 256 KiB, or 256 MiB; a message of 64 payments has about 16 KiB.
 	Queue int
 
-	// DialTimeout bounds one attempt to connect: two round trips to anywhere on
-	// earth and one lost packet.
+	// DialTimeout limits one dial. The default allows for two intercontinental round trips and one lost packet.
 	DialTimeout time.Duration
-	// RedialMin is the delay before the first redial. A restarted validator is
-	// back within a second or two.
+	// RedialMin is the delay before the first redial. A restarted validator is back within a second or two.
 	RedialMin time.Duration
-	// RedialMax is what the delay doubles up to. A longer one would keep a healed
-	// partition apart for longer than payments take.
+	// RedialMax caps the delay, which doubles with each redial. A longer delay would keep peers apart after a partition
+	// for longer than payments take.
 	RedialMax time.Duration
 
-	// HelloTimeout bounds a hello, SubmitTimeout a submit, SyncTimeout a sync
-	// beside the time it may wait. A validator answers a submit after one sync of
-	// its disk; the rest is network, and queues under load.
+	// HelloTimeout, SubmitTimeout and SyncTimeout limit one request. A sync request's Wait is added to SyncTimeout. A
+	// validator answers a submit after one disk sync; the rest is for the network and for queueing under load.
 	HelloTimeout  time.Duration
 	SubmitTimeout time.Duration
 	SyncTimeout   time.Duration
-	// DrainTimeout is how long a stopping node lets open submits finish.
+	// DrainTimeout is how long a stopping node waits for open submit requests.
 	DrainTimeout time.Duration
 
-	// HelloRate is one per new connection, with room for reconnects.
+	// HelloRate limits each peer. It allows one hello per new connection, with a margin for reconnects.
 	HelloRate Rate
-	// SubmitRate is per peer. A gateway that sends each payment of 500 a second by
-	// itself gets through; a faster one puts up to 64 into one submit.
+	// SubmitRate limits each peer. The default allows 500 single payments a second; a faster sender puts up to 64
+	// payments into one request.
 	SubmitRate Rate
-	// SyncRate is per peer: a replica pages through a backlog 256 items at a time.
+	// SyncRate limits each peer. A replica fetches a backlog 256 items per request.
 	SyncRate Rate
 
-	// ConnLow and ConnHigh are the connection manager's marks: with ConnHigh connections
-	// strangers are refused, and unprotected ones older than ConnGrace closed down to
-	// ConnLow. Committee members and configured peers are protected. By default a
-	// wallet has room for the committee only, and others for as many as the machine is good
-	// for. See [Limits.SetConnections].
+	// ConnLow and ConnHigh are the connection manager's watermarks. At ConnHigh connections, unknown peers are refused,
+	// and unprotected connections older than ConnGrace are closed until ConnLow remain. Validators and configured peers
+	// are protected. By default a wallet allows few other peers, and other roles as many as the machine supports. See
+	// [Limits.SetConnections].
 	ConnLow, ConnHigh int
 	ConnGrace         time.Duration
 }
 
-// DefaultLimits returns the limits of a role.
+// DefaultLimits returns the default limits of a role.
 func DefaultLimits(role Role) Limits {
 	l := Limits{
 		Queue:         1024,
@@ -86,7 +80,6 @@ func DefaultLimits(role Role) Limits {
 	return l
 }
 
-// validate reports the first limit that a node cannot run with.
 func (l *Limits) validate() error {
 	for _, d := range []struct {
 		name  string
@@ -119,6 +112,6 @@ func (l *Limits) validate() error {
 	return nil
 }
 
-// SetConnections sets how many connections a node keeps, beside those with members and configured
-// peers. Who is connected stays: a wallet that lost its place to another would only come back.
+// SetConnections sets the number of connections that a node allows in addition to validators and configured peers. New
+// peers do not displace connected ones, because a displaced wallet would only reconnect.
 func (l *Limits) SetConnections(n int) { l.ConnLow, l.ConnHigh = n-1, n }

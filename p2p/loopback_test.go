@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 )
 
-// TestLoopback: two nodes over real sockets, by each transport.
+// Two nodes communicate over real sockets, with each transport.
 func TestLoopback(t *testing.T) {
 	for transport, mark := range map[string]string{"tcp": "/tcp/", "quic-v1": "/udp/"} {
 		t.Run(transport, func(t *testing.T) {
@@ -107,7 +107,7 @@ func waitForGoroutines(t *testing.T, before int) {
 	}
 }
 
-// TestAddressInUse: a node that cannot listen says where and what to do.
+// If a node cannot listen, the error names the address and the remedy.
 func TestAddressInUse(t *testing.T) {
 	w := p2p.NewWorld(t, 1)
 	first, _ := loopbackNode(t, w, "first", 0, nil)

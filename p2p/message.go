@@ -10,11 +10,11 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// further are the fields at the end of a message that a later version has added. A message
-// that has it as its last field can grow: readers pass over what they do not know.
+// extensionFields collects the trailing fields that a later version has added to a message. With it as the last field,
+// decoding ignores unknown fields.
 type extensionFields []rlp.RawValue
 
-// printable blanks what is not printable.
+// printable replaces unprintable characters with spaces.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
@@ -24,7 +24,7 @@ func printable(s string) string {
 	}, s)
 }
 
-// checkWord keeps what a peer calls itself fit for a log line and a table.
+// checkWord ensures that a string from a peer is safe to print in a log line or a table.
 func checkWord(what, s string, limit int) error {
 	if s == "" || len(s) > limit {
 		return fmt.Errorf("%s has %d bytes, must have 1 to %d", what, len(s), limit)
@@ -37,14 +37,13 @@ func checkWord(what, s string, limit int) error {
 	return nil
 }
 
-// maxRejectText bounds the text of a refusal on the wire, in bytes: two lines for
-// people.
+// maxRejectText limits the text of a rejection on the wire to about two lines, in bytes.
 const maxRejectText = 512
 
-// maxRejectCode bounds its code, in bytes.
+// maxRejectCode limits the code of a rejection, in bytes.
 const maxRejectCode = 32
 
-// rejectBody is the RLP form of a refusal: [code, text, retryable].
+// rejectBody is the RLP form of a rejection: [code, text, retryable].
 type rejectBody struct {
 	Code      string
 	Text      string
@@ -60,9 +59,8 @@ func newRejectBody(r *fastpay.Reject) rejectBody {
 	return rejectBody{Code: string(r.Code), Text: text, Retryable: r.Retryable}
 }
 
-// reject returns the refusal that another peer sent. A code that this version
-// does not know is kept: it is told to people. Control characters are blanked, so
-// that the text cannot steer a terminal.
+// reject validates a received rejection. It keeps unknown codes, so that users can see them. It blanks control
+// characters, so that the text cannot control a terminal.
 func (b *rejectBody) reject() (*fastpay.Reject, error) {
 	if b.Code == "" || len(b.Code) > maxRejectCode || len(b.Text) > maxRejectText {
 		return nil, fmt.Errorf("%w: rejection has a code of %d bytes and a text of %d bytes", wire.ErrMalformed, len(b.Code), len(b.Text))

@@ -11,8 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics are the counters of one node. No label names a peer or a payment: both
-// are unbounded. Label values are bound before the hot path.
+// metrics are the metrics of one node. No label holds a peer or a payment, because those are unbounded.
 type metrics struct {
 	gossip      *gossip.Metrics
 	certInvalid *prometheus.CounterVec // reason
@@ -44,7 +43,7 @@ type metrics struct {
 	collectors metric.Set
 }
 
-// newMetrics makes the collectors and registers them if reg is not nil.
+// newMetrics creates the metrics and registers them unless reg is nil.
 func newMetrics(reg prometheus.Registerer, role Role, version string) (*metrics, error) {
 	m := &metrics{registerer: reg}
 	set := &m.collectors
@@ -74,7 +73,7 @@ func newMetrics(reg prometheus.Registerer, role Role, version string) (*metrics,
 	m.reachable = set.Gauge("allegro_committee_reachable", "Weight of the validators that are connected, subscribed, voting and able to pay chain fees, including this node.", "epoch")
 	m.streamSeconds = set.Histogram("allegro_stream_seconds", "Time to answer a request.", prometheus.ExponentialBuckets(0.000_5, 2, 16), "protocol")
 
-	// The program's version and the peer's role: what other series are joined with.
+	// Dashboards join other series with this one.
 	set.Gauge("allegro_build_info", "Always 1. The labels give the peer's version, role and Go version.", "version", "role", "go").
 		WithLabelValues(version, string(role), runtime.Version()).Set(1)
 
@@ -95,7 +94,7 @@ func (m *metrics) register() error {
 	return nil
 }
 
-// unregister lets another node of the process use the registry.
+// unregister frees the registry for another node in the process.
 func (m *metrics) unregister() {
 	if m.registerer == nil {
 		return
@@ -105,7 +104,6 @@ func (m *metrics) unregister() {
 	}
 }
 
-// setCommittee reports a joined committee.
 func (m *metrics) setCommittee(c *fastpay.Committee, reachable uint64) {
 	epoch := strconv.FormatUint(c.Epoch(), 10)
 	m.committee.WithLabelValues(epoch).Set(float64(c.Len()))
@@ -113,7 +111,6 @@ func (m *metrics) setCommittee(c *fastpay.Committee, reachable uint64) {
 	m.reachable.WithLabelValues(epoch).Set(float64(reachable))
 }
 
-// dropCommittee ends the reports on a committee that was left.
 func (m *metrics) dropCommittee(c *fastpay.Committee) {
 	epoch := strconv.FormatUint(c.Epoch(), 10)
 	m.committee.DeleteLabelValues(epoch)

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// TestMetricNames holds the names that dashboards and `allegro metrics` use.
+// Dashboards and `allegro metrics` depend on these names.
 func TestMetricNames(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	m, err := newMetrics(reg, RoleClient, "test")

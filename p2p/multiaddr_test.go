@@ -112,7 +112,7 @@ func checkAddrError(t *testing.T, addr, want string, parse func(string) error) {
 	if !strings.Contains(err.Error(), "did you mean ") {
 		return
 	}
-	// What it proposes is accepted, if with a second step.
+	// The suggested address must be accepted, possibly after further suggestions.
 	for step := addr; err != nil; err = parse(step) {
 		_, proposed, found := strings.Cut(err.Error(), "did you mean ")
 		switch {
@@ -127,7 +127,7 @@ func checkAddrError(t *testing.T, addr, want string, parse func(string) error) {
 	}
 }
 
-// FuzzParsePeer: whatever parses is a multiaddr that prints as it was written.
+// Every accepted address is a multiaddr that survives a round trip.
 func FuzzParsePeer(f *testing.F) {
 	f.Add("/ip4/127.0.0.1/tcp/4001/p2p/" + somePeer)
 	f.Add("/ip6/::1/udp/4001/quic-v1/p2p/" + somePeer)

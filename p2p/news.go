@@ -10,63 +10,59 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// NewsSink is the [Sink] of a wallet: a client that hears of its own accounts alone. Full
-// peers tell it of the accounts that it follows (see [Node.Follow]); others' payments and
-// votes do not come to it by gossip.
+// NewsSink is the [Sink] of a wallet. A client with such a sink does not receive payments and votes by gossip. Instead,
+// full peers send it updates for the accounts that it subscribes to with [Node.Follow].
 type NewsSink interface {
 	Sink
-	// News takes what a peer tells. It is called concurrently, for one peer one call after
-	// the other: while it runs, what that peer says next waits there.
+	// News handles an update. Calls for different peers are concurrent. Calls for one peer are sequential, and that
+	// peer queues further updates in the meantime.
 	News(from PeerInfo, news News)
 }
 
-// News is what a full peer tells of followed accounts. All of it verifies; what was told
-// before, by this peer or another, comes again.
+// News is a full peer's update about subscribed accounts. Its contents have been verified, but may repeat earlier
+// updates from this peer or another.
 type News struct {
-	Payments []*fastpay.Tx      // to the accounts, and some that they sent
-	Votes    []*fastpay.Excerpt // for payments from and to them
-	Refusals []Refusal          // of payments from them
-	// Missed counts payments that the peer did not tell of, since this node was too slow:
-	// sync has them.
+	Payments []*fastpay.Tx      // payments to the accounts, and some from them
+	Votes    []*fastpay.Excerpt // votes for payments from and to the accounts
+	Refusals []Refusal          // rejections of payments from the accounts
+	// Missed counts the payments that the peer dropped because this node read too slowly. Fetch them by sync.
 	Missed uint64
-	// Begins says that the peer tells of what comes from now on: sync has what was before. After
-	// Ends it tells nothing until it begins again.
+	// Begins means that the peer sends updates from now on; fetch earlier ones by sync. Ends means that it sends no
+	// more until the next Begins.
 	Begins, Ends bool
-	// Grown says that the peer tells of more accounts than before: of these too, sync has what was before.
+	// Grown means that the peer has confirmed additional accounts. Fetch their earlier payments by sync.
 	Grown bool
 }
 
-// Refusal is a peer's word that it does not vote for a payment. It counts only from a peer
-// that has proved a member's key.
+// Refusal is a peer's unsigned statement that it rejects a payment. It counts only if the peer has proved a vote key.
 type Refusal struct {
 	ID     fastpay.ID
-	Tx     *fastpay.Tx // in News nil if the node does not hold it, see [Config.Held]
+	Tx     *fastpay.Tx // in News, nil if [Config.Held] does not have the payment
 	Reject fastpay.Reject
 }
 
-// Messages of the follow stream (section 3), which stays open. The follower sends
+// The follow stream (section 3) stays open. The wallet sends
 //
 //	[[account20 …], relay]
 //
-// with accounts to add to those that it follows, and whether it wants the votes of all
-// members and not only the peer's own. The peer sends
+// to subscribe to more accounts. If relay is set, it receives the votes of all validators, not only the peer's own. The
+// peer sends
 //
 //	[[fastpay_tx …], [excerpt …], [[tx_id32, code, text, retryable] …], missed, accounts]
 //
-// at once after each of these and whenever there is news. accounts is how many it tells the
-// follower of.
+// in response to each such message and whenever it has updates. accounts is the number of accepted subscriptions.
 
 // followFrame is the number of accounts that fit into one request.
 const followFrame = 8192
 
-// followBody is the RLP form of what a follower sends.
+// followBody is the RLP form of a wallet's message.
 type followBody struct {
 	Accounts []common.Address
 	Relay    bool
 	Further  extensionFields `rlp:"tail"`
 }
 
-// refusalBody is the RLP form of a refusal in News.
+// refusalBody is the RLP form of a Refusal.
 type refusalBody struct {
 	ID        fastpay.ID
 	Code      string
@@ -75,7 +71,7 @@ type refusalBody struct {
 	Further   extensionFields `rlp:"tail"`
 }
 
-// newsParts are the encoded parts of a message to a follower.
+// newsParts holds the encoded parts of a message to a wallet.
 type newsParts struct {
 	payments [][]byte
 	votes    [][]byte
@@ -84,14 +80,14 @@ type newsParts struct {
 	accounts uint64
 }
 
-// frame returns the message with its length in front.
+// frame returns the message with its length prefix.
 func (p *newsParts) frame() []byte {
 	w := rlp.NewEncoderBuffer(nil)
 	all := w.List()
 	for _, values := range [][][]byte{p.payments, p.votes} {
 		list := w.List()
 		for _, v := range values {
-			_, _ = w.Write(v) // a buffer takes everything
+			_, _ = w.Write(v) // writing to a buffer cannot fail
 		}
 		w.ListEnd(list)
 	}
@@ -105,20 +101,20 @@ func (p *newsParts) frame() []byte {
 	w.WriteUint64(p.accounts)
 	w.ListEnd(all)
 	frame := w.AppendToBytes(make([]byte, wire.HeaderSize, wire.HeaderSize+w.Size()))
-	_ = w.Flush() // gives the buffer back
+	_ = w.Flush() // returns the buffer to its pool
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-wire.HeaderSize))
 	return frame
 }
 
-// newsReader reads what peers tell this node.
+// newsReader decodes the updates that a wallet receives.
 type newsReader struct {
 	verify  *verifier
 	held    fastpay.Memory                              // may be nil
-	matches func(sender, recipient common.Address) bool // whether a payment is of a followed account
+	matches func(sender, recipient common.Address) bool // reports whether a payment involves a subscribed account
 }
 
-// read verifies a message. What an honest peer may send and is of no use here is left out
-// and counted. An error, which wraps errFrame, says that no honest peer sent it.
+// read decodes and verifies a message. It drops and counts items that an honest peer could have sent but this node
+// cannot use. An error wraps wire.ErrMalformed and means that the peer is faulty.
 func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int, err error) {
 	fields, rest, err := rlp.SplitList(data)
 	if err == nil && len(rest) > 0 {
@@ -157,7 +153,7 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 		switch {
 		case fastpay.Classify(err).Verdict == fastpay.VerdictReject:
 			return News{}, 0, 0, fmt.Errorf("%w: account update: %w", wire.ErrMalformed, err)
-		case err != nil: // of a committee, say, that only the peer knows
+		case err != nil: // for example, a committee that only the peer knows
 			dropped++
 		case i >= len(payments):
 			news.Votes = append(news.Votes, excerpts[i-len(payments)])
@@ -194,7 +190,6 @@ func (r *newsReader) refusal(raw []byte) (Refusal, error) {
 	return refusal, nil
 }
 
-// empty reports whether there is nothing in it.
 func (n *News) empty() bool {
 	return len(n.Payments) == 0 && len(n.Votes) == 0 && len(n.Refusals) == 0 && n.Missed == 0
 }

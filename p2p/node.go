@@ -20,12 +20,12 @@ import (
 
 var log = logging.Logger("allegro/p2p")
 
-// Node is one peer of the network. Make it with [New] and run it with [Node.Run].
-// Its methods are safe for concurrent use.
+// Node is one peer of the network. Create it with [New] and run it with [Node.Run]. Its methods are safe for concurrent
+// use.
 type Node struct {
 	cfg          Config
 	log          *zap.SugaredLogger
-	parts        []networkPart // of the network file
+	parts        []networkPart // digests of the network file
 	verify       *verifier
 	host         host.Host
 	metrics      *metrics
@@ -33,19 +33,19 @@ type Node struct {
 	gossip       *gossipRouter
 	dialer       *dialer
 	server       *wire.Server
-	subscription *subscription  // what this node is told of
-	subscribers  *subscriberSet // whom it tells
-	changes      wake.Broadcast // whatever readiness depends on
+	subscription *subscription  // accounts that this node subscribes to
+	subscribers  *subscriberSet // wallets that subscribe at this node
+	changes      wake.Broadcast // notified when readiness may have changed
 
-	tasks     task.Group      // goroutines, handlers of streams aside
-	life      context.Context // ends when the node has drained
+	tasks     task.Group      // all goroutines except request handlers
+	life      context.Context // ends when open requests have drained
 	end       context.CancelFunc
-	active    context.Context // ends when the node begins to stop
+	active    context.Context // ends when shutdown begins
 	quiesce   context.CancelFunc
-	listening chan struct{} // closed when the node listens
+	listening chan struct{} // closed when the node is listening
 
 	mu        sync.Mutex
-	members   []Member          // of all committees that are known; guarded by mu, never changed, only replaced
+	members   []Member          // validators of all known committees; guarded by mu; replaced, never modified
 	running   bool              // guarded by mu
 	listeners []func(PeerEvent) // guarded by mu until running
 
@@ -53,16 +53,15 @@ type Node struct {
 	closed  error
 }
 
-// linger is how long the connections of a stopping node stay open behind its last
-// answers: closing one discards what is still under way.
+// linger is how long a stopping node keeps its connections open after its last responses. Closing a connection discards
+// data in flight.
 const linger = 250 * time.Millisecond
 
-// ErrRunning says that a node was run twice, or used after it stopped.
+// ErrRunning means that a node was run twice, or used after it stopped.
 var ErrRunning = errors.New("node is already running or has stopped")
 
-// New builds a node that neither listens nor dials yet. It has joined the topics of
-// Config.Committee, so that no peer meets it without them. The caller runs it, or
-// closes it.
+// New creates a node that does not listen or dial yet. It joins the topics of Config.Committee, so that no peer sees it
+// without them. It logs a missing capability of Config.Sink. The caller must run or close the node.
 func New(cfg Config) (_ *Node, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -119,7 +118,7 @@ func New(cfg Config) (_ *Node, err error) {
 	n.gossip.tracer.LogDrops(n.active, n.log, n.tasks.Go)
 	n.server.Serve(n.life, n.helloService())
 	n.server.Serve(n.life, n.submitService())
-	n.server.Serve(n.active, n.syncService()) // a waiting sync ends at once
+	n.server.Serve(n.active, n.syncService()) // shutdown cancels a waiting sync immediately
 	if n.subscription.sink == nil {
 		n.serveFollow(n.life)
 	}
@@ -148,7 +147,6 @@ func New(cfg Config) (_ *Node, err error) {
 	return n, nil
 }
 
-// namesOf names peers for people.
 func namesOf(targets []*target) map[PeerID]string {
 	names := make(map[PeerID]string, len(targets))
 	for _, t := range targets {
@@ -157,8 +155,8 @@ func namesOf(targets []*target) map[PeerID]string {
 	return names
 }
 
-// SetMembers tells the node the validators of all committees, once another one has followed. Those that are
-// connected are asked anew who they are: before, they could prove nothing.
+// SetMembers replaces the list of validators after a new committee has been added. It repeats the handshake with
+// connected peers, so that new validators can prove their vote keys.
 func (n *Node) SetMembers(members []Member) error {
 	cfg := n.cfg
 	cfg.Members = members
@@ -181,23 +179,21 @@ func (n *Node) SetMembers(members []Member) error {
 	return nil
 }
 
-// greetAgain asks a connected peer once more who it is.
 func (n *Node) repeatHandshake(id PeerID) {
 	for _, conn := range n.host.Network().ConnsToPeer(id) {
 		n.tasks.Go(func() { n.handshake(n.active, conn) })
 	}
 }
 
-// shortID is the end of a peer id, which tells peers apart in a log.
+// shortID returns the last characters of a peer id, which suffice to distinguish peers in a log.
 func shortID(id PeerID) string {
 	s := id.String()
 	return s[max(len(s)-6, 0):]
 }
 
-// Run listens, keeps the configured peers connected and serves until ctx ends. It
-// then stops accepting requests, lets open submits finish within DrainTimeout, and
-// returns nil when everything it started has ended. It returns early with an error if
-// an address cannot be listened on.
+// Run listens, maintains connections and serves requests until ctx ends. It then refuses new requests, waits up to
+// DrainTimeout for open submits, and returns nil once all its goroutines have ended. It returns an error immediately if
+// it cannot listen on an address.
 func (n *Node) Run(ctx context.Context) error {
 	n.mu.Lock()
 	again := n.running || n.active.Err() != nil
@@ -223,7 +219,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.tasks.Go(func() { n.runSubscriptions(n.active) })
 	}
 	n.redial()
-	close(n.listening) // only now: until then nobody knows which members can be dialed
+	close(n.listening) // after redial, because readiness depends on the dialer's targets
 	n.changes.Notify()
 	select {
 	case <-ctx.Done():
@@ -232,7 +228,7 @@ func (n *Node) Run(ctx context.Context) error {
 	return n.Close()
 }
 
-// redial makes the dialer keep Config.Peers and the members of joined committees.
+// redial makes the dialer maintain Config.Peers and the validators of joined committees.
 func (n *Node) redial() {
 	joined := n.gossip.joined()
 	n.dialer.maintainOnly(n.active, n.tasks.Go, func(t *target) bool {
@@ -250,9 +246,8 @@ func (n *Node) redial() {
 	})
 }
 
-// Close stops a node and returns when everything it started has ended, but for
-// libp2p's own goroutines, which end with their timers within a second. It may be
-// called more than once; Run calls it.
+// Close stops the node and waits for its goroutines. libp2p's own goroutines end within a second after that. Close may
+// be called more than once, and Run calls it.
 func (n *Node) Close() error {
 	n.closing.Do(func() {
 		n.quiesce()
@@ -273,9 +268,8 @@ func (n *Node) Close() error {
 	return n.closed
 }
 
-// OnPeer registers a function that is told who comes and goes. It must be called
-// before Run. Functions are called one after the other from one goroutine and must
-// not block.
+// OnPeer registers a function that is called when a peer joins or leaves. Call it before Run. The functions are called
+// sequentially from one goroutine and must not block.
 func (n *Node) OnPeer(f func(PeerEvent)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -285,9 +279,8 @@ func (n *Node) OnPeer(f func(PeerEvent)) {
 	n.listeners = append(n.listeners, f)
 }
 
-// Join joins a committee's topics and connects to its members, beside those joined
-// before. Joining twice is no error. The error wraps [fastpay.WrongCommittee] if the
-// network file does not have the committee.
+// Join joins another committee's topics and connects to its validators. It is idempotent. The error wraps
+// [fastpay.WrongCommittee] if the committee is not in the network file.
 func (n *Node) Join(committeeID common.Hash) error {
 	if err := n.gossip.join(n.active, committeeID, n.tasks.Go); err != nil {
 		return err
@@ -297,9 +290,8 @@ func (n *Node) Join(committeeID common.Hash) error {
 	return nil
 }
 
-// Leave leaves a committee's topics and stops dialing those members that are in no
-// joined committee. Leaving what was not joined is no error. Do not rejoin within
-// 10 s: others count that as a fault.
+// Leave leaves a committee's topics and stops dialing validators that are in no joined committee. It is idempotent. Do
+// not rejoin within 10 s, because other peers penalize that.
 func (n *Node) Leave(committeeID common.Hash) error {
 	if err := n.gossip.leave(committeeID); err != nil {
 		return err
@@ -317,14 +309,13 @@ func (n *Node) redialIfRunning() {
 	}
 }
 
-// ID is the node's peer id.
+// ID returns the node's peer id.
 func (n *Node) ID() PeerID { return n.host.ID() }
 
-// Listening is closed once the node listens.
+// Listening returns a channel that is closed once the node is listening.
 func (n *Node) Listening() <-chan struct{} { return n.listening }
 
-// Addrs returns the addresses that others can dial, with /p2p/. They are complete
-// once Listening is closed.
+// Addrs returns the addresses that other peers can dial, with /p2p/. The list is complete once Listening is closed.
 func (n *Node) Addrs() []string {
 	addrs := n.host.Addrs()
 	out := make([]string, len(addrs))

@@ -15,13 +15,13 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// peer is a node with what it knows.
+// peer is a node with its replica.
 type peer struct {
 	*p2p.Node
 	known *replica.Replica
 }
 
-// newPeer returns a peer on loopback that keeps connected to some others.
+// newPeer returns a peer on loopback that stays connected to the given addresses.
 func newPeer(network *netfile.File, rules *fastpay.Rules, others ...string) (p peer, err error) {
 	p.known, err = replica.New(replica.Config{Rules: rules, Limits: fastpay.DefaultBoardLimits(), Now: time.Now, Jitter: rand.Float64})
 	if err != nil {
@@ -49,8 +49,7 @@ func (p peer) run(ctx context.Context) error {
 	return g.Wait()
 }
 
-// paid returns a network and the QC of a payment in it, from the two files that a payee has
-// of them.
+// loadFixture returns a network and the QC of a payment in it, from the two files that a payee has.
 func loadFixture() (*netfile.File, *fastpay.Rules, *fastpay.QC, error) {
 	network, err := netfile.Load("netfile/testdata/network.toml")
 	if err != nil {
@@ -68,8 +67,8 @@ func loadFixture() (*netfile.File, *fastpay.Rules, *fastpay.QC, error) {
 	return network, rules, qc, err
 }
 
-// Two peers connect, and make sure that they are of one network. Who comes late is brought
-// what the other one holds, and verifies it.
+// Two peers connect and check that they belong to the same network. The later one fetches the other's data and verifies
+// it.
 func ExampleNode_Run() {
 	network, rules, qc, err := loadFixture()
 	if err != nil {
@@ -92,7 +91,7 @@ func ExampleNode_Run() {
 		return
 	}
 	<-first.Listening()
-	late, err := newPeer(network, rules, first.Addrs()...) // as peers in config.toml names them
+	late, err := newPeer(network, rules, first.Addrs()...) // like the peers setting in config.toml
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -13,26 +13,26 @@ import (
 )
 
 const (
-	// MaxNoteItems bounds each list of a [NotesRequest] and of its response.
+	// MaxNoteItems limits each list in a [NotesRequest] or [NotesResponse].
 	MaxNoteItems = 64
-	// MaxNoteText bounds the text of a sealed note, in bytes.
+	// MaxNoteText limits the text of a sealed note, in bytes.
 	MaxNoteText = 512
-	// sealedNoteSize is HPKE's key, the text's length, the padded text and HPKE's tag.
+	// sealedNoteSize covers the HPKE encapsulated key, the text's length, the padded text and the HPKE tag.
 	sealedNoteSize = 32 + 2 + MaxNoteText + 16
 	notesTimeout   = 5 * time.Second
 )
 
-// notesRate is per peer, and twice the rate at which a wallet asks.
+// notesRate limits each peer to twice the rate at which a wallet sends requests.
 var notesRate = Rate{PerSecond: 100, Burst: 200}
 
-// NoteKey is the public key for which notes to an account are sealed.
+// NoteKey is the public key that encrypts notes to an account.
 type NoteKey struct {
 	Account   common.Address
 	Key       [32]byte // X25519
-	Signature [65]byte // the account's, of Digest
+	Signature [65]byte // the account's signature of Digest
 }
 
-// Digest is what the account signs.
+// Digest returns the hash that the account signs.
 func (k *NoteKey) Digest(chainID uint64) common.Hash {
 	return fastpay.H("allegro/v1/notekey", binary.BigEndian.AppendUint64(nil, chainID), k.Account[:], k.Key[:])
 }
@@ -42,14 +42,14 @@ func (k *NoteKey) Verify(chainID uint64) bool {
 	return signedBy(k.Account, k.Digest(chainID), k.Signature)
 }
 
-// SealedNote is the text of a payment's note, which only the payee can read.
+// SealedNote is the encrypted text of a payment's note. Only the payee can decrypt it.
 type SealedNote struct {
 	ID        fastpay.ID
 	Sealed    [sealedNoteSize]byte
-	Signature [65]byte // the payer's, of Digest
+	Signature [65]byte // the payer's signature of Digest
 }
 
-// Digest is what the payer signs.
+// Digest returns the hash that the payer signs.
 func (n *SealedNote) Digest() common.Hash { return fastpay.H("allegro/v1/note", n.ID[:], n.Sealed[:]) }
 
 // Verify reports whether a payer has signed the note.
@@ -62,12 +62,12 @@ func signedBy(account common.Address, digest common.Hash, signature [65]byte) bo
 	return err == nil && signer == account
 }
 
-// NotesRequest is what a wallet leaves with a full peer and what it asks for. Any list may be empty.
+// NotesRequest stores keys and notes at a full peer, and fetches others. Any list may be empty.
 type NotesRequest struct {
-	Offered   []common.Address // accounts whose keys the wallet can give
-	Keys      []NoteKey        // to be kept
+	Offered   []common.Address // accounts whose keys the wallet can provide
+	Keys      []NoteKey        // to store
 	WantKeys  []common.Address
-	Notes     []SealedNote // to be kept
+	Notes     []SealedNote // to store
 	WantNotes []fastpay.ID
 	Further   extensionFields `rlp:"tail"`
 }
@@ -76,19 +76,19 @@ type NotesRequest struct {
 type NotesResponse struct {
 	Lacking []common.Address // offered accounts whose keys the peer does not have
 	Keys    []NoteKey
-	Kept    []fastpay.ID // notes of the request that the peer has now
+	Kept    []fastpay.ID // notes from the request that the peer has stored
 	Notes   []SealedNote
 	Further extensionFields `rlp:"tail"`
 }
 
-// NoteKeeper keeps note keys and sealed notes for wallets, which are not connected to each other.
+// NoteKeeper stores note keys and sealed notes for wallets, which are not connected to each other.
 type NoteKeeper interface {
-	// Answer is given a request whose signatures have not been verified.
+	// Answer handles a request. The signatures in it have not been verified.
 	Answer(ctx context.Context, req *NotesRequest) (NotesResponse, error)
 }
 
-// AskNotes sends a request to a full peer. The caller verifies what the response holds. The error
-// wraps [ErrUnsupported] if the peer keeps no notes.
+// AskNotes sends a request to a full peer. The caller must verify the response. The error wraps [ErrUnsupported] if the
+// peer does not store notes.
 func (n *Node) AskNotes(ctx context.Context, peer PeerID, req *NotesRequest) (NotesResponse, error) {
 	data, err := wire.Notes.Call(ctx, n.host, peer, notesTimeout, wire.Encode(req))
 	if err != nil {
@@ -101,7 +101,6 @@ func (n *Node) AskNotes(ctx context.Context, peer PeerID, req *NotesRequest) (No
 	return res, nil
 }
 
-// notesService answers such requests.
 func (n *Node) notesService() *wire.Service {
 	return &wire.Service{
 		Protocol: wire.Notes, Limiter: notesRate.limiter(), Timeout: notesTimeout,

@@ -27,7 +27,7 @@ func TestNotesMessagesAreBounded(t *testing.T) {
 	}
 }
 
-// A message that is read has one encoding, and no made-up signature in it verifies.
+// Every accepted message has one encoding, and no random signature in it verifies.
 func FuzzNotesMessages(f *testing.F) {
 	for n := range 3 {
 		request, response := notesMessages(n)

@@ -31,14 +31,14 @@ func TestGossipParams(t *testing.T) {
 		}
 	}
 	for n := range fastpay.MaxMembers + 1 {
-		// What pubsub demands, and refuses to start without.
+		// Pubsub refuses to start if these constraints are violated.
 		if p := gossip.Params(n); p.Dout >= p.Dlo || p.Dout >= p.D/2 || p.Dlo > p.D || p.D > p.Dhi || p.Dscore > p.Dhi {
 			t.Errorf("n = %d: pubsub refuses %+v", n, p)
 		}
 	}
 }
 
-// TestScoresOfOffences holds the numbers that the comments in score.go promise.
+// This checks the numbers in the comments of internal/gossip/score.go.
 func TestScoresOfOffences(t *testing.T) {
 	offence := func(kind gossip.Kind, rejected float64) float64 {
 		p := gossip.TopicScoreParams(kind)

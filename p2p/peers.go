@@ -11,51 +11,49 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
-// PeerState is how far the acquaintance with a peer has come.
+// PeerState is the state of the connection to a peer.
 type PeerState string
 
 const (
-	// PeerAbsent: a configured peer without a connection. Its Problem says why.
+	// PeerAbsent is a configured peer without a connection. PeerInfo.Problem gives the reason.
 	PeerAbsent PeerState = "absent"
-	// PeerConnected: connected, but its hello has not succeeded.
+	// PeerConnected is a connected peer whose hello has not succeeded.
 	PeerConnected PeerState = "connected"
-	// PeerReady: connected, and its hello succeeded.
+	// PeerReady is a connected peer whose hello has succeeded.
 	PeerReady PeerState = "ready"
-	// PeerRefused: not wanted for a while. Its Problem says why.
+	// PeerRefused is a temporarily banned peer. PeerInfo.Problem gives the reason.
 	PeerRefused PeerState = "refused"
-	// PeerOutdated: it speaks the protocol of older versions alone, and has to be upgraded.
+	// PeerOutdated is a peer that supports only protocol version 1 and must be upgraded.
 	PeerOutdated PeerState = "outdated"
 )
 
-// PeerInfo is what a node knows about a peer.
+// PeerInfo describes a peer.
 type PeerInfo struct {
 	ID        PeerID
 	State     PeerState
-	Name      string // from the network file; empty for others
-	Role      Role   // as its hello said; empty before
-	Version   string // as its hello said
+	Name      string // from the network file; empty if the peer is not listed there
+	Role      Role   // from its hello; empty before that
+	Version   string // from its hello
 	Committee common.Hash
-	// Member is the vote key that the peer proved; nil if it is no validator.
+	// Member is the vote key that the peer has proved, or nil if it is not a validator.
 	Member    ed25519.PublicKey
 	Outbound  bool          // this node dialed
-	Transport string        // "tcp" or "quic-v1"; of a browser "ws" or "webrtc-direct"
+	Transport string        // "tcp" or "quic-v1"; for a browser, "ws" or "webrtc-direct"
 	Addr      string        // remote end of the connection
-	Addrs     []string      // where it says it listens, for browsers too
-	Since     time.Time     // of the first open connection
-	Latency   time.Duration // smoothed round trip; 0 before a ping, and of a peer that is not connected
+	Addrs     []string      // advertised listen addresses, including those for browsers
+	Since     time.Time     // when its first connection was opened
+	Latency   time.Duration // smoothed round-trip time; 0 before the first ping and while disconnected
 	Score     float64       // gossip score at the last inspection
 	Problem   string        // why it is absent or refused, or its hello failed
 }
 
-// PeerEvent tells that a peer's hello succeeded on a new connection, so that there
-// is somebody to sync with, or that its last such connection is gone. A peer that
-// opens a second connection joins again: what happened in between may be lost.
+// PeerEvent reports that a peer's hello succeeded on a new connection, or that its last such connection closed. A
+// second connection causes another Joined event, because messages may have been lost in between.
 type PeerEvent struct {
 	Joined bool
 	Peer   PeerInfo
 }
 
-// infoLocked describes a peer that has a record.
 func (r *roster) infoLocked(id PeerID, rec *peerRecord) PeerInfo {
 	i := PeerInfo{ID: id, State: PeerAbsent, Name: r.names[id], Since: rec.since}
 	if g := rec.hello; g != nil {
@@ -88,7 +86,7 @@ func (r *ban) state() PeerState {
 	return PeerRefused
 }
 
-// list describes the connected and the refused peers.
+// list describes the connected and the banned peers.
 func (r *roster) list() map[PeerID]PeerInfo {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -106,8 +104,7 @@ func (r *roster) list() map[PeerID]PeerInfo {
 	return peers
 }
 
-// Peers describes the connected peers, the refused ones, and those that this node
-// keeps dialing, in order of their ids.
+// Peers describes the peers that are connected, banned or being dialed, sorted by id.
 func (n *Node) Peers() []PeerInfo {
 	peers := n.roster.list()
 	for _, t := range n.dialer.list() {
@@ -122,7 +119,6 @@ func (n *Node) Peers() []PeerInfo {
 	return out
 }
 
-// info describes a connected peer.
 func (n *Node) info(id PeerID) PeerInfo {
 	n.roster.mu.Lock()
 	defer n.roster.mu.Unlock()
@@ -133,8 +129,8 @@ func (n *Node) info(id PeerID) PeerInfo {
 	return n.roster.infoLocked(id, rec)
 }
 
-// measured adds what libp2p knows of a peer. It remembers the round trip of one that has
-// gone, who has none.
+// withMeasurements adds the latency and the gossip score. libp2p remembers the latency of a disconnected peer, which is
+// omitted.
 func (n *Node) withMeasurements(i PeerInfo) PeerInfo {
 	if i.State == PeerConnected || i.State == PeerReady {
 		i.Latency = n.host.Peerstore().LatencyEWMA(i.ID)

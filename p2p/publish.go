@@ -10,9 +10,9 @@ import (
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
 
-// PublishPayments gossips verified payments of a joined committee, as many messages
-// as their number and size need. nil means queued: what gossip loses, a submit and
-// sync repair. A payment published before is not sent again within two minutes.
+// PublishPayments gossips verified payments of a joined committee, in as many messages as necessary. A nil error means
+// only that they were queued; submit and sync recover lost messages. An identical message is not sent again within two
+// minutes.
 func (n *Node) PublishPayments(ctx context.Context, committeeID common.Hash, payments []fastpay.Payment) error {
 	groups, err := splitPayments(payments)
 	if err != nil {
@@ -26,22 +26,22 @@ func (n *Node) PublishPayments(ctx context.Context, committeeID common.Hash, pay
 	return nil
 }
 
-// PublishBatch gossips own votes. nil means queued.
+// PublishBatch queues this validator's votes for gossip.
 func (n *Node) PublishBatch(ctx context.Context, b *fastpay.Batch) error {
 	return n.gossip.publish(ctx, b.CommitteeID(), gossip.Cert, b.Encode())
 }
 
-// PublishHead gossips the view of one's own chain node. nil means queued.
+// PublishHead queues this validator's view of the chain for gossip.
 func (n *Node) PublishHead(ctx context.Context, h *fastpay.Head) error {
 	return n.gossip.publish(ctx, h.CommitteeID(), gossip.Head, h.Encode(), n.gossip.lacks.getOwn()...)
 }
 
-// PublishEvidence gossips proof of an equivocation. nil means queued.
+// PublishEvidence queues proof of an equivocation for gossip.
 func (n *Node) PublishEvidence(ctx context.Context, e *fastpay.Evidence) error {
 	return n.gossip.publish(ctx, e.CommitteeID(), gossip.Evidence, e.Encode())
 }
 
-// publish sends data to a topic of a joined committee, a Head with what its member lacks.
+// publish sends data to a topic of a joined committee. Only a Head has lacks.
 func (g *gossipRouter) publish(ctx context.Context, committeeID common.Hash, kind gossip.Kind, data []byte, lacks ...Lack) error {
 	r, ok := g.topicsOf(committeeID)
 	if !ok {
@@ -57,11 +57,10 @@ func (g *gossipRouter) publish(ctx context.Context, committeeID common.Hash, kin
 	return nil
 }
 
-// listHeader is the most bytes that the header of a list takes here.
+// listHeader is the largest RLP list header of a message, in bytes.
 const listHeader = 4
 
-// splitPayments cuts payments into tx messages that keep to the protocol's number
-// and size.
+// splitPayments groups payments into tx messages within the protocol's limits on count and size.
 func splitPayments(payments []fastpay.Payment) ([][]fastpay.Payment, error) {
 	var groups [][]fastpay.Payment
 	begin, size := 0, listHeader

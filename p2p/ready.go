@@ -13,34 +13,34 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// MemberInfo is a committee member as this node sees it.
+// MemberInfo describes a validator of a committee from this node's point of view.
 type MemberInfo struct {
 	Index  int // signer index
 	Key    ed25519.PublicKey
 	Name   string // from the network file
 	Weight uint64
 	Self   bool // this node
-	// Peer is the connected peer that proved the key; empty if there is none.
+	// Peer is the connected peer that has proved the vote key, or empty if there is none.
 	Peer PeerID
-	// Subscribed says that Peer has announced the tx and cert topics of the
-	// committee: gossip reaches it. A wallet's peer also tells it of its accounts.
+	// Subscribed means that Peer has subscribed to the committee's tx and cert topics, so gossip reaches it. If this
+	// node is a wallet, Peer has also confirmed its accounts.
 	Subscribed bool
-	// Lacks is what the member says that it cannot do.
+	// Lacks lists the duties that the validator reports it cannot perform.
 	Lacks []Lack
-	// Problem is why the member is not reached; empty while it is, or while the
-	// first attempt goes on.
+	// Problem is why the validator is unreachable. It is empty while the validator is reachable or the first attempt is
+	// in progress.
 	Problem string
-	// Since is since when Peer is connected or, without one, since when nobody has
-	// spoken for the member here; zero if nobody has since this node was made.
+	// Since is when Peer connected or, if there is none, when the validator was last connected. It is zero if the
+	// validator has never connected to this node.
 	Since   time.Time
-	pending bool // an attempt to reach it goes on
+	pending bool // a connection attempt is in progress
 }
 
-// Reached reports whether gossip and requests get to the member.
+// Reached reports whether gossip and requests reach the validator.
 func (m *MemberInfo) Reached() bool { return m.Self || m.Subscribed }
 
-// Members describes the members of a committee in order of their index; nil if the
-// network file does not have it.
+// Members describes a committee's validators in signer order. It returns nil if the committee is not in the network
+// file.
 func (n *Node) Members(committeeID common.Hash) []MemberInfo {
 	c, ok := n.cfg.Rules.Committee(committeeID)
 	if !ok {
@@ -74,7 +74,7 @@ func (n *Node) Members(committeeID common.Hash) []MemberInfo {
 	return members
 }
 
-// look finds out how far the connection to a member has come.
+// describeMember fills in the state of the connection to a validator.
 func (n *Node) describeMember(m *MemberInfo, topics *committeeTopics, targets []*target) {
 	if peer, ok := n.roster.peerOf(m.Key); ok {
 		m.Peer, m.Lacks = peer, n.gossip.lacks.get(m.Key)
@@ -105,26 +105,24 @@ func (n *Node) describeMember(m *MemberInfo, topics *committeeTopics, targets []
 	m.Problem = strings.Join(problems, "; ")
 }
 
-// Readiness says whether a node can take part in a committee's work, and what is
-// missing.
+// Readiness describes whether a node is ready to work with a committee.
 type Readiness struct {
-	// Ready: the node listens, every member that can be reached is connected and
-	// subscribed, and the meshes have formed. A member that cannot be dialed does
-	// not keep a node from being ready.
+	// Ready means that the node is listening, every reachable validator is connected and subscribed, and the gossip
+	// meshes have formed. Unreachable validators do not prevent readiness.
 	Ready bool
-	// Weight is that of the members that are reached and give votes, this node included;
-	// Quorum is what a QC needs.
+	// Weight is the total weight of the reachable, voting validators, including this node. Quorum is the weight that a
+	// QC requires.
 	Weight, Quorum uint64
-	// Waiting is what is still going on; empty if Ready.
+	// Waiting lists the steps still in progress. It is empty if Ready is set.
 	Waiting []string
-	// Missing is who cannot be reached or gives no votes, and why.
+	// Missing lists the validators that are unreachable or not voting, each with the reason.
 	Missing []string
 }
 
-// QuorumReachable reports whether the reached members can certify a payment.
+// QuorumReachable reports whether the reachable validators can certify a payment.
 func (r Readiness) QuorumReachable() bool { return r.Weight >= r.Quorum }
 
-// Readiness looks at a joined committee.
+// Readiness returns the current readiness for a joined committee.
 func (n *Node) Readiness(committeeID common.Hash) Readiness {
 	topics, ok := n.gossip.topicsOf(committeeID)
 	if !ok {
@@ -161,7 +159,7 @@ func (n *Node) Readiness(committeeID common.Hash) Readiness {
 	return r
 }
 
-// label names a member for people.
+// label returns the validator's display name.
 func (m *MemberInfo) label() string {
 	if m.Name != "" {
 		return fmt.Sprintf("validator %d (%s)", m.Index, m.Name)
@@ -169,19 +167,18 @@ func (m *MemberInfo) label() string {
 	return fmt.Sprintf("validator %d", m.Index)
 }
 
-// Changed returns a channel that is closed at the next change of the connected peers or of
-// what readiness depends on. Take it before looking, so that no change is missed.
+// Changed returns a channel that is closed when the connected peers or the readiness next change. Call it before
+// reading the state, so that no change is missed.
 func (n *Node) Changed() <-chan struct{} { return n.changes.Next() }
 
-// WaitReady returns when the node is ready for a committee's work, or with an error
-// that says what it waits for when ctx ends. Missing members do not keep it: see
-// [Node.Await] for a quorum.
+// WaitReady blocks until the node is ready for a committee. If ctx ends first, the error lists the unfinished steps. It
+// does not wait for unreachable validators; use [Node.Await] to wait for a quorum.
 func (n *Node) WaitReady(ctx context.Context, committeeID common.Hash) (Readiness, error) {
 	return n.Await(ctx, committeeID, func(r Readiness) bool { return r.Ready })
 }
 
-// Await returns when enough holds, which it asks whenever the readiness may have
-// changed, or with an error that says what is missing when ctx ends.
+// Await blocks until enough returns true. It calls enough whenever the readiness may have changed. If ctx ends first,
+// the error lists the unfinished steps and the missing validators.
 func (n *Node) Await(ctx context.Context, committeeID common.Hash, enough func(Readiness) bool) (Readiness, error) {
 	for {
 		changed := n.changes.Next()
@@ -199,10 +196,9 @@ func (n *Node) Await(ctx context.Context, committeeID common.Hash, enough func(R
 	}
 }
 
-// Twin looks for another peer that votes with this validator's key: it tries the
-// addresses that the network file gives for the key under other peer ids, each once,
-// and returns the peer that proved the key. It returns false if there is none that
-// can be reached, and ctx's error if that ends first.
+// Twin looks for another peer that uses this validator's vote key. It waits for one attempt at each address that the
+// network file lists for the key under another peer id. It returns the peer that proved the key, or false if none is
+// reachable, or the error of ctx.
 func (n *Node) Twin(ctx context.Context) (PeerID, bool, error) {
 	select {
 	case <-n.listening:
@@ -235,7 +231,7 @@ func (n *Node) Twin(ctx context.Context) (PeerID, bool, error) {
 	}
 }
 
-// report keeps the committee metrics up to date until ctx ends.
+// trackCommittees updates the reach and the metrics of joined committees until ctx ends.
 func (n *Node) trackCommittees(ctx context.Context) {
 	var reported []*committeeTopics
 	for {
@@ -259,7 +255,6 @@ func (n *Node) trackCommittees(ctx context.Context) {
 	}
 }
 
-// workingWeight is the weight of a committee's members that can be leaned on.
 func (n *Node) operationalWeight(c *fastpay.Committee) uint64 {
 	var weight uint64
 	for _, m := range n.Members(c.ID()) {

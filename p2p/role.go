@@ -2,20 +2,18 @@ package p2p
 
 import "fmt"
 
-// Role is what a peer does in the network (section 2). It is told to others in
-// hello and decides limits, never what is valid.
+// Role is a peer's function in the network (section 2). It is sent in the hello and affects limits, but never validity.
 type Role string
 
 const (
-	// RoleValidator votes for payments and answers submits.
+	// RoleValidator votes for payments and serves submit requests.
 	RoleValidator Role = "validator"
-	// RoleClient is a wallet: it pays, gathers certificates and assembles QCs.
+	// RoleClient is a wallet: it signs payments, collects votes and assembles QCs.
 	RoleClient Role = "client"
-	// RoleAggregator mirrors everything it verified and serves it to readers.
+	// RoleAggregator stores all verified payments and serves them to readers.
 	RoleAggregator Role = "aggregator"
 )
 
-// check reports whether r is one of the three roles.
 func (r Role) check() error {
 	switch r {
 	case RoleValidator, RoleClient, RoleAggregator:
@@ -25,7 +23,7 @@ func (r Role) check() error {
 	}
 }
 
-// label is the role in metrics: what a peer calls itself is not bounded.
+// label returns the metric label of a role. Unknown roles share one label, because a peer can claim any string.
 func (r Role) label() string {
 	if r.check() != nil {
 		return "other"

@@ -17,7 +17,7 @@ import (
 // voteKey is a validator's vote key as a map key.
 type voteKey = [ed25519.PublicKeySize]byte
 
-// greeting is what a peer said and proved in hello.
+// helloInfo is the content of a peer's successful hello.
 type helloInfo struct {
 	role      Role
 	version   string
@@ -26,33 +26,32 @@ type helloInfo struct {
 	addrs     []string
 }
 
-// roster knows the connected peers: what their hellos said, who of them is a
-// validator, and who was refused. Safe for concurrent use; nothing is called with
-// the mutex held.
+// roster tracks the connected peers, their hellos and vote keys, and the banned peers. A peer is "greeted" while it has
+// a connection on which a hello succeeded. The roster is safe for concurrent use, and calls no callback with its mutex
+// held.
 type roster struct {
 	metrics *metrics
-	changed func() // called after a peer came or left; must not block
+	changed func() // called after a peer's state changes; must not block
 
 	mu      sync.Mutex
-	names   map[PeerID]string      // of configured peers, for people
-	peers   map[PeerID]*peerRecord // connected ones, and those whose leaving is not told yet
-	members map[voteKey]PeerID     // greeted peers by proven key, the newest one
-	lost    map[voteKey]time.Time  // since when nobody speaks for a key that somebody has proved
-	bans    map[PeerID]ban         // at most maxRefusals
-	pending map[PeerID]struct{}    // peers that the announcer must look at
-	wake    wake.Signal            // of size 1: wakes the announcer
+	names   map[PeerID]string      // display names of configured peers
+	peers   map[PeerID]*peerRecord // connected peers, and those whose leave event is pending
+	members map[voteKey]PeerID     // the newest greeted peer for each proven key
+	lost    map[voteKey]time.Time  // when a proven key lost its last peer
+	bans    map[PeerID]ban         // at most maxBans
+	pending map[PeerID]struct{}    // peers that may have an undelivered event
+	wake    wake.Signal            // wakes dispatchEvents
 }
 
-// peerRecord is a peer with a connection.
 type peerRecord struct {
 	conns     map[network.Conn]bool // whether a hello succeeded on it
-	hello     *helloInfo            // of the last successful hello; nil before
+	hello     *helloInfo            // last successful hello; nil before the first
 	problem   error                 // why the last hello failed
-	since     time.Time             // of the first connection
-	joined    bool                  // a hello succeeded that consumers were not told of
-	left      bool                  // all greeted connections are gone, and consumers were not told
-	announced bool                  // consumers were told that it is here
-	requested common.Hash           // the committee that its last hello asked for
+	since     time.Time             // when the first connection was opened
+	joined    bool                  // a join event is pending
+	left      bool                  // a leave event is pending
+	announced bool                  // the last delivered event was a join
+	requested common.Hash           // committee named in its last hello request
 }
 
 // greeted reports whether a hello succeeded on an open connection.
@@ -65,23 +64,22 @@ func (r *peerRecord) greeted() bool {
 	return false
 }
 
-// refusal is why a peer is not wanted, and until when it is not dialed.
+// ban records why a peer is not dialed, and until when.
 type ban struct {
 	reason   string
 	until    time.Time
-	outdated bool // it speaks the protocol of older versions alone
+	outdated bool // the peer supports only protocol version 1
 }
 
 const (
-	// maxRefusals bounds the memory of refusals: an attacker makes peer ids for
-	// nothing.
+	// maxBans limits the remembered bans, because an attacker can generate peer ids for free.
 	maxBans = 1024
-	// refuseNetwork is how long a peer with another network file is not dialed: its
-	// operator mends the file meanwhile. It may dial us before.
+	// wrongNetworkBan is how long a peer with a different network file is not dialed, while its operator fixes the
+	// file. The peer may still dial this node.
 	wrongNetworkBan = 30 * time.Second
-	// refuseOutdated is the same for a peer that is too old.
+	// outdatedBan is the same for an outdated peer.
 	outdatedBan = 30 * time.Second
-	// refuseForged is the same for a false claim of membership.
+	// forgedBan is the same for a peer that falsely claims to be a validator.
 	forgedBan = 10 * time.Minute
 )
 
@@ -99,21 +97,18 @@ func newRoster(m *metrics, names map[PeerID]string, changed func()) *roster {
 	}
 }
 
-// rename replaces the names of configured peers.
 func (r *roster) rename(names map[PeerID]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.names = names
 }
 
-// nameOf names a configured peer for people.
 func (r *roster) nameOf(id PeerID) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.names[id]
 }
 
-// connected notes a new connection.
 func (r *roster) connected(c network.Conn) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -125,7 +120,6 @@ func (r *roster) connected(c network.Conn) {
 	rec.conns[c] = false
 }
 
-// disconnected notes that a connection is gone.
 func (r *roster) disconnected(c network.Conn) {
 	r.mu.Lock()
 	id := c.RemotePeer()
@@ -146,8 +140,7 @@ func (r *roster) disconnected(c network.Conn) {
 	r.changed()
 }
 
-// unbindLocked forgets that id speaks for a validator. Another greeted peer that has
-// proved the same key takes its place.
+// unbindLocked removes id as the holder of its vote key. Another greeted peer that has proved the same key replaces it.
 func (r *roster) unbindLocked(id PeerID, rec *peerRecord) {
 	if rec.hello.member == nil {
 		return
@@ -166,8 +159,8 @@ func (r *roster) unbindLocked(id PeerID, rec *peerRecord) {
 	}
 }
 
-// welcome notes that a hello succeeded on c, and returns the peer's older
-// connections. It returns false if c is gone already.
+// recordHello records a successful hello on c and returns the peer's other connections. It returns false if c has
+// already closed.
 func (r *roster) recordHello(c network.Conn, g *helloInfo) (older []network.Conn, ok bool) {
 	r.mu.Lock()
 	id := c.RemotePeer()
@@ -205,7 +198,8 @@ func (r *roster) recordHello(c network.Conn, g *helloInfo) (older []network.Conn
 	return older, true
 }
 
-// moved notes which committee a peer's hello asks for, and reports whether it was another one before.
+// committeeChanged records the committee named in a peer's hello request, and reports whether it named a different one
+// before.
 func (r *roster) committeeChanged(id PeerID, committee common.Hash) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -218,7 +212,7 @@ func (r *roster) committeeChanged(id PeerID, committee common.Hash) bool {
 	return before != (common.Hash{}) && before != committee
 }
 
-// fail notes why a hello on c failed.
+// fail records why a hello on c failed.
 func (r *roster) fail(c network.Conn, problem error) {
 	r.mu.Lock()
 	if rec := r.peers[c.RemotePeer()]; rec != nil {
@@ -228,7 +222,6 @@ func (r *roster) fail(c network.Conn, problem error) {
 	r.changed()
 }
 
-// refuse remembers that id is not wanted for a while.
 func (r *roster) ban(id PeerID, reason string, d time.Duration) {
 	r.mu.Lock()
 	r.banLocked(id, ban{reason: reason, until: time.Now().Add(d)})
@@ -236,8 +229,7 @@ func (r *roster) ban(id PeerID, reason string, d time.Duration) {
 	r.changed()
 }
 
-// refuseOutdated remembers that id is too old to work with. It reports whether that was
-// known.
+// banOutdated bans an outdated peer and reports whether it was already known to be outdated.
 func (r *roster) banOutdated(id PeerID, reason string) (again bool) {
 	r.mu.Lock()
 	again = r.bans[id].outdated
@@ -254,7 +246,7 @@ func (r *roster) banLocked(id PeerID, ref ban) {
 	r.bans[id] = ref
 }
 
-// evictRefusalLocked forgets the refusal that ends first.
+// evictBanLocked removes the ban that expires first.
 func (r *roster) evictBanLocked() {
 	var first PeerID
 	for id, ref := range r.bans {
@@ -265,7 +257,7 @@ func (r *roster) evictBanLocked() {
 	delete(r.bans, first)
 }
 
-// refusal returns why id is refused and for how much longer.
+// banOf returns the reason and the remaining time of a peer's ban.
 func (r *roster) banOf(id PeerID) (reason string, left time.Duration, refused bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -277,7 +269,7 @@ func (r *roster) banOf(id PeerID) (reason string, left time.Duration, refused bo
 	return ref.reason, left, true
 }
 
-// speaker returns the greeted peer that proved a vote key.
+// peerOf returns the greeted peer that has proved a vote key.
 func (r *roster) peerOf(key ed25519.PublicKey) (PeerID, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -285,8 +277,8 @@ func (r *roster) peerOf(key ed25519.PublicKey) (PeerID, bool) {
 	return id, ok
 }
 
-// since returns since when a validator is connected or, if it is not, since when not:
-// zero if it never was.
+// since returns when a validator connected or, if it is disconnected, when it was lost. It returns zero if the
+// validator has never connected.
 func (r *roster) since(key ed25519.PublicKey) time.Time {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -296,7 +288,6 @@ func (r *roster) since(key ed25519.PublicKey) time.Time {
 	return r.lost[voteKey(key)]
 }
 
-// isGreeted reports whether id is connected and its hello succeeded.
 func (r *roster) isGreeted(id PeerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -304,7 +295,6 @@ func (r *roster) isGreeted(id PeerID) bool {
 	return rec != nil && rec.greeted()
 }
 
-// greetedPeers returns the peers whose hello succeeded.
 func (r *roster) greetedPeers() []PeerID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -317,7 +307,7 @@ func (r *roster) greetedPeers() []PeerID {
 	return ids
 }
 
-// committeeOf returns the committee that a greeted peer named in hello.
+// committeeOf returns the committee that a greeted peer named in its hello.
 func (r *roster) committeeOf(id PeerID) (common.Hash, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -328,7 +318,6 @@ func (r *roster) committeeOf(id PeerID) (common.Hash, bool) {
 	return rec.hello.committee, true
 }
 
-// isConnected reports whether id has a connection.
 func (r *roster) isConnected(id PeerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -336,7 +325,7 @@ func (r *roster) isConnected(id PeerID) bool {
 	return rec != nil && len(rec.conns) > 0
 }
 
-// standing is a peer's score beside its messages.
+// appScore returns the application-specific part of a peer's gossip score.
 func (r *roster) appScore(id PeerID) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -349,14 +338,13 @@ func (r *roster) appScore(id PeerID) float64 {
 	return 0
 }
 
-// newsLocked makes the announcer look at id.
 func (r *roster) markPendingLocked(id PeerID) {
 	r.pending[id] = struct{}{}
 	r.wake.Notify()
 }
 
-// announce tells consumers who came and who left, one at a time and each peer's in
-// order, until ctx ends. What is pending is bounded by the connected peers.
+// dispatchEvents delivers join and leave events until ctx ends, one at a time and in order for each peer. Pending
+// events are bounded by the number of peers.
 func (r *roster) dispatchEvents(ctx context.Context, notify func(PeerEvent)) {
 	for {
 		select {
@@ -370,7 +358,7 @@ func (r *roster) dispatchEvents(ctx context.Context, notify func(PeerEvent)) {
 	}
 }
 
-// takeNews returns what consumers must be told, and forgets peers that are gone.
+// takeEvents returns the pending events and removes the records of disconnected peers.
 func (r *roster) takeEvents() []PeerEvent {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -14,10 +14,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// roundTrip is how far the hosts of a simulated network are apart.
+// roundTrip is the round-trip time between simulated hosts.
 const roundTrip = 40 * time.Millisecond
 
-// scene is a simulated network of validators v0, v1, … and other nodes.
+// simulation is a simulated network with validators v0, v1, … and other nodes.
 type simulation struct {
 	*testing.T
 	world *p2p.World
@@ -25,17 +25,17 @@ type simulation struct {
 	nodes []*testNode
 }
 
-// actor is a running node with what it recorded.
+// testNode is a running node with its recorder.
 type testNode struct {
 	*p2p.Node
 	rec     *p2ptest.Recorder
-	wallet  *p2ptest.Wallet // of a wallet, which rec is of too
+	wallet  *p2ptest.Wallet // set for a wallet; rec is then part of it
 	host    *p2ptest.Host
 	metrics *prometheus.Registry
 	stop    func() error
 }
 
-// play runs f with a network whose committee has n members, in virtual time.
+// simulate runs f in virtual time, on a network whose committee has n validators.
 func simulate(t *testing.T, n int, f func(s *simulation)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -55,14 +55,13 @@ func simulate(t *testing.T, n int, f func(s *simulation)) {
 
 func validator(i int) string { return fmt.Sprintf("v%d", i) }
 
-// start runs validator i of the committee, or a client if i is negative; change
-// alters its config.
+// start runs validator i of the committee, or a client if i is negative. change modifies its config.
 func (s *simulation) start(name string, i int, change ...func(*p2p.Config)) *testNode {
 	s.Helper()
 	return s.startWith(name, i, func(*p2p.Node) {}, change...)
 }
 
-// startWallet runs a wallet, which follows accounts.
+// startWallet runs a wallet that subscribes to accounts.
 func (s *simulation) startWallet(name string, accounts ...common.Address) *testNode {
 	s.Helper()
 	w := &p2ptest.Wallet{}
@@ -71,7 +70,7 @@ func (s *simulation) startWallet(name string, accounts ...common.Address) *testN
 	return a
 }
 
-// startWith is start with something to do before the node runs.
+// startWith is like start, and calls before just before the node runs.
 func (s *simulation) startWith(name string, i int, before func(*p2p.Node), change ...func(*p2p.Config)) *testNode {
 	s.Helper()
 	cfg := s.world.Config(i)
@@ -121,7 +120,7 @@ func (s *simulation) ready(nodes ...*testNode) {
 	}
 }
 
-// await waits until a recorder got what done asks for.
+// await waits until done returns true, checking after each arrival at the node's recorder.
 func (s *simulation) await(a *testNode, done func() bool) {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), 10*time.Second)
@@ -133,7 +132,7 @@ func (s *simulation) await(a *testNode, done func() bool) {
 	synctest.Wait() // a message is counted after the sink has it
 }
 
-// until waits until a condition holds that nothing tells of.
+// until polls a condition that has no notification, and returns how long that took.
 func (s *simulation) until(what string, limit time.Duration, holds func() bool) time.Duration {
 	s.Helper()
 	began := time.Now()
@@ -146,7 +145,7 @@ func (s *simulation) until(what string, limit time.Duration, holds func() bool) 
 	return time.Since(began)
 }
 
-// count reads a counter or gauge; labels are names and values by turns.
+// count returns the sum of a metric's matching series. labels alternates names and values.
 func (a *testNode) count(name string, labels ...string) float64 {
 	families, err := a.metrics.Gather()
 	if err != nil {
@@ -174,7 +173,7 @@ func (a *testNode) count(name string, labels ...string) float64 {
 	return sum
 }
 
-// peer returns what a node knows of a peer.
+// peer returns a node's PeerInfo for a peer.
 func (a *testNode) peer(id p2p.PeerID) p2p.PeerInfo {
 	for _, p := range a.Peers() {
 		if p.ID == id {
@@ -184,7 +183,7 @@ func (a *testNode) peer(id p2p.PeerID) p2p.PeerInfo {
 	return p2p.PeerInfo{}
 }
 
-// hang answers a stream with nothing for longer than any timeout.
+// hang holds a stream open without responding, for longer than any timeout.
 func hang(s network.Stream) {
 	time.Sleep(20 * time.Second)
 	_ = s.Reset()

@@ -7,17 +7,15 @@ import (
 	"go.uber.org/zap"
 )
 
-// Sink takes verified gossip. Its methods are called concurrently from the
-// validation workers, before the message is forwarded, and must not block: a slow
-// Sink delays every peer behind this one.
+// Sink receives verified gossip. Pubsub's validation workers call it concurrently before they forward a message, so its
+// methods must not block: a slow Sink delays all downstream peers.
 //
-// nil means new: the message is forwarded. [fastpay.ErrKnown] and
-// [fastpay.ErrBusy] drop it without blame, and so does every other error that
-// [fastpay.Classify] does not map to a rejection. A message of several payments is
-// forwarded if any of them is new.
+// A nil error means that the value is new, and the message is forwarded. [fastpay.ErrKnown], [fastpay.ErrBusy] and
+// every other error that [fastpay.Classify] does not map to a rejection drop the message without a penalty for the
+// sender. A message with several payments is forwarded if any of them is new.
 //
-// from is the neighbour that sent the message, not its author. What this node
-// publishes itself does not come back through its Sink.
+// from is the peer that sent the message, which need not be its author. The Sink does not receive this node's own
+// messages.
 type Sink interface {
 	GossipPayment(from PeerID, p fastpay.Payment) error
 	GossipBatch(from PeerID, b *fastpay.Batch) error
@@ -25,8 +23,8 @@ type Sink interface {
 	GossipEvidence(from PeerID, e *fastpay.Evidence) error
 }
 
-// PaymentsSink is a [Sink] that takes the payments of a message together: GossipPayments is
-// called instead of GossipPayment, and returns one error for each payment, in order.
+// PaymentsSink is a [Sink] that handles all payments of a message together, which is faster. The node calls
+// GossipPayments instead of GossipPayment. It returns one error per payment, in order.
 type PaymentsSink interface {
 	Sink
 	GossipPayments(from PeerID, payments []fastpay.Payment) []error
@@ -55,14 +53,13 @@ func resolveSinks(cfg *Config, log *zap.SugaredLogger) sinks {
 	return s
 }
 
-// Responder answers the streams of other peers. Its methods are called
-// concurrently; ctx ends with the request's deadline or when the node stops.
+// Responder serves other peers' submit and sync requests. Its methods are called concurrently. ctx ends at the
+// request's deadline or when the node stops.
 type Responder interface {
-	// Submit decides on verified payments and returns one result per item, in
-	// order. It is called on validators only.
+	// Submit votes for or rejects verified payments, and returns one result per item, in order. It is called only on
+	// validators.
 	Submit(ctx context.Context, from PeerID, items []fastpay.Payment) []SubmitResult
-	// Sync returns what this peer has verified. The request has been checked; the
-	// answer keeps to MaxSyncItems and MaxSyncBytes (see [FitSync]). An error
-	// resets the stream: the requester only learns that there is no answer.
+	// Sync returns verified payments and votes for a validated request. The response must stay within MaxSyncItems and
+	// MaxSyncBytes; see [FitSync]. An error resets the stream and is not sent to the requester.
 	Sync(ctx context.Context, from PeerID, req SyncRequest) (SyncResponse, error)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// TestManyBehindOneAddress: peers behind one router hear votes, however many there are and were
-// within the hour. The validator is set as the manual says for hosts that strangers reach.
+// Peers behind one router receive votes, however many have connected within the hour. The validator has the settings
+// that the manual recommends for public hosts.
 func TestManyBehindOneAddress(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.start(validator(0), 0, func(c *p2p.Config) { c.Public = true })
@@ -22,7 +22,7 @@ func TestManyBehindOneAddress(t *testing.T) {
 			s.ready(a)
 			return a
 		}
-		for i := range 40 { // somebody reloads a page
+		for i := range 40 { // a user reloads a page
 			if err := behind(fmt.Sprintf("reload %d", i)).stop(); err != nil {
 				s.Fatal(err)
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// TestMembersHavePlaces: a node that has no room for further strangers has some for members.
+// A node at its connection limit still accepts validators.
 func TestMembersHavePlaces(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		few := func(c *p2p.Config) { c.Limits.SetConnections(6) }
@@ -34,7 +34,7 @@ func TestMembersHavePlaces(t *testing.T) {
 	})
 }
 
-// TestNobodyIsKeptForLeaving: who was in a mesh and left takes up nothing in the connection manager.
+// A mesh peer that has left is no longer protected in the connection manager.
 func TestNobodyIsKeptForLeaving(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.startAll()[0]

@@ -15,8 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The specification states what this package speaks: protocols, sizes, deadlines, rates and
-// codes of resets.
+// The specification must state this package's protocols, sizes, deadlines, rates and reset codes.
 func TestSpecificationHasTheNumbers(t *testing.T) {
 	data, err := os.ReadFile("../docs/spec.md")
 	require.NoError(t, err)
@@ -91,7 +90,7 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 	}
 }
 
-// grouped writes a number as the specification does.
+// grouped formats a number with thousands separators, as the specification does.
 func grouped(n int) string {
 	text := strconv.Itoa(n)
 	for i := len(text) - 3; i > 0; i -= 3 {

@@ -18,7 +18,7 @@ const (
 	syncProtocol   = "/allegro/sync/2"
 )
 
-// pair starts a validator that certifies every payment, and a client.
+// pair starts a client and a validator that votes for every payment.
 func pair(s *simulation, change ...func(*p2p.Config)) (v, client *testNode) {
 	v = s.start("v0", 0, change...)
 	v.rec.SubmitBy(func(_ context.Context, _ p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
@@ -61,7 +61,7 @@ func TestSubmit(t *testing.T) {
 	})
 }
 
-// TestSubmitItemByItem: an invalid payment gets its refusal while the others pass.
+// An invalid payment is rejected without affecting the others in the request.
 func TestSubmitItemByItem(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
@@ -128,7 +128,7 @@ func TestSubmitToWhomDoesNotVote(t *testing.T) {
 	})
 }
 
-// TestFaultyAnswers: what a validator's fault or malice leads to at the client.
+// Faulty or malicious responses become errors at the client.
 func TestFaultyAnswers(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
@@ -141,7 +141,7 @@ func TestFaultyAnswers(t *testing.T) {
 			name   string
 			answer []p2p.SubmitResult
 			panics bool
-			want   error // nil: any
+			want   error // nil accepts any error
 		}{
 			{"a certificate of another payment", []p2p.SubmitResult{certificate(items[0].Tx), certificate(items[0].Tx)}, false, p2p.ErrBadAnswer},
 			{"a result missing", []p2p.SubmitResult{certificate(items[0].Tx)}, false, nil},
@@ -201,8 +201,7 @@ func TestRateLimit(t *testing.T) {
 	})
 }
 
-// TestSlowRequester: a peer that does not finish its request is cut off at the
-// deadline, to the millisecond.
+// A peer that does not finish its request is cut off at the deadline.
 func TestSlowRequester(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
@@ -224,8 +223,7 @@ func TestSlowRequester(t *testing.T) {
 	})
 }
 
-// TestSlowResponder: a peer that does not answer costs the timeout, or less if the
-// caller wants it so.
+// A request to an unresponsive peer ends at the timeout, or earlier with the caller's context.
 func TestSlowResponder(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
@@ -243,7 +241,7 @@ func TestSlowResponder(t *testing.T) {
 	})
 }
 
-// TestBrokenRequests: bytes that are no request reset the stream as a violation.
+// A malformed request resets the stream as a protocol violation.
 func TestBrokenRequests(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
@@ -354,8 +352,7 @@ func TestSync(t *testing.T) {
 	})
 }
 
-// TestSyncWaits: a request may wait beyond the timeout for something new, and a
-// stopping node ends the wait at once.
+// A request may wait for changes beyond the timeout. A stopping node ends the wait immediately.
 func TestSyncWaits(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
@@ -390,7 +387,7 @@ func TestSyncWaits(t *testing.T) {
 	})
 }
 
-// TestSubmitDrains: a stopping validator finishes what it has begun.
+// A stopping validator finishes its open submit requests.
 func TestSubmitDrains(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)

@@ -8,16 +8,14 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// SubmitResult is a validator's answer to one submitted payment: exactly one of
-// Certificate and Reject is set.
+// SubmitResult is a validator's response to one submitted payment. Exactly one of Certificate and Reject is set.
 type SubmitResult struct {
-	// ID is the payment's; zeros if the item could not be read as a payment.
+	// ID is the payment's id, or zero if the item could not be decoded.
 	ID          fastpay.ID
 	Certificate *fastpay.Certificate
 	Reject      *fastpay.Reject
 }
 
-// check reports a result that says nothing or both.
 func (r *SubmitResult) check() error {
 	if (r.Certificate == nil) == (r.Reject == nil) {
 		return fmt.Errorf("submit result of %s must have exactly one of Certificate and Reject", r.ID)
@@ -34,8 +32,7 @@ type submitBody struct {
 	Further      extensionFields `rlp:"tail"`
 }
 
-// encodeSubmitResults returns the response of a submit: the list of results, one
-// per submitted item, in order.
+// encodeSubmitResults encodes a submit response: one result per submitted item, in order.
 func encodeSubmitResults(results []SubmitResult) []byte {
 	bodies := make([]submitBody, len(results))
 	for i, r := range results {
@@ -49,9 +46,8 @@ func encodeSubmitResults(results []SubmitResult) []byte {
 	return wire.Encode(bodies)
 }
 
-// decodeSubmitResults reads the response to items and verifies every certificate.
-// The error wraps errFrame: an answer with a single certificate that is no vote
-// for its payment is worth nothing.
+// decodeSubmitResults decodes the response to items and verifies every certificate. One invalid certificate invalidates
+// the whole response. The error wraps wire.ErrMalformed.
 func decodeSubmitResults(v *verifier, data []byte, items []fastpay.Payment) ([]SubmitResult, error) {
 	list, err := wire.SplitList("submit response", data, fastpay.MaxPayments)
 	if err != nil {

@@ -8,10 +8,9 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 )
 
-// Submit sends verified payments, 1 to 64 of them and at most 256 KiB, to a
-// connected validator and returns its answer to each, in order. Every certificate in
-// it has been verified. The error wraps one of the Err… values of requests,
-// [ErrTooLarge], or the context's error.
+// Submit sends 1 to 64 verified payments, at most 256 KiB in total, to a connected validator. It returns one result per
+// payment, in order, with all certificates verified. The error wraps one of the request errors (such as
+// [ErrNotConnected]), [ErrTooLarge], or the context's error.
 func (n *Node) Submit(ctx context.Context, to PeerID, items []fastpay.Payment) ([]SubmitResult, error) {
 	results, err := n.submit(ctx, to, items)
 	n.metrics.submitSent.WithLabelValues(wire.CallResult(err)).Inc()
@@ -37,7 +36,6 @@ func (n *Node) submit(ctx context.Context, to PeerID, items []fastpay.Payment) (
 	return results, nil
 }
 
-// submitService answers submits.
 func (n *Node) submitService() *wire.Service {
 	return &wire.Service{
 		Protocol: wire.Submit, Limiter: n.cfg.Limits.SubmitRate.limiter(), Timeout: n.cfg.Limits.SubmitTimeout,
@@ -52,12 +50,11 @@ func (n *Node) submitService() *wire.Service {
 	}
 }
 
-// answerSubmit verifies each item by itself, so that an invalid one gets its refusal
-// while the others pass.
+// answerSubmit verifies each item separately, so that an invalid item is rejected without affecting the others.
 func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([]byte, error) {
 	results := make([]SubmitResult, len(items))
 	var payments []fastpay.Payment
-	var indexes []int // of the payments among the items
+	var indexes []int // position of each payment in items
 	parsed, errs := n.verify.payments(items)
 	for i, p := range parsed {
 		switch {
@@ -85,7 +82,7 @@ func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([
 	return encodeSubmitResults(results), nil
 }
 
-// decide asks the role and puts its results into their places.
+// decide passes payments to the Responder and stores its results at the given indexes.
 func (n *Node) decide(ctx context.Context, from PeerID, payments []fastpay.Payment, indexes []int, results []SubmitResult) error {
 	decided := n.cfg.Responder.Submit(ctx, from, payments)
 	if len(decided) != len(payments) {
@@ -101,7 +98,7 @@ func (n *Node) decide(ctx context.Context, from PeerID, payments []fastpay.Payme
 	return nil
 }
 
-// notValidator is what a peer that does not vote answers to a valid payment.
+// notValidator returns the rejection that other roles send for a valid payment.
 func notValidator() *fastpay.Reject {
 	return fastpay.RejectOf(fmt.Errorf("%w: this peer is not a validator: submit to a validator of the committee", fastpay.TemporaryUnavailable))
 }

@@ -134,7 +134,7 @@ func TestSplitPayments(t *testing.T) {
 	if err != nil || len(groups) != 3 || len(groups[0]) != 64 || len(groups[2]) != 22 {
 		t.Errorf("150 payments make %d messages, %v", len(groups), err)
 	}
-	// Payments that together exceed the size.
+	// Payments that together exceed the message size.
 	heavy := make([]fastpay.Payment, fastpay.MaxPayments)
 	qc := w.QC(w.Now, many[0].Tx)
 	for i := range heavy {
@@ -157,7 +157,7 @@ func TestSplitPayments(t *testing.T) {
 	if total != len(heavy) {
 		t.Errorf("%d of %d payments are left", total, len(heavy))
 	}
-	// One payment that no message holds.
+	// One payment that exceeds the message size.
 	for len(heavy[0].Encode()) <= fastpay.MaxMessageSize {
 		heavy[0].Parents = append(heavy[0].Parents, heavy[0].Parents...)
 	}

@@ -11,38 +11,38 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// follower is a peer that is told of its accounts, with what waits to be told. Safe for
+// subscriber is a wallet that has subscribed to accounts at this node, with its queue of updates. It is safe for
 // concurrent use.
 type subscriber struct {
 	peer     PeerID
 	metrics  *metrics
-	accounts map[common.Address]struct{} // guarded by followers.mu
-	relay    bool                        // it wants the votes of all members; guarded by followers.mu
+	accounts map[common.Address]struct{} // guarded by subscriberSet.mu
+	relay    bool                        // it has requested all validators' votes; guarded by subscriberSet.mu
 
-	wake  wake.Signal   // of size 1: something waits
-	ended chan struct{} // closed when it is no follower any more
+	wake  wake.Signal   // notified when there is something to send
+	ended chan struct{} // closed when the subscriber is removed
 
-	mu           sync.Mutex // guards what follows
+	mu           sync.Mutex // guards the fields below
 	queue        []update
-	payments     int // that the queue is about
-	bytes        int // about what it takes on the wire
+	payments     int // number of payments that the queued updates refer to
+	bytes        int // approximate encoded size
 	missed       uint64
-	accountCount int  // its accounts
-	mustConfirm  bool // it has not been told of that number
+	accountCount int
+	mustConfirm  bool // accountCount has not been sent yet
 }
 
-// told is one thing that a follower is told: one of the three.
+// update is one queued item. Exactly one of tx, votes and refusal is set.
 type update struct {
 	tx      *fastpay.Tx
-	votes   interface{ Encode() []byte } // an excerpt, perhaps one that is cut out only then
+	votes   interface{ Encode() []byte } // a *fastpay.Excerpt or a *lazyExcerpt
 	refusal *Refusal
 
-	payments int // that it is about, beside what goes with it
-	bytes    int // about what it takes on the wire
+	payments int // number of votes or rejections; 0 for a tx, which accompanies its vote
+	bytes    int // approximate encoded size
 }
 
-// voteBytes is about what one vote takes on the wire, and proofBytes what an excerpt does
-// beside its votes, or a refusal beside its text.
+// voteBytes is the approximate encoded size of a vote. proofBytes is that of an excerpt without its votes, or of a
+// rejection without its text.
 const (
 	voteBytes  = 34
 	proofBytes = 512
@@ -55,7 +55,7 @@ func newSubscriber(peer PeerID, m *metrics) *subscriber {
 	}
 }
 
-// confirm tells the follower how many accounts it is told of.
+// confirm queues the number of accounts that the subscriber now has.
 func (w *subscriber) confirm(accounts int) {
 	w.mu.Lock()
 	w.accountCount, w.mustConfirm = accounts, true
@@ -63,7 +63,7 @@ func (w *subscriber) confirm(accounts int) {
 	w.wake.Notify()
 }
 
-// vote tells the follower of votes and of payments that they are for.
+// sendVotes queues an excerpt of votes together with their payments.
 func (w *subscriber) sendVotes(payments []*fastpay.Tx, excerpt interface{ Encode() []byte }, votes int) {
 	news := make([]update, 0, len(payments)+1)
 	for _, tx := range payments {
@@ -72,12 +72,11 @@ func (w *subscriber) sendVotes(payments []*fastpay.Tx, excerpt interface{ Encode
 	w.enqueue(append(news, update{votes: excerpt, payments: votes, bytes: proofBytes + voteBytes*votes})...)
 }
 
-// refuse tells the follower of a refusal.
 func (w *subscriber) sendRefusal(r *Refusal) {
 	w.enqueue(update{refusal: r, payments: 1, bytes: proofBytes + len(r.Reject.Text)})
 }
 
-// tell queues news, all of it or none. What there is no room for is counted.
+// enqueue queues all of the updates, or counts them all as missed if they do not fit.
 func (w *subscriber) enqueue(news ...update) {
 	payments, bytes := 0, 0
 	for i := range news {
@@ -98,8 +97,8 @@ func (w *subscriber) enqueue(news ...update) {
 	w.wake.Notify()
 }
 
-// write sends what is queued, at once when it was idle, and together what gathered while it
-// wrote, until ctx ends, the follower does or a write fails.
+// write sends the queued updates until ctx ends, the subscriber is removed or a write fails. Updates that arrive during
+// a write are sent together in the next one.
 func (w *subscriber) write(ctx context.Context, to io.Writer) error {
 	for {
 		select {
@@ -117,8 +116,7 @@ func (w *subscriber) write(ctx context.Context, to io.Writer) error {
 	}
 }
 
-// take returns as much of the queue as fits into one message, and false if there is nothing
-// to say.
+// take removes as many updates from the queue as fit into one message. It returns false if there is nothing to send.
 func (w *subscriber) take() (*newsParts, bool) {
 	w.mu.Lock()
 	if len(w.queue) == 0 && !w.mustConfirm {
@@ -136,7 +134,7 @@ func (w *subscriber) take() (*newsParts, bool) {
 	}
 	taken := w.queue[:n:n]
 	if w.queue = w.queue[n:]; len(w.queue) == 0 {
-		w.queue = nil // lets go of what was taken
+		w.queue = nil // releases the backing array
 	}
 	w.mu.Unlock()
 	for i := range taken {

@@ -9,7 +9,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// accountsFrom returns n accounts, numbered from first on.
+// accountsFrom returns n consecutive accounts, starting at first.
 func accountsFrom(first, n int) []common.Address {
 	accounts := make([]common.Address, n)
 	for i := range accounts {
@@ -18,8 +18,7 @@ func accountsFrom(first, n int) []common.Address {
 	return accounts
 }
 
-// TestFollowedAccountsAreBounded: a follower hears how many of its accounts there is room
-// for, and those of one that leaves make room for others.
+// A subscriber receives the number of its accepted accounts, and one that leaves frees capacity for others.
 func TestFollowedAccountsAreBounded(t *testing.T) {
 	f := newSubscriberSet(must(newMetrics(nil, RoleValidator, "test")), nil)
 	confirmed := func(w *subscriber) int {

@@ -10,33 +10,32 @@ import (
 )
 
 const (
-	// maxFollowed bounds the accounts that one follower may name, and maxFollowedInAll those
-	// of all followers: about 100 MiB.
+	// maxAccounts limits the accounts of one subscriber, and maxTotalAccounts those of all subscribers, which then take
+	// about 100 MiB.
 	maxAccounts      = 65_536
 	maxTotalAccounts = 1_048_576
-	// maxUntold and maxUntoldBytes bound what waits for one follower: some seconds of a busy
-	// shop's payments.
+	// maxQueued and maxQueuedBytes limit one subscriber's queue to a few seconds of a busy shop's payments.
 	maxQueued      = 16_384
 	maxQueuedBytes = 4 << 20
-	// maxEarly bounds the votes that wait for the payments that they are for.
+	// maxEarlyVotes limits the buffered votes whose payments have not arrived yet.
 	maxEarlyVotes = 8192
 )
 
-// followers are the peers that this node tells of their accounts. Telling them only queues:
-// nobody waits for a slow one. Safe for concurrent use.
+// subscriberSet holds the wallets that have subscribed to accounts at this node. Sending only queues an update, so a
+// slow wallet delays nothing. It is safe for concurrent use.
 type subscriberSet struct {
 	metrics  *metrics
-	held     fastpay.Memory // may be nil: then nobody is told of other members' votes
-	relaying atomic.Int64   // followers that want the votes of all members
+	held     fastpay.Memory // if nil, other validators' votes are not relayed
+	relaying atomic.Int64   // number of subscribers that have requested all validators' votes
 
-	mu        sync.RWMutex // guards what follows, and the accounts of each follower
+	mu        sync.RWMutex // guards the fields below and each subscriber's accounts
 	byAccount map[common.Address][]*subscriber
 	byPeer    map[PeerID]*subscriber
 	accounts  int
 
 	earlyMu   sync.Mutex
 	early     map[fastpay.ID][]*fastpay.Excerpt // guarded by earlyMu
-	earlySize int                               // votes in it; guarded by earlyMu
+	earlySize int                               // number of votes in early; guarded by earlyMu
 }
 
 func newSubscriberSet(m *metrics, held fastpay.Memory) *subscriberSet {
@@ -46,8 +45,8 @@ func newSubscriberSet(m *metrics, held fastpay.Memory) *subscriberSet {
 	}
 }
 
-// add makes w the follower of its peer, in place of an earlier one, and tells it of further
-// accounts from now on. Those that there is no room for are left out and counted.
+// add registers w, replacing an earlier subscriber of the same peer, and subscribes it to more accounts. Accounts over
+// the limits are dropped and counted.
 func (f *subscriberSet) add(w *subscriber, accounts []common.Address, relay bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -78,7 +77,7 @@ func (f *subscriberSet) add(w *subscriber, accounts []common.Address, relay bool
 	w.confirm(len(w.accounts))
 }
 
-// remove forgets a follower. More than once is no error.
+// remove unregisters a subscriber. It is idempotent.
 func (f *subscriberSet) remove(w *subscriber) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -103,15 +102,15 @@ func (f *subscriberSet) removeLocked(w *subscriber) {
 	close(w.ended)
 }
 
-// share is what one follower is told of a batch.
+// selection is the part of a vote batch that one subscriber receives.
 type selection struct {
-	indexes  []int // of its votes
+	indexes  []int // positions in the batch
 	payments []*fastpay.Tx
 }
 
-// tell tells followers of votes for payments: those of the payee with the payment. With
-// relay only those that want the votes of all members are told, those of the payer with the
-// payment too.
+// sendVotes queues votes for the subscribers of each payment's payer and payee. The payee's subscribers also get the
+// payment, as do the payer's if they have requested relaying. If relay is set, the votes are another validator's, and
+// only subscribers that have requested relaying get them.
 func (f *subscriberSet) sendVotes(votes *fastpay.Batch, payments []*fastpay.Tx, relay bool) {
 	var selections map[*subscriber]*selection
 	add := func(w *subscriber, index int, tx *fastpay.Tx) {
@@ -156,16 +155,15 @@ func (f *subscriberSet) sendVotes(votes *fastpay.Batch, payments []*fastpay.Tx, 
 	}
 }
 
-// cut is a part of a batch that is cut out of it when it is sent.
+// lazyExcerpt is a part of a batch that is extracted only when it is sent.
 type lazyExcerpt struct {
 	batch   *fastpay.Batch
 	indexes []int // ascending
 }
 
-// Encode returns the bytes of the excerpt.
 func (c *lazyExcerpt) Encode() []byte { return c.batch.Excerpt(c.indexes).Encode() }
 
-// refuse tells the payers' followers of refusals.
+// sendRefusals queues rejections for the payers' subscribers.
 func (f *subscriberSet) sendRefusals(refusals []Refusal) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -176,7 +174,7 @@ func (f *subscriberSet) sendRefusals(refusals []Refusal) {
 	}
 }
 
-// relayVotes tells the followers that want the votes of all members of another one's.
+// relayVotes queues another validator's votes for the subscribers that have requested relaying.
 func (f *subscriberSet) relayVotes(b *fastpay.Batch) {
 	if f.relaying.Load() == 0 || f.held == nil {
 		return
@@ -192,8 +190,7 @@ func (f *subscriberSet) relayVotes(b *fastpay.Batch) {
 	f.sendVotes(b, known, true)
 }
 
-// keep keeps a vote until its payment comes. If there is no room, all others go: sync has
-// them.
+// bufferEarly buffers a vote until its payment arrives. A full buffer is cleared, because sync recovers those votes.
 func (f *subscriberSet) bufferEarly(id fastpay.ID, vote *fastpay.Excerpt) {
 	f.earlyMu.Lock()
 	defer f.earlyMu.Unlock()
@@ -205,7 +202,7 @@ func (f *subscriberSet) bufferEarly(id fastpay.ID, vote *fastpay.Excerpt) {
 	f.earlySize++
 }
 
-// learned tells followers of votes that came before their payments.
+// flushEarly relays the votes that arrived before their payment.
 func (f *subscriberSet) flushEarly(tx *fastpay.Tx) {
 	if f.relaying.Load() == 0 {
 		return
@@ -231,13 +228,12 @@ func (f *subscriberSet) flushEarly(tx *fastpay.Tx) {
 	}
 }
 
-// Tell tells this node's followers of payments that it has just voted for, whose votes
-// those are. Payments stand in any order; those that the votes are not for are passed over.
-// It does not block.
+// Tell pushes this validator's new votes and their payments to subscribed wallets. The payments may be in any order,
+// and any that the batch does not cover are ignored. It does not block.
 func (n *Node) Tell(votes *fastpay.Batch, payments []*fastpay.Tx) {
 	n.subscribers.sendVotes(votes, payments, false)
 }
 
-// TellRefusals tells the followers of the payers of payments that this node does not vote
-// for, now or ever. Each refusal has its Tx. It does not block.
+// TellRefusals pushes this validator's temporary or permanent rejections to the payers' wallets. Each Refusal must have
+// its Tx set. It does not block.
 func (n *Node) TellRefusals(refusals []Refusal) { n.subscribers.sendRefusals(refusals) }

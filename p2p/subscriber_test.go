@@ -8,8 +8,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// TestNewsFitTheirFrame: what waits goes out in messages that the follower takes, in order
-// and all of it.
+// All queued updates are sent in order, in frames within the size limit.
 func TestNewsFitTheirFrame(t *testing.T) {
 	w := NewWorld(t, 1)
 	f := newSubscriberSet(must(newMetrics(nil, RoleValidator, "test")), nil)

@@ -14,26 +14,26 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
-// following is what a wallet wants to be told of, and by whom it is. Safe for concurrent
-// use.
+// subscription holds the accounts that a wallet subscribes to, and the peers that send it updates. It is safe for
+// concurrent use.
 type subscription struct {
-	sink NewsSink // nil: this node is no wallet, and hears everything by gossip
+	sink NewsSink // nil unless this node is a wallet
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	accounts map[common.Address]struct{}
-	list     []common.Address // the accounts in order of time; only appended to
-	relay    bool             // too few members are connected for a quorum: others relay their votes
+	list     []common.Address // accounts in the order added; append-only
+	relay    bool             // request all validators' votes, because no quorum is directly connected
 	sources  map[PeerID]*source
 
-	changed wake.Broadcast // list or relay has
+	changed wake.Broadcast // notified when list or relay changes
 }
 
-// source is a peer that is asked to tell.
+// source is a peer that this wallet subscribes at.
 type source struct {
-	confirmed int // accounts that it tells of; guarded by following.mu
+	confirmed int // number of accounts that it has confirmed; guarded by subscription.mu
 }
 
-// Backoff of follow streams that break again and again.
+// Backoff for follow streams that break repeatedly.
 const (
 	resubscribeMin = 100 * time.Millisecond
 	resubscribeMax = 10 * time.Second
@@ -43,10 +43,9 @@ func newSubscription(sink NewsSink) *subscription {
 	return &subscription{sink: sink, accounts: make(map[common.Address]struct{}), sources: make(map[PeerID]*source)}
 }
 
-// Follow makes every full peer that this node is connected to, now or later, tell it of
-// accounts, beside those that it follows already: their payments, the votes for them and
-// refusals go to its [NewsSink]. What was before is got by sync. At nodes that are no
-// wallets, which hear everything by gossip, it does nothing.
+// Follow subscribes a wallet to more accounts at all full peers that it is connected to, now or later. The accounts'
+// new payments, votes and rejections go to its [NewsSink]; earlier ones must be fetched by sync. Follow does nothing on
+// other nodes, which receive everything by gossip.
 func (n *Node) Follow(accounts ...common.Address) {
 	f := n.subscription
 	if f.sink == nil {
@@ -65,10 +64,10 @@ func (n *Node) Follow(accounts ...common.Address) {
 		n.log.Errorw("too many subscribed accounts: peers send updates only for the first ones", "accounts", many, "most", maxAccounts)
 	}
 	f.changed.Notify()
-	n.changes.Notify() // if these are the first ones, there are streams to be opened
+	n.changes.Notify() // the first accounts cause the streams to be opened
 }
 
-// wants reports whether an account of a payment is followed.
+// matches reports whether the wallet subscribes to the sender or the recipient.
 func (f *subscription) matches(sender, recipient common.Address) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -77,7 +76,7 @@ func (f *subscription) matches(sender, recipient common.Address) bool {
 	return from || to
 }
 
-// told reports whether a peer tells this node of all that it follows.
+// confirmedBy reports whether a peer has confirmed all subscribed accounts.
 func (f *subscription) confirmedBy(id PeerID) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -85,7 +84,7 @@ func (f *subscription) confirmedBy(id PeerID) bool {
 	return len(f.list) == 0 || s != nil && s.confirmed >= min(len(f.list), maxAccounts)
 }
 
-// follow keeps a follow stream to each greeted peer until ctx ends.
+// runSubscriptions keeps a follow stream open to each greeted peer until ctx ends.
 func (n *Node) runSubscriptions(ctx context.Context) {
 	f := n.subscription
 	for {
@@ -113,8 +112,7 @@ func (n *Node) runSubscriptions(ctx context.Context) {
 	}
 }
 
-// reachesQuorum reports whether members that make a quorum are connected, in each joined
-// committee.
+// reachesQuorum reports whether a quorum of validators is connected in every joined committee.
 func (n *Node) reachesQuorum() bool {
 	for _, r := range n.gossip.joined() {
 		weight := uint64(0)
@@ -130,8 +128,8 @@ func (n *Node) reachesQuorum() bool {
 	return true
 }
 
-// keepFollowing has a peer tell this node of its accounts as long as it is connected. A
-// stream that breaks is opened again at once, unless that happens again and again.
+// keepSubscribed keeps a follow stream open to a peer while it is connected. It reopens a broken stream immediately,
+// and backs off if that happens repeatedly.
 func (n *Node) keepSubscribed(ctx context.Context, id PeerID, s *source) {
 	f := n.subscription
 	delay := time.Duration(0)
@@ -144,7 +142,7 @@ func (n *Node) keepSubscribed(ctx context.Context, id PeerID, s *source) {
 		n.changes.Notify()
 		n.log.Debugw("account subscription ended", "peer", id, "err", err)
 		switch {
-		case errors.Is(err, ErrUnsupported): // it is no full peer
+		case errors.Is(err, ErrUnsupported): // not a full peer
 			n.awaitDisconnect(ctx, id)
 			continue
 		case errors.Is(err, wire.ErrMalformed):
@@ -162,10 +160,9 @@ func (n *Node) keepSubscribed(ctx context.Context, id PeerID, s *source) {
 	f.mu.Lock()
 	delete(f.sources, id)
 	f.mu.Unlock()
-	n.changes.Notify() // it may be back already
+	n.changes.Notify() // the peer may have reconnected already
 }
 
-// awaitLeaving returns when a peer is gone, or ctx has ended.
 func (n *Node) awaitDisconnect(ctx context.Context, id PeerID) {
 	for changed := n.changes.Next(); n.roster.isGreeted(id); changed = n.changes.Next() {
 		select {
@@ -176,8 +173,7 @@ func (n *Node) awaitDisconnect(ctx context.Context, id PeerID) {
 	}
 }
 
-// hear asks a peer to tell this node of its accounts and hands what it says to the sink,
-// until the stream breaks or ctx ends.
+// receiveUpdates subscribes at a peer and passes its updates to the sink until the stream breaks or ctx ends.
 func (n *Node) receiveUpdates(ctx context.Context, id PeerID, s *source) error {
 	f := n.subscription
 	ctx, cancel := context.WithCancel(ctx)
@@ -193,7 +189,7 @@ func (n *Node) receiveUpdates(ctx context.Context, id PeerID, s *source) error {
 	defer func() { _ = stream.Reset() }()
 	n.tasks.Go(func() {
 		defer cancel()
-		_ = f.sendAccounts(ctx, stream) // the stream is broken
+		_ = f.sendAccounts(ctx, stream) // a write error cancels ctx, which resets the stream
 	})
 	from, changed := n.info(id), n.changes.Next()
 	reader := newsReader{verify: n.verify, held: n.cfg.Held, matches: f.matches}
@@ -234,7 +230,7 @@ func (n *Node) receiveUpdates(ctx context.Context, id PeerID, s *source) error {
 	}
 }
 
-// hand gives news to the sink. A panic costs the news, not the node.
+// deliver passes an update to the sink. A panic in the sink loses the update but does not crash the node.
 func (n *Node) deliver(from PeerInfo, news News) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -244,7 +240,7 @@ func (n *Node) deliver(from PeerInfo, news News) {
 	n.subscription.sink.News(from, news)
 }
 
-// ask tells a peer which accounts this node follows, and each change of that, until ctx ends.
+// sendAccounts sends the subscribed accounts and the relay flag to a peer, and then every change, until ctx ends.
 func (f *subscription) sendAccounts(ctx context.Context, to io.Writer) error {
 	sent, relayed := 0, false
 	for first := true; ; first = false {

@@ -10,34 +10,32 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// SuccessionRequest asks a peer who has followed a committee.
+// SuccessionRequest requests the committees that come after a given one.
 type SuccessionRequest struct {
-	Committee common.Hash   // the last one that the requester knows
-	Proposals bool          // whether it wants to know what is proposed for its successor
-	Held      []common.Hash // proposals that it has, at most [fastpay.MaxMembers]
+	Committee common.Hash   // the newest committee that the requester knows
+	Proposals bool          // also return the proposals for its successor
+	Held      []common.Hash // proposals that the requester already has, at most [fastpay.MaxMembers]
 }
 
-// SuccessionResponse is what a peer knows of the committees behind another one. Nothing in it was verified.
+// SuccessionResponse holds a peer's data on later committees. It has not been verified.
 type SuccessionResponse struct {
-	Successions [][]byte       // see [fastpay.Succession], each of the one before
-	Proposals   [][]byte       // see [fastpay.Proposal]
-	Chosen      common.Hash    // the proposal that stands, as a member has read it in the chain; zeros: none
-	Start       uint64         // when the chosen committee takes office
-	Words       []fastpay.Word // for the chosen one, by signer
+	Successions [][]byte       // encoded [fastpay.Succession] values, each continuing the previous one
+	Proposals   [][]byte       // encoded [fastpay.Proposal] values
+	Chosen      common.Hash    // the proposal that a validator has seen chosen on the chain; zero if none
+	Start       uint64         // when the chosen committee becomes active
+	Words       []fastpay.Word // succession votes for the chosen proposal, by signer
 }
 
-// SuccessionResponder answers such requests. It must not block.
+// SuccessionResponder serves succession requests. It must not block.
 type SuccessionResponder interface {
 	Successors(req SuccessionRequest) SuccessionResponse
 }
 
-// successionRate is per peer: while a successor takes office everybody asks a few times a second.
+// successionRate limits each peer. During a committee change, all peers poll a few times a second.
 var successionRate = Rate{PerSecond: 10, Burst: 40}
 
-// successionTimeout bounds a request.
 const successionTimeout = 10 * time.Second
 
-// successionRequestBody is the RLP form of a request.
 type successionRequestBody struct {
 	Committee common.Hash
 	Proposals bool
@@ -56,8 +54,8 @@ type successionResponseBody struct {
 	Further     extensionFields `rlp:"tail"`
 }
 
-// Successors asks a connected peer who has followed a committee. The error wraps one of the Err… values of
-// requests or the context's error: [ErrUnsupported] if the peer's version knows no successions.
+// Successors requests later committees from a connected peer. The error wraps one of the request errors or the
+// context's error. It is [ErrUnsupported] if the peer's version does not support successions.
 func (n *Node) Successors(ctx context.Context, from PeerID, req SuccessionRequest) (SuccessionResponse, error) {
 	data, err := wire.Succession.Call(ctx, n.host, from, successionTimeout, wire.Encode(&successionRequestBody{Committee: req.Committee, Proposals: req.Proposals, Held: req.Held}))
 	if err != nil {
@@ -70,7 +68,6 @@ func (n *Node) Successors(ctx context.Context, from PeerID, req SuccessionReques
 	return SuccessionResponse{b.Successions, b.Proposals, b.Chosen, b.Start, b.Words}, nil
 }
 
-// successionsService answers such requests.
 func (n *Node) successionsService() *wire.Service {
 	return &wire.Service{
 		Protocol: wire.Succession, Limiter: successionRate.limiter(), Timeout: successionTimeout,
@@ -84,7 +81,8 @@ func (n *Node) successionsService() *wire.Service {
 	}
 }
 
-// answerSuccessors tells as much as fits, successions first: who gets some asks again for what is behind them.
+// answerSuccessors encodes as much as fits into a response, successions first. The requester fetches the rest with its
+// next request.
 func (n *Node) answerSuccessors(req *successionRequestBody) []byte {
 	resp := n.cfg.Successions.Successors(SuccessionRequest{req.Committee, req.Proposals, req.Held})
 	b := successionResponseBody{Chosen: resp.Chosen, Start: resp.Start, Words: resp.Words}
@@ -107,8 +105,8 @@ func (n *Node) answerSuccessors(req *successionRequestBody) []byte {
 }
 
 const (
-	// successionOverhead bounds the bytes of a response beside its lists' contents.
+	// successionOverhead is an upper bound on the size of a response without the contents of its lists.
 	successionOverhead = 256
-	// wordOverhead bounds the bytes of a word beside its signature: an index and headers.
+	// voteOverhead is an upper bound on the size of a succession vote without its signature.
 	voteOverhead = 16
 )

@@ -10,113 +10,106 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// SyncKind says what a sync request asks for.
+// SyncKind is the type of a sync request.
 type SyncKind uint8
 
 const (
-	// SyncIDs asks for payments by tx id.
+	// SyncIDs requests payments by tx id.
 	SyncIDs SyncKind = 1
-	// SyncLane asks for a lane's payments from a slot on, ascending.
+	// SyncLane requests a lane's payments in ascending order, starting at a slot.
 	SyncLane SyncKind = 2
-	// SyncAccount asks for the payments an account sent or received.
+	// SyncAccount requests the payments that an account sent or received.
 	SyncAccount SyncKind = 3
-	// SyncSince asks for what the responder learned after a cursor. The request
-	// may wait until there is something.
+	// SyncSince requests the payments that changed at the responder after a cursor. The request may wait for a change.
 	SyncSince SyncKind = 4
-	// SyncDigests asks for one digest per bucket of lanes.
+	// SyncDigests requests one digest per bucket of lanes.
 	SyncDigests SyncKind = 5
-	// SyncBucket asks for the payments of one bucket of lanes.
+	// SyncBucket requests the payments in one bucket of lanes.
 	SyncBucket SyncKind = 6
-	// SyncNames asks for the names of payments: those of some accounts, or all. What the
-	// requester lacks it then asks for by id.
+	// SyncNames requests the ids and states of payments (see [SyncName]), for some accounts or for all. The requester
+	// then fetches the missing payments by id.
 	SyncNames SyncKind = 7
-	// SyncBucketNames asks for the names of the payments in some buckets of lanes.
+	// SyncBucketNames requests the ids and states of the payments in some buckets of lanes.
 	SyncBucketNames SyncKind = 8
 )
 
 // Limits of the sync stream (section 3).
 const (
-	// MaxSyncItems bounds ids of a request and items of a response. 256 payments
-	// with a quorum's certificates of a small committee fill about half of
-	// MaxSyncBytes.
+	// MaxSyncItems limits the ids in a request and the items in a response. With a small committee, 256 certified
+	// payments take about half of MaxSyncBytes.
 	MaxSyncItems = 256
-	// MaxSyncBytes bounds an encoded response, so that the streams a node serves at
-	// once hold a few hundred MiB at the very worst.
+	// MaxSyncBytes limits an encoded response, so that all concurrent sync streams of a node hold a few hundred MiB at
+	// worst.
 	MaxSyncBytes = wire.MaxSyncBytes
-	// MaxSyncCursor bounds a cursor, which is opaque to all but its maker: a few
-	// integers or a database key fit.
+	// MaxSyncCursor limits a cursor, which is opaque to the requester. It fits a few integers or a database key.
 	MaxSyncCursor = 64
-	// MaxSyncWait bounds how long a SyncSince request may wait. Longer, and a
-	// middlebox forgets the connection.
+	// MaxSyncWait limits how long a SyncSince request may wait. Middleboxes drop connections that are idle for longer.
 	MaxSyncWait = 30 * time.Second
-	// SyncBuckets is the number of digests in an answer to SyncDigests: lanes are
-	// put into buckets by the first byte of their id.
+	// SyncBuckets is the number of digests in a response to SyncDigests. The first byte of a lane's id selects its
+	// bucket.
 	SyncBuckets = 256
-	// MaxSyncNames bounds the names of a response, of 33 bytes each.
+	// MaxSyncNames limits the names in a response. Each takes 33 bytes.
 	MaxSyncNames = 8192
-	// MaxSyncAccounts bounds the accounts of a request.
+	// MaxSyncAccounts limits the accounts in a request.
 	MaxSyncAccounts = 512
 )
 
-// SyncRequest asks a peer for what it has verified. A field that its Kind does not
-// name must be zero.
+// SyncRequest requests verified payments and votes from a peer. Fields that do not apply to its Kind must be zero.
 type SyncRequest struct {
 	Kind    SyncKind
 	IDs     []fastpay.ID   // SyncIDs: 1 to MaxSyncItems tx ids
 	Lane    common.Hash    // SyncLane: the lane's id
-	FromSeq uint64         // SyncLane: the first slot wanted
+	FromSeq uint64         // SyncLane: the first slot to return
 	Account common.Address // SyncAccount
-	Cursor  []byte         // all kinds with a Limit but SyncLane: where the last answer ended; empty for the beginning
-	Limit   int            // all kinds but SyncIDs and SyncDigests: most items wanted, 1 to MaxSyncItems, or names, 1 to MaxSyncNames
-	Wait    time.Duration  // SyncSince: how long to wait for something new, in whole seconds up to MaxSyncWait
-	Bucket  uint8          // SyncBucket: the first byte of the lane ids wanted
+	Cursor  []byte         // kinds with a Limit, except SyncLane: Next of the previous response; empty to start
+	Limit   int            // all kinds except SyncIDs and SyncDigests: 1 to MaxSyncItems items, or 1 to MaxSyncNames names
+	Wait    time.Duration  // SyncSince: how long to wait for a change, in whole seconds up to MaxSyncWait
+	Bucket  uint8          // SyncBucket: the first byte of the lane ids
 
-	Accounts []common.Address // SyncNames: whose payments, at most MaxSyncAccounts; none: everybody's
-	Buckets  []uint8          // SyncBucketNames: the first bytes of the lane ids wanted, strictly ascending
+	Accounts []common.Address // SyncNames: at most MaxSyncAccounts; empty for all accounts
+	Buckets  []uint8          // SyncBucketNames: the first bytes of the lane ids, strictly ascending
 }
 
-// SyncResponse is a peer's answer.
+// SyncResponse is the response to a [SyncRequest].
 type SyncResponse struct {
 	Items   []SyncItem
-	Next    []byte        // cursor behind the last item; empty if the kind has none
-	More    bool          // there is more behind Next, or behind the last slot, at once
-	Digests []common.Hash // SyncDigests: SyncBuckets of them; else none
-	Names   []SyncName    // SyncNames, SyncBucketNames; else none
+	Next    []byte        // cursor after the last item; empty if the kind has no cursor
+	More    bool          // more items are available now, after Next or after the last slot
+	Digests []common.Hash // SyncDigests only: SyncBuckets digests
+	Names   []SyncName    // SyncNames and SyncBucketNames only
 
-	// Dropped counts what [Node.Sync] left out of the answer: payments and
-	// certificates that did not verify here, or were not asked for.
+	// Dropped counts the payments and certificates that [Node.Sync] removed because they were invalid or not requested.
 	Dropped int
 }
 
-// SyncItem is a payment with what the responder holds about it.
+// SyncItem is a payment with the responder's votes, rejections and stage for it.
 type SyncItem struct {
 	Tx           *fastpay.Tx
 	Certificates []*fastpay.Certificate
-	Rejects      []fastpay.Reject // of the responder itself, at most 16: nobody's evidence
-	Stage        fastpay.Stage    // as the responder derives it: a hint, never a proof
+	Rejects      []fastpay.Reject // the responder's own rejections, at most 16; they prove nothing
+	Stage        fastpay.Stage    // the responder's view: a hint, never a proof
 }
 
-// SyncName names a payment that the responder holds, and says how much of it.
+// SyncName is the id and state of a payment that the responder holds.
 type SyncName struct {
 	ID    fastpay.ID
 	State SyncState
 }
 
-// SyncState says what a responder holds of a payment. Bits that this version does not know
-// mean nothing to it.
+// SyncState is a bit set that describes a payment at the responder. Unknown bits are ignored.
 type SyncState uint8
 
 const (
-	// SyncCertified: a QC is held.
+	// SyncCertified means that the responder holds the payment's QC.
 	SyncCertified SyncState = 1
-	// SyncFinal: it is final on the chain.
+	// SyncFinal means that the payment is final on the chain.
 	SyncFinal SyncState = 2
 )
 
-// named reports whether the answer to a kind has names instead of items.
+// returnsNames reports whether the response has names instead of items.
 func (k SyncKind) returnsNames() bool { return k == SyncNames || k == SyncBucketNames }
 
-// check reports the first thing in r that the protocol does not allow.
+// check returns an error for the first violation of the protocol in r.
 func (r *SyncRequest) check() error {
 	if r.Kind < SyncIDs || r.Kind > SyncBucketNames {
 		return fmt.Errorf("sync request of kind %d is unknown", r.Kind)
@@ -142,7 +135,7 @@ func (r *SyncRequest) check() error {
 	return r.checkUnused()
 }
 
-// ascend reports whether there are buckets, and each is above the one before.
+// ascending reports whether buckets is non-empty and strictly ascending.
 func ascending(buckets []uint8) bool {
 	for i := 1; i < len(buckets); i++ {
 		if buckets[i-1] >= buckets[i] {
@@ -152,7 +145,7 @@ func ascending(buckets []uint8) bool {
 	return len(buckets) > 0
 }
 
-// checkUnused makes sure that there is one form of each request.
+// checkUnused rejects fields that do not apply to the kind, so that each request has one encoding.
 func (r *SyncRequest) checkUnused() error {
 	cursor := r.Kind == SyncAccount || r.Kind == SyncSince || r.Kind == SyncBucket || r.Kind.returnsNames()
 	for _, f := range []struct {
@@ -178,7 +171,6 @@ func (r *SyncRequest) checkUnused() error {
 	return nil
 }
 
-// most is the number of items an answer may have.
 func (r *SyncRequest) maxItems() int {
 	switch r.Kind {
 	case SyncIDs:
@@ -190,7 +182,7 @@ func (r *SyncRequest) maxItems() int {
 	}
 }
 
-// wants reports whether tx answers r.
+// matches reports whether tx is a valid item of the response to r.
 func (r *SyncRequest) matches(tx *fastpay.Tx) bool {
 	switch r.Kind {
 	case SyncIDs:
@@ -206,7 +198,7 @@ func (r *SyncRequest) matches(tx *fastpay.Tx) bool {
 	}
 }
 
-// String names the kind as metrics do.
+// String returns the kind's metric label.
 func (k SyncKind) String() string {
 	switch k {
 	case SyncIDs:

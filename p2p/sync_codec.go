@@ -11,10 +11,9 @@ import (
 )
 
 const (
-	// maxSyncRejects bounds the refusals of one item: a responder refuses a payment
-	// for one reason at a time.
+	// maxSyncRejects limits the rejections of one item. A responder has only one reason at a time.
 	maxSyncRejects = 16
-	// maxStage bounds the name of a stage, in bytes; the longest one has 14.
+	// maxStage limits the name of a stage, in bytes. The longest has 14.
 	maxStage = 16
 )
 
@@ -35,7 +34,7 @@ type syncRequestBody struct {
 	Further     extensionFields `rlp:"tail"`
 }
 
-// encode returns the request's bytes. r has been checked.
+// encode encodes a request that has passed check.
 func (r *SyncRequest) encode() []byte {
 	return wire.Encode(&syncRequestBody{
 		Kind: uint8(r.Kind), IDs: r.IDs, Lane: r.Lane, FromSeq: r.FromSeq, Account: r.Account,
@@ -44,8 +43,8 @@ func (r *SyncRequest) encode() []byte {
 	})
 }
 
-// decodeSyncRequest reads and checks a request. The error wraps errFrame, or errUnknownKind
-// for a kind that only later versions have.
+// decodeSyncRequest decodes and validates a request. The error wraps wire.ErrMalformed, or wire.ErrNewerKind for a kind
+// that only later versions support.
 func decodeSyncRequest(data []byte) (SyncRequest, error) {
 	if fields, _, err := rlp.SplitList(data); err == nil {
 		if kind, _, err := rlp.SplitUint64(fields); err == nil && kind > uint64(SyncBucketNames) {
@@ -70,9 +69,8 @@ func decodeSyncRequest(data []byte) (SyncRequest, error) {
 	return r, nil
 }
 
-// syncResponseBody is the RLP form of a SyncResponse:
-// [[item …], next_cursor, more, [digest32 …], names]. Names are one string of nameBytes a
-// payment.
+// syncResponseBody is the RLP form of a SyncResponse: [[item …], next_cursor, more, [digest32 …], names]. names is one
+// string with nameBytes per payment.
 type syncResponseBody struct {
 	Items   rlp.RawValue
 	Next    []byte
@@ -82,7 +80,7 @@ type syncResponseBody struct {
 	Further extensionFields `rlp:"tail"`
 }
 
-// nameBytes is the length of a name on the wire: a tx id and a state.
+// nameBytes is the encoded size of a SyncName: a tx id and a state.
 const nameBytes = 33
 
 func encodeNames(names []SyncName) []byte {
@@ -93,7 +91,6 @@ func encodeNames(names []SyncName) []byte {
 	return b
 }
 
-// decodeNames reads at most limit names.
 func decodeNames(b []byte, limit int) ([]SyncName, error) {
 	if len(b)%nameBytes != 0 || len(b) > nameBytes*limit {
 		return nil, fmt.Errorf("%w: sync response has %d bytes of names, must have at most %d whole names", wire.ErrMalformed, len(b), limit)
@@ -116,7 +113,6 @@ type syncItemBody struct {
 	Further      extensionFields `rlp:"tail"`
 }
 
-// encode returns the item's bytes.
 func (i *SyncItem) encode() []byte {
 	certificates := make([]rlp.RawValue, len(i.Certificates))
 	for n, c := range i.Certificates {
@@ -131,13 +127,11 @@ func (i *SyncItem) encode() []byte {
 	})
 }
 
-// syncOverhead bounds the bytes of a response beside its items, in an answer with
-// items: lists' headers and a cursor.
+// syncOverhead is an upper bound on the list headers and the cursor of a response with items.
 const syncOverhead = 128
 
-// FitSync returns how many of the items, from the first one on, fit into one
-// response. A responder sends no more of them and sets its cursor behind the last
-// one sent.
+// FitSync returns how many leading items fit into one response. A responder sends only those, and sets its cursor after
+// the last one.
 func FitSync(items []SyncItem) int {
 	size := syncOverhead
 	for n := range items {
@@ -149,8 +143,7 @@ func FitSync(items []SyncItem) int {
 	return len(items)
 }
 
-// encode returns the response's bytes, or an error if it breaks a limit: a fault
-// of the role that made it.
+// encode encodes the response. It fails if the Responder has exceeded a limit.
 func (r *SyncResponse) encode() ([]byte, error) {
 	if len(r.Items) > MaxSyncItems || len(r.Next) > MaxSyncCursor || len(r.Names) > MaxSyncNames {
 		return nil, fmt.Errorf("sync response has %d items, %d names and a cursor of %d bytes: the limits are %d, %d and %d",
@@ -170,9 +163,8 @@ func (r *SyncResponse) encode() ([]byte, error) {
 	return data, nil
 }
 
-// decodeSyncResponse reads the answer to req and verifies what is in it. Parts
-// that do not verify, or were not asked for, are left out and counted; the error,
-// which wraps errFrame, is for an answer that is none.
+// decodeSyncResponse decodes and verifies the response to req. It drops and counts payments and votes that are invalid
+// or were not requested. An error wraps wire.ErrMalformed.
 func decodeSyncResponse(v *verifier, data []byte, req *SyncRequest) (SyncResponse, error) {
 	var b syncResponseBody
 	if err := wire.Decode("sync response", data, &b); err != nil {
@@ -211,8 +203,7 @@ func decodeSyncResponse(v *verifier, data []byte, req *SyncRequest) (SyncRespons
 	return resp, nil
 }
 
-// decodeSyncItem reads one item. Its Tx is nil if the payment did not verify or
-// was not asked for.
+// decodeSyncItem decodes one item. Its Tx is nil if the payment is invalid or was not requested.
 func decodeSyncItem(v *verifier, raw []byte, req *SyncRequest) (item SyncItem, dropped int, err error) {
 	var b syncItemBody
 	if err := wire.Decode("sync item", raw, &b); err != nil {

@@ -7,10 +7,9 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 )
 
-// Sync asks a connected peer for what it has verified. Payments and certificates in
-// the answer have been verified here, and only those that were asked for are in it:
-// SyncResponse.Dropped counts the others. The error wraps one of the Err… values of
-// requests or the context's error.
+// Sync sends a sync request to a connected peer. The response contains only verified payments and certificates that
+// match the request; SyncResponse.Dropped counts the others. The error wraps one of the request errors (such as
+// [ErrNotConnected]) or the context's error.
 func (n *Node) Sync(ctx context.Context, from PeerID, req SyncRequest) (SyncResponse, error) {
 	resp, err := n.sync(ctx, from, &req)
 	n.metrics.syncSent.WithLabelValues(req.Kind.String(), wire.CallResult(err)).Inc()
@@ -40,7 +39,6 @@ func (n *Node) sync(ctx context.Context, from PeerID, req *SyncRequest) (SyncRes
 	return resp, nil
 }
 
-// syncService answers sync requests.
 func (n *Node) syncService() *wire.Service {
 	return &wire.Service{
 		Protocol: wire.Sync, Limiter: n.cfg.Limits.SyncRate.limiter(), Timeout: n.cfg.Limits.SyncTimeout,
@@ -57,7 +55,6 @@ func (n *Node) syncService() *wire.Service {
 	}
 }
 
-// answerSync asks the role.
 func (n *Node) answerSync(ctx context.Context, from PeerID, req SyncRequest) ([]byte, error) {
 	resp, err := n.cfg.Responder.Sync(ctx, from, req)
 	if err != nil {

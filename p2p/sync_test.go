@@ -16,7 +16,7 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// goodSyncRequests has one request of each kind with every field that it may use.
+// goodSyncRequests returns one request of each kind, with every allowed field set.
 func goodSyncRequests() []SyncRequest {
 	cursor := bytes.Repeat([]byte{3}, MaxSyncCursor)
 	return []SyncRequest{
@@ -44,7 +44,7 @@ func TestSyncRequests(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", want.Kind, err)
 		}
-		// RLP does not tell nil from empty.
+		// RLP does not distinguish nil from empty.
 		if got.Cursor = append([]byte(nil), got.Cursor...); len(got.IDs) == 0 {
 			got.IDs = nil
 		}
@@ -97,7 +97,7 @@ func TestSyncRequestsRefused(t *testing.T) {
 			t.Errorf("%s passes", name)
 		}
 		if r.Limit < 0 || r.Wait < 0 || r.Wait%time.Second != 0 {
-			continue // has no wire form
+			continue // cannot be encoded
 		}
 		want := wire.ErrMalformed
 		if r.Kind > SyncBucketNames {
@@ -118,14 +118,14 @@ func FuzzSyncRequest(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// What a later version adds behind the known fields is passed over.
+		// Trailing fields from a later version are ignored.
 		if again, err := decodeSyncRequest(r.encode()); err != nil || !reflect.DeepEqual(again, r) {
 			t.Errorf("%x means %+v, and written again %+v, %v", data, r, again, err)
 		}
 	})
 }
 
-// syncItems returns n items, each with the certificates of all members.
+// syncItems returns n items, each with the certificates of all validators.
 func syncItems(w *World, n int) []SyncItem {
 	items := make([]SyncItem, n)
 	for i := range items {
@@ -183,8 +183,8 @@ func TestSyncResponses(t *testing.T) {
 	}
 }
 
-// TestLargestQCFitsIntoAnAnswer: the votes of the largest committee, whose QC no
-// gossip payload can hold, fit into one item with all that may stand beside them.
+// The largest committee's QC does not fit into a gossip message. Its votes must fit into one sync item, together with
+// the maximum of rejections.
 func TestLargestQCFitsIntoAnAnswer(t *testing.T) {
 	w := NewWorld(t, fastpay.MaxMembers)
 	tx := w.Tx(w.Now, 0, 0)
@@ -228,7 +228,7 @@ func TestLargestQCFitsIntoAnAnswer(t *testing.T) {
 	}
 }
 
-// TestSyncDrops: what a peer sends beside the right answer costs only itself.
+// Invalid or unrequested items are dropped without affecting the rest of a response.
 func TestSyncDrops(t *testing.T) {
 	w, foreign := NewWorld(t, 2), newWorld(t, 2, 99)
 	a, b := syncItems(w, 2)[0], syncItems(w, 2)[1]

@@ -15,55 +15,53 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Heard is a gossip message as this node met it: its first copy, whatever became of
-// it, or what the node published itself.
+// Heard is a gossip message that this node published, or the first copy of one that it received, whether valid or not.
 type Heard struct {
 	At        time.Time
-	Topic     string // its name
+	Topic     string // full topic name
 	Kind      string // as in [TopicInfo]
 	Committee common.Hash
 	ID        [gossip.MessageIDLen]byte
-	From      PeerID          // the neighbour that sent it; the node itself if Own
-	Own       bool            // published here
-	Data      []byte          // the value in it, as it came: nobody vouches for it; not to be changed
-	Verdict   fastpay.Verdict // what became of it
-	Problem   error           // why it was not forwarded; nil with an accepted one
-	Dropped   uint64          // messages that the reader missed before this one, being slow
+	From      PeerID          // the peer that sent it; this node if Own is set
+	Own       bool            // published by this node
+	Data      []byte          // the raw value, which may be invalid; do not modify it
+	Verdict   fastpay.Verdict // result of validation
+	Problem   error           // why it was not accepted; nil if it was
+	Dropped   uint64          // messages dropped before this one because the reader was slow
 }
 
 const (
-	// maxTails bounds the readers of a node: they are people at terminals.
+	// maxTails limits a node's readers, which are operators at terminals.
 	maxTails = 8
-	// tailMessages and tailBytes bound what waits for one reader: some seconds of a
-	// busy network's small messages, or a burst of the largest.
+	// tailMessages and tailBytes limit one reader's queue to a few seconds of small messages on a busy network, or a
+	// burst of the largest.
 	tailMessages = 2048
 	tailBytes    = 16 * fastpay.MaxMessageSize
 )
 
-// ErrTooManyTails says that a node's gossip is read by as many as it allows.
+// ErrTooManyTails means that a node already has the maximum number of gossip readers.
 var ErrTooManyTails = errors.New("too many gossip readers")
 
-// Tail is one reader's queue of what a node hears. Safe for concurrent use.
+// Tail is one reader's queue of a node's gossip messages. It is safe for concurrent use.
 type Tail struct {
 	gossip *gossipRouter
 	added  wake.Broadcast
 
 	mu      sync.Mutex
 	waiting []Heard // guarded by mu
-	bytes   int     // of waiting; guarded by mu
-	dropped uint64  // since the last message that was queued; guarded by mu
+	bytes   int     // total size of waiting; guarded by mu
+	dropped uint64  // since the last queued message; guarded by mu
 }
 
-// tails are a node's readers. Without one, a message costs an atomic load.
+// tails holds a node's readers. Without a reader, a message costs one atomic load.
 type tails struct {
 	mu   sync.Mutex
-	open atomic.Pointer[[]*Tail] // replaced, never changed; written under mu
+	open atomic.Pointer[[]*Tail] // replaced under mu, never modified
 }
 
-// Tail begins to queue the messages that the node hears from now on, duplicates
-// aside. What a slow reader has no room for is dropped and counted, and gossip does
-// not wait. The caller closes it. The error is [ErrTooManyTails]. A wallet, which hears
-// nothing of others' payments, subscribes to them as long as it has a tail.
+// Tail starts queueing the node's gossip messages, except duplicates. If the reader is slow, messages are dropped and
+// counted; gossip never waits. A wallet subscribes to all payments and votes while it has a Tail. The caller must close
+// the Tail. The error wraps [ErrTooManyTails] if there are too many.
 func (n *Node) Tail() (*Tail, error) {
 	t := &Tail{gossip: n.gossip}
 	if !n.gossip.tails.add(t) {
@@ -76,7 +74,7 @@ func (n *Node) Tail() (*Tail, error) {
 	return t, nil
 }
 
-// Close ends the queue. More than once is no error.
+// Close stops queueing messages. It is idempotent.
 func (t *Tail) Close() {
 	t.gossip.tails.remove(t)
 	if err := t.gossip.updateRelays(); err != nil {
@@ -84,7 +82,7 @@ func (t *Tail) Close() {
 	}
 }
 
-// add reports false if there are too many readers.
+// add registers a reader, or returns false if there are too many.
 func (s *tails) add(t *Tail) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,8 +102,7 @@ func (s *tails) remove(t *Tail) {
 	s.open.Store(&readers)
 }
 
-// Next returns the oldest message that waits, and waits for one if none does. The
-// error is that of ctx.
+// Next returns the oldest queued message. It blocks until there is one or ctx ends.
 func (t *Tail) Next(ctx context.Context) (Heard, error) {
 	for {
 		added := t.added.Next()
@@ -127,13 +124,13 @@ func (t *Tail) take() (h Heard, ok bool) {
 		return Heard{}, false
 	}
 	h = t.waiting[0]
-	t.waiting[0] = Heard{} // lets go of its data
+	t.waiting[0] = Heard{} // releases its data
 	t.waiting = t.waiting[1:]
 	t.bytes -= len(h.Data)
 	return h, true
 }
 
-// put queues a message, or counts it if there is no room.
+// put queues a message, or counts it as dropped if the queue is full.
 func (t *Tail) put(h Heard) {
 	t.mu.Lock()
 	fits := len(t.waiting) < tailMessages && t.bytes+len(h.Data) <= tailBytes
@@ -157,7 +154,7 @@ func (s *tails) readers() []*Tail {
 	return nil
 }
 
-// tell queues a message for every reader.
+// publish queues a message for every reader. It calls heard only if there is a reader.
 func (s *tails) publish(heard func() Heard) {
 	readers := s.readers()
 	if len(readers) == 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// What a slow reader has no room for is dropped, the newest first, and counted with the
-// next message; gossip and other readers go on.
+// When a slow reader's queue is full, new messages are dropped, and the next message carries their count. Gossip is not
+// affected.
 func TestTailOfASlowReader(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
@@ -44,7 +44,7 @@ func TestTailOfASlowReader(t *testing.T) {
 	})
 }
 
-// isHead reports whether a message is member 0's head of a height.
+// isHead reports whether a message is the Head for a height.
 func isHead(w *p2p.World, h p2p.Heard, height int) bool {
 	head, err := w.Rules.ParseHead(h.Data)
 	return err == nil && head.View().Height == uint64(height)

@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// next reads a tail.
+// next returns the next message of a tail.
 func (s *simulation) next(tail *p2p.Tail) p2p.Heard {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), 10*time.Second)
@@ -31,7 +31,7 @@ func (s *simulation) tail(a *testNode) *p2p.Tail {
 	return tail
 }
 
-// A tail has each message once, with what became of it, and those of the node itself.
+// A tail has each message once with its verdict, including the node's own messages.
 func TestTailOfGossip(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
@@ -56,20 +56,20 @@ func TestTailOfGossip(t *testing.T) {
 				s.Errorf("heard %+v", h)
 			}
 		}
-		// What is rejected is heard, with why.
+		// Rejected messages are included, with the reason.
 		if err := client.PublishRaw(ctx, w.Now.ID(), "cert", []byte("junk")); err != nil {
 			s.Fatal(err)
 		}
 		if h := s.next(others); h.Kind != "cert" || h.Verdict != fastpay.VerdictReject || !errors.Is(h.Problem, fastpay.InvalidFormat) || string(h.Data) != "junk" {
 			s.Errorf("heard %+v", h)
 		}
-		time.Sleep(3 * time.Second) // duplicates, too
+		time.Sleep(3 * time.Second) // long enough for duplicates
 		waiting, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		if h, err := others.Next(waiting); !errors.Is(err, context.DeadlineExceeded) {
 			s.Errorf("heard %+v, %v, want nothing more", h, err)
 		}
-		// The neighbour's score says what it did.
+		// The sender's score reflects the rejected message.
 		s.until("inspected", time.Minute, func() bool { return score(all[0], client.ID()).Invalid["cert"] > 0 })
 		if got := score(all[0], client.ID()); got.Score >= 0 || got.Standing != 0 || len(got.Invalid) != 1 {
 			s.Errorf("the sender of junk has %+v", got)
@@ -80,7 +80,7 @@ func TestTailOfGossip(t *testing.T) {
 	})
 }
 
-// TestScoresComeWhenTheirListSays: those of connected peers, ten seconds after the start, and none for who is alone.
+// Scores of connected peers appear ten seconds after the start. A node without peers has none.
 func TestScoresComeWhenTheirListSays(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all, alone := s.startAll(), s.start("c0", -1, func(c *p2p.Config) { c.Members = nil })
@@ -97,7 +97,7 @@ func TestScoresComeWhenTheirListSays(t *testing.T) {
 	})
 }
 
-// score is what a node thinks of a neighbour.
+// score returns a node's score for a peer.
 func score(a *testNode, id p2p.PeerID) p2p.ScoreInfo {
 	for _, s := range a.Scores() {
 		if s.ID == id {
@@ -107,7 +107,7 @@ func score(a *testNode, id p2p.PeerID) p2p.ScoreInfo {
 	return p2p.ScoreInfo{}
 }
 
-// Readers are few, and one that closes makes room for another.
+// The number of readers is limited, and closing one frees its slot.
 func TestTailsAreFew(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		node := s.startAll()[0]

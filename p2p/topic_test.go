@@ -60,15 +60,14 @@ func TestMessageID(t *testing.T) {
 	}
 }
 
-// FuzzMessageID: different messages have different ids, wherever the border between
-// topic and data lies.
+// Different messages have different ids, wherever the boundary between topic and data lies.
 func FuzzMessageID(f *testing.F) {
 	f.Add("ab", []byte("c"), "a", []byte("bc"))
 	f.Add("a", []byte("x"), "b", []byte("x"))
 	f.Add("", []byte{}, "", []byte{0})
 	f.Fuzz(func(t *testing.T, topic1 string, data1 []byte, topic2 string, data2 []byte) {
 		if len(topic1) > 255 || len(topic2) > 255 {
-			return // no topic of ours is that long
+			return // Allegro's topics are shorter
 		}
 		same := topic1 == topic2 && string(data1) == string(data2)
 		id1, id2 := gossip.MessageID(message(topic1, data1)), gossip.MessageID(message(topic2, data2))

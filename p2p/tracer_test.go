@@ -25,7 +25,7 @@ func value(t *testing.T, m prometheus.Metric) float64 {
 	return out.GetCounter().GetValue() + out.GetGauge().GetValue()
 }
 
-// TestTracerKnowsTheMesh: also where pubsub does not say that a peer left it.
+// The tracer's mesh stays correct even when pubsub does not report a prune.
 func TestTracerKnowsTheMesh(t *testing.T) {
 	m := must(newMetrics(nil, RoleClient, "test"))
 	changes := 0
@@ -73,8 +73,8 @@ func TestTracerKnowsTheMesh(t *testing.T) {
 	}
 }
 
-// gossiped are the series of a registry that count what became of gossip, by name and label
-// values; of a histogram how often it was observed.
+// gossipSeries returns a registry's non-zero gossip series by name and label values. For a histogram it returns the
+// count.
 func gossipSeries(t *testing.T, registry *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := registry.Gather()
@@ -96,8 +96,7 @@ func gossipSeries(t *testing.T, registry *prometheus.Registry) map[string]float6
 	return all
 }
 
-// TestTracerCounts: whatever pubsub says of a message or an RPC moves its own series, of the
-// kind of its topic, and no other one.
+// Each pubsub event changes only its own series, for the kind of its topic.
 func TestTracerCounts(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	m := must(newMetrics(registry, RoleClient, "test"))
@@ -110,7 +109,7 @@ func TestTracerCounts(t *testing.T) {
 	for kind := range gossip.Kind(gossip.Kinds) {
 		topic, own := gossip.TopicName(common.Hash{1}, kind), float64(kind+1)
 		n += own
-		for range kind + 1 { // no two kinds count the same
+		for range kind + 1 { // so that each kind has a different count
 			tr.ValidateMessage(msg(topic))
 			tr.DeliverMessage(msg(topic))
 			tr.DuplicateMessage(msg(topic))
@@ -128,7 +127,7 @@ func TestTracerCounts(t *testing.T) {
 		}
 		want["allegro_gossip_messages_total rejected "+kind.String()] = 8 * own
 		want["allegro_gossip_duplicate_delay_seconds "+kind.String()] = own
-		for _, code := range []string{ // the validator counts what failed, with its code
+		for _, code := range []string{ // the topic validator counts failed validations with their code
 			"blacklisted_peer", "blacklisted_source", "missing_signature", "unexpected_signature", "unexpected_auth_info",
 			"invalid_signature", "self_originated_message",
 		} {
@@ -142,7 +141,7 @@ func TestTracerCounts(t *testing.T) {
 		tr.UndeliverableMessage(msg(foreign))
 	}
 	late := msg(gossip.TopicName(common.Hash{1}, gossip.Tx))
-	late.ID = "9876543210" // whose first copy is forgotten: how late it is nobody knows
+	late.ID = "9876543210" // its first copy is not remembered, so its delay is unknown
 	tr.DuplicateMessage(late)
 	want["allegro_gossip_messages_total duplicate tx"]++
 
@@ -151,7 +150,7 @@ func TestTracerCounts(t *testing.T) {
 	size := float64(proto.Size(&rpc.RPC))
 	tr.ThrottlePeer("a")
 	tr.RecvRPC(rpc)
-	tr.SendRPC(rpc, "a") // queued, which counts nothing
+	tr.SendRPC(rpc, "a") // only queued, so not counted
 	tr.SendRPCCompleted(rpc, "a", time.Second)
 	tr.SendRPCCompleted(rpc, "b", time.Second)
 	for range 3 {

@@ -12,13 +12,12 @@ import (
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
 
-// ownMessage marks what this node publishes: the role made it from verified values,
-// so that it is neither verified again nor shown to the sink, whose state would call
-// it known.
+// ownMessage marks a message that this node publishes. The role built it from verified values, so it is not verified
+// again. It is not passed to the sink either, which would report it as known.
 type ownMessage struct{}
 
-// validator returns the function that decides on a topic's messages before they are
-// forwarded. It runs on pubsub's validation workers.
+// validator returns the function that validates a topic's messages before they are forwarded. It runs on pubsub's
+// validation workers.
 func (g *gossipRouter) validator(r *committeeTopics, kind gossip.Kind) pubsub.ValidatorEx {
 	m := &g.metrics.gossip.Topics[kind]
 	return func(ctx context.Context, from PeerID, msg *pubsub.Message) pubsub.ValidationResult {
@@ -30,7 +29,7 @@ func (g *gossipRouter) validator(r *committeeTopics, kind gossip.Kind) pubsub.Va
 		origin, err := g.check(r.committee, kind, from, msg.GetData())
 		m.Validation.Observe(time.Since(began).Seconds())
 		if ctx.Err() != nil {
-			return pubsub.ValidationIgnore // the node stops: its answer is no judgement
+			return pubsub.ValidationIgnore // the node is stopping, so err may not be the sender's fault
 		}
 		g.tails.publish(func() Heard { return newHeard(r.committee, kind, from, msg, began, false, err) })
 		if err == nil {
@@ -51,7 +50,6 @@ func (g *gossipRouter) validator(r *committeeTopics, kind gossip.Kind) pubsub.Va
 	}
 }
 
-// heard describes a message for those who read along.
 func newHeard(c *fastpay.Committee, kind gossip.Kind, from PeerID, msg *pubsub.Message, at time.Time, own bool, err error) Heard {
 	data := msg.GetData()
 	if value, _, _, err := gossip.SplitPayload(data); err == nil {
@@ -63,8 +61,7 @@ func newHeard(c *fastpay.Committee, kind gossip.Kind, from PeerID, msg *pubsub.M
 	}
 }
 
-// check verifies a message and hands it to the sink. A panic is a fault of this peer: the
-// message is ignored.
+// check verifies a message and passes it to the sink. After a panic, which is a local bug, the message is ignored.
 func (g *gossipRouter) check(c *fastpay.Committee, kind gossip.Kind, from PeerID, data []byte) (origin provenance, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -93,7 +90,6 @@ func (g *gossipRouter) check(c *fastpay.Committee, kind gossip.Kind, from PeerID
 	return origin, err
 }
 
-// checkHead verifies a member's view of the chain.
 func (g *gossipRouter) checkHead(c *fastpay.Committee, from PeerID, data []byte) error {
 	h, err := g.rules.ParseHead(data)
 	if err := inTopic(c, err, h); err != nil {
@@ -102,7 +98,6 @@ func (g *gossipRouter) checkHead(c *fastpay.Committee, from PeerID, data []byte)
 	return g.sink.GossipHead(from, h)
 }
 
-// checkEvidence verifies the proof of an offence.
 func (g *gossipRouter) checkEvidence(c *fastpay.Committee, from PeerID, data []byte) error {
 	e, err := g.rules.ParseEvidence(data)
 	if err := inTopic(c, err, e); err != nil {
@@ -111,8 +106,8 @@ func (g *gossipRouter) checkEvidence(c *fastpay.Committee, from PeerID, data []b
 	return g.sink.GossipEvidence(from, e)
 }
 
-// checkPayments verifies a tx message. The sink sees none of its payments if one of
-// them can never be valid: whoever verified them would not have sent that.
+// checkPayments verifies a tx message. If one payment can never be valid, the sink receives none of them, because an
+// honest peer would not have sent the message.
 func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []byte) error {
 	items, err := fastpay.SplitPayments(data)
 	if err != nil {
@@ -128,7 +123,7 @@ func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []b
 		}
 	}
 	if g.wallet {
-		return gossip.Worst(errs) // somebody reads along; the wallet is told of its own payments
+		return gossip.Worst(errs) // only a Tail reads these; the wallet's own payments arrive on the follow stream
 	}
 	results := g.deliver(from, good)
 	for _, p := range good {
@@ -142,7 +137,7 @@ func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []b
 	return gossip.Worst(errs)
 }
 
-// take hands payments to the sink, and returns its word on each.
+// deliver passes payments to the sink and returns one result per payment.
 func (g *gossipRouter) deliver(from PeerID, payments []fastpay.Payment) []error {
 	if g.sink.payments != nil && len(payments) > 0 {
 		errs := g.sink.payments.GossipPayments(from, payments)
@@ -158,7 +153,7 @@ func (g *gossipRouter) deliver(from PeerID, payments []fastpay.Payment) []error 
 	return errs
 }
 
-// checkVotes verifies a member's votes, and returns that member's index.
+// checkVotes verifies a vote batch and returns its signer index.
 func (g *gossipRouter) checkVotes(c *fastpay.Committee, from PeerID, data []byte) (author int, err error) {
 	began := time.Now()
 	b, err := g.verify.ParseBatch(data)
@@ -177,8 +172,8 @@ func (g *gossipRouter) checkVotes(c *fastpay.Committee, from PeerID, data []byte
 	return b.Signer(), err
 }
 
-// inTopic returns err, or else an error if a verified value is of another committee
-// than its topic: no honest peer publishes it there.
+// inTopic returns err if it is not nil. Otherwise it returns an error if v belongs to another committee than its topic,
+// which no honest peer causes.
 func inTopic(c *fastpay.Committee, err error, v interface{ CommitteeID() common.Hash }) error {
 	if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
 
-// verdicts has a row for each outcome of verifying or taking in a message.
+// verdicts has a row for each result of verifying or storing a message.
 var verdicts = []struct {
 	err  error
 	want pubsub.ValidationResult

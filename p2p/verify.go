@@ -11,9 +11,8 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// verifier is what everything that comes in goes through: a [fastpay.Verifier] that works
-// on all cores, and verifies a payment once though it comes from several peers at the same
-// time, before the role can hold it. Safe for concurrent use.
+// verifier verifies all incoming data. It extends [fastpay.Verifier] to use all cores, and to verify a payment only
+// once when several peers send it before the role has stored it. It is safe for concurrent use.
 type verifier struct {
 	*fastpay.Verifier
 	cores task.Pool
@@ -23,16 +22,16 @@ type verifier struct {
 	current, previous map[uint64]*verification // by a hash of the payment's bytes; guarded by mu
 }
 
-// sighting is a payment that is being verified, or was a moment ago.
+// verification is a running or recent verification of a payment.
 type verification struct {
-	raw  []byte        // its bytes
+	raw  []byte        // the encoded payment
 	done chan struct{} // closed when tx and err are set
 	tx   *fastpay.Tx
 	err  error
 }
 
-// maxSightings is the number of payments after which the older half is forgotten: those of
-// half a second at the highest rate. By then the role holds them.
+// maxVerifications limits the cache to half a second of payments at the highest rate. When it is full, the older half
+// is dropped; by then the role has stored those payments.
 const maxVerifications = 4096
 
 func newVerifier(rules *fastpay.Rules, held fastpay.Memory) *verifier {
@@ -42,8 +41,7 @@ func newVerifier(rules *fastpay.Rules, held fastpay.Memory) *verifier {
 	}
 }
 
-// tx does what [fastpay.Verifier.ParseTx] does. Who comes while the same bytes are being
-// verified waits for the result.
+// tx is like [fastpay.Verifier.ParseTx]. Concurrent calls with the same bytes share one verification.
 func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 	key := maphash.Bytes(v.seed, raw)
 	v.mu.Lock()
@@ -64,19 +62,19 @@ func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 	v.mu.Unlock()
 
 	var tx *fastpay.Tx
-	err := error(fastpay.TemporaryUnavailable) // what others are told if this panics
+	err := error(fastpay.TemporaryUnavailable) // the result for waiting callers if ParseTx panics
 	defer func() {
 		v.mu.Lock()
 		defer v.mu.Unlock()
 		s.tx, s.err = tx, err
-		if err != nil { // nothing is remembered of what does not verify
+		if err != nil { // failures are not cached
 			for _, m := range []map[uint64]*verification{v.current, v.previous} {
 				if m[key] == s {
 					delete(m, key)
 				}
 			}
 		} else {
-			s.raw = tx.Encode() // the message that it came in can go
+			s.raw = tx.Encode() // releases the message that contained it
 		}
 		close(s.done)
 	}()
@@ -84,8 +82,7 @@ func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 	return tx, err
 }
 
-// payment verifies an item of a tx message. Fields that a later version adds behind those
-// that this one knows are passed over.
+// payment verifies an item of a tx message. It ignores trailing fields that a later version has added.
 func (v *verifier) payment(item []byte) (fastpay.Payment, error) {
 	tx, parents, extended, ok := splitItem(item)
 	switch {
@@ -98,15 +95,14 @@ func (v *verifier) payment(item []byte) (fastpay.Payment, error) {
 	return v.ParsePayment(item)
 }
 
-// payments verifies the items of a tx message. Each has a payment or an error.
+// payments verifies the items of a tx message in parallel, and returns a payment or an error for each.
 func (v *verifier) payments(items [][]byte) ([]fastpay.Payment, []error) {
 	payments, errs := make([]fastpay.Payment, len(items)), make([]error, len(items))
 	v.cores.Each(len(items), func(i int) { payments[i], errs[i] = v.payment(items[i]) })
 	return payments, errs
 }
 
-// splitItem returns the two fields of an item that this version knows, and whether there
-// are further ones. It reports false for what is no such item.
+// splitItem returns the two known fields of an item, and whether more follow. ok is false if the item is malformed.
 func splitItem(item []byte) (tx, parents []byte, extended, ok bool) {
 	fields, rest, err := rlp.SplitList(item)
 	if err != nil || len(rest) > 0 {

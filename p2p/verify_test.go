@@ -13,7 +13,7 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// TestCoresShareWork: every item is done once, whoever else works.
+// Every item is processed exactly once, even with concurrent callers.
 func TestCoresShareWork(t *testing.T) {
 	c := make(task.Pool, 4)
 	var callers sync.WaitGroup
@@ -50,7 +50,7 @@ func TestCoresShareWork(t *testing.T) {
 	}
 }
 
-// counted is a memory that holds nothing and counts who asks: each verification does.
+// countingMemory is an empty fastpay.Memory that counts lookups. Each verification makes one.
 type countingMemory struct{ asked atomic.Int32 }
 
 func (c *countingMemory) Tx(fastpay.ID) (*fastpay.Tx, bool) {
@@ -58,8 +58,7 @@ func (c *countingMemory) Tx(fastpay.ID) (*fastpay.Tx, bool) {
 	return nil, false
 }
 
-// TestPaymentIsVerifiedOnce though it comes from many peers at once, in messages that go
-// away.
+// A payment is verified once although many peers send it concurrently, in buffers that are overwritten afterwards.
 func TestPaymentIsVerifiedOnce(t *testing.T) {
 	w, held := NewWorld(t, 1), &countingMemory{}
 	v := newVerifier(w.Rules, held)
@@ -82,7 +81,7 @@ func TestPaymentIsVerifiedOnce(t *testing.T) {
 	if n := held.asked.Load(); n != 1 {
 		t.Errorf("it is verified %d times", n)
 	}
-	// One that does not verify is no payment the second time either.
+	// An invalid payment is rejected the second time too.
 	forged := bytes.Clone(want.Encode())
 	forged[len(forged)-1] ^= 1
 	for range 2 {
@@ -90,7 +89,7 @@ func TestPaymentIsVerifiedOnce(t *testing.T) {
 			t.Errorf("a forged payment: %v", err)
 		}
 	}
-	// What is remembered is bounded.
+	// The cache is bounded.
 	for i := range 2 * maxVerifications {
 		raw := bytes.Clone(want.Encode())
 		raw[len(raw)-1-i%60] ^= byte(1 + i/60)
@@ -101,8 +100,7 @@ func TestPaymentIsVerifiedOnce(t *testing.T) {
 	}
 }
 
-// TestItemsOfTxMessages are read with and without parents' QCs, and with what a later
-// version adds.
+// Items decode with and without parents' QCs, and with fields from a later version.
 func TestItemsOfTxMessages(t *testing.T) {
 	w := NewWorld(t, 2)
 	v := newVerifier(w.Rules, nil)
@@ -112,7 +110,7 @@ func TestItemsOfTxMessages(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		item    []byte
-		parents int // -1: refused
+		parents int // -1 if the item is invalid
 	}{
 		{"alone", fastpay.Payment{Tx: tx}.Encode(), 0},
 		{"with a parent", fastpay.Payment{Tx: tx, Parents: []*fastpay.QC{qc}}.Encode(), 1},

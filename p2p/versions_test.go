@@ -14,8 +14,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
-// TestPeerOfALaterVersion: one that says more in every message than this version knows is
-// served like another, and told what is not known here.
+// A peer that adds unknown fields to every message is served normally. An unknown kind of request gets its own reset
+// code.
 func TestPeerOfALaterVersion(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, _ := pair(s)
@@ -88,7 +88,7 @@ func TestPeerOfALaterVersion(t *testing.T) {
 	})
 }
 
-// TestKindThatThePeerDoesNotKnow: the requester learns that it is that, and nothing worse.
+// The requester gets ErrUnknownKind instead of a protocol violation.
 func TestKindThatThePeerDoesNotKnow(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
@@ -103,7 +103,7 @@ func TestKindThatThePeerDoesNotKnow(t *testing.T) {
 	})
 }
 
-// TestSyncNames: names of payments come as the responder gives them.
+// Names arrive as the responder returned them.
 func TestSyncNames(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, client := pair(s)
@@ -128,8 +128,7 @@ func TestSyncNames(t *testing.T) {
 	})
 }
 
-// TestPeerOfAnOlderVersion: one that speaks version 1 alone is named with the advice to
-// upgrade it, whoever dials, and left alone for a while.
+// A peer that supports only version 1 is reported with the advice to upgrade it, and is banned temporarily.
 func TestPeerOfAnOlderVersion(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		v := s.start("v0", 0)
@@ -138,7 +137,7 @@ func TestPeerOfAnOlderVersion(t *testing.T) {
 			old.AnswerRaw(protocol, nil)
 		}
 		old.AnswerRaw("/allegro/hello/1", hang)
-		for _, a := range []*testNode{v, old} { // they may have met before
+		for _, a := range []*testNode{v, old} { // they may already be connected
 			for _, b := range []*testNode{v, old} {
 				_ = a.Disconnect(b.ID())
 			}

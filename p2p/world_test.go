@@ -16,9 +16,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// World is a network's cryptographic material: a committee of n members and the one
-// that follows it, which lacks the last member if n is above 2, and payers. It is the
-// same at every run.
+// World is the deterministic key material of a network: a committee of n validators, the next committee (without the
+// last validator if n is above 2), and payers.
 type World struct {
 	T     testing.TB
 	Rules *fastpay.Rules
@@ -29,7 +28,7 @@ type World struct {
 
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
 
-// NewWorld makes a world of n validators.
+// NewWorld returns a world with n validators.
 func NewWorld(t testing.TB, n int) *World {
 	t.Helper()
 	return newWorld(t, n, 1337)
@@ -70,7 +69,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// Payer returns the account key of a number.
+// Payer returns the account key of payer i.
 func (w *World) Payer(i int) *ecdsa.PrivateKey {
 	seed := sha256.Sum256(fmt.Appendf(nil, "payer %d", i))
 	return must(crypto.ToECDSA(seed[:]))
@@ -102,7 +101,7 @@ func (w *World) Payments(n int) []fastpay.Payment {
 	return payments
 }
 
-// Batch returns a member's votes for payments.
+// Batch returns a validator's votes for payments.
 func (w *World) Batch(c *fastpay.Committee, signer int, ids ...fastpay.ID) *fastpay.Batch {
 	w.T.Helper()
 	root, err := fastpay.BatchRoot(ids)
@@ -113,7 +112,7 @@ func (w *World) Batch(c *fastpay.Committee, signer int, ids ...fastpay.ID) *fast
 	return must(fastpay.NewBatch(c, signer, ids, ed25519.Sign(w.Keys[signer], digest[:])))
 }
 
-// Head returns a member's view at a height.
+// Head returns a validator's Head at a height.
 func (w *World) Head(c *fastpay.Committee, signer int, height uint64) *fastpay.Head {
 	v := fastpay.HeadView{Height: height, Time: 2_000, FinalizedHeight: height, FinalizedTime: 2_000}
 	digest := fastpay.HeadDigest(c, signer, v)
@@ -139,8 +138,8 @@ func (w *World) Evidence(c *fastpay.Committee, payer int) *fastpay.Evidence {
 	return must(fastpay.NewPayerEvidence(a, b))
 }
 
-// Config returns a node's config without identity and transport: validator i of the
-// first committee, or a client if i is negative.
+// Config returns a config without identity and transport, for validator i of the first committee or, if i is negative,
+// for a client.
 func (w *World) Config(i int) Config {
 	role := RoleClient
 	if i >= 0 {
@@ -159,7 +158,7 @@ func (w *World) Config(i int) Config {
 	return cfg
 }
 
-// SignHello signs hellos with a member's key.
+// SignHello returns a function that signs hellos with validator i's key.
 func (w *World) SignHello(i int) func(context.Context, common.Hash, []byte, []byte, [32]byte) ([]byte, error) {
 	return func(_ context.Context, committee common.Hash, requester, responder []byte, nonce [32]byte) ([]byte, error) {
 		digest := fastpay.HelloDigest(committee, requester, responder, nonce)
@@ -167,7 +166,7 @@ func (w *World) SignHello(i int) func(context.Context, common.Hash, []byte, []by
 	}
 }
 
-// NewForeignWorld makes a world of another chain.
+// NewForeignWorld returns a world for another chain.
 func NewForeignWorld(t testing.TB) *World {
 	t.Helper()
 	return newWorld(t, 2, 99)
@@ -181,12 +180,12 @@ func (w *World) TxTo(payer int, to common.Address) *fastpay.Tx {
 	return must(w.Rules.SignTx(env, w.Payer(payer)))
 }
 
-// Account is the address of a payer.
+// Account returns a payer's address.
 func (w *World) Account(payer int) common.Address {
 	return crypto.PubkeyToAddress(w.Payer(payer).PublicKey)
 }
 
-// BatchOf returns a member's votes for payments.
+// BatchOf is Batch for the first committee.
 func (w *World) BatchOf(signer int, payments ...*fastpay.Tx) *fastpay.Batch {
 	w.T.Helper()
 	ids := make([]fastpay.ID, len(payments))

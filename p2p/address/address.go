@@ -1,4 +1,4 @@
-// Package address reads multiaddrs as people write them, and says what was probably meant.
+// Package address parses multiaddrs from user input. Its errors suggest corrections.
 package address
 
 import (
@@ -11,11 +11,11 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Peer is a peer and where to dial it.
+// Peer is a peer's id and one of its addresses.
 type Peer struct {
 	ID   string // binary
 	Addr string // multiaddr without /p2p/
-	name string // the ID as people write it
+	name string // ID in text form
 }
 
 // String returns the multiaddr with /p2p/.
@@ -31,32 +31,27 @@ func (a Peer) Loopback() bool {
 	return parts[2] == "localhost" || err == nil && ip.IsLoopback()
 }
 
-// ParseListen checks an address to listen on: /ip4/ADDR/tcp/PORT or
-// /ip4/ADDR/udp/PORT/quic-v1, or the same with ip6. Port 0 lets the system
-// choose. The error names the part that is wrong and what was probably meant.
+// ParseListen validates an address to listen on: /ip4/ADDR/tcp/PORT or /ip4/ADDR/udp/PORT/quic-v1, or the same with
+// ip6. Port 0 lets the system choose. The error names the invalid part and suggests a correction.
 func ParseListen(s string) (string, error) {
 	a, err := parseAddr(s, addrForm{})
 	return a.Addr, err
 }
 
-// ParsePeer checks the address of a peer to dial: what [ParseListen] takes, or a
-// dns4, dns6 or dns name, then /p2p/ and the peer's id. The error names the part
-// that is wrong and what was probably meant.
+// ParsePeer validates the address of a peer to dial. It has the format of [ParseListen], optionally with a dns4, dns6
+// or dns name as the host, followed by /p2p/ and the peer's id.
 func ParsePeer(s string) (Peer, error) {
 	return parseAddr(s, addrForm{peer: true, dial: true})
 }
 
-// ParseAnnounce checks an address that others are told to dial: what [ParsePeer]
-// takes without the peer's id, or /dns4/NAME/tcp/PORT/tls/ws, at which browsers reach a
-// proxy that passes WebSocket on to the peer. The error names the part that is wrong and what
-// was probably meant.
+// ParseAnnounce validates an address to advertise. It has the format of [ParsePeer] without the peer id, or is
+// /dns4/NAME/tcp/PORT/tls/ws for a proxy that forwards browsers' WebSocket connections to the peer.
 func ParseAnnounce(s string) (string, error) {
 	a, err := parseAddr(s, addrForm{dial: true, proxy: true})
 	return a.Addr, err
 }
 
-// Endpoint returns the network, "tcp" or "udp", and the HOST:PORT of an address that
-// the parsers here take.
+// Endpoint returns the network ("tcp" or "udp") and the HOST:PORT of an address that this package accepts.
 func Endpoint(addr string) (network, hostport string, err error) {
 	m, err := ma.NewMultiaddr(addr)
 	if err != nil {
@@ -69,14 +64,13 @@ func Endpoint(addr string) (network, hostport string, err error) {
 	return strings.TrimRight(network, "46"), hostport, nil
 }
 
-// addrForm says which addresses are wanted.
+// addrForm selects the accepted addresses.
 type addrForm struct {
 	peer  bool // ends in /p2p/ID
-	dial  bool // is dialed: names are possible, port 0 and wildcards are not
+	dial  bool // will be dialed: host names are allowed, port 0 and wildcards are not
 	proxy bool // may be WebSocket over TLS
 }
 
-// example is an address of the form.
 func (f addrForm) example() string {
 	if f.peer {
 		return "/ip4/127.0.0.1/tcp/4001/p2p/12D3KooW…"
@@ -84,7 +78,7 @@ func (f addrForm) example() string {
 	return "/ip4/127.0.0.1/tcp/4001"
 }
 
-// addrParser walks the parts of a multiaddr between slashes.
+// addrParser reads the slash-separated parts of a multiaddr.
 type addrParser struct {
 	text  string
 	form  addrForm
@@ -125,7 +119,6 @@ func (p *addrParser) parse() (Peer, error) {
 	return Peer{id, addr, name}, nil
 }
 
-// split cuts the text into parts.
 func (p *addrParser) split() error {
 	switch {
 	case p.text == "":
@@ -144,7 +137,7 @@ func (p *addrParser) split() error {
 	return nil
 }
 
-// next returns the part at the cursor and moves on; "" at the end.
+// next consumes and returns the next part, or "" at the end.
 func (p *addrParser) next() string {
 	if p.at == len(p.parts) {
 		return ""
@@ -153,7 +146,7 @@ func (p *addrParser) next() string {
 	return p.parts[p.at-1]
 }
 
-// peek returns the part at the cursor; "" at the end.
+// peek returns the next part, or "" at the end.
 func (p *addrParser) peek() string {
 	if p.at == len(p.parts) {
 		return ""
@@ -161,7 +154,7 @@ func (p *addrParser) peek() string {
 	return p.parts[p.at]
 }
 
-// rest is what has not been read.
+// rest returns the unread text.
 func (p *addrParser) rest() string {
 	if p.at == len(p.parts) {
 		return ""
@@ -169,14 +162,14 @@ func (p *addrParser) rest() string {
 	return "/" + strings.Join(p.parts[p.at:], "/")
 }
 
-// with is the whole text with insert put in front of the last `back` parts read.
+// with returns the whole address with parts inserted before the last back parts that were read.
 func (p *addrParser) with(back int, insert ...string) string {
 	parts := append([]string(nil), p.parts[:p.at-back]...)
 	parts = append(append(parts, insert...), p.parts[p.at-back:]...)
 	return "/" + strings.Join(parts, "/")
 }
 
-// replaced is the whole text with the last part read replaced.
+// replaced returns the whole address with the back-th last part that was read replaced.
 func (p *addrParser) replaced(back int, part string) string {
 	parts := append([]string(nil), p.parts...)
 	parts[p.at-back] = part
@@ -207,7 +200,7 @@ func (p *addrParser) host() error {
 	}
 }
 
-// ip reads the address behind ip4 or ip6.
+// ip reads the address after ip4 or ip6.
 func (p *addrParser) ip(proto string) error {
 	text := p.next()
 	a, err := netip.ParseAddr(text)
@@ -270,12 +263,11 @@ func (p *addrParser) transport() error {
 	return nil
 }
 
-// errForBrowsers is about a transport that only browsers dial.
 func errForBrowsers(transport string) error {
 	return fmt.Errorf("transport %s is for browsers and needs no address of its own: with p2p.browser = true a peer listens for browsers on its tcp and quic-v1 ports", transport)
 }
 
-// port reads the number behind tcp or udp.
+// port reads the number after tcp or udp.
 func (p *addrParser) port(proto string) error {
 	text := p.next()
 	n, err := strconv.ParseUint(text, 10, 64)
@@ -292,7 +284,7 @@ func (p *addrParser) port(proto string) error {
 	return nil
 }
 
-// peer reads /p2p/ID if the form has one, and returns the ID in binary and as people write it.
+// peer reads /p2p/ID if the form requires it, and returns the id in binary and text form.
 func (p *addrParser) peer() (id, name string, err error) {
 	proto := p.peek()
 	switch {
@@ -324,7 +316,7 @@ func (p *addrParser) peer() (id, name string, err error) {
 	return string(read.RawValue()), read.Value(), nil
 }
 
-// family is the multiaddr protocol of an address.
+// family returns the multiaddr protocol of an IP address.
 func family(a netip.Addr) string {
 	if a.Is4() {
 		return "ip4"
@@ -332,8 +324,7 @@ func family(a netip.Addr) string {
 	return "ip6"
 }
 
-// looksLikeName reports whether s has a letter, as a host name has and an IPv4
-// address with a slip does not.
+// looksLikeName reports whether s is more likely a host name than a mistyped IP address.
 func looksLikeName(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return r >= 'g' && r <= 'z' || r >= 'G' && r <= 'Z' }) && !strings.Contains(s, ":")
 }

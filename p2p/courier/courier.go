@@ -19,34 +19,34 @@ import (
 
 var logger = log.Logger("allegro/courier")
 
-// Config is what a Courier needs.
+// Config configures a Courier.
 type Config struct {
-	Replica *replica.Replica // has the payments, and takes the answers
-	// Now is the peer's clock. Only differences matter.
+	Replica *replica.Replica // holds the payments and stores the responses
+	// Now is the peer's clock; only differences matter.
 	Now        func() time.Time
-	Registerer prometheus.Registerer // nil: nobody looks at metrics
-	Tracer     *tracing.Tracer       // nil: nothing is traced
+	Registerer prometheus.Registerer // may be nil
+	Tracer     *tracing.Tracer       // may be nil
 }
 
-// Node is the peer in its network. [p2p.Node] is one.
+// Node is the part of a [p2p.Node] that a Courier uses.
 type Node interface {
 	replica.Network
-	// Submit hands payments to a validator; what comes back is verified.
+	// Submit sends payments to a validator and returns the verified results.
 	Submit(ctx context.Context, peer p2p.PeerID, items []fastpay.Payment) ([]p2p.SubmitResult, error)
 }
 
-// Courier is safe for concurrent use.
+// Courier submits payments to validators. It is safe for concurrent use.
 type Courier struct {
 	cfg     Config
 	metrics *metrics
-	wake    wake.Signal // holds one: members are to be looked at
+	wake    wake.Signal // makes Run schedule the workers
 
-	mu      sync.Mutex // guards what is below, and what members say of it
-	open    []Sent     // the oldest first
+	mu      sync.Mutex // guards the fields below and the marked fields of each worker
+	open    []Sent     // oldest first
 	workers map[[ed25519.PublicKeySize]byte]*worker
 }
 
-// New returns a Courier that has nothing to hand out.
+// New returns a Courier without pending payments.
 func New(cfg Config) *Courier {
 	return &Courier{
 		cfg: cfg, metrics: newMetrics(cfg.Registerer), wake: wake.NewSignal(),
@@ -54,8 +54,8 @@ func New(cfg Config) *Courier {
 	}
 }
 
-// awaits reports whether a payment still waits for a validator: it is a member of the payment's
-// committee, and has neither voted nor refused for good.
+// awaits reports whether a payment still needs a validator's response: the validator is in the payment's committee, and
+// has neither voted for it nor rejected it permanently.
 func awaits(b *fastpay.Board, tx *fastpay.Tx, validator ed25519.PublicKey) bool {
 	committee, known := b.Rules().Committee(tx.CommitteeID())
 	if !known {
@@ -69,7 +69,7 @@ func awaits(b *fastpay.Board, tx *fastpay.Tx, validator ed25519.PublicKey) bool 
 	return !refused || reject.Retryable
 }
 
-// hand submits payments to the peer of a validator and takes what it answers.
+// submit sends payments to a validator and stores its responses.
 func (c *Courier) submit(ctx context.Context, node Node, peer p2p.PeerID, validator ed25519.PublicKey, payments []fastpay.Payment) {
 	begun := c.cfg.Now()
 	results, err := node.Submit(ctx, peer, payments)
@@ -93,7 +93,7 @@ func (c *Courier) submit(ctx context.Context, node Node, peer p2p.PeerID, valida
 	}
 }
 
-// trace records how long a validator took to answer, and what.
+// trace records a validator's response and how long it took.
 func (c *Courier) trace(res p2p.SubmitResult, validator ed25519.PublicKey, begun time.Time) {
 	if !c.cfg.Tracer.On() {
 		return

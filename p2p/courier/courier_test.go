@@ -23,27 +23,27 @@ import (
 
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
 
-// world is the Courier of a wallet, among members that answer as a test wants.
+// world is a wallet's Courier with scripted validators.
 type world struct {
 	*Courier
-	replica.Network // of which nothing is asked here
+	replica.Network // not used here
 	t               *testing.T
 	rules           *fastpay.Rules
 	committee       *fastpay.Committee
 	keys            []ed25519.PrivateKey // by signer index
 
 	began   time.Time
-	latency time.Duration // how long an answer takes
+	latency time.Duration // response time of a validator
 	answer  func(signer int, tx *fastpay.Tx) p2p.SubmitResult
 
-	mu      sync.Mutex // guards handed
+	mu      sync.Mutex // guards submits
 	submits []submit
 }
 
-// submit is a request that a member got.
+// submit is a request that a validator received.
 type submit struct {
 	signer   int
-	at       time.Duration // since the Courier runs
+	at       time.Duration // since the Courier started
 	payments []fastpay.Payment
 }
 
@@ -78,7 +78,7 @@ func newWorld(t *testing.T, members int) *world {
 	return w
 }
 
-// payment is the first payment of an account, which the replica has.
+// payment returns an account's first payment, and adds it to the replica.
 func (w *world) payment(account byte, parents ...fastpay.ID) *fastpay.Tx {
 	w.t.Helper()
 	key, err := crypto.ToECDSA(bytes.Repeat([]byte{account}, 32))
@@ -94,7 +94,6 @@ func (w *world) payment(account byte, parents ...fastpay.ID) *fastpay.Tx {
 	return tx
 }
 
-// batch is a member's votes for payments.
 func (w *world) batch(signer int, ids ...fastpay.ID) *fastpay.Batch {
 	root, err := fastpay.BatchRoot(ids)
 	require.NoError(w.t, err)
@@ -104,12 +103,11 @@ func (w *world) batch(signer int, ids ...fastpay.ID) *fastpay.Batch {
 	return batch
 }
 
-// vote is a member's vote for a payment.
 func (w *world) vote(signer int, tx *fastpay.Tx) *fastpay.Certificate {
 	return w.batch(signer, tx.ID()).Certificate(0)
 }
 
-// member is the peer that speaks for a member.
+// member returns the peer of a validator.
 func (w *world) member(signer int) p2p.PeerInfo {
 	return p2p.PeerInfo{ID: p2p.PeerID(fmt.Sprint(signer)), State: p2p.PeerReady, Member: w.committee.Key(signer)}
 }
@@ -142,8 +140,8 @@ func (w *world) run() {
 	})
 }
 
-// after lets time pass until a moment of the run, and returns what members were handed since the
-// last call: who, when and how many.
+// after advances the time to a moment of the run. It returns the validator, time and size of each submit since the last
+// call.
 func (w *world) after(moment time.Duration) []string {
 	time.Sleep(time.Until(w.began.Add(moment)))
 	synctest.Wait()
@@ -158,8 +156,8 @@ func (w *world) after(moment time.Duration) []string {
 	return out
 }
 
-// TestAPaymentIsHandedOutUntilAQuorumHasVoted: gossip has a second. Then who has not voted gets the
-// same payment every second, unless it refused for good, and who connects gets it at once.
+// Gossip gets one second. Then each validator that has not voted receives the payment every second, unless it has
+// rejected it permanently. A validator that connects receives it immediately.
 func TestAPaymentIsHandedOutUntilAQuorumHasVoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 4)
@@ -192,8 +190,7 @@ func TestAPaymentIsHandedOutUntilAQuorumHasVoted(t *testing.T) {
 	})
 }
 
-// TestPaymentsGatherWhileAMemberAnswers: they go together as soon as it has, and not to a member
-// that has left.
+// Payments that arrive during a request are sent together afterwards, but not to a validator that has left.
 func TestPaymentsGatherWhileAMemberAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 4)
@@ -210,8 +207,8 @@ func TestPaymentsGatherWhileAMemberAnswers(t *testing.T) {
 	})
 }
 
-// TestSubmitsFitIntoAMessage: with large QCs as many payments as fit go together, and
-// one that fits nowhere goes without its parents.
+// With large QCs, a request holds as many payments as fit. A payment that fits no message is sent without its parents'
+// QCs.
 func TestSubmitsFitIntoAMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 120)
@@ -220,7 +217,7 @@ func TestSubmitsFitIntoAMessage(t *testing.T) {
 			parents = append(parents, w.payment(1+i).ID())
 		}
 		for i := range fastpay.MaxBatch - len(parents) {
-			batch = append(batch, fastpay.ID{byte(i >> 8), byte(i), 1}) // the larger, the longer the way from a vote to the signature
+			batch = append(batch, fastpay.ID{byte(i >> 8), byte(i), 1}) // a larger batch gives each vote a longer Merkle path
 		}
 		batch = append(batch, parents...)
 		require.NoError(t, w.cfg.Replica.Update(func(b *fastpay.Board) {

@@ -1,3 +1,3 @@
-// Package courier hands payments to the validators that vote on them, and takes their answers
-// onto the Board: those of a wallet until a quorum has voted, those of others once.
+// Package courier submits payments to validators and stores their responses on the Board. It retries a wallet's own
+// payments until a quorum has voted, and submits other users' payments once.
 package courier

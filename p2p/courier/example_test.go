@@ -13,14 +13,13 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 )
 
-// network is a peer that is connected to the validators who voted for a payment. [p2p.Node] is a
-// real one.
+// network stands in for a [p2p.Node] that is connected to the validators that voted for a payment.
 type network struct {
 	replica.Network
 	qc *fastpay.QC
 }
 
-// Peers names each validator by its place among the votes.
+// Peers uses each validator's position among the votes as its peer id.
 func (n network) Peers() []p2p.PeerInfo {
 	var peers []p2p.PeerInfo
 	for i, vote := range n.qc.Certificates() {
@@ -37,7 +36,7 @@ func (n network) Submit(_ context.Context, peer p2p.PeerID, payments []fastpay.P
 	return []p2p.SubmitResult{{ID: payments[0].Tx.ID(), Certificate: n.qc.Certificates()[i]}}, nil
 }
 
-// A payment is handed to all validators that are connected, and their votes make its QC.
+// A payment is submitted to all connected validators, and their votes form its QC.
 func ExampleCourier_Once() {
 	file, err := netfile.Load("../netfile/testdata/network.toml")
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics are the series of a wallet's Courier.
 type metrics struct {
 	submits *prometheus.CounterVec
 	answers *prometheus.CounterVec
@@ -27,8 +26,8 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// answerOf is how an answer is counted. Validators write codes as they like, and one that
-// makes them up must not make series without end.
+// answerOf returns the metric label of a result. Unknown codes share one label, so that a validator cannot create
+// unlimited series.
 func answerOf(res p2p.SubmitResult) string {
 	switch {
 	case res.Certificate != nil:

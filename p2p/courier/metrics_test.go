@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A validator that makes up reject codes makes no series of them.
+// Invented reject codes do not create new series.
 func TestMadeUpCodesAreOneSeries(t *testing.T) {
 	for _, code := range fastpay.Codes() {
 		require.Equal(t, string(code), answerOf(p2p.SubmitResult{Reject: &fastpay.Reject{Code: code}}))

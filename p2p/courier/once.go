@@ -8,12 +8,11 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// maxAtOnce is the number of validators that one payment is handed to at the same time. Others
-// learn of it by gossip meanwhile.
+// maxAtOnce limits the concurrent submits of one payment. Other validators receive it by gossip in the meantime.
 const maxAtOnce = 32
 
-// Once hands a payment to every connected validator that it waits for, and returns how many
-// there were. It returns when a quorum has voted, when all have answered, or when ctx ends.
+// Once submits a payment to every connected validator that has not voted for it or rejected it permanently, and returns
+// their number. It returns when a quorum has voted, all have responded, or ctx ends.
 func (c *Courier) Once(ctx context.Context, node Node, payment fastpay.Payment) int {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -31,12 +30,12 @@ func (c *Courier) Once(ctx context.Context, node Node, payment fastpay.Payment) 
 			c.submit(ctx, node, peer.ID, peer.Member, []fastpay.Payment{payment})
 			c.cfg.Replica.Read(func(b *fastpay.Board) {
 				if b.Proved(payment.Tx.ID()) {
-					cancel() // the others have it by gossip
+					cancel() // the other validators receive it by gossip
 				}
 			})
 			return nil
 		})
 	}
-	_ = g.Wait() // they log their errors: the Board tells who has not answered
+	_ = g.Wait() // submit logs its errors, and the Board shows which validators have responded
 	return submitted
 }

@@ -12,31 +12,31 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// retryInterval is how often a validator that has not voted is handed the same
-// bytes again. A retryable refusal usually ends with the next block or QC.
+// retryInterval is how often a payment is resubmitted to a validator that has not voted. The cause of a retryable
+// rejection usually ends with the next block or QC.
 const retryInterval = time.Second
 
-// Sent is a payment that waits for its quorum.
+// Sent is a payment that is waiting for its quorum.
 type Sent struct {
 	Tx *fastpay.Tx
-	At time.Time // when it was gossiped; zero if it was not, by this run
+	At time.Time // when it was gossiped; zero if this run has not gossiped it
 }
 
-// member is a validator while a peer that speaks for it is connected.
+// worker holds the submit state for one connected validator.
 type worker struct {
 	key ed25519.PublicKey
 
 	// Guarded by the Courier's mutex.
 	peer      p2p.PeerID
 	since     time.Time
-	scheduled bool // there may be something new for it
-	running   bool // a goroutine hands it what there is
+	scheduled bool // there may be new payments for it
+	running   bool // a goroutine is submitting to it
 
-	submitted map[fastpay.ID]time.Time // when it was handed a payment; owned by that goroutine
+	submitted map[fastpay.ID]time.Time // when each payment was last submitted; owned by that goroutine
 }
 
-// Add takes on payments that the Replica has, until a quorum has voted or they are over. Those
-// that were gossiped are handed out only if votes for them do not come.
+// Add schedules payments from the Replica for submission until they are certified or in a terminal stage. Gossiped
+// payments are submitted only if their votes do not arrive.
 func (c *Courier) Add(txs []*fastpay.Tx, gossiped bool) {
 	at := time.Time{}
 	if gossiped {
@@ -52,8 +52,8 @@ func (c *Courier) Add(txs []*fastpay.Tx, gossiped bool) {
 	}
 }
 
-// PeerEvent tells the Courier who comes and goes; see [p2p.Node.OnPeer]. A validator that comes is
-// handed at once what waits for it.
+// PeerEvent handles a peer that joins or leaves; register it with [p2p.Node.OnPeer]. A validator that joins receives
+// its pending payments immediately.
 func (c *Courier) PeerEvent(e p2p.PeerEvent) {
 	if len(e.Peer.Member) != ed25519.PublicKeySize {
 		return
@@ -76,7 +76,7 @@ func (c *Courier) PeerEvent(e p2p.PeerEvent) {
 	c.wake.Notify()
 }
 
-// Run hands out what was added until ctx ends.
+// Run submits the added payments until ctx ends.
 func (c *Courier) Run(ctx context.Context, node Node) error {
 	var g sync.WaitGroup
 	defer g.Wait()
@@ -95,8 +95,7 @@ func (c *Courier) Run(ctx context.Context, node Node) error {
 	}
 }
 
-// call calls all members if there are payments for somebody, and returns those that nobody serves
-// yet.
+// schedule marks all workers as scheduled if any payment is pending, and returns those that need a goroutine.
 func (c *Courier) schedule() (idle []*worker) {
 	if len(c.Unfinished()) == 0 {
 		return nil
@@ -113,7 +112,8 @@ func (c *Courier) schedule() (idle []*worker) {
 	return idle
 }
 
-// serve hands a member what there is for it: while one submit is under way the next batch gathers.
+// serve submits the pending payments to one validator. Payments that arrive during a request are sent together in the
+// next one.
 func (c *Courier) serve(ctx context.Context, node Node, m *worker) {
 	for c.takeScheduled(m) {
 		for ctx.Err() == nil {
@@ -126,8 +126,8 @@ func (c *Courier) serve(ctx context.Context, node Node, m *worker) {
 	}
 }
 
-// goesOn reports whether a member was called since it was last looked at. If not, nobody serves it
-// any more.
+// takeScheduled clears and returns a worker's scheduled flag. If it was not set, the worker is marked as no longer
+// running.
 func (c *Courier) takeScheduled(m *worker) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -135,7 +135,7 @@ func (c *Courier) takeScheduled(m *worker) bool {
 	return m.running
 }
 
-// next returns the payments that a member is to be handed now, and to which peer.
+// next returns a validator's peer id and the payments for the next request to it.
 func (c *Courier) next(m *worker) (peer p2p.PeerID, out []fastpay.Payment) {
 	c.mu.Lock()
 	peer, since, connected := m.peer, m.since, c.workers[[ed25519.PublicKeySize]byte(m.key)] == m
@@ -149,7 +149,7 @@ func (c *Courier) next(m *worker) (peer p2p.PeerID, out []fastpay.Payment) {
 	for _, tx := range c.due(m, open, since, now) {
 		payment := c.cfg.Replica.Payment(tx)
 		if !fit(payment, &remaining) {
-			break // the next submit takes it
+			break // it goes into the next request
 		}
 		m.submitted[tx.ID()] = now
 		out = append(out, payment)
@@ -157,15 +157,15 @@ func (c *Courier) next(m *worker) (peer p2p.PeerID, out []fastpay.Payment) {
 	return peer, out
 }
 
-// due returns as many payments as a submit takes at most of those that wait for a member, and
-// were not handed to it lately.
+// due returns up to one request's worth of payments that need the validator's response and were not sent to it
+// recently.
 func (c *Courier) due(m *worker, open []Sent, since, now time.Time) []*fastpay.Tx {
 	var out []*fastpay.Tx
 	c.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, p := range open {
 			last := m.submitted[p.Tx.ID()]
 			if last.IsZero() && p.At.After(since) {
-				last = p.At // gossip had a way to this validator
+				last = p.At // the validator was connected when the payment was gossiped
 			}
 			if !last.IsZero() && now.Sub(last) < retryInterval || !awaits(b, p.Tx, m.key) {
 				continue
@@ -178,11 +178,10 @@ func (c *Courier) due(m *worker, open []Sent, since, now time.Time) []*fastpay.T
 	return out
 }
 
-// listHeader is the most bytes that the header of a submit's list takes.
+// listHeader is the largest RLP list header of a request, in bytes.
 const listHeader = 4
 
-// fit takes a payment's bytes from the room of a submit, and reports false if
-// there are too few left.
+// fit subtracts a payment's size from the remaining bytes of a request. It returns false if the payment does not fit.
 func fit(p fastpay.Payment, remaining *int) bool {
 	n := len(p.Encode())
 	if n > *remaining {
@@ -192,7 +191,7 @@ func fit(p fastpay.Payment, remaining *int) bool {
 	return true
 }
 
-// forget drops what is known of payments that are not open any more.
+// prune removes the submit times of payments that are no longer pending.
 func (m *worker) prune(open []Sent) {
 	if len(m.submitted) <= 2*len(open)+fastpay.MaxPayments {
 		return
@@ -208,13 +207,13 @@ func (m *worker) prune(open []Sent) {
 	}
 }
 
-// finished reports whether a payment is certified, or over.
+// finished reports whether a payment is certified or in a terminal stage.
 func finished(b *fastpay.Board, id fastpay.ID) bool {
 	stage := b.Stage(id)
 	return stage.Rank() >= fastpay.StageCertified.Rank() || stage.Terminal()
 }
 
-// OnTheirWay is about how many payments wait for their quorum.
+// OnTheirWay returns the approximate number of payments that are waiting for their quorum.
 func (c *Courier) OnTheirWay() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -228,8 +227,7 @@ func (c *Courier) OnTheirWay() int {
 	return len(c.open)
 }
 
-// Unfinished returns the payments that wait for their quorum, in the order of their slots, and lets
-// go of the others.
+// Unfinished returns the payments that are waiting for their quorum, in slot order, and stops tracking the others.
 func (c *Courier) Unfinished() []Sent {
 	c.mu.Lock()
 	defer c.mu.Unlock()

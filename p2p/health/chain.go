@@ -6,34 +6,31 @@ import (
 )
 
 const (
-	// staleBlocks is how many block times without a block are no accident. A chain with fast
-	// blocks may pause for leastStale all the same.
+	// A chain node is stale after staleBlocks block times without a new block, but never before minStale, because a
+	// fast chain may pause that long.
 	staleBlocks = 3
 	minStale    = 10 * time.Second
-	// slowFinality is how many blocks the newest finalized one may be behind the newest.
+	// slowFinality is the number of blocks by which finality may lag.
 	slowFinality = 3
-	// maxSkew is how far this machine's clock may be from the chain's. Nothing depends on the
-	// clock itself, but logs, certificates of others and people do. wrongTime is so far that a
-	// peer may start in another committee's term.
+	// maxSkew is the allowed difference between this machine's clock and the chain's. The protocol does not depend on
+	// the clock, but logs, TLS certificates and users do. At criticalSkew a peer may start in the wrong epoch.
 	maxSkew      = time.Minute
 	criticalSkew = time.Hour
 )
 
-// lookAtNode is the remedy for a chain node that does not do its work.
 const checkNodeRemedy = "check that the chain node is running and that chain.rpc in config.toml points to it"
 
-// StaleAfter is how long a chain node may show no new block.
+// StaleAfter returns how long a chain node may go without reporting a new block.
 func StaleAfter(blockTime time.Duration) time.Duration {
 	return max(staleBlocks*blockTime, minStale)
 }
 
-// Block is what the judgements of the chain want of a block.
+// Block is the height and timestamp of a block.
 type Block struct{ Number, Time uint64 }
 
-// moment is the time that a block bears.
 func (b Block) timestamp() time.Time { return time.Unix(int64(min(b.Time, 1<<40)), 0).UTC() }
 
-// Head judges how long ago a node has shown its newest block.
+// Head checks the age of the latest block that a chain node has reported.
 func Head(node string, newest Block, age, blockTime time.Duration) Finding {
 	if age = max(age, 0); age > StaleAfter(blockTime) {
 		return Bad(Down, checkNodeRemedy, "%s has reported no new block for %s, since height %d", nodeAt(node), age.Round(time.Second), newest.Number)
@@ -41,12 +38,12 @@ func Head(node string, newest Block, age, blockTime time.Duration) Finding {
 	return Good("%s is at height %d; that block arrived %s ago", nodeAt(node), newest.Number, age.Round(100*time.Millisecond))
 }
 
-// NoBlock is the finding about a node that has shown nothing.
+// NoBlock returns the finding for a chain node that reports no blocks.
 func NoBlock(node, why string) Finding {
 	return Bad(Down, checkNodeRemedy, "%s %s", nodeAt(node), why)
 }
 
-// nodeAt names a chain node by its host, if that is known.
+// nodeAt describes a chain node by its host, if that is known.
 func nodeAt(host string) string {
 	if host == "" {
 		return "the chain node"
@@ -54,12 +51,12 @@ func nodeAt(host string) string {
 	return "the chain node at " + host
 }
 
-// HistoryBlocks is how many blocks ago a node should have receipts of, about three hours of Tempo's: one that
-// is started with --full keeps half as many, with --minimal 64.
+// HistoryBlocks is the number of blocks for which a chain node should keep receipts, about three hours on Tempo. A node
+// started with --full keeps half as many, and one started with --minimal keeps 64.
 const HistoryBlocks = 20_000
 
-// History judges whether a node tells what accounts did before. lost are those whose last transaction was
-// asked for in vain.
+// History checks that a chain node keeps old receipts. lost is the number of accounts whose last transaction it could
+// not return.
 func History(node string, prunes bool, lost int) Finding {
 	const remedy = "run the node without --full and --minimal, or point chain.rpc to a node that keeps its receipts"
 	switch {
@@ -71,8 +68,8 @@ func History(node string, prunes bool, lost int) Finding {
 	return Good("%s has all requested receipts", nodeAt(node))
 }
 
-// Finality judges how far finality is behind. Validators decide on finalized blocks, and a
-// payment needs minSettle to get into one.
+// Finality checks how far finality lags. Validators use only finalized blocks, and a payment is guaranteed only
+// minSettle to get into one.
 func Finality(newest, final Block, minSettle time.Duration, was Severity) Finding {
 	const remedy = "check the chain's own validators: Allegro's validators use only finalized blocks"
 	blocks := max(newest.Number, final.Number) - final.Number
@@ -87,14 +84,14 @@ func Finality(newest, final Block, minSettle time.Duration, was Severity) Findin
 	return measured
 }
 
-// Uncertified is the finding about a node that calls final what another one says.
+// Uncertified returns the finding for a chain node that trusts another node for finality.
 func Uncertified(node string) Finding {
 	return Bad(Degraded, "run release 1.9.1 or later without --follow.nocertify, or point chain.rpc to another node",
 		"%s does not check the certificates of the chain's validators: it trusts its upstream node for finality", nodeAt(node))
 }
 
-// Clock judges this machine's clock by when it saw a block come, which is up to a block time
-// after the time that the block bears.
+// Clock checks this machine's clock against the arrival time of a block, which is up to one block time after the
+// block's timestamp.
 func Clock(block Block, seen time.Time, blockTime time.Duration, was Severity) Finding {
 	const remedy = "set the clock, for example with NTP"
 	skew := seen.Sub(block.timestamp())
@@ -116,17 +113,17 @@ func Clock(block Block, seen time.Time, blockTime time.Duration, was Severity) F
 }
 
 const (
-	// BlocksOfPace is how many blocks BlockTime wants: what lies between them is a dozen distances, and
-	// one that is left out.
+	// BlocksOfPace is the number of blocks that BlockTime requires. They give twelve intervals after the longest is
+	// excluded.
 	BlocksOfPace = 14
-	// otherPace is how many times as long as the other one of two block times is that are not the same.
+	// maxBlockTimeRatio is the ratio above which two block times count as different.
 	maxBlockTimeRatio = 1.5
-	// leastBlockTime is the least that a network file can name. Chains may be faster.
+	// minBlockTime is the shortest block time that a network file can specify. Chains may be faster.
 	minBlockTime = time.Second
 )
 
-// BlockTime judges whether blocks come as often as the network file says, by the times that the
-// newest ones bear. They ascend, and heights may be missing.
+// BlockTime compares the measured block time with the one in the network file. The blocks must be in ascending order,
+// and may have gaps.
 func BlockTime(newest []Block, configured time.Duration, was Severity) Finding {
 	if len(newest) < BlocksOfPace {
 		return Good("too few blocks so far to measure the block time")
@@ -146,8 +143,8 @@ func BlockTime(newest []Block, configured time.Duration, was Severity) Finding {
 	return Bad(Degraded, remedy, "%s", measured.Text)
 }
 
-// pace is the usual time from a block to the next. The longest distance is left out: a chain that
-// stood still once is not slow.
+// typicalBlockTime returns the mean block time without the longest interval, so that a single halt does not make a
+// chain look slow.
 func typicalBlockTime(blocks []Block) time.Duration {
 	var all, longest time.Duration
 	heights, left := blocks[len(blocks)-1].Number-blocks[0].Number, uint64(0)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// judged is a judgement, how bad it is to be, and part of what it says.
+// findingCase is a finding with its expected severity and a part of its expected text.
 type findingCase struct {
 	Finding
 	severity Severity
@@ -24,7 +24,7 @@ func verify(t *testing.T, all map[string]findingCase) {
 	}
 }
 
-// How old the newest block may be follows the network's block time.
+// The allowed age of the latest block depends on the network's block time.
 func TestChainIsJudged(t *testing.T) {
 	head := func(age, blockTime time.Duration) Finding {
 		return Head("node:8545", Block{Number: 50}, age, blockTime)
@@ -57,9 +57,9 @@ func TestChainIsJudged(t *testing.T) {
 	})
 }
 
-// Blocks come as often as the network file says, or both numbers are named.
+// If the block time differs from the network file, the finding gives both values.
 func TestBlockTimeIsJudged(t *testing.T) {
-	// of has a chain whose blocks have these distances, in seconds, over and over.
+	// of returns blocks whose intervals repeat the given ones, in seconds.
 	of := func(blocks int, distances ...uint64) (out []Block) {
 		b := Block{Number: 100, Time: 1_900_000_000}
 		for i := range blocks {
@@ -74,7 +74,7 @@ func TestBlockTimeIsJudged(t *testing.T) {
 	for i := 4; i < len(stood); i++ {
 		stood[i].Time += 3600
 	}
-	for i := range BlocksOfPace { // every other one was seen
+	for i := range BlocksOfPace { // only every second block was seen
 		skipped[i] = skipped[2*i]
 	}
 	const second = time.Second
@@ -119,8 +119,8 @@ func TestTermIsJudged(t *testing.T) {
 }
 
 func TestCommitteeIsJudged(t *testing.T) {
-	// Each letter is a member: o is this peer, r reached, a abstains, b has a dry sponsor, x is not
-	// reached, c being connected to.
+	// Each letter is a validator: o is this peer, r is reachable, a abstains, b has an unfunded sponsor, x is
+	// unreachable, and c is being dialed.
 	of := func(members string) (all []Member) {
 		for i, kind := range members {
 			m := Member{Name: string(rune('a' + i)), Weight: 1, Self: kind == 'o', Reached: kind != 'x' && kind != 'c', Mute: kind == 'a', Broke: kind == 'b'}
@@ -151,12 +151,12 @@ func TestCommitteeIsJudged(t *testing.T) {
 		"one cannot":                  {Settling(of("orbr")), Degraded, "for c"},
 		"none can":                    {Settling(of("bbx")), Down, "cannot settle: a, b"},
 	})
-	// A member that is heavier than the margin is a risk, lighter ones are not.
+	// The margin is counted in weight, not in validators.
 	heavy := []Member{{Name: "a", Weight: 5, Reached: true}, {Name: "b", Weight: 4, Reached: true}, {Name: "c", Weight: 1}}
 	require.Contains(t, Quorum(heavy, 7).Text, "the margin is 2")
 }
 
-// What is used up is short below a bound, and no more a tenth above it.
+// A shortage begins below a threshold and ends a tenth above it.
 func TestSupplyIsJudged(t *testing.T) {
 	sponsor := func(held, fee uint64, was Severity) Finding {
 		return Sponsor("0x01", uint256.NewInt(held), uint256.NewInt(fee), was)

@@ -8,16 +8,14 @@ import (
 )
 
 const (
-	// lastDays is how long before the last committee ends its operators should choose the next one: that
-	// has to be done a day before. Where terms are short it is a quarter of one.
+	// endWarning is how long before the last committee ends its operators are warned. They must choose the next one at
+	// least a day before the end. For a short epoch the warning starts in its last quarter.
 	endWarning = 7 * 24 * time.Hour
-	// lastHour is the same where the term has no beginning, as in networks that are made for a
-	// test.
+	// testEndWarning replaces endWarning for an epoch without a start time, as in test networks.
 	testEndWarning = time.Hour
 )
 
-// Term judges how long the committee in office stays. next is when the one after it begins;
-// zero if none is known.
+// Term checks how long the current epoch lasts. next is the start of the next epoch, or zero if none is known.
 func Term(epoch uint64, start, end, next, now time.Time) Finding {
 	const remedy = "have the validators' operators choose the next committee (allegro committee propose)"
 	left, soon := end.Sub(now), min(endWarning, end.Sub(start)/4)
@@ -35,26 +33,25 @@ func Term(epoch uint64, start, end, next, now time.Time) Finding {
 	return Good("the committee of epoch %d is active until %s", epoch, end.Format(time.RFC3339))
 }
 
-// Member is a member of the committee in office as a peer sees it.
+// Member describes a validator of the active committee from one peer's point of view.
 type Member struct {
 	Name    string
 	Weight  uint64
 	Self    bool
-	Reached bool   // it can be asked for its vote
-	Mute    bool   // it gives none all the same, as it says
-	Broke   bool   // its sponsor cannot pay for a payment, as it says
-	Problem string // why it is not reached; empty while that is being found out
+	Reached bool   // it is reachable
+	Mute    bool   // it reports that it is not voting
+	Broke   bool   // it reports that its sponsor cannot pay the chain fee of a payment
+	Problem string // why it is unreachable; empty during the first attempt
 }
 
-// votes reports whether the member's vote can be had.
 func (m *Member) votes() bool { return m.Reached && !m.Mute }
 
-// Members judges who of a committee is missing.
+// Members checks for validators that are unreachable or not voting.
 func Members(epoch uint64, members []Member) Finding {
 	var missing []string
 	for _, m := range members {
 		switch {
-		case m.Self: // which knows why itself
+		case m.Self: // a validator has its own conditions for this
 		case m.Reached && m.Mute:
 			missing = append(missing, fmt.Sprintf("%s (weight %d) reports that it is not voting", m.Name, m.Weight))
 		case !m.Reached && m.Problem != "":
@@ -67,9 +64,9 @@ func Members(epoch uint64, members []Member) Finding {
 	return Good("all other validators are reachable (%d in epoch %d)", len(members), epoch)
 }
 
-// Quorum judges how much weight may be lost before nothing is certified. Who cannot pay the chain's fees
-// still votes, but a committee cannot lean on him: he is no part of the margin. A committee that allows for no
-// loss is no fault as long as nobody is lost.
+// Quorum checks how much weight can be lost before certification stops. A validator that cannot pay chain fees still
+// votes, but is unreliable and does not count towards the margin. A committee without a margin is healthy as long as
+// all its validators are.
 func Quorum(members []Member, threshold uint64) Finding {
 	var votes, unfundedWeight, total, lightest uint64
 	var silent, unfunded []string
@@ -107,7 +104,8 @@ func Quorum(members []Member, threshold uint64) Finding {
 	return Bad(Degraded, remedy, "%s: without %s the margin is %d%s", measured, joinSome(slices.Concat(silent, unfunded), ", "), margin, next)
 }
 
-// Settling judges who can put certified payments on the chain: each member does it for the others.
+// Settling checks which validators can pay to settle certified payments. Any validator can settle in place of the
+// others.
 func Settling(members []Member) Finding {
 	var unfunded []string
 	able := false
@@ -127,10 +125,9 @@ func Settling(members []Member) Finding {
 	return Bad(Degraded, remedy, "other validators have to pay the chain fees for %s", joinSome(unfunded, ", "))
 }
 
-// maxListed bounds who is named in a sentence.
 const maxListed = 5
 
-// listed names some, and says how many more there are.
+// joinSome joins the first maxListed items and appends the number of the rest.
 func joinSome(all []string, between string) string {
 	if more := len(all) - maxListed; more > 0 {
 		all = append(slices.Clip(all[:maxListed]), fmt.Sprintf("and %d more", more))

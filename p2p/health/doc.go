@@ -1,7 +1,7 @@
-// Package health is what a peer knows of how it is. Whoever owns a fact registers it once with
-// the function that judges it. Commands, the page, logs, metrics and alerts then show the same
-// conditions: none of them has a threshold of its own.
+// Package health tracks a peer's health conditions. Each component registers its conditions once, with a function that
+// checks them. Commands, the web page, logs, metrics and alerts all show those results, and have no thresholds of their
+// own.
 //
-// The judgements that a stopped peer needs too are functions of this package: those of the
-// chain, the committee and what runs out. allegro doctor measures for them.
+// The checks of the chain, the committee and resources are plain functions, so that `allegro doctor` can apply them to
+// its own measurements while the peer is stopped.
 package health

@@ -7,10 +7,10 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/health"
 )
 
-// Whoever owns a fact says once how it is judged, and everybody is told the same.
+// A component registers its check once, and every consumer sees the same result.
 func ExampleRegistry() {
 	conditions := health.New(time.Now, nil)
-	age := 2 * time.Second // of the newest block
+	age := 2 * time.Second // of the latest block
 	conditions.Register("chain", func(health.Severity) health.Finding {
 		return health.Head("127.0.0.1:8545", health.Block{Number: 50}, age, 5*time.Second)
 	})

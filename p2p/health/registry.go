@@ -13,23 +13,23 @@ import (
 
 var logger = log.Logger("allegro/health")
 
-// Severity says how bad a condition is.
+// Severity is how serious a condition is.
 type Severity string
 
 const (
-	OK       Severity = "ok"       // it is as it should be
-	Degraded Severity = "degraded" // payments go on, and somebody should look
-	Down     Severity = "down"     // nobody can pay here, or the peer does not do its work
+	OK       Severity = "ok"       // healthy
+	Degraded Severity = "degraded" // payments still work, but an operator should investigate
+	Down     Severity = "down"     // payments do not work here, or the peer cannot perform its role
 )
 
-// Finding is what a look at a fact came to.
+// Finding is the result of a health check.
 type Finding struct {
 	Severity Severity
-	Text     string // what was measured
-	Remedy   string // what to do; empty if the severity is OK
+	Text     string // the measurement
+	Remedy   string // the recommended action; empty if the severity is OK
 }
 
-// String is the finding as one sentence for people.
+// String formats the finding as one sentence.
 func (f Finding) String() string {
 	if f.Remedy == "" {
 		return f.Text
@@ -37,47 +37,46 @@ func (f Finding) String() string {
 	return f.Text + ": " + f.Remedy
 }
 
-// Good is a finding that all is as it should be.
+// Good returns a healthy finding.
 func Good(format string, args ...any) Finding {
 	return Finding{Severity: OK, Text: fmt.Sprintf(format, args...)}
 }
 
-// Bad is a finding that somebody has to act on.
+// Bad returns a finding that requires action.
 func Bad(severity Severity, remedy, format string, args ...any) Finding {
 	return Finding{Severity: severity, Text: fmt.Sprintf(format, args...), Remedy: remedy}
 }
 
-// Condition is how a part of the peer is.
+// Condition is the current state of a named health check.
 type Condition struct {
-	Name string // stable: lower-case words with dashes
+	Name string // stable identifier: lower-case words with dashes
 	Finding
-	Since time.Time // since when it has this severity
+	Since time.Time // when the severity last changed
 }
 
 const (
-	// interval is how often the conditions are looked at while nobody asks.
+	// interval is how often Run checks the conditions.
 	interval = 5 * time.Second
-	// settled is how long a severity lasts before it is logged, so that what changes all the
-	// time does not fill the log.
+	// logDelay is how long a severity must last before it is logged, so that a flapping condition does not fill the
+	// log.
 	logDelay = 10 * time.Second
 )
 
-// Registry has the conditions of one peer. Safe for concurrent use.
+// Registry holds the conditions of one peer. It is safe for concurrent use.
 type Registry struct {
 	now func() time.Time
 
-	mu      sync.Mutex // guards what follows, and is held while facts are judged
-	entries []*entry   // in the order in which they were registered
+	mu      sync.Mutex // guards entries, and is held while checks run
+	entries []*entry   // in order of registration
 }
 
-// watched is a registered condition.
 type entry struct {
 	Condition
 	check  func(Severity) Finding
-	logged Severity // what the log has said last
+	logged Severity // the last severity that was logged
 }
 
-// New returns a registry that shows its conditions as a metric too; registerer may be nil.
+// New returns a registry that also exports its conditions as a metric, unless registerer is nil.
 func New(now func() time.Time, registerer prometheus.Registerer) *Registry {
 	r := &Registry{now: now}
 	if registerer != nil {
@@ -86,16 +85,15 @@ func New(now func() time.Time, registerer prometheus.Registerer) *Registry {
 	return r
 }
 
-// Register adds a condition. judge is called every few seconds and whenever somebody asks, one
-// call at a time. It must not block, nor call the registry. It is given the severity that it
-// found the last time: what is near a threshold stays on its side of it.
+// Register adds a condition. check is called every few seconds and on demand, never concurrently. It must not block or
+// call the registry. It receives its previous severity, so that it can apply hysteresis near a threshold.
 func (r *Registry) Register(name string, check func(was Severity) Finding) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.entries = append(r.entries, &entry{Condition: Condition{Name: name, Finding: Finding{Severity: OK}, Since: r.now()}, check: check, logged: OK})
 }
 
-// Conditions judges all conditions and returns them, those that are as they should be too.
+// Conditions runs all checks and returns all conditions, including the healthy ones.
 func (r *Registry) Conditions() []Condition {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,14 +109,14 @@ func (r *Registry) Conditions() []Condition {
 	return out
 }
 
-// Standing returns those of the conditions that somebody has to act on, the worst first.
+// Standing returns the failing conditions, most severe first.
 func Standing(all []Condition) []Condition {
 	out := slices.DeleteFunc(slices.Clone(all), func(c Condition) bool { return c.Severity == OK })
 	slices.SortStableFunc(out, func(a, b Condition) int { return rank(b.Severity) - rank(a.Severity) })
 	return out
 }
 
-// Worst is the worst severity of conditions.
+// Worst returns the highest severity among the conditions.
 func Worst(all []Condition) Severity {
 	worst := OK
 	for _, c := range all {
@@ -129,10 +127,9 @@ func Worst(all []Condition) Severity {
 	return worst
 }
 
-// rank is higher for what is worse.
 func rank(s Severity) int { return slices.Index([]Severity{OK, Degraded, Down}, s) }
 
-// Run judges the conditions every few seconds and logs which begin and end, until ctx ends.
+// Run checks the conditions every few seconds and logs changes of severity, until ctx ends.
 func (r *Registry) Run(ctx context.Context) error {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
@@ -147,7 +144,7 @@ func (r *Registry) Run(ctx context.Context) error {
 	}
 }
 
-// log writes a line for each condition whose severity is another one than the log has said.
+// log logs each condition whose severity has differed from the last logged one for logDelay.
 func (r *Registry) log() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -165,7 +162,7 @@ func (r *Registry) log() {
 	}
 }
 
-// metric tells Prometheus which conditions stand.
+// metric exports the conditions to Prometheus.
 type metric struct{ registry *Registry }
 
 var description = prometheus.NewDesc("allegro_health_condition", "1 while the health condition is failing with this severity, otherwise 0. Use it for alerts.", []string{"name", "severity"}, nil)

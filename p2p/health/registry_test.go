@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// What an owner says of its fact is what everybody is told at once, with the moment since when.
+// A check's result is visible immediately, with the time at which its severity changed.
 func TestConditionsAreThoseOfTheirOwners(t *testing.T) {
 	now := time.Unix(1_900_000_000, 0)
 	metrics := prometheus.NewRegistry()
@@ -47,8 +47,7 @@ allegro_health_condition{name="store",severity="down"} 0
 	require.Equal(t, "again", r.Conditions()[0].String())
 }
 
-// The log has a line when a condition has begun and one when it has ended, and nothing of what
-// comes and goes.
+// The log has one line when a condition starts failing and one when it recovers. Flapping is not logged.
 func TestConditionsAreLogged(t *testing.T) {
 	core, lines := observer.New(zapcore.DebugLevel)
 	defer func(was *zap.SugaredLogger) { logger.SugaredLogger = *was }(new(logger.SugaredLogger))
@@ -56,7 +55,7 @@ func TestConditionsAreLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(time.Now, nil)
 		began := time.Now()
-		bad := func(at time.Duration) bool { // every other time that it is looked at, then for a minute
+		bad := func(at time.Duration) bool { // fails every second check, and later for a whole minute
 			return at < time.Minute && at%(10*time.Second) < 5*time.Second || at > 2*time.Minute && at < 3*time.Minute
 		}
 		r.Register("gossip", func(Severity) Finding {

@@ -3,16 +3,16 @@ package health
 import "github.com/holiman/uint256"
 
 const (
-	// littleSpace is what a database that compacts may need at once, noSpace what is left for
-	// a few hours, in bytes.
+	// lowSpace is what a database compaction may need at once, and criticalSpace lasts for a few hours. Both are in
+	// bytes.
 	lowSpace      = 5 << 30
 	criticalSpace = 1 << 30
-	// fewPayments is for how many payments a sponsor should be able to pay.
+	// lowSponsorPayments is the number of payments whose chain fees a sponsor should be able to pay.
 	lowSponsorPayments = 250
 )
 
-// refilled is what must be there before a shortage is over, for a bound that it began at: what
-// is used up and given back all the time does not come and go with it.
+// withHysteresis raises a threshold by a tenth while a shortage lasts, so that a fluctuating value does not make the
+// condition flap.
 func withHysteresis(bound uint64, short bool) uint64 {
 	if short {
 		return bound + bound/10
@@ -20,7 +20,7 @@ func withHysteresis(bound uint64, short bool) uint64 {
 	return bound
 }
 
-// Space judges what is free on the disk of a folder, in bytes.
+// Space checks the free bytes on the disk that holds a directory.
 func Space(dir string, free uint64, was Severity) Finding {
 	measured := Good("%.1f GiB are free for %s", float64(free)/(1<<30), dir)
 	switch {
@@ -32,8 +32,8 @@ func Space(dir string, free uint64, was Severity) Finding {
 	return measured
 }
 
-// Sponsor judges for how many payments a validator's sponsor can pay. It is held in units of the
-// fee token, as is the fee of a payment.
+// Sponsor checks for how many payments a validator's sponsor can pay chain fees. held is its balance and fee the chain
+// fee of one payment, both in units of the fee token.
 func Sponsor(account string, held, fee *uint256.Int, was Severity) Finding {
 	const remedy = "send it fee tokens: a validator does not vote for payments whose chain fees it cannot pay"
 	if fee.IsZero() {
@@ -49,7 +49,7 @@ func Sponsor(account string, held, fee *uint256.Int, was Severity) Finding {
 	return Good("sponsor %s can pay for %s payments", account, payments.Dec())
 }
 
-// NoFeeToken is the finding that the chain does not have the token that network.toml calls fee_token.
+// NoFeeToken returns the finding for a chain that lacks the fee_token of network.toml.
 func NoFeeToken(token string) Finding {
 	return Bad(Down, "give all peers a network.toml with a fee_token that the chain has, at the same time: every Tempo chain has pathUSD, 0x20C0000000000000000000000000000000000000",
 		"the chain has no token %s, which is the fee_token in network.toml: no payments can settle", token)

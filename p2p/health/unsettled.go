@@ -15,13 +15,13 @@ const (
 type Backlog struct {
 	Payments int
 	Oldest   string        // tx id; empty if no payment is known to be waiting
-	Age      time.Duration // of the oldest payment
-	Left     time.Duration // until its deadline; not positive once that has passed
+	Age      time.Duration // age of the oldest payment
+	Left     time.Duration // time until its deadline; not positive once that has passed
 	Stalled  time.Duration // the part of Age during which no certified payment was executed
 }
 
-// Unsettled judges a backlog. It is degraded when its oldest payment is late. It is down when nothing settles, or when that
-// payment has used a quarter of its time.
+// Unsettled checks a backlog. It is degraded when its oldest payment is late. It is down when nothing settles, or when
+// that payment has used a quarter of its time.
 func Unsettled(b Backlog, blockTime time.Duration) Finding {
 	if b.Oldest == "" {
 		return Good("no certified payment is waiting for a block")

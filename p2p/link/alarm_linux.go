@@ -8,12 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Alarm wakes its owner at a moment, within a tenth of a millisecond. Go's own timers are
-// up to a millisecond late in a process that is idle, which is as long as a payment takes.
-// One wait at a time; Close ends it.
+// Alarm is a timer that is accurate to a tenth of a millisecond. Go's timers are up to a millisecond late in an idle
+// process, which is as long as a whole payment takes. It supports one Wait at a time, which Close interrupts.
 type Alarm struct{ timer *os.File }
 
-// NewAlarm returns an alarm, which is to be closed.
+// NewAlarm returns an Alarm, which the caller must close.
 func NewAlarm() (*Alarm, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
@@ -22,7 +21,7 @@ func NewAlarm() (*Alarm, error) {
 	return &Alarm{os.NewFile(uintptr(fd), "timer")}, nil
 }
 
-// Wait blocks until a moment. The error is that of an alarm that was closed.
+// Wait blocks until the given time. It returns an error if the Alarm is closed.
 func (a *Alarm) Wait(until time.Time) error {
 	left := time.Until(until)
 	if left <= 0 {
@@ -37,7 +36,7 @@ func (a *Alarm) Wait(until time.Time) error {
 	}
 	switch {
 	case err != nil:
-		return os.ErrClosed // nothing else keeps the file from us
+		return os.ErrClosed // these calls fail only on a closed file
 	case failed != nil:
 		return fmt.Errorf("setting a timer: %w", failed)
 	}
@@ -48,5 +47,5 @@ func (a *Alarm) Wait(until time.Time) error {
 	return nil
 }
 
-// Close ends the alarm.
+// Close releases the Alarm and interrupts Wait.
 func (a *Alarm) Close() error { return a.timer.Close() }

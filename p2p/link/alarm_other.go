@@ -8,17 +8,16 @@ import (
 	"time"
 )
 
-// Alarm wakes its owner at a moment, as well as Go's timers do. One wait at a time; Close
-// ends it.
+// Alarm is a timer with the accuracy of Go's timers. It supports one Wait at a time, which Close interrupts.
 type Alarm struct {
 	closed chan struct{}
 	once   sync.Once
 }
 
-// NewAlarm returns an alarm, which is to be closed.
+// NewAlarm returns an Alarm, which the caller must close.
 func NewAlarm() (*Alarm, error) { return &Alarm{closed: make(chan struct{})}, nil }
 
-// Wait blocks until a moment. The error is that of an alarm that was closed.
+// Wait blocks until the given time. It returns an error if the Alarm is closed.
 func (a *Alarm) Wait(until time.Time) error {
 	timer := time.NewTimer(time.Until(until))
 	defer timer.Stop()
@@ -30,7 +29,7 @@ func (a *Alarm) Wait(until time.Time) error {
 	}
 }
 
-// Close ends the alarm.
+// Close releases the Alarm and interrupts Wait.
 func (a *Alarm) Close() error {
 	a.once.Do(func() { close(a.closed) })
 	return nil

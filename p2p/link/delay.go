@@ -10,18 +10,16 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// inFlight is how many writes a connection has on the way before the next one waits. A
-// write has at most 64 KiB.
+// inFlight is the number of delayed writes that a connection buffers before Write blocks. A write has at most 64 KiB.
 const inFlight = 1024
 
-// distant is a connection on which everything takes a while, both ways. Reads come one
-// after another.
+// delayedConn delays a connection's data in both directions. It does not support concurrent reads.
 type delayedConn struct {
 	manet.Conn
 	oneWay time.Duration
 
 	out, in   chan packet
-	rest      packet // that has arrived and was not read to its end
+	rest      packet // unread remainder of the last packet
 	arrival   *Alarm
 	departure *Alarm
 
@@ -29,11 +27,11 @@ type delayedConn struct {
 	closed  chan struct{}
 }
 
-// packet is what one write or read brought.
+// packet is the data of one write or read.
 type packet struct {
 	data []byte
-	at   time.Time // of its arrival
-	err  error     // that came behind the data
+	at   time.Time // delivery time
+	err  error     // error that follows the data
 }
 
 func newDelayedConn(c manet.Conn, oneWay time.Duration) (*delayedConn, error) {
@@ -50,7 +48,7 @@ func newDelayedConn(c manet.Conn, oneWay time.Duration) (*delayedConn, error) {
 	return d, nil
 }
 
-// Write implements [net.Conn]. It does not wait for the way.
+// Write implements [net.Conn]. It returns before the delay has passed.
 func (d *delayedConn) Write(p []byte) (int, error) {
 	select {
 	case d.out <- packet{data: bytes.Clone(p), at: time.Now().Add(d.oneWay)}:
@@ -60,7 +58,7 @@ func (d *delayedConn) Write(p []byte) (int, error) {
 	}
 }
 
-// send writes what has come so far. After an error the connection is of no use.
+// send writes each packet at its delivery time. It closes the connection after an error.
 func (d *delayedConn) send() {
 	for {
 		select {
@@ -70,7 +68,7 @@ func (d *delayedConn) send() {
 					continue
 				}
 			}
-			_ = d.Close() // whoever reads is told
+			_ = d.Close() // the reader gets the error
 			return
 		case <-d.closed:
 			return
@@ -78,7 +76,7 @@ func (d *delayedConn) send() {
 	}
 }
 
-// receive takes in what the other end wrote.
+// receive reads from the connection and sets each packet's delivery time.
 func (d *delayedConn) receive() {
 	buffer := make([]byte, 64<<10)
 	for {
@@ -114,7 +112,7 @@ func (d *delayedConn) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Close implements [net.Conn]. What is on the way is lost.
+// Close implements [net.Conn]. It discards packets in flight.
 func (d *delayedConn) Close() (err error) {
 	d.closing.Do(func() {
 		close(d.closed)

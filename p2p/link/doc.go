@@ -1,5 +1,4 @@
-// Package link is what lies between two peers, with nothing of the protocol on top. A [Host]
-// answers frames on streams over the transport that package p2p uses, so that benchmarks can
-// tell what the protocol adds. A [Wire] counts what the peers of one process send each other,
-// and puts a distance between them.
+// Package link provides network connections without Allegro's protocol, for benchmarks. A [Host] serves frames over the
+// same transport as package p2p, which gives a baseline for the protocol's overhead. A [Wire] counts the traffic
+// between peers in one process and adds latency to it.
 package link

@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/link"
 )
 
-// A question and its answer between two hosts that are 10 ms apart.
+// A request and its response between two hosts with a round-trip time of 10 ms.
 func Example() {
 	upper := func(request []byte) ([]byte, error) { return bytes.ToUpper(request), nil }
 	near, err := link.NewHost(10*time.Millisecond, upper)

@@ -21,13 +21,11 @@ const (
 	maxFrame = 1 << 20
 )
 
-// Host is a libp2p host on loopback that speaks nothing but frames on streams, over TCP,
-// Noise and yamux.
+// Host is a libp2p host on loopback that only exchanges frames, over TCP, Noise and yamux.
 type Host struct{ host host.Host }
 
-// NewHost returns a listening host that answers each frame with what answer returns, those
-// of one stream in order. An error ends the stream. Hosts that dial are a round trip away
-// from those that they reach.
+// NewHost returns a listening host that responds to each frame with the result of answer, in order per stream. An error
+// from answer ends the stream. Connections that the host dials have the given round-trip time.
 func NewHost(roundTrip time.Duration, answer func(request []byte) ([]byte, error)) (*Host, error) {
 	h, err := libp2p.New(
 		libp2p.ListenAddrStrings("/ip4/127.0.0.1/tcp/0"),
@@ -44,7 +42,7 @@ func NewHost(roundTrip time.Duration, answer func(request []byte) ([]byte, error
 		for {
 			request, err := stream.Receive()
 			if err != nil {
-				return // the other end is done
+				return // the other side has closed the stream
 			}
 			response, err := answer(request)
 			if err != nil || stream.Send(response) != nil {
@@ -67,10 +65,10 @@ func (h *Host) Dial(ctx context.Context, to *Host) (*Stream, error) {
 	return newStream(s), nil
 }
 
-// Close ends the host and its streams.
+// Close closes the host and its streams.
 func (h *Host) Close() error { return h.host.Close() }
 
-// Stream carries frames both ways. One goroutine may send while another one receives.
+// Stream carries frames in both directions. One goroutine may send while another receives.
 type Stream struct {
 	stream network.Stream
 	reader *bufio.Reader
@@ -101,5 +99,5 @@ func (s *Stream) Receive() ([]byte, error) {
 	return payload, err
 }
 
-// Close ends the stream at once.
+// Close resets the stream.
 func (s *Stream) Close() error { return s.stream.Reset() }

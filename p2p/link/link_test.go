@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// pair is a stream from one host to another, which answers in upper case.
+// pair returns a stream to a host that responds with the request in upper case.
 func pair(t *testing.T, roundTrip time.Duration) *link.Stream {
 	t.Helper()
 	answer := func(request []byte) ([]byte, error) {
@@ -33,7 +33,7 @@ func pair(t *testing.T, roundTrip time.Duration) *link.Stream {
 	return stream
 }
 
-// TestFramesAreAnsweredInOrder, also those larger than a packet, and an error ends the stream.
+// Responses keep their order, even for frames larger than a packet. An error ends the stream.
 func TestFramesAreAnsweredInOrder(t *testing.T) {
 	for _, roundTrip := range []time.Duration{0, 2 * time.Millisecond} {
 		stream := pair(t, roundTrip)
@@ -52,7 +52,7 @@ func TestFramesAreAnsweredInOrder(t *testing.T) {
 	}
 }
 
-// TestNothingIsFasterThanTheDistance: no answer is there before a round trip is over.
+// No response arrives in less than the round-trip time.
 func TestNothingIsFasterThanTheDistance(t *testing.T) {
 	const roundTrip = 20 * time.Millisecond
 	stream := pair(t, roundTrip)
@@ -65,7 +65,7 @@ func TestNothingIsFasterThanTheDistance(t *testing.T) {
 	}
 }
 
-// TestWireKeepsWhatADistanceCanHave: TCP, and no browsers.
+// A wire keeps only TCP, and disables browsers.
 func TestWireKeepsWhatADistanceCanHave(t *testing.T) {
 	cfg := p2p.Config{Listen: []string{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"}, Browser: true}
 	new(link.Wire).Configure(&cfg)
@@ -74,7 +74,7 @@ func TestWireKeepsWhatADistanceCanHave(t *testing.T) {
 	require.NotEmpty(t, cfg.Transport)
 }
 
-// TestAlarm never rings early, and ends with Close.
+// An alarm never fires early, and Close interrupts it.
 func TestAlarm(t *testing.T) {
 	alarm, err := link.NewAlarm()
 	require.NoError(t, err)

@@ -18,21 +18,20 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Wire is all that lies between the peers of one process: it counts what they send, and puts
-// them apart. Set RoundTrip before the first peer is made. Safe for concurrent use.
+// Wire connects the peers of one process. It counts their traffic and adds latency. Set RoundTrip before creating the
+// first peer. It is safe for concurrent use.
 type Wire struct {
-	// RoundTrip is how long a question and its answer take more than on loopback.
+	// RoundTrip is the latency that is added to each round trip.
 	RoundTrip time.Duration
 
 	bytes, messages atomic.Uint64
 }
 
-// Sent returns how many bytes went over the wire so far, encrypted, and in how many messages:
-// writes to a connection.
+// Sent returns the number of encrypted bytes sent so far, and the number of messages, which are writes to a connection.
 func (w *Wire) Sent() (bytes, messages uint64) { return w.bytes.Load(), w.messages.Load() }
 
-// Configure connects a node by the wire with those that it dials; they need not be asked. The
-// node speaks TCP alone then, and no browser reaches it.
+// Configure routes the connections that a node dials through the wire; the other side needs no configuration. The node
+// then uses only TCP and does not accept browsers.
 func (w *Wire) Configure(cfg *p2p.Config) {
 	var listen []string
 	for _, addr := range cfg.Listen {
@@ -44,15 +43,14 @@ func (w *Wire) Configure(cfg *p2p.Config) {
 	cfg.Transport = []libp2p.Option{w.transport()}
 }
 
-// transport is TCP as package p2p uses it, over the wire.
+// transport returns the TCP transport of package p2p, routed through the wire.
 func (w *Wire) transport() libp2p.Option {
 	return libp2p.Transport(func(u transport.Upgrader, r network.ResourceManager, shared *tcpreuse.ConnMgr) (*tcp.TcpTransport, error) {
 		return tcp.NewTCPTransport(upgrader{u, w}, r, shared, tcp.DisableReuseport())
 	})
 }
 
-// upgrader puts the wire below the encryption of the connections that a host dials. That is
-// both ways.
+// upgrader inserts the wire below the encryption layer of dialed connections. It affects both directions.
 type upgrader struct {
 	transport.Upgrader
 	wire *Wire
@@ -71,7 +69,6 @@ func (u upgrader) Upgrade(ctx context.Context, t transport.Transport, c manet.Co
 	return u.Upgrader.Upgrade(ctx, t, c, dir, p, scope)
 }
 
-// counted is a connection whose traffic is counted.
 type countingConn struct {
 	manet.Conn
 	wire *Wire

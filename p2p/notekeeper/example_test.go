@@ -12,7 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// A keeper takes no key that its account has not signed.
+// A keeper rejects a key that its account has not signed.
 func Example() {
 	store, err := replica.OpenStore("/data", vfs.NewMem())
 	if err != nil {

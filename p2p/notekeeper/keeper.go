@@ -1,5 +1,5 @@
-// Package notekeeper is what a validator or an aggregator does for the notes of payments: it keeps the keys that
-// payees hand out and the texts that payers have sealed for them. It can read none of these texts.
+// Package notekeeper stores payment notes on validators and aggregators: the public keys that payees publish, and the
+// texts that payers encrypt to those keys. It cannot decrypt the texts.
 package notekeeper
 
 import (
@@ -19,9 +19,9 @@ import (
 const (
 	maxKeys  = 1 << 19 // about 90 MB
 	maxNotes = 1 << 17 // about 100 MB
-	// keysPerSecond is for all peers together. Keys cost nothing to make, and verifying them must not hold up votes.
+	// keysPerSecond limits all peers together. Keys are free to generate, and verifying them must not delay votes.
 	keysPerSecond = 1024
-	// votePatience is how long a note waits for its payment, which it may have overtaken.
+	// voteTimeout is how long a note waits for the first vote for its payment, which may arrive later than the note.
 	voteTimeout = 500 * time.Millisecond
 )
 
@@ -30,13 +30,13 @@ var (
 	errBusy   = errors.New("rate limit for note keys exceeded")
 )
 
-// Payments are those that the peer holds. A *replica.Replica has them.
+// Payments looks up the peer's payments. *replica.Replica implements it.
 type Payments interface {
 	Tx(id fastpay.ID) (*fastpay.Tx, bool)
 	Await(ctx context.Context, id fastpay.ID, done func(fastpay.Stage) bool) (fastpay.Stage, error)
 }
 
-// Keeper implements [p2p.NoteKeeper]. Safe for concurrent use.
+// Keeper implements [p2p.NoteKeeper]. It is safe for concurrent use.
 type Keeper struct {
 	chainID  uint64
 	payments Payments
@@ -46,7 +46,7 @@ type Keeper struct {
 	dropped  *prometheus.CounterVec
 }
 
-// New returns a keeper with what a store holds. reg may be nil.
+// New returns a Keeper that uses the keys and notes in store. reg may be nil.
 func New(chainID uint64, payments Payments, store Store, reg prometheus.Registerer) *Keeper {
 	dropped := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
 		Name: "allegro_notes_dropped_total", Help: "Note keys and sealed notes that were refused or evicted.",
@@ -58,7 +58,8 @@ func New(chainID uint64, payments Payments, store Store, reg prometheus.Register
 	}
 }
 
-// Answer keeps what a request brings and looks up what it asks for. The first forgery ends it.
+// Answer stores the keys and notes in a request and returns the requested ones. It stops at the first invalid
+// signature.
 func (k *Keeper) Answer(ctx context.Context, req *p2p.NotesRequest) (res p2p.NotesResponse, err error) {
 	if err := k.keepKeys(req.Keys); err != nil {
 		return res, err
@@ -93,7 +94,7 @@ func (k *Keeper) keepNotes(ctx context.Context, notes []p2p.SealedNote) (kept []
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
 	for _, note := range notes {
-		// A payment without a vote may be without money, and its note would push out others for free.
+		// Require a vote: an unfunded payment's note could otherwise evict other notes for free.
 		_, err := k.payments.Await(ctx, note.ID, func(at fastpay.Stage) bool { return at.Rank() >= fastpay.StageAccepted.Rank() })
 		tx, held := k.payments.Tx(note.ID)
 		if err != nil || !held || tx.Envelope().Note == (common.Hash{}) {
@@ -108,7 +109,7 @@ func (k *Keeper) keepNotes(ctx context.Context, notes []p2p.SealedNote) (kept []
 	return kept, nil
 }
 
-// verified counts and refuses what has not verified.
+// verified returns errForged and counts the failure unless ok is set.
 func (k *Keeper) verified(ok bool) error {
 	if !ok {
 		k.dropped.WithLabelValues("forged").Inc()

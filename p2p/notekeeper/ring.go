@@ -9,22 +9,22 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Store is the peer's database. A *replica.Store is one.
+// Store is the peer's database. *replica.Store implements it.
 type Store interface {
-	// Get returns the value of a key, nil if there is none.
+	// Get returns the value of a key, or nil if there is none.
 	Get(key []byte) ([]byte, error)
-	// Put stores values by key, all or none, and removes the keys whose value is nil.
+	// Put atomically stores the values and deletes the keys whose value is nil.
 	Put(values map[string][]byte, sync bool) error
 }
 
-// Key spaces behind a ring's prefix.
+// Key spaces after a ring's prefix.
 const (
 	spaceValue = "v" // name → value
-	spaceSlot  = "p" // place → name
-	keyNext    = "n" // the place that is written next
+	spaceSlot  = "p" // slot → name
+	keyNext    = "n" // the next slot to write
 )
 
-// ring keeps the newest values by name, on disk alone. Safe for concurrent use.
+// ring is an on-disk ring buffer of named values. It is safe for concurrent use.
 type ring[V any] struct {
 	store   Store
 	prefix  string
@@ -35,7 +35,7 @@ type ring[V any] struct {
 
 func (r *ring[V]) valueKey(name []byte) string { return r.prefix + spaceValue + string(name) }
 
-// add keeps a value that verify accepts. A name keeps its first value, so a replay costs no verification.
+// add stores a value if verify succeeds. A name keeps its first value, so a replay costs no verification.
 func (r *ring[V]) add(name []byte, value *V, verify func() error) error {
 	r.adding.Lock()
 	defer r.adding.Unlock()
@@ -66,10 +66,10 @@ func (r *ring[V]) add(name []byte, value *V, verify func() error) error {
 		write[r.valueKey(oldest)] = nil
 		r.evicted.Inc()
 	}
-	return r.store.Put(write, false) // votes would wait behind a sync, and other peers have copies
+	return r.store.Put(write, false) // a sync would delay votes, and other peers have copies
 }
 
-// find returns the values that a ring has of some names, and the other names.
+// find returns the stored values for names, and the names that have none.
 func find[V any, N interface{ Bytes() []byte }](r *ring[V], names []N) (found []V, missing []N, err error) {
 	for _, name := range names {
 		data, err := r.store.Get([]byte(r.valueKey(name.Bytes())))

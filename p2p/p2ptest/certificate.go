@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// WriteCertificate writes a new TLS certificate for an address, and its key, and returns what to
-// verify it with.
+// WriteCertificate writes a new self-signed TLS certificate for an IP address, and its key. It returns a pool that
+// trusts the certificate.
 func WriteCertificate(t testing.TB, chain, key, ip string) *x509.CertPool {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -14,8 +14,7 @@ import (
 	"go.uber.org/fx"
 )
 
-// Host is a machine of a [Net]. It has one identity, and one address until it moves,
-// whatever nodes run on it, one after the other.
+// Host is a machine in a [Net]. Nodes run on it one at a time. They share its identity, and its address until it moves.
 type Host struct {
 	net      *Net
 	name     string
@@ -23,16 +22,16 @@ type Host struct {
 
 	ip     net.IP  // guarded by net.mu
 	port   int     // guarded by net.mu
-	socket *socket // of the node configured last; guarded by net.mu
+	socket *socket // of the most recent node; guarded by net.mu
 }
 
-// Name is the host's name.
+// Name returns the host's name.
 func (h *Host) Name() string { return h.name }
 
-// PeerID is the id of the nodes on the host.
+// PeerID returns the id of the nodes on the host.
 func (h *Host) PeerID() p2p.PeerID { return h.identity.PeerID() }
 
-// Listen is the address that nodes on the host listen on.
+// Listen returns the address that nodes on the host listen on.
 func (h *Host) Listen() string {
 	at := h.address()
 	return fmt.Sprintf("/ip4/%s/udp/%d/quic-v1", at.IP, at.Port)
@@ -46,20 +45,19 @@ func (h *Host) address() *net.UDPAddr {
 
 func (h *Host) addrLocked() *net.UDPAddr { return &net.UDPAddr{IP: h.ip, Port: h.port} }
 
-// Addr is the address at which others dial it, with /p2p/.
+// Addr returns the address that other nodes dial, with /p2p/.
 func (h *Host) Addr() string { return p2p.PeerAddr{ID: h.PeerID(), Addr: h.Listen()}.String() }
 
-// Configure puts a node that is about to be made on the host: it sets Identity,
-// Listen and Transport. After [Host.Kill] it gives the host power again.
+// Configure sets Identity, Listen and Transport so that a new node runs on the host. After [Host.Kill], the new node
+// restores the host's power.
 func (h *Host) Configure(cfg *p2p.Config) {
 	cfg.Identity = h.identity
 	cfg.Listen = []string{h.Listen()}
 	cfg.Transport = []libp2p.Option{libp2p.Transport(quic.NewTransport), h.reuse()}
 }
 
-// Kill cuts the host's power: nothing it sends leaves it and nothing reaches it any
-// more, and nobody is told. The node must still be stopped, which disturbs nobody
-// then.
+// Kill simulates a power cut: all packets from and to the host are lost, and its peers are not notified. The caller
+// must still stop the node, which no peer then notices.
 func (h *Host) Kill() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -68,8 +66,8 @@ func (h *Host) Kill() {
 	}
 }
 
-// Move takes the host to another network, where it has another address. A node on it
-// is cut off as by [Host.Kill]; the next one starts at the new address.
+// Move gives the host a new address. A running node is cut off as by [Host.Kill], and the next node uses the new
+// address.
 func (h *Host) Move() {
 	h.Kill()
 	h.net.mu.Lock()
@@ -78,7 +76,7 @@ func (h *Host) Move() {
 	h.net.assignAddrLocked(h)
 }
 
-// reuse makes QUIC use the host's simulated socket instead of the system's.
+// reuse makes QUIC use the host's simulated socket instead of a real one.
 func (h *Host) reuse() libp2p.Option {
 	return libp2p.QUICReuse(
 		func(l fx.Lifecycle, reset quicgo.StatelessResetKey, token quicgo.TokenGeneratorKey, opts ...quicreuse.Option) (*quicreuse.ConnManager, error) {
@@ -86,7 +84,7 @@ func (h *Host) reuse() libp2p.Option {
 			if err != nil {
 				return nil, err
 			}
-			l.Append(fx.StopHook(m.Close)) // libp2p closes only the manager that it made itself
+			l.Append(fx.StopHook(m.Close)) // libp2p closes only a manager that it has created itself
 			return m, nil
 		},
 		quicreuse.OverrideSourceIPSelector(func() (quicreuse.SourceIPSelector, error) {
@@ -96,7 +94,7 @@ func (h *Host) reuse() libp2p.Option {
 	)
 }
 
-// open plugs a new socket into the network in place of an older one.
+// open creates a socket that replaces the host's previous one.
 func (h *Host) open(addr *net.UDPAddr) net.PacketConn {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -107,10 +105,8 @@ func (h *Host) open(addr *net.UDPAddr) net.PacketConn {
 	return s
 }
 
-// sourceIP is the address that a host sends from.
 type sourceIP net.IP
 
-// PreferredSourceIPForDestination returns the host's one address.
 func (s sourceIP) PreferredSourceIPForDestination(*net.UDPAddr) (net.IP, error) {
 	return net.IP(s), nil
 }
@@ -122,7 +118,7 @@ type socket struct {
 	powered atomic.Bool
 }
 
-// WriteTo sends a packet, which is lost where there is no way.
+// WriteTo sends a packet, or silently drops it if the destination is unreachable.
 func (s *socket) WriteTo(p []byte, addr net.Addr) (int, error) {
 	if !s.powered.Load() || !s.host.net.connects(s.host, addr) {
 		return len(p), nil
@@ -130,7 +126,7 @@ func (s *socket) WriteTo(p []byte, addr net.Addr) (int, error) {
 	return s.SimConn.WriteTo(p, addr)
 }
 
-// ReadFrom receives a packet. What arrives without power is lost.
+// ReadFrom receives a packet. Packets that arrive while the power is off are dropped.
 func (s *socket) ReadFrom(p []byte) (int, net.Addr, error) {
 	for {
 		n, from, err := s.SimConn.ReadFrom(p)

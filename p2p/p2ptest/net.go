@@ -1,15 +1,15 @@
-// Package p2ptest is a network of [p2p.Node] values in one process, for the tests of
-// every package and for the simulator. Hosts speak real QUIC over simulated links,
-// so that a whole network runs in the virtual time of testing/synctest.
+// Package p2ptest simulates a network of [p2p.Node] values in one process, for tests and the simulator. Hosts use real
+// QUIC over simulated links, so a whole network can run in the virtual time of testing/synctest.
 //
-// What virtual time needs:
-//   - Everything is made inside the bubble: the Net, contexts, nodes.
-//   - Everything that was started is stopped inside it: nodes first, the Net last,
-//     then [Settle]. Anything left makes the bubble panic.
-//   - Sockets and sleeping with a mutex held stop time.
+// Virtual time has these requirements:
 //
-// Time stamps differ by fractions of a millisecond between runs, since QUIC ids,
-// gossip and the scheduler are random. Tests assert invariants and sets, not traces.
+//   - Create everything inside the bubble: the Net, contexts and nodes.
+//   - Stop everything inside it: first the nodes, then the Net, then call [Settle]. A leftover goroutine makes the
+//     bubble panic.
+//   - Do not use real sockets or sleep with a mutex held, because both stop time.
+//
+// Timestamps differ by fractions of a millisecond between runs, because QUIC ids, gossip and the scheduler are random.
+// Tests should assert invariants and sets, not exact traces.
 package p2ptest
 
 import (
@@ -24,24 +24,24 @@ import (
 	"github.com/marcopolo/simnet"
 )
 
-// bandwidth of each host's link and direction, in bits per second: a small server's.
+// bandwidth is that of a small server, in bits per second for each direction.
 const bandwidth = 100_000_000
 
-// firstPort is the one that a host listens on which shares its address with no other.
+// firstPort is the port of the first host at an IP address.
 const firstPort = 4001
 
-// Net is a simulated network of named hosts. Safe for concurrent use.
+// Net is a simulated network of named hosts. It is safe for concurrent use.
 type Net struct {
 	sim *simnet.Simnet
 
-	mu        sync.Mutex // guards what follows, and the hosts
+	mu        sync.Mutex // guards the fields below and the hosts
 	cut       map[pair]bool
 	hosts     map[string]*Host
 	byAddr    map[string]*Host // by address and port
-	addresses int              // given out so far
+	addresses int              // number of addresses assigned so far
 }
 
-// pair names two hosts, in the order of their names.
+// pair holds two host names in sorted order.
 type pair struct{ a, b string }
 
 func pairOf(a, b string) pair {
@@ -51,8 +51,8 @@ func pairOf(a, b string) pair {
 	return pair{a, b}
 }
 
-// NewNet returns a running network whose hosts are roundTrip apart. It panics if
-// that is not positive: a network without latency hides every race.
+// NewNet returns a running network with the given round-trip time between hosts. It panics if that is not positive,
+// because a network without latency hides races.
 func NewNet(roundTrip time.Duration) *Net {
 	if roundTrip < 2 {
 		panic(fmt.Sprintf("p2ptest: round trip of %s: it must be positive", roundTrip))
@@ -65,13 +65,13 @@ func NewNet(roundTrip time.Duration) *Net {
 	oneWay := roundTrip / 2
 	n.sim = &simnet.Simnet{
 		LatencyFunc: func(*simnet.Packet) time.Duration { return oneWay },
-		Logger:      slog.New(slog.NewTextHandler(io.Discard, nil)), // packets to stopped hosts
+		Logger:      slog.New(slog.NewTextHandler(io.Discard, nil)), // would log packets to stopped hosts
 	}
 	n.sim.Start()
 	return n
 }
 
-// Host returns the host of a name, a new one at the first call.
+// Host returns the host with the given name, and creates it on first use.
 func (n *Net) Host(name string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -84,8 +84,7 @@ func (n *Net) Host(name string) *Host {
 	return h
 }
 
-// HostBehind returns a new host of a name, which shares the address of another one: both are
-// behind one router.
+// HostBehind creates a host that shares the IP address of another, as if both were behind one router.
 func (n *Net) HostBehind(other *Host, name string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -101,15 +100,14 @@ func (n *Net) HostBehind(other *Host, name string) *Host {
 	return h
 }
 
-// settleLocked gives a host an address that no other ever had.
+// assignAddrLocked gives a host an address that has never been used.
 func (n *Net) assignAddrLocked(h *Host) {
 	h.ip, h.port = simnet.IntToPublicIPv4(n.addresses), firstPort
 	n.addresses++
 	n.byAddr[h.addrLocked().String()] = h
 }
 
-// Partition cuts every connection between hosts of different groups: packets vanish,
-// nobody is told. Hosts that are in no group keep all theirs.
+// Partition silently drops all packets between hosts in different groups. Hosts in no group are unaffected.
 func (n *Net) Partition(groups ...[]string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -131,14 +129,13 @@ func (n *Net) Heal() {
 	clear(n.cut)
 }
 
-// Close stops the network. Nodes on it have been stopped before.
+// Close stops the network. Stop its nodes first.
 func (n *Net) Close() { n.sim.Close() }
 
-// Settle waits until the timers of what was stopped have run out. It is the last
-// thing in a bubble, and takes no real time there.
+// Settle waits until the timers of stopped nodes have expired. Call it last in a bubble, where it takes no real time.
 func Settle() { time.Sleep(30 * time.Second) }
 
-// connects reports whether a packet from a running host gets to an address.
+// connects reports whether a packet from a running host reaches an address.
 func (n *Net) connects(from *Host, to net.Addr) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -25,8 +25,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/transport/websocket"
 )
 
-// Raw is a peer that answers hello as a client does and else sends any bytes
-// anywhere: what a [p2p.Node] refuses to send. Tests attack with it.
+// Raw is a peer that answers hellos as a client and can send arbitrary bytes, including those that a [p2p.Node] refuses
+// to send. Tests use it to simulate attackers.
 type Raw struct {
 	host   host.Host
 	pubsub *pubsub.PubSub
@@ -34,27 +34,27 @@ type Raw struct {
 	stop   context.CancelFunc
 }
 
-// rawMessage is the largest message a Raw sends: beyond what nodes accept.
+// rawMessage is the largest message that a Raw sends, which is more than nodes accept.
 const rawMessage = 4 << 20
 
-// NewRaw starts a Raw on a host that no node uses. digest and committee are what
-// its hello says. Close it before the Net.
+// NewRaw starts a Raw on a host that no node uses. Its hello responses contain digest and committee. Close it before
+// the Net.
 func NewRaw(h *Host, digest, committee common.Hash) (*Raw, error) {
 	var cfg p2p.Config
 	h.Configure(&cfg)
 	return newRaw(h.Name(), digest, committee, append(cfg.Transport, libp2p.ListenAddrStrings(h.Listen())))
 }
 
-// NewBrowser starts a Raw over real sockets that has of a browser the transports,
-// WebSocket and WebRTC, and that it listens nowhere.
+// NewBrowser starts a Raw on real sockets that behaves like a browser: it dials WebSocket and WebRTC, and does not
+// listen.
 func NewBrowser(name string, digest, committee common.Hash) (*Raw, error) {
 	return newRaw(name, digest, committee, []libp2p.Option{
 		libp2p.Transport(websocket.New), libp2p.Transport(webrtc.New), libp2p.NoListenAddrs,
 	})
 }
 
-// NewSecureBrowser is [NewBrowser] on a page that came over https: it dials WebSocket over TLS alone,
-// and believes those who signed for roots.
+// NewSecureBrowser is like [NewBrowser] for a page served over HTTPS. It dials only WebSocket over TLS, and trusts the
+// certificates in roots.
 func NewSecureBrowser(name string, digest, committee common.Hash, roots *x509.CertPool) (*Raw, error) {
 	return newRaw(name, digest, committee, []libp2p.Option{
 		libp2p.Transport(websocket.New, websocket.WithTLSClientConfig(&tls.Config{RootCAs: roots})), libp2p.NoListenAddrs,
@@ -101,14 +101,12 @@ func newRaw(name string, digest, committee common.Hash, transports []libp2p.Opti
 	return raw, nil
 }
 
-// repeat is an endless reader of the same bytes: a key that is the same at every
-// run.
+// repeat returns the same bytes on every read, to generate a deterministic key.
 type repeat struct{ seed []byte }
 
-// Read implements [io.Reader].
 func (r *repeat) Read(p []byte) (int, error) { return copy(p, r.seed), nil }
 
-// ID is the peer id.
+// ID returns the peer id.
 func (r *Raw) ID() p2p.PeerID { return r.host.ID() }
 
 // Connect dials a node at an address with /p2p/.
@@ -123,8 +121,7 @@ func (r *Raw) Connect(ctx context.Context, addr string) error {
 	return nil
 }
 
-// Publish sends bytes to a topic at once: to every connected peer that has
-// announced it.
+// Publish immediately sends bytes to every connected peer that subscribes to a topic.
 func (r *Raw) Publish(ctx context.Context, topic string, data []byte) error {
 	t := r.topics[topic]
 	if t == nil {
@@ -140,8 +137,7 @@ func (r *Raw) Publish(ctx context.Context, topic string, data []byte) error {
 	return nil
 }
 
-// PublishValue sends a value's bytes to a topic, in the message that a client makes of them
-// which reaches no members.
+// PublishValue wraps an encoded value in a gossip message that claims to have reached no validators, and publishes it.
 func (r *Raw) PublishValue(ctx context.Context, topic string, value []byte) error {
 	data, err := rlp.EncodeToBytes([]any{rlp.RawValue(value), uint64(0)})
 	if err != nil {
@@ -150,13 +146,12 @@ func (r *Raw) PublishValue(ctx context.Context, topic string, value []byte) erro
 	return r.Publish(ctx, topic, data)
 }
 
-// Answer makes the peer send payload as one frame to whoever opens a stream of a protocol.
+// Answer makes the peer respond to every stream of a protocol with payload as one frame.
 func (r *Raw) Answer(id string, payload []byte) {
 	r.host.SetStreamHandler(protocol.ID(id), func(s network.Stream) { _, _ = s.Write(frame(payload)) })
 }
 
-// Request opens a stream to a connected peer, sends payload as one frame, and
-// returns the payload of the frame that comes back.
+// Request sends payload as one frame to a connected peer, and returns the payload of the response.
 func (r *Raw) Request(ctx context.Context, to p2p.PeerID, id string, payload []byte) ([]byte, error) {
 	return r.RequestBytes(ctx, to, id, frame(payload))
 }
@@ -189,13 +184,13 @@ func (r *Raw) RequestBytes(ctx context.Context, to p2p.PeerID, id string, data [
 // Close stops the peer.
 func (r *Raw) Close() error {
 	for _, t := range r.topics {
-		_ = t.Close() // the pubsub ends with it
+		_ = t.Close() // pubsub is stopped next
 	}
 	r.stop()
 	return r.host.Close()
 }
 
-// frame puts the length in front of a payload.
+// frame adds the length prefix to a payload.
 func frame(payload []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))), payload...)
 }

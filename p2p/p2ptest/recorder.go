@@ -9,9 +9,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// Recorder is a [p2p.Sink] and [p2p.Responder] that keeps what it gets, and calls new
-// what is new and known what it has. How it judges and answers can be changed at any
-// time. Safe for concurrent use.
+// Recorder is a [p2p.Sink] and [p2p.Responder] that records the values that it receives, and returns [fastpay.ErrKnown]
+// for duplicates. Its filter and its responses can be changed at any time. It is safe for concurrent use.
 type Recorder struct {
 	mu     sync.Mutex
 	filter func(from p2p.PeerID, v any) error
@@ -23,7 +22,7 @@ type Recorder struct {
 	batches  []*fastpay.Batch
 	heads    []*fastpay.Head
 	evidence []*fastpay.Evidence
-	changed  wake.Broadcast // closed at the next arrival
+	changed  wake.Broadcast
 }
 
 var (
@@ -32,56 +31,55 @@ var (
 	_ fastpay.Memory = (*Recorder)(nil)
 )
 
-// SubmitFunc answers submits as [p2p.Responder] does.
+// SubmitFunc has the signature of Submit in [p2p.Responder].
 type SubmitFunc func(ctx context.Context, from p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult
 
-// SyncFunc answers sync requests as [p2p.Responder] does.
+// SyncFunc has the signature of Sync in [p2p.Responder].
 type SyncFunc func(ctx context.Context, from p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error)
 
-// JudgeBy makes f decide on gossip before it is kept; nil accepts all. v is a
-// fastpay.Payment, *fastpay.Batch, *fastpay.Head or *fastpay.Evidence.
+// JudgeBy sets a filter that gossip must pass before it is recorded; nil accepts everything. v is a fastpay.Payment,
+// *fastpay.Batch, *fastpay.Head or *fastpay.Evidence.
 func (r *Recorder) JudgeBy(f func(from p2p.PeerID, v any) error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.filter = f
 }
 
-// SubmitBy makes f answer submits; nil refuses every payment as
-// TEMPORARY_UNAVAILABLE.
+// SubmitBy sets the handler of submit requests. With nil, every payment is rejected as TEMPORARY_UNAVAILABLE.
 func (r *Recorder) SubmitBy(f SubmitFunc) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.submit = f
 }
 
-// SyncBy makes f answer sync requests; nil answers with nothing.
+// SyncBy sets the handler of sync requests. With nil, responses are empty.
 func (r *Recorder) SyncBy(f SyncFunc) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sync = f
 }
 
-// GossipPayment keeps a payment.
+// GossipPayment records a payment.
 func (r *Recorder) GossipPayment(from p2p.PeerID, p fastpay.Payment) error {
 	return r.record(from, p, "tx"+string(p.Tx.Encode()), func() { r.payments = append(r.payments, p) })
 }
 
-// GossipBatch keeps votes.
+// GossipBatch records a vote batch.
 func (r *Recorder) GossipBatch(from p2p.PeerID, b *fastpay.Batch) error {
 	return r.record(from, b, "cert"+string(b.Encode()), func() { r.batches = append(r.batches, b) })
 }
 
-// GossipHead keeps a head.
+// GossipHead records a Head.
 func (r *Recorder) GossipHead(from p2p.PeerID, h *fastpay.Head) error {
 	return r.record(from, h, "head"+string(h.Encode()), func() { r.heads = append(r.heads, h) })
 }
 
-// GossipEvidence keeps evidence.
+// GossipEvidence records a proof of equivocation.
 func (r *Recorder) GossipEvidence(from p2p.PeerID, e *fastpay.Evidence) error {
 	return r.record(from, e, "evidence"+string(e.Encode()), func() { r.evidence = append(r.evidence, e) })
 }
 
-// keep judges a value, and adds it and wakes waiters unless it is known.
+// record filters a value, and adds it and wakes waiters if it is new.
 func (r *Recorder) record(from p2p.PeerID, v any, key string, add func()) error {
 	r.mu.Lock()
 	filter := r.filter
@@ -105,7 +103,7 @@ func (r *Recorder) record(from p2p.PeerID, v any, key string, add func()) error 
 	return nil
 }
 
-// Tx returns a payment that came, as [fastpay.Memory] does.
+// Tx implements [fastpay.Memory] with the recorded payments.
 func (r *Recorder) Tx(id fastpay.ID) (*fastpay.Tx, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -117,7 +115,7 @@ func (r *Recorder) Tx(id fastpay.ID) (*fastpay.Tx, bool) {
 	return nil, false
 }
 
-// Submit answers a submit.
+// Submit implements [p2p.Responder].
 func (r *Recorder) Submit(ctx context.Context, from p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
 	r.mu.Lock()
 	answer := r.submit
@@ -132,7 +130,7 @@ func (r *Recorder) Submit(ctx context.Context, from p2p.PeerID, items []fastpay.
 	return results
 }
 
-// Sync answers a sync request.
+// Sync implements [p2p.Responder].
 func (r *Recorder) Sync(ctx context.Context, from p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	r.mu.Lock()
 	answer := r.sync
@@ -147,36 +145,35 @@ func (r *Recorder) Sync(ctx context.Context, from p2p.PeerID, req p2p.SyncReques
 	return resp, nil
 }
 
-// Payments returns the payments that came, in order.
+// Payments returns the recorded payments in order of arrival.
 func (r *Recorder) Payments() []fastpay.Payment {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]fastpay.Payment(nil), r.payments...)
 }
 
-// Batches returns the votes that came, in order.
+// Batches returns the recorded vote batches in order of arrival.
 func (r *Recorder) Batches() []*fastpay.Batch {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]*fastpay.Batch(nil), r.batches...)
 }
 
-// Heads returns the heads that came, in order.
+// Heads returns the recorded Heads in order of arrival.
 func (r *Recorder) Heads() []*fastpay.Head {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]*fastpay.Head(nil), r.heads...)
 }
 
-// Evidence returns the evidence that came, in order.
+// Evidence returns the recorded proofs in order of arrival.
 func (r *Recorder) Evidence() []*fastpay.Evidence {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]*fastpay.Evidence(nil), r.evidence...)
 }
 
-// Await returns when done holds, which it asks after each arrival, or with the
-// context's error.
+// Await blocks until done returns true or ctx ends. It calls done after each arrival.
 func (r *Recorder) Await(ctx context.Context, done func() bool) error {
 	for {
 		changed := r.changed.Next()

@@ -4,24 +4,24 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// Wallet is a [Recorder] that makes the client whose sink it is a wallet, and keeps the
-// news that it is told. Safe for concurrent use.
+// Wallet is a [Recorder] that also implements [p2p.NewsSink], which makes its client a wallet. It records the updates
+// that it receives. It is safe for concurrent use.
 type Wallet struct {
 	Recorder
 	hook func(from p2p.PeerInfo, news p2p.News) // guarded by mu
-	news p2p.News                               // all of it; guarded by mu
+	news p2p.News                               // all updates, merged; guarded by mu
 }
 
 var _ p2p.NewsSink = (*Wallet)(nil)
 
-// TakeBy makes f see news before they are kept; it may block.
+// TakeBy sets a function that is called before each update is recorded. It may block.
 func (w *Wallet) TakeBy(f func(from p2p.PeerInfo, news p2p.News)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.hook = f
 }
 
-// News keeps news.
+// News records an update.
 func (w *Wallet) News(from p2p.PeerInfo, news p2p.News) {
 	w.mu.Lock()
 	hook := w.hook
@@ -39,7 +39,7 @@ func (w *Wallet) News(from p2p.PeerInfo, news p2p.News) {
 	w.changed.Notify()
 }
 
-// Told returns all news so far, in order.
+// Told returns all updates so far, merged in order of arrival.
 func (w *Wallet) Told() p2p.News {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -17,25 +17,23 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// ErrWrongChain means that the node's chain is not the network's, or not the one that
-// the database has evidence of.
+// ErrWrongChain means that the chain node follows a different chain than the network file or the database specifies.
 var ErrWrongChain = errors.New("the chain node follows another chain: correct chain.rpc and chain.backups, or use a new home directory")
 
-// chainRetry is the pause before a node that does not answer is asked again.
+// chainRetry is the pause between attempts to reach the chain node.
 const chainRetry = time.Second
 
-// Follower is a follower that looks first whether the node follows the network's chain, and the
-// one that the database is of. Until the node answers it reports nothing.
+// Follower is a [tempo.Follower] that first checks the chain node against the network file and the database. It reports
+// nothing until the node responds.
 type Follower struct {
 	*tempo.Follower
 	peer *Peer
-	// uncertified is set if the node repeats what another one calls final.
+	// uncertified is set if the node trusts another node for finality.
 	uncertified atomic.Bool
-	// prunes is set if the node lacked old receipts when this run began.
+	// prunes is set if the node lacked old receipts at startup.
 	prunes atomic.Bool
 }
 
-// follow makes the follower.
 func (p *Peer) newFollower() (*Follower, error) {
 	cfg := tempo.FollowerConfig{
 		Finality: tempo.Tag(p.File.Chain.Finality), Jitter: p.Jitter("chain"),
@@ -48,16 +46,16 @@ func (p *Peer) newFollower() (*Follower, error) {
 	return &Follower{Follower: heads, peer: p}, err
 }
 
-// holds reports whether the role that runs holds payments of a lane.
+// holds reports whether the running role holds payments of a lane.
 func (p *Peer) holds(lane tx76.Lane) (held bool) {
 	if p.role == nil {
-		return true // nobody knows yet
+		return true // no role is running yet
 	}
 	p.role.Replica().Read(func(b *fastpay.Board) { held = b.Holds(lane) })
 	return held
 }
 
-// Run calls handle with what the node shows until ctx ends or handle fails.
+// Run calls handle with each update from the chain node until ctx ends or handle fails.
 func (f *Follower) Run(ctx context.Context, handle func(tempo.Update) error) error {
 	for first := true; ; first = false {
 		err := f.check(ctx)
@@ -82,7 +80,7 @@ func (f *Follower) Run(ctx context.Context, handle func(tempo.Update) error) err
 	return f.Follower.Run(ctx, handle)
 }
 
-// Prunes tells whether a chain's node lacks the receipts of [health.HistoryBlocks] ago.
+// Prunes reports whether a chain node lacks the receipts from [health.HistoryBlocks] blocks ago.
 func Prunes(ctx context.Context, chain *tempo.Chain) (bool, error) {
 	head, err := chain.Header(ctx, tempo.Latest)
 	if err != nil {
@@ -92,7 +90,7 @@ func Prunes(ctx context.Context, chain *tempo.Chain) (bool, error) {
 	return !keeps, err
 }
 
-// Advance brings what a role knows up to date with what its node shows.
+// Advance applies an update from the chain node to a replica.
 func Advance(r *replica.Replica, u tempo.Update) {
 	r.Advance(fastpay.ChainView{
 		Latest: fastpay.Block(u.Latest), Finalized: fastpay.Block(u.Finalized),
@@ -100,14 +98,13 @@ func Advance(r *replica.Replica, u tempo.Update) {
 	}, u.LatestSeen)
 }
 
-// where is the node in use, for people.
+// host returns the host of the chain node in use, for messages.
 func (f *Follower) host() string {
 	host, _ := f.peer.Chain.Node()
 	return host
 }
 
-// check compares the node's chain with the network file and the store. A store without a
-// chain is given this one.
+// check compares the node's chain with the network file and the store. On first use it stores the chain's genesis hash.
 func (f *Follower) check(ctx context.Context) error {
 	p := f.peer
 	id, err := p.Chain.ChainID(ctx)

@@ -7,15 +7,15 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Epochs overlap for a while, in seconds of chain time.
+// A peer stays in the topics of two committees around an epoch change. Both values are in seconds of chain time.
 const (
-	// JoinBefore is how long before a committee takes office its topics are joined.
+	// JoinBefore is how long before its epoch starts a committee's topics are joined.
 	JoinBefore = 30
-	// LeaveAfter is how long after its end nobody has anything to say in them any more.
+	// LeaveAfter is how long after its epoch ends they are left, by when they carry no more messages.
 	LeaveAfter = 60
 )
 
-// followEpochs joins the committees as their time comes.
+// followEpochs joins and leaves committees as chain time advances.
 func (p *Peer) followEpochs(ctx context.Context, r Role) error {
 	joined := map[common.Hash]bool{p.Node.Committee: true}
 	for {
@@ -50,14 +50,14 @@ func (p *Peer) followEpochs(ctx context.Context, r Role) error {
 	}
 }
 
-// chainTime is the time of the newest finalized block.
+// chainTime returns the timestamp of the latest finalized block.
 func chainTime(r Role) (seconds uint64, known bool) {
 	r.Replica().Read(func(b *fastpay.Board) { seconds, known = b.Finalized().Time, b.Finalized().Number > 0 })
 	return seconds, known
 }
 
-// Committee is the one in office by the newest finalized block that a role has seen, or by the clock before
-// it has seen any.
+// Committee returns the active committee at the role's latest finalized block, or by the peer's clock if the role has
+// not seen a block yet.
 func (p *Peer) Committee(r Role) *fastpay.Committee {
 	now, known := chainTime(r)
 	if !known {

@@ -15,7 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// What a role is made of, here a wallet's: client.New takes client.ConfigOn of it.
+// Open a peer for a wallet. To create the wallet, pass client.ConfigOn(p) to client.New.
 func ExampleOpen() {
 	chain, err := devchain.New(devchain.DefaultConfig())
 	if err != nil {

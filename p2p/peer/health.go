@@ -15,13 +15,12 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// watched is a peer with the role that it runs. It judges what every role stands on.
+// monitor implements the health checks that all roles share.
 type monitor struct {
 	*Peer
 	role Role
 }
 
-// watch registers the conditions that every role has.
 func (p *Peer) registerConditions(r Role) {
 	w := &monitor{p, r}
 	for _, c := range []struct {
@@ -38,13 +37,12 @@ func (p *Peer) registerConditions(r Role) {
 	custodyOf(p.Rules.Committees()[0]).registerConditions(w)
 }
 
-// blockTime is that of the network's chain.
 func (w *monitor) blockTime() time.Duration {
 	return time.Duration(w.File.Chain.BlockTimeSeconds) * time.Second
 }
 
-// blocks are the newest block, when this run has seen it, and the finalized one; false before a
-// block was seen. first is true while there was one alone, which may have been there before.
+// blocks returns the latest block with its arrival time, and the finalized block. seen is false before the first block.
+// first is true while only one block has been seen, which may be older than this run.
 func (w *monitor) blocks() (newest replica.BlockSeen, final fastpay.Block, first, seen bool) {
 	w.role.Replica().Read(func(b *fastpay.Board) { final = b.Finalized() })
 	last := w.role.Replica().NewestBlocks(2)
@@ -56,7 +54,7 @@ func (w *monitor) blocks() (newest replica.BlockSeen, final fastpay.Block, first
 
 func blockOf(b fastpay.Block) health.Block { return health.Block{Number: b.Number, Time: b.Time} }
 
-// chain judges whether the node answers, and shows blocks.
+// chain checks that the chain node responds and reports new blocks.
 func (w *monitor) chain(health.Severity) health.Finding {
 	node, _ := w.Chain.Node()
 	newest, _, _, seen := w.blocks()
@@ -71,7 +69,7 @@ func (w *monitor) chain(health.Severity) health.Finding {
 	return health.Head(node, blockOf(newest.Block), age, w.blockTime())
 }
 
-// backup judges whether the peer uses its own node.
+// backup checks that the peer uses its primary chain node.
 func (w *monitor) backup(health.Severity) health.Finding {
 	node, backup := w.Chain.Node()
 	if backup {
@@ -80,7 +78,6 @@ func (w *monitor) backup(health.Severity) health.Finding {
 	return health.Good("using the primary chain node at %s", node)
 }
 
-// finality judges how far finality is behind.
 func (w *monitor) finality(was health.Severity) health.Finding {
 	newest, final, _, seen := w.blocks()
 	if !seen {
@@ -94,14 +91,13 @@ func (w *monitor) finality(was health.Severity) health.Finding {
 	return found
 }
 
-// history judges whether the node tells what accounts did before.
 func (w *monitor) history(health.Severity) health.Finding {
 	node, _ := w.Chain.Node()
 	return health.History(node, w.Follower.prunes.Load(), w.Chain.Lost())
 }
 
-// fork judges whether members' nodes have other final blocks. If more do than can be dishonest,
-// this peer's node may be the one that follows a fork.
+// fork checks for validators with a different finalized block. If their weight exceeds the fault bound, this peer's own
+// chain node may be the one on a fork.
 func (w *monitor) fork(health.Severity) health.Finding {
 	c, members := w.members()
 	forks := w.role.Replica().Forks(c.ID())
@@ -120,7 +116,6 @@ func (w *monitor) fork(health.Severity) health.Finding {
 		"%s has %s at height %d, this peer's node has %s: validators with a total weight of %d disagree with this node", members[first.Signer].Name, first.Theirs, first.Height, first.Own, weight)
 }
 
-// clock judges this machine's clock.
 func (w *monitor) clock(was health.Severity) health.Finding {
 	newest, _, first, seen := w.blocks()
 	if !seen || first {
@@ -129,7 +124,6 @@ func (w *monitor) clock(was health.Severity) health.Finding {
 	return health.Clock(blockOf(newest.Block), newest.Seen, w.blockTime(), was)
 }
 
-// pace judges whether blocks come as often as the network file says.
 func (w *monitor) blockInterval(was health.Severity) health.Finding {
 	var newest []health.Block
 	for _, b := range w.role.Replica().NewestBlocks(health.BlocksOfPace) {
@@ -138,7 +132,6 @@ func (w *monitor) blockInterval(was health.Severity) health.Finding {
 	return health.BlockTime(newest, w.blockTime(), was)
 }
 
-// term judges how long there are committees.
 func (w *monitor) term(health.Severity) health.Finding {
 	now, known := chainTime(w.role)
 	if !known {
@@ -147,7 +140,7 @@ func (w *monitor) term(health.Severity) health.Finding {
 	return Term(w.Rules, now)
 }
 
-// Term judges how long a network has committees, at a chain time.
+// Term checks how long the network's known committees last, at a chain time.
 func Term(rules *fastpay.Rules, now uint64) health.Finding {
 	c := rules.CommitteeAt(now)
 	var next time.Time
@@ -163,10 +156,9 @@ func Term(rules *fastpay.Rules, now uint64) health.Finding {
 	return health.Term(c.Epoch(), unixTime(c.Start()), unixTime(rules.End(c)), next, unixTime(now))
 }
 
-// moment is a time of the chain.
 func unixTime(seconds uint64) time.Time { return time.Unix(int64(min(seconds, 1<<40)), 0).UTC() }
 
-// members are those of the committee in office as the node sees them.
+// members returns the active committee and the state of its validators.
 func (w *monitor) members() (*fastpay.Committee, []health.Member) {
 	c := w.Committee(w.role)
 	infos := w.role.Node().Members(c.ID())
@@ -184,30 +176,27 @@ func (w *monitor) members() (*fastpay.Committee, []health.Member) {
 	return c, out
 }
 
-// committee judges who is missing.
 func (w *monitor) committee(health.Severity) health.Finding {
 	c, members := w.members()
 	return health.Members(c.Epoch(), members)
 }
 
-// quorum judges whether payments can be certified.
 func (w *monitor) quorum(health.Severity) health.Finding {
 	c, members := w.members()
 	return health.Quorum(members, c.Quorum())
 }
 
-// settling judges whether certified payments get to the chain.
 func (w *monitor) settling(health.Severity) health.Finding {
 	_, members := w.members()
 	return health.Settling(members)
 }
 
-// unsettled judges the age of the oldest certified payment that no block has executed.
 func (w *monitor) unsettled(health.Severity) health.Finding {
 	return health.Unsettled(w.role.Replica().Backlog(), w.blockTime())
 }
 
-// backing judges whether the vault could pay out what it owes. Nobody votes for payments in a token of which it could not.
+// backing checks that the vault can pay out its balances. Validators do not vote for payments in a token that it cannot
+// pay out.
 func (w *monitor) backing(health.Severity) health.Finding {
 	var faults []string
 	for _, asset := range w.File.Assets {
@@ -228,17 +217,17 @@ func (w *monitor) backing(health.Severity) health.Finding {
 	return health.Bad(severity, "accept no payments in that token; if another chain node confirms this, contact the token's issuer", "%s", strings.Join(faults, "; "))
 }
 
-// quiet is how long a member may tell no Head: it does so with each final block of its node, and
-// every ten seconds.
+// headTimeout returns how long a validator may go without sending a Head. It sends one for each finalized block, and at
+// least every ten seconds.
 func (w *monitor) headTimeout() time.Duration {
 	return max(health.StaleAfter(w.blockTime()), 20*time.Second)
 }
 
-// gossip judges whether messages get to the peer as they are told. What no neighbour forwards,
-// members tell the peer themselves as long as it is connected to them all.
+// gossip checks that messages reach this peer promptly. An empty mesh is harmless while the peer is connected to all
+// validators, because they send it their messages directly.
 func (w *monitor) gossip(health.Severity) health.Finding {
 	c := w.Committee(w.role)
-	heads := make(map[int]uint64) // the member's chain time in its last Head
+	heads := make(map[int]uint64) // chain time in each validator's last Head
 	var final uint64
 	w.role.Replica().Read(func(b *fastpay.Board) {
 		final = b.Finalized().Time
@@ -273,17 +262,16 @@ func (w *monitor) gossip(health.Severity) health.Finding {
 	return health.Good("this peer receives gossip")
 }
 
-// silent reports whether a connected member has told no Head for too long. told is the chain
-// time in its last one, final that of the final block here.
+// silent reports whether a connected validator has sent no Head for too long. lastHead is the chain time in its last
+// Head, and final that of this peer's finalized block.
 func (w *monitor) silent(m *p2p.MemberInfo, lastHead, final uint64) bool {
 	return w.Now().Sub(m.Since) > w.headTimeout() && unixTime(final).Sub(unixTime(lastHead)) > w.headTimeout()
 }
 
-// store judges whether evidence is kept.
 func (w *monitor) store(health.Severity) health.Finding {
 	err := w.role.Replica().Failed()
 	if err == nil {
-		err = w.Store.Failed() // before evidence comes that it does not take
+		err = w.Store.Failed() // the replica notices a failure only at its next write
 	}
 	if err != nil {
 		return health.Bad(health.Down, "fix the disk and restart the peer", "%v", err)
@@ -291,7 +279,6 @@ func (w *monitor) store(health.Severity) health.Finding {
 	return health.Good("the store is working")
 }
 
-// space judges the disk.
 func (w *monitor) space(was health.Severity) health.Finding {
 	usage, err := w.FS.GetDiskUsage(w.Dir)
 	if errors.Is(err, vfs.ErrUnsupported) {

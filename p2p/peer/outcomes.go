@@ -12,13 +12,13 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// outcomes keep in the peer's store what used each lane last. A node that prunes its receipts cannot tell that
-// after an hour, and nobody could vote for the lane's next payment.
+// outcomes stores the last transaction of each lane. A chain node that prunes receipts cannot return it after an hour,
+// and validators could then not vote for the lane's next payment.
 type outcomes struct{ store *replica.Store }
 
 var _ tempo.OutcomeStore = outcomes{}
 
-// storedOutcome is an outcome without what its key says.
+// storedOutcome is an outcome without the fields that are in its key.
 type storedOutcome struct {
 	Nonce               uint64
 	TxHash, BlockHash   common.Hash
@@ -27,18 +27,18 @@ type storedOutcome struct {
 	Attempted, Outflow  common.Hash
 	Transfers           []storedTransfer
 	Plain               uint64
-	Refused             *storedRefusal `rlp:"optional,nil"` // nil for nearly all
+	Refused             *storedRefusal `rlp:"optional,nil"` // nil for nearly all outcomes
 	VaultFee            uint256.Int    `rlp:"optional"`
 }
 
-// storedRefusal is what few outcomes have.
+// storedRefusal holds the rarely used fields of an outcome.
 type storedRefusal struct {
 	Blocked  []tx76.Blocked
 	OutOfGas bool
 	GasUsed  uint64
 }
 
-// storedTransfer is a transfer of the sender's money.
+// storedTransfer is a transfer from the lane's owner.
 type storedTransfer struct {
 	Token, To common.Address
 	Amount    uint256.Int
@@ -74,7 +74,8 @@ func (s outcomes) Last(l tx76.Lane) (*tx76.Outcome, error) {
 	return o, nil
 }
 
-// Keep implements [tempo.OutcomeStore]. It does not wait for the disk: what a crash takes is searched for.
+// Keep implements [tempo.OutcomeStore]. It does not wait for the disk, because an outcome that a crash loses is looked
+// up on the chain again.
 func (s outcomes) Keep(all []tx76.Outcome) error {
 	w := s.store.NewWrite()
 	latest := make(map[tx76.Lane]uint64, len(all))
@@ -90,7 +91,7 @@ func (s outcomes) Keep(all []tx76.Outcome) error {
 			}
 		}
 		if o.Nonce < latest[lane] {
-			continue // an old one that somebody asked for
+			continue // an older outcome that was looked up
 		}
 		latest[lane] = o.Nonce
 		stored := storedOutcome{

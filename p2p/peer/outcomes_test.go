@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What used a lane last is there after a restart, whole. A store of a version that kept none has none.
+// A lane's last outcome survives a restart with all its fields. A store without outcomes returns nil.
 func TestOutcomesOutlastARestart(t *testing.T) {
 	disk := vfs.NewMem()
 	open := func() (*replica.Store, outcomes) {

@@ -24,33 +24,32 @@ import (
 
 var logger = log.Logger("allegro/peer")
 
-// Config says what a peer is made of.
+// Config configures a [Peer].
 type Config struct {
-	// File is the network.
+	// File is the network file.
 	File *netfile.File
-	// Node says who the peer is, with its role, and where it listens. What follows from File is filled in.
+	// Node holds the peer's identity, role and addresses. Open sets the fields that follow from File.
 	Node p2p.Config
-	// Dir is the folder of the database, which is made if it is not there. FS is where that is; nil: this
-	// machine's disk.
+	// Dir is the database directory, which is created if necessary. FS is its file system; the default is the real one.
 	Dir string
 	FS  vfs.FS
-	// Dial connects to the peer's own chain node; see [Node].
+	// Dial connects to the peer's chain node; see [Node].
 	Dial func(ctx context.Context, options tempo.Options) (*tempo.Chain, error)
 
-	// Now is the clock; nil: this machine's.
+	// Now is the clock. The default is time.Now.
 	Now func() time.Time
-	// Clock makes the peer's clock of Now and of what the database has of earlier ones; nil: it is Now.
+	// Clock, if not nil, derives the peer's clock from Now and from the state that earlier runs have stored.
 	Clock func(store *replica.Store, now func() time.Time) (func() time.Time, error)
-	// Jitter returns what spreads the things that peers would all do at once, a source of chance for each part
-	// of the peer; nil: they are drawn.
+	// Jitter returns a source of random numbers in [0,1) for a named component. It keeps peers from acting in lockstep.
+	// The default is rand.Float64.
 	Jitter func(part string) func() float64
-	// Boot tells this run from earlier ones; zeros: it is drawn.
+	// Boot identifies this run of the peer. If zero, it is chosen at random.
 	Boot       [8]byte
-	Registerer prometheus.Registerer // nil: nobody looks at metrics
-	Tracer     *tracing.Tracer       // nil: nothing is traced
+	Registerer prometheus.Registerer // may be nil
+	Tracer     *tracing.Tracer       // may be nil
 }
 
-// Node dials a chain node, and the others while that one is away.
+// Node returns a value for Config.Dial that uses the chain node at url, and the backups while that node is unavailable.
 func Node(url string, backups ...string) func(context.Context, tempo.Options) (*tempo.Chain, error) {
 	return func(ctx context.Context, options tempo.Options) (*tempo.Chain, error) {
 		options.Backups = backups
@@ -65,27 +64,27 @@ var _ interface {
 	replica.BalanceReader
 } = (*tempo.Chain)(nil)
 
-// Peer is what a role is made of. Make it with [Open].
+// Peer holds the resources that a role is built on. Create it with [Open].
 type Peer struct {
-	Config // with all that was left out
+	Config // with the defaults filled in
 	Rules  *fastpay.Rules
-	// Successions are the committees that follow those of File while the peer runs.
+	// Successions tracks the committees that come after those in File.
 	Successions *succession.Book
 	Store       *replica.Store
 	Chain       *tempo.Chain
-	// Follower shows the blocks of the network's chain, and of no other.
+	// Follower reports new blocks, after checking that they are from the network's chain.
 	Follower *Follower
-	// Health has the peer's conditions: the role adds its own, and Run those that all roles have.
+	// Health holds the peer's conditions. The role adds its own, and Run adds those that all roles share.
 	Health *health.Registry
 
-	role Role // that runs; nil before
+	role Role // nil before Run
 }
 
-// walletOutcomes is how much of the chain a wallet needs remember: what used the last slot of its own lanes
-// and of those that pay it. Others meet all lanes.
+// walletOutcomes is the size of a wallet's cache of outcomes. A wallet needs only the last outcome of its own lanes and
+// of its payers' lanes, while other roles see all lanes.
 const walletOutcomes = 1024
 
-// Open opens the database and connects to the chain. Nothing runs yet, and no node need answer.
+// Open opens the database and creates the chain client. It starts nothing, and the chain node need not be reachable.
 func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 	if cfg.File == nil || cfg.Dial == nil || cfg.Dir == "" {
 		return nil, errors.New("peer: File, Dial and Dir are required")
@@ -126,7 +125,6 @@ func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 	return p, nil
 }
 
-// complete fills in what was left out.
 func (p *Peer) setDefaults() {
 	if p.FS == nil {
 		p.FS = vfs.Default
@@ -146,15 +144,15 @@ func (p *Peer) setDefaults() {
 	}
 }
 
-// place tells the node its network.
+// configureNode sets the node's fields that follow from the network file.
 func (p *Peer) configureNode() {
 	p.Node.NetworkDigest, p.Node.NetworkParts = p.File.Digest(), p.File.Parts()
 	p.Node.Committee = p.Rules.CommitteeAt(uint64(p.Now().Unix())).ID()
 	p.Node.Members, p.Node.Successions = Members(p.File), p.Successions
 }
 
-// Members are the validators of all committees of a network, each once, by the newest entry that has
-// addresses.
+// Members returns each validator of a network's committees once, with the addresses from the newest committee that
+// lists any.
 func Members(f *netfile.File) []p2p.Member {
 	var out []p2p.Member
 	at := make(map[netfile.Key]int)
@@ -175,17 +173,16 @@ func Members(f *netfile.File) []p2p.Member {
 	return out
 }
 
-// Role is what a peer does in its network: [client.Client], [validator.Validator] or
-// [aggregator.Aggregator].
+// Role is implemented by [client.Client], [validator.Validator] and [aggregator.Aggregator].
 type Role interface {
-	// Run takes part in the network until ctx ends, and returns why it ended.
+	// Run takes part in the network until ctx ends or an error occurs.
 	Run(ctx context.Context) error
 	Node() *p2p.Node
 	Replica() *replica.Replica
 }
 
-// Run runs a role that was made of the peer, through all committees, until ctx ends or the role does, and
-// returns why.
+// Run runs a role that was built on the peer, together with the health checks and committee changes. It returns nil if
+// ctx is canceled, and otherwise the error that stopped it.
 func (p *Peer) Run(ctx context.Context, r Role) error {
 	p.role = r
 	p.registerConditions(r)
@@ -208,7 +205,7 @@ func (p *Peer) Run(ctx context.Context, r Role) error {
 	return nil
 }
 
-// Close frees what the peer holds, once its role has ended.
+// Close releases the peer's resources. Call it after the role has stopped.
 func (p *Peer) Close() error {
 	if p.Chain != nil {
 		p.Chain.Close()

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	// seamInterval is how often peers are asked who has followed while a successor takes office.
+	// handoverInterval is how often peers are polled during a committee change.
 	handoverInterval = 250 * time.Millisecond
-	// maxCalm is the longest pause between two questions at any other time.
+	// maxPollInterval is the longest interval at other times.
 	maxPollInterval = 30 * time.Second
-	// asked is how many peers are asked at once.
+	// pollPeers is the number of peers in one poll.
 	pollPeers = 16
 )
 
-// openSuccessions adds the committees that the database has to those of the network file.
+// openSuccessions adds the committees stored in the database to those of the network file.
 func (p *Peer) openSuccessions() (err error) {
 	if p.Rules, err = p.File.Rules(); err != nil {
 		return err
@@ -53,8 +53,8 @@ func (p *Peer) openSuccessions() (err error) {
 	})
 }
 
-// saveSuccession makes a succession durable. Beside the database it is written to a file, for commands that look at
-// the network while nothing runs.
+// saveSuccession stores a succession durably. It also exports it to a file, for commands that run while the peer is
+// stopped.
 func (p *Peer) saveSuccession(s *fastpay.Succession) error {
 	w := p.Store.NewWrite()
 	key := binary.BigEndian.AppendUint64([]byte{storekey.PeerSuccession}, s.Proposal().Committee().Epoch())
@@ -70,7 +70,7 @@ func (p *Peer) saveSuccession(s *fastpay.Succession) error {
 	return nil
 }
 
-// tellCommands writes successions to the file that [netfile.File.Continue] reads.
+// exportSuccessions writes the file that [netfile.File.Continue] reads.
 func (p *Peer) exportSuccessions(all []*fastpay.Succession) (err error) {
 	path := p.FS.PathJoin(p.Dir, netfile.SuccessionsName)
 	f, err := p.FS.Create(path+".new", vfs.WriteCategoryUnspecified)
@@ -88,7 +88,7 @@ func (p *Peer) exportSuccessions(all []*fastpay.Succession) (err error) {
 	return p.FS.Rename(path+".new", path)
 }
 
-// followSuccessions asks other peers who has followed the last committee, and has the node meet it.
+// followSuccessions polls other peers for the next committee, and joins each new one.
 func (p *Peer) followSuccessions(ctx context.Context, r Role) error {
 	jitter := p.Jitter("successions")
 	known, polled := len(p.Rules.Committees()), false
@@ -122,7 +122,7 @@ func (p *Peer) followSuccessions(ctx context.Context, r Role) error {
 	}
 }
 
-// meet has the node join the newest committee and connect to its members.
+// joinNewest joins the newest committee and connects to its validators.
 func (p *Peer) joinNewest(r Role) error {
 	if err := r.Node().Join(p.Successions.Last().ID()); err != nil {
 		return err
@@ -131,8 +131,8 @@ func (p *Peer) joinNewest(r Role) error {
 	return r.Node().SetMembers(Members(p.File))
 }
 
-// pause is how long until others are asked again: often while a successor takes office, else so that a wallet
-// hears of one that was chosen before it signs what would outlive the present committee.
+// pollInterval returns the time until the next poll. It is short during a committee change. Otherwise it ensures that a
+// wallet receives a chosen committee before it signs a payment that would outlive the current one.
 func (p *Peer) pollInterval(r Role) time.Duration {
 	if p.Successions.Eager() {
 		return handoverInterval
@@ -141,14 +141,14 @@ func (p *Peer) pollInterval(r Role) time.Duration {
 	idle := min(max(spare/4, time.Second), maxPollInterval)
 	if now, known := chainTime(r); known {
 		if at, chosen := p.Rules.Relieved(p.Successions.Last()); chosen {
-			left := time.Duration(max(at, now+1)-now-1) * time.Second // until a second before it takes office
+			left := time.Duration(max(at, now+1)-now-1) * time.Second // until a second before the new epoch starts
 			return min(max(left, handoverInterval), idle)
 		}
 	}
 	return idle
 }
 
-// askSuccessors asks some of the connected peers that can know, and reports whether there were any.
+// pollSuccessors polls random connected validators and aggregators, and reports whether there were any.
 func (p *Peer) pollSuccessors(ctx context.Context, r Role) (some bool, err error) {
 	peers := slices.DeleteFunc(r.Node().Peers(), func(i p2p.PeerInfo) bool { return i.State != p2p.PeerReady || i.Role == p2p.RoleClient })
 	some = len(peers) > 0

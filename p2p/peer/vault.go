@@ -12,15 +12,15 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// ErrWrongVault means that the contract which the network file names cannot hold the network's money: certificates would
-// not be safe, or worth nothing.
+// ErrWrongVault means that the contract in the network file cannot safely hold the network's funds. Certificates would
+// be unsafe or worthless.
 var ErrWrongVault = errors.New("the vault in the network file is not valid for this network: correct chain.vault")
 
 // ErrVaultUnverified means that the node cannot show how a version 1 vault was created. Its creator may have given
 // itself a balance, and could then withdraw the deposits of others.
 var ErrVaultUnverified = errors.New("the creation of this version 1 vault cannot be verified, so its deposits are only as safe as its creator is honest")
 
-// errNoVault tells that the node has not come to the block with the vault yet.
+// errNoVault means that the chain node has not reached the block that deployed the vault.
 var errNoVault = errors.New("the node's newest block has no contract at chain.vault: it has not been deployed yet (allegro vault deploy), or the node still has to catch up")
 
 // custody checks where a network keeps its users' funds.
@@ -131,8 +131,8 @@ func checkCreatingTransaction(ctx context.Context, chain *tempo.Chain, first *fa
 	return nil
 }
 
-// checkOffices refuses a vault that does not know the first committee, or has other successors. It may lack the last ones:
-// validators have to run to appoint those.
+// checkCommittees rejects a vault that does not know the first committee, or has different successors. The vault may
+// lack the latest committees, because validators must be running to register them.
 func (vaultCustody) checkCommittees(ctx context.Context, chain *tempo.Chain, committees []*fastpay.Committee) error {
 	head, err := chain.Header(ctx, tempo.Latest)
 	if err != nil {

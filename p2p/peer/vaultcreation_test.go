@@ -108,8 +108,8 @@ func (d *deployment) create(version vault.Version, delay uint64) *fastpay.Commit
 	return c
 }
 
-// forgery returns creation code that leaves a vault's runtime code, delay and office, and a balance for the creator whose
-// exit is due. With logs it also emits the constructor's event.
+// forgery returns creation code that leaves a vault's runtime code, delay and committee, and a balance for the creator
+// whose exit is due. With logs it also emits the constructor's event.
 func (d *deployment) forgery(c *fastpay.Committee, logs bool) []byte {
 	other := newDeployment(d.t)
 	client := other.chain.Client()
@@ -180,7 +180,7 @@ func TestGenuineVaultIsAccepted(t *testing.T) {
 	}
 }
 
-// The creator leaves the right code, delay and office at the address, but gives itself a balance.
+// The creator leaves the right code, delay and committee at the address, but gives itself a balance.
 func TestVaultWithAnotherBeginningIsRefused(t *testing.T) {
 	for _, version := range []vault.Version{vault.V1, vault.V2} {
 		for _, logs := range []bool{false, true} {

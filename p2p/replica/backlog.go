@@ -9,20 +9,20 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// backlog lists the certified payments that no block has executed. The Board never evicts those, so it bounds the list.
+// backlog lists the certified payments that no block has executed. The Board never evicts those, so its limits bound
+// the list.
 type backlog struct {
-	waiting  list.List // of *waiting, the oldest first
+	waiting  list.List // of *backlogEntry, oldest first
 	byID     map[fastpay.ID]*list.Element
 	progress time.Time // when a block last executed one of them
 }
 
-// waiting is a payment in the backlog.
 type backlogEntry struct {
 	tx    *fastpay.Tx
 	since time.Time
 }
 
-// maxSkipped bounds the payments that one call of [Replica.Backlog] passes over.
+// maxSkipped limits the payments that one call of [Replica.Backlog] skips.
 const maxSkipped = 256
 
 // trackBacklog adds a payment to the backlog or removes it, according to its stage. The caller holds mu.
@@ -59,7 +59,7 @@ func (r *Replica) Backlog() health.Backlog {
 	for range min(queue.Len(), maxSkipped) {
 		w := queue.Front().Value.(*backlogEntry)
 		id := w.tx.ID()
-		if stage := r.board.Stage(id); stage.Terminal() { // the end of an epoch is no change of the Board
+		if stage := r.board.Stage(id); stage.Terminal() { // the end of an epoch does not count as a change of the Board
 			r.trackBacklog(w.tx, stage, now)
 			continue
 		}
@@ -80,7 +80,6 @@ func (r *Replica) Backlog() health.Backlog {
 // chainTime converts chain seconds to a time.
 func chainTime(seconds uint64) time.Time { return time.Unix(int64(min(seconds, 1<<40)), 0) }
 
-// registerBacklog registers the gauges of the backlog.
 func (r *Replica) registerBacklog(reg prometheus.Registerer) {
 	reg.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{

@@ -29,7 +29,7 @@ func newBacklogPeer(t *testing.T, now int64) *backlogPeer {
 	return p
 }
 
-// block shows a final block whose number is its time.
+// block reports a finalized block whose number equals its time.
 func (p *backlogPeer) block(at uint64, executes ...*fastpay.Tx) {
 	var outcomes []tx76.Outcome
 	for _, tx := range executes {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// PeerEvent tells the Replica who comes and goes; see [p2p.Node.OnPeer].
+// PeerEvent handles a peer that joins or leaves. Register it with [p2p.Node.OnPeer].
 func (r *Replica) PeerEvent(e p2p.PeerEvent) {
 	r.trackPeer(e)
 	if e.Joined {
@@ -21,7 +21,7 @@ func (r *Replica) PeerEvent(e p2p.PeerEvent) {
 	}
 }
 
-// catchUpSoon has a peer asked for what is new there.
+// catchUpSoon schedules a catch-up with a peer.
 func (r *Replica) catchUpSoon(peer p2p.PeerInfo) {
 	select {
 	case r.joined <- peer:
@@ -30,13 +30,12 @@ func (r *Replica) catchUpSoon(peer p2p.PeerInfo) {
 	}
 }
 
-// runJoined takes everything that a new peer has. Gossip before its connection
-// is lost to this peer otherwise. A peer that never comes to an end keeps nobody
-// else waiting.
+// runJoined catches up with each new peer, to recover the gossip from before the connection. Catch-ups run
+// concurrently, so a peer that sends endless pages delays no other.
 func (r *Replica) runJoined(ctx context.Context, network Network) error {
 	var g errgroup.Group
-	busy := make(map[p2p.PeerID]bool)          // true for strangers
-	again := make(map[p2p.PeerID]p2p.PeerInfo) // those that have more to tell, or are back, by the time they are done
+	busy := make(map[p2p.PeerID]bool)          // the value is true for non-validators
+	again := make(map[p2p.PeerID]p2p.PeerInfo) // peers that need another catch-up when the current one ends
 	type end struct {
 		peer p2p.PeerInfo
 		all  bool
@@ -46,7 +45,7 @@ func (r *Replica) runJoined(ctx context.Context, network Network) error {
 	for {
 		select {
 		case <-ctx.Done():
-			_ = g.Wait() // they return nothing
+			_ = g.Wait() // the goroutines return no errors
 			return ctx.Err()
 		case e := <-done:
 			if busy[e.peer.ID] {
@@ -66,7 +65,7 @@ func (r *Replica) runJoined(ctx context.Context, network Network) error {
 				continue
 			}
 			if nonValidator && nonValidators == maxNonValidators {
-				r.syncEnded(peer, false) // the next repair gets it
+				r.syncEnded(peer, false) // repair covers it
 				continue
 			}
 			busy[peer.ID] = nonValidator
@@ -85,8 +84,7 @@ func (r *Replica) runJoined(ctx context.Context, network Network) error {
 	}
 }
 
-// catchUpJoined catches up with a new peer, with a stranger for a limited time, and reports whether it
-// has.
+// catchUpJoined catches up with a new peer and reports whether that succeeded. Non-validators have a time limit.
 func (r *Replica) catchUpJoined(ctx context.Context, network Network, peer p2p.PeerInfo) bool {
 	if peer.Member == nil {
 		var cancel context.CancelFunc
@@ -100,8 +98,8 @@ func (r *Replica) catchUpJoined(ctx context.Context, network Network, peer p2p.P
 	return err == nil
 }
 
-// CatchUp takes everything of a peer that this one lacks: what has changed there since the
-// last time, or since the beginning of its run.
+// CatchUp fetches the payments and votes that a peer has and this replica lacks. It covers the peer's changes since the
+// last catch-up, or since the peer started.
 func (r *Replica) CatchUp(ctx context.Context, network Network, peer p2p.PeerInfo) error {
 	if r.cfg.VoteKey != nil && peer.Role == p2p.RoleClient {
 		return r.fetchOpen(ctx, network, peer)
@@ -110,7 +108,7 @@ func (r *Replica) CatchUp(ctx context.Context, network Network, peer p2p.PeerInf
 	from, before := r.resumePoint(peer.ID, watched)
 	asks := slices.Collect(slices.Chunk(watched[:before], p2p.MaxSyncAccounts))
 	if len(watched) == 0 {
-		asks = [][]common.Address{nil} // everybody's
+		asks = [][]common.Address{nil} // all accounts
 	}
 	again := len(asks)
 	asks = slices.AppendSeq(asks, slices.Chunk(watched[before:], p2p.MaxSyncAccounts))
@@ -126,7 +124,7 @@ func (r *Replica) CatchUp(ctx context.Context, network Network, peer p2p.PeerInf
 			return err
 		}
 		if i == 0 {
-			upTo = end // the others were asked later
+			upTo = end // the earliest cursor is safe for all requests
 		}
 	}
 	if from == nil && r.fresh && len(watched) > 0 && peer.Role == p2p.RoleAggregator {
@@ -139,8 +137,8 @@ func (r *Replica) CatchUp(ctx context.Context, network Network, peer p2p.PeerInf
 	return nil
 }
 
-// fetchOpen takes what a wallet holds that no finalized block has decided. Of the rest it
-// has nothing that a validator needs, and it may be much.
+// fetchOpen fetches a wallet's payments that are not final. A validator does not need the final ones, and there may be
+// many.
 func (r *Replica) fetchOpen(ctx context.Context, network Network, peer p2p.PeerInfo) error {
 	req := p2p.SyncRequest{Kind: p2p.SyncBucketNames, Limit: p2p.MaxSyncNames}
 	for i := range fastpay.Buckets {
@@ -150,8 +148,8 @@ func (r *Replica) fetchOpen(ctx context.Context, network Network, peer p2p.PeerI
 	return err
 }
 
-// fetchPast takes all that an aggregator has ever seen of accounts: a wallet that begins with
-// their keys alone has its past from there.
+// fetchHistory fetches the accounts' full history from an aggregator. A wallet that is restored from its keys gets its
+// history this way.
 func (r *Replica) fetchHistory(ctx context.Context, network Network, peer p2p.PeerInfo, accounts []common.Address) error {
 	for _, account := range accounts {
 		req := p2p.SyncRequest{Kind: p2p.SyncAccount, Account: account, Limit: p2p.MaxSyncItems}
@@ -169,7 +167,7 @@ func (r *Replica) fetchHistory(ctx context.Context, network Network, peer p2p.Pe
 	return nil
 }
 
-// runRepair compares digests with one peer after another.
+// runRepair periodically compares digests with the connected peers in turn.
 func (r *Replica) runRepair(ctx context.Context, network Network) error {
 	for turn := 0; ; turn++ {
 		wait := repairInterval + time.Duration(r.cfg.Jitter()*float64(repairInterval)/5)
@@ -178,7 +176,7 @@ func (r *Replica) runRepair(ctx context.Context, network Network) error {
 		}
 		peers := Greeted(network)
 		if len(peers) == 0 || len(r.watched()) > 0 {
-			continue // of its own accounts a wallet is told
+			continue // a wallet receives its updates by subscription
 		}
 		if err := r.repair(ctx, network, peers[turn%len(peers)]); err != nil && ctx.Err() == nil {
 			logger.Debugw("repair", "error", err)
@@ -186,7 +184,7 @@ func (r *Replica) runRepair(ctx context.Context, network Network) error {
 	}
 }
 
-// repair fetches what is lacking in the buckets in which a peer's evidence differs.
+// repair fetches missing data from the buckets whose digests differ from a peer's.
 func (r *Replica) repair(ctx context.Context, network Network, peer p2p.PeerInfo) error {
 	ctx, cancel := context.WithTimeout(ctx, repairTimeout)
 	defer cancel()
@@ -202,7 +200,7 @@ func (r *Replica) repair(ctx context.Context, network Network, peer p2p.PeerInfo
 	for n := range resp.Digests {
 		i := (first + n) % fastpay.Buckets
 		if theirs := resp.Digests[i]; theirs == own[i] || theirs == (common.Hash{}) {
-			continue // equal, or nothing to be had
+			continue // equal, or empty at the peer
 		}
 		if differ = append(differ, uint8(i)); len(differ) == maxBuckets {
 			break

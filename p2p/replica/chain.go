@@ -10,22 +10,20 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// LaneReader reads single lanes at the peer's own node, for payments that were
-// decided before this peer watched.
+// LaneReader reads single lanes from the peer's chain node. The replica uses it for slots that were used before this
+// peer saw the blocks.
 type LaneReader interface {
 	// NonceAt returns a lane's next nonce at a block.
 	NonceAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int) (uint64, error)
-	// OutcomeAt returns what used a lane's nonce.
+	// OutcomeAt returns the transaction that used a lane's nonce.
 	OutcomeAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int, nonce uint64) (*tx76.Outcome, error)
 }
 
-// LanesReader is a [LaneReader] that answers for many lanes at once, in fewer
-// questions to the node.
+// LanesReader is the capability of a [LaneReader] to read many lanes with fewer requests. It is only an optimization.
 type LanesReader interface {
-	// NoncesAt is NonceAt for many lanes. With an error nothing is known about any.
+	// NoncesAt is NonceAt for many lanes. An error applies to all of them.
 	NoncesAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]uint64, error)
-	// OutcomesAt is OutcomeAt for many slots: an outcome and an error for each of them, one
-	// of which is nil.
+	// OutcomesAt is OutcomeAt for many slots. It returns either an outcome or an error for each.
 	OutcomesAt(ctx context.Context, number uint64, hash common.Hash, slots []tx76.Slot) ([]*tx76.Outcome, []error)
 }
 

@@ -11,35 +11,35 @@ import (
 )
 
 const (
-	// maxCursors bounds the peers of which it is remembered how far this one has caught up with
-	// them.
+	// maxCursors limits the peers whose sync position is remembered.
 	maxCursors = 256
-	// cursorStep is how many payments a peer tells a wallet of before it is asked again where
-	// that ends: a wallet that comes back is named hardly more than it has missed.
+	// cursorStep is the number of payments that a peer pushes to a wallet before the wallet advances its cursor at that
+	// peer. After a reconnect, the wallet then lists little more than it has missed.
 	cursorStep = 1024
 )
 
-// cursors are where catching up with each peer has ended. One that comes back is asked only
-// for what is new. Safe for concurrent use.
+// cursors holds the sync position at each peer, so that a reconnect fetches only newer changes. It is safe for
+// concurrent use.
 type cursors struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	byPeer  map[p2p.PeerID]cursor
 	unsaved bool
 }
 
-// cursor is where catching up with a peer has ended.
+// cursor is the position at which the last catch-up with a peer ended.
 type cursor struct {
 	Peer   string
-	At     []byte      // the peer's own
-	Scope  common.Hash // see [Replica.whose]
-	pushed int         // payments that the peer has told of since; not stored
+	At     []byte      // the peer's opaque cursor
+	Scope  common.Hash // see [Replica.scopeHash]
+	pushed int         // payments that the peer has pushed since; not stored
 
-	// accounts is how many of this wallet's it is of, the first ones. It is not stored: 0 stands for all.
+	// accounts is the number of this wallet's accounts that the cursor covers, counted from the first. It is not
+	// stored; 0 means all.
 	accounts int
 }
 
-// whose is a hash of what a list of payments depends on: the accounts that were asked for,
-// everybody's if there are none, and what this peer takes for a payment at all.
+// scopeHash hashes everything that a cursor's validity depends on: the requested accounts (none means all), and the
+// rules that decide which payments this peer accepts.
 func (r *Replica) scopeHash(accounts []common.Address) common.Hash {
 	rules := r.cfg.Rules
 	hasher := crypto.NewKeccakState()
@@ -61,8 +61,8 @@ func (r *Replica) scopeHash(accounts []common.Address) common.Hash {
 	return common.Hash(hasher.Sum(nil))
 }
 
-// endedAt returns where catching up with a peer has ended and for how many of the accounts, the first
-// ones; nil and 0 if it was asked for something else.
+// resumePoint returns the cursor at a peer and the number of leading accounts that it covers. It returns nil and 0 if
+// the cursor has another scope.
 func (r *Replica) resumePoint(id p2p.PeerID, accounts []common.Address) ([]byte, int) {
 	known := r.cursors.get(id)
 	of := len(accounts)
@@ -91,14 +91,13 @@ func (c *cursors) set(id p2p.PeerID, at cursor) {
 	c.byPeer[id], c.unsaved = at, true
 }
 
-// told notes that a peer has told of payments, and reports whether it is time to ask it
-// where that ends.
+// countPushed counts payments that a peer has pushed, and reports whether it is time to advance the cursor.
 func (c *cursors) countPushed(id p2p.PeerID, payments int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known, ok := c.byPeer[id]
 	if !ok {
-		return false // it is being caught up with
+		return false // the first catch-up is still running
 	}
 	known.pushed += payments
 	due := known.pushed >= cursorStep
@@ -109,8 +108,7 @@ func (c *cursors) countPushed(id p2p.PeerID, payments int) bool {
 	return due
 }
 
-// save adds the cursors to a write if they have changed. What was taken in before must be
-// written with it, or earlier.
+// save adds the cursors to w if they have changed. The payments that they cover must be written with w or earlier.
 func (c *cursors) save(w *Write) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -129,8 +127,7 @@ func (c *cursors) save(w *Write) error {
 	return err
 }
 
-// load reads what save has written. Without it everything is asked for, so that what cannot
-// be read does no harm.
+// load reads the stored cursors. It ignores undecodable data, because without a cursor everything is fetched again.
 func (c *cursors) load(s *Store) error {
 	value, err := s.Get([]byte{storekey.PeerCursors})
 	if err != nil || value == nil {

@@ -16,10 +16,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// payee is whom [world.tx] pays.
+// payee is the recipient of [world.tx].
 var payee = common.HexToAddress("0xb0b")
 
-// counting answers from a Replica, and counts the names that it gives.
+// counting serves sync from a Replica and counts the names that it returns.
 func counting(r *replica.Replica, names *atomic.Int64) func(context.Context, p2p.SyncRequest) (p2p.SyncResponse, error) {
 	return func(ctx context.Context, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 		resp, err := r.Sync(ctx, "", req)
@@ -28,8 +28,8 @@ func counting(r *replica.Replica, names *atomic.Int64) func(context.Context, p2p
 	}
 }
 
-// TestAWalletThatComesBackIsNamedWhatItMissed, and everything if it has other accounts than
-// before, or if its peer has begun anew.
+// A restarted wallet lists only the payments that it has missed. It lists all if its accounts have changed or its peer
+// has restarted.
 func TestAWalletThatComesBackIsNamedWhatItMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -39,7 +39,7 @@ func TestAWalletThatComesBackIsNamedWhatItMissed(t *testing.T) {
 		add(t, source, txs[:10]...)
 		n, names := newFakeNet(), new(atomic.Int64)
 		peer := n.join("source", w.key(0), counting(source, names))
-		// again is a run of the wallet, which is named so many payments and then holds so many.
+		// again runs the wallet once, and checks how many payments it lists and then holds.
 		again := func(named int64, held int, accounts ...common.Address) {
 			store := w.store(disk)
 			r := w.replica(func(c *replica.Config) { c.Store = store })
@@ -64,8 +64,7 @@ func TestAWalletThatComesBackIsNamedWhatItMissed(t *testing.T) {
 	})
 }
 
-// TestAWalletKeepsUpWithWhoTellsIt: it is named what came since it last asked, not since it
-// was connected.
+// A wallet advances its cursor while it receives updates, so a later catch-up lists few payments.
 func TestAWalletKeepsUpWithWhoTellsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -81,14 +80,14 @@ func TestAWalletKeepsUpWithWhoTellsIt(t *testing.T) {
 			add(t, source, tx)
 			replica.Wallet{Replica: r}.News(peer, p2p.News{Payments: []*fastpay.Tx{tx}})
 		}
-		time.Sleep(time.Second) // for the answer
+		time.Sleep(time.Second) // wait for the response
 		before := names.Load()
 		require.NoError(t, r.CatchUp(t.Context(), n, peer))
 		require.Less(t, names.Load()-before, int64(100))
 	})
 }
 
-// TestWhoAsksTooOftenAsksAgain: a wallet of very many accounts would never hear of all of them otherwise.
+// A rate-limited request is retried. Otherwise a wallet with very many accounts could never catch up.
 func TestWhoAsksTooOftenAsksAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -111,7 +110,7 @@ func TestWhoAsksTooOftenAsksAgain(t *testing.T) {
 	})
 }
 
-// TestAValidatorAsksAWalletForWhatIsOpen, not for all that it ever paid.
+// A validator fetches only a wallet's open payments, not its whole history.
 func TestAValidatorAsksAWalletForWhatIsOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -133,8 +132,7 @@ func TestAValidatorAsksAWalletForWhatIsOpen(t *testing.T) {
 	})
 }
 
-// TestAFurtherAccountIsAskedForAlone: a wallet that has many is not named all of their payments again for
-// each that it adds, and knows when it has heard of that one.
+// When a wallet adds an account, it lists only that account's payments, and can wait for that catch-up.
 func TestAFurtherAccountIsAskedForAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

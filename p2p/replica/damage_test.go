@@ -17,16 +17,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDamagedLogIsNotTakenForATornOne: whichever byte of the newest log changes, and wherever it
-// is cut off, the store either has all that was synced or says that it is damaged, after the end
-// of the process and after a power cut.
+// If any byte of the newest log changes, or the log is truncated, the store either has all synced data or reports
+// damage. This holds after a killed process and after a power cut.
 func TestDamagedLogIsNotTakenForATornOne(t *testing.T) {
 	const votes = 200
 	for name, cut := range map[string]vfs.CrashCloneCfg{
 		"killed":    {UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))},
 		"power cut": {},
 	} {
-		for _, size := range []int{40, 400} { // less and more than a block of the log
+		for _, size := range []int{40, 400} { // totals below and above one block of the log
 			t.Run(fmt.Sprint(name, " ", size), func(t *testing.T) {
 				var left *vfs.MemFS
 				synctest.Test(t, func(t *testing.T) {
@@ -36,13 +35,13 @@ func TestDamagedLogIsNotTakenForATornOne(t *testing.T) {
 						require.NoError(t, store.Put(map[string][]byte{fmt.Sprintf("x%03d", i): make([]byte, size)}, true))
 					}
 					if cut.RNG == nil {
-						time.Sleep(2 * time.Second) // until the mark is on disk too
+						time.Sleep(2 * time.Second) // until the sync marker is on disk too
 					}
 					left = fs.CrashClone(cut)
 					require.NoError(t, store.Close())
 				})
 				log, text := newest(t, left, "/peer/data", ".log")
-				// try returns how many votes a store has whose newest log has another text.
+				// try replaces the newest log with text, and returns the number of votes in the store.
 				try := func(text []byte) int {
 					disk := left.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})
 					f, err := disk.Create(log, vfs.WriteCategoryUnspecified)
@@ -73,8 +72,8 @@ func TestDamagedLogIsNotTakenForATornOne(t *testing.T) {
 	}
 }
 
-// TestLogSaysHowFarItWasSynced: also if the mark is lost, damage with whole blocks behind it is told
-// from a torn end, from the first run on of a new store and of one that the first release has left.
+// Even without the sync marker, damage that is followed by whole blocks is distinguished from a torn write. This holds
+// from the first run on, for a new store and for one from the first release.
 func TestLogSaysHowFarItWasSynced(t *testing.T) {
 	first := openFormat1(t)
 	for name, fs := range map[string]*vfs.MemFS{"/new": vfs.NewMem(), first.folder("dave"): first.disks["dave"]} {
@@ -97,10 +96,10 @@ func TestLogSaysHowFarItWasSynced(t *testing.T) {
 	}
 }
 
-// TestDamagedTableIsNamed: whoever reads it gets an answer.
+// Reading a damaged table returns ErrStoreDamaged instead of hanging.
 func TestDamagedTableIsNamed(t *testing.T) {
 	w, fs := newWorld(t), vfs.NewMem()
-	for range 2 { // the second start writes a table of what the log of the first one holds
+	for range 2 { // the second start flushes the first run's log to a table
 		store := w.store(fs)
 		require.NoError(t, store.Put(map[string][]byte{"x": make([]byte, 4_000)}, true))
 		require.NoError(t, store.Close())
@@ -118,7 +117,7 @@ func TestDamagedTableIsNamed(t *testing.T) {
 	require.ErrorIs(t, err, replica.ErrStoreDamaged)
 }
 
-// newest returns the newest file of a kind that a store has, for .log the one that it was writing.
+// newest returns the path and the content of a store's newest file with the given extension.
 func newest(t *testing.T, fs vfs.FS, dir, kind string) (path string, text []byte) {
 	t.Helper()
 	names, err := fs.List(dir)
@@ -132,8 +131,7 @@ func newest(t *testing.T, fs vfs.FS, dir, kind string) (path string, text []byte
 	return path, text
 }
 
-// TestLostPageIsNoticed: a part of the database can be lost between others, if the disk forgets a
-// log or what was written in the manifest.
+// A page can be lost between others if the disk loses a log or a manifest entry.
 func TestLostPageIsNoticed(t *testing.T) {
 	page := func(number uint64) string { return string(binary.BigEndian.AppendUint64([]byte{'l'}, number)) }
 	for name, lost := range map[string][]string{

@@ -14,32 +14,31 @@ import (
 )
 
 const (
-	// maxLacks bounds the payments that wait for what they stand on to be asked for. Who
-	// needs one that does not fit says so again.
+	// maxIncomplete limits the payments that wait for their dependencies to be fetched. If the queue is full, the
+	// caller must try again later.
 	maxIncomplete = 1_024
-	// lackRounds is how often it is asked for one payment: each answer can show that more
-	// is lacking.
+	// completionRounds limits the fetches for one payment. Each response can reveal more missing dependencies.
 	completionRounds = 8
-	// lackRate bounds the searches: a wallet that is paid by busy payers gets on without
-	// knowing all that their payments stand on.
+	// completionRate limits the payments completed per second. A wallet that is paid by busy payers can proceed without
+	// all dependencies.
 	completionRate, completionBurst = 50, 200
-	// lackPause is how long the node is given to say which slots are used.
+	// completionPause gives the chain node time to report which slots are used.
 	completionPause = 20 * time.Millisecond
 )
 
-// Complete has the members asked for all that a payment stands on and that is not known
-// here. It returns at once: the Board changes when something has come.
+// Complete schedules a fetch of a payment's missing dependencies from the validators. It returns immediately; the Board
+// changes when they arrive.
 func (r *Replica) Complete(id fastpay.ID) {
 	select {
 	case r.incomplete <- id:
-	default: // it is asked for again
+	default: // the caller retries
 	}
 }
 
-// runLacking completes payments until ctx ends.
+// runCompletions processes the calls of Complete until ctx ends.
 func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 	limit := rate.NewLimiter(completionRate, completionBurst)
-	done := make(map[fastpay.ID]time.Time) // lately
+	done := make(map[fastpay.ID]time.Time) // when each payment was last completed
 	for {
 		var id fastpay.ID
 		select {
@@ -92,8 +91,8 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) 
 // maxCredits is the number of payments that [Replica.CompleteCredits] completes.
 const maxCredits = 64
 
-// CompleteCredits asks for what the newest certified payments to an account stand on, as far
-// as it is not known here: until then they fund nothing.
+// CompleteCredits fetches the missing dependencies of the newest certified payments to an account. The account cannot
+// spend those payments until their dependencies are known.
 func (r *Replica) CompleteCredits(ctx context.Context, network Network, account common.Address) error {
 	var ids []fastpay.ID
 	r.Read(func(b *fastpay.Board) {

@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// What a peer has verified is there after a restart, and is verified again then.
+// Verified payments and votes survive a restart.
 func ExampleReplica_Record() {
 	network, err := netfile.Load("../netfile/testdata/network.toml")
 	if err != nil {
@@ -34,7 +34,7 @@ func ExampleReplica_Record() {
 		return
 	}
 
-	disk := vfs.NewMem() // vfs.Default is the machine's
+	disk := vfs.NewMem() // vfs.Default is the real file system
 	for _, run := range []string{"first", "second"} {
 		store, err := replica.OpenStore("peer", disk)
 		if err != nil {
@@ -52,7 +52,7 @@ func ExampleReplica_Record() {
 			fmt.Println(run, "run: unknown yet")
 		}
 		var known error
-		if err := peer.Update(func(b *fastpay.Board) { known = b.AddQC(qc) }); err != nil { // as gossip comes
+		if err := peer.Update(func(b *fastpay.Board) { known = b.AddQC(qc) }); err != nil { // as gossip would
 			fmt.Println(err)
 			return
 		}

@@ -15,48 +15,42 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Bounds of what a Replica asks for, and of how long it waits for a peer that
-// does not answer, or never comes to an end.
+// Limits on sync requests. They protect against peers that do not respond or that send endless pages.
 const (
-	// maxJoined is the number of new peers waiting to be caught up with. One that
-	// does not fit is reached by the next repair.
+	// maxJoined limits the peers that wait for a catch-up. Repair covers those that do not fit.
 	maxJoined = 64
-	// maxStrangers is the number of peers that are no members and are caught up
-	// with at once: anybody can be one. Members are always caught up with.
+	// maxNonValidators limits concurrent catch-ups with peers that are not validators, because anyone can run such a
+	// peer. Validators are not limited.
 	maxNonValidators = 4
-	// strangerTimeout is how long catching up with one of those may take.
+	// nonValidatorTimeout limits one catch-up with such a peer.
 	nonValidatorTimeout = time.Minute
-	// maxPages bounds the pages of one answer: a million payments, more than a
-	// peer keeps that is no aggregator.
+	// maxPages limits the pages of one query. That is a million payments, which only an aggregator can exceed.
 	maxPages = 4096
-	// maxLanePages is the same for one lane: far more slots than can be pending.
+	// maxLanePages is the same for one lane, and covers far more slots than can be pending.
 	maxLanePages = 16
-	// maxAsked is the number of peers asked the same at once.
+	// maxParallel limits the peers that receive the same request concurrently.
 	maxParallel = 8
-	// maxBuckets is the number of differing buckets that one repair fetches. Each
-	// repair begins elsewhere, so that buckets that never agree hide no others.
+	// maxBuckets limits the differing buckets that one repair fetches. Each repair starts at a random bucket, so
+	// buckets that never agree cannot hide the others.
 	maxBuckets = 16
-	// repairInterval is the time between two comparisons with a peer. What gossip
-	// and the targeted requests lost is back after about this long.
+	// repairInterval is the time between digest comparisons. It is about how long recovery takes when both gossip and
+	// targeted requests have failed.
 	repairInterval = 5 * time.Second
-	// repairTimeout bounds one comparison.
-	repairTimeout = 30 * time.Second
-	// fetchTimeout bounds one request for a page, which may be large.
+	repairTimeout  = 30 * time.Second
+	// fetchTimeout limits the request for one page, which may be large.
 	fetchTimeout = 10 * time.Second
-	// askTimeout bounds one request for a few payments: who is slower holds up
-	// nobody else for longer.
+	// lookupTimeout limits a request for a few payments, so that a slow peer causes only a short delay.
 	lookupTimeout = 3 * time.Second
-	// rateWait is how long a peer is left alone that was asked too often.
+	// rateWait is the pause after a peer has rate-limited a request.
 	rateWait = time.Second
-	// hedgeDelay is how long one peer is waited for before the next one is asked
-	// too.
+	// hedgeDelay is how long to wait for one peer before also querying the next.
 	hedgeDelay = 300 * time.Millisecond
-	// wantDelay lets the payment that a vote names arrive by gossip first, where a
-	// neighbour forwards payments, and is the least time between two looks at what is wanted.
+	// missingDelay gives gossip time to deliver a payment whose vote arrived first, if this node is in a mesh for
+	// payments. It is also the minimum time between scans for missing payments.
 	missingDelay = 50 * time.Millisecond
 )
 
-// Why sync was asked, as metrics name it.
+// Reasons for a sync request, as metric labels.
 const (
 	kindJoin    = "join"
 	kindWanted  = "wanted"
@@ -66,9 +60,8 @@ const (
 	kindAccount = "account"
 )
 
-// Run catches up with every new peer, asks for payments that votes name, compares
-// with a peer now and then, and answers the Board's questions about the chain,
-// until ctx ends.
+// Run runs the replica's background work until ctx ends. It catches up with new peers, fetches payments that votes
+// refer to, compares digests with peers, saves the Board, and reads lanes from the chain.
 func (r *Replica) Run(ctx context.Context, network Node) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return r.runJoined(ctx, network) })
@@ -82,8 +75,8 @@ func (r *Replica) Run(ctx context.Context, network Node) error {
 	return g.Wait()
 }
 
-// fetchNamed asks for names until there are no more, and then for those payments that are
-// lacking here. It returns where it ended.
+// fetchNamed pages through a list of names and fetches the payments that are missing or outdated here. It returns the
+// last cursor.
 func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, req p2p.SyncRequest) (cursor []byte, err error) {
 	for range maxPages {
 		resp, err := r.fetch(ctx, network, peer, kind, req)
@@ -101,9 +94,8 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 	return nil, fmt.Errorf("peer %s exceeded the limit on sync pages", peer.ID)
 }
 
-// lacking returns the payments of which the peer that named them holds more than this one. A
-// validator also looks for votes of its own that it does not know: its store may have been
-// rolled back.
+// outdated returns the payments for which the peer has more than this replica. A validator also fetches open payments
+// for which it does not hold its own vote, because its store may have been rolled back.
 func (r *Replica) outdated(names []p2p.SyncName) (ids []fastpay.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,7 +103,7 @@ func (r *Replica) outdated(names []p2p.SyncName) (ids []fastpay.ID) {
 		item, held := r.board.Item(name.ID)
 		switch {
 		case !held && name.State&p2p.SyncFinal != 0 && r.board.Full():
-			// It was let go of, or would be.
+			// The Board has evicted it, or would do so.
 		case !held, name.State&p2p.SyncCertified != 0 && !item.Proved():
 			ids = append(ids, name.ID)
 		case name.State&p2p.SyncFinal == 0 && !item.Final() && !r.votedFor(item):
@@ -121,7 +113,8 @@ func (r *Replica) outdated(names []p2p.SyncName) (ids []fastpay.ID) {
 	return ids
 }
 
-// votedFor reports whether this peer's vote for a payment is held, or it has none to give.
+// votedFor reports whether the Board holds this peer's vote for a payment, or this peer is not in the payment's
+// committee.
 func (r *Replica) votedFor(i fastpay.Item) bool {
 	if r.cfg.VoteKey == nil {
 		return true
@@ -136,11 +129,11 @@ func (r *Replica) sync(ctx context.Context, network Network, peer p2p.PeerInfo, 
 	return network.Sync(ctx, peer.ID, req)
 }
 
-// fetch makes one request and adds what it brings to the Board.
+// fetch sends one request and adds the response to the Board.
 func (r *Replica) fetch(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	resp, err := r.sync(ctx, network, peer, req)
 	if errors.Is(err, p2p.ErrRateLimited) && wake.Sleep(ctx, rateWait) == nil {
-		resp, err = r.sync(ctx, network, peer, req) // a wallet of 65,536 accounts asks 128 times in a row
+		resp, err = r.sync(ctx, network, peer, req) // a wallet with 65,536 accounts sends 128 requests in a row
 	}
 	if err != nil {
 		r.metrics.fetches.WithLabelValues(kind, "error").Inc()
@@ -170,7 +163,7 @@ func (r *Replica) fetch(ctx context.Context, network Network, peer p2p.PeerInfo,
 	return resp, err
 }
 
-// addItem adds a payment with its votes, and reports whether any of it is new.
+// addItem adds a payment with its votes, and reports whether anything was new.
 func addItem(b *fastpay.Board, peer p2p.PeerInfo, item p2p.SyncItem) bool {
 	fresh := false
 	committee, ok := b.Rules().Committee(item.Tx.CommitteeID())
@@ -181,7 +174,7 @@ func addItem(b *fastpay.Board, peer p2p.PeerInfo, item p2p.SyncItem) bool {
 	}
 	fresh = b.AddTx(item.Tx) == nil || fresh
 	if _, held := b.Tx(item.Tx.ID()); !held {
-		return fresh // no room for an uncertified payment
+		return fresh // the Board is too full for an uncertified payment
 	}
 	for _, cert := range item.Certificates {
 		fresh = b.AddCertificate(cert) == nil || fresh
@@ -197,7 +190,6 @@ func addItem(b *fastpay.Board, peer p2p.PeerInfo, item p2p.SyncItem) bool {
 	return fresh
 }
 
-// ask asks one peer for payments.
 func (r *Replica) fetchIDs(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, ids []fastpay.ID) error {
 	for part := range slices.Chunk(ids, p2p.MaxSyncItems) {
 		if _, err := r.fetch(ctx, network, peer, kind, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: part}); err != nil {
@@ -207,15 +199,15 @@ func (r *Replica) fetchIDs(ctx context.Context, network Network, peer p2p.PeerIn
 	return nil
 }
 
-// Refresh asks every connected validator for what it holds of payments, whatever
-// is known here: a payer or payee that waits for a quorum does not rely on gossip.
+// Refresh fetches payments and their votes from every connected validator, even if the replica already has the
+// payments. A payer or payee that waits for a quorum thus does not depend on gossip.
 func (r *Replica) Refresh(ctx context.Context, network Network, ids []fastpay.ID) error {
 	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
 		return r.fetchIDs(ctx, network, peer, kindIDs, ids)
 	})
 }
 
-// FetchLane asks every connected validator for a lane from a slot on.
+// FetchLane fetches a lane's payments from every connected validator, starting at a slot.
 func (r *Replica) FetchLane(ctx context.Context, network Network, lane common.Hash, from uint64) error {
 	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
 		req := p2p.SyncRequest{Kind: p2p.SyncLane, Lane: lane, FromSeq: from, Limit: p2p.MaxSyncItems}
@@ -224,15 +216,15 @@ func (r *Replica) FetchLane(ctx context.Context, network Network, lane common.Ha
 			if err != nil || !resp.More || len(resp.Items) == 0 {
 				return err
 			}
-			// The last slot may have been cut.
+			// The response may contain only some payments of the last slot.
 			req.FromSeq = max(resp.Items[len(resp.Items)-1].Tx.Seq(), req.FromSeq+1)
 		}
 		return nil
 	})
 }
 
-// FetchAccount asks every connected validator for the newest payments from and to an
-// account: a wallet that lacks funds may only lack the news of a payment.
+// FetchAccount fetches an account's newest payments from every connected validator. A wallet that seems to lack funds
+// may only have missed an incoming payment.
 func (r *Replica) FetchAccount(ctx context.Context, network Network, account common.Address) error {
 	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
 		req := p2p.SyncRequest{Kind: p2p.SyncAccount, Account: account, Limit: p2p.MaxSyncItems}
@@ -241,8 +233,7 @@ func (r *Replica) FetchAccount(ctx context.Context, network Network, account com
 	})
 }
 
-// eachMember asks all connected validators, and returns when all have answered,
-// failed or run out of time.
+// eachValidator calls ask for all connected validators, and waits until every call has returned or timed out.
 func eachValidator(ctx context.Context, network Network, ask func(ctx context.Context, peer p2p.PeerInfo) error) error {
 	peers := Greeted(network)
 	errs := make([]error, len(peers))
@@ -250,7 +241,7 @@ func eachValidator(ctx context.Context, network Network, ask func(ctx context.Co
 	g.SetLimit(maxParallel)
 	for i, peer := range peers {
 		if peer.Member == nil {
-			break // members come first
+			break // validators are sorted first
 		}
 		g.Go(func() error {
 			ctx, cancel := context.WithTimeout(ctx, lookupTimeout)

@@ -18,7 +18,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// key is a member's vote key.
 func (w *world) key(signer int) ed25519.PublicKey { return w.committee.Key(signer) }
 
 // holds reports whether a Replica holds a payment, and its QC.
@@ -43,7 +42,7 @@ func equal(t *testing.T, r, like *replica.Replica) {
 	require.NoError(t, err, "the Replicas do not agree")
 }
 
-// TestCatchUpTakesEverything follows a peer's pages to the end, with votes and QCs.
+// A catch-up reads all of a peer's pages, with votes and QCs.
 func TestCatchUpTakesEverything(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -59,10 +58,9 @@ func TestCatchUpTakesEverything(t *testing.T) {
 	})
 }
 
-// TestEndlessPeerStopsNobody lets a member, which joins again and again, and many
-// strangers answer syncs without end, and others not at all. An honest member that
-// joins last is caught up with at once, each endless one is asked one thing at a
-// time, and stopping waits for none.
+// One validator rejoins repeatedly and sends endless pages, as do many other peers, and one never responds. An honest
+// validator that joins last is still caught up with immediately. Each endless peer gets one request at a time, and none
+// delays shutdown.
 func TestEndlessPeerStopsNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -97,8 +95,7 @@ func TestEndlessPeerStopsNobody(t *testing.T) {
 	})
 }
 
-// TestRepeatedCursorEndsASync: a peer that says there is more and stays where it is
-// has no more.
+// A sync ends if a peer reports more data but repeats its cursor.
 func TestRepeatedCursorEndsASync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -111,9 +108,8 @@ func TestRepeatedCursorEndsASync(t *testing.T) {
 	})
 }
 
-// TestVotedPaymentsAreFetched: a batch that names unknown payments makes the Replica
-// ask for them, members first and past one that does not answer, after giving
-// gossip a moment. What it gets is decided on; what it has is not asked for.
+// After a short delay for gossip, the Replica fetches the unknown payments in a vote batch. It queries validators first
+// and skips an unresponsive one. Uncertified payments go to OnPayment, and known ones are not requested.
 func TestVotedPaymentsAreFetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -150,8 +146,7 @@ func TestVotedPaymentsAreFetched(t *testing.T) {
 	})
 }
 
-// TestGossipInTimeIsNotFetched: a payment that arrives just after its vote is not
-// asked for.
+// A payment that arrives just after its vote is not requested.
 func TestGossipInTimeIsNotFetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -169,8 +164,8 @@ func TestGossipInTimeIsNotFetched(t *testing.T) {
 	})
 }
 
-// TestVotersAreAskedFirst: who has voted for a payment holds it. Without a neighbour that
-// forwards payments, they are asked at once, but not more often than others.
+// A validator that has voted for a payment has it, and is queried first. If no peer forwards payments, the request is
+// sent immediately, but at most once per missingDelay.
 func TestVotersAreAskedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -198,9 +193,8 @@ func TestVotersAreAskedFirst(t *testing.T) {
 	})
 }
 
-// TestASilentVoterHoldsUpNobody lets a member vote for what nobody has, and not answer
-// when it is asked. What others vote for comes at once all the same, and what it was the
-// first to vote for a moment later.
+// A validator votes for nonexistent payments and does not respond. Payments that others vote for still arrive
+// immediately, and those that it voted for first arrive after the hedge delay.
 func TestASilentVoterHoldsUpNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -224,9 +218,9 @@ func TestASilentVoterHoldsUpNobody(t *testing.T) {
 			vote(0, fastpay.ID{byte(i)})
 			time.Sleep(time.Second)
 			vote(1, txs[i].ID())
-			held(txs[i], 71*time.Millisecond) // 50 ms after the look before, and a round trip
+			held(txs[i], 71*time.Millisecond) // 50 ms after the previous scan, plus a round trip
 		}
-		time.Sleep(20 * time.Second) // nobody waits for the silent one any more
+		time.Sleep(20 * time.Second) // all requests to the silent validator have timed out
 		late := w.tx(3, 0, "")
 		add(t, source, late)
 		vote(0, late.ID())
@@ -235,9 +229,8 @@ func TestASilentVoterHoldsUpNobody(t *testing.T) {
 	})
 }
 
-// TestInventedVotesCostLittle lets a dishonest member vote for payments that nobody
-// has, as fast as it can. Peers are asked for them within its share, the rest is
-// counted, and what an honest member names is fetched at once all the same.
+// A dishonest validator votes for nonexistent payments as fast as it can. Requests stay within its quota and the rest
+// are counted. An honest validator's payment is still fetched promptly.
 func TestInventedVotesCostLittle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -272,7 +265,7 @@ func TestInventedVotesCostLittle(t *testing.T) {
 			for _, req := range n.requests(peer) {
 				asked += len(req.IDs)
 			}
-			// A quarter of all is its share.
+			// Its quota is a quarter of the total.
 			require.LessOrEqual(t, asked, 1024+(seconds+1)*640+1, peer)
 			require.Greater(t, asked, 1024, "vacuous: %s was not asked", peer)
 		}
@@ -280,9 +273,8 @@ func TestInventedVotesCostLittle(t *testing.T) {
 	})
 }
 
-// TestManyInventorsCostNoMore lets most members vote for what nobody has, one payment after
-// another, so that their shares last. Every peer is asked no more often than one member
-// alone could have it asked.
+// Most validators vote for nonexistent payments, slowly enough to stay within their quotas. Each peer gets no more
+// requests than one such validator could cause.
 func TestManyInventorsCostNoMore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -314,8 +306,7 @@ func TestManyInventorsCostNoMore(t *testing.T) {
 	})
 }
 
-// TestSharesAreOfPayments: what one member has no share left for and another has is asked
-// for, and what nobody has one for is turned away once.
+// A payment is requested if any of its voters has quota left. Otherwise it is counted once as dropped.
 func TestSharesAreOfPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -333,14 +324,14 @@ func TestSharesAreOfPayments(t *testing.T) {
 			}
 			require.NoError(t, r.GossipBatch("peer", w.batch(signer, ids...)))
 		}
-		// both lets the first two members name a payment that nobody has.
+		// both makes the first two validators vote for a nonexistent payment.
 		both := func(salt byte) {
 			for signer := range 2 {
 				require.NoError(t, r.GossipBatch("peer", w.batch(signer, fastpay.ID{31: salt})))
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		spend(0, 1) // its whole share
+		spend(0, 1) // its whole quota
 		time.Sleep(100 * time.Millisecond)
 		both(2)
 		require.Zero(t, overQuota(), "the other member has a share")
@@ -352,8 +343,7 @@ func TestSharesAreOfPayments(t *testing.T) {
 	})
 }
 
-// TestRefreshAsksMembersAtOnce: every connected validator is asked, nobody else, and
-// one that does not answer delays the others by nothing.
+// Refresh queries all connected validators and no other peers. An unresponsive validator does not delay the others.
 func TestRefreshAsksMembersAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -387,8 +377,7 @@ func TestRefreshAsksMembersAtOnce(t *testing.T) {
 	})
 }
 
-// TestLaneIsFetchedToItsEnd: a lane that does not fit into one answer is asked for
-// until it is complete.
+// A lane that does not fit into one response is fetched page by page.
 func TestLaneIsFetchedToItsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -404,8 +393,7 @@ func TestLaneIsFetchedToItsEnd(t *testing.T) {
 	})
 }
 
-// TestAccountIsFetchedWithItsQCs: a wallet that gossip has told nothing finds the
-// payments to its account, certified as the members hold them.
+// A wallet that has missed all updates fetches its account's payments with their QCs.
 func TestAccountIsFetchedWithItsQCs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -425,8 +413,7 @@ func TestAccountIsFetchedWithItsQCs(t *testing.T) {
 	})
 }
 
-// TestRefusalsCountFromMembersOnly: what a member says about a payment is noted as
-// its refusal; what anybody else says is not.
+// A rejection in a sync response is recorded only if the peer is a validator.
 func TestRefusalsCountFromMembersOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -456,8 +443,7 @@ func TestRefusalsCountFromMembersOnly(t *testing.T) {
 	})
 }
 
-// TestRepairFindsWhatDiffers: peers compare digests now and then, and fetch the
-// buckets in which they differ, whatever was lost: payments or the votes of a QC.
+// Peers compare digests periodically and fetch the differing buckets, whether payments or votes were lost.
 func TestRepairFindsWhatDiffers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -481,8 +467,7 @@ func TestRepairFindsWhatDiffers(t *testing.T) {
 	})
 }
 
-// TestRepairReachesEveryBucket: a peer whose digests differ for ever in many buckets
-// does not keep the others from being repaired.
+// Buckets whose digests never agree do not prevent the repair of the others.
 func TestRepairReachesEveryBucket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -6,31 +6,29 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxFinals is the number of own final blocks that members' Heads are compared
-// with: ten minutes at 5 s, far more than nodes are apart.
+// maxFinals is the number of finalized blocks that validators' Heads are compared with. At 5 s per block that is ten
+// minutes, far more than chain nodes lag each other.
 const maxFinals = 128
 
-// forks raises the alarm when a member's node has another final block than this
-// peer's: one of the two follows a fork, or the member lies. It decides nothing
-// (section 4).
+// forks detects validators whose finalized block differs from this peer's. Then one of the two chain nodes follows a
+// fork, or the validator is lying. It only raises an alarm and affects no decision (section 4).
 type forks struct {
-	finals   []finalBlock // of the own node, ascending
+	finals   []finalBlock // from this peer's chain node, ascending
 	reported map[headKey]uint64
 }
 
-// final is a final block of the own node.
 type finalBlock struct {
 	number uint64
 	hash   common.Hash
 }
 
-// headKey is a member of a committee.
+// headKey identifies a validator in a committee.
 type headKey struct {
 	committee common.Hash
 	signer    int
 }
 
-// note adds the own node's final block, and reports whether it is new.
+// add records a finalized block of this peer's chain node, and reports whether it is new.
 func (f *forks) add(b fastpay.Block) bool {
 	if n := len(f.finals); n > 0 && f.finals[n-1].number >= b.Number {
 		return false
@@ -42,7 +40,7 @@ func (f *forks) add(b fastpay.Block) bool {
 	return true
 }
 
-// differing returns the own final block that a view contradicts.
+// differing returns the local finalized block that a view contradicts.
 func (f *forks) differing(v fastpay.HeadView) (finalBlock, bool) {
 	for _, own := range f.finals {
 		if own.number == v.FinalizedHeight && own.hash != v.FinalizedHash {
@@ -52,8 +50,7 @@ func (f *forks) differing(v fastpay.HeadView) (finalBlock, bool) {
 	return finalBlock{}, false
 }
 
-// conflict returns the own final block that a Head contradicts, once per member
-// and height.
+// conflict returns the local finalized block that a Head contradicts, at most once per validator and height.
 func (f *forks) conflict(h *fastpay.Head) (finalBlock, bool) {
 	view, key := h.View(), headKey{h.CommitteeID(), h.Signer()}
 	if at, ok := f.reported[key]; ok && at == view.FinalizedHeight {
@@ -66,16 +63,15 @@ func (f *forks) conflict(h *fastpay.Head) (finalBlock, bool) {
 	return own, found
 }
 
-// Fork is a final block of a member's node that is another one than this peer's node
-// has: one of the two follows a fork, or the member lies.
+// Fork describes a validator whose finalized block differs from this peer's. One of the two chain nodes follows a fork,
+// or the validator is lying.
 type Fork struct {
 	Signer      int
 	Height      uint64
 	Own, Theirs common.Hash
 }
 
-// Forks compares what the members of a committee last said of their nodes with the own
-// one, by signer index.
+// Forks returns the validators of a committee whose latest Head contradicts this peer's chain node, in signer order.
 func (r *Replica) Forks(committee common.Hash) []Fork {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -100,8 +96,8 @@ func (r *Replica) GossipHead(_ p2p.PeerID, h *fastpay.Head) error {
 	return nil
 }
 
-// compareHeads looks at all Heads once more when the own node shows a final block:
-// those of members whose nodes were faster. The caller holds mu.
+// compareHeads checks all Heads again after a new finalized block, to cover validators whose chain nodes were faster.
+// The caller holds mu.
 func (r *Replica) compareHeads(b fastpay.Block) {
 	if !r.forks.add(b) {
 		return
@@ -113,8 +109,7 @@ func (r *Replica) compareHeads(b fastpay.Block) {
 	}
 }
 
-// compareHead raises the alarm if a Head names another final block than the own
-// node's. The caller holds mu.
+// compareHead logs an error if a Head contradicts this peer's finalized block. The caller holds mu.
 func (r *Replica) compareHead(h *fastpay.Head) {
 	if own, ok := r.forks.conflict(h); ok {
 		r.metrics.conflicts.Inc()

@@ -11,13 +11,12 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Stores of format 1 have a record of each payment with its votes, which was written anew
-// with every vote, and records of promises with the QCs that they stood on. They are
-// verified once more and written as pages when a peer of this version first opens them.
+// A store of format 1 has one record per payment with its votes, and one per promise with the QCs that it depends on.
+// When such a store is first opened, the records are verified again and converted to log pages.
 const (
 	prefixPayment1 = 'p' // tx id → paymentRecord
-	prefixVote1    = 'v' // tx id → promise of a validator; empty once it was taken over
-	prefixPaid1    = 'j' // tx id → promise of a payer
+	prefixVote1    = 'v' // tx id → a validator's promise; empty after the upgrade
+	prefixPaid1    = 'j' // tx id → a payer's promise
 )
 
 // paymentRecord is the stored form of a payment and its votes.
@@ -29,7 +28,7 @@ type paymentRecord struct {
 // upgradeStep is the number of records that are read and verified together.
 const upgradeStep = 1_024
 
-// upgrade takes a store of format 1 over. A crash on the way changes nothing.
+// upgrade converts a store of format 1 atomically, so a crash leaves it unchanged.
 func (p *pages) upgrade(b *fastpay.Board, into *fastpay.Restored) error {
 	verifier := fastpay.NewVerifier(b.Rules(), b)
 	w := p.store.NewWrite()
@@ -62,7 +61,7 @@ func (p *pages) upgrade(b *fastpay.Board, into *fastpay.Restored) error {
 			into.Skipped += skipped
 			if committee, ok := b.Rules().Committee(tx.CommitteeID()); ok {
 				if qc := fastpay.NewQC(committee, tx, certificates); qc != nil {
-					_ = b.AddQC(qc) // a fresh Board knows none of it
+					_ = b.AddQC(qc) // the Board is empty, so the QC is new
 				}
 			}
 			if err := b.AddTx(tx); err != nil && !errors.Is(err, fastpay.ErrKnown) {
@@ -89,34 +88,34 @@ func (p *pages) upgrade(b *fastpay.Board, into *fastpay.Restored) error {
 	return p.commitFormat(w)
 }
 
-// promises takes the promises of a store of format 1 over. Which votes a validator has
-// given stays on record without their payments.
+// upgradePromises converts the promises of a format 1 store. A validator keeps the ids of its votes, without the
+// payments.
 func (p *pages) upgradePromises(w *Write, verifier *fastpay.Verifier, b *fastpay.Board, prefix byte, into *fastpay.Restored, flush func() error) error {
 	return p.verifyEach(prefix, func(value []byte) (func(), error) {
 		promise, err := verifier.ParsePromise(value, b.Proved)
 		if errors.Is(err, fastpay.WrongCommittee) {
-			return func() {}, nil // no rule asks for it any more
+			return func() {}, nil // the committee is no longer in the network file
 		}
 		if err != nil {
 			return nil, fmt.Errorf("store holds an invalid promise: %w", err)
 		}
 		return func() {
 			for _, qc := range promise.QCs {
-				_ = b.AddQC(qc) // which one is held makes no difference
+				_ = b.AddQC(qc) // any QC of the payment will do
 			}
-			committee, _ := b.Rules().Committee(promise.Tx.CommitteeID()) // it was verified
+			committee, _ := b.Rules().Committee(promise.Tx.CommitteeID()) // ParsePromise has checked the committee
 			mine := &fastpay.Promise{Tx: promise.Tx, Height: promise.Height}
 			fastpay.NewLedger(b, committee).Record(mine)
 			into.Promises = append(into.Promises, mine)
 			if prefix == prefixVote1 {
 				id := promise.Tx.ID()
-				_ = w.Set(append([]byte{prefixVote1}, id[:]...), nil) // a batch takes everything
+				_ = w.Set(append([]byte{prefixVote1}, id[:]...), nil) // adding to a batch cannot fail
 			}
 		}, nil
 	}, flush)
 }
 
-// verified verifies the values of a key space on all cores, and then takes them in order.
+// verifyEach verifies the values under a prefix on all cores, and then applies them in order.
 func (p *pages) verifyEach(prefix byte, verify func(value []byte) (take func(), err error), flush func() error) error {
 	var values [][]byte
 	run := func() error {
@@ -151,9 +150,9 @@ func (p *pages) verifyEach(prefix byte, verify func(value []byte) (take func(), 
 	return run()
 }
 
-// format makes a set of changes durable with the number of this format, and with a payment
-// record that no program of format 1 can read: one that saw an empty store here would sign
-// for slots a second time. An empty page comes with them: a store that knows its format has a page.
+// commitFormat durably commits w with the format number. It adds a payment record that format 1 programs cannot decode,
+// because they would otherwise see an empty store and sign for used slots again. It also adds an empty page, so that a
+// store with a format number always has a page.
 func (p *pages) commitFormat(w *Write) error {
 	unreadable := append([]byte{prefixPayment1}, make([]byte, 32)...)
 	if err := errors.Join(w.Set([]byte{storekey.PeerFormat}, []byte{2}), w.Set(unreadable, nil), p.add(w, nil)); err != nil {

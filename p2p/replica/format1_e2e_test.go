@@ -27,14 +27,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestNetworkOfTheFirstReleaseGoesOn starts all its peers again on their stores. What they had
-// shown is there, no validator votes against a vote of its own, and what was certified settles.
+// All peers of the first release restart on their stores. Their data is intact, no validator contradicts its earlier
+// votes, and certified payments settle.
 func TestNetworkOfTheFirstReleaseGoesOn(t *testing.T) {
 	f := openFormat1(t)
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 		defer cancel()
-		time.Sleep(3 * time.Minute) // the chain has a block of 00:02:00
+		time.Sleep(3 * time.Minute) // the chain's last block is from 00:02:00
 		chain, stop := f.resume(t, ctx)
 		net := p2ptest.NewNet(20 * time.Millisecond)
 		network, err := testnet.Start(ctx, f.config(t, chain, net))
@@ -76,13 +76,13 @@ func TestNetworkOfTheFirstReleaseGoesOn(t *testing.T) {
 				require.Equal(t, fastpay.StageFinalized, stage)
 			}
 		}
-		time.Sleep(time.Second) // past the pause between two looks at the orders
+		time.Sleep(time.Second) // longer than the interval between scans of the orders
 		require.Equal(t, []int{0, 5}, []int{sold(orders.Accepted), sold(orders.Final)})
 	})
 }
 
-// requireVotesStand submits a payment of the first release to each validator once more, and
-// another one for its slot. Who voted for the first gives the same vote and refuses the other.
+// requireVotesStand resubmits a payment from the first release to each validator, together with a conflicting one. A
+// validator that voted for the first must repeat its vote and reject the second.
 func (f *format1) requireVotesStand(t *testing.T, ctx context.Context, network *testnet.Network, p payment1) {
 	t.Helper()
 	from := network.Peer("bob")
@@ -110,7 +110,7 @@ func (f *format1) requireVotesStand(t *testing.T, ctx context.Context, network *
 	}
 }
 
-// resume runs the chain on from its last block.
+// resume restarts the chain at its last block.
 func (f *format1) resume(t *testing.T, ctx context.Context) (chain *devchain.Chain, stop func()) {
 	t.Helper()
 	cfg := devchain.DefaultConfig()
@@ -127,7 +127,7 @@ func (f *format1) resume(t *testing.T, ctx context.Context) (chain *devchain.Cha
 	}
 }
 
-// config is the network with its stores, on its own chain.
+// config returns the network with its stores and its chain.
 func (f *format1) config(t *testing.T, chain *devchain.Chain, net *p2ptest.Net) testnet.Config {
 	follow := func() (*tempo.Chain, *tempo.Follower) {
 		node := tempo.New(chain.Client(), tempo.Options{Now: time.Now})

@@ -24,26 +24,26 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// format1 is what a network of the first release left behind, in testdata/format1: the
-// folders of its peers and of its chain. Its program was testnet.Start of commit 311ca2d in a
-// synctest bubble, with four validators, three wallets that accept at CERTIFIED, an aggregator
-// and a block every 30 s. Alice, Bob and Carol paid each other seven times, once for one of
-// Bob's two requests, and all of it became final. Then Carol's wallet stopped, two payments of
-// hers for one slot were handed to two validators each, and four payments were certified 8 s
-// before everything stopped, 128 s after the chain began.
+// format1 is the data that a network of the first release left in testdata/format1: the directories of its peers and
+// its chain. It was produced by testnet.Start of commit 311ca2d in a synctest bubble, with four validators, three
+// wallets that accept at CERTIFIED, an aggregator and a block every 30 s.
+//
+// Alice, Bob and Carol made seven payments to each other, one of them for one of Bob's two requests, and all became
+// final. Then Carol's wallet stopped, and two of her payments for one slot were submitted to two validators each. Four
+// payments were certified 8 s before everything stopped, 128 s after the chain started.
 type format1 struct {
 	rules    *fastpay.Rules
 	file     *netfile.File
 	disks    map[string]*vfs.MemFS // by peer
-	chain    string                // a folder
-	payments []payment1            // the earliest first
+	chain    string                // a directory
+	payments []payment1            // earliest first
 }
 
-// payment1 is a payment that each of these peers held, Carol aside if it is not settled.
+// payment1 is a payment that all these peers held, except that Carol held only the settled ones.
 type payment1 struct {
 	ID      fastpay.ID
 	Settled bool
-	Signers []int // whose votes they held; a QC too if there are enough
+	Signers []int // validators whose votes the peers held; a quorum of them forms a QC
 }
 
 func openFormat1(t *testing.T) *format1 {
@@ -92,7 +92,7 @@ func openFormat1(t *testing.T) *format1 {
 	}
 }
 
-// folder is where a peer's store is on its disk.
+// folder returns the directory of a peer's store.
 func (f *format1) folder(peer string) string { return path.Join("/net", peer, "data") }
 
 func (f *format1) write(t *testing.T, peer, name string, data []byte) {
@@ -105,7 +105,7 @@ func (f *format1) write(t *testing.T, peer, name string, data []byte) {
 	require.NoError(t, errors.Join(err, file.Sync(), file.Close()))
 }
 
-// account is the key of a wallet's account: it follows from a public text.
+// account returns a wallet's key, which is derived from its name.
 func (f *format1) account(t *testing.T, name string) *ecdsa.PrivateKey {
 	t.Helper()
 	seed := sha256.Sum256([]byte("allegro/testnet/account/" + name))
@@ -114,8 +114,8 @@ func (f *format1) account(t *testing.T, name string) *ecdsa.PrivateKey {
 	return key
 }
 
-// TestStoresOfTheFirstReleaseOpenWhole: each payment, vote, QC and promise is there, and at the
-// next start too, which reads the store as this version writes it.
+// Every payment, vote, QC and promise is present after the upgrade, and again at later starts, which read the current
+// format.
 func TestStoresOfTheFirstReleaseOpenWhole(t *testing.T) {
 	f := openFormat1(t)
 	require.Len(t, f.disks, 8)

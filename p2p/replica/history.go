@@ -14,38 +14,37 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// past is what a wallet keeps for good of the payments from and to its accounts: when it learned each
-// thing, written together with the evidence itself, and that evidence too once the Board lets go of it.
-// A payment's place is the moment in which it was first seen, so that lists are in the order of time
-// over any restart. The replica's mu guards it.
+// history is a wallet's permanent record of the payments from and to its accounts. It stores each payment's timeline in
+// the same write as the evidence, and takes over the evidence when the Board evicts the payment. A payment's position
+// is the time at which it was first seen, so lists stay in time order across restarts. The replica's mu guards it.
 type history struct {
 	store       *Store
 	accounts    map[common.Address]struct{}
-	last        uint64              // the highest place
-	reserved    map[uint64]struct{} // places that the store may not have yet
-	searchHints map[uint64]uint64   // where lately searches for a free place have ended, by where they began
+	last        uint64              // highest position in use
+	reserved    map[uint64]struct{} // allocated positions that may not be in the store yet
+	searchHints map[uint64]uint64   // end of recent searches for a free position, by their start
 	changed     []fastpay.Item      // since the last save
-	evicted     []fastpay.Gone      // the same
+	evicted     []fastpay.Gone      // since the last save
 }
 
-// pastEntry is a payment as the past has it.
+// historyEntry is the stored form of a payment in the history.
 type historyEntry struct {
 	ID           fastpay.ID
 	Payer, Payee common.Address
 	Steps        []historyStep
-	Next         uint64           // when the height first moved after the QC, 0 if that was not seen
-	Evicted      *evictedEvidence `rlp:"optional"` // nil as long as the Board holds the payment
+	Next         uint64           // when the first block after the QC was seen; 0 if it was not
+	Evicted      *evictedEvidence `rlp:"optional"` // nil while the Board holds the payment
 }
 
-// pastStep is a step with its time in microseconds of the Unix epoch, 0 if that is not known.
+// historyStep is the stored form of a step. At is in Unix microseconds, or 0 if unknown.
 type historyStep struct{ At, Height, Signer, Kind uint64 }
 
-// pastEvidence is what the Board had of a payment that it has let go.
+// evictedEvidence is the Board's data on a payment at the time of its eviction.
 type evictedEvidence struct {
 	Log    []byte // see [fastpay.Gone.AppendLog]
 	Stage  string
-	Cause  string     // with what follows, what of the evidence rests on other payments
-	Parent fastpay.ID // or zeros
+	Cause  string     // Cause and Parent are stored because they are derived from other payments
+	Parent fastpay.ID // zero if there is none
 }
 
 func historyKey(position uint64) []byte {
@@ -54,7 +53,6 @@ func historyKey(position uint64) []byte {
 
 func positionKey(id fastpay.ID) []byte { return append([]byte{storekey.PeerHistoryIndex}, id[:]...) }
 
-// openPast returns the past in a store.
 func openHistory(store *Store) (*history, error) {
 	p := &history{store: store, accounts: make(map[common.Address]struct{}), reserved: make(map[uint64]struct{}), searchHints: make(map[uint64]uint64)}
 	err := store.Range([]byte{storekey.PeerHistory}, []byte{storekey.PeerHistory + 1}, true, func(key, _ []byte) (bool, error) {
@@ -70,9 +68,9 @@ func (p *history) owns(tx *fastpay.Tx) bool {
 	return from || to
 }
 
-// watch begins to keep the payments of further accounts, with those that the Board holds. What an
-// earlier run saw of them gets its times back; of those that a version without a past has left, the
-// expiry tells about when they were made.
+// watch adds accounts to the history, including their payments that are already on the Board. Payments from an earlier
+// run get their timelines back. Payments without a history entry, which an older version may have stored, are
+// positioned at their estimated creation time.
 func (p *history) watch(r *Replica, accounts []common.Address) error {
 	var unlisted []fastpay.Item
 	var errs []error
@@ -89,7 +87,7 @@ func (p *history) watch(r *Replica, accounts []common.Address) error {
 	}
 	for _, a := range accounts {
 		for _, id := range slices.Backward(r.board.Account(a, r.board.Len())) {
-			if i, held := r.board.Item(id); held && !p.owns(i.Tx()) { // which was kept already
+			if i, held := r.board.Item(id); held && !p.owns(i.Tx()) { // payments of accounts that are already watched have been added
 				add(i)
 			}
 		}
@@ -106,15 +104,14 @@ func (p *history) watch(r *Replica, accounts []common.Address) error {
 	return errors.Join(errs...)
 }
 
-// madeAbout is when a payment was made if its payer gave it the usual life, in microseconds of the Unix
-// epoch.
+// estimatedCreation returns when a payment was created if it has the default lifetime, in Unix microseconds.
 func (r *Replica) estimatedCreation(tx *fastpay.Tx) uint64 {
 	expiry, life := tx.Envelope().ValidBefore, r.cfg.Rules.DefaultLife()
 	return (expiry - min(life, expiry)) * 1_000_000
 }
 
-// touch notes that a payment changes. One whose time was over when it came is listed where it was made:
-// a wallet that begins with its keys alone hears of its past in any order.
+// touch marks a payment as changed, and allocates its position if it is new. A payment that has already expired is
+// positioned at its estimated creation time, because a restored wallet receives its history in any order.
 func (p *history) touch(r *Replica, i fastpay.Item, t *stepLog, now time.Time) {
 	if t.position == 0 {
 		if t.archived || !p.owns(i.Tx()) {
@@ -136,10 +133,10 @@ func (p *history) markChanged(i fastpay.Item, t *stepLog) {
 	}
 }
 
-// maxSearched bounds the searches that are remembered: many payments can have one expiry.
+// maxSearchHints limits searchHints. The hints exist because many payments can have the same expiry.
 const maxSearchHints = 1_024
 
-// place returns the first free place from one on.
+// allocate reserves and returns the first free position at or after from.
 func (p *history) allocate(from uint64) uint64 {
 	at := max(from, p.searchHints[from], 1)
 	if at <= p.last {
@@ -150,7 +147,7 @@ func (p *history) allocate(from uint64) uint64 {
 	}
 	for ; at <= p.last; at++ {
 		_, given := p.reserved[at]
-		if value, err := p.store.Get(historyKey(at)); !given && value == nil || err != nil { // which the next save tells
+		if value, err := p.store.Get(historyKey(at)); !given && value == nil || err != nil { // the next save reports the error
 			break
 		}
 	}
@@ -159,7 +156,7 @@ func (p *history) allocate(from uint64) uint64 {
 	return at
 }
 
-// placeOf returns a payment's place, 0 if it has none.
+// positionOf returns a payment's position, or 0 if it has none.
 func (p *history) positionOf(id fastpay.ID) (uint64, error) {
 	value, err := p.store.Get(positionKey(id))
 	if err != nil || value == nil {
@@ -171,16 +168,16 @@ func (p *history) positionOf(id fastpay.ID) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
-// has reports whether a payment of the wallet's accounts is in the past already.
+// has reports whether the history already contains a payment.
 func (p *history) has(tx *fastpay.Tx) bool {
 	if !p.owns(tx) {
 		return false
 	}
 	position, err := p.positionOf(tx.ID())
-	return position != 0 && err == nil // else the next save tells
+	return position != 0 && err == nil // the next save reports the error
 }
 
-// entryAt returns what the past has at a place, nil if there is nothing.
+// entryAt returns the entry at a position, or nil if there is none.
 func (p *history) entryAt(position uint64) (*historyEntry, error) {
 	value, err := p.store.Get(historyKey(position))
 	if err != nil || value == nil {
@@ -197,7 +194,7 @@ func decodeEntry(value []byte) (*historyEntry, error) {
 	return e, nil
 }
 
-// entryOf returns what the past has of a payment, nil if it has nothing.
+// entryOf returns a payment's entry and position, or nil if there is none.
 func (p *history) entryOf(id fastpay.ID) (*historyEntry, uint64, error) {
 	position, err := p.positionOf(id)
 	if err != nil || position == 0 {
@@ -207,8 +204,8 @@ func (p *history) entryOf(id fastpay.ID) (*historyEntry, uint64, error) {
 	return e, position, err
 }
 
-// recall fills a trail with what an earlier run saw. What cannot be read is as if it had not been seen:
-// the store has failed then.
+// restore fills a step log with the steps from an earlier run. A read error means that the store has failed, and the
+// steps are then treated as unknown.
 func (p *history) restore(r *Replica, i fastpay.Item, t *stepLog) {
 	e, position, err := p.entryOf(i.ID())
 	if err != nil {
@@ -217,14 +214,14 @@ func (p *history) restore(r *Replica, i fastpay.Item, t *stepLog) {
 	switch {
 	case e == nil:
 	case e.Evicted != nil && !i.Final():
-		t.archived = true // a peer has told of it again
+		t.archived = true // a peer has sent the payment again after its eviction
 	default:
 		t.position = position
 		e.replay(r, t)
 	}
 }
 
-// tell adds the steps of an entry to a trail.
+// replay adds an entry's steps to a step log.
 func (e *historyEntry) replay(r *Replica, t *stepLog) {
 	for _, s := range e.Steps {
 		if s.Kind >= uint64(len(stepKinds)) || !stepKinds[s.Kind].Holds(t.stage) {
@@ -239,7 +236,7 @@ func (e *historyEntry) replay(r *Replica, t *stepLog) {
 	t.next = r.storedTick(e.Next)
 }
 
-// recalled is the tick of a stored moment.
+// storedTick converts stored Unix microseconds to a tick.
 func (r *Replica) storedTick(micros uint64) tick {
 	if micros == 0 {
 		return 0
@@ -247,11 +244,11 @@ func (r *Replica) storedTick(micros uint64) tick {
 	if t := tick(int64(micros) - r.started.UnixMicro()); t < 0 {
 		return t
 	} else {
-		return t + 1 // the clock was set back since
+		return t + 1 // the clock has been set back
 	}
 }
 
-// entry is a payment as it is stored.
+// entry returns the stored form of a payment.
 func (r *Replica) entry(tx *fastpay.Tx, t *stepLog) *historyEntry {
 	stored := func(t tick) uint64 {
 		if t == 0 {
@@ -266,17 +263,17 @@ func (r *Replica) entry(tx *fastpay.Tx, t *stepLog) *historyEntry {
 	return e
 }
 
-// leaving is a payment that the Board has let go and that is still to be written.
+// eviction is an evicted payment that has not been written to the history yet.
 type eviction struct {
 	fastpay.Gone
 	position uint64
-	entry    *historyEntry // nil: it is on disk as it stands
+	entry    *historyEntry // nil if the stored entry is current
 }
 
-// save adds what has changed to a write, and returns what has left the Board, for [past.keep]: the
-// Board's owner waits for this and not for that.
+// save adds the changed entries to w, and returns the evicted payments for [history.saveEvicted]. Only save runs under
+// the Board's lock.
 func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
-	clear(p.reserved) // the last save is over
+	clear(p.reserved) // the previous save has been applied
 	for _, i := range p.changed {
 		t := i.Note().(*stepLog)
 		t.unsaved = false
@@ -302,7 +299,6 @@ func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 	return left, err
 }
 
-// put writes an entry.
 func (p *history) put(w *Write, position uint64, e *historyEntry) error {
 	value, err := rlp.EncodeToBytes(e)
 	if err != nil {
@@ -311,8 +307,8 @@ func (p *history) put(w *Write, position uint64, e *historyEntry) error {
 	return errors.Join(w.Set(historyKey(position), value), w.Set(positionKey(e.ID), binary.BigEndian.AppendUint64(nil, position)))
 }
 
-// keep adds what has left the Board to a write: what is final with its evidence, for good. Others had
-// no quorum, and anybody can make them for free: they are forgotten.
+// saveEvicted adds evicted payments to w. Final payments are stored permanently with their evidence. The others are
+// deleted, because they had no quorum and anyone can create them for free.
 func (p *history) saveEvicted(w *Write, left []eviction) error {
 	for _, l := range left {
 		if !l.Final() {
@@ -339,7 +335,7 @@ func (p *history) saveEvicted(w *Write, left []eviction) error {
 	return nil
 }
 
-// record returns what is known of a payment that the Board has let go.
+// record returns the record of an evicted payment.
 func (p *history) record(r *Replica, id fastpay.ID) (Record, bool) {
 	e, _, err := p.entryOf(id)
 	if err != nil {
@@ -351,8 +347,8 @@ func (p *history) record(r *Replica, id fastpay.ID) (Record, bool) {
 	return e.record(r)
 }
 
-// record returns what the entry has of a payment, unless the Board has it or the network file does not
-// take it any more.
+// record rebuilds an evicted payment's record. It returns false if the payment has not been evicted, or is invalid
+// under the current network file.
 func (e *historyEntry) record(r *Replica) (Record, bool) {
 	if e.Evicted == nil {
 		return Record{}, false

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// wallet is a replica of the account that all payments of a world go to, with a disk that can crash.
+// wallet is a replica for the payee of all of a world's payments, on a disk that can crash.
 type wallet struct {
 	*replica.Replica
 	w      *world
@@ -40,7 +40,7 @@ func (a *wallet) open(accounts ...common.Address) {
 	a.Watch(accounts...)
 }
 
-// restart ends the peer and starts it again, after a power cut if crash is set.
+// restart stops and starts the peer, with a power cut if crash is set.
 func (a *wallet) restart(crash bool) {
 	a.w.t.Helper()
 	left := a.disk
@@ -53,7 +53,7 @@ func (a *wallet) restart(crash bool) {
 	a.open(payee)
 }
 
-// pay brings a payment that is made now, with its QC.
+// pay adds a new payment with its QC.
 func (a *wallet) pay(payer int, seq uint64) *fastpay.Tx {
 	a.w.t.Helper()
 	time.Sleep(time.Second)
@@ -64,7 +64,7 @@ func (a *wallet) pay(payer int, seq uint64) *fastpay.Tx {
 	return tx
 }
 
-// made is a payment that is made now.
+// made returns a payment that is created now.
 func (a *wallet) made(payer int, seq uint64) *fastpay.Tx {
 	a.w.t.Helper()
 	env := a.w.tx(payer, seq, "").Envelope()
@@ -74,7 +74,7 @@ func (a *wallet) made(payer int, seq uint64) *fastpay.Tx {
 	return tx
 }
 
-// block shows the next block, which is final at once and settles payments.
+// block reports the next block, which is final immediately and settles payments.
 func (a *wallet) block(txs ...*fastpay.Tx) {
 	a.height++
 	at := fastpay.Block{Number: a.height, Hash: common.Hash{byte(a.height)}, Time: uint64(time.Now().Unix())}
@@ -87,7 +87,7 @@ func (a *wallet) block(txs ...*fastpay.Tx) {
 	a.Advance(v, time.Now())
 }
 
-// all pages through a list.
+// all returns all pages of a list.
 func (a *wallet) all(f replica.Filter) (records []replica.Record) {
 	a.w.t.Helper()
 	f.Limit = 2
@@ -109,7 +109,7 @@ func idsOfRecords(records []replica.Record) (ids []fastpay.ID) {
 	return ids
 }
 
-// told is what a list says of payments.
+// summaries returns the comparable fields of records.
 func summaries(records []replica.Record) (out []any) {
 	for _, r := range records {
 		var qc []byte
@@ -118,7 +118,7 @@ func summaries(records []replica.Record) (out []any) {
 		}
 		events := r.Timeline.Events
 		for i := range events {
-			events[i].At = time.UnixMicro(events[i].At.UnixMicro()) // without the run's own clock
+			events[i].At = time.UnixMicro(events[i].At.UnixMicro()) // drops the monotonic clock reading
 		}
 		lead, known := r.Timeline.Lead()
 		out = append(out, []any{r.Tx.ID(), r.Stage, r.Final, qc, r.Evidence, events, r.Timeline.HeightAtQC, lead, known})
@@ -126,8 +126,8 @@ func summaries(records []replica.Record) (out []any) {
 	return out
 }
 
-// A wallet's list is in the order of time and has its times, the newest payment first, after a restart as
-// after a power cut that follows the last commit.
+// A wallet's list keeps its order (newest first) and its times after a restart, and after a power cut that follows the
+// last commit.
 func TestAWalletsListIsWhatItWas(t *testing.T) {
 	for _, crash := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -157,7 +157,7 @@ func TestAWalletsListIsWhatItWas(t *testing.T) {
 			require.Equal(t, []fastpay.ID{second.ID(), first.ID()}, idsOfRecords(a.all(replica.Filter{Stage: fastpay.StageFinalized})))
 			require.Empty(t, a.all(replica.Filter{Since: until, Until: since}))
 
-			// What comes now is the newest, and what was known goes on where it was.
+			// A new payment is listed first, and known payments keep their positions.
 			fifth := a.pay(5, 0)
 			a.block(third)
 			again := a.all(replica.Filter{})
@@ -169,8 +169,8 @@ func TestAWalletsListIsWhatItWas(t *testing.T) {
 	}
 }
 
-// What the Board lets go of stays in a wallet's list with its proof, over any restart. Payments that had no
-// quorum cost nobody anything, and are forgotten.
+// Evicted payments stay in a wallet's list with their proofs, across restarts. Payments without a quorum are free to
+// create, and are dropped.
 func TestAWalletKeepsWhatTheBoardLetsGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		limits := fastpay.DefaultBoardLimits()
@@ -214,11 +214,11 @@ func TestAWalletKeepsWhatTheBoardLetsGo(t *testing.T) {
 		check()
 		a.restart(false)
 		check()
-		a.block() // and once more, since its pages had them still
+		a.block() // evicts them again, because the pages still had them
 		check()
 		_, held = a.Tx(txs[0].ID())
 		require.False(t, held)
-		add(t, a.Replica, txs[0]) // another peer tells of it again
+		add(t, a.Replica, txs[0]) // another peer sends it again
 		require.Len(t, a.all(replica.Filter{}), 9)
 		a.block(txs[0])
 		check()
@@ -233,13 +233,13 @@ func TestAWalletKeepsWhatTheBoardLetsGo(t *testing.T) {
 	})
 }
 
-// A home of a version that kept no past is in the order in which its payments were made, as their expiry
-// tells; and so is a wallet that gets its past from others, in any order.
+// Payments from a version without a history are ordered by the creation time that their expiry implies. So are expired
+// payments that a wallet receives from other peers in any order.
 func TestPaymentsWithoutTimesAreWhereTheyWereMade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		a := &wallet{w: w, disk: vfs.NewCrashableMem(), limits: fastpay.DefaultBoardLimits()}
-		a.open() // no wallet: nothing is kept but evidence
+		a.open() // without accounts, only evidence is stored
 		var txs []*fastpay.Tx
 		for seq := range uint64(4) {
 			time.Sleep(time.Second)
@@ -252,14 +252,14 @@ func TestPaymentsWithoutTimesAreWhereTheyWereMade(t *testing.T) {
 		require.Equal(t, want, idsOfRecords(a.all(replica.Filter{})))
 		require.Zero(t, a.all(replica.Filter{})[1].Timeline.FirstSeen)
 
-		add(t, a.Replica, txs[3]) // its time is over
+		add(t, a.Replica, txs[3]) // already expired
 		want = append([]fastpay.ID{newest.ID(), txs[3].ID()}, want[1:]...)
 		require.Equal(t, want, idsOfRecords(a.all(replica.Filter{})))
 		require.NoError(t, a.store.Close())
 	})
 }
 
-// A payment that a wallet has made is in its list as soon as it is durable, and takes no sync of its own.
+// A wallet's own payment is in its history as soon as it is durable, without an additional disk sync.
 func TestThePastIsWrittenWithThePayment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newWallet(newWorld(t), fastpay.DefaultBoardLimits())
@@ -277,7 +277,7 @@ func TestThePastIsWrittenWithThePayment(t *testing.T) {
 	})
 }
 
-// A peer that keeps no past lists what it holds, the latest change first.
+// A peer without a history lists its Board, latest change first.
 func TestOthersListWhatTheyHold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -294,8 +294,8 @@ func TestOthersListWhatTheyHold(t *testing.T) {
 	})
 }
 
-// A QC that forms while what a block did is still being read came after that block: it counts to the next
-// one, and its payment was in no block before it only if that is a higher one.
+// A QC that forms while a block's effects are still being read counts as later than that block. Its lead is measured to
+// the next block, and it has none if its payment was in the earlier block.
 func TestAQCBehindABlockCountsToTheNextOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &wallet{w: newWorld(t)}
@@ -333,8 +333,8 @@ func TestAQCBehindABlockCountsToTheNextOne(t *testing.T) {
 	})
 }
 
-// A wallet that was away is behind until one peer has told it what it missed; other wallets have nothing
-// to tell, and who fails to holds up nobody.
+// A reconnected wallet is behind until it has caught up with one full peer. Other wallets do not count, and it does not
+// wait for a peer whose catch-up has failed.
 func TestWhoWasAwayIsBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, n := newWorld(t), newFakeNet()

@@ -12,25 +12,25 @@ import (
 
 // Filter selects payments.
 type Filter struct {
-	Stage   fastpay.Stage   // empty: all
-	Address *common.Address // payer or payee; nil: all
-	// Since and Until bound when a payment was first seen, the second from above; zero: no bound.
+	Stage   fastpay.Stage   // empty matches all stages
+	Address *common.Address // payer or payee; nil matches all
+	// Since (inclusive) and Until (exclusive) limit when a payment was first seen. Zero means no limit.
 	Since, Until time.Time
 	Limit        int // at least 1
-	// Before continues a list behind a [Page.Next]. 0 begins with the newest.
+	// Before continues a list at [Page.Next]. With 0 the list starts at the newest payment.
 	Before uint64
 }
 
-// Page is a part of a list of payments, the newest first. The order never changes where it is on disk,
-// so that no page misses or repeats one.
+// Page is one page of a list of payments, newest first. The order of a wallet's stored history is stable, so paging
+// never skips or repeats a payment.
 type Page struct {
 	Records []Record
-	// Next is the place of the last one that was looked at, at least 1; 0: the list ends. A page may be
-	// short, or empty, and yet have a next one.
+	// Next is the value of [Filter.Before] for the next page, or 0 at the end of the list. A short or empty page may
+	// still have a next page.
 	Next uint64
 }
 
-// full reports whether a page has no room for a payment, and says then where the next page begins.
+// full reports whether the page has reached the limit, and sets Next if so.
 func (p *Page) full(f *Filter, last uint64) bool {
 	if len(p.Records) == f.Limit {
 		p.Next = last
@@ -39,19 +39,18 @@ func (p *Page) full(f *Filter, last uint64) bool {
 	return false
 }
 
-// takes reports whether a filter lets a payment between two accounts pass, but for its time.
+// matches applies the filter, except for its time range.
 func (f *Filter) matches(stage fastpay.Stage, payer, payee common.Address) bool {
 	return (f.Stage == "" || f.Stage == stage) && (f.Address == nil || *f.Address == payer || *f.Address == payee)
 }
 
-// Records returns a page of payments. A wallet has all payments that its accounts ever made or got, in
-// the order in which they were first seen. Another peer has what it holds, the latest change first. The
-// error is the store's.
+// Records returns a page of payments. A wallet lists the whole history of its accounts, ordered by when it first saw
+// each payment. Other peers list their Board, latest change first. An error comes from the store.
 func (r *Replica) Records(f Filter) (Page, error) {
 	if r.history == nil {
 		return r.boardPage(f), nil
 	}
-	if err := r.save(nil, false); err != nil { // what is new is in the list
+	if err := r.save(nil, false); err != nil { // so that the list includes the newest payments
 		return Page{}, err
 	}
 	lower, upper := historyKey(1), []byte{storekey.PeerHistory + 1}
@@ -87,7 +86,7 @@ func (r *Replica) Records(f Filter) (Page, error) {
 	return page, err
 }
 
-// listed returns what is known of a payment of the past, if a filter takes it.
+// historyRecord returns the record of a history entry if the filter matches it.
 func (r *Replica) historyRecord(f *Filter, e *historyEntry) (rec Record, ok bool) {
 	if e.Evicted != nil {
 		if !f.matches(fastpay.Stage(e.Evicted.Stage), e.Payer, e.Payee) {
@@ -103,10 +102,10 @@ func (r *Replica) historyRecord(f *Filter, e *historyEntry) (rec Record, ok bool
 	return rec, false
 }
 
-// placeAt is the first place of a moment.
+// positionAt returns the first history position at or after t.
 func positionAt(t time.Time) uint64 { return uint64(max(t.UnixMicro(), 1)) }
 
-// held returns a page of what the Board holds.
+// boardPage returns a page of the payments on the Board.
 func (r *Replica) boardPage(f Filter) (page Page) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -119,7 +118,7 @@ func (r *Replica) boardPage(f Filter) (page Page) {
 	last := f.Before
 	for _, i := range slices.Backward(items) {
 		rec, _ := r.record(i.ID())
-		seen := rec.Timeline.FirstSeen // zero, and so before all others, if it was in an earlier run
+		seen := rec.Timeline.FirstSeen // zero, and thus earliest, for a payment from an earlier run
 		if seen.Before(f.Since) || !f.Until.IsZero() && !seen.Before(f.Until) {
 			continue
 		}

@@ -8,19 +8,18 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// maxLocated bounds the peers that are asked for a payment that a person looks for.
+// maxLocated limits the peers that Locate queries.
 const maxLocated = 64
 
-// Asked is what a peer answered to the question for a payment.
+// Asked is one peer's response to [Replica.Locate].
 type Asked struct {
 	Peer p2p.PeerInfo
-	Held bool  // it has the payment, and this peer has it now
-	Err  error // why there is no answer
+	Held bool  // the peer returned the payment
+	Err  error // why the request failed
 }
 
-// Locate asks the connected peers for a payment, validators first, each of them
-// although another one may have it, and takes what they bring. It returns who was
-// asked, in that order.
+// Locate requests a payment from all connected peers, even after one has returned it, and stores the responses. It
+// returns one result per queried peer, validators first.
 func (r *Replica) Locate(ctx context.Context, network Network, id fastpay.ID) []Asked {
 	peers := Greeted(network)
 	peers = peers[:min(len(peers), maxLocated)]

@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestLocateTellsWhoWasAsked: all connected peers are asked for a payment, those that do
-// not answer hold up nobody, and it is known who had it.
+// Locate queries all connected peers and reports which had the payment. An unresponsive peer does not delay the others.
 func TestLocateTellsWhoWasAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -46,7 +45,7 @@ func TestLocateTellsWhoWasAsked(t *testing.T) {
 	})
 }
 
-// TestRefusalsHaveTheirTime: it is known since when a member has given its last refusal.
+// The timeline records when each validator first sent its latest rejection.
 func TestRefusalsHaveTheirTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -7,23 +7,21 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// logFS is a file system whose write-ahead logs never tell Pebble that they failed.
-// Pebble answers such a fault, in the middle of a rotation of the log, by unlocking a
-// mutex twice, which no program survives; and a peer with a broken disk must stay
-// answerable. The fault goes to fail instead, which every commit asks once Pebble says
-// that it is done, so nothing that is not on disk is taken for being there.
+// logFS is a file system that hides write-ahead log errors from Pebble. If such an error occurs during log rotation,
+// Pebble unlocks a mutex twice, which crashes the process, but a peer with a broken disk must stay responsive. logFS
+// reports the error to Store.fail instead. Every commit checks for that after Pebble returns, so no unwritten data is
+// reported as durable.
 //
-// From the first fault on nothing of a log is written or removed: a later start finds
-// what was there at that moment.
+// After the first error no log is written or removed, so a later start finds the logs as they were at that time.
 type logFS struct {
 	vfs.FS
 	store *Store
 }
 
-// isLog reports whether a file is a write-ahead log.
 func isLog(name string) bool { return strings.HasSuffix(name, ".log") }
 
-// Create implements [vfs.FS]. Pebble has no pause of its own before it tries again to write a table.
+// Create implements [vfs.FS]. It pauses after a background error, because Pebble retries writing a table without a
+// delay.
 func (f *logFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	if !isLog(name) {
 		if f.store.faults.Load() > 0 {
@@ -42,7 +40,7 @@ func (f *logFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCat
 	return f.open(func() (vfs.File, error) { return f.FS.ReuseForWrite(oldname, newname, category) })
 }
 
-// open opens a log, or one in memory that nobody reads if the disk has failed.
+// open opens a log. If the disk has failed, it returns a throwaway file in memory.
 func (f *logFS) open(open func() (vfs.File, error)) (vfs.File, error) {
 	if f.store.Failed() == nil {
 		file, err := open()
@@ -62,13 +60,13 @@ func (f *logFS) Remove(name string) error {
 	return f.FS.Remove(name)
 }
 
-// logFile is a write-ahead log.
+// logFile is a write-ahead log whose methods report errors to the store instead of returning them.
 type logFile struct {
 	vfs.File
 	fs *logFS
 }
 
-// do does something with the file unless it has failed, and notes if it fails.
+// do runs op unless the store has failed, and fails the store if op fails.
 func (f *logFile) do(op func() error) {
 	if f.fs.store.Failed() != nil {
 		return
@@ -78,7 +76,6 @@ func (f *logFile) do(op func() error) {
 	}
 }
 
-// Write implements [vfs.File].
 func (f *logFile) Write(p []byte) (int, error) {
 	f.do(func() error {
 		_, err := f.File.Write(p)
@@ -87,7 +84,6 @@ func (f *logFile) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// WriteAt implements [vfs.File].
 func (f *logFile) WriteAt(p []byte, offset int64) (int, error) {
 	f.do(func() error {
 		_, err := f.File.WriteAt(p, offset)
@@ -96,25 +92,21 @@ func (f *logFile) WriteAt(p []byte, offset int64) (int, error) {
 	return len(p), nil
 }
 
-// Preallocate implements [vfs.File].
 func (f *logFile) Preallocate(offset, length int64) error {
 	f.do(func() error { return f.File.Preallocate(offset, length) })
 	return nil
 }
 
-// Sync implements [vfs.File].
 func (f *logFile) Sync() error {
 	f.do(f.File.Sync)
 	return nil
 }
 
-// SyncData implements [vfs.File].
 func (f *logFile) SyncData() error {
 	f.do(f.File.SyncData)
 	return nil
 }
 
-// SyncTo implements [vfs.File].
 func (f *logFile) SyncTo(length int64) (full bool, err error) {
 	f.do(func() error {
 		full, err = f.File.SyncTo(length)
@@ -123,7 +115,6 @@ func (f *logFile) SyncTo(length int64) (full bool, err error) {
 	return full, nil
 }
 
-// Close implements [vfs.File].
 func (f *logFile) Close() error {
 	if err := f.File.Close(); err != nil {
 		f.fs.store.fail(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics are the series of a replica. No label has unbounded values.
+// metrics are the metrics of a replica. No label has unbounded values.
 type metrics struct {
 	stage     *prometheus.CounterVec
 	votes     *prometheus.CounterVec
@@ -26,12 +26,12 @@ type metrics struct {
 	payments  prometheus.Gauge
 	expired   prometheus.Counter
 
-	// What each payment counts is looked up once.
+	// Counters that every payment updates are looked up only once.
 	stages map[fastpay.Stage]prometheus.Counter
-	voters []prometheus.Counter // of votes, by signer
+	voters []prometheus.Counter // children of votes, by signer index
 
 	last         fastpay.Dropped
-	lastExemplar time.Time // of the last QC that the latency names
+	lastExemplar time.Time // when qcLatency last got an exemplar
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -43,8 +43,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		qcLatency: set.Histogram("allegro_qc_latency_seconds", "Time from when this peer first saw a payment until it had the QC.",
 			[]float64{.001, .002, .003, .005, .0075, .01, .015, .02, .03, .05, .1, .25, .5, 1, 2.5, 5}).WithLabelValues(),
 		lead: set.Histogram("allegro_qc_lead_seconds", "Time from a QC until this peer saw the next block. At most 0 if the payment's block came first.",
-			// Up to the bound 0 are the QCs that came too late: the share of the others
-			// is exact.
+			// The bucket with bound 0 counts exactly the QCs that came after their block.
 			[]float64{-1, -.5, -.25, -.1, 0, .05, .1, .25, .5, 1, 1.5, 2, 2.5, 3, 3.5, 4, 4.5, 5, 6}).WithLabelValues(),
 		depth: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "allegro_qc_depth", Help: "Certified but unexecuted payments that a newly certified payment depends on.",
@@ -59,9 +58,9 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		payments:  set.Gauge("allegro_board_payments", "Payments on the Board.").WithLabelValues(),
 		expired:   set.Counter("allegro_certified_expired_total", "Certified payments that expired without being executed.").WithLabelValues(),
 	}
-	m.stages = map[fastpay.Stage]prometheus.Counter{fastpay.StageUnknown: prometheus.NewCounter(prometheus.CounterOpts{Name: "allegro_tx_no_stage_total"})} // shown to nobody
+	m.stages = map[fastpay.Stage]prometheus.Counter{fastpay.StageUnknown: prometheus.NewCounter(prometheus.CounterOpts{Name: "allegro_tx_no_stage_total"})} // never registered
 	for _, s := range fastpay.Stages() {
-		m.stages[s] = m.stage.WithLabelValues(string(s)) // 0 is told: else the first payment that is stuck or lost would be no growth
+		m.stages[s] = m.stage.WithLabelValues(string(s)) // export 0, or the first stuck or lost payment would not show as an increase
 	}
 	set = append(set, m.depth)
 	set.MustRegister(reg)
@@ -78,7 +77,7 @@ func (m *metrics) observeBoard(b *fastpay.Board) {
 	m.payments.Set(float64(b.Len()))
 }
 
-// vote counts a member's vote. Indices are those of committees, so they are bounded.
+// vote counts a validator's vote. The committee's size bounds the label values.
 func (m *metrics) vote(signer int) {
 	for signer >= len(m.voters) {
 		m.voters = append(m.voters, nil)
@@ -89,15 +88,15 @@ func (m *metrics) vote(signer int) {
 	m.voters[signer].Inc()
 }
 
-// certified counts a QC: its payment, how long ago that was first seen (negative: in
-// an earlier run), and on how many payments it stands.
+// certified counts a QC. took is the time since its payment was first seen, or negative if that was in an earlier run.
+// depth is the number of payments that it depends on.
 func (m *metrics) certified(id fastpay.ID, took time.Duration, depth int) {
 	m.qcFormed.Inc()
 	m.depth.Observe(float64(depth))
 	if took < 0 {
 		return
 	}
-	// One payment a second is enough to look at.
+	// One exemplar per second is enough.
 	if now := time.Now(); now.Sub(m.lastExemplar) >= time.Second {
 		m.lastExemplar = now
 		m.qcLatency.(prometheus.ExemplarObserver).ObserveWithExemplar(took.Seconds(), prometheus.Labels{"tx": id.String()})
@@ -106,7 +105,6 @@ func (m *metrics) certified(id fastpay.ID, took time.Duration, depth int) {
 	m.qcLatency.Observe(took.Seconds())
 }
 
-// convicted counts a proven equivocation.
 func (m *metrics) equivocation(e *fastpay.Evidence) {
 	validator := ""
 	if signer, ok := e.Signer(); ok {
@@ -115,7 +113,7 @@ func (m *metrics) equivocation(e *fastpay.Evidence) {
 	m.evidence.WithLabelValues(evidenceKind(e), validator).Inc()
 }
 
-// evidenceKind names a kind of evidence in metrics.
+// evidenceKind returns the metric label of a proof's offender.
 func evidenceKind(e *fastpay.Evidence) string {
 	if e.Kind() == fastpay.PayerEvidence {
 		return "payer"

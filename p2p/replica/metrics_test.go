@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// measured is a Replica whose series are looked at.
+// meteredReplica is a Replica with a metrics registry.
 type meteredReplica struct {
 	*world
 	*replica.Replica
@@ -29,13 +29,13 @@ func measure(t *testing.T) *meteredReplica {
 	return m
 }
 
-// certify brings a payment's QC.
+// certify adds a payment's QC.
 func (m *meteredReplica) certify(tx *fastpay.Tx) {
 	m.t.Helper()
 	require.NoError(m.t, m.Update(func(b *fastpay.Board) { require.NoError(m.t, b.AddQC(m.qc(tx))) }))
 }
 
-// block lets the own node show a block that executes payments.
+// block reports a block that executes payments.
 func (m *meteredReplica) block(number uint64, txs ...*fastpay.Tx) {
 	v := fastpay.ChainView{Latest: fastpay.Block{Number: number, Hash: common.Hash{byte(number)}}}
 	for _, tx := range txs {
@@ -44,7 +44,7 @@ func (m *meteredReplica) block(number uint64, txs ...*fastpay.Tx) {
 	m.Advance(v, time.Now())
 }
 
-// histogram is one without labels.
+// histogram returns a histogram without labels.
 func (m *meteredReplica) histogram(name string) *dto.Histogram {
 	m.t.Helper()
 	families, err := m.registry.Gather()
@@ -58,16 +58,14 @@ func (m *meteredReplica) histogram(name string) *dto.Histogram {
 	return nil
 }
 
-// requireSeries compares all series of a name with what a page of metrics would have.
+// requireSeries compares a metric with its expected text exposition.
 func (m *meteredReplica) requireSeries(name, want string) {
 	m.t.Helper()
 	require.NoError(m.t, testutil.GatherAndCompare(m.registry, strings.NewReader(want), name))
 }
 
-// TestLeadIsNotPositiveWithoutALead: a QC before the next height has the time until that as
-// its lead. One that came after the payment's block, or at its moment, has none above 0, and
-// is exactly what the bucket up to 0 counts. A payment that was first seen after its block
-// says nothing.
+// A QC's lead is the time until the next block. A QC that forms with or after its payment's block has no positive lead,
+// and the bucket with bound 0 counts exactly those. A payment first seen after its block is not measured.
 func TestLeadIsNotPositiveWithoutALead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := measure(t)
@@ -109,8 +107,7 @@ func TestLeadIsNotPositiveWithoutALead(t *testing.T) {
 	})
 }
 
-// TestDepthCountsWhatWaitsForABlock: a new QC's payment stands on the certified payments
-// that no block has executed, by parents of parents, and on no others.
+// The depth counts exactly the certified but unexecuted payments that a payment depends on, directly or indirectly.
 func TestDepthCountsWhatWaitsForABlock(t *testing.T) {
 	m := measure(t)
 	passOn := func(payer int, parents ...fastpay.ID) *fastpay.Tx { // pays the next payer
@@ -141,7 +138,7 @@ func TestDepthCountsWhatWaitsForABlock(t *testing.T) {
 	deeper(m.tx(4, 0, ""), 0)
 }
 
-// TestQCLatencyNamesAPayment: the exemplar of a bucket is a payment that took as long.
+// A bucket's exemplar is a payment with a latency in that bucket.
 func TestQCLatencyNamesAPayment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := measure(t)
@@ -163,8 +160,8 @@ func TestQCLatencyNamesAPayment(t *testing.T) {
 	})
 }
 
-// TestVotesAndConvictionsNameTheMember: votes for known payments are counted by who gave
-// them, each once, and so are convictions of members; those of payers name nobody.
+// Votes for known payments are counted once, by validator. Equivocations are counted by validator too, and those of
+// payers have no index.
 func TestVotesAndConvictionsNameTheMember(t *testing.T) {
 	m := measure(t)
 	a, b, later := m.tx(0, 0, ""), m.tx(0, 0, "again"), m.tx(1, 0, "")

@@ -15,55 +15,51 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Bounds of what votes make a Replica ask for by id, over all members of a
-// committee. Each has an equal share, since a dishonest one names what nobody has.
+// Limits on fetching the payments that votes refer to. Each validator of a committee gets an equal quota, because a
+// dishonest one can vote for payments that do not exist.
 const (
-	// maxWanted is the number of payments asked for at once.
+	// missingBurst is the number of payments that can be requested at once.
 	missingBurst = 4 * fastpay.MaxBatch
-	// wantRate is the number of payments asked for in a second after that: in full
-	// requests ten of every peer, which answers fifty.
+	// missingRate is the number of payments per second after that. It makes ten full requests per second to each peer,
+	// which allows fifty.
 	missingRate = 10 * p2p.MaxSyncItems
 )
 
-// memberKey is a member's vote key.
 type voteKey [32]byte
 
-// wants are the payments that votes named and that were not held. Each member's are
-// asked for on their own, one request after another: what a dishonest one names, which
-// nobody has, holds up nobody else's.
+// missingSet holds the unknown payments that votes refer to. Each validator has its own queue and one request at a
+// time, so a dishonest validator's votes for nonexistent payments delay no other fetches.
 type missingSet struct {
 	queues map[voteKey]*voterQueue
-	// asked is when a payment was asked for, for as long as its answer may be near.
+	// requested holds when each payment was requested, for up to hedgeDelay.
 	requested map[fastpay.ID]time.Time
 }
 
-// namer is a member that named payments.
+// voterQueue holds the unknown payments that one validator has voted for.
 type voterQueue struct {
-	ids   []fastpay.ID // at most a batch
+	ids   []fastpay.ID // at most one batch
 	quota *rate.Limiter
-	busy  bool // an errand for what it named is under way
-	// rest is when its next errand may begin. One that did not find everything has asked
-	// all peers: the member rests for pause then, so that all members together cause no
-	// more of those than one alone.
+	busy  bool // a request is in progress
+	// notBefore is the earliest time of the next request. A request that did not find all payments has queried every
+	// peer. The queue then waits for backoff, so that all validators together cause no more such requests than one
+	// could alone.
 	notBefore time.Time
 	backoff   time.Duration
 }
 
-// errand is a request for payments that a member named.
+// fetchRequest is a request for payments that one validator has voted for.
 type fetchRequest struct {
 	voter voteKey
 	ids   []fastpay.ID
 }
 
-// isOf reports whether a peer is the member.
 func (e *fetchRequest) isVoter(p p2p.PeerInfo) bool { return bytes.Equal(p.Member, e.voter[:]) }
 
 func newMissingSet() missingSet {
 	return missingSet{queues: make(map[voteKey]*voterQueue), requested: make(map[fastpay.ID]time.Time)}
 }
 
-// add notes an unknown payment that a member voted for, and reports false if it
-// has named enough.
+// add queues an unknown payment that a validator has voted for. It returns false if the validator's queue is full.
 func (w *missingSet) add(c *fastpay.Committee, signer int, id fastpay.ID) bool {
 	member := voteKey(c.Key(signer))
 	n := w.queues[member]
@@ -81,10 +77,9 @@ func (w *missingSet) add(c *fastpay.Committee, signer int, id fastpay.ID) bool {
 	return true
 }
 
-// take returns what is to be asked for now; [wants.done] follows each errand. turnedAway
-// is how many payments are not asked for, because who named them has used up its share.
-// later reports that there will be more to ask for without another vote: what one member
-// named and another named first, or what one named that has to rest.
+// take returns the requests to send now; call [missingSet.done] after each. overQuota is the number of payments that
+// were dropped because their voters have used up their quotas. later reports that ids remain queued, because they were
+// just requested for another validator or their queue is backing off.
 func (w *missingSet) take(now time.Time, held func(fastpay.ID) bool) (requests []fetchRequest, overQuota int, later bool) {
 	maps.DeleteFunc(w.requested, func(_ fastpay.ID, at time.Time) bool { return now.Sub(at) >= hedgeDelay })
 	refused := make(map[fastpay.ID]struct{})
@@ -128,8 +123,8 @@ func (w *missingSet) take(now time.Time, held func(fastpay.ID) bool) (requests [
 	return requests, overQuota, later
 }
 
-// done ends an errand, which found everything or did not, and reports whether the member
-// has named more meanwhile.
+// done finishes a request, and reports whether the validator's queue has more ids. found is whether the request found
+// all its payments.
 func (w *missingSet) done(e fetchRequest, found bool, now time.Time) bool {
 	n := w.queues[e.voter]
 	n.busy = false
@@ -139,16 +134,16 @@ func (w *missingSet) done(e fetchRequest, found bool, now time.Time) bool {
 	return len(n.ids) > 0
 }
 
-// runWanted asks for payments that votes name and gossip did not bring. In a network
-// with many clients most are in nobody's mesh: members flood their votes to all, and
-// payments come to those clients like this, or by an IHAVE of some later heartbeat.
+// runMissing fetches the payments that votes refer to and gossip has not delivered. In a network with many clients,
+// most are in no mesh. Validators flood their votes to all peers, and those clients get the payments this way or
+// through a later IHAVE.
 func (r *Replica) runMissing(ctx context.Context, network Node) error {
 	var g errgroup.Group
-	defer func() { _ = g.Wait() }() // errands return nothing
+	defer func() { _ = g.Wait() }() // the goroutines return no errors
 	var lastScan time.Time
 	var again <-chan time.Time
 	for {
-		gossiped := false // gossip may bring what is wanted
+		gossiped := false // gossip may still deliver the payments
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -186,7 +181,7 @@ func (r *Replica) runMissing(ctx context.Context, network Node) error {
 	}
 }
 
-// takeWanted returns the requests to make now, and whether others are to follow.
+// takeMissing returns the requests to send now, and whether more will be due later.
 func (r *Replica) takeMissing() (requests []fetchRequest, later bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -198,9 +193,9 @@ func (r *Replica) takeMissing() (requests []fetchRequest, later bool) {
 	return requests, later
 }
 
-// fetchWanted asks the connected peers for the payments that a member voted for, the next
-// one when one has answered or is slow, until all are known, and reports whether they are.
-// The member is the first: it holds what it voted for.
+// fetchMissing queries connected peers until it has all payments of a request, and reports whether it does. It starts
+// with the validator that voted for them, which must have them. It queries the next peer when the previous one has
+// responded or is slow.
 func (r *Replica) fetchMissing(ctx context.Context, network Network, e fetchRequest) (found bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	ids, peers := e.ids, Greeted(network)
@@ -211,7 +206,7 @@ func (r *Replica) fetchMissing(ctx context.Context, network Network, e fetchRequ
 	var g errgroup.Group
 	defer func() {
 		cancel()
-		_ = g.Wait() // they tell on answers
+		_ = g.Wait() // errors are sent on answers
 	}()
 	var errs []error
 	for open := 0; ; {
@@ -243,7 +238,7 @@ func (r *Replica) fetchMissing(ctx context.Context, network Network, e fetchRequ
 	}
 }
 
-// unknown returns the payments that are not held.
+// unknown returns the ids that the Board does not hold.
 func (r *Replica) unknown(ids []fastpay.ID) []fastpay.ID {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,24 +12,22 @@ import (
 )
 
 const (
-	// roomToGrow is by how much pages may grow beyond twice what they hold, before they
-	// are written anew.
+	// compactionSlack is how many bytes the pages may grow beyond twice their live size before they are compacted.
 	compactionSlack = 64 << 20
-	// dumpStep is the number of payments that are written anew at once: nobody waits
-	// longer than for so many.
+	// dumpStep is the number of payments that compaction writes per page. It limits how long the Board is locked.
 	dumpStep = 256
 )
 
-// pages are a Board's log in the store (see [fastpay.Board.KeepLog]), a value each for what
-// came together. Pages are written in order, and a synced one makes all before it durable. There
-// is always one, and none is missing between others unless the store has lost it.
+// pages stores a Board's log (see [fastpay.Board.KeepLog]), with one database value per save. Pages are written in
+// order, so syncing one makes all earlier ones durable. There is always at least one page, and a gap in their numbers
+// means that the store has lost data.
 type pages struct {
 	store *Store
 
-	mu        sync.Mutex // held while a page is written, so that none overtakes another; guards what follows
+	mu        sync.Mutex // held while a page is written, to keep their order; guards the fields below
 	next      uint64     // number of the next page
-	bytes     int64      // of all pages
-	liveBytes int64      // of those that were left when they were last written anew
+	bytes     int64      // total size of all pages
+	liveBytes int64      // total size after the last compaction
 	spare     []byte
 }
 
@@ -37,10 +35,10 @@ func pageKey(number uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte{storekey.PeerPage}, number)
 }
 
-// checksum guards a page: what is in it is not verified again.
+// checksum protects pages, because their signatures are not verified again on load.
 var checksum = crc32.MakeTable(crc32.Castagnoli)
 
-// write adds a page to a set of changes, unless it would be empty. The caller holds mu.
+// write adds a page to w unless the log is empty. The caller holds mu.
 func (p *pages) write(w *Write, log []byte) error {
 	if len(log) == 0 {
 		return nil
@@ -58,7 +56,7 @@ func (p *pages) add(w *Write, log []byte) error {
 	return nil
 }
 
-// open reads what the store holds into a Board, which keeps its log from then on.
+// open loads the store into a Board and enables the Board's log.
 func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 	into := &fastpay.Restored{}
 	format, err := p.store.Get([]byte{storekey.PeerFormat})
@@ -66,7 +64,7 @@ func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 	case err != nil:
 		return nil, err
 	case format == nil:
-		// A new store has nothing to take over, and is of this format then.
+		// The upgrade also initializes a new, empty store.
 		if err = p.store.Each([]byte{storekey.PeerPage}, func(_, _ []byte) error {
 			return fmt.Errorf("%w (it has log pages but no format number)", ErrStoreDamaged)
 		}); err == nil {
@@ -87,12 +85,11 @@ func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 			into.Skipped++
 			return nil
 		}
-		_ = b.AddEvidence(e) // known if both payments are held
+		_ = b.AddEvidence(e) // already known if the Board holds both payments
 		return nil
 	})
 }
 
-// load reads all pages into a Board.
 func (p *pages) load(b *fastpay.Board, into *fastpay.Restored) error {
 	err := p.store.Each([]byte{storekey.PeerPage}, func(key, value []byte) error {
 		if len(key) != 9 || len(value) < 4 || crc32.Checksum(value[4:], checksum) != binary.BigEndian.Uint32(value) {
@@ -109,13 +106,12 @@ func (p *pages) load(b *fastpay.Board, into *fastpay.Restored) error {
 		p.bytes += int64(len(value))
 		return nil
 	})
-	p.liveBytes = p.bytes / 2 // written anew before long if half of it is of no use
+	p.liveBytes = p.bytes / 2 // assume that half is obsolete, so that a restart does not postpone compaction
 	return err
 }
 
-// save writes the evidence and the promises that have come since the last page. With sync it
-// returns once all of it is on disk. more is written and made durable together with it; it
-// may be nil.
+// save writes the evidence and promises that were added since the last page. With sync it waits until they are on disk.
+// more, if not nil, is committed atomically with them.
 func (r *Replica) save(more *Write, sync bool) error {
 	p := r.pages
 	if p == nil {
@@ -127,7 +123,7 @@ func (r *Replica) save(more *Write, sync bool) error {
 	p.mu.Lock()
 	var err error
 	if r.cfg.VoteKey == nil {
-		err = r.cursors.save(more) // first: what they end behind is on a page then
+		err = r.cursors.save(more) // before TakeLog, so that the page has all payments that the cursors cover
 	}
 	r.mu.Lock()
 	log, drafts := r.board.TakeLog(p.spare[:0]), r.drafts
@@ -141,7 +137,7 @@ func (r *Replica) save(more *Write, sync bool) error {
 	if len(left) > 0 {
 		err = errors.Join(err, r.history.saveEvicted(more, left))
 	}
-	if err == nil { // else nothing is written, and its number is free
+	if err == nil { // after an error nothing is written, and the page number stays free
 		err = p.write(more, log)
 	}
 	p.spare = log
@@ -164,7 +160,7 @@ func (r *Replica) save(more *Write, sync bool) error {
 	return err
 }
 
-// tidy writes all that is held anew if most of the pages is of no use any more.
+// compact rewrites the Board's contents to new pages if most of the old pages are obsolete.
 func (r *Replica) compact() error {
 	p := r.pages
 	p.mu.Lock()
@@ -197,10 +193,10 @@ func (r *Replica) compact() error {
 			return err
 		}
 	}
-	if err := r.save(nil, false); err != nil { // what the Board has let go meanwhile
+	if err := r.save(nil, false); err != nil { // saves the payments that were evicted in the meantime
 		return err
 	}
-	// Only now: until then a crash finds the old pages whole.
+	// Delete the old pages last, so that they are intact after a crash.
 	w := p.store.NewWrite()
 	if err := w.DeleteRange([]byte{storekey.PeerPage}, pageKey(first)); err != nil {
 		return err

@@ -8,13 +8,11 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxPayment bounds a payment with its parents' QCs, in bytes, so that a message holds
-// it with the header of its list.
+// maxPayment limits an encoded payment with its parents' QCs, so that it fits into a message with the list header.
 const maxPayment = fastpay.MaxMessageSize - 4
 
-// Payment is a payment as it is handed to others: with the QCs of the parents that it
-// cites, as far as they are held. They are left out if no message takes all of them:
-// who lacks them asks.
+// Payment prepares a payment for sending by attaching the known QCs of its parents. If they do not all fit into a
+// message it attaches none, and receivers fetch them.
 func (r *Replica) Payment(tx *fastpay.Tx) fastpay.Payment {
 	p := fastpay.Payment{Tx: tx}
 	r.Read(func(b *fastpay.Board) {
@@ -30,10 +28,9 @@ func (r *Replica) Payment(tx *fastpay.Tx) fastpay.Payment {
 	return p
 }
 
-// Payments are payments as they are handed to others at the same time, each as
-// [Replica.Payment] says. The first of a lane in which many wait for their quorum brings a QC
-// from below with it: a validator gives few votes above the last payment that it knows to be
-// certified, and gossip may tell it a while later.
+// Payments is like [Replica.Payment] for payments that are sent together. If many payments in a lane await their
+// quorum, the first one also carries the QC of the lane's last certified payment. A validator votes only a few slots
+// beyond the last payment that it knows to be certified, and gossip may deliver that QC late.
 func (r *Replica) Payments(txs []*fastpay.Tx) []fastpay.Payment {
 	out := make([]fastpay.Payment, len(txs))
 	lanes := make(map[common.Hash]bool)
@@ -53,8 +50,8 @@ func (r *Replica) Payments(txs []*fastpay.Tx) []fastpay.Payment {
 	return out
 }
 
-// farBelow returns the QC of the last certified payment in a lane below another one, if so
-// many are between them that validators may need it.
+// anchorQC returns the QC of the last certified payment before tx in its lane, if it is so far back that validators may
+// need it.
 func (r *Replica) anchorQC(tx *fastpay.Tx) (qc *fastpay.QC) {
 	r.Read(func(b *fastpay.Board) {
 		for open := range fastpay.MaxDepth {
@@ -73,11 +70,10 @@ func (r *Replica) anchorQC(tx *fastpay.Tx) (qc *fastpay.QC) {
 	return qc
 }
 
-// NoteAnswer stores what a member, named by its vote key, answered to a payment that was
-// submitted to it.
+// NoteAnswer stores a validator's response to a submitted payment. member is the validator's vote key.
 func NoteAnswer(b *fastpay.Board, member ed25519.PublicKey, tx *fastpay.Tx, res p2p.SubmitResult) {
 	if res.Certificate != nil {
-		// Known if gossip was faster.
+		// The vote is already known if gossip was faster.
 		_ = b.AddCertificate(res.Certificate)
 		return
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPaymentsFarAheadBringProof: of the payments that go out together the first of a lane
-// brings a QC from below, once half as many wait for their quorum as a validator votes for.
+// Among payments sent together, the first of a lane carries an earlier QC once half of fastpay.MaxDepth payments await
+// their quorum.
 func TestPaymentsFarAheadBringProof(t *testing.T) {
 	w := newWorld(t)
 	r := w.replica(nil)

@@ -11,16 +11,16 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// hearing is what a connected full peer has told this one.
+// syncProgress is the state of the catch-up with a connected full peer.
 type syncProgress struct {
-	voteKey     ed25519.PublicKey // whose vote key it has proved; nil: none
-	complete    bool              // it has told all that it holds
-	accounts    int               // of how many of this wallet's accounts it has, the first ones
-	failed      bool              // it has not, and nobody waits for that
-	streamEnded bool              // it tells a wallet nothing of what comes
+	voteKey     ed25519.PublicKey // nil unless the peer is a validator
+	complete    bool              // the last catch-up succeeded
+	accounts    int               // number of this wallet's leading accounts that the catch-up covered
+	failed      bool              // the last catch-up failed or was skipped, so Behind does not wait for it
+	streamEnded bool              // the peer has stopped pushing updates to this wallet
 }
 
-// expect notes that a peer is there, or gone. Wallets have nothing of others.
+// trackPeer starts or stops tracking a peer. Clients are not tracked, because a wallet holds only its own payments.
 func (r *Replica) trackPeer(e p2p.PeerEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -30,8 +30,8 @@ func (r *Replica) trackPeer(e p2p.PeerEvent) {
 	}
 }
 
-// heardOut notes that a connected peer has told all that it holds, or that it did not. A member is
-// asked again then: a wallet does not pay before members have told it.
+// syncEnded records whether a catch-up succeeded. A failed catch-up with a validator is retried, because a wallet does
+// not pay before it has synced with validators.
 func (r *Replica) syncEnded(peer p2p.PeerInfo, all bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -46,7 +46,7 @@ func (r *Replica) syncEnded(peer p2p.PeerInfo, all bool) {
 	}
 }
 
-// silent notes that a connected peer tells this wallet nothing of what comes from now on.
+// streamEnded records that a peer has stopped pushing updates to this wallet.
 func (r *Replica) streamEnded(id p2p.PeerID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -55,8 +55,8 @@ func (r *Replica) streamEnded(id p2p.PeerID) {
 	}
 }
 
-// Behind reports whether this peer was away and still has to hear from all connected ones what it has
-// missed. That it has from one is a change.
+// Behind reports whether a catch-up with a connected full peer is still pending and none has succeeded yet. The end of
+// a catch-up triggers [Replica.Changed].
 func (r *Replica) Behind() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -70,7 +70,7 @@ func (r *Replica) Behind() bool {
 	return waits
 }
 
-// caughtUp notes that a connected peer has told all that it holds of a wallet's first accounts.
+// caughtUp records how many of a wallet's accounts the catch-up with a peer has covered.
 func (r *Replica) caughtUp(id p2p.PeerID, accounts int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -79,19 +79,19 @@ func (r *Replica) caughtUp(id p2p.PeerID, accounts int) {
 	}
 }
 
-// Heard reports whether connected members of the committee in office have told this peer all
-// that they hold: one of them, or a quorum, so that there is no QC of which it has not heard.
+// Heard reports whether this replica has caught up with a connected validator of the active committee. If quorum is set
+// it requires a quorum of them, which guarantees that the replica has seen every certified payment.
 func (r *Replica) Heard(quorum bool) (heard bool) {
 	r.Read(func(b *fastpay.Board) { heard = r.syncedLocked(b, quorum, 0) })
 	return heard
 }
 
-// AwaitMembers blocks until they have; see [Replica.Heard].
+// AwaitMembers blocks until [Replica.Heard] is true.
 func (r *Replica) AwaitMembers(ctx context.Context, quorum bool) error {
 	return r.Wait(ctx, func(b *fastpay.Board) bool { return r.syncedLocked(b, quorum, 0) })
 }
 
-// AwaitAccount blocks until a quorum of them has told all of an account that this wallet watches.
+// AwaitAccount blocks until this wallet has caught up with a quorum of validators on a watched account.
 func (r *Replica) AwaitAccount(ctx context.Context, account common.Address) error {
 	first := slices.Index(r.watched(), account) + 1
 	return r.Wait(ctx, func(b *fastpay.Board) bool { return r.syncedLocked(b, true, first) })

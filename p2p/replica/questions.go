@@ -12,20 +12,19 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// maxQuestions bounds the lanes read at one block.
+// maxQuestions limits the lanes in one read.
 const maxQuestions = 256
 
 const (
-	// maxHurried bounds the lanes read between blocks at once: those with certified
-	// payments come first.
+	// maxUrgent limits the lanes in one read between blocks. Lanes with certified payments come first.
 	maxUrgent = 16
-	// hurryPause is the least time from one such reading to the next.
+	// urgentPause is the minimum time between such reads.
 	urgentPause = 50 * time.Millisecond
 )
 
-// runQuestions answers the Board's questions about lanes after every finalized
-// block, and when [Replica.AskNode] says so, until ctx ends. What a block raised while the node was slow is asked at
-// the newest one. Errors are logged: the next block tries again.
+// runQuestions reads the lanes that the Board asks about, after each block and each call of [Replica.AskNode], until
+// ctx ends. If the chain node is slow, pending questions are answered at the newest finalized block. Errors are logged,
+// and the next block retries.
 func (r *Replica) runQuestions(ctx context.Context) error {
 	for {
 		limit := maxQuestions
@@ -45,12 +44,11 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 	}
 }
 
-// AskNode has the first of the Board's questions about lanes asked now, which else wait for
-// the next finalized block. It returns at once.
+// AskNode starts reading the Board's most urgent lanes now instead of at the next block. It does not block.
 func (r *Replica) AskNode() { r.urgent.Notify() }
 
-// answerQuestions answers the questions of the newest finalized block until there
-// is a newer one. An error is the node's; what could be answered is.
+// answerQuestions answers the Board's questions at the newest finalized block, until a newer block arrives. After an
+// error from the chain node it still stores the answers that it has.
 func (r *Replica) answerQuestions(ctx context.Context, limit int) error {
 	asked := make(map[fastpay.Lane]bool)
 	for {
@@ -78,10 +76,9 @@ func (r *Replica) answerQuestions(ctx context.Context, limit int) error {
 	}
 }
 
-// newer reports whether a block waits for its questions to be asked.
 func (r *Replica) hasNewBlock() bool { return len(r.newBlock) > 0 }
 
-// answer reads lanes at a block, and then what used those of their slots that are not known.
+// answer reads lanes at a block, and then the outcomes of their used slots that are still unknown.
 func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) error {
 	lanes := make([]tx76.Lane, len(questions))
 	for i, q := range questions {
@@ -122,7 +119,7 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 		for i, err := range failed {
 			if err != nil {
 				errs = append(errs, fmt.Errorf("lane of %s, slot %d: %w", some[i].Owner, some[i].Nonce, err))
-				break // the others most likely fail likewise
+				break // the others probably failed for the same reason
 			}
 		}
 	}

@@ -7,21 +7,20 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Record is all that one peer knows of a payment at one moment. Do not modify what
-// it holds.
+// Record is a snapshot of one peer's data on a payment. Do not modify the values that it refers to.
 type Record struct {
 	Tx    *fastpay.Tx
 	Stage fastpay.Stage
 	// Final is set if no later block changes the stage; see [fastpay.Board.Final].
 	Final bool
-	// Unread is set if the node has yet to say what became of the payment's slot: the
-	// stage may lag behind the chain.
+	// Unread is set if the chain node has not reported on the payment's slot yet, so the stage may lag behind the
+	// chain.
 	Unread       bool
-	Certificates []*fastpay.Certificate // by signer
+	Certificates []*fastpay.Certificate // in signer order
 	QC           *fastpay.QC            // nil if none is held
-	Outcome      *tx76.Outcome          // what used the payment's slot; nil if nothing has
-	Evidence     *fastpay.StageEvidence // what of the chain the stage rests on; nil until it has said something
-	Rejects      map[int]fastpay.Reject // claims of members, by signer
+	Outcome      *tx76.Outcome          // the chain transaction that used the payment's slot; nil if none has
+	Evidence     *fastpay.StageEvidence // the chain data that the stage is based on; nil if there is none yet
+	Rejects      map[int]fastpay.Reject // validators' unsigned rejections, by signer index
 	Timeline     Timeline
 	// Deadline and DeadlineComplete are the results of [fastpay.Board.Deadline]. They are zero once the payment is executed or
 	// in a terminal stage.
@@ -31,7 +30,7 @@ type Record struct {
 	Overdue bool
 }
 
-// CameToNothing reports whether the payment has moved no money and never will.
+// CameToNothing reports whether the payment has failed or expired, so that it has moved no money and never will.
 func (r *Record) CameToNothing() bool {
 	switch r.Stage {
 	case fastpay.StageExpired:
@@ -42,14 +41,14 @@ func (r *Record) CameToNothing() bool {
 	return false
 }
 
-// Record returns what is known of a payment.
+// Record returns a snapshot of a payment, or false if the payment is unknown.
 func (r *Replica) Record(id fastpay.ID) (Record, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.record(id)
 }
 
-// record collects what is known of a payment. The caller holds mu.
+// record implements Record. The caller holds mu.
 func (r *Replica) record(id fastpay.ID) (Record, bool) {
 	if item, held := r.board.Item(id); held {
 		if t := r.stepLogOf(item); !t.archived {
@@ -64,7 +63,7 @@ func (r *Replica) record(id fastpay.ID) (Record, bool) {
 	return r.history.record(r, id)
 }
 
-// recordOf is a payment's record without its timeline.
+// recordOf returns a payment's record without its timeline.
 func recordOf(b *fastpay.Board, id fastpay.ID) (Record, bool) {
 	tx, ok := b.Tx(id)
 	if !ok {
@@ -88,9 +87,9 @@ func recordOf(b *fastpay.Board, id fastpay.ID) (Record, bool) {
 	return rec, true
 }
 
-// Changes is what changed in a Board after a version, as of one moment.
+// Changes is a snapshot of the payments that changed after a version of the Board.
 type Changes struct {
-	Records           []Record // the earliest change first
+	Records           []Record // earliest change first
 	UpTo              uint64   // the version up to which Records is complete
 	More              bool     // whether there are changes after UpTo
 	Latest, Finalized fastpay.Block
@@ -103,7 +102,7 @@ func (r *Replica) Since(version uint64, max int) Changes {
 	ids, upTo := r.board.Since(version, max)
 	out := Changes{UpTo: upTo, More: upTo < r.board.Version(), Latest: r.board.Latest(), Finalized: r.board.Finalized()}
 	for _, id := range ids {
-		rec, _ := r.record(id) // the Board holds what it lists
+		rec, _ := r.record(id) // the Board holds every payment that it lists
 		out.Records = append(out.Records, rec)
 	}
 	return out

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWhatCameToNothing: by it a request is paid once more, so no money may have moved, nor be able to.
+// If CameToNothing is true a request may be paid again, so no money may have moved or be able to.
 func TestWhatCameToNothing(t *testing.T) {
 	for _, stage := range []fastpay.Stage{
 		fastpay.StageUnknown, fastpay.StageAccepted, fastpay.StageCertified, fastpay.StageIncluded, fastpay.StageFinalized, fastpay.StageRejected,

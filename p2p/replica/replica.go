@@ -20,54 +20,52 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// Config is what a Replica needs.
+// Config configures a Replica.
 type Config struct {
 	Rules  *fastpay.Rules
 	Limits fastpay.BoardLimits
-	// Chain is asked about lanes that were decided before this peer watched. nil:
-	// nobody is.
+	// Chain reads lanes whose slots were used before this peer saw the blocks. It may be nil. It should also implement
+	// [LanesReader], and [HoldingsReader] in a vault network or [BalanceReader] in others. New logs each missing
+	// method.
 	Chain LaneReader
-	// Store keeps the evidence over restarts. nil keeps it in memory only.
+	// Store persists the evidence. If nil, it is kept only in memory.
 	Store *Store
-	// Now is the peer's clock. Only differences matter. nil: time.Now.
+	// Now is the peer's clock; only differences matter. The default is time.Now.
 	Now func() time.Time
-	// Boot tells this run of the peer from earlier ones: cursors that others
-	// hold of an earlier run start over.
+	// Boot identifies this run of the peer. Other peers' cursors from an earlier run restart at the beginning.
 	Boot [8]byte
-	// Jitter returns numbers in [0,1) that spread repairs in time.
+	// Jitter returns a number in [0,1), which spreads repairs over time.
 	Jitter     func() float64
 	Registerer prometheus.Registerer
-	// Tracer records the stages of payments. nil: nothing is traced.
+	// Tracer records the stages of payments. It may be nil.
 	Tracer *tracing.Tracer
-	// VoteKey is the vote key of a validator: sync tells what it refused for good.
-	// nil: nobody decides here.
+	// VoteKey is set only on validators. Sync responses then include the validator's permanent rejections.
 	VoteKey ed25519.PublicKey
-	// OnPayment hears of every payment without a QC that sync brought and that was
-	// not held: a role that decides on payments gets those of gossip and submits
-	// anyway. It may wait, while ctx lasts. nil: nobody decides here.
+	// OnPayment, if not nil, is called for each new uncertified payment that sync fetches, so that a validator can vote
+	// on it. Payments from gossip and submits reach the validator directly. It may block until ctx ends.
 	OnPayment func(ctx context.Context, tx *fastpay.Tx)
-	// OnEvidence hears of evidence that this peer put together, to publish it.
-	// It must not block.
+	// OnEvidence, if not nil, is called with each proof of equivocation that this peer assembles, so that the role can
+	// publish it. It must not block.
 	OnEvidence func(*fastpay.Evidence)
 }
 
-// Network is what a Replica asks of its node.
+// Network is the part of a [p2p.Node] that fetching uses.
 type Network interface {
-	// Sync makes one sync request; what comes back is verified.
+	// Sync sends one sync request and returns the verified response.
 	Sync(ctx context.Context, peer p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error)
 	// Peers describes the peers that the node knows.
 	Peers() []p2p.PeerInfo
 }
 
-// Node is what a running Replica asks of its node.
+// Node is the part of a [p2p.Node] that [Replica.Run] uses.
 type Node interface {
 	Network
-	// Forwarded reports whether a neighbour forwards payments to the node as they come.
+	// Forwarded reports whether a peer forwards payments to the node immediately.
 	Forwarded() bool
 }
 
-// Greeted returns the connected peers that completed a hello, validators first:
-// they hold what counts.
+// Greeted returns the connected peers whose hello succeeded. Validators come first, because they have the most complete
+// data.
 func Greeted(network Network) []p2p.PeerInfo {
 	var members, others []p2p.PeerInfo
 	for _, peer := range network.Peers() {
@@ -82,44 +80,44 @@ func Greeted(network Network) []p2p.PeerInfo {
 	return append(members, others...)
 }
 
-// Replica owns one peer's Board. It implements [p2p.Sink] and the sync half of
-// [p2p.Responder]. Safe for concurrent use.
+// Replica owns one peer's Board. It implements [p2p.PaymentsSink], and [p2p.Responder] for peers that do not vote. It
+// is safe for concurrent use.
 type Replica struct {
 	cfg     Config
 	metrics *metrics
 	chain   *chainReader // nil without Config.Chain
 
 	pages   *pages    // nil without a store
-	history *history  // nil unless this is a wallet with a store; guarded by mu once it runs
-	started time.Time // of this run
-	fresh   bool      // it began with nothing
+	history *history  // nil unless this is a wallet with a store; guarded by mu after startup
+	started time.Time // start of this run
+	fresh   bool      // the Board was empty at the start
 
-	mu       sync.Mutex // guards everything below
+	mu       sync.Mutex // guards the fields below
 	board    *fastpay.Board
-	promises []*fastpay.Promise // of earlier runs, until their owner takes them
-	awaiting []fastpay.Item     // QC formed, next height not seen
+	promises []*fastpay.Promise // from earlier runs, until TakePromises is called
+	awaiting []fastpay.Item     // certified payments whose next block has not been seen
 	backlog  backlog
 	blocks   []BlockSeen
-	changed  wake.Broadcast // closed at the next change
+	changed  wake.Broadcast
 	waiters  map[fastpay.ID][]*waiter
 	missing  missingSet
 	forks    forks
 	failed   error
-	verbose  bool                         // each step of a payment is logged
-	accounts []common.Address             // of a wallet, which holds no more than theirs; see [Wallet]
-	drafts   []fastpay.ID                 // own payments that are not durable yet
+	verbose  bool                         // log each step of a payment
+	accounts []common.Address             // a wallet's accounts; see [Wallet]
+	drafts   []fastpay.ID                 // this wallet's payments that are not durable yet
 	progress map[p2p.PeerID]*syncProgress // connected full peers
 
 	joined       chan p2p.PeerInfo
-	missingAdded wake.Signal // wanted is not empty
-	newBlock     wake.Signal // holds one: a block whose questions nobody has asked
-	urgent       wake.Signal // holds one: questions that do not wait for a block
-	unsaved      wake.Signal // holds one: evidence that no page has
+	missingAdded wake.Signal
+	newBlock     wake.Signal // a new block's lane questions are pending
+	urgent       wake.Signal // AskNode was called
+	unsaved      wake.Signal // the Board has changes that are in no page
 	cursors      cursors
-	incomplete   chan fastpay.ID // payments that stand on what is not known
+	incomplete   chan fastpay.ID // payments with missing dependencies
 }
 
-// New returns a Replica with what its store holds.
+// New returns a Replica with the contents of its store.
 func New(cfg Config) (*Replica, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -145,7 +143,7 @@ func New(cfg Config) (*Replica, error) {
 		r.chain = newChainReader(cfg.Chain, cfg.Rules)
 	}
 	if cfg.Registerer != nil {
-		defer r.registerBacklog(cfg.Registerer) // a scrape reads the Board, so it has to be restored first
+		defer r.registerBacklog(cfg.Registerer) // a scrape reads the Board, so restore it first
 	}
 	if cfg.Store == nil {
 		r.fresh = true
@@ -154,7 +152,7 @@ func New(cfg Config) (*Replica, error) {
 	r.pages = &pages{store: cfg.Store}
 	restored, err := r.pages.open(r.board)
 	if err == nil && cfg.VoteKey == nil {
-		// A validator that forgot votes finds them with others, however often it has asked.
+		// A validator does not resume from cursors, so that it finds its lost votes at other peers.
 		err = r.cursors.load(cfg.Store)
 	}
 	if err != nil {
@@ -178,8 +176,7 @@ func New(cfg Config) (*Replica, error) {
 	return r, nil
 }
 
-// TakePromises returns the promises that earlier runs of this peer have left. It returns
-// them once.
+// TakePromises returns this peer's promises from earlier runs. Later calls return nil.
 func (r *Replica) TakePromises() []*fastpay.Promise {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -188,16 +185,15 @@ func (r *Replica) TakePromises() []*fastpay.Promise {
 	return out
 }
 
-// Commit makes all that was taken in so far durable with one sync: evidence, and the promises
-// that stand on it. more is made durable together with them; it may be nil. An error is
-// final: whether the promises are on disk is not known.
+// Commit makes all evidence and promises so far durable, with one disk sync. more, if not nil, is committed atomically
+// with them. An error is permanent, and the promises may or may not be on disk.
 func (r *Replica) Commit(more *Write) error { return r.save(more, true) }
 
-// Save writes all that was taken in so far and does not wait for the disk: the store's next sync makes it durable.
+// Save writes all changes so far without waiting for the disk. The store's next sync makes them durable.
 func (r *Replica) Save() error { return r.save(nil, false) }
 
-// Draft records a promise of a payment of this peer's own, of which nobody is told before a
-// [Replica.Commit] has made it durable.
+// Draft records the promise of one of this peer's own payments. Sync does not serve the payment until [Replica.Commit]
+// has made it durable.
 func (r *Replica) Draft(ledger *fastpay.Ledger, p *fastpay.Promise) error {
 	return r.Update(func(*fastpay.Board) {
 		if r.cfg.Store != nil {
@@ -207,7 +203,7 @@ func (r *Replica) Draft(ledger *fastpay.Ledger, p *fastpay.Promise) error {
 	})
 }
 
-// publish lets others be told of drafts that are durable.
+// publish lets sync serve the drafts that are now durable.
 func (r *Replica) publish(durable []fastpay.ID) {
 	if len(durable) == 0 {
 		return
@@ -217,16 +213,15 @@ func (r *Replica) publish(durable []fastpay.ID) {
 	r.drafts = slices.DeleteFunc(slices.Clone(r.drafts), func(id fastpay.ID) bool { return slices.Contains(durable, id) })
 }
 
-// Read lets f see the Board. f must not keep it, block, or change it.
+// Read calls f with the Board locked. f must not block, or retain or modify the Board.
 func (r *Replica) Read(f func(*fastpay.Board)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f(r.board)
 }
 
-// Update lets f change the Board, stores what changed and wakes who waits. f
-// must not keep the Board or block. The error is the store's: what f did stands
-// in memory, but a later start may not know it.
+// Update calls f to modify the Board, schedules a save, and wakes waiters. f must not block or retain the Board. An
+// error comes from the store: the change is then in memory, but may be lost at a restart.
 func (r *Replica) Update(f func(*fastpay.Board)) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -235,14 +230,14 @@ func (r *Replica) Update(f func(*fastpay.Board)) error {
 	return r.commit(before)
 }
 
-// commit follows up a change of the Board since a version. The caller holds mu.
+// commit processes the Board's changes after a version. The caller holds mu.
 func (r *Replica) commit(before uint64) error {
 	proven := r.board.TakeProven()
 	gone := r.board.TakeGone()
 	if r.history != nil {
 		r.history.evicted = append(r.history.evicted, gone...)
 	}
-	r.metrics.observeBoard(r.board) // also what was dropped, which is no change
+	r.metrics.observeBoard(r.board) // drops do not change the version, but must be counted
 	if r.board.Version() == before && len(proven) == 0 && len(gone) == 0 {
 		return r.failed
 	}
@@ -263,8 +258,8 @@ func (r *Replica) commit(before uint64) error {
 	return r.persist(proven)
 }
 
-// persist has what changed stored soon, without waiting for the disk: the next promise
-// makes it durable. The caller holds mu.
+// persist schedules a save and writes new proofs, without waiting for the disk. The next Commit makes them durable. The
+// caller holds mu.
 func (r *Replica) persist(proven []*fastpay.Evidence) error {
 	if r.cfg.Store == nil {
 		return nil
@@ -291,7 +286,6 @@ func (r *Replica) persist(proven []*fastpay.Evidence) error {
 	return r.failed
 }
 
-// fail notes that the store has failed.
 func (r *Replica) fail(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -305,10 +299,10 @@ func (r *Replica) failLocked(err error) {
 	}
 }
 
-// saveDelay lets evidence gather for a page, if nobody waits for it.
+// saveDelay collects changes into one page when no Commit is waiting.
 const saveDelay = 100 * time.Millisecond
 
-// runSaver stores evidence that no promise takes along, until ctx ends.
+// runSaver saves the changes that no Commit has written, and compacts the pages, until ctx ends.
 func (r *Replica) runSaver(ctx context.Context) error {
 	for {
 		select {
@@ -331,14 +325,14 @@ func (r *Replica) runSaver(ctx context.Context) error {
 	}
 }
 
-// Wake wakes who waits for a change: something else has changed than what the replica holds.
+// Wake triggers [Replica.Changed], to signal a change outside the Board.
 func (r *Replica) Wake() { r.changed.Notify() }
 
-// Changed returns a channel that is closed at the next change of the Board. Take
-// it before reading, so that no change is missed.
+// Changed returns a channel that is closed at the next change of the Board. Call it before reading, so that no change
+// is missed.
 func (r *Replica) Changed() <-chan struct{} { return r.changed.Next() }
 
-// Wait blocks until done, which sees the Board under the lock, returns true.
+// Wait blocks until done returns true or ctx ends. It calls done with the Board locked.
 func (r *Replica) Wait(ctx context.Context, done func(*fastpay.Board) bool) error {
 	for {
 		changed := r.Changed()
@@ -355,9 +349,8 @@ func (r *Replica) Wait(ctx context.Context, done func(*fastpay.Board) bool) erro
 	}
 }
 
-// Advance stores a step of the chain as the peer's own node sees it. What it makes
-// the Board ask of the node is asked beside, by Run: payments that cost nothing
-// hold up no block. seen is when this process first saw the latest block.
+// Advance applies an update from the peer's chain node. seen is when this process first saw the latest block. Run reads
+// the lanes that the update makes necessary in the background, so spam payments cannot delay a block.
 func (r *Replica) Advance(v fastpay.ChainView, seen time.Time) {
 	if err := r.applyChain(v, seen); err != nil {
 		logger.Errorw("evidence was not stored", "error", err)
@@ -374,12 +367,12 @@ func (r *Replica) applyChain(v fastpay.ChainView, seen time.Time) error {
 	r.compareHeads(v.Finalized)
 	err := r.commit(before)
 	if r.board.Version() == before {
-		r.changed.Notify() // a height is news even if it changed no payment
+		r.changed.Notify() // a new block wakes waiters even if it changed no payment
 	}
 	return err
 }
 
-// Tx implements [fastpay.Memory]: what is held need not be verified again.
+// Tx implements [fastpay.Memory], so that stored payments are not verified again.
 func (r *Replica) Tx(id fastpay.ID) (*fastpay.Tx, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -391,9 +384,8 @@ func (r *Replica) GossipPayment(from p2p.PeerID, p fastpay.Payment) error {
 	return r.GossipPayments(from, []fastpay.Payment{p})[0]
 }
 
-// GossipPayments implements [p2p.PaymentsSink]. A payment that came by a stream first is
-// still forwarded once: the neighbours may not have it. One whose time is over is
-// not taken: sync brings it to who wants it.
+// GossipPayments implements [p2p.PaymentsSink]. A payment that first arrived on a stream is still forwarded once,
+// because other peers may not have it. Expired payments are ignored; they remain available by sync.
 func (r *Replica) GossipPayments(_ p2p.PeerID, payments []fastpay.Payment) []error {
 	errs := make([]error, len(payments))
 	err := r.Update(func(b *fastpay.Board) {
@@ -424,7 +416,6 @@ func (r *Replica) GossipPayments(_ p2p.PeerID, payments []fastpay.Payment) []err
 	return errs
 }
 
-// addPayment adds a payment with the QCs of its parents.
 func addPayment(b *fastpay.Board, p fastpay.Payment) error {
 	fresh := false
 	for _, qc := range p.Parents {
@@ -437,16 +428,15 @@ func addPayment(b *fastpay.Board, p fastpay.Payment) error {
 	return err
 }
 
-// AddPayment stores a verified payment with the QCs of its parents. It returns
-// [fastpay.ErrKnown] if all of it is held, [fastpay.ErrBusy] if there is no room.
+// AddPayment stores a verified payment with its parents' QCs. It returns [fastpay.ErrKnown] if nothing is new, and
+// [fastpay.ErrBusy] if the Board is full.
 func (r *Replica) AddPayment(p fastpay.Payment) error {
 	result := error(nil)
 	err := r.Update(func(b *fastpay.Board) { result = addPayment(b, p) })
 	return errors.Join(result, err)
 }
 
-// GossipBatch implements [p2p.Sink]. Payments that it names and that are not
-// known are asked for by sync.
+// GossipBatch implements [p2p.Sink]. It schedules a fetch of the unknown payments in the batch.
 func (r *Replica) GossipBatch(_ p2p.PeerID, batch *fastpay.Batch) error {
 	result, want := error(nil), false
 	err := r.Update(func(b *fastpay.Board) {
@@ -486,7 +476,7 @@ func (r *Replica) GossipEvidence(_ p2p.PeerID, e *fastpay.Evidence) error {
 	return r.persist([]*fastpay.Evidence{e})
 }
 
-// Failed returns why the store failed, or nil.
+// Failed returns the error that made the store fail, or nil.
 func (r *Replica) Failed() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

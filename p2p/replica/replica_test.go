@@ -19,9 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestGossipIsNewOnce: the first time a payment, vote, head or proof comes it is
-// new and forwarded, then it is known. A payment that came by a stream is still
-// forwarded when gossip brings it.
+// A payment, vote, Head or proof is new the first time and known afterwards. A payment that first arrived on a stream
+// is still forwarded when gossip delivers it.
 func TestGossipIsNewOnce(t *testing.T) {
 	w := newWorld(t)
 	r := w.replica(nil)
@@ -52,9 +51,8 @@ func TestGossipIsNewOnce(t *testing.T) {
 	require.ErrorIs(t, r.GossipHead("peer", head(4)), fastpay.ErrKnown, "heights never go back")
 }
 
-// TestStaleGossipIsNotForwarded: a payment whose time is over at the finalized block
-// is neither taken nor forwarded, whatever comes with it and also if a stream brought
-// it before. By sync it is still to be had.
+// A payment that has expired at the finalized block is neither stored nor forwarded, even with new QCs or after it
+// arrived on a stream. Sync still fetches it.
 func TestStaleGossipIsNotForwarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -81,9 +79,8 @@ func TestStaleGossipIsNotForwarded(t *testing.T) {
 	})
 }
 
-// TestHeadsOfAForkRaiseAnAlarm: a member whose node has another block where this
-// peer's has a final one is counted once per height, whichever node was faster. The
-// Head is news like any other.
+// A validator with a different finalized block is counted once per height, whichever chain node was faster. Its Head is
+// still accepted.
 func TestHeadsOfAForkRaiseAnAlarm(t *testing.T) {
 	w, registry := newWorld(t), prometheus.NewRegistry()
 	r := w.replica(func(cfg *replica.Config) { cfg.Registerer = registry })
@@ -103,25 +100,25 @@ func TestHeadsOfAForkRaiseAnAlarm(t *testing.T) {
 	announce(0, 4, 1, 1)
 	final(5)
 	announce(1, 5, 0, 1)
-	alarms(0) // nothing is known of block 4
+	alarms(0) // block 4 is not known here
 	announce(2, 5, 1, 1)
 	alarms(1)
 	announce(2, 5, 1, 2)
 	announce(2, 5, 2, 3)
-	alarms(1) // the same member, the same height
+	alarms(1) // same validator and height
 	announce(3, 5, 1, 1)
 	alarms(2)
 
 	announce(0, 6, 0, 1)
 	announce(1, 6, 1, 1)
 	announce(2, 7, 1, 1)
-	alarms(2) // they are ahead
+	alarms(2) // their chain nodes are ahead
 	final(6)
 	alarms(3)
 	final(6)
 	final(7)
 	alarms(4)
-	announce(3, 6, 1, 1) // it is behind
+	announce(3, 6, 1, 1) // its chain node is behind
 	alarms(5)
 	fork := func(signer int, height uint64) replica.Fork {
 		return replica.Fork{Signer: signer, Height: height, Own: common.Hash{byte(height)}, Theirs: common.Hash{byte(height), 1}}
@@ -131,8 +128,7 @@ func TestHeadsOfAForkRaiseAnAlarm(t *testing.T) {
 	require.Equal(t, []replica.Fork{fork(2, 7), fork(3, 6)}, r.Forks(w.committee.ID()), "its node came back")
 }
 
-// TestEveryChangeWakesWaiters: whoever waits for the Board hears of payments, votes,
-// heads, heights and proofs.
+// Payments, votes, proofs and new blocks all wake the Board's waiters.
 func TestEveryChangeWakesWaiters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -168,8 +164,7 @@ func TestEveryChangeWakesWaiters(t *testing.T) {
 	})
 }
 
-// TestOwnProofsAreTold: evidence that the Replica puts together itself goes to who
-// publishes it, once; evidence that it was given does not.
+// OnEvidence is called once for a proof that the Replica assembles, and not for one that it receives.
 func TestOwnProofsAreTold(t *testing.T) {
 	w := newWorld(t)
 	var published []*fastpay.Evidence
@@ -183,7 +178,7 @@ func TestOwnProofsAreTold(t *testing.T) {
 	require.Len(t, published, 1)
 }
 
-// TestGreetedPeersComeMembersFirst: peers without a hello are not asked.
+// Greeted omits peers without a successful hello.
 func TestGreetedPeersComeMembersFirst(t *testing.T) {
 	w := newWorld(t)
 	n := newFakeNet()
@@ -197,8 +192,8 @@ func TestGreetedPeersComeMembersFirst(t *testing.T) {
 	require.Equal(t, []p2p.PeerID{"member", "mirror"}, ids)
 }
 
-// TestTimelineIsOfThisPeer: when each thing was first seen here, and how long before
-// the next height the QC was there. Seeing it again changes nothing.
+// The timeline records when this peer first saw each step, and the QC's lead over the next block. Repeats change
+// nothing.
 func TestTimelineIsOfThisPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -251,13 +246,12 @@ func TestTimelineIsOfThisPeer(t *testing.T) {
 			{Kind: replica.EventVote, At: at(3), Height: 1, Signer: 1},
 			{Kind: replica.EventVote, At: at(3), Height: 1, Signer: 2},
 			{Kind: replica.EventCertified, At: at(3), Height: 1},
-			{Kind: replica.EventVote, At: at(5), Height: 2, Signer: 3}, // which was seen by then
+			{Kind: replica.EventVote, At: at(5), Height: 2, Signer: 3}, // block 2 had been seen by then
 		}, line.Events)
 	})
 }
 
-// TestTimelineTakesBackWhatABlockTookBack: a payment that a reorganisation threw out
-// of its block was not included, until it is again; what is final stays.
+// A reorganization removes a payment's inclusion from its timeline until the payment is included again.
 func TestTimelineTakesBackWhatABlockTookBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -291,8 +285,7 @@ func TestTimelineTakesBackWhatABlockTookBack(t *testing.T) {
 	})
 }
 
-// TestNoLeadOverABlockThatWasThere: a QC that comes after the payment's own block was
-// not before any block, however long the next one takes.
+// A QC that forms after its payment's block has no lead, however long the next block takes.
 func TestNoLeadOverABlockThatWasThere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -313,8 +306,7 @@ func TestNoLeadOverABlockThatWasThere(t *testing.T) {
 	})
 }
 
-// TestRecordIsOneMoment: a record has what the Board and the timeline have, and its
-// changes come by version.
+// A record is a snapshot of the Board and the timeline, and Since pages through changes by version.
 func TestRecordIsOneMoment(t *testing.T) {
 	w := newWorld(t)
 	r := w.replica(nil)
@@ -357,35 +349,35 @@ func TestRecordIsOneMoment(t *testing.T) {
 	require.Equal(t, uint64(4), change.Finalized.Number)
 }
 
-// lane is what a node says of a lane.
+// lane is a lane's state at the chain node.
 type lane struct {
 	nonce    uint64
 	outcomes map[uint64]*tx76.Outcome
 }
 
-// fakeChain is a node that knows lanes by their account.
+// fakeChain is a chain node with one lane per account.
 type fakeChain struct {
 	mu    sync.Mutex
 	lanes map[common.Address]lane
-	err   error         // of every answer
-	takes time.Duration // each answer
+	err   error         // returned by every call
+	takes time.Duration // duration of each call
 	asked []question
 }
 
-// question is a nonce that was asked for.
+// question is a recorded call of NonceAt.
 type question struct {
 	block uint64
 	owner common.Address
 }
 
-// change lets a test alter the node while it is asked.
+// change calls f with the chain locked.
 func (c *fakeChain) change(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f()
 }
 
-// questions are the ones asked so far.
+// questions returns the calls so far.
 func (c *fakeChain) questions() []question {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -414,15 +406,14 @@ func (c *fakeChain) OutcomeAt(_ context.Context, _ uint64, _ common.Hash, owner 
 	return nil, errors.New("no such outcome")
 }
 
-// view is a chain that has come to a block, long after all payments expired.
+// view returns a finalized block from long after all payments have expired.
 func view(number uint64) fastpay.ChainView {
 	block := fastpay.Block{Number: number, Hash: common.Hash{byte(number)}, Time: 6_000 + number}
 	return fastpay.ChainView{Latest: block, Finalized: block}
 }
 
-// TestDecidedBeforeThisPeerWatched: a payment that the chain executed, or let
-// expire, before this peer came is read at the node, and tried again with the next
-// block if the node fails.
+// A payment that was executed or expired before this peer started is read from the chain node. A failed read is retried
+// at the next block.
 func TestDecidedBeforeThisPeerWatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -453,9 +444,8 @@ func TestDecidedBeforeThisPeerWatched(t *testing.T) {
 	})
 }
 
-// TestSlowLanesHoldUpNoBlock lets the node take a second for each of many lanes that
-// cost nobody anything. Every block is on the Board at once all the same; what is
-// still to be asked is asked at the newest one, the certified payment's lane first.
+// The chain node takes a second for each of many spam lanes. Every block still reaches the Board immediately. The
+// remaining lanes are read at the newest block, starting with the certified payment's lane.
 func TestSlowLanesHoldUpNoBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -472,7 +462,7 @@ func TestSlowLanesHoldUpNoBlock(t *testing.T) {
 			if number == 2 {
 				require.NoError(t, r.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.qc(certified))) }))
 			}
-			time.Sleep(4300 * time.Millisecond) // while a lane is asked about
+			time.Sleep(4300 * time.Millisecond) // ends in the middle of a read
 		}
 		var blocks []uint64
 		owners := make(map[common.Address]bool)
@@ -490,6 +480,6 @@ func TestSlowLanesHoldUpNoBlock(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.Len(t, chain.questions(), 41, "the rest follows without a further block")
 		r.Advance(view(4), time.Now())
-		stop() // also while the node is asked
+		stop() // works during a read too
 	})
 }

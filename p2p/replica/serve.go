@@ -12,11 +12,10 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// cursorSize is the length of a cursor: the run of the peer and a version of its
-// Board.
+// cursorSize is the length of a cursor: Config.Boot and a version of the Board.
 const cursorSize = 16
 
-// Submit answers for a peer that is no validator; see [p2p.Responder].
+// Submit implements [p2p.Responder] for a peer that is not a validator. It rejects every payment.
 func (r *Replica) Submit(_ context.Context, _ p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
 	results := make([]p2p.SubmitResult, len(items))
 	for i, item := range items {
@@ -26,8 +25,7 @@ func (r *Replica) Submit(_ context.Context, _ p2p.PeerID, items []fastpay.Paymen
 	return results
 }
 
-// Sync answers a sync request from the Board; see [p2p.Responder]. It is served
-// from the start, also while a validator may not sign yet.
+// Sync implements [p2p.Responder] from the Board. It works from the start, even while a validator may not sign yet.
 func (r *Replica) Sync(ctx context.Context, _ p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	switch req.Kind {
 	case p2p.SyncSince:
@@ -62,7 +60,7 @@ func (r *Replica) Sync(ctx context.Context, _ p2p.PeerID, req p2p.SyncRequest) (
 	return p2p.SyncResponse{Items: items[:n], More: req.Kind == p2p.SyncLane && (more || n < len(items))}, nil
 }
 
-// page cuts a list at a numeric cursor.
+// page returns the part of a list that starts at a numeric cursor.
 func (r *Replica) page(ids []fastpay.ID, req p2p.SyncRequest) p2p.SyncResponse {
 	from := uint64(0)
 	if len(req.Cursor) == 8 {
@@ -85,7 +83,7 @@ func (r *Replica) page(ids []fastpay.ID, req p2p.SyncRequest) p2p.SyncResponse {
 	}
 }
 
-// version is that of a cursor which this run has given, 0 for any other one.
+// version returns the Board version in a cursor from this run, or 0 for any other cursor.
 func (r *Replica) version(cursor []byte) uint64 {
 	if len(cursor) == cursorSize && [8]byte(cursor[:8]) == r.cfg.Boot {
 		return binary.BigEndian.Uint64(cursor[8:])
@@ -93,12 +91,11 @@ func (r *Replica) version(cursor []byte) uint64 {
 	return 0
 }
 
-// cursorAt is the cursor behind a version of the Board.
 func (r *Replica) cursorAt(version uint64) []byte {
 	return binary.BigEndian.AppendUint64(append([]byte(nil), r.cfg.Boot[:]...), version)
 }
 
-// syncNames names the payments that changed after a cursor, of some accounts or all.
+// syncNames lists the payments that changed after a cursor, for some accounts or for all.
 func (r *Replica) syncNames(req p2p.SyncRequest) p2p.SyncResponse {
 	asked := make(map[common.Address]bool, len(req.Accounts))
 	for _, a := range req.Accounts {
@@ -126,7 +123,6 @@ func (r *Replica) syncNames(req p2p.SyncRequest) p2p.SyncResponse {
 	return resp
 }
 
-// nameOf says how much is held of a payment.
 func nameOf(i fastpay.Item) p2p.SyncName {
 	name := p2p.SyncName{ID: i.ID()}
 	if i.Proved() {
@@ -138,7 +134,7 @@ func nameOf(i fastpay.Item) p2p.SyncName {
 	return name
 }
 
-// syncBuckets names the payments of some buckets that no finalized block has decided.
+// syncBuckets lists the payments in the requested buckets that are not final.
 func (r *Replica) syncBuckets(req p2p.SyncRequest) p2p.SyncResponse {
 	var asked [fastpay.Buckets]bool
 	for _, b := range req.Buckets {
@@ -170,7 +166,7 @@ func (r *Replica) syncBuckets(req p2p.SyncRequest) p2p.SyncResponse {
 	return resp
 }
 
-// syncSince answers what changed after a cursor, waiting for a change if asked.
+// syncSince returns the payments that changed after a cursor. It waits up to req.Wait for a change.
 func (r *Replica) syncSince(ctx context.Context, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	var deadline <-chan time.Time
 	if req.Wait > 0 {
@@ -210,8 +206,7 @@ func (r *Replica) changesSince(req p2p.SyncRequest) (p2p.SyncResponse, <-chan st
 	}, r.changed.Next()
 }
 
-// items collects what the Board holds of payments. Unknown ids are left out, and what may
-// not be told yet.
+// items returns the sync items of payments. It omits unknown ids and drafts.
 func (r *Replica) items(ids []fastpay.ID) []p2p.SyncItem {
 	items := make([]p2p.SyncItem, 0, len(ids))
 	for _, id := range ids {
@@ -229,9 +224,8 @@ func (r *Replica) items(ids []fastpay.ID) []p2p.SyncItem {
 	return items
 }
 
-// ownRefusal is why this validator never votes for a payment, if it told so. What holds
-// only for now is told to who submits. What others refused is theirs to tell: it is
-// nobody's evidence.
+// ownRefusal returns this validator's permanent rejection of a payment, if any. Temporary rejections go only to the
+// submitter. Other validators' rejections are never served, because they are unsigned.
 func (r *Replica) ownRefusal(tx *fastpay.Tx) []fastpay.Reject {
 	c, ok := r.board.Rules().Committee(tx.CommitteeID())
 	if !ok {

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// sync asks a Replica and expects an answer.
+// syncOf sends a sync request to a Replica and requires a response.
 func syncOf(t *testing.T, r *replica.Replica, req p2p.SyncRequest) p2p.SyncResponse {
 	t.Helper()
 	resp, err := r.Sync(t.Context(), "peer", req)
@@ -22,8 +22,7 @@ func syncOf(t *testing.T, r *replica.Replica, req p2p.SyncRequest) p2p.SyncRespo
 	return resp
 }
 
-// TestSincePagesThroughAllChanges follows a cursor: every payment comes once, in
-// the order of its last change, and a later change comes again.
+// Paging returns every payment once, in the order of its last change. A payment that changes later is returned again.
 func TestSincePagesThroughAllChanges(t *testing.T) {
 	w := newWorld(t)
 	r := w.replica(nil)
@@ -55,7 +54,7 @@ func TestSincePagesThroughAllChanges(t *testing.T) {
 	require.Equal(t, fastpay.StageAccepted, resp.Items[0].Stage)
 }
 
-// TestCursorOfAnotherRunStartsOver: versions mean nothing after a restart.
+// Board versions are meaningless after a restart.
 func TestCursorOfAnotherRunStartsOver(t *testing.T) {
 	w := newWorld(t)
 	txs := w.txs(3)
@@ -74,8 +73,7 @@ func TestCursorOfAnotherRunStartsOver(t *testing.T) {
 	require.Empty(t, syncOf(t, before, p2p.SyncRequest{Kind: p2p.SyncSince, Limit: 10, Cursor: ahead}).Items)
 }
 
-// TestWaitingSyncWakesUp: a request that may wait is answered by the first change,
-// by the end of its time, or by the end of its context.
+// A waiting request ends at the first change, at its timeout, or with its context.
 func TestWaitingSyncWakesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -103,8 +101,7 @@ func TestWaitingSyncWakesUp(t *testing.T) {
 	})
 }
 
-// TestLaneIsServedBySlot: from a slot on, in order, at most the limit, and it says
-// whether there is more.
+// A lane is served in order from a slot up to the limit, and More is set if payments remain.
 func TestLaneIsServedBySlot(t *testing.T) {
 	w := newWorld(t)
 	r := w.replica(nil)
@@ -126,7 +123,7 @@ func TestLaneIsServedBySlot(t *testing.T) {
 	require.Empty(t, syncOf(t, r, p2p.SyncRequest{Kind: p2p.SyncLane, Lane: common.Hash{1}, Limit: 3}).Items)
 }
 
-// TestUnknownIDsAreLeftOut: an answer by ids holds what is known of them.
+// A response to SyncIDs has only the known payments.
 func TestUnknownIDsAreLeftOut(t *testing.T) {
 	w := newWorld(t)
 	r := w.replica(nil)
@@ -137,7 +134,7 @@ func TestUnknownIDsAreLeftOut(t *testing.T) {
 	require.False(t, resp.More)
 }
 
-// TestAccountAndBucketArePaged: each payment comes once over the pages.
+// Each payment appears once across the pages.
 func TestAccountAndBucketArePaged(t *testing.T) {
 	w := newWorld(t)
 	r := w.replica(nil)
@@ -174,11 +171,10 @@ func TestAccountAndBucketArePaged(t *testing.T) {
 	require.False(t, beyond.More)
 }
 
-// TestAnswersFitIntoAMessage: items that do not fit are left for the next page, and
-// nothing is lost on the way.
+// Items that do not fit go onto the next page, and none is lost.
 func TestAnswersFitIntoAMessage(t *testing.T) {
-	// A vote in a large batch has a long path: payments with twelve of them fill a
-	// message before they reach the number of items.
+	// A vote in a large batch has a long Merkle path. Payments with twelve such votes fill a message before the item
+	// limit.
 	const n, members = 400, 12
 	w := newWorldOf(t, members)
 	r := w.replica(nil)
@@ -217,8 +213,7 @@ func TestAnswersFitIntoAMessage(t *testing.T) {
 	}
 }
 
-// TestDigestsTellDifferences: equal boards have equal digests; a payment or a QC
-// more changes exactly its bucket.
+// Equal Boards have equal digests. An additional QC changes only its bucket.
 func TestDigestsTellDifferences(t *testing.T) {
 	w := newWorld(t)
 	a, b := w.replica(nil), w.replica(nil)
@@ -239,9 +234,8 @@ func TestDigestsTellDifferences(t *testing.T) {
 	}
 }
 
-// TestOwnRefusalsAreServed: a validator tells what it refused itself, and only until
-// it votes. What other members told it is not its to tell, and a peer without a vote
-// key tells nothing.
+// A validator serves its own permanent rejection until it votes. It does not serve other validators' rejections, and a
+// peer without a vote key serves none.
 func TestOwnRefusalsAreServed(t *testing.T) {
 	w := newWorld(t)
 	tx := w.tx(0, 0, "")
@@ -270,7 +264,7 @@ func TestOwnRefusalsAreServed(t *testing.T) {
 	require.Empty(t, served(mirror), "it is no member")
 }
 
-// TestSubmitsToAMirrorAreRefused: only validators decide.
+// Only validators vote.
 func TestSubmitsToAMirrorAreRefused(t *testing.T) {
 	w := newWorld(t)
 	r := w.replica(nil)

@@ -8,30 +8,29 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// trail is what a [Timeline] is made of, noted with each payment: as small as it can be,
-// since there is one for each payment that is held.
+// stepLog is the compact form of a [Timeline]. It is attached to every payment on the Board, so it is kept small.
 type stepLog struct {
 	steps    []step
-	refusals map[int]refusal // the last one of each member
+	refusals map[int]refusal // each validator's latest rejection
 	stage    fastpay.Stage
-	qc       tick // when the QC formed here; 0 if that is not known, or has not happened
-	next     tick // when the height first moved after that
+	qc       tick // when the QC formed here; 0 if it has not or the time is unknown
+	next     tick // when the first block after the QC was seen
 	height   uint64
 	votes    int
-	position uint64 // in a wallet's list; 0: it is of others, or this is no wallet
+	position uint64 // in the wallet's history; 0 if the payment is not in a history
 
-	certified bool // a QC is held
-	awaiting  bool // the next height after the QC was not seen
-	gossiped  bool // gossip brought it, so that it was forwarded
-	unsaved   bool // it has changed since the past has it
-	archived  bool // the past has its end, which the Board had let go of and does not know again
+	certified bool // the Board holds a QC
+	awaiting  bool // the first block after the QC has not been seen
+	gossiped  bool // it has arrived by gossip and been forwarded
+	unsaved   bool // it has changed since it was written to the history
+	archived  bool // it was evicted and added again; only the history has its final outcome
 }
 
-// tick is a moment in microseconds, counted from 1 at the beginning of this run and down from -1 before
-// it; 0 is one that is not known.
+// tick is a time in microseconds. It counts up from 1 at the start of this run, and down from -1 before that. 0 means
+// unknown.
 type tick int64
 
-// step is an [Event].
+// step is the compact form of an [Event].
 type step struct {
 	at     tick
 	height uint32
@@ -39,7 +38,7 @@ type step struct {
 	kind   stepKind
 }
 
-// stepKind is the place of an [EventKind] in stepKinds.
+// stepKind is the index of an [EventKind] in stepKinds.
 type stepKind uint8
 
 type refusal struct {
@@ -47,17 +46,17 @@ type refusal struct {
 	at tick
 }
 
-// wholeMicros is a moment without what a tick cannot tell, so that times are the same after a restart.
+// wholeMicros truncates t to the resolution of a tick, so that times are the same after a restart.
 func wholeMicros(t time.Time) time.Time {
 	return t.Add(-time.Duration(t.Nanosecond()) % time.Microsecond)
 }
 
-// since is a moment of this run as a tick.
+// tickOf converts a time in this run to a tick.
 func (r *Replica) tickOf(t time.Time) tick {
 	return tick(max(t.Sub(r.started), 0)/time.Microsecond) + 1
 }
 
-// moment is the time of a tick, zero if it is not known.
+// timeOf converts a tick to a time, which is zero if the tick is unknown.
 func (r *Replica) timeOf(t tick) time.Time {
 	switch {
 	case t == 0:
@@ -68,12 +67,12 @@ func (r *Replica) timeOf(t tick) time.Time {
 	return r.started.Add(time.Duration(t) * time.Microsecond)
 }
 
-// earlier is the trail of all payments that an earlier run has finished, until it is asked
-// for.
+// unloaded is the placeholder step log of payments that became final in an earlier run. stepLogOf replaces it on
+// demand.
 var unloaded = new(stepLog)
 
-// trailOf returns a payment's trail: what an earlier run saw as the past has it, and without times if
-// that has nothing. The caller holds mu.
+// stepLogOf returns a payment's step log. Steps from an earlier run come from the history, or have no times if it has
+// no entry. The caller holds mu.
 func (r *Replica) stepLogOf(i fastpay.Item) *stepLog {
 	t, _ := i.Note().(*stepLog)
 	if t != nil && t != unloaded {
@@ -99,7 +98,7 @@ func (r *Replica) stepLogOf(i fastpay.Item) *stepLog {
 
 func kindOf(k EventKind) stepKind { return stepKind(slices.Index(stepKinds, k)) }
 
-// add adds a step, and reports false if it was taken before.
+// add appends a step, or returns false if it is already recorded.
 func (t *stepLog) add(s step) bool {
 	for _, o := range t.steps {
 		if o.kind == s.kind && o.signer == s.signer {
@@ -107,13 +106,13 @@ func (t *stepLog) add(s step) bool {
 		}
 	}
 	if t.steps == nil {
-		t.steps = make([]step, 0, 10) // with the votes of four members
+		t.steps = make([]step, 0, 10) // enough for a payment with four votes
 	}
 	t.steps = append(t.steps, s)
 	return true
 }
 
-// timeline is a trail with its times.
+// timeline expands a step log into a Timeline.
 func (r *Replica) timeline(t *stepLog) Timeline {
 	out := Timeline{Votes: make(map[int]time.Time), QC: r.timeOf(t.qc), HeightAtQC: t.height, NextBlock: r.timeOf(t.next)}
 	for _, s := range t.steps {
@@ -141,13 +140,12 @@ func (r *Replica) timeline(t *stepLog) Timeline {
 	return out
 }
 
-// observe brings a payment's trail up to date with the Board, and wakes who waits for what
-// it has come to.
+// observe updates a payment's step log from the Board, and wakes the waiters for its new stage.
 func (r *Replica) observe(i fastpay.Item, now time.Time) {
 	height, at := r.board.Latest().Number, r.tickOf(now)
 	t, _ := i.Note().(*stepLog)
 	if t == nil && r.history != nil && r.history.has(i.Tx()) {
-		t = unloaded // the Board had let go of it
+		t = unloaded // the Board had evicted it
 	}
 	if t == nil {
 		t = &stepLog{}
@@ -179,7 +177,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		r.metrics.certified(i.ID(), took, r.depth(i))
 	}
 	if block, used := i.Landed(); used && t.qc != 0 && block.Number <= t.height {
-		t.next = 0 // its block was there before the QC
+		t.next = 0 // its block preceded the QC
 		if t.awaiting {
 			t.awaiting = false
 			r.observeLate(t, block.Number)
@@ -191,7 +189,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		return
 	}
 	if stage == fastpay.StageFinalized && t.stage != fastpay.StageIncluded {
-		r.metrics.stages[fastpay.StageIncluded].Inc() // its block was final when it showed
+		r.metrics.stages[fastpay.StageIncluded].Inc() // its block was already final when it was first seen
 	}
 	t.stage = stage
 	r.metrics.stages[stage].Inc()
@@ -204,8 +202,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 	}
 }
 
-// noteRefusal notes a refusal that is another one than the member's last: the same one again
-// is no news.
+// noteRefusal records a rejection unless it repeats the validator's previous one.
 func (t *stepLog) noteRefusal(signer int, r fastpay.Reject, at tick) {
 	if last, known := t.refusals[signer]; known && last.Reject == r {
 		return
@@ -216,28 +213,27 @@ func (t *stepLog) noteRefusal(signer int, r fastpay.Reject, at tick) {
 	t.refusals[signer] = refusal{r, at}
 }
 
-// maxDepthSeen bounds the payments that are counted below a new QC's: the metric's last bound.
+// maxDepthSeen is the highest depth that is measured, just above the metric's last bucket.
 const maxDepthSeen = fastpay.MaxDepth + 1
 
-// depth is on how many certified payments without a block a certified one stands, up to
+// depth returns the number of certified but unexecuted payments that a certified payment depends on, up to
 // maxDepthSeen.
 func (r *Replica) depth(i fastpay.Item) int {
 	if below, alone := i.Below(); alone {
 		return min(below, maxDepthSeen)
 	}
 	if _, complete := r.board.Deadline(i.ID()); !complete {
-		return maxDepthSeen // the walk below would have balances read
+		return maxDepthSeen // the walk below would trigger balance reads
 	}
 	order, whole := r.board.PendingClosureWithin(i.ID(), maxDepthSeen)
 	if !whole {
 		return maxDepthSeen
 	}
-	return max(0, len(order)-1) // the payment is the last
+	return max(0, len(order)-1) // order ends with the payment itself
 }
 
-// observeLate measures by how much a QC came after its payment's block. It says
-// nothing of a payment that this peer came to know only after that block: it was
-// behind, not the quorum.
+// observeLate measures how long after its payment's block a QC formed. It skips a payment that this peer first saw
+// after the block, because then the peer was late, not the quorum.
 func (r *Replica) observeLate(t *stepLog, block uint64) {
 	i, _ := slices.BinarySearchFunc(r.blocks, block, func(b BlockSeen, height uint64) int { return cmp.Compare(b.Block.Number, height) })
 	if i == len(r.blocks) || t.steps[0].at <= 0 || r.blocks[i].Seen.Before(r.timeOf(t.steps[0].at)) {

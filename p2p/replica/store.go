@@ -16,46 +16,43 @@ import (
 
 var logger = log.Logger("allegro/replica")
 
-// ErrStoreFailed means that the disk refused a write or a sync. The store stays
-// failed: what it would say afterwards cannot be relied on.
+// ErrStoreFailed means that a write or a sync failed. The store then stays failed, because its later results would be
+// unreliable.
 var ErrStoreFailed = errors.New("store failed: check the disk, then restart")
 
-// ErrStoreDamaged means that a store lacks what was synced. What this peer has promised may be
-// among it: it must not promise anything else.
+// ErrStoreDamaged means that a store has lost synced data. That may include promises, so the peer must not sign
+// anything else.
 var ErrStoreDamaged = errors.New("store is damaged: it may be missing votes or payments that this peer has signed, so do not use it")
 
 const (
-	// closeTimeout bounds how long a failed store is given to close: Pebble may wait
-	// for a goroutine that the fault has ended.
+	// closeTimeout limits the wait for a failed store to close. Pebble may be waiting for a goroutine that the failure
+	// has ended.
 	closeTimeout = time.Second
-	// Pebble writes what its log holds into tables, beside the commits, and tries again when
-	// that fails. It gets so many attempts with a pause before each: three seconds, in which
-	// room may be made, and in which the log goes on to keep what is committed.
+	// Pebble flushes its log to tables in the background and retries after an error. It gets maxFaults attempts with
+	// faultPause before each. During those three seconds disk space may be freed, and the log still accepts commits.
 	faultPause = 100 * time.Millisecond
 	maxFaults  = 30
 )
 
-// Store is a peer's database: one Pebble with one write-ahead log, so that a
-// synced commit makes everything before it durable too. Safe for concurrent use.
+// Store is a peer's database. It is one Pebble instance with one write-ahead log, so a synced commit also makes all
+// earlier commits durable. It is safe for concurrent use.
 type Store struct {
 	db     *pebble.DB
 	mark   *syncMark
 	failed atomic.Pointer[error]
-	broken chan struct{} // closed once it has failed
-	faults atomic.Int32  // of Pebble's work beside the commits, in a row
+	broken chan struct{} // closed when the store fails
+	faults atomic.Int32  // consecutive background errors
 
-	// turn is held while a write enters Pebble, but not while the disk syncs.
-	// Pebble may panic with its own lock held if its disk has failed: whoever comes
-	// next must find the store failed instead of waiting for that lock.
+	// applyMu is held while Pebble applies a write, but not during the disk sync. After a disk failure Pebble may panic
+	// with its own lock held. The next writer must then see the failed store instead of waiting for that lock.
 	applyMu sync.Mutex
 
-	replica *Replica // the last that opened it, which saves what it holds before the store closes
+	replica *Replica // the last Replica that used the store; Close saves its pending changes
 }
 
-// OpenStore opens or creates the database in dir of a file system: vfs.Default,
-// or one that a test can crash. Folders on the way are made, and made durable: a
-// synced file in a folder that a crash takes away is lost. The error wraps
-// [ErrStoreDamaged] if the store has lost anything that was synced.
+// OpenStore opens or creates the database in dir. fs is vfs.Default, or a file system that a test can crash. Missing
+// directories are created and synced, because a crash could otherwise lose them with their synced files. The error
+// wraps [ErrStoreDamaged] if the store has lost synced data.
 func OpenStore(dir string, fs vfs.FS) (*Store, error) {
 	s := &Store{broken: make(chan struct{})}
 	if err := s.open(dir, fs); err != nil {
@@ -64,7 +61,7 @@ func OpenStore(dir string, fs vfs.FS) (*Store, error) {
 	return s, nil
 }
 
-// named says of an error of Pebble's that the store is damaged, if that is why.
+// wrapCorruption wraps Pebble's corruption errors in ErrStoreDamaged.
 func wrapCorruption(err error) error {
 	if pebble.IsCorruptionError(err) {
 		return fmt.Errorf("%w (%w)", ErrStoreDamaged, err)
@@ -96,7 +93,6 @@ func (s *Store) open(dir string, fs vfs.FS) (err error) {
 	return nil
 }
 
-// openDatabase opens the database itself.
 func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 	older := false
 	db, err := pebble.Open(dir, &pebble.Options{
@@ -104,25 +100,25 @@ func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 		Logger: fatalLogger{s},
 		EventListener: &pebble.EventListener{
 			BackgroundError: s.onBackgroundError,
-			DataCorruption:  func(info pebble.DataCorruptionInfo) { s.fail(info.Details) }, // whoever reads gets an error
+			DataCorruption:  func(info pebble.DataCorruptionInfo) { s.fail(info.Details) }, // the reader also gets an error
 			FlushEnd:        func(info pebble.FlushInfo) { s.onBackgroundDone(info.Err) },
 			CompactionEnd:   func(info pebble.CompactionInfo) { s.onBackgroundDone(info.Err) },
 			FormatUpgrade:   func(pebble.FormatMajorVersion) { older = true },
 		},
-		// From this format on the log says how far it was synced, which tells damage in it
-		// from an end that a crash has torn.
+		// With this format the log records how far it was synced, which distinguishes damage from a torn write at the
+		// end.
 		FormatMajorVersion: pebble.FormatWALSyncChunks,
-		// A payment is about 1 KB: 16 MiB hold a burst without a stall, and a
-		// restart replays them in well under a second.
+		// A payment is about 1 KB, so 16 MiB hold a burst without a stall. A restart replays them in well under a
+		// second.
 		MemTableSize: 16 << 20,
 	})
 	if err == nil && older {
-		err = db.Flush() // the log was begun before the format was raised
+		err = db.Flush() // the current log was started in the older format
 	}
 	return db, err
 }
 
-// complete refuses a database that lacks what was synced. Pebble numbers all changes.
+// checkComplete returns an error if the database's sequence number is behind the sync marker.
 func (s *Store) checkComplete(db *pebble.DB) error {
 	b := db.NewBatch()
 	if err := errors.Join(b.LogData(nil, nil), db.Apply(b, pebble.NoSync)); err != nil {
@@ -134,7 +130,7 @@ func (s *Store) checkComplete(db *pebble.DB) error {
 	return b.Close()
 }
 
-// makeFolder makes a folder and those above it, and syncs each entry.
+// makeDir creates a directory and its parents, and syncs each new entry.
 func makeDir(fs vfs.FS, dir string) error {
 	if _, err := fs.Stat(dir); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err
@@ -151,7 +147,6 @@ func makeDir(fs vfs.FS, dir string) error {
 	return syncDir(fs, parent)
 }
 
-// syncFolder makes a folder's entries durable.
 func syncDir(fs vfs.FS, dir string) error {
 	f, err := fs.OpenDir(dir)
 	if err != nil {
@@ -160,8 +155,8 @@ func syncDir(fs vfs.FS, dir string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// Close flushes and closes the database. It returns why the store failed if it
-// has; what can still be closed then is.
+// Close flushes and closes the database. If the store has failed, Close releases as much as it can and returns that
+// error.
 func (s *Store) Close() error {
 	var unsaved error
 	if s.replica != nil {
@@ -186,7 +181,7 @@ func (s *Store) Close() error {
 	return errors.Join(s.Failed(), s.mark.close())
 }
 
-// Failed returns why the store failed, or nil.
+// Failed returns the error that made the store fail, or nil.
 func (s *Store) Failed() error {
 	if err := s.failed.Load(); err != nil {
 		return *err
@@ -194,7 +189,7 @@ func (s *Store) Failed() error {
 	return nil
 }
 
-// Broken is closed once the store has failed.
+// Broken returns a channel that is closed when the store fails.
 func (s *Store) Broken() <-chan struct{} { return s.broken }
 
 // Write is a set of changes that become visible and durable together.
@@ -202,7 +197,7 @@ type Write struct {
 	batch *pebble.Batch
 }
 
-// NewWrite returns an empty set of changes. End it with [Store.Commit].
+// NewWrite returns an empty set of changes. Finish it with [Store.Commit].
 func (s *Store) NewWrite() *Write { return &Write{s.db.NewBatch()} }
 
 // Set stores a value.
@@ -211,14 +206,14 @@ func (w *Write) Set(key, value []byte) error { return w.batch.Set(key, value, ni
 // Delete removes a key.
 func (w *Write) Delete(key []byte) error { return w.batch.Delete(key, nil) }
 
-// DeleteRange removes the keys from one on and below another one.
+// DeleteRange removes the keys in [from, below).
 func (w *Write) DeleteRange(from, below []byte) error { return w.batch.DeleteRange(from, below, nil) }
 
-// Empty reports whether nothing was changed.
+// Empty reports whether w has no changes.
 func (w *Write) Empty() bool { return w.batch.Empty() }
 
-// Commit applies the changes. With sync it returns once they, and all earlier
-// commits, are on disk. An error is final for the store.
+// Commit applies the changes. With sync it waits until they and all earlier commits are on disk. An error fails the
+// store permanently.
 func (s *Store) Commit(w *Write, sync bool) error {
 	if err := s.apply(w, sync); err != nil {
 		return err
@@ -226,7 +221,7 @@ func (s *Store) Commit(w *Write, sync bool) error {
 	return s.await(w, sync)
 }
 
-// await returns once what was applied with sync is on disk.
+// await completes an applied write. With sync it waits until the write is on disk.
 func (s *Store) await(w *Write, sync bool) error {
 	if sync {
 		if err := w.batch.SyncWait(); err != nil {
@@ -234,7 +229,7 @@ func (s *Store) await(w *Write, sync bool) error {
 		}
 	}
 	if err := s.Failed(); err != nil {
-		return err // Pebble was not told: see logFS
+		return err // logFS hid the error from Pebble
 	}
 	if sync {
 		s.mark.advance(uint64(w.batch.SeqNum()) + uint64(w.batch.Count()))
@@ -251,7 +246,7 @@ func (s *Store) apply(w *Write, sync bool) error {
 	}
 	err := s.runOrFail(func() error {
 		if sync {
-			// Pebble syncs nothing for an empty batch, and earlier commits wait for this one.
+			// Pebble does not sync an empty batch, but earlier commits depend on this sync.
 			if w.batch.Empty() {
 				if err := w.batch.LogData(nil, nil); err != nil {
 					return err
@@ -268,8 +263,8 @@ func (s *Store) apply(w *Write, sync bool) error {
 	return nil
 }
 
-// attempt is guarded for who cannot wait if the store fails meanwhile: Pebble holds up writes
-// for as long as it cannot make room in memory.
+// runOrFail runs f with [guarded], but returns early if the store fails. Pebble blocks writes for as long as it cannot
+// flush its memory tables.
 func (s *Store) runOrFail(f func() error) error {
 	select {
 	case err := <-guarded(f):
@@ -279,8 +274,8 @@ func (s *Store) runOrFail(f func() error) error {
 	}
 }
 
-// guarded runs f in a goroutine of its own, which Pebble may end, by a panic or
-// through its logger, and tells how that went.
+// guarded runs f in its own goroutine and sends the result on the returned channel. Pebble may end that goroutine with
+// a panic or through its logger.
 func guarded(f func() error) <-chan error {
 	done := make(chan error, 1)
 	go func() {
@@ -306,8 +301,8 @@ func (s *Store) fail(err error) {
 	}
 }
 
-// fault hears from Pebble that its work beside the commits has failed. It would try for ever, and
-// at once where a file is damaged.
+// onBackgroundError handles a failed flush or compaction. Pebble itself would retry forever, and without a pause if a
+// file is corrupt.
 func (s *Store) onBackgroundError(err error) {
 	if pebble.IsCorruptionError(err) {
 		s.fail(err)
@@ -321,15 +316,14 @@ func (s *Store) onBackgroundError(err error) {
 	}
 }
 
-// worked hears how such work has ended.
+// onBackgroundDone resets the error count after a successful flush or compaction.
 func (s *Store) onBackgroundDone(err error) {
 	if err == nil {
 		s.faults.Store(0)
 	}
 }
 
-// Put stores values by key, all or none, and removes the keys whose value is nil. With sync it returns as
-// [Store.Commit] does.
+// Put atomically stores the values and deletes the keys whose value is nil. sync is as for [Store.Commit].
 func (s *Store) Put(values map[string][]byte, sync bool) error {
 	w := s.NewWrite()
 	for key, value := range values {
@@ -360,17 +354,15 @@ func (s *Store) Get(key []byte) ([]byte, error) {
 	return append([]byte{}, value...), nil
 }
 
-// Each calls visit with all keys that start with prefix, in order. The slices
-// are valid during the call only.
+// Each calls visit for every key with the prefix, in order. The slices are valid only during the call.
 func (s *Store) Each(prefix []byte, visit func(key, value []byte) error) error {
 	upper := append([]byte(nil), prefix...)
 	upper[len(upper)-1]++ // prefixes end in a byte below 0xff
 	return s.Range(prefix, upper, false, func(key, value []byte) (bool, error) { return true, visit(key, value) })
 }
 
-// Range calls visit with the keys from lower on and below upper, the last one first
-// if backwards is set, until it wants no more. The slices are valid during the call
-// only.
+// Range calls visit for the keys in [lower, upper) until it returns false. The order is descending if backwards is set.
+// The slices are valid only during the call.
 func (s *Store) Range(lower, upper []byte, backwards bool, visit func(key, value []byte) (more bool, err error)) (err error) {
 	if err := s.Failed(); err != nil {
 		return err
@@ -380,7 +372,7 @@ func (s *Store) Range(lower, upper []byte, backwards bool, visit func(key, value
 		return fmt.Errorf("reading store: %w", wrapCorruption(err))
 	}
 	defer func() {
-		if cerr := it.Close(); err == nil && cerr != nil { // it is what ended the loop
+		if cerr := it.Close(); err == nil && cerr != nil { // this error ended the loop
 			err = fmt.Errorf("reading store: %w", wrapCorruption(cerr))
 		}
 	}()
@@ -396,8 +388,8 @@ func (s *Store) Range(lower, upper []byte, backwards bool, visit func(key, value
 	return nil
 }
 
-// fatalLogger hears from Pebble when it cannot go on. The process must stay
-// answerable, so the store fails and the goroutine that met the fault ends.
+// fatalLogger handles Pebble's fatal errors. The process must stay responsive, so it fails the store and ends only the
+// calling goroutine.
 type fatalLogger struct{ store *Store }
 
 func (fatalLogger) Infof(string, ...any) {}

@@ -30,7 +30,7 @@ func fill(t *testing.T, store *replica.Store) (kept int) {
 	}
 }
 
-// requireKept requires that a store has so many values of fill's. It may have the next one too.
+// requireKept requires that a store has kept values from fill, or one more.
 func requireKept(t *testing.T, store *replica.Store, kept int) {
 	t.Helper()
 	found := 0
@@ -38,8 +38,8 @@ func requireKept(t *testing.T, store *replica.Store, kept int) {
 	require.Contains(t, []int{kept, kept + 1}, found)
 }
 
-// TestFullDiskFailsTheStore: what the log holds can be written nowhere. Whoever writes is told,
-// Close returns, a start on the full disk too, and once there is room nothing is missing.
+// Pebble cannot flush its log. Writers get an error, and neither Close nor a restart on the full disk hangs. Once space
+// is available, no data is missing.
 func TestFullDiskFailsTheStore(t *testing.T) {
 	t.Parallel()
 	w, disk, fs := newWorld(t), full(), vfs.NewCrashableMem()
@@ -59,8 +59,7 @@ func TestFullDiskFailsTheStore(t *testing.T) {
 	require.NoError(t, store.Close())
 }
 
-// TestFullRealDisk does the same on a small disk of the kernel's, which only this test sees. It
-// requires mount namespaces.
+// This repeats the previous test on a small tmpfs that only this test sees. It requires mount namespaces.
 func TestFullRealDisk(t *testing.T) {
 	if dir := os.Getenv("ALLEGRO_TEST_FULL_DISK"); dir != "" {
 		store, err := replica.OpenStore(filepath.Join(dir, "data"), vfs.Default)

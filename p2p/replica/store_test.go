@@ -22,8 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestStoreGivesBackTheSameBoard: what a Replica verified is there after a restart,
-// with votes, QCs, stages and evidence, and what was evicted is not.
+// Votes, QCs, stages and proofs survive a restart, and evicted payments do not return.
 func TestStoreGivesBackTheSameBoard(t *testing.T) {
 	w := newWorld(t)
 	fs := vfs.NewMem()
@@ -35,7 +34,7 @@ func TestStoreGivesBackTheSameBoard(t *testing.T) {
 	}
 	r, store := open()
 	txs := w.txs(12)
-	add(t, r, txs...) // the first four have to go
+	add(t, r, txs...) // evicts the first four
 	require.NoError(t, r.GossipBatch("peer", w.batch(1, txs[5].ID(), txs[6].ID())))
 	require.NoError(t, r.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.qc(txs[7]))) }))
 	add(t, r, w.tx(8, 0, "again"))
@@ -51,7 +50,7 @@ func TestStoreGivesBackTheSameBoard(t *testing.T) {
 	require.Less(t, got.n, 12)
 }
 
-// summary is what a Replica knows of some payments.
+// summary is a Replica's state for some payments.
 type summary struct {
 	digests  [fastpay.Buckets]fastpay.ID
 	stages   []fastpay.Stage
@@ -74,8 +73,7 @@ func summarize(r *replica.Replica, txs []*fastpay.Tx) (s summary) {
 	return s
 }
 
-// TestStoreSkipsWhatNoLongerVerifies: a network file that takes fewer payments must
-// not keep a peer from starting.
+// A stricter network file must not prevent a peer from starting.
 func TestStoreSkipsWhatNoLongerVerifies(t *testing.T) {
 	w := newWorld(t)
 	fs := vfs.NewMem()
@@ -99,8 +97,7 @@ func TestStoreSkipsWhatNoLongerVerifies(t *testing.T) {
 	r.Read(func(b *fastpay.Board) { require.Zero(t, b.Len()) })
 }
 
-// TestSyncedCommitKeepsEverythingBeforeIt takes the power at random moments: a write
-// that was committed with a sync is there, and with it every earlier one.
+// After a power cut at a random point, every synced write and all earlier writes are present.
 func TestSyncedCommitKeepsEverythingBeforeIt(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 20 {
@@ -132,8 +129,7 @@ func TestSyncedCommitKeepsEverythingBeforeIt(t *testing.T) {
 	}
 }
 
-// TestSyncWithoutChangesKeepsWhatCameBefore: whoever has nothing to add, since another one
-// has written it already, still waits until it is on disk.
+// An empty synced commit still waits until earlier writes are on disk.
 func TestSyncWithoutChangesKeepsWhatCameBefore(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	w := newWorld(t)
@@ -147,12 +143,12 @@ func TestSyncWithoutChangesKeepsWhatCameBefore(t *testing.T) {
 	require.NoError(t, errors.Join(store.Close(), left.Close()))
 }
 
-// brokenDisk fails writes to files of a kind on command.
+// brokenDisk fails operations on files with a suffix while broken is set.
 type brokenDisk struct {
 	broken atomic.Bool
 	suffix string
 	kinds  []errorfs.OpKind
-	with   error // nil: errorfs.ErrInjected
+	with   error // defaults to errorfs.ErrInjected
 }
 
 func (d *brokenDisk) MaybeError(op errorfs.Op) error {
@@ -169,9 +165,8 @@ func (d *brokenDisk) MaybeError(op errorfs.Op) error {
 
 func (d *brokenDisk) String() string { return "broken" }
 
-// TestBrokenDiskFailsTheStoreForGood: whatever way the disk fails, and whoever
-// writes at that moment, every writer gets ErrStoreFailed, none hangs, the process
-// lives, and nothing is written or read any more.
+// However the disk fails, every concurrent writer gets ErrStoreFailed, none hangs, and the process survives. All later
+// reads and writes fail.
 func TestBrokenDiskFailsTheStoreForGood(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
@@ -219,8 +214,7 @@ func TestBrokenDiskFailsTheStoreForGood(t *testing.T) {
 	}
 }
 
-// TestReplicaOutlivesItsStore: with a failed store a Replica goes on in memory,
-// says so to who writes, and serves what it knows.
+// After its store fails, a Replica continues in memory, returns the error to writers, and still serves sync.
 func TestReplicaOutlivesItsStore(t *testing.T) {
 	w := newWorld(t)
 	disk := &brokenDisk{suffix: ".log", kinds: []errorfs.OpKind{errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo}}
@@ -238,8 +232,7 @@ func TestReplicaOutlivesItsStore(t *testing.T) {
 	require.ErrorIs(t, store.Close(), replica.ErrStoreFailed)
 }
 
-// TestDamagedStoreDoesNotStart: a record that cannot be read is no record of
-// nothing.
+// An undecodable record is an error, and is not treated as absent.
 func TestDamagedStoreDoesNotStart(t *testing.T) {
 	w := newWorld(t)
 	store := w.store(vfs.NewMem())
@@ -252,19 +245,19 @@ func TestDamagedStoreDoesNotStart(t *testing.T) {
 	require.False(t, errors.Is(err, replica.ErrStoreFailed))
 }
 
-// full is a disk without room for another file: the logs that there are can be written anew.
+// full returns a disk without space for a new table. Existing logs can still be written.
 func full() *brokenDisk {
 	return &brokenDisk{suffix: ".sst", kinds: []errorfs.OpKind{errorfs.OpCreate}, with: syscall.ENOSPC}
 }
 
-// TestStoreWaitsForRoom: a disk that is full for a moment fails nothing.
+// A briefly full disk does not fail the store.
 func TestStoreWaitsForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := full()
 		store := newWorld(t).store(errorfs.Wrap(vfs.NewMem(), disk))
 		disk.broken.Store(true)
 		time.AfterFunc(time.Second, func() { disk.broken.Store(false) })
-		for i := range 100 { // more than Pebble takes before it has written any
+		for i := range 100 { // more than Pebble buffers without a flush
 			require.NoError(t, store.Put(map[string][]byte{fmt.Sprint(i): make([]byte, 512<<10)}, true))
 		}
 		require.NoError(t, store.Close())

@@ -12,30 +12,28 @@ import (
 )
 
 const (
-	// markFile is the mark's file, beside those of the database.
+	// markFile is the name of the marker's file in the database directory.
 	markFile = "synced"
-	// markDelay bounds how old the mark is that a power cut leaves.
+	// markDelay limits how far the marker can lag after a power cut.
 	markDelay = time.Second
 )
 
-// mark says in a file of its own how far the database was synced. Pebble takes a damaged end
-// of its newest log for one that a crash has torn, and drops it in silence: a database that
-// does not come up to its mark has lost what was promised.
+// syncMark records in a separate file how far the database has been synced. Pebble treats a damaged end of its newest
+// log as a torn write and silently drops it. A database that ends before its marker has therefore lost promises.
 //
-// The file is written after each sync, and itself synced within markDelay. So no commit waits
-// for two syncs, and the mark is never ahead of the log.
+// The file is written after each database sync, and is itself synced within markDelay. So no commit waits for two
+// syncs, and the marker is never ahead of the log.
 type syncMark struct {
 	file vfs.File
 	fail func(error)
 
-	mu      sync.Mutex // guards what follows
-	at      uint64     // number of the first change that may not be synced
+	mu      sync.Mutex // guards the fields below
+	at      uint64     // sequence number of the first change that may not be synced
 	timer   *time.Timer
-	syncing sync.WaitGroup // until the timer's sync has ended
+	syncing sync.WaitGroup // waits for the timer's sync
 }
 
-// openMark opens the mark in dir, or makes one that says nothing. fail hears if it cannot be
-// written later.
+// openMark opens the marker in dir, or creates an empty one. Later write errors are passed to fail.
 func openMark(dir string, fs vfs.FS, fail func(error)) (*syncMark, error) {
 	path := fs.PathJoin(dir, markFile)
 	file, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
@@ -56,7 +54,7 @@ func openMark(dir string, fs vfs.FS, fail func(error)) (*syncMark, error) {
 	return m, nil
 }
 
-// move notes that all changes before a number are synced.
+// advance records that all changes before a sequence number are synced.
 func (m *syncMark) advance(to uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -75,7 +73,6 @@ func (m *syncMark) advance(to uint64) {
 	}
 }
 
-// sync makes the mark durable.
 func (m *syncMark) sync() {
 	defer m.syncing.Done()
 	m.mu.Lock()
@@ -86,7 +83,7 @@ func (m *syncMark) sync() {
 	}
 }
 
-// close makes the mark durable and closes it. It is not moved any more.
+// close syncs and closes the marker. It must not be advanced afterwards.
 func (m *syncMark) close() error {
 	m.mu.Lock()
 	if m.timer != nil && m.timer.Stop() {

@@ -8,41 +8,41 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// Timeline is when one peer learned each thing of a payment, on that peer's clock. Zero times have
-// not happened here, or are not known: a wallet alone keeps those of an earlier run itself.
+// Timeline records when one peer observed each step of a payment, by its own clock. A zero time means that the step has
+// not happened here or its time is unknown. Only wallets keep times across restarts.
 type Timeline struct {
 	FirstSeen time.Time
-	Votes     map[int]time.Time // by signer index; those of an earlier run are zero
-	// Refused is since when each member has given its last refusal, by signer index: the
-	// same one again is no news. None is kept from an earlier run.
+	Votes     map[int]time.Time // by signer index; zero if the time is unknown
+	// Refused holds when each validator first sent its latest rejection, by signer index. Repeating a rejection does
+	// not update it. It is not kept across restarts.
 	Refused map[int]time.Time
 	QC      time.Time
-	// HeightAtQC is the height this peer's node had shown when the QC formed: the QC was there before
-	// the payment's block if that is a higher one.
+	// HeightAtQC is the latest height at this peer's chain node when the QC formed. The QC preceded the payment's block
+	// if that block is higher.
 	HeightAtQC uint64
-	// NextBlock is when the next height was seen, which is always later; zero if the payment was in a
-	// block by then.
+	// NextBlock is when the first block after the QC was seen. It is zero if the payment was already in a block when
+	// the QC formed.
 	NextBlock time.Time
 	Queued    time.Time
 	Included  time.Time
 	Finalized time.Time
-	// Events are the steps of the payment's way in the order in which this peer
-	// learned of them: each once, and none that a reorganisation took back.
+	// Events lists the payment's steps in the order in which this peer observed them. Each occurs once, and steps that
+	// a reorganization has reverted are removed.
 	Events []Event
 }
 
-// Event is one step of a payment's way, as one peer learned of it.
+// Event is one step of a payment as one peer observed it.
 type Event struct {
 	Kind   EventKind
-	At     time.Time // zero: not known
-	Height uint64    // that the peer's node had shown by then; 0 if At is zero
-	Signer int       // whose vote it is, of EventVote
+	At     time.Time // zero if unknown
+	Height uint64    // latest height at the peer's chain node at that time; 0 if At is zero
+	Signer int       // the voter's index, for EventVote
 }
 
-// EventKind is what a step is.
+// EventKind is the type of an [Event].
 type EventKind string
 
-// The kinds of steps. Where a payment ends, its kind is that of the stage.
+// The kinds of events. The kind for a terminal stage is the stage's name in lower case.
 const (
 	EventFirstSeen  EventKind = "first_seen"
 	EventVote       EventKind = "vote"
@@ -56,13 +56,13 @@ const (
 	EventConflicted EventKind = "conflicted"
 )
 
-// stepKinds are all of them; a [stepKind] is a place here.
+// stepKinds lists all kinds. A [stepKind] is an index into it, and is stored in wallets' histories.
 var stepKinds = []EventKind{
 	EventFirstSeen, EventVote, EventCertified, EventQueued, EventIncluded, EventFinalized,
 	EventRejected, EventExpired, EventFailed, EventConflicted,
 }
 
-// entered are the steps that a stage stands for, beside those that evidence does.
+// stageEvents lists the events that each stage implies, other than votes and the QC.
 var stageEvents = map[fastpay.Stage][]EventKind{
 	fastpay.StageQueuedOnchain: {EventQueued},
 	fastpay.StageIncluded:      {EventIncluded},
@@ -73,8 +73,8 @@ var stageEvents = map[fastpay.Stage][]EventKind{
 	fastpay.StageConflicted:    {EventConflicted},
 }
 
-// Holds reports whether a step that was taken is still one of a payment in a stage:
-// blocks that are not final can be taken back, and refusals withdrawn.
+// Holds reports whether an earlier event still applies to a payment in the given stage. Blocks that are not final can
+// be reverted, and rejections can be withdrawn.
 func (k EventKind) Holds(stage fastpay.Stage) bool {
 	switch k {
 	case EventFirstSeen, EventVote, EventCertified, EventQueued:
@@ -83,8 +83,8 @@ func (k EventKind) Holds(stage fastpay.Stage) bool {
 	return slices.Contains(stageEvents[stage], k)
 }
 
-// Lead is the time from the QC to the next height. It is known only after that
-// height was seen, and only if the QC formed here before a block had the payment.
+// Lead returns the time from the QC to the next block. It is known only after that block was seen, and only if the QC
+// formed here before the payment was in a block.
 func (t Timeline) Lead() (time.Duration, bool) {
 	if t.QC.IsZero() || t.NextBlock.IsZero() {
 		return 0, false
@@ -92,16 +92,16 @@ func (t Timeline) Lead() (time.Duration, bool) {
 	return t.NextBlock.Sub(t.QC), true
 }
 
-// BlockSeen is a height with the moment this peer first saw it.
+// BlockSeen is a block with the time at which this peer first saw it.
 type BlockSeen struct {
 	Block fastpay.Block
 	Seen  time.Time
 }
 
-// maxBlocksSeen bounds the memory of heights: an hour and a half at 5 s.
+// maxBlocksSeen limits the remembered blocks to an hour and a half at 5 s per block.
 const maxBlocksSeen = 1024
 
-// Timeline returns what is known of a payment's way.
+// Timeline returns the timeline of a payment on the Board.
 func (r *Replica) Timeline(id fastpay.ID) (Timeline, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -112,21 +112,21 @@ func (r *Replica) Timeline(id fastpay.ID) (Timeline, bool) {
 	return r.timeline(r.stepLogOf(item)), true
 }
 
-// BlocksSeen returns the last heights seen, ascending.
+// BlocksSeen returns the recently seen blocks in ascending order.
 func (r *Replica) BlocksSeen() []BlockSeen {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]BlockSeen(nil), r.blocks...)
 }
 
-// NewestBlocks returns the last heights seen, ascending, so many at most.
+// NewestBlocks returns up to max of the latest seen blocks, in ascending order.
 func (r *Replica) NewestBlocks(max int) []BlockSeen {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.blocks[len(r.blocks)-min(max, len(r.blocks)):])
 }
 
-// BlocksAfter returns the last heights seen above one, ascending.
+// BlocksAfter returns the recently seen blocks above a height, in ascending order.
 func (r *Replica) BlocksAfter(height uint64) []BlockSeen {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -134,8 +134,8 @@ func (r *Replica) BlocksAfter(height uint64) []BlockSeen {
 	return slices.Clone(r.blocks[from:])
 }
 
-// observeBlock notes a new height. seen is when this process first saw it: what the block did was read
-// after that, and QCs that formed meanwhile came after it.
+// observeBlock records a new block. seen is when this process first saw it. The block's effects were read after that,
+// and QCs that formed in the meantime count as later than the block.
 func (r *Replica) observeBlock(b fastpay.Block, seen time.Time) {
 	if n := len(r.blocks); n > 0 && r.blocks[n-1].Block.Number >= b.Number {
 		return

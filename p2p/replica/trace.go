@@ -9,9 +9,8 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 )
 
-// step adds a step to a payment's trail, and tells the log and the trace of it:
-// all that one peer sees of a payment is found by its id. It reports false if the step was
-// taken before.
+// step adds a step to a payment's step log, and reports it to the log and the tracer under the payment's id. It returns
+// false if the step was already recorded.
 func (r *Replica) step(i fastpay.Item, t *stepLog, s step) bool {
 	if !t.add(s) {
 		return false
@@ -23,15 +22,15 @@ func (r *Replica) step(i fastpay.Item, t *stepLog, s step) bool {
 			logger.Debugw("payment", "tx", i.ID(), "step", kind, "height", s.height)
 		}
 	}
-	if r.cfg.Tracer.On() && stepKinds[s.kind] != EventVote { // the QC's span has the votes
+	if r.cfg.Tracer.On() && stepKinds[s.kind] != EventVote { // the QC's span includes the votes
 		line := r.timeline(t)
 		r.cfg.Tracer.Record(i.ID(), line.span(Event{Kind: stepKinds[s.kind], At: r.timeOf(s.at), Height: uint64(s.height), Signer: int(s.signer)}))
 	}
 	return true
 }
 
-// span is the way of a payment to a step: to its QC since this peer first saw it, to
-// the chain since its QC, to finality since its block.
+// span returns the tracing span that ends with an event. Certification starts when the payment was first seen,
+// inclusion starts at the QC, and finalization starts at inclusion.
 func (t *Timeline) span(e Event) tracing.Span {
 	s := tracing.Span{
 		Name: "payment." + string(e.Kind), Start: t.FirstSeen, End: e.At,
@@ -49,14 +48,14 @@ func (t *Timeline) span(e Event) tracing.Span {
 	case EventFinalized:
 		s.Start = firstOf(t.Included, t.QC, t.FirstSeen)
 	}
-	// Where a payment ends, the kind is that of its stage.
+	// The kind for a terminal stage is the stage's name in lower case.
 	if fastpay.Stage(strings.ToUpper(string(e.Kind))).BadEnd() {
 		s.Failed = "the payment ended without effect"
 	}
 	return s
 }
 
-// firstOf returns the first moment that this run of the peer knows, else none.
+// firstOf returns the first non-zero time, or zero.
 func firstOf(times ...time.Time) time.Time {
 	for _, m := range times {
 		if !m.IsZero() {

@@ -7,14 +7,13 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// waiter waits for one payment. Thousands of payments are waited for at once: each change
-// wakes those alone whom it is for.
+// waiter waits for one payment. There can be thousands, so a change wakes only the waiters of the changed payment.
 type waiter struct {
 	done  func(fastpay.Stage) bool
-	stage chan fastpay.Stage // holds one
+	stage chan fastpay.Stage // capacity 1
 }
 
-// Await blocks until a payment has come to a stage that done takes, and returns it.
+// Await blocks until done accepts a payment's stage or ctx ends, and returns the stage.
 func (r *Replica) Await(ctx context.Context, id fastpay.ID, done func(fastpay.Stage) bool) (fastpay.Stage, error) {
 	w := &waiter{done, make(chan fastpay.Stage, 1)}
 	r.mu.Lock()
@@ -39,7 +38,7 @@ func (r *Replica) Await(ctx context.Context, id fastpay.ID, done func(fastpay.St
 	return r.board.Stage(id), ctx.Err()
 }
 
-// tellWaiters wakes those for whom a payment has come far enough. The caller holds mu.
+// notifyWaiters wakes the waiters that accept a payment's new stage. The caller holds mu.
 func (r *Replica) notifyWaiters(id fastpay.ID, stage fastpay.Stage) {
 	left := slices.DeleteFunc(r.waiters[id], func(w *waiter) bool {
 		if !w.done(stage) {

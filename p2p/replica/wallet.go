@@ -8,16 +8,16 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Wallet is the [p2p.NewsSink] of a peer that holds the payments of its own accounts, and
-// what those stand on as far as it needs that. Full peers tell it of them.
+// Wallet is the [p2p.NewsSink] of a peer that holds only the payments of its own accounts and the dependencies that it
+// needs. Full peers push those payments to it.
 type Wallet struct{ *Replica }
 
-// Watch adds accounts to those that a wallet holds payments of, and keeps them for good if it has a
-// store. It must be told to the node too, and afterwards: see [p2p.Node.Follow].
+// Watch adds accounts to a wallet. With a store, their payments are kept permanently. Afterwards, pass the same
+// accounts to [p2p.Node.Follow].
 func (r *Replica) Watch(accounts ...common.Address) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.accounts = append(r.accounts, accounts...) // who reads it reads as far as it was
+	r.accounts = append(r.accounts, accounts...) // append-only, so the slices that watched has returned stay valid
 	if r.cfg.Store == nil {
 		return
 	}
@@ -30,7 +30,7 @@ func (r *Replica) Watch(accounts ...common.Address) {
 	}
 }
 
-// watched are the accounts of a wallet; there are none at a full peer.
+// watched returns a wallet's accounts, or none for a full peer.
 func (r *Replica) watched() []common.Address {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -41,7 +41,7 @@ func (r *Replica) watched() []common.Address {
 func (w Wallet) News(from p2p.PeerInfo, news p2p.News) {
 	err := w.Update(func(b *fastpay.Board) {
 		for _, tx := range news.Payments {
-			_ = b.AddTx(tx) // known, or there is no room for what has no quorum
+			_ = b.AddTx(tx) // already known, or the Board is too full for an uncertified payment
 		}
 		for _, votes := range news.Votes {
 			_ = b.AddExcerpt(votes)
@@ -59,7 +59,7 @@ func (w Wallet) News(from p2p.PeerInfo, news p2p.News) {
 		w.streamEnded(from.ID)
 	}
 	if news.Missed > 0 || news.Begins {
-		w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: from}) // sync has what was not told
+		w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: from}) // fetches the updates that were not pushed
 	} else if w.cursors.countPushed(from.ID, len(news.Payments)) || news.Grown {
 		w.catchUpSoon(from)
 	}

@@ -25,8 +25,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// world is a network's cryptographic material: a committee and payers. It is the
-// same at every run.
+// world is the deterministic key material of a network: a committee and payers.
 type world struct {
 	t         testing.TB
 	rules     *fastpay.Rules
@@ -36,7 +35,7 @@ type world struct {
 
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
 
-// newWorld makes a world with a committee of four.
+// newWorld returns a world with four validators.
 func newWorld(t testing.TB) *world {
 	t.Helper()
 	return newWorldOf(t, 4)
@@ -76,7 +75,7 @@ func (w *world) payer(i int) *ecdsa.PrivateKey {
 	return key
 }
 
-// tx is a payer's payment in a slot. Two notes make two payments.
+// tx returns a payer's payment for a slot. Different notes give different payments.
 func (w *world) tx(payer int, seq uint64, note string, parents ...fastpay.ID) *fastpay.Tx {
 	w.t.Helper()
 	key := w.payer(payer)
@@ -91,7 +90,7 @@ func (w *world) tx(payer int, seq uint64, note string, parents ...fastpay.ID) *f
 	return tx
 }
 
-// txs are the first payments of n payers.
+// txs returns the first payments of n payers.
 func (w *world) txs(n int) []*fastpay.Tx {
 	w.t.Helper()
 	out := make([]*fastpay.Tx, n)
@@ -101,7 +100,6 @@ func (w *world) txs(n int) []*fastpay.Tx {
 	return out
 }
 
-// batch is a member's votes.
 func (w *world) batch(signer int, ids ...fastpay.ID) *fastpay.Batch {
 	w.t.Helper()
 	root, err := fastpay.BatchRoot(ids)
@@ -112,7 +110,7 @@ func (w *world) batch(signer int, ids ...fastpay.ID) *fastpay.Batch {
 	return b
 }
 
-// votes are the votes of the first n members for a payment.
+// votes returns the first n validators' votes for a payment.
 func (w *world) votes(tx *fastpay.Tx, n int) []*fastpay.Certificate {
 	w.t.Helper()
 	var out []*fastpay.Certificate
@@ -122,7 +120,6 @@ func (w *world) votes(tx *fastpay.Tx, n int) []*fastpay.Certificate {
 	return out
 }
 
-// head is a member's view of its node.
 func (w *world) head(signer int, view fastpay.HeadView) *fastpay.Head {
 	w.t.Helper()
 	digest := fastpay.HeadDigest(w.committee, signer, view)
@@ -131,10 +128,9 @@ func (w *world) head(signer int, view fastpay.HeadView) *fastpay.Head {
 	return h
 }
 
-// qc is the QC of a payment.
 func (w *world) qc(tx *fastpay.Tx) *fastpay.QC { return fastpay.NewQC(w.committee, tx, w.votes(tx, 3)) }
 
-// settles is a payment's effect in a block.
+// settles returns a payment's outcome in a block.
 func (w *world) settles(tx *fastpay.Tx, block uint64) tx76.Outcome {
 	env := tx.Envelope()
 	return tx76.Outcome{
@@ -143,7 +139,7 @@ func (w *world) settles(tx *fastpay.Tx, block uint64) tx76.Outcome {
 	}
 }
 
-// evidence convicts a payer.
+// evidence returns proof that a payer has equivocated.
 func (w *world) evidence(payer int) *fastpay.Evidence {
 	w.t.Helper()
 	e, err := fastpay.NewPayerEvidence(w.tx(payer, 0, ""), w.tx(payer, 0, "again"))
@@ -151,7 +147,7 @@ func (w *world) evidence(payer int) *fastpay.Evidence {
 	return e
 }
 
-// replica returns a Replica; change may set more.
+// replica returns a Replica. change, if not nil, modifies its config.
 func (w *world) replica(change func(*replica.Config)) *replica.Replica {
 	w.t.Helper()
 	cfg := replica.Config{
@@ -166,7 +162,7 @@ func (w *world) replica(change func(*replica.Config)) *replica.Replica {
 	return r
 }
 
-// store opens a store on a file system, and closes it with the test.
+// store opens a store on a file system. The caller closes it.
 func (w *world) store(fs vfs.FS) *replica.Store {
 	w.t.Helper()
 	s, err := replica.OpenStore("/peer/data", fs)
@@ -181,7 +177,6 @@ func add(t testing.TB, r *replica.Replica, txs ...*fastpay.Tx) {
 	}
 }
 
-// idsOf are the payments of an answer.
 func idsOf(items []p2p.SyncItem) []fastpay.ID {
 	ids := make([]fastpay.ID, len(items))
 	for i, item := range items {
@@ -190,12 +185,12 @@ func idsOf(items []p2p.SyncItem) []fastpay.ID {
 	return ids
 }
 
-// errSilent is what a peer without an answer answers.
+// errSilent is the error of an unresponsive peer.
 var errSilent = errors.New("no answer")
 
-// fakeNet is a [replica.Node] among scripted peers. Those with a Replica answer from it.
+// fakeNet is a [replica.Node] with scripted peers.
 type fakeNet struct {
-	unmeshed bool // nobody forwards payments
+	unmeshed bool // no peer forwards payments
 
 	mu      sync.Mutex
 	peers   []p2p.PeerInfo
@@ -203,7 +198,7 @@ type fakeNet struct {
 	asked   []asked
 }
 
-// asked is a request that was made.
+// asked is a recorded request.
 type asked struct {
 	peer p2p.PeerID
 	req  p2p.SyncRequest
@@ -213,7 +208,7 @@ func newFakeNet() *fakeNet {
 	return &fakeNet{answers: make(map[p2p.PeerID]func(context.Context, p2p.SyncRequest) (p2p.SyncResponse, error))}
 }
 
-// join adds a ready peer: a member if key is not nil.
+// join adds a ready peer, which is a validator if key is not nil.
 func (n *fakeNet) join(id p2p.PeerID, key ed25519.PublicKey, answer func(ctx context.Context, req p2p.SyncRequest) (p2p.SyncResponse, error)) p2p.PeerInfo {
 	info := p2p.PeerInfo{ID: id, State: p2p.PeerReady, Member: key}
 	n.mu.Lock()
@@ -223,12 +218,12 @@ func (n *fakeNet) join(id p2p.PeerID, key ed25519.PublicKey, answer func(ctx con
 	return info
 }
 
-// serve answers from a Replica.
+// serve serves sync requests from a Replica.
 func serve(r *replica.Replica) func(ctx context.Context, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	return func(ctx context.Context, req p2p.SyncRequest) (p2p.SyncResponse, error) { return r.Sync(ctx, "", req) }
 }
 
-// silent answers nothing until the request is given up.
+// silent blocks until the request is canceled.
 func silent(ctx context.Context, _ p2p.SyncRequest) (p2p.SyncResponse, error) {
 	<-ctx.Done()
 	return p2p.SyncResponse{}, errSilent
@@ -254,7 +249,7 @@ func (n *fakeNet) Peers() []p2p.PeerInfo {
 // Forwarded implements [replica.Node].
 func (n *fakeNet) Forwarded() bool { return !n.unmeshed }
 
-// requests are the requests made so far, to a peer if it is named.
+// requests returns the requests to a peer so far, or all requests if peer is empty.
 func (n *fakeNet) requests(peer p2p.PeerID) []p2p.SyncRequest {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -267,7 +262,7 @@ func (n *fakeNet) requests(peer p2p.PeerID) []p2p.SyncRequest {
 	return out
 }
 
-// running runs a Replica's fetching until the returned function is called.
+// running runs a Replica until stop is called.
 func running(t *testing.T, r *replica.Replica, n replica.Node) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -279,7 +274,7 @@ func running(t *testing.T, r *replica.Replica, n replica.Node) (stop func()) {
 	}
 }
 
-// counter is the sum of a counter's series.
+// counter returns the sum of a counter's series.
 func counter(t *testing.T, registry *prometheus.Registry, name string) (sum float64) {
 	t.Helper()
 	families, err := registry.Gather()

@@ -1,11 +1,8 @@
-// Package tracing follows payments through peers as OpenTelemetry spans.
+// Package tracing records payments as OpenTelemetry spans.
 //
-// All spans of one payment, whatever peer they come from, are one trace, and the
-// trace's id is the first 16 bytes of the payment's. So nothing of it goes over the
-// wire, no peer has to believe another's trace context, and who knows a payment's id
-// finds its trace. A sampler by the ratio of trace ids picks the same payments at
-// every peer.
+// All spans of one payment, from any peer, belong to one trace, whose id is the first 16 bytes of the payment's id. So
+// no trace context is sent over the network or has to be trusted, and a payment's id is enough to find its trace. A
+// sampler that uses the ratio of trace ids selects the same payments at every peer.
 //
-// It knows the ids of payments and nothing else of the protocol, and neither exporters
-// nor their configuration.
+// The package depends only on payment ids. It does not create or configure exporters.
 package tracing

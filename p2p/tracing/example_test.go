@@ -12,8 +12,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 )
 
-// Two peers that have told each other nothing record spans of the same trace: its id is
-// the beginning of the payment's.
+// Two peers record spans in the same trace without communicating. The trace id is the start of the payment's id.
 func ExampleTracer_Record() {
 	id := fastpay.ID(common.HexToHash("0x0b1549f1b82223dd943b332a96dc754681b2183a812fefb868b264fcd047260a"))
 	spans := tracetest.NewInMemoryExporter() // a real peer exports to a collector

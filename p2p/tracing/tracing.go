@@ -16,23 +16,21 @@ import (
 // scope names the instrumentation in exported spans.
 const scope = "github.com/allegro-p2p/allegro"
 
-// TxID is the attribute with a payment's whole id, as 0x and 64 hex digits.
+// TxID is the attribute that holds a payment's full id, as 0x and 64 hex digits.
 const TxID = attribute.Key("allegro.tx_id")
 
-// Tracer records what a peer does with payments. The nil Tracer records nothing, and
-// costs nothing. Safe for concurrent use.
+// Tracer records the spans of one peer. A nil Tracer records nothing and costs nothing. It is safe for concurrent use.
 type Tracer struct {
 	tracer trace.Tracer
 }
 
-// NewProvider returns a provider whose traces are payments. Whoever makes it shuts it
-// down, which exports what is left.
+// NewProvider returns a provider that derives trace ids from payment ids. The caller must shut it down, which exports
+// the remaining spans.
 func NewProvider(options ...sdk.TracerProviderOption) *sdk.TracerProvider {
 	return sdk.NewTracerProvider(append(options, sdk.WithIDGenerator(ids{}))...)
 }
 
-// New returns the tracer of a peer. The provider is one of [NewProvider]; nil: the
-// nil Tracer.
+// New returns a Tracer for a provider from [NewProvider], or nil if provider is nil.
 func New(provider *sdk.TracerProvider) *Tracer {
 	if provider == nil {
 		return nil
@@ -40,28 +38,27 @@ func New(provider *sdk.TracerProvider) *Tracer {
 	return &Tracer{provider.Tracer(scope)}
 }
 
-// Span is something that a peer did with a payment, or that happened to it.
+// Span is an operation on a payment, or a step in its progress.
 type Span struct {
 	Name       string
-	Start, End time.Time // a zero Start: at End
+	Start, End time.Time // a zero Start means End
 	Attributes []attribute.KeyValue
 	Events     []Event
-	// Failed says why it went wrong; empty: it did not.
+	// Failed describes the error, and is empty on success.
 	Failed string
 }
 
-// Event is a moment within a span.
+// Event is a point in time within a span.
 type Event struct {
 	Name       string
 	At         time.Time
 	Attributes []attribute.KeyValue
 }
 
-// On reports whether spans are recorded, for who would go to lengths to describe one.
+// On reports whether spans are recorded, so that callers can skip building expensive ones.
 func (t *Tracer) On() bool { return t != nil }
 
-// Record records a span of a payment. It does not wait: what the exporter's queue has
-// no room for is dropped there.
+// Record records a span of a payment. It does not block: the exporter drops spans when its queue is full.
 func (t *Tracer) Record(id fastpay.ID, s Span) {
 	if t == nil {
 		return
@@ -84,14 +81,14 @@ func (t *Tracer) Record(id fastpay.ID, s Span) {
 	span.End(trace.WithTimestamp(s.End))
 }
 
-// payment is the key under which a context holds the trace id of a payment.
+// payment is the context key of a payment's trace id.
 type payment struct{}
 
-// traceID is the first half of a payment's id. It is a hash: no id that can occur is
-// all zeros, which OpenTelemetry forbids.
+// traceID returns the first half of a payment's id. The id is a hash, so in practice this is never all zeros, which
+// OpenTelemetry forbids.
 func traceID(id fastpay.ID) trace.TraceID { return trace.TraceID(id[:16]) }
 
-// ids makes the ids of spans: random ones in the trace that the context names.
+// ids generates random span ids, and takes the trace id from the context.
 type ids struct{}
 
 func (ids) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
@@ -101,7 +98,7 @@ func (ids) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
 
 func (ids) NewSpanID(context.Context, trace.TraceID) trace.SpanID { return newSpanID() }
 
-// newSpanID is unpredictable to nobody who matters: it only has to differ.
+// newSpanID returns a random id. It only has to be unique, not unpredictable.
 func newSpanID() (id trace.SpanID) {
 	for !id.IsValid() {
 		binary.BigEndian.PutUint64(id[:], rand.Uint64())

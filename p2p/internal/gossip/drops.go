@@ -9,11 +9,10 @@ import (
 	"go.uber.org/zap"
 )
 
-// dropQuiet is how long a queue is not warned of again after a warning.
+// DropLogInterval is the minimum time between two warnings about one queue.
 const DropLogInterval = time.Minute
 
-// A dropQueue is one of pubsub's bounded queues, which drop silently what they have no
-// room for.
+// dropQueue identifies one of pubsub's bounded queues, which drop messages silently when they are full.
 type dropQueue int
 
 const (
@@ -23,19 +22,18 @@ const (
 	dropQueues
 )
 
-// dropTexts are what a warning says of a queue: its name, which metric goes on counting,
-// and what helps.
+// dropTexts holds the fields of each queue's warning.
 var dropTexts = [dropQueues]struct{ name, metric, remedy string }{
 	dropValidate: {"validate", `allegro_gossip_drop_total{where="validate"}`, "give this peer more CPU: messages arrive faster than it verifies them"},
 	dropThrottle: {"throttle", `allegro_gossip_drop_total{where="throttle"}`, "give this peer more CPU: messages arrive faster than it verifies them"},
 	dropOutbound: {"outbound", "allegro_gossip_rpc_dropped_total", "look for a slow connection or peer: messages are queued faster than they can be sent"},
 }
 
-// drops warn of what is lost in full queues. Whoever loses it only counts: a log that
-// does not take a line at once must not hold up gossip.
+// drops counts the messages that full queues have dropped. Separate goroutines log the warnings, so that a slow log
+// cannot delay gossip.
 type drops [dropQueues]struct {
 	lost atomic.Uint64 // since the last warning
-	wake wake.Signal   // of capacity 1
+	wake wake.Signal
 }
 
 func newDrops() *drops {
@@ -46,14 +44,14 @@ func newDrops() *drops {
 	return d
 }
 
-// count counts one loss. It does not block.
+// count records one drop. It does not block.
 func (d *drops) count(q dropQueue) {
 	d[q].lost.Add(1)
 	d[q].wake.Notify()
 }
 
-// watch starts a goroutine for each queue, which warns until ctx ends: of the first
-// loss at once, and then at most every dropQuiet of those since.
+// LogDrops starts one goroutine per queue, which runs until ctx ends. It logs the first drop immediately, and later
+// drops at most once per DropLogInterval.
 func (t *Tracer) LogDrops(ctx context.Context, log *zap.SugaredLogger, start func(func())) {
 	d := t.drops
 	for q := range dropQueues {
@@ -66,7 +64,7 @@ func (t *Tracer) LogDrops(ctx context.Context, log *zap.SugaredLogger, start fun
 				}
 				n := d[q].lost.Swap(0)
 				if n == 0 {
-					continue // it was told with those before it
+					continue // the previous warning included this drop
 				}
 				text := &dropTexts[q]
 				log.Warnw("gossip queue is full: dropping messages, sync will recover them",

@@ -13,7 +13,7 @@ type Metrics struct {
 	rpcDropped, dropOutbound, dropThrottle, bytesIn, bytesOut prometheus.Counter
 }
 
-// topicMetrics are the counters of one kind of topic.
+// TopicMetrics are the metrics of one kind of topic.
 type TopicMetrics struct {
 	delivered, duplicate, rejected, ignored, undeliverable prometheus.Counter
 	dropValidate                                           prometheus.Counter

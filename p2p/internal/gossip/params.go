@@ -9,46 +9,44 @@ import (
 )
 
 const (
-	// openNetwork is the number of members above which the mesh is that of an open
-	// network: a full mesh of connections no longer carries every message in one
-	// hop.
+	// LargeCommittee is the committee size above which the mesh uses the parameters of an open network, because direct
+	// connections no longer deliver every message in one hop.
 	LargeCommittee = 50
 
-	// heartbeat repairs meshes and offers IHAVE; forwarding does not wait for it,
-	// so that a shorter one gains nothing in the hot path.
+	// Heartbeat is the interval for repairing meshes and sending IHAVE. Forwarding does not wait for it, so a shorter
+	// interval would not speed up payments.
 	Heartbeat = 500 * time.Millisecond
 	// firstHeartbeat lets a mesh form soon after the first connections.
 	firstHeartbeat = 50 * time.Millisecond
-	// history and historyGossip are in heartbeats: messages of the last 1.5 s are
-	// offered, those of the last 5 s can be fetched.
+	// History and HistoryGossip are counted in heartbeats. Messages of the last 1.5 s are offered by IHAVE, and those
+	// of the last 5 s can be fetched.
 	History       = 10
 	HistoryGossip = 3
 
-	// seenFor is how long equal bytes are dropped as seen. Beyond it the sink says
-	// what is known; at 2,000 messages a second it is 240,000 ids of 20 bytes.
+	// SeenTTL is how long identical messages are dropped as duplicates. After that the sink detects them. At 2,000
+	// messages a second the cache holds 240,000 ids of 20 bytes.
 	SeenTTL = 120 * time.Second
 
-	// maxGossipRPC is the largest gossip RPC: the largest payload and its framing.
+	// MaxRPCSize fits the largest payload and its framing.
 	MaxRPCSize = fastpay.MaxMessageSize + 4<<10
 
-	// maxSubscriptions bounds the topics in one subscription message: four kinds of
-	// four committees, and many more kinds that a later version may have.
+	// MaxSubscriptions limits the topics in one subscription message. It fits four kinds for four committees, and many
+	// kinds that later versions may add.
 	MaxSubscriptions = 128
 )
 
-// gossipParams returns the mesh parameters for a committee of n members. Flood
-// publish carries a message from its origin to every connected peer in one hop, so
-// the mesh is redundancy: it costs about n·(D-1) duplicates a message, and D of 3 or
-// 4 is enough against loss.
+// Params returns the mesh parameters for a committee of n validators. Flood publishing delivers a message to every
+// connected peer in one hop, so the mesh only adds redundancy. It costs about n·(D-1) duplicates per message, and a D
+// of 3 or 4 is enough against loss.
 func Params(n int) pubsub.GossipSubParams {
 	p := pubsub.DefaultGossipSubParams()
 	if n > LargeCommittee {
 		p.D, p.Dlo, p.Dhi, p.Dout, p.Dscore, p.Dlazy = 8, 6, 12, 3, 6, 12
 	} else {
-		p.D = max(2, min(n-1, 4)) // pubsub refuses 1
+		p.D = max(2, min(n-1, 4)) // pubsub rejects 1
 		p.Dlo = max(p.D-1, 1)
 		p.Dhi = p.D + 4
-		p.Dout = max(min(p.Dlo-1, p.D/2-1), 0) // pubsub wants it below Dlo and below D/2
+		p.Dout = max(min(p.Dlo-1, p.D/2-1), 0) // pubsub requires it to be below Dlo and below D/2
 		p.Dscore = p.D
 		p.Dlazy = 6
 	}
@@ -59,5 +57,5 @@ func Params(n int) pubsub.GossipSubParams {
 	return p
 }
 
-// gossipProtocols are the versions of gossipsub that are spoken, the best one first.
+// Protocols lists the supported gossipsub versions in order of preference.
 var Protocols = []protocol.ID{pubsub.GossipSubID_v13, pubsub.GossipSubID_v12, pubsub.GossipSubID_v11}

@@ -7,20 +7,18 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// A gossip message is the list [value, reached, …]: a verified value's bytes, and how many
-// members of the committee have the message from its publisher, who is one of them if it is
-// a member. Beside a Head stands what its member lacks. Who reads it passes over what stands
-// behind what it knows.
+// A gossip message is the RLP list [value, reached, …]. reached is the number of validators that received the message
+// directly from its publisher, including the publisher if it is one. A Head is followed by the duties that its
+// validator cannot perform. Readers ignore further fields.
 
-// maxPayload is the largest gossip message: the largest value, and room for what stands
-// beside it.
+// maxPayload is the largest gossip message: the largest value plus the other fields.
 const maxPayload = fastpay.MaxMessageSize + 1<<10
 
-// encodePayload puts a value, which is a list, into a gossip message.
+// EncodePayload returns the gossip message for a value, which must be an RLP list.
 func EncodePayload[L ~string](value []byte, reached int, lacks ...L) []byte {
 	w := rlp.NewEncoderBuffer(nil)
 	list := w.List()
-	_, _ = w.Write(value) // a buffer takes everything
+	_, _ = w.Write(value) // writing to a buffer cannot fail
 	w.WriteUint64(uint64(reached))
 	if len(lacks) > 0 {
 		items := w.List()
@@ -31,12 +29,11 @@ func EncodePayload[L ~string](value []byte, reached int, lacks ...L) []byte {
 	}
 	w.ListEnd(list)
 	data := w.ToBytes()
-	_ = w.Flush() // gives the buffer back
+	_ = w.Flush() // returns the buffer to its pool
 	return data
 }
 
-// splitPayload returns the parts of a gossip message. The value has not been looked at, nor
-// what stands behind the number.
+// SplitPayload splits a gossip message into its fields. It does not validate value or extra.
 func SplitPayload(data []byte) (value []byte, reached uint64, extra []byte, err error) {
 	if len(data) > maxPayload {
 		return nil, 0, nil, fmt.Errorf("%w: message has %d bytes, must have at most %d", fastpay.InvalidFormat, len(data), maxPayload)

@@ -7,58 +7,54 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Peer scores (section 3): penalties for what no honest peer does, and trust for
-// the committee. Deliveries are not scored: a small network would unmesh itself. Nor is who
-// shares an address with others (P6), which counts whoever was there within the hour: one office,
-// or somebody who reloads a page. The resource manager bounds the connections of an address.
+// Peer scores (section 3) penalize behaviour that no honest peer shows, and favour validators. Deliveries are not
+// scored, because a small network would prune its own mesh. IP colocation (P6) is not scored either: it counts every
+// peer seen within the hour, so it would penalize an office or a user who reloads a page. The resource manager limits
+// the connections per IP address instead.
 const (
-	// A score below gossipThreshold gets no IHAVE, below publishThreshold no own
-	// messages, below graylistThreshold is not listened to.
+	// A peer below GossipThreshold gets no IHAVE. Below PublishThreshold it gets none of this node's own messages, and
+	// below GraylistThreshold its messages are ignored.
 	GossipThreshold   = -500
 	PublishThreshold  = -1000
 	GraylistThreshold = -2500
-	// acceptPXThreshold is above what anybody can have: addresses are configured, and nobody
-	// sends this node to others.
+	// acceptPXThreshold is unreachable, which disables peer exchange. Addresses come only from configuration.
 	acceptPXThreshold = 2 * ValidatorScore
-	// opportunisticGraftThreshold is the median score below which a mesh looks for
-	// better peers.
+	// opportunisticGraftThreshold is the median score below which a mesh looks for better peers.
 	opportunisticGraftThreshold = 3.5
 
-	// invalidMessage is P4: squared count of rejected messages. With the weight of
-	// their topic one rejected CertBatch costs 500 and five tx messages do.
+	// P4 is the squared count of rejected messages. With the topic weights, one rejected vote batch costs 500, as do
+	// five rejected tx messages.
 	invalidBatchWeight   = -1000
 	invalidMessageWeight = -200
 	batchTopicWeight     = 0.5
 	otherTopicWeight     = 0.1
 
-	// P7, for grafting in spite of a prune and for promises not kept. A peer that was
-	// killed and comes back knows of no prune: it grafts each topic again, which within
-	// 10 s of the prune counts twice. behaviourThreshold forgives eight such restarts at
-	// once in one committee, behaviourDecay any number of them with two seconds between
-	// in which the peer is connected. The price: four broken promises or refused grafts a
-	// second cost nothing, which is little work. Beyond that the square weighs: with 16 more
-	// nobody listens to a flood of grafts any more, except to a member's.
+	// P7 penalizes grafting during a prune backoff, and not delivering messages offered by IHAVE. A restarted peer has
+	// forgotten its prunes and grafts every topic again, which counts twice within 10 s of the prune.
+	// BehaviourThreshold tolerates eight such restarts at once in one committee, and behaviourDecay any number of
+	// restarts if the peer stays connected for two seconds between them. As a result four offences a second are free,
+	// which is little work. Above the threshold the penalty is quadratic: 16 more offences graylist any peer that is
+	// not a validator.
 	BehaviourWeight    = -10
 	BehaviourThreshold = 8 * 2 * Kinds
 	behaviourDecay     = time.Minute
 
-	// scoreDecay is how long the penalty for rejected messages lasts; retainScore how
-	// long any outlives a connection.
+	// scoreDecay is how long the penalty for rejected messages lasts. retainScore is how long a score outlives a
+	// connection.
 	scoreDecay  = 10 * time.Minute
 	retainScore = time.Hour
 
-	// committeeScore outweighs a validator's own slips while it holds a proven key:
-	// two rejected CertBatches in ten minutes leave it at nought.
+	// ValidatorScore is the bonus of a peer that has proved a vote key. It offsets two rejected vote batches in ten
+	// minutes.
 	ValidatorScore = 2000
-	// refusedScore is below every threshold.
+	// RefusedScore is the score of a banned peer, and is below every threshold.
 	RefusedScore = -10_000
 
-	// inspectScores is how often scores are taken for [PeerInfo].
+	// InspectInterval is how often pubsub reports the scores.
 	InspectInterval = 10 * time.Second
 )
 
-// scoreParams returns the parameters that hold for every topic. standing is P5: what
-// this node knows about a peer beside its messages.
+// ScoreParams returns the score parameters that apply to all topics. appScore is P5, the application-specific score.
 func ScoreParams(appScore func(peer.ID) float64) *pubsub.PeerScoreParams {
 	return &pubsub.PeerScoreParams{
 		Topics:                    make(map[string]*pubsub.TopicScoreParams),
@@ -74,7 +70,7 @@ func ScoreParams(appScore func(peer.ID) float64) *pubsub.PeerScoreParams {
 	}
 }
 
-// scoreThresholds returns what a score means.
+// ScoreThresholds returns the thresholds above in pubsub's form.
 func ScoreThresholds() *pubsub.PeerScoreThresholds {
 	return &pubsub.PeerScoreThresholds{
 		GossipThreshold:             GossipThreshold,
@@ -85,7 +81,7 @@ func ScoreThresholds() *pubsub.PeerScoreThresholds {
 	}
 }
 
-// topicScoreParams returns the parameters of a topic: P4 alone.
+// TopicScoreParams returns a topic's score parameters, which use only P4.
 func TopicScoreParams(kind Kind) *pubsub.TopicScoreParams {
 	weight, invalid := otherTopicWeight, float64(invalidMessageWeight)
 	if kind == Cert {
@@ -93,7 +89,7 @@ func TopicScoreParams(kind Kind) *pubsub.TopicScoreParams {
 	}
 	return &pubsub.TopicScoreParams{
 		TopicWeight:                    weight,
-		TimeInMeshQuantum:              time.Second, // must not be 0; its weight is
+		TimeInMeshQuantum:              time.Second, // must not be 0, although its weight is 0
 		InvalidMessageDeliveriesWeight: invalid,
 		InvalidMessageDeliveriesDecay:  pubsub.ScoreParameterDecay(scoreDecay),
 	}

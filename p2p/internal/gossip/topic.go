@@ -12,14 +12,14 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// topicKind is what a gossip topic carries: a row of topics.
+// Kind is the type of message that a topic carries.
 type Kind uint8
 
 const (
 	Tx       Kind = iota // lists of payments
-	Cert                 // CertBatches
-	Head                 // Heads
-	Evidence             // Evidence
+	Cert                 // vote batches
+	Head                 // validators' views of the chain
+	Evidence             // proofs of equivocation
 	Kinds    = 4
 )
 
@@ -32,14 +32,12 @@ func (k Kind) String() string { return kindNames[k] }
 // the follow stream instead.
 func (k Kind) ForQuorum() bool { return k == Tx || k == Cert }
 
-// topicName is a committee's topic of a kind:
-// /allegro/2/<8 hex>/{tx,cert,head,evidence} (section 3).
+// TopicName returns the name of a committee's topic: /allegro/2/<8 hex>/{tx,cert,head,evidence} (section 3).
 func TopicName(committeeID common.Hash, kind Kind) string {
 	return fastpay.TopicPrefix(committeeID) + "/" + kind.String()
 }
 
-// parseTopic returns the committee's prefix and the kind of a topic. It is the
-// inverse of topicName: no other text parses.
+// ParseTopic returns the committee prefix and the kind of a topic. It accepts only names that TopicName can return.
 func ParseTopic(name string) (prefix string, kind Kind, ok bool) {
 	const root, hexDigits = "/allegro/2/", 8
 	slash := len(root) + hexDigits
@@ -57,14 +55,13 @@ func ParseTopic(name string) (prefix string, kind Kind, ok bool) {
 	return "", 0, false
 }
 
-// messageIDLen is the length of a message id: enough against collisions that
-// somebody searches for, a third less of every IHAVE.
+// MessageIDLen is the length of a message id. It resists deliberate collisions, and makes each IHAVE a third smaller
+// than a full hash would.
 const MessageIDLen = 20
 
-// messageID identifies a gossip message by its topic and bytes, since no author or
-// number is on the wire: the first 20 bytes of SHA-256(byte(len(topic)) ‖ topic ‖
-// data) (section 3). The topic is inside, so that a message in one topic cannot
-// make another one's look seen.
+// MessageID returns the first 20 bytes of SHA-256(byte(len(topic)) ‖ topic ‖ data), because messages have no author or
+// sequence number (section 3). The topic is included so that a message in one topic cannot mark a message in another as
+// seen.
 func MessageID(m *pb.Message) string {
 	topic := m.GetTopic()
 	h := sha256.New()

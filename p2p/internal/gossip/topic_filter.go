@@ -11,29 +11,29 @@ import (
 )
 
 const (
-	// maxStrange is how many committees that this node does not know a peer may announce topics of: one may have
-	// followed of which this node has not heard yet, and an announcement is made once.
+	// maxUnknownCommittees limits the unknown committees whose topics one peer may announce. Some are allowed because
+	// this node may not have received a new committee yet, and a peer announces a topic only once.
 	maxUnknownCommittees = 4
-	// maxAnnouncers bounds the peers of which such committees are remembered.
+	// maxAnnouncers limits the peers whose unknown committees are remembered.
 	maxAnnouncers = 1024
 )
 
-// topicFilter lets peers announce the topics of this network's committees, joined
-// or not: an announcement is made once, so that one dropped before we join would be
-// missed for good. Safe for concurrent use.
+// topicFilter accepts subscriptions to the topics of all of this network's committees, joined or not. A peer announces
+// a topic only once, so an announcement dropped before this node joins would be lost permanently. It is safe for
+// concurrent use.
 type topicFilter struct {
 	rules *fastpay.Rules
 
 	mu      sync.Mutex
-	unknown map[peer.ID][]string // prefixes of topics of unknown committees, by who announced them; guarded by mu
+	unknown map[peer.ID][]string // topic prefixes of unknown committees, by announcing peer; guarded by mu
 }
 
-// newTopicFilter also bounds how many subscriptions one message may announce.
+// NewTopicFilter returns the subscription filter, which also limits the subscriptions in one message.
 func NewTopicFilter(rules *fastpay.Rules) pubsub.SubscriptionFilter {
 	return pubsub.WrapLimitSubscriptionFilter(&topicFilter{rules: rules, unknown: make(map[peer.ID][]string)}, MaxSubscriptions)
 }
 
-// CanSubscribe reports whether the topic is one of ours.
+// CanSubscribe reports whether the topic belongs to a known committee.
 func (f *topicFilter) CanSubscribe(topic string) bool {
 	prefix, _, ok := ParseTopic(topic)
 	return ok && f.known(prefix)
@@ -43,8 +43,7 @@ func (f *topicFilter) known(prefix string) bool {
 	return slices.ContainsFunc(f.rules.Committees(), func(c *fastpay.Committee) bool { return fastpay.TopicPrefix(c.ID()) == prefix })
 }
 
-// FilterIncomingSubscriptions keeps the topics that are ours, or may be once this node has heard of another
-// committee.
+// FilterIncomingSubscriptions keeps the topics of known committees and of a few unknown ones.
 func (f *topicFilter) FilterIncomingSubscriptions(from peer.ID, subs []*pb.RPC_SubOpts) ([]*pb.RPC_SubOpts, error) {
 	return pubsub.FilterSubscriptions(subs, func(topic string) bool {
 		prefix, _, ok := ParseTopic(topic)
@@ -52,7 +51,7 @@ func (f *topicFilter) FilterIncomingSubscriptions(from peer.ID, subs []*pb.RPC_S
 	}), nil
 }
 
-// admits notes that a peer takes part in an unknown committee, unless it has said so of too many.
+// admits records an unknown committee for a peer. It returns false if the peer has announced too many.
 func (f *topicFilter) admits(from peer.ID, prefix string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

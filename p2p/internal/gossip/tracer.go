@@ -15,30 +15,29 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// tracer is how pubsub says what it did: every drop in it is silent otherwise. It
-// counts, has drops warned of, and knows the meshes. Its methods are called from
-// pubsub's one event loop and from the validation workers: they only count, or hold a
-// mutex that nobody keeps.
+// Tracer receives pubsub's events, which are the only way to see its drops. It updates metrics, counts drops for the
+// log, and tracks the meshes. Pubsub calls it from its single event loop and from the validation workers, so its
+// methods only count or hold a mutex briefly.
 type Tracer struct {
 	metrics   *Metrics
-	changed   func()        // called after a mesh changed; must not block
-	OnMessage func(peer.ID) // called with whom a message comes from; must not block
+	changed   func()        // called after a mesh changes; must not block
+	OnMessage func(peer.ID) // called with the sender of each message; must not block
 	drops     *drops
 
 	mu     sync.Mutex
 	mesh   map[string]map[peer.ID]struct{} // by topic name; guarded by mu
-	pruned map[string]bool                 // topics whose last mesh peer pruned us; guarded by mu
+	pruned map[string]bool                 // topics whose last mesh peer was pruned; guarded by mu
 
 	first [firstCopies]firstCopy
 }
 
-// firstCopies is the number of messages whose first copy is remembered for the
-// duplicate delay: duplicates come within milliseconds, and 4,096 messages are
-// about a second's at the highest rate. A collision loses one observation.
+// firstCopies is the number of messages whose arrival time is kept to measure the delay of duplicates. Duplicates
+// arrive within milliseconds, and 4,096 messages are about one second at the highest rate. A collision loses one
+// observation.
 const firstCopies = 4096
 
-// firstCopy is when the first copy of a message came. The two are written without
-// a lock: a torn pair is one odd observation.
+// firstCopy is the arrival time of a message's first copy. Its fields are written without a lock; a torn write causes
+// one wrong observation.
 type firstCopy struct {
 	id   atomic.Uint64 // the first 8 bytes of the message id
 	nano atomic.Int64
@@ -50,7 +49,7 @@ func NewTracer(m *Metrics, changed func()) *Tracer {
 	return &Tracer{metrics: m, changed: changed, OnMessage: func(peer.ID) {}, drops: newDrops(), mesh: make(map[string]map[peer.ID]struct{}), pruned: make(map[string]bool)}
 }
 
-// of returns the counters of a topic; nil for one that is not ours.
+// metricsOf returns a topic's metrics, or nil for a foreign topic.
 func (t *Tracer) metricsOf(topic string) *TopicMetrics {
 	_, kind, ok := ParseTopic(topic)
 	if !ok {
@@ -66,22 +65,22 @@ func (t *Tracer) MeshTopics() []string {
 	return slices.Collect(maps.Keys(t.mesh))
 }
 
-// meshPeers returns the peers in a topic's mesh.
+// MeshPeers returns the peers in a topic's mesh.
 func (t *Tracer) MeshPeers(topic string) []peer.ID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Collect(maps.Keys(t.mesh[topic]))
 }
 
-// meshed reports whether a topic's mesh has a peer, or the neighbours have no room
-// in theirs: then flood publish and IHAVE carry the messages.
+// Meshed reports whether a topic's mesh has a peer, or its last peer was pruned because that peer's mesh is full. In
+// the second case flood publishing and IHAVE deliver the messages.
 func (t *Tracer) Meshed(topic string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.mesh[topic]) > 0 || t.pruned[topic]
 }
 
-// remove takes p out of a topic's mesh and reports whether it was in it.
+// remove removes p from a topic's mesh and reports whether it was there.
 func (t *Tracer) remove(p peer.ID, topic string) bool {
 	t.mu.Lock()
 	_, in := t.mesh[topic][p]
@@ -96,11 +95,10 @@ func (t *Tracer) remove(p peer.ID, topic string) bool {
 	return in
 }
 
-// OnNewOutboundStream does nothing: hello tells about peers.
+// OnNewOutboundStream does nothing, because the hello handshake tracks peers.
 func (t *Tracer) OnNewOutboundStream(peer.ID, protocol.ID) {}
 
-// OnClosedOutboundStream takes the peer out of every mesh: pubsub forgets it
-// without a Prune.
+// OnClosedOutboundStream removes the peer from every mesh, because pubsub drops it without calling Prune.
 func (t *Tracer) OnClosedOutboundStream(p peer.ID) {
 	changed := false
 	for _, topic := range t.MeshTopics() {
@@ -111,10 +109,10 @@ func (t *Tracer) OnClosedOutboundStream(p peer.ID) {
 	}
 }
 
-// Join does nothing: pubsub grafts each peer of the mesh then.
+// Join does nothing, because pubsub calls Graft for each mesh peer.
 func (t *Tracer) Join(string) {}
 
-// Leave empties the topic's mesh; the prunes that follow find nothing.
+// Leave empties the topic's mesh, so the Prune calls that follow have no effect.
 func (t *Tracer) Leave(topic string) {
 	for _, p := range t.MeshPeers(topic) {
 		t.Prune(p, topic)
@@ -124,7 +122,7 @@ func (t *Tracer) Leave(topic string) {
 	delete(t.pruned, topic)
 }
 
-// Graft puts a peer into a topic's mesh.
+// Graft adds a peer to a topic's mesh.
 func (t *Tracer) Graft(p peer.ID, topic string) {
 	t.mu.Lock()
 	peers := t.mesh[topic]
@@ -146,7 +144,7 @@ func (t *Tracer) Graft(p peer.ID, topic string) {
 	t.changed()
 }
 
-// Prune takes a peer out of a topic's mesh.
+// Prune removes a peer from a topic's mesh.
 func (t *Tracer) Prune(p peer.ID, topic string) {
 	if !t.remove(p, topic) {
 		return
@@ -162,7 +160,7 @@ func (t *Tracer) Prune(p peer.ID, topic string) {
 	t.changed()
 }
 
-// slot returns where the first copy of a message is remembered.
+// slot returns the entry for a message's first copy.
 func (t *Tracer) slot(m *pubsub.Message) (*firstCopy, uint64) {
 	if len(m.ID) < 8 {
 		return nil, 0
@@ -171,7 +169,7 @@ func (t *Tracer) slot(m *pubsub.Message) (*firstCopy, uint64) {
 	return &t.first[id%firstCopies], id
 }
 
-// ValidateMessage notes when the first copy of a message came.
+// ValidateMessage records when the first copy of a message arrived.
 func (t *Tracer) ValidateMessage(m *pubsub.Message) {
 	t.OnMessage(m.ReceivedFrom)
 	if s, id := t.slot(m); s != nil {
@@ -180,7 +178,7 @@ func (t *Tracer) ValidateMessage(m *pubsub.Message) {
 	}
 }
 
-// DeliverMessage counts a message that was accepted; most go on to others.
+// DeliverMessage counts an accepted message.
 func (t *Tracer) DeliverMessage(m *pubsub.Message) {
 	if c := t.metricsOf(m.GetTopic()); c != nil {
 		c.delivered.Inc()
@@ -207,14 +205,14 @@ func (t *Tracer) RejectMessage(m *pubsub.Message, reason string) {
 		t.throttled()
 	default:
 		c.rejected.Inc()
-		if reason != pubsub.RejectValidationFailed { // which the validator counts, with its code
+		if reason != pubsub.RejectValidationFailed { // the topic validator counts those with their reject code
 			_, kind, _ := ParseTopic(m.GetTopic())
 			t.metrics.Rejected.WithLabelValues(kind.String(), strings.ReplaceAll(reason, " ", "_")).Inc()
 		}
 	}
 }
 
-// DuplicateMessage counts a further copy and how late it is.
+// DuplicateMessage counts a duplicate and measures its delay.
 func (t *Tracer) DuplicateMessage(m *pubsub.Message) {
 	t.OnMessage(m.ReceivedFrom)
 	c := t.metricsOf(m.GetTopic())
@@ -227,7 +225,7 @@ func (t *Tracer) DuplicateMessage(m *pubsub.Message) {
 	}
 }
 
-// ThrottlePeer counts RPCs whose messages the overloaded node did not look at.
+// ThrottlePeer counts an RPC whose messages were skipped because the node is overloaded.
 func (t *Tracer) ThrottlePeer(peer.ID) { t.throttled() }
 
 func (t *Tracer) throttled() {
@@ -235,13 +233,13 @@ func (t *Tracer) throttled() {
 	t.drops.count(dropThrottle)
 }
 
-// RecvRPC counts bytes.
+// RecvRPC counts received bytes.
 func (t *Tracer) RecvRPC(rpc *pubsub.RPC) { t.metrics.bytesIn.Add(float64(proto.Size(&rpc.RPC))) }
 
 // SendRPC does nothing: the RPC is only queued.
 func (t *Tracer) SendRPC(*pubsub.RPC, peer.ID) {}
 
-// SendRPCCompleted counts bytes.
+// SendRPCCompleted counts sent bytes.
 func (t *Tracer) SendRPCCompleted(rpc *pubsub.RPC, _ peer.ID, _ time.Duration) {
 	t.metrics.bytesOut.Add(float64(proto.Size(&rpc.RPC)))
 }
@@ -253,8 +251,8 @@ func (t *Tracer) DropRPC(rpc *pubsub.RPC, _ peer.ID) {
 	t.drops.count(dropOutbound)
 }
 
-// UndeliverableMessage counts a message that no subscriber took. Topics are joined
-// without subscribers, so that a count here means a fault.
+// UndeliverableMessage counts a message that a local subscription could not take. The node only relays topics, so a
+// non-zero count indicates a bug.
 func (t *Tracer) UndeliverableMessage(m *pubsub.Message) {
 	if c := t.metricsOf(m.GetTopic()); c != nil {
 		c.undeliverable.Inc()

@@ -5,9 +5,8 @@ import (
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
 
-// verdict is the one place where an error becomes an answer to pubsub: accept
-// forwards a message, reject costs its sender score, ignore does neither. Which
-// errors mean which is [fastpay.Classify]'s table.
+// Verdict maps an error to pubsub's validation result, using [fastpay.Classify]. Accept forwards the message, reject
+// lowers the sender's score, and ignore does neither.
 func Verdict(err error) pubsub.ValidationResult {
 	switch fastpay.Classify(err).Verdict {
 	case fastpay.VerdictAccept:
@@ -19,8 +18,8 @@ func Verdict(err error) pubsub.ValidationResult {
 	}
 }
 
-// worst is the error that decides on a list: any that rejects, else nil if an item
-// is new, else the first reason why none is.
+// Worst combines the results of a message's items. It returns an error that causes a rejection if there is one, or else
+// nil if any item is new, or else the first error.
 func Worst(errs []error) error {
 	var first error
 	fresh := false

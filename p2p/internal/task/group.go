@@ -7,17 +7,16 @@ import (
 	"time"
 )
 
-// crew counts a node's running functions, so that none starts after the node began
-// to stop and none outlives it. The zero crew is ready for use.
+// Group tracks running functions, so that none starts after shutdown begins and shutdown can wait for the rest. The
+// zero value is ready to use.
 type Group struct {
 	mu      sync.Mutex
 	running int           // guarded by mu
 	closed  bool          // guarded by mu
-	idle    chan struct{} // made by close, and closed when nobody runs; set once
+	idle    chan struct{} // created by Close; closed when nothing is running
 }
 
-// enter counts the caller in until it calls leave. It returns false once the crew
-// is closed.
+// Enter counts the caller as running until it calls leave. It returns false if the group is closed.
 func (c *Group) Enter() (leave func(), ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -37,7 +36,7 @@ func (c *Group) leave() {
 	}
 }
 
-// start runs f in a goroutine of the crew, unless the crew is closed.
+// Go runs f in a new goroutine, unless the group is closed.
 func (c *Group) Go(f func()) {
 	if leave, ok := c.Enter(); ok {
 		go func() {
@@ -47,8 +46,7 @@ func (c *Group) Go(f func()) {
 	}
 }
 
-// close lets nobody in any more. It reports whether somebody is still in. It is
-// called once.
+// Close refuses new functions and reports whether any are still running. Call it only once.
 func (c *Group) Close() (busy bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,10 +58,10 @@ func (c *Group) Close() (busy bool) {
 	return c.running > 0
 }
 
-// wait returns when everybody has left a closed crew.
+// Wait blocks until all functions of a closed group have returned.
 func (c *Group) Wait() { <-c.idle }
 
-// waitFor returns when everybody has left a closed crew, or after the timeout.
+// WaitFor is like Wait, with a timeout.
 func (c *Group) WaitFor(timeout time.Duration) {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()

@@ -6,19 +6,17 @@ import (
 	"sync/atomic"
 )
 
-// itemsPerCore is the least number of items that is worth another core: a signature takes
-// a few times as long as waking one.
+// itemsPerCore is the minimum number of items that justifies another core. Verifying a signature takes a few times as
+// long as waking one.
 const itemsPerCore = 2
 
-// cores share the work on the items of a message. Each value of it is one token: whoever
-// works beside a caller holds one, so that many messages at once start no more goroutines
-// than there are cores.
+// Pool spreads the items of a message over the CPU cores. Each extra goroutine holds one token in the channel, so
+// concurrent callers together start no more goroutines than there are cores.
 type Pool chan struct{}
 
 func NewPool() Pool { return make(Pool, runtime.GOMAXPROCS(0)) }
 
-// each calls f with 0 to n-1 and returns when all calls have. A panic of one of them is the
-// caller's.
+// Each calls f with 0 to n-1 and waits for all calls. A panic in f is raised again in the caller.
 func (c Pool) Each(n int, f func(i int)) {
 	var (
 		next     atomic.Int64

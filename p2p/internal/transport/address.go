@@ -8,7 +8,7 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Names of the transports, as multiaddrs have them.
+// Transport names as they appear in multiaddrs.
 const (
 	transportTCP    = "tcp"
 	transportQUIC   = "quic-v1"
@@ -16,7 +16,7 @@ const (
 	transportWebRTC = "webrtc-direct"
 )
 
-// transportOf names the transport of an address.
+// Name returns the name of an address's transport.
 func Name(a ma.Multiaddr) string {
 	for _, name := range []struct {
 		code int
@@ -29,9 +29,8 @@ func Name(a ma.Multiaddr) string {
 	return transportTCP
 }
 
-// toldAddrs returns the addresses of a hello that somebody may dial: peers those for TCP
-// and QUIC, browsers the others; loopback or private ones only from a peer that is
-// itself there.
+// Dialable returns the addresses from a hello that a peer or a browser can dial. It accepts loopback and private
+// addresses only if the remote address is of the same kind.
 func Dialable(raw [][]byte, remote ma.Multiaddr) []ma.Multiaddr {
 	var out []ma.Multiaddr
 	for _, b := range raw {
@@ -54,7 +53,6 @@ func Dialable(raw [][]byte, remote ma.Multiaddr) []ma.Multiaddr {
 	return out
 }
 
-// multiaddrs parses addresses that have been checked.
 func multiaddrs(texts []string) ([]ma.Multiaddr, error) {
 	addrs := make([]ma.Multiaddr, len(texts))
 	for i, s := range texts {

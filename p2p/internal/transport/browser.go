@@ -15,16 +15,13 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// A browser can open neither TCP nor QUIC connections of its own. It can dial
-// WebSocket, and WebRTC without a signalling server (webrtc-direct), whose
-// self-signed certificate its address names by hash. libp2p derives that from the
-// transport key, so that such an address stays valid over restarts. A page that came over
-// https can dial WebSocket over TLS alone, for which the operator needs a certificate, or a
-// proxy that has one.
+// Browsers cannot open TCP or QUIC connections. They can dial WebSocket, and WebRTC without a signalling server
+// (webrtc-direct), whose address contains the hash of a self-signed certificate. libp2p derives that certificate from
+// the transport key, so the address stays valid across restarts. A page served over HTTPS can dial WebSocket only over
+// TLS, which requires a certificate or a proxy that has one.
 
-// forBrowser returns the addresses on the same port at which a browser reaches a node
-// that other peers reach at a: WebSocket beside TCP, also over TLS if the node has a
-// certificate, and WebRTC beside QUIC.
+// forBrowser returns the browser addresses that share a port with a: WebSocket for TCP (also over TLS if withTLS is
+// set), and WebRTC for QUIC.
 func forBrowser(a ma.Multiaddr, withTLS bool) []ma.Multiaddr {
 	if Name(a) == transportTCP {
 		all := []ma.Multiaddr{a.Encapsulate(ma.StringCast("/" + transportWS))}
@@ -37,15 +34,14 @@ func forBrowser(a ma.Multiaddr, withTLS bool) []ma.Multiaddr {
 	return []ma.Multiaddr{udp.Encapsulate(ma.StringCast("/" + transportWebRTC))}
 }
 
-// isForBrowser reports whether an address is one of [forBrowser], with the hashes of
-// certificates behind it or not.
+// IsForBrowser reports whether an address uses WebSocket or WebRTC.
 func IsForBrowser(a ma.Multiaddr) bool {
 	t := Name(a)
 	return t == transportWS || t == transportWebRTC
 }
 
-// plainOf returns the address that [forBrowser] made into a, or a itself if that is not
-// for browsers. It returns false if a goes on behind what forBrowser and libp2p put there.
+// baseAddr is the inverse of [forBrowser]. It returns a unchanged if it is not a browser address, and false if a has
+// trailing components that neither forBrowser nor libp2p adds.
 func baseAddr(a ma.Multiaddr) (ma.Multiaddr, bool) {
 	port, rest := ma.SplitFunc(a, func(c ma.Component) bool {
 		return c.Protocol().Code == ma.P_WS || c.Protocol().Code == ma.P_WEBRTC_DIRECT
@@ -67,8 +63,7 @@ func baseAddr(a ma.Multiaddr) (ma.Multiaddr, bool) {
 	return port.Encapsulate(ma.StringCast("/" + transportQUIC)), true
 }
 
-// withBrowser returns addresses, and with each those for browsers. An address of a proxy is for
-// them alone.
+// withBrowser returns addrs with the browser addresses of each. A proxy's address is already a browser address.
 func withBrowser(addrs []ma.Multiaddr, withTLS bool) []ma.Multiaddr {
 	out := make([]ma.Multiaddr, 0, 3*len(addrs))
 	for _, a := range addrs {
@@ -79,14 +74,14 @@ func withBrowser(addrs []ma.Multiaddr, withTLS bool) []ma.Multiaddr {
 	return out
 }
 
-// browserTransports are TCP, with whose ports WebSocket shares, and WebRTC, which
-// shares those of QUIC. With SO_REUSEPORT, two nodes would share a port too. c may be nil.
+// browserTransports returns TCP, WebSocket on the TCP ports, and WebRTC on the QUIC ports. SO_REUSEPORT is disabled so
+// that two nodes cannot share a port. c may be nil.
 func browserTransports(c *certificate) []libp2p.Option {
 	var secure []websocket.Option
 	if c != nil {
 		secure = append(secure, websocket.WithTLSConfig(&tls.Config{GetCertificate: c.get, MinVersion: tls.VersionTLS12}))
 	}
-	var shared *tcpreuse.ConnMgr // one for both; libp2p calls the constructors one after the other
+	var shared *tcpreuse.ConnMgr // libp2p calls the constructors sequentially, so this needs no lock
 	sharedTCP := func(u transport.Upgrader) *tcpreuse.ConnMgr {
 		if shared == nil {
 			shared = tcpreuse.NewConnMgr(false, u)
@@ -108,14 +103,12 @@ func browserTransports(c *certificate) []libp2p.Option {
 	}
 }
 
-// listenWS is WebSocket for those who dial this node, which itself dials TCP.
+// inboundWS only accepts WebSocket connections. The node itself dials TCP.
 type inboundWS struct{ *websocket.WebsocketTransport }
 
-// CanDial implements [transport.Transport].
 func (*inboundWS) CanDial(ma.Multiaddr) bool { return false }
 
-// listenWebRTC is WebRTC for those who dial this node, which itself dials QUIC.
+// inboundWebRTC only accepts WebRTC connections. The node itself dials QUIC.
 type inboundWebRTC struct{ *webrtc.WebRTCTransport }
 
-// CanDial implements [transport.Transport].
 func (*inboundWebRTC) CanDial(ma.Multiaddr) bool { return false }

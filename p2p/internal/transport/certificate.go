@@ -7,17 +7,16 @@ import (
 	"sync"
 )
 
-// certificate is an operator's TLS certificate. Whoever renews it replaces its two files, which are
-// read again at the next connection. Safe for concurrent use.
+// certificate is the operator's TLS certificate. If a renewal replaces its two files, the next connection reloads them.
+// It is safe for concurrent use.
 type certificate struct {
 	chain, key string // paths
 
 	mu      sync.Mutex
-	files   [2]os.FileInfo // as they were when they were last read; guarded by mu
+	files   [2]os.FileInfo // at the last read; guarded by mu
 	current *tls.Certificate
 }
 
-// newCertificate reads a certificate for the first time.
 func newCertificate(chain, key string) (*certificate, error) {
 	c := &certificate{chain: chain, key: key}
 	if err := c.read(); err != nil {
@@ -26,8 +25,8 @@ func newCertificate(chain, key string) (*certificate, error) {
 	return c, nil
 }
 
-// get implements GetCertificate of [tls.Config]. While the files are not a certificate and its key,
-// as in the middle of a renewal, it returns the last one that they were.
+// get implements GetCertificate of [tls.Config]. While the files are invalid, as in the middle of a renewal, it returns
+// the last valid certificate.
 func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -37,12 +36,12 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return c.current, nil
 }
 
-// read reads the files if they have changed. An error is returned once for each change.
+// read loads the files if they have changed. It returns an error only once per change.
 func (c *certificate) read() error {
 	var files [2]os.FileInfo
 	changed := false
 	for i, path := range []string{c.chain, c.key} {
-		files[i], _ = os.Stat(path) // loading says what is wrong
+		files[i], _ = os.Stat(path) // LoadX509KeyPair reports the error
 		before, now := c.files[i], files[i]
 		changed = changed || (now == nil) != (before == nil) ||
 			now != nil && (!os.SameFile(now, before) || !now.ModTime().Equal(before.ModTime()) || now.Size() != before.Size())

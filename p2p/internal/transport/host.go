@@ -27,8 +27,7 @@ import (
 
 var log = logging.Logger("allegro/p2p")
 
-// shareLog makes libp2p and pubsub log through go-log, so that one set of levels
-// holds for all.
+// shareLog routes the logs of libp2p and pubsub through go-log, so that one set of log levels applies to all.
 var shareLog = sync.OnceFunc(func() { gologshim.SetDefaultHandler(logging.SlogHandler()) })
 
 // Config describes a host. Fields without a comment are copies of the fields of p2p.Config and p2p.Limits.
@@ -45,10 +44,9 @@ type Config struct {
 	Refused                     prometheus.Counter // counts connections refused at the limit
 }
 
-// newHost returns a host that does not listen yet: whoever connects before pubsub
-// and the stream handlers exist learns of them by identify push only, which is
-// rate limited. Addresses are configured, never guessed: there is no relay, no NAT
-// traversal and no discovery. refused counts the connections that there is no room for.
+// NewHost returns a host that does not listen yet. A peer that connected before pubsub and the stream handlers exist
+// would discover them only by identify push, which is rate limited. Addresses come only from configuration: there is no
+// relay, NAT traversal or discovery.
 func NewHost(cfg *Config) (host.Host, error) {
 	shareLog()
 	opts := []libp2p.Option{
@@ -60,10 +58,9 @@ func NewHost(cfg *Config) (host.Host, error) {
 		libp2p.SwarmOpts(swarm.WithDialRanker(RankDials)),
 		libp2p.Ping(true),
 		libp2p.DisableRelay(),
-		libp2p.ForceReachabilityPublic(), // no probing by AutoNAT
+		libp2p.ForceReachabilityPublic(), // disables AutoNAT probing
 		libp2p.DisableIdentifyAddressDiscovery(),
-		// A dead committee member is dialed for as long as it is dead: that says
-		// nothing about UDP or IPv6.
+		// An offline validator is redialed indefinitely. Those failures do not mean that UDP or IPv6 is blocked.
 		libp2p.UDPBlackHoleSuccessCounter(nil),
 		libp2p.IPv6BlackHoleSuccessCounter(nil),
 	}
@@ -95,8 +92,7 @@ func NewHost(cfg *Config) (host.Host, error) {
 		}
 		opts = append(append(opts, browserTransports(c)...), libp2p.Transport(quic.NewTransport))
 	default:
-		// With SO_REUSEPORT, two nodes would share a port and each get half of the
-		// connections.
+		// With SO_REUSEPORT, two nodes could share a port and each get half of the connections.
 		opts = append(opts, libp2p.Transport(tcp.NewTCPTransport, tcp.DisableReuseport()), libp2p.Transport(quic.NewTransport))
 	}
 	basic, err := connmgr.NewConnManager(cfg.ConnLow, cfg.ConnHigh, connmgr.WithGracePeriod(cfg.ConnGrace))
@@ -115,11 +111,11 @@ func NewHost(cfg *Config) (host.Host, error) {
 	return h, nil
 }
 
-// quicAfter is the head start of TCP where a peer offers both: QUIC costs twice
-// the CPU per message, and a refused TCP dial is known at once.
+// QUICDelay is TCP's head start if a peer offers both transports. QUIC costs twice the CPU per message, and a refused
+// TCP dial fails immediately.
 const QUICDelay = 250 * time.Millisecond
 
-// rankDials dials TCP at once and QUIC a little later.
+// RankDials dials TCP immediately and QUIC after QUICDelay.
 func RankDials(addrs []ma.Multiaddr) []network.AddrDelay {
 	hasTCP := false
 	for _, a := range addrs {
@@ -137,11 +133,10 @@ func RankDials(addrs []ma.Multiaddr) []network.AddrDelay {
 	return ranked
 }
 
-// protectTag marks connections that the connection manager never closes.
+// ProtectTag marks the connections that the connection manager never closes.
 const ProtectTag = "allegro"
 
-// listen opens the configured addresses, all of them, and those for browsers, which
-// share ports that the system may have chosen.
+// Listen opens all given addresses, and then those for browsers, which share ports that the system may have chosen.
 func Listen(h host.Host, texts []string, browser, withTLS bool) error {
 	addrs, err := multiaddrs(texts)
 	if err != nil {

@@ -28,9 +28,8 @@ const (
 	streamMemory = 256 << 10
 )
 
-// newResourceManager returns libp2p's automatically scaled limits with room for the
-// connections that the connection manager keeps, for members beyond those and for their
-// streams, and our own limits for our services.
+// NewResourceManager returns libp2p's automatically scaled limits, adjusted for connHigh connections plus the
+// validators, and with the limits of Allegro's stream protocols.
 func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, error) {
 	service := func(streams int, memory int64) rcmgr.ResourceLimits {
 		return rcmgr.ResourceLimits{
@@ -46,7 +45,7 @@ func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, 
 	}
 	limits := rcmgr.PartialLimitConfig{
 		System: all(conns),
-		// Strangers that shake hands leave room for members.
+		// Limit connections that are still in their handshake, so that they leave capacity for validators.
 		Transient:    all(max(conns/4, 64)),
 		Service:      make(map[string]rcmgr.ResourceLimits),
 		ServicePeer:  make(map[string]rcmgr.ResourceLimits),
@@ -59,7 +58,7 @@ func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, 
 		limits.Service[p.Service], limits.ServicePeer[p.Service] = total, perPeer
 		limits.Protocol[p.ID], limits.ProtocolPeer[p.ID] = total, perPeer
 	}
-	// Each peer is identified, pings, and has a gossip stream in both directions.
+	// Each peer uses identify and ping, and has a gossip stream in each direction.
 	each := service(conns, int64(2*conns*streamMemory))
 	each.Streams *= 2
 	limits.Service[identify.ServiceName], limits.Service[ping.ServiceName] = each, each
@@ -79,8 +78,8 @@ func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, 
 	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limits.Build(autoScaled())), opts...)
 }
 
-// connRateLimiter bounds how fast one address may connect: all that it may have at once, and as
-// many again within a minute. Loopback is free.
+// connRateLimiter lets one IP address open perIP connections at once and as many again per minute. Loopback is not
+// limited.
 func connRateLimiter(perIP int) *connrate.Limiter {
 	limit := connrate.Limit{RPS: float64(perIP) / 60, Burst: perIP}
 	return &connrate.Limiter{
@@ -96,7 +95,7 @@ func connRateLimiter(perIP int) *connrate.Limiter {
 	}
 }
 
-// autoScaled is what libp2p makes of the machine.
+// autoScaled returns libp2p's default limits for this machine.
 func autoScaled() rcmgr.ConcreteLimitConfig {
 	scaling := rcmgr.DefaultLimits
 	libp2p.SetDefaultServiceLimits(&scaling)

@@ -12,31 +12,31 @@ import (
 )
 
 const (
-	// connMemory is what a connection is taken to need, in bytes: docs/performance.md has what a
-	// wallet's does.
+	// ConnMemory is the assumed memory use of one connection, in bytes. docs/performance.md has the measured value for
+	// a wallet's connection.
 	ConnMemory = 256 << 10
-	// minConns is for a machine on which next to nothing is left: a large committee fits.
+	// minConns fits a large committee, even on a machine with few resources.
 	minConns = 128
 )
 
-// capacity is how many connections this machine is good for: half of the file descriptors that the
-// process may open, or an eighth of the memory, whichever is less.
+// Capacity returns the number of connections that this machine supports: half of the process's file descriptors, or as
+// many as fit into an eighth of the memory, whichever is less.
 var Capacity = sync.OnceValue(func() int {
 	machine := autoScaled().ToPartialLimitConfig().System
 	return max(minConns, min(int(machine.FD), int(machine.Memory/ConnMemory)))
 })
 
-// places says whose connections are kept when there are too many.
+// slots is a connection manager and gater that reserves connection slots for validators and configured peers.
 type slots struct {
 	*connmgr.BasicConnMgr
-	refused prometheus.Counter // connections that there was no room for
+	refused prometheus.Counter // counts connections refused at the limit
 
 	mu       sync.Mutex
-	reserved map[peer.ID]struct{} // members and configured peers; guarded by mu
+	reserved map[peer.ID]struct{} // guarded by mu
 }
 
-// Protect reserves a place if the tag is this package's own. Pubsub protects the peers of its meshes
-// too, and goes on when they have left: there would be more of them all the time.
+// Protect reserves a slot if the tag is ProtectTag. It ignores other tags: pubsub protects its mesh peers and does not
+// release them when they leave, so their number would grow without limit.
 func (p *slots) Protect(id peer.ID, tag string) {
 	if tag != ProtectTag {
 		return
@@ -47,7 +47,7 @@ func (p *slots) Protect(id peer.ID, tag string) {
 	p.BasicConnMgr.Protect(id, tag)
 }
 
-// Unprotect ends that.
+// Unprotect releases a reserved slot.
 func (p *slots) Unprotect(id peer.ID, tag string) bool {
 	if tag == ProtectTag {
 		p.mu.Lock()
@@ -57,8 +57,8 @@ func (p *slots) Unprotect(id peer.ID, tag string) bool {
 	return p.BasicConnMgr.Unprotect(id, tag)
 }
 
-// InterceptSecured lets strangers in only while there is room beside the reserved places. Who they
-// are is known only now.
+// InterceptSecured admits an inbound peer without a reservation only while unreserved slots are free. It is the first
+// hook that knows the peer's id.
 func (p *slots) InterceptSecured(dir network.Direction, id peer.ID, _ network.ConnMultiaddrs) bool {
 	p.mu.Lock()
 	_, reserved := p.reserved[id]
@@ -71,7 +71,7 @@ func (p *slots) InterceptSecured(dir network.Direction, id peer.ID, _ network.Co
 	return false
 }
 
-// The other hooks of [connmgr.ConnectionGater] let everybody pass.
+// The other hooks of [connmgr.ConnectionGater] admit every connection.
 
 func (*slots) InterceptPeerDial(peer.ID) bool               { return true }
 func (*slots) InterceptAddrDial(peer.ID, ma.Multiaddr) bool { return true }

@@ -24,7 +24,7 @@ var (
 	ErrBadAnswer    = errors.New("peer sent an invalid response")
 )
 
-// onConn runs the call on a given connection. The response has not been looked at.
+// CallConn is like [Protocol.Call], on a given connection.
 func (p *Protocol) CallConn(ctx context.Context, conn network.Conn, timeout time.Duration, request []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -36,11 +36,11 @@ func (p *Protocol) CallConn(ctx context.Context, conn network.Conn, timeout time
 		_ = stream.Reset()
 		return nil, err
 	}
-	// The protocol's name goes out with the request: no round trip for it.
+	// Lazy negotiation sends the protocol id with the request, which saves a round trip.
 	return p.exchange(ctx, stream, multistream.NewMSSelect(stream, p.ID), request)
 }
 
-// toPeer runs the call on the best connection to a peer.
+// Call sends a request on the best connection to a peer and returns the undecoded response. It does not dial.
 func (p *Protocol) Call(ctx context.Context, h host.Host, id peer.ID, timeout time.Duration, request []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -58,8 +58,7 @@ func (p *Protocol) Call(ctx context.Context, h host.Host, id peer.ID, timeout ti
 	return response, nil
 }
 
-// exchange writes the request and reads the response through rw, which is stream or
-// wraps it.
+// exchange writes the request and reads the response through rw, which is stream or wraps it.
 func (p *Protocol) exchange(ctx context.Context, stream network.Stream, rw io.ReadWriter, request []byte) (_ []byte, err error) {
 	defer func() {
 		if err != nil {
@@ -82,7 +81,7 @@ func (p *Protocol) exchange(ctx context.Context, stream network.Stream, rw io.Re
 	})
 }
 
-// requestError says what a failed request means to its caller.
+// RequestError maps a stream error to the error that the requester's caller sees.
 func RequestError(ctx context.Context, err error) error {
 	var reset *network.StreamError
 	switch {

@@ -11,14 +11,13 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
-// frameHeader is the length of the length.
+// HeaderSize is the size of a frame's length prefix.
 const HeaderSize = 4
 
-// errFrame marks bytes that are no frame, or no message, of this protocol: the peer's
-// fault.
+// ErrMalformed means that a peer sent an invalid frame or message.
 var ErrMalformed = errors.New("malformed")
 
-// writeFrame sends payload as one frame in one write.
+// WriteFrame sends payload as one frame, in a single write.
 func WriteFrame(w io.Writer, payload []byte, limit int) error {
 	if len(payload) == 0 || len(payload) > limit {
 		return fmt.Errorf("frame has %d bytes, must have 1 to %d", len(payload), limit)
@@ -30,9 +29,8 @@ func WriteFrame(w io.Writer, payload []byte, limit int) error {
 	return err
 }
 
-// readFrame reads one frame of at most limit bytes. reserve is asked for the
-// memory before it is used; memory grows with what has arrived, not with what was
-// announced.
+// ReadFrame reads one frame of at most limit bytes. It calls reserve with the announced size first, but allocates
+// memory only as data arrives.
 func ReadFrame(r io.Reader, limit int, reserve func(size int) error) ([]byte, error) {
 	var header [HeaderSize]byte
 	if _, err := io.ReadFull(r, header[:]); err != nil {
@@ -64,8 +62,7 @@ func ReadFrame(r io.Reader, limit int, reserve func(size int) error) ([]byte, er
 	return payload, nil
 }
 
-// encodeMessage returns the RLP of a message of this package. Such messages
-// always encode.
+// Encode returns the RLP of a message. It panics if the message's type cannot be encoded.
 func Encode(v any) []byte {
 	b, err := rlp.EncodeToBytes(v)
 	if err != nil {
@@ -74,8 +71,8 @@ func Encode(v any) []byte {
 	return b
 }
 
-// decodeMessage reads exactly one RLP value: minimal integers, exact lengths, nothing
-// trailing, and no field less than the message has.
+// Decode decodes exactly one canonical RLP value. It rejects trailing bytes and missing fields. what names the message
+// in errors.
 func Decode(what string, data []byte, v any) error {
 	if err := rlp.DecodeBytes(data, v); err != nil {
 		return fmt.Errorf("%w: %s is not canonical rlp: %w", ErrMalformed, what, err)
@@ -83,8 +80,7 @@ func Decode(what string, data []byte, v any) error {
 	return nil
 }
 
-// splitList cuts an RLP list of at most limit values into them, before anything is
-// allocated for more.
+// SplitList splits an RLP list into its values. It fails before allocating for more than limit values.
 func SplitList(what string, list []byte, limit int) ([]rlp.RawValue, error) {
 	content, rest, err := rlp.SplitList(list)
 	if err != nil {
@@ -108,19 +104,19 @@ func SplitList(what string, list []byte, limit int) ([]rlp.RawValue, error) {
 	return values, nil
 }
 
-// frameReader reads the frames of a stream that stays open.
+// FrameReader reads the frames of a stream that stays open.
 type FrameReader struct {
 	in       *bufio.Reader
 	limit    int
 	scope    network.StreamScope
-	reserved int // for the largest frame so far
+	reserved int // bytes reserved for the largest frame so far
 }
 
 func NewFrameReader(stream network.Stream, limit int) *FrameReader {
 	return &FrameReader{in: bufio.NewReader(stream), limit: limit, scope: stream.Scope()}
 }
 
-// next waits for a frame.
+// Next blocks until it has read a frame.
 func (r *FrameReader) Next() ([]byte, error) {
 	return ReadFrame(r.in, r.limit, func(size int) error {
 		if size <= r.reserved {

@@ -6,19 +6,19 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
-// Results of streams, as labels.
+// Values of the result label of stream metrics.
 const (
 	ResultOK           = "ok"
-	resultInvalid      = "invalid"      // the peer broke the protocol
-	resultRateLimited  = "rate_limited" // too many requests
-	resultOverload     = "overload"     // no streams or memory left for the peer
-	resultUnsupported  = "unsupported"  // the peer does not speak the protocol
+	resultInvalid      = "invalid" // the peer violated the protocol
+	resultRateLimited  = "rate_limited"
+	resultOverload     = "overload"    // no streams or memory left for the peer
+	resultUnsupported  = "unsupported" // the peer does not support the protocol
 	ResultWrongNetwork = "wrong_network"
 	ResultForged       = "forged_member"
-	ResultError        = "error" // timeout, lost connection, or a fault of the role
+	ResultError        = "error" // timeout, lost connection, or an error in the role
 )
 
-// resultOf is the metrics label of a request's outcome.
+// Result returns the metric label of a request's outcome.
 func Result(err error) string {
 	var reset *network.StreamError
 	switch {
@@ -39,7 +39,7 @@ func Result(err error) string {
 	}
 }
 
-// askedResult is the metrics label of a request's outcome at the requester.
+// CallResult is [Result] for the requesting side.
 func CallResult(err error) string {
 	if errors.Is(err, ErrBadAnswer) {
 		return resultInvalid

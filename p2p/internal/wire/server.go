@@ -17,34 +17,34 @@ import (
 
 var log = logging.Logger("allegro/p2p")
 
-// service is one of the stream protocols as this node answers it.
+// Service is the serving side of a stream protocol.
 type Service struct {
 	Protocol *Protocol
 	Limiter  *Limiter
-	Timeout  time.Duration // to read, answer and write, beside what a job may wait
-	// accept reads a request. An error that wraps errFrame is the peer's fault.
+	Timeout  time.Duration // to read, handle and write, in addition to Job.Wait
+	// Accept decodes a request. An error that wraps ErrMalformed is the peer's fault.
 	Accept func(from peer.ID, request []byte) (Job, error)
-	// count takes the result of each request; kind is the job's, "unknown" if the
-	// request was not read.
+	// Count, if not nil, receives the result of each request. kind is Job.Kind, or "unknown" if the request was not
+	// decoded.
 	Count func(kind, result string)
 }
 
-// job is a request that has been read and checked.
+// Job is a decoded and validated request.
 type Job struct {
-	Kind   string // for metrics
+	Kind   string // metric label
 	Wait   time.Duration
 	Answer func(ctx context.Context) ([]byte, error)
 }
 
-// server answers the streams of other peers: each within its limits, and none after
-// the node began to stop.
+// Server serves other peers' requests within the limits of their protocols. It refuses requests once Handlers is
+// closed.
 type Server struct {
 	Host     host.Host
 	Seconds  *prometheus.HistogramVec // time to serve a request, by protocol
 	Handlers task.Group
 }
 
-// serve begins to answer a protocol. ctx ends every answer.
+// Serve installs the handler of a service. Ending ctx cancels all its jobs.
 func (s *Server) Serve(ctx context.Context, svc *Service) {
 	s.Host.SetStreamHandler(svc.Protocol.ID, func(stream network.Stream) {
 		leave, ok := s.Handlers.Enter()
@@ -68,19 +68,18 @@ func (s *Server) Serve(ctx context.Context, svc *Service) {
 	})
 }
 
-// Errors of serving that are neither the peer's words nor the role's fault.
+// Errors of the serving side, which [ResetCode] maps to reset codes.
 var (
 	errRateLimited   = errors.New("too many requests")
 	ErrResourceLimit = errors.New("resource limit exceeded")
-	// errUnknownKind: a kind of request that a later version has added.
+	// ErrNewerKind means that a request is of a kind that a later version has added.
 	ErrNewerKind = errors.New("unknown kind of request")
 )
 
-// unknownKind is the code of a reset that says so. Codes below 10,001 are libp2p's.
+// UnknownKindCode is the reset code for ErrNewerKind. Codes below 10,001 belong to libp2p.
 const UnknownKindCode network.StreamErrorCode = 0xa001
 
-// handle reads a request, answers it and writes the response. It returns the kind
-// of the job.
+// handle reads a request, runs its job and writes the response. It returns the job's kind.
 func (s *Server) handle(ctx context.Context, svc *Service, stream network.Stream) (kind string, err error) {
 	kind = "unknown"
 	defer func() {
@@ -131,7 +130,7 @@ func (s *Server) handle(ctx context.Context, svc *Service, stream network.Stream
 	return j.Kind, WriteFrame(stream, response, svc.Protocol.MaxResponse)
 }
 
-// resetCode is what the requester is told instead of an answer.
+// ResetCode returns the code with which a failed request's stream is reset.
 func ResetCode(err error) network.StreamErrorCode {
 	switch {
 	case errors.Is(err, ErrMalformed):
