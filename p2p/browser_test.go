@@ -221,10 +221,10 @@ func TestProxyForBrowsers(t *testing.T) {
 		got = append(got, strings.TrimSuffix(a, "/p2p/"+v.ID().String()))
 	}
 	if want := []string{"/ip4/192.0.2.1/tcp/4001", "/ip4/192.0.2.1/tcp/4001/ws", proxy}; !slices.Equal(got, want) {
-		t.Errorf("the node tells %v, want %v", got, want)
+		t.Errorf("the node advertises %v, want %v", got, want)
 	}
 	if got := p2p.ForPeers(got); len(got) != 1 {
-		t.Errorf("peers are told of %v", got)
+		t.Errorf("the addresses for peers are %v", got)
 	}
 }
 
@@ -264,7 +264,7 @@ func TestBrowserAddrs(t *testing.T) {
 		"/ip4/192.0.2.1/udp/4001/webrtc-direct" + hash,
 	}
 	if got := slices.Sorted(slices.Values(again.Addrs())); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
-		t.Errorf("the restarted node tells %v, want %v", got, want)
+		t.Errorf("the restarted node advertises %v, want %v", got, want)
 	}
 
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)

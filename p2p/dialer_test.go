@@ -47,7 +47,7 @@ func TestDialProblemIsOneLine(t *testing.T) {
 	}
 	err.DialErrors = []swarm.TransportError{browser}
 	if only := flattenDialError(err).Error(); only != "/ip4/1.2.3.4/tcp/1/ws: "+swarm.ErrNoTransport.Error() {
-		t.Errorf("%q is said of an address for browsers alone", only)
+		t.Errorf("the error for a browser address alone is %q", only)
 	}
 	other := errors.New("another error")
 	if flattenDialError(other) != other {
@@ -94,20 +94,20 @@ func TestRefusalsAreBounded(t *testing.T) {
 		r.ban(PeerID(fmt.Sprint(i)), "reason", time.Duration(i+1)*time.Minute)
 	}
 	if n := len(r.bans); n != maxBans {
-		t.Errorf("%d refusals are kept, want %d", n, maxBans)
+		t.Errorf("%d bans are kept, want %d", n, maxBans)
 	}
 	if _, _, refused := r.banOf("0"); refused {
-		t.Error("the refusal that ends first is kept")
+		t.Error("the ban that expires first is kept")
 	}
 	last := PeerID(fmt.Sprint(3*maxBans - 1))
 	if reason, _, refused := r.banOf(last); !refused || reason != "reason" {
-		t.Error("the latest refusal is forgotten")
+		t.Error("the latest ban is forgotten")
 	}
 	if s := r.appScore(last); s != gossip.RefusedScore {
 		t.Errorf("a refused peer scores %v", s)
 	}
 	r.ban("over", "reason", -1)
 	if _, _, refused := r.banOf("over"); refused || r.appScore("over") != 0 {
-		t.Error("a refusal that is over still holds")
+		t.Error("an expired ban still applies")
 	}
 }

@@ -22,7 +22,7 @@ func ExampleParsePeer() {
 	}
 	// Output:
 	// 12D3KooWJffCHfWKZJVSutW2VdijqWM3UqQzHBhwQwa6HT6NiApL at /dns4/dave.example/udp/7101/quic-v1
-	// address "192.0.2.1:7101": is no multiaddr: did you mean /ip4/192.0.2.1/tcp/7101?
+	// address "192.0.2.1:7101": is not a multiaddr: did you mean /ip4/192.0.2.1/tcp/7101?
 	// address "/ip4/dave.example/tcp/7101": dave.example is not an ip4 address: did you mean /dns4/dave.example/tcp/7101?
 	// address "/ip4/192.0.2.1/7101": 7101 is not a protocol: did you mean /ip4/192.0.2.1/tcp/7101?
 }

@@ -29,12 +29,12 @@ func TestSlowFollower(t *testing.T) {
 		s.await(quick, func() bool { return len(quick.wallet.Told().Votes) == many })
 		missed := v.count("allegro_follow_dropped_total", "what", "payment")
 		if missed == 0 || missed > many-p2p.MaxQueuedBytes/1024 {
-			s.Errorf("%v of %d votes were dropped for a slow follower", missed, many)
+			s.Errorf("%v of %d votes were dropped for a slow subscriber", missed, many)
 		}
 		close(release)
 		s.await(slow, func() bool { return len(slow.wallet.Told().Votes)+int(slow.wallet.Told().Missed) == many })
 		if n := slow.wallet.Told().Missed; float64(n) != missed {
-			s.Errorf("the follower is told that it missed %d, it was %v", n, missed)
+			s.Errorf("the subscriber received a missed count of %d, want %v", n, missed)
 		}
 		if n := quick.wallet.Told().Missed; n != 0 {
 			s.Errorf("the quick one missed %d", n)

@@ -83,14 +83,14 @@ func TestFollow(t *testing.T) {
 				s.Errorf("votes take %s to %s, want one way of a round trip of %s", d, a.host.Name(), roundTrip)
 			}
 			if n := len(voted(a.wallet.Told())); n != 2 {
-				s.Errorf("%s is told of votes for %d payments, want 2", a.host.Name(), n)
+				s.Errorf("%s received votes for %d payments, want 2", a.host.Name(), n)
 			}
 		}
 		if got := idsOf(payee.wallet.Told().Payments); !slices.Equal(got, []fastpay.ID{ours.ID()}) {
-			s.Errorf("the payee is told the payments %v, want the one to it", got)
+			s.Errorf("the payee received the payments %v, want the one to it", got)
 		}
 		if got := idsOf(payer.wallet.Told().Payments); !slices.Equal(got, []fastpay.ID{back.ID()}) {
-			s.Errorf("the payer is told the payments %v, want the one back", got)
+			s.Errorf("the payer received the payments %v, want the one back", got)
 		}
 		time.Sleep(3 * time.Second)
 		for _, a := range []*testNode{payer, payee} {
@@ -99,7 +99,7 @@ func TestFollow(t *testing.T) {
 			}
 		}
 		if n := all[0].count("allegro_followers"); n != 2 || all[0].count("allegro_follow_accounts") != 3 {
-			s.Errorf("a member counts %v followers of %v accounts, want 2 of 3", n, all[0].count("allegro_follow_accounts"))
+			s.Errorf("a validator counts %v subscribers with %v accounts, want 2 with 3", n, all[0].count("allegro_follow_accounts"))
 		}
 	})
 }
@@ -114,11 +114,11 @@ func TestRefusalsAreTold(t *testing.T) {
 		v.TellRefusals([]p2p.Refusal{{Tx: tx, Reject: fastpay.Reject{Code: fastpay.Expired, Text: "too late"}}})
 		s.await(payer, func() bool { return len(payer.wallet.Told().Refusals) == 1 })
 		if r := payer.wallet.Told().Refusals[0]; r.ID != tx.ID() || r.Reject.Code != fastpay.Expired || r.Reject.Text != "too late" || r.Reject.Retryable {
-			s.Errorf("the payer is told of %+v", r)
+			s.Errorf("the payer received %+v", r)
 		}
 		time.Sleep(time.Second)
 		if n := len(payee.wallet.Told().Refusals); n != 0 {
-			s.Errorf("the payee is told of %d refusals", n)
+			s.Errorf("the payee received %d rejections", n)
 		}
 	})
 }
@@ -132,7 +132,7 @@ func TestFollowLater(t *testing.T) {
 		s.ready(wallet)
 		wallet.Follow(w.Account(1))
 		if wallet.Members(w.Now.ID())[0].Reached() {
-			s.Error("a member is reached that does not know the account yet")
+			s.Error("a validator is reachable before it has confirmed the account")
 		}
 		s.ready(wallet)
 		wallet.Follow(w.Account(2), w.Account(1))
@@ -142,7 +142,7 @@ func TestFollowLater(t *testing.T) {
 		v.Tell(w.BatchOf(0, tx), []*fastpay.Tx{tx})
 		s.await(wallet, func() bool { return len(wallet.wallet.Told().Payments) == 1 })
 		if n := v.count("allegro_follow_accounts"); n != 2 {
-			s.Errorf("%v accounts are followed, want 2", n)
+			s.Errorf("%v accounts are subscribed, want 2", n)
 		}
 	})
 }
@@ -175,7 +175,7 @@ func TestFollowAgain(t *testing.T) {
 		s.ready(wallet)
 		notify(3)
 		if n := v.count("allegro_followers"); n != 1 {
-			s.Errorf("%v followers are counted, want 1", n)
+			s.Errorf("%v subscribers are counted, want 1", n)
 		}
 		if err := wallet.stop(); err != nil {
 			s.Fatal(err)
@@ -202,7 +202,7 @@ func TestForgedNews(t *testing.T) {
 			{"a list less", mustRLP([]any{[]any{}, []any{}})},
 			{"a forged payment", newsOf([][]byte{tx.Encode(), forged}, nil)},
 			{"a forged vote", newsOf([][]byte{tx.Encode()}, [][]byte{vote, broken})},
-			{"somebody else's payment", newsOf([][]byte{other.Encode()}, nil)},
+			{"another account's payment", newsOf([][]byte{other.Encode()}, nil)},
 		} {
 			all[0].AnswerRaw(followProtocol, func(stream network.Stream) {
 				_ = p2p.WriteFrame(stream, c.data, 1<<20)
@@ -214,7 +214,7 @@ func TestForgedNews(t *testing.T) {
 			all[1].Tell(w.BatchOf(1, tx), []*fastpay.Tx{tx})
 			s.await(wallet, func() bool { return len(wallet.wallet.Told().Votes) == 1 })
 			if got := wallet.wallet.Told(); len(got.Payments) != 0 || got.Votes[0].Signer() != 1 {
-				s.Errorf("%s: the wallet is told %+v", c.name, got)
+				s.Errorf("%s: the wallet received %+v", c.name, got)
 			}
 			if err := wallet.stop(); err != nil {
 				s.Fatal(err)
@@ -248,7 +248,7 @@ func TestRelay(t *testing.T) {
 		w := s.world
 		s.net.Partition([]string{"wallet"}, []string{"v1", "v2", "v3"})
 		wallet := s.startWallet("wallet", w.Account(1))
-		s.until("told", 10*time.Second, func() bool { return wallet.Members(w.Now.ID())[0].Reached() })
+		s.until("subscribed", 10*time.Second, func() bool { return wallet.Members(w.Now.ID())[0].Reached() })
 
 		early, tx := w.TxTo(5, w.Account(1)), w.TxTo(1, w.Account(9))
 		publish := func(by int, tx *fastpay.Tx) {
@@ -267,12 +267,12 @@ func TestRelay(t *testing.T) {
 		}
 		s.await(wallet, func() bool { return voted(wallet.wallet.Told())[tx.ID()] == 4 })
 		if got := voted(wallet.wallet.Told()); len(got) != 1 {
-			s.Errorf("votes for %d payments, want those for the one that is known", len(got))
+			s.Errorf("votes for %d payments, want only the known payment's", len(got))
 		}
 		publish(1, early)
 		s.await(wallet, func() bool { return voted(wallet.wallet.Told())[early.ID()] == 3 }) // v0 sends its own vote only when it votes
 		if got := idsOf(wallet.wallet.Told().Payments); !slices.Equal(got, []fastpay.ID{tx.ID(), early.ID()}) {
-			s.Errorf("the wallet is told the payments %v", got)
+			s.Errorf("the wallet received the payments %v", got)
 		}
 
 		// Once the validators are reachable, each sends only its own votes.
@@ -315,7 +315,7 @@ func TestTailOfAWallet(t *testing.T) {
 		}
 		slices.Sort(kinds)
 		if got := strings.Join(kinds, ", "); got != "cert accept, cert accept, tx accept, tx accept" {
-			s.Errorf("heard %s", got)
+			s.Errorf("received %s", got)
 		}
 		tail.Close()
 		time.Sleep(time.Second)
@@ -324,10 +324,10 @@ func TestTailOfAWallet(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		if n := wallet.count("allegro_gossip_messages_total", "topic", "tx", "result", "delivered"); n != 2 {
-			s.Errorf("the wallet heard %v messages of payments, want those two that somebody read", n)
+			s.Errorf("the wallet received %v tx messages, want the two sent while the tail was open", n)
 		}
 		if n := len(wallet.rec.Payments()) + len(wallet.rec.Batches()); n != 0 {
-			s.Errorf("the wallet's sink was shown %d of others' payments and votes", n)
+			s.Errorf("the wallet's sink received %d of others' payments and votes", n)
 		}
 	})
 }
@@ -344,7 +344,7 @@ func TestClientOfAllGossip(t *testing.T) {
 		if err := wallet.Connect(s.Context(), full.host.Addr()); err != nil {
 			s.Fatal(err)
 		}
-		s.until("followed", 5*time.Second, func() bool { return full.count("allegro_follow_accounts") == 1 })
+		s.until("subscribed", 5*time.Second, func() bool { return full.count("allegro_follow_accounts") == 1 })
 		tx := w.TxTo(5, w.Account(1))
 		if err := v.PublishPayments(s.Context(), w.Now.ID(), []fastpay.Payment{{Tx: tx}}); err != nil {
 			s.Fatal(err)

@@ -98,7 +98,7 @@ func TestTwoFacedMemberIsConvicted(t *testing.T) {
 					}
 				}
 				if (convicted > 0) != c.want {
-					s.Errorf("after %d slots with two votes, %d of 3 members have proof", slots, convicted)
+					s.Errorf("after %d slots with two votes, %d of 3 validators have proof", slots, convicted)
 				}
 			})
 		})

@@ -66,7 +66,7 @@ func TestReadFrameRefuses(t *testing.T) {
 	}
 }
 
-// TestReadFrameMemory: announcing a large frame costs this peer nothing.
+// Announcing a large frame does not make the reader allocate it.
 func TestReadFrameMemory(t *testing.T) {
 	const rounds = 100
 	data := frame(1<<20, []byte{1})
@@ -93,7 +93,7 @@ func FuzzReadFrame(f *testing.F) {
 		}
 		var back bytes.Buffer
 		if err := wire.WriteFrame(&back, payload, 8<<10); err != nil || !bytes.HasPrefix(data, back.Bytes()) {
-			t.Errorf("a frame of %d bytes does not come back: %v", len(payload), err)
+			t.Errorf("a frame of %d bytes does not survive a round trip: %v", len(payload), err)
 		}
 	})
 }

@@ -32,7 +32,7 @@ func TestGossipOfJunk(t *testing.T) {
 	}{
 		{"not rlp", "tx", func(*p2p.World) []byte { return []byte("hello") }, fastpay.InvalidFormat, true},
 		{"empty list", "tx", func(*p2p.World) []byte { return list() }, fastpay.InvalidFormat, true},
-		{"no number of members", "cert", func(w *p2p.World) []byte {
+		{"no count of reached validators", "cert", func(w *p2p.World) []byte {
 			return mustRLP([]rlp.RawValue{w.Batch(w.Now, 0, fastpay.ID{1}).Encode()})
 		}, fastpay.InvalidFormat, true},
 		{"no bytes", "cert", func(*p2p.World) []byte { return nil }, fastpay.InvalidFormat, true},
@@ -74,7 +74,7 @@ func TestGossipOfJunk(t *testing.T) {
 				if !c.rejected {
 					result, other = other, result
 				}
-				s.until("judged by v0", time.Second, func() bool { return all[0].count("allegro_gossip_messages_total", "result", result) == 1 })
+				s.until("validated by v0", time.Second, func() bool { return all[0].count("allegro_gossip_messages_total", "result", result) == 1 })
 				if n := all[0].count("allegro_gossip_messages_total", "result", other); n != 0 {
 					s.Errorf("%v messages are %s", n, other)
 				}
@@ -84,7 +84,7 @@ func TestGossipOfJunk(t *testing.T) {
 				time.Sleep(3 * time.Second) // long enough for IHAVE
 				for _, a := range all {
 					if n := len(a.rec.Payments()) + len(a.rec.Batches()) + len(a.rec.Heads()) + len(a.rec.Evidence()); n != 0 {
-						s.Errorf("%s was shown %d values", a.host.Name(), n)
+						s.Errorf("%s received %d values", a.host.Name(), n)
 					}
 				}
 				if n := all[1].count("allegro_gossip_messages_total"); n != 0 {

@@ -274,7 +274,7 @@ func TestPeerExchangeIsIgnored(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		if n := all[0].ConnCount(stranger.ID()); n != 0 {
-			s.Error("a member made another one dial a stranger")
+			s.Error("a validator made another dial an unknown peer")
 		}
 	})
 }

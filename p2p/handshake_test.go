@@ -39,7 +39,7 @@ func TestHelloTellsWhoIsWho(t *testing.T) {
 		}
 		for i, m := range all[0].Members(s.world.Now.ID()) {
 			if m.Index != i || m.Self != (i == 0) || !m.Reached() || m.Peer != all[i].ID() || m.Name != validator(i) || m.Problem != "" {
-				s.Errorf("member %d is %+v", i, m)
+				s.Errorf("validator %d is %+v", i, m)
 			}
 		}
 	})
@@ -81,15 +81,15 @@ func TestForgedMembership(t *testing.T) {
 		v0 := s.start("v0", 0)
 		impostor := s.start("v1", 1, func(c *p2p.Config) { c.SignHello = s.world.SignHello(0) })
 		s.until("refused", 2*time.Second, func() bool { return v0.peer(impostor.ID()).State == p2p.PeerRefused })
-		if p := v0.peer(impostor.ID()); !strings.Contains(p.Problem, "without that member's signature") {
+		if p := v0.peer(impostor.ID()); !strings.Contains(p.Problem, "without that validator's signature") {
 			s.Errorf("the impostor's problem is %q", p.Problem)
 		}
 		s.until("disconnected", time.Second, func() bool { return v0.ConnCount(impostor.ID()) == 0 })
 		if n := v0.count("allegro_hello_total", "result", "forged_member"); n == 0 {
 			s.Error("no forged hello is counted")
 		}
-		if m := v0.Members(s.world.Now.ID())[1]; m.Reached() || !strings.Contains(m.Problem, "without that member's signature") {
-			s.Errorf("member 1 is %+v", m)
+		if m := v0.Members(s.world.Now.ID())[1]; m.Reached() || !strings.Contains(m.Problem, "without that validator's signature") {
+			s.Errorf("validator 1 is %+v", m)
 		}
 	})
 }
@@ -141,14 +141,14 @@ func TestSinceWhen(t *testing.T) {
 		began := time.Now()
 		for _, m := range members() {
 			if !m.Since.IsZero() {
-				s.Errorf("member %d was never reached, since %s", m.Index, m.Since)
+				s.Errorf("validator %d was never reached, since %s", m.Index, m.Since)
 			}
 		}
 		all := s.startAll()
 		s.ready(client)
 		for i, m := range members() {
 			if p := client.peer(all[i].ID()); !m.Since.Equal(p.Since) || m.Since.Before(began) {
-				s.Errorf("member %d is reached since %s, its peer is connected since %s", i, m.Since, p.Since)
+				s.Errorf("validator %d is reached since %s, its peer is connected since %s", i, m.Since, p.Since)
 			}
 		}
 		time.Sleep(time.Minute)
@@ -158,10 +158,10 @@ func TestSinceWhen(t *testing.T) {
 		}
 		s.until("lost", time.Second, func() bool { return members()[1].Peer == "" })
 		if m := members()[1]; m.Since.Before(stopped) || m.Since.After(time.Now()) {
-			s.Errorf("member 1 is lost since %s, it stopped at %s", m.Since, stopped)
+			s.Errorf("validator 1 is lost since %s, it stopped at %s", m.Since, stopped)
 		}
 		if m := members()[0]; !m.Since.Equal(client.peer(all[0].ID()).Since) {
-			s.Errorf("member 0 is reached since %s", m.Since)
+			s.Errorf("validator 0 is reached since %s", m.Since)
 		}
 	})
 }
@@ -172,10 +172,10 @@ func TestNoAllegroPeer(t *testing.T) {
 		v := s.startAll()[0]
 		v.AnswerRaw(helloProtocol, nil)
 		client := s.start("c0", -1)
-		s.until("turned away", 5*time.Second, func() bool { return client.count("allegro_hello_total", "result", "unsupported") > 0 })
+		s.until("rejected", 5*time.Second, func() bool { return client.count("allegro_hello_total", "result", "unsupported") > 0 })
 		s.until("disconnected", time.Second, func() bool { return client.ConnCount(v.ID()) == 0 })
 		if m := client.Members(s.world.Now.ID())[0]; !strings.Contains(m.Problem, "does not support the protocol") {
-			s.Errorf("member 0 is %+v", m)
+			s.Errorf("validator 0 is %+v", m)
 		}
 	})
 }

@@ -69,19 +69,19 @@ func TestHelloResponseForm(t *testing.T) {
 		change func(m *helloResponse)
 		good   bool
 	}{
-		"member":                       {func(*helloResponse) {}, true},
-		"no member":                    {func(m *helloResponse) { m.SignerPlusOne, m.Signature = 0, nil }, true},
-		"member without a signature":   {func(m *helloResponse) { m.Signature = nil }, false},
-		"signature without a member":   {func(m *helloResponse) { m.SignerPlusOne = 0 }, false},
-		"short signature":              {func(m *helloResponse) { m.Signature = m.Signature[:63] }, false},
-		"long signature":               {func(m *helloResponse) { m.Signature = make([]byte, 65) }, false},
-		"no member, short signature":   {func(m *helloResponse) { m.SignerPlusOne, m.Signature = 0, []byte{1} }, false},
-		"a role of a later version":    {func(m *helloResponse) { m.Role = "king" }, true},
-		"too many addresses":           {func(m *helloResponse) { m.Addrs = make([][]byte, maxHelloAddrs+1) }, false},
-		"version with a control byte":  {func(m *helloResponse) { m.Version = "v\n1" }, false},
-		"signer index of 64 bits":      {func(m *helloResponse) { m.SignerPlusOne = 1<<64 - 1 }, true}, // membership is checked later
-		"no addresses":                 {func(m *helloResponse) { m.Addrs = nil }, true},
-		"address that is no multiaddr": {func(m *helloResponse) { m.Addrs = [][]byte{{0xff}} }, true}, // dropped later, when it is used
+		"member":                      {func(*helloResponse) {}, true},
+		"no member":                   {func(m *helloResponse) { m.SignerPlusOne, m.Signature = 0, nil }, true},
+		"member without a signature":  {func(m *helloResponse) { m.Signature = nil }, false},
+		"signature without a member":  {func(m *helloResponse) { m.SignerPlusOne = 0 }, false},
+		"short signature":             {func(m *helloResponse) { m.Signature = m.Signature[:63] }, false},
+		"long signature":              {func(m *helloResponse) { m.Signature = make([]byte, 65) }, false},
+		"no member, short signature":  {func(m *helloResponse) { m.SignerPlusOne, m.Signature = 0, []byte{1} }, false},
+		"a role of a later version":   {func(m *helloResponse) { m.Role = "king" }, true},
+		"too many addresses":          {func(m *helloResponse) { m.Addrs = make([][]byte, maxHelloAddrs+1) }, false},
+		"version with a control byte": {func(m *helloResponse) { m.Version = "v\n1" }, false},
+		"signer index of 64 bits":     {func(m *helloResponse) { m.SignerPlusOne = 1<<64 - 1 }, true}, // membership is checked later
+		"no addresses":                {func(m *helloResponse) { m.Addrs = nil }, true},
+		"invalid multiaddr":           {func(m *helloResponse) { m.Addrs = [][]byte{{0xff}} }, true}, // dropped later, when it is used
 	} {
 		m := goodHelloResponse()
 		c.change(m)
@@ -202,7 +202,7 @@ func TestComparedNetworks(t *testing.T) {
 		{"the same file, without parts", config(1, nil), config(1, parts{"fees": 1}), ""},
 		{"another file, without parts", config(1, nil), config(2, parts{"fees": 1}), "its digest is 02000000…, ours 01000000…"},
 		{"nothing in common", config(1, parts{"fees": 1}), config(2, parts{"assets": 1}), "its digest is 02000000…"},
-		{"nothing told", config(1, parts{"fees": 1}), nil, "its digest is missing"},
+		{"no digests", config(1, parts{"fees": 1}), nil, "its digest is missing"},
 	} {
 		err := compareNetworks(c.own, c.theirs)
 		if c.problem == "" && err != nil || c.problem != "" && (!errors.Is(err, errWrongNetwork) || !strings.Contains(err.Error(), c.problem)) {

@@ -24,7 +24,7 @@ func TestLacksAreTheMembersOwn(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, head, value)
 	require.EqualValues(t, 2, reached)
-	require.False(t, l.record(c, "\x01", value, decodeLacks(extra)), "another member passes it on")
+	require.False(t, l.record(c, "\x01", value, decodeLacks(extra)), "relayed by another validator")
 	require.Empty(t, l.get(c.Key(1)))
 	require.True(t, l.record(c, "\x02", value, decodeLacks(extra)))
 	require.Equal(t, []Lack{LackVotes, LackFees}, l.get(c.Key(1)))

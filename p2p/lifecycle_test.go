@@ -130,10 +130,10 @@ func TestPartitionHeals(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if got := seen.of("v2"); !slices.Contains(got, false) || !got[0] || !got[len(got)-1] {
-			s.Errorf("consumers were told of v2: %v, want that it came, left and came", got)
+			s.Errorf("peer events of v2: %v, want join, leave, join", got)
 		}
 		if got := seen.of("v1"); slices.Contains(got, false) {
-			s.Errorf("consumers were told of v1: %v, want that it never left", got)
+			s.Errorf("peer events of v1: %v, want no leave", got)
 		}
 	})
 }
@@ -157,7 +157,7 @@ func TestPowerLoss(t *testing.T) {
 			s.Errorf("a submit to the restarted validator takes %s: %v", time.Since(began), err)
 		}
 		if got := seen.of("v2"); len(got) < 2 || !got[len(got)-1] {
-			s.Errorf("consumers were told of v2: %v, want that it joined again", got)
+			s.Errorf("peer events of v2: %v, want a second join", got)
 		}
 		s.ready(v0, v1)
 		if err := v0.PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)); err != nil {
@@ -181,7 +181,7 @@ func TestSlowPings(t *testing.T) {
 			time.Sleep(3 * time.Second)
 		}
 		if got := seen.of("v1"); slices.Contains(got, false) {
-			s.Errorf("consumers were told of v1: %v, want that it never left", got)
+			s.Errorf("peer events of v1: %v, want no leave", got)
 		}
 		s.until("given up", time.Minute, func() bool { return slices.Contains(seen.of("v1"), false) })
 	})
@@ -224,26 +224,26 @@ func TestLeaveStopsDialing(t *testing.T) {
 			s.Fatal(err)
 		}
 		if p := v0.peer(gone); p.State != p2p.PeerAbsent {
-			s.Errorf("an absent member is listed as %+v", p)
+			s.Errorf("an absent validator is listed as %+v", p)
 		}
 		if err := v0.Leave(s.world.Now.ID()); err != nil {
 			s.Fatal(err)
 		}
 		time.Sleep(10 * time.Second) // a dial may be in progress
 		if p := v0.peer(gone); p.ID != "" {
-			s.Errorf("a member of no joined committee is listed as %+v", p)
+			s.Errorf("a validator of no joined committee is listed as %+v", p)
 		}
 		dials := v0.count("allegro_dials_total")
 		time.Sleep(time.Minute)
 		perDial := (v0.count("allegro_dials_total") - dials) / 60 * 15
 		if perDial > 1.5 { // only v1, at most every 15 s
-			s.Errorf("%v dials a cycle, want those of one member", perDial)
+			s.Errorf("%v dials a cycle, want dials of only one validator", perDial)
 		}
 		if err := v0.Join(s.world.Now.ID()); err != nil {
 			s.Fatal(err)
 		}
 		if p := v0.peer(gone); p.State != p2p.PeerAbsent {
-			s.Errorf("a member of a joined committee is listed as %+v", p)
+			s.Errorf("a validator of a joined committee is listed as %+v", p)
 		}
 	})
 }
@@ -288,7 +288,7 @@ func TestReadyWithoutAMember(t *testing.T) {
 		}
 		p := s.nodes[0].peer(s.net.Host("v3").PeerID())
 		if p.State != p2p.PeerAbsent || p.Name != "v3" || p.Problem == "" {
-			s.Errorf("the missing member is listed as %+v", p)
+			s.Errorf("the missing validator is listed as %+v", p)
 		}
 		short, stop := context.WithTimeout(s.Context(), time.Second)
 		defer stop()
@@ -357,7 +357,7 @@ func TestCommitteeChange(t *testing.T) {
 			s.Errorf("joining an unknown committee: %v, want WRONG_COMMITTEE", err)
 		}
 		if n := all[0].count("allegro_committee_size", "epoch", "1"); n != 0 {
-			s.Errorf("metrics still report %v members of the committee left", n)
+			s.Errorf("metrics still report %v validators of the committee that was left", n)
 		}
 		if n := all[0].count("allegro_gossip_mesh_peers", "topic", "tx"); n != 1 {
 			s.Errorf("metrics report %v mesh peers, want 1", n)
@@ -380,7 +380,7 @@ func TestInspection(t *testing.T) {
 			s.Errorf("connecting to a wrong address: %v", err)
 		}
 		if err := client.Connect(s.Context(), s.net.Host("nobody").Addr()); err == nil {
-			s.Error("connecting to nobody works")
+			s.Error("connecting to an empty host succeeds")
 		}
 		for _, topic := range all[0].Topics() {
 			if len(topic.Peers) != 2 || len(topic.Mesh) == 0 || topic.Committee != s.world.Now.ID() || !strings.HasSuffix(topic.Name, "/"+topic.Kind) {

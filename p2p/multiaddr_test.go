@@ -121,7 +121,7 @@ func checkAddrError(t *testing.T, addr, want string, parse func(string) error) {
 		case strings.Contains(err.Error(), "append /p2p/ and the id"):
 			step += "/p2p/" + somePeer
 		default:
-			t.Errorf("%q: whoever follows the advice is told: %v", addr, err)
+			t.Errorf("%q: the suggested address fails: %v", addr, err)
 			return
 		}
 	}
@@ -139,7 +139,7 @@ func FuzzParsePeer(f *testing.F) {
 			return
 		}
 		if _, err := ma.NewMultiaddr(a.String()); err != nil {
-			t.Errorf("%q parses but is no multiaddr: %v", s, err)
+			t.Errorf("%q parses but is not a multiaddr: %v", s, err)
 		}
 		if b, err := ParsePeer(a.String()); err != nil || b != a {
 			t.Errorf("%q parses as %v, which parses as %v, %v", s, a, b, err)

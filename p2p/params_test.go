@@ -51,10 +51,10 @@ func TestScoresOfOffences(t *testing.T) {
 		t.Errorf("five rejected tx messages cost %v, want %v", s, gossip.GossipThreshold)
 	}
 	if s := offence(gossip.Cert, 3); s >= gossip.GraylistThreshold {
-		t.Errorf("three rejected CertBatches cost %v, want a place on the gray list below %v", s, gossip.GraylistThreshold)
+		t.Errorf("three rejected CertBatches cost %v, want less than the graylist threshold %v", s, gossip.GraylistThreshold)
 	}
 	if s := offence(gossip.Cert, 2) + gossip.ValidatorScore; s != 0 {
-		t.Errorf("a member has %v after two rejected CertBatches, want 0", s)
+		t.Errorf("a validator has %v after two rejected CertBatches, want 0", s)
 	}
 	misbehaved := func(times float64) float64 {
 		excess := max(times-gossip.BehaviourThreshold, 0)
@@ -65,16 +65,16 @@ func TestScoresOfOffences(t *testing.T) {
 		t.Errorf("eight restarts at once cost %v, want nothing", s)
 	}
 	if s := misbehaved(8*restart + 16); s >= gossip.GraylistThreshold {
-		t.Errorf("a flood of grafts costs %v, want a place on the gray list below %v", s, gossip.GraylistThreshold)
+		t.Errorf("a flood of grafts costs %v, want less than the graylist threshold %v", s, gossip.GraylistThreshold)
 	}
 	decay := gossip.ScoreParams(nil).BehaviourPenaltyDecay
 	if peak := restart / (1 - decay*decay); peak > gossip.BehaviourThreshold {
-		t.Errorf("restarts with two seconds between come to %v, beyond the %v that are forgiven", peak, gossip.BehaviourThreshold)
+		t.Errorf("restarts two seconds apart add up to %v, above the threshold of %v", peak, gossip.BehaviourThreshold)
 	}
 	for kind := range gossip.Kind(gossip.Kinds) {
 		p := gossip.TopicScoreParams(kind)
 		if p.FirstMessageDeliveriesWeight != 0 || p.MeshMessageDeliveriesWeight != 0 || p.TimeInMeshWeight != 0 {
-			t.Errorf("topic %s scores deliveries: a small network unmeshes itself", kind)
+			t.Errorf("topic %s scores deliveries: a small network would prune its own mesh", kind)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestMembersHavePlaces(t *testing.T) {
 		s.until("full", time.Minute, func() bool { return in() == 8 && first.count("allegro_connections_refused_total") > 0 })
 		s.ready(s.start(validator(1), 1, few), s.start(validator(2), 2, few), first)
 		if n := in(); n < 6 {
-			s.Errorf("%d strangers are left of 8, want at least 6", n)
+			s.Errorf("%d clients are left of 8, want at least 6", n)
 		}
 	})
 }

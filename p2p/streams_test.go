@@ -123,7 +123,7 @@ func TestSubmitToWhomDoesNotVote(t *testing.T) {
 			s.Fatal(err)
 		}
 		if r := results[0].Reject; !errors.Is(r, fastpay.TemporaryUnavailable) || !r.Retryable {
-			s.Errorf("the refusal is %+v", r)
+			s.Errorf("the rejection is %+v", r)
 		}
 	})
 }
@@ -338,7 +338,7 @@ func TestSync(t *testing.T) {
 			s.Errorf("%d digests, %v", len(resp.Digests), err)
 		}
 		if got := asked[3]; got.Wait != 3*time.Second || !bytes.Equal(got.Cursor, []byte{7}) || got.Limit != 5 {
-			s.Errorf("the responder was asked for %+v", got)
+			s.Errorf("the responder received %+v", got)
 		}
 		if _, err := all[1].Sync(s.Context(), all[0].ID(), p2p.SyncRequest{Kind: p2p.SyncLane}); err == nil {
 			s.Error("a request that the protocol does not allow is sent")

@@ -44,7 +44,7 @@ func TestSubmitResults(t *testing.T) {
 	}
 	r := got[1].Reject
 	if !errors.Is(r, fastpay.InsufficientFunds) || !r.Retryable || !strings.HasPrefix(long, r.Text) || len(r.Text) > maxRejectText {
-		t.Errorf("the refusal is %s %q, retryable %v", r.Code, r.Text, r.Retryable)
+		t.Errorf("the rejection is %s %q, retryable %v", r.Code, r.Text, r.Retryable)
 	}
 }
 
@@ -68,28 +68,28 @@ func TestSubmitResultsRefused(t *testing.T) {
 		data []byte
 		good bool
 	}{
-		"a certificate":                        {one(tx.ID(), certs(good)), true},
-		"a refusal":                            {one(tx.ID(), nil, refusal), true},
-		"a refusal of what could not be read":  {one(fastpay.ID{}, nil, refusal), true},
-		"an unknown code":                      {one(tx.ID(), nil, rejectBody{Code: "NEW_CODE", Text: "", Retryable: true}), true},
-		"neither":                              {one(tx.ID(), nil), false},
-		"both":                                 {one(tx.ID(), certs(good), refusal), false},
-		"two certificates":                     {one(tx.ID(), certs(good, good)), false},
-		"a refusal of another payment":         {one(other.ID(), nil, refusal), false},
-		"a certificate of another payment":     {one(other.ID(), certs(w.Batch(w.Now, 0, other.ID()).Certificate(0))), false},
-		"a certificate under a wrong id":       {one(tx.ID(), certs(w.Batch(w.Now, 0, other.ID()).Certificate(0))), false},
-		"a certificate without an id":          {one(fastpay.ID{}, certs(good)), false},
-		"a certificate of another committee":   {one(tx.ID(), certs(foreign)), false},
-		"no code":                              {one(tx.ID(), nil, rejectBody{Code: "", Text: "text", Retryable: true}), false},
-		"a long code":                          {one(tx.ID(), nil, rejectBody{Code: strings.Repeat("X", maxRejectCode+1)}), false},
-		"a long text":                          {one(tx.ID(), nil, rejectBody{Code: "X", Text: strings.Repeat("x", maxRejectText+1), Retryable: true}), false},
-		"a result too many":                    {wire.Encode([]submitBody{{ID: tx.ID(), Certificates: certs(good)}, {ID: tx.ID(), Certificates: certs(good)}}), false},
-		"no results":                           {wire.Encode([]submitBody{}), false},
-		"not a list":                           {[]byte{0x80}, false},
-		"bytes behind":                         {append(one(tx.ID(), certs(good)), 0x80), false},
-		"fields of a later version":            {wire.Encode([]any{[]any{tx.ID(), certs(good), []rejectBody{}, "more", []any{"and more"}}}), true},
-		"retryable neither true nor false":     {wire.Encode([]any{[]any{tx.ID(), certs(), []any{[]any{"X", "x", uint(2)}}}}), false},
-		"a certificate that is no certificate": {one(tx.ID(), []rlp.RawValue{wire.Encode("cert")}), false},
+		"a certificate":                      {one(tx.ID(), certs(good)), true},
+		"a rejection":                        {one(tx.ID(), nil, refusal), true},
+		"a rejection of an undecodable item": {one(fastpay.ID{}, nil, refusal), true},
+		"an unknown code":                    {one(tx.ID(), nil, rejectBody{Code: "NEW_CODE", Text: "", Retryable: true}), true},
+		"neither":                            {one(tx.ID(), nil), false},
+		"both":                               {one(tx.ID(), certs(good), refusal), false},
+		"two certificates":                   {one(tx.ID(), certs(good, good)), false},
+		"a rejection of another payment":     {one(other.ID(), nil, refusal), false},
+		"a certificate of another payment":   {one(other.ID(), certs(w.Batch(w.Now, 0, other.ID()).Certificate(0))), false},
+		"a certificate under a wrong id":     {one(tx.ID(), certs(w.Batch(w.Now, 0, other.ID()).Certificate(0))), false},
+		"a certificate without an id":        {one(fastpay.ID{}, certs(good)), false},
+		"a certificate of another committee": {one(tx.ID(), certs(foreign)), false},
+		"no code":                            {one(tx.ID(), nil, rejectBody{Code: "", Text: "text", Retryable: true}), false},
+		"a long code":                        {one(tx.ID(), nil, rejectBody{Code: strings.Repeat("X", maxRejectCode+1)}), false},
+		"a long text":                        {one(tx.ID(), nil, rejectBody{Code: "X", Text: strings.Repeat("x", maxRejectText+1), Retryable: true}), false},
+		"a result too many":                  {wire.Encode([]submitBody{{ID: tx.ID(), Certificates: certs(good)}, {ID: tx.ID(), Certificates: certs(good)}}), false},
+		"no results":                         {wire.Encode([]submitBody{}), false},
+		"not a list":                         {[]byte{0x80}, false},
+		"trailing bytes":                     {append(one(tx.ID(), certs(good)), 0x80), false},
+		"fields of a later version":          {wire.Encode([]any{[]any{tx.ID(), certs(good), []rejectBody{}, "more", []any{"and more"}}}), true},
+		"retryable neither true nor false":   {wire.Encode([]any{[]any{tx.ID(), certs(), []any{[]any{"X", "x", uint(2)}}}}), false},
+		"a malformed certificate":            {one(tx.ID(), []rlp.RawValue{wire.Encode("cert")}), false},
 	} {
 		_, err := decodeSubmitResults(newVerifier(w.Rules, nil), c.data, items)
 		if (err == nil) != c.good || err != nil && !errors.Is(err, wire.ErrMalformed) {
@@ -102,7 +102,7 @@ func TestRejectTextIsPrintable(t *testing.T) {
 	b := rejectBody{Code: "CODE\n", Text: "\x1b[2Jcleared\nüber", Retryable: false}
 	r, err := b.reject()
 	if err != nil || r.Code != "CODE " || r.Text != " [2Jcleared über" {
-		t.Errorf("refusal %q %q, %v", r.Code, r.Text, err)
+		t.Errorf("rejection %q %q, %v", r.Code, r.Text, err)
 	}
 }
 

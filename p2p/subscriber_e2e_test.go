@@ -24,7 +24,7 @@ func TestFollowedAccountsAreBounded(t *testing.T) {
 	confirmed := func(w *subscriber) int {
 		parts, ok := w.take()
 		if !ok {
-			t.Fatal("a follower is told nothing")
+			t.Fatal("a subscriber receives nothing")
 		}
 		return int(parts.accounts)
 	}
@@ -35,19 +35,19 @@ func TestFollowedAccountsAreBounded(t *testing.T) {
 		f.add(w, accountsFrom(i*maxAccounts, maxAccounts-1), false)
 		f.add(w, accountsFrom(i*maxAccounts, maxAccounts+1), false)
 		if n := confirmed(w); n != maxAccounts {
-			t.Fatalf("a follower is told of %d accounts, want %d", n, maxAccounts)
+			t.Fatalf("a subscriber has %d confirmed accounts, want %d", n, maxAccounts)
 		}
 	}
 	late := newSubscriber("late", f.metrics)
 	f.add(late, accountsFrom(0, 10), false)
 	if n := confirmed(late); n != 0 {
-		t.Errorf("there is room for %d accounts too many", n)
+		t.Errorf("%d accounts over the limit are accepted", n)
 	}
 	f.remove(all[0])
 	f.remove(all[0])
 	f.add(late, accountsFrom(0, 10), true)
 	if n := confirmed(late); n != 10 || f.relaying.Load() != 1 {
-		t.Errorf("after one has left there is room for %d accounts, want 10; %d want relayed votes", n, f.relaying.Load())
+		t.Errorf("after one has left, %d accounts are accepted, want 10; %d request relaying", n, f.relaying.Load())
 	}
 	again := newSubscriber("late", f.metrics) // the peer has opened a new stream
 	f.add(again, accountsFrom(5, 1), false)

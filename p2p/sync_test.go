@@ -55,7 +55,7 @@ func TestSyncRequests(t *testing.T) {
 			got.Buckets = nil
 		}
 		if !reflect.DeepEqual(got, want) {
-			t.Errorf("%s comes back as %+v, was %+v", want.Kind, got, want)
+			t.Errorf("%s decodes as %+v, was %+v", want.Kind, got, want)
 		}
 	}
 	limit := SyncRequest{Kind: SyncIDs, IDs: make([]fastpay.ID, MaxSyncItems)}
@@ -171,7 +171,7 @@ func TestSyncResponses(t *testing.T) {
 	}
 	got, err = decodeSyncResponse(newVerifier(w.Rules, nil), data, &SyncRequest{Kind: SyncNames, Limit: 2})
 	if err != nil || !slices.Equal(got.Names, names.Names) {
-		t.Errorf("names come back as %v: %v", got.Names, err)
+		t.Errorf("names decode as %v: %v", got.Names, err)
 	}
 	names.Names = make([]SyncName, MaxSyncNames)
 	if data, err = names.encode(); err != nil || len(data) > wire.Sync.MaxResponse {
@@ -289,21 +289,21 @@ func TestSyncResponsesRefused(t *testing.T) {
 		data []byte
 		req  SyncRequest
 	}{
-		"more items than asked for": {wire.Encode([]any{list(good, good, good), []byte{}, false, digests[:0], []byte{}}), since},
-		"a long cursor":             {wire.Encode([]any{list(good), make([]byte, MaxSyncCursor+1), false, digests[:0], []byte{}}), since},
-		"digests unasked":           {wire.Encode([]any{list(good), []byte{}, false, digests, []byte{}}), since},
-		"a digest missing":          {wire.Encode([]any{none, []byte{}, false, digests[1:], []byte{}}), SyncRequest{Kind: SyncDigests}},
-		"items beside digests":      {wire.Encode([]any{list(good), []byte{}, false, digests, []byte{}}), SyncRequest{Kind: SyncDigests}},
-		"too many refusals":         {wire.Encode([]any{list(item(none, list(many...), "")), []byte{}, false, digests[:0], []byte{}}), since},
-		"a long stage":              {wire.Encode([]any{list(item(none, none, "ABCDEFGHIJKLMNOPQ")), []byte{}, false, digests[:0], []byte{}}), since},
-		"a refusal without a code":  {wire.Encode([]any{list(item(none, list(rejectBody{Code: "", Text: "x", Retryable: false}), "")), []byte{}, false, digests[:0], []byte{}}), since},
-		"a field less":              {wire.Encode([]any{list(good), []byte{}, false, digests[:0]}), since},
-		"names unasked":             {wire.Encode([]any{list(good), []byte{}, false, digests[:0], make([]byte, nameBytes)}), since},
-		"half a name":               {wire.Encode([]any{none, []byte{}, false, digests[:0], make([]byte, nameBytes+1)}), SyncRequest{Kind: SyncNames, Limit: 2}},
-		"more names than asked for": {wire.Encode([]any{none, []byte{}, false, digests[:0], make([]byte, 3*nameBytes)}), SyncRequest{Kind: SyncNames, Limit: 2}},
-		"items beside names":        {wire.Encode([]any{list(good), []byte{}, false, digests[:0], []byte{}}), SyncRequest{Kind: SyncNames, Limit: 2}},
-		"more is 2":                 {wire.Encode([]any{list(good), []byte{}, uint(2), digests[:0], []byte{}}), since},
-		"nothing":                   {nil, since},
+		"more items than asked for":  {wire.Encode([]any{list(good, good, good), []byte{}, false, digests[:0], []byte{}}), since},
+		"a long cursor":              {wire.Encode([]any{list(good), make([]byte, MaxSyncCursor+1), false, digests[:0], []byte{}}), since},
+		"digests unasked":            {wire.Encode([]any{list(good), []byte{}, false, digests, []byte{}}), since},
+		"a digest missing":           {wire.Encode([]any{none, []byte{}, false, digests[1:], []byte{}}), SyncRequest{Kind: SyncDigests}},
+		"items with digests":         {wire.Encode([]any{list(good), []byte{}, false, digests, []byte{}}), SyncRequest{Kind: SyncDigests}},
+		"too many rejections":        {wire.Encode([]any{list(item(none, list(many...), "")), []byte{}, false, digests[:0], []byte{}}), since},
+		"a long stage":               {wire.Encode([]any{list(item(none, none, "ABCDEFGHIJKLMNOPQ")), []byte{}, false, digests[:0], []byte{}}), since},
+		"a rejection without a code": {wire.Encode([]any{list(item(none, list(rejectBody{Code: "", Text: "x", Retryable: false}), "")), []byte{}, false, digests[:0], []byte{}}), since},
+		"a field less":               {wire.Encode([]any{list(good), []byte{}, false, digests[:0]}), since},
+		"names unasked":              {wire.Encode([]any{list(good), []byte{}, false, digests[:0], make([]byte, nameBytes)}), since},
+		"half a name":                {wire.Encode([]any{none, []byte{}, false, digests[:0], make([]byte, nameBytes+1)}), SyncRequest{Kind: SyncNames, Limit: 2}},
+		"more names than asked for":  {wire.Encode([]any{none, []byte{}, false, digests[:0], make([]byte, 3*nameBytes)}), SyncRequest{Kind: SyncNames, Limit: 2}},
+		"items with names":           {wire.Encode([]any{list(good), []byte{}, false, digests[:0], []byte{}}), SyncRequest{Kind: SyncNames, Limit: 2}},
+		"more is 2":                  {wire.Encode([]any{list(good), []byte{}, uint(2), digests[:0], []byte{}}), since},
+		"nothing":                    {nil, since},
 	} {
 		if _, err := decodeSyncResponse(newVerifier(w.Rules, nil), c.data, &c.req); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v, want errFrame", name, err)

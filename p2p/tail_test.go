@@ -53,7 +53,7 @@ func TestTailOfGossip(t *testing.T) {
 		for _, h := range []p2p.Heard{mine, theirs} {
 			if h.Kind != "tx" || h.Topic != fastpay.TopicPrefix(w.Now.ID())+"/tx" || h.Committee != w.Now.ID() || string(h.Data) != string(data) ||
 				h.Verdict != fastpay.VerdictAccept || h.Problem != nil || h.Dropped != 0 || h.ID != mine.ID || h.At.IsZero() {
-				s.Errorf("heard %+v", h)
+				s.Errorf("received %+v", h)
 			}
 		}
 		// Rejected messages are included, with the reason.
@@ -61,13 +61,13 @@ func TestTailOfGossip(t *testing.T) {
 			s.Fatal(err)
 		}
 		if h := s.next(others); h.Kind != "cert" || h.Verdict != fastpay.VerdictReject || !errors.Is(h.Problem, fastpay.InvalidFormat) || string(h.Data) != "junk" {
-			s.Errorf("heard %+v", h)
+			s.Errorf("received %+v", h)
 		}
 		time.Sleep(3 * time.Second) // long enough for duplicates
 		waiting, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		if h, err := others.Next(waiting); !errors.Is(err, context.DeadlineExceeded) {
-			s.Errorf("heard %+v, %v, want nothing more", h, err)
+			s.Errorf("received %+v, %v, want nothing more", h, err)
 		}
 		// The sender's score reflects the rejected message.
 		s.until("inspected", time.Minute, func() bool { return score(all[0], client.ID()).Invalid["cert"] > 0 })
@@ -75,7 +75,7 @@ func TestTailOfGossip(t *testing.T) {
 			s.Errorf("the sender of junk has %+v", got)
 		}
 		if got := score(all[0], all[1].ID()); got.Standing != 2000 || got.Score != 2000 || len(got.Invalid) != 0 {
-			s.Errorf("a member has %+v", got)
+			s.Errorf("a validator has %+v", got)
 		}
 	})
 }
@@ -92,7 +92,7 @@ func TestScoresComeWhenTheirListSays(t *testing.T) {
 			s.Errorf("%d scores after ten seconds, want 1", n)
 		}
 		if n := len(alone.Scores()); n != 0 {
-			s.Errorf("%d scores of nobody", n)
+			s.Errorf("%d scores without peers", n)
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestTailsAreFew(t *testing.T) {
 		ended, cancel := context.WithCancel(s.Context())
 		cancel()
 		if h, err := open[3].Next(ended); !errors.Is(err, context.Canceled) {
-			s.Errorf("a closed reader heard %+v, %v", h, err)
+			s.Errorf("a closed reader received %+v, %v", h, err)
 		}
 	})
 }

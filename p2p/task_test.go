@@ -13,20 +13,20 @@ func TestCrew(t *testing.T) {
 		var c task.Group
 		leave, ok := c.Enter()
 		if !ok {
-			t.Fatal("an open crew lets nobody in")
+			t.Fatal("an open group refuses Enter")
 		}
 		done := false
 		c.Go(func() { time.Sleep(time.Second); done = true })
 		if !c.Close() {
-			t.Error("a busy crew closes as idle")
+			t.Error("a busy group closes as idle")
 		}
 		if _, ok := c.Enter(); ok {
-			t.Error("a closed crew lets somebody in")
+			t.Error("a closed group allows Enter")
 		}
-		c.Go(func() { t.Error("a closed crew starts a goroutine") })
+		c.Go(func() { t.Error("a closed group starts a goroutine") })
 		began := time.Now()
 		if c.WaitFor(2 * time.Second); time.Since(began) != 2*time.Second {
-			t.Errorf("waiting for a busy crew takes %s, want the timeout of 2 s", time.Since(began))
+			t.Errorf("waiting for a busy group takes %s, want the timeout of 2 s", time.Since(began))
 		}
 		leave()
 		if c.Wait(); !done {
@@ -34,7 +34,7 @@ func TestCrew(t *testing.T) {
 		}
 		var idle task.Group
 		if idle.Close() {
-			t.Error("an idle crew closes as busy")
+			t.Error("an idle group closes as busy")
 		}
 		idle.Wait()
 	})

@@ -60,7 +60,7 @@ func TestTracerKnowsTheMesh(t *testing.T) {
 	check("b left", 0, 0, false, 5)
 	tr.Graft("b", tx)
 	tr.Prune("b", tx)
-	check("b has no room for us", 0, 0, true, 7)
+	check("b's mesh is full", 0, 0, true, 7)
 	tr.Graft("c", tx)
 	tr.Leave(tx)
 	tr.Prune("c", tx)

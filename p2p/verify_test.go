@@ -38,7 +38,7 @@ func TestCoresShareWork(t *testing.T) {
 		func() {
 			defer func() {
 				if p := recover(); p != "bug" {
-					t.Errorf("a panic of item %d comes as %v", bad, p)
+					t.Errorf("a panic of item %d is raised as %v", bad, p)
 				}
 			}()
 			c.Each(10, func(i int) {
@@ -75,7 +75,7 @@ func TestPaymentIsVerifiedOnce(t *testing.T) {
 	peers.Wait()
 	for _, tx := range got {
 		if tx == nil || tx != got[0] || tx.ID() != want.ID() {
-			t.Fatalf("the payment comes back as %v and %v", got[0], tx)
+			t.Fatalf("the payment is returned as %v and %v", got[0], tx)
 		}
 	}
 	if n := held.asked.Load(); n != 1 {

@@ -122,7 +122,7 @@ func TestSyncNames(t *testing.T) {
 				s.Errorf("%s: %+v, %v", req.Kind, got, err)
 			}
 			if asked.Kind != req.Kind || len(asked.Accounts) != len(req.Accounts) || string(asked.Buckets) != string(req.Buckets) {
-				s.Errorf("the responder was asked for %+v, want %+v", asked, req)
+				s.Errorf("the responder received %+v, want %+v", asked, req)
 			}
 		}
 	})

@@ -244,7 +244,7 @@ func TestSubmitsFitIntoAMessage(t *testing.T) {
 			require.LessOrEqual(t, len(fastpay.EncodePayments(s.payments)), fastpay.MaxMessageSize)
 			if i > 0 {
 				before := w.submits[i-1].payments
-				require.Greater(t, len(fastpay.EncodePayments(append(before, s.payments[0]))), fastpay.MaxMessageSize, "another one had room")
+				require.Greater(t, len(fastpay.EncodePayments(append(before, s.payments[0]))), fastpay.MaxMessageSize, "another payment would have fit")
 			}
 			all = append(all, s.payments...)
 		}

@@ -36,24 +36,24 @@ func TestChainIsJudged(t *testing.T) {
 		return Clock(Block{50, 1_900_000_000}, time.Unix(1_900_000_000, 0).Add(d), 5*time.Second, was)
 	}
 	verify(t, map[string]findingCase{
-		"a new block":            {head(2*time.Second, 5*time.Second), OK, "at height 50, that block arrived 2s ago"},
-		"three block times":      {head(15*time.Second, 5*time.Second), OK, ""},
-		"more than those":        {head(16*time.Second, 5*time.Second), Down, "no new block for 16s"},
-		"a slow chain":           {head(2*time.Minute, time.Minute), OK, ""},
-		"a slow chain stands":    {head(181*time.Second, time.Minute), Down, "no new block for 3m1s"},
-		"a fast chain pauses":    {head(10*time.Second, time.Second), OK, ""},
-		"no block":               {NoBlock("node:8545", "has not reported a block yet"), Down, "the chain node at node:8545 has not reported"},
-		"final":                  {final(47, 15, OK), OK, "by 3 in height and 15s in time"},
-		"finality is slow":       {final(46, 20, OK), Degraded, "by 4 in height"},
-		"it is nearly as it was": {final(47, 15, Degraded), Degraded, "by 3 in height"},
-		"it has caught up":       {final(48, 10, Degraded), OK, ""},
-		"finality stands":        {final(49, 600, OK), Down, "payments certified now"},
-		"the clock is right":     {clock(3*time.Second, OK), OK, "arrived 3s after"},
-		"a little behind":        {clock(-time.Minute, OK), OK, ""},
-		"still behind":           {clock(-time.Minute, Degraded), Degraded, "1m0s behind the chain's"},
-		"ahead":                  {clock(66*time.Second, OK), Degraded, "1m6s ahead of the chain's"},
-		"behind":                 {clock(-61*time.Second, OK), Degraded, "1m1s behind the chain's"},
-		"of another time":        {clock(-2*time.Hour, OK), Down, "2h0m0s behind"},
+		"a new block":                 {head(2*time.Second, 5*time.Second), OK, "at height 50, that block arrived 2s ago"},
+		"three block times":           {head(15*time.Second, 5*time.Second), OK, ""},
+		"more than three block times": {head(16*time.Second, 5*time.Second), Down, "no new block for 16s"},
+		"a slow chain":                {head(2*time.Minute, time.Minute), OK, ""},
+		"a slow chain has halted":     {head(181*time.Second, time.Minute), Down, "no new block for 3m1s"},
+		"a fast chain pauses":         {head(10*time.Second, time.Second), OK, ""},
+		"no block":                    {NoBlock("node:8545", "has not reported a block yet"), Down, "the chain node at node:8545 has not reported"},
+		"final":                       {final(47, 15, OK), OK, "by 3 in height and 15s in time"},
+		"finality is slow":            {final(46, 20, OK), Degraded, "by 4 in height"},
+		"it is nearly as it was":      {final(47, 15, Degraded), Degraded, "by 3 in height"},
+		"it has caught up":            {final(48, 10, Degraded), OK, ""},
+		"finality has halted":         {final(49, 600, OK), Down, "payments certified now"},
+		"the clock is right":          {clock(3*time.Second, OK), OK, "arrived 3s after"},
+		"a little behind":             {clock(-time.Minute, OK), OK, ""},
+		"still behind":                {clock(-time.Minute, Degraded), Degraded, "1m0s behind the chain's"},
+		"ahead":                       {clock(66*time.Second, OK), Degraded, "1m6s ahead of the chain's"},
+		"behind":                      {clock(-61*time.Second, OK), Degraded, "1m1s behind the chain's"},
+		"of another time":             {clock(-2*time.Hour, OK), Down, "2h0m0s behind"},
 	})
 }
 
@@ -79,17 +79,17 @@ func TestBlockTimeIsJudged(t *testing.T) {
 	}
 	const second = time.Second
 	verify(t, map[string]findingCase{
-		"as it says":              {check(of(BlocksOfPace, 5), 5*second), OK, "the block time is 5s, network.toml specifies 5s"},
-		"a dozen is too few":      {check(of(BlocksOfPace-1, 5), second), OK, "too few blocks"},
-		"slower":                  {check(of(BlocksOfPace, 5), second), Degraded, "the block time is 5s, network.toml specifies 1s"},
-		"faster":                  {check(of(BlocksOfPace, 1), 5*second), Degraded, "the block time is 1s, network.toml specifies 5s"},
-		"a little slower":         {check(of(BlocksOfPace, 7), 5*second), OK, "block time is 7s"},
-		"a little faster":         {check(of(BlocksOfPace, 4), 5*second), OK, "block time is 4s"},
-		"faster than can be said": {check(of(BlocksOfPace, 0, 1), second), OK, "block time is 400ms"},
-		"but not as it says":      {check(of(BlocksOfPace, 0, 1), 2*second), Degraded, "block time is 400ms"},
-		"it stood still once":     {check(stood, 5*second), OK, "block time is 5s"},
-		"some were not seen":      {check(skipped[:BlocksOfPace], 5*second), OK, "block time is 5s"},
-		"nearly as it was":        {BlockTime(of(BlocksOfPace, 3), 2*second, Degraded), Degraded, "block time is 3s"},
+		"as configured":              {check(of(BlocksOfPace, 5), 5*second), OK, "the block time is 5s, network.toml specifies 5s"},
+		"a dozen is too few":         {check(of(BlocksOfPace-1, 5), second), OK, "too few blocks"},
+		"slower":                     {check(of(BlocksOfPace, 5), second), Degraded, "the block time is 5s, network.toml specifies 1s"},
+		"faster":                     {check(of(BlocksOfPace, 1), 5*second), Degraded, "the block time is 1s, network.toml specifies 5s"},
+		"a little slower":            {check(of(BlocksOfPace, 7), 5*second), OK, "block time is 7s"},
+		"a little faster":            {check(of(BlocksOfPace, 4), 5*second), OK, "block time is 4s"},
+		"faster than the minimum":    {check(of(BlocksOfPace, 0, 1), second), OK, "block time is 400ms"},
+		"fast and not as configured": {check(of(BlocksOfPace, 0, 1), 2*second), Degraded, "block time is 400ms"},
+		"it halted once":             {check(stood, 5*second), OK, "block time is 5s"},
+		"some were not seen":         {check(skipped[:BlocksOfPace], 5*second), OK, "block time is 5s"},
+		"nearly as it was":           {BlockTime(of(BlocksOfPace, 3), 2*second, Degraded), Degraded, "block time is 3s"},
 	})
 	require.Contains(t, check(of(BlocksOfPace, 0, 1), 5*second).Remedy, "chain.block_time_seconds = 1 ")
 	require.Contains(t, check(of(BlocksOfPace, 7), second).Remedy, "chain.block_time_seconds = 7 ")
@@ -106,7 +106,7 @@ func TestTermIsJudged(t *testing.T) {
 		return Term(3, start, start.Add(length), begins, start.Add(passed))
 	}
 	verify(t, map[string]findingCase{
-		"in office":               {at(day, 30*day, 0), OK, "epoch 3 is active until 2030-04-16"},
+		"active":                  {at(day, 30*day, 0), OK, "epoch 3 is active until 2030-04-16"},
 		"it ends in a week":       {at(24*day, 30*day, 0), Degraded, "in 144h0m0s"},
 		"it ends, and has a next": {at(29*day, 30*day, 30*day), OK, ""},
 		"an hour, half of it":     {at(30*time.Minute, time.Hour, 0), OK, ""},
@@ -132,24 +132,24 @@ func TestCommitteeIsJudged(t *testing.T) {
 		return all
 	}
 	verify(t, map[string]findingCase{
-		"all":                         {Quorum(of("orrr"), 3), OK, "weight 4 of 4 is reachable, 3 is required: margin 1"},
-		"all of two":                  {Quorum(of("or"), 2), OK, "margin 0"},
-		"no margin is left":           {Quorum(of("orrx"), 3), Degraded, "without d the margin is 0, and losing one more validator stops certification"},
-		"who abstains does not count": {Quorum(of("orra"), 3), Degraded, "without d the margin is 0"},
-		"nobody can pay":              {Quorum(of("oraa"), 3), Down, "weight 2 of 4 is reachable, 3 is required: no votes from c, d"},
-		"one of seven is away":        {Quorum(of("orrrrrx"), 5), OK, "margin 1"},
-		"who cannot pay is no margin": {Quorum(of("orrb"), 3), Degraded, "weight 4 of 4 is reachable, 3 is required: without d (its sponsor cannot pay) the margin is 0"},
-		"two cannot pay":              {Quorum(of("orbb"), 3), Degraded, "the margin is -1"},
-		"one is away, one is dry":     {Quorum(of("orbx"), 3), Degraded, "without d, c (its sponsor cannot pay) the margin is -1, and losing"},
-		"one of seven is dry":         {Quorum(of("orrrrrb"), 5), OK, "margin 1"},
-		"all are there":               {Members(2, of("orr")), OK, "all other validators are reachable (3 in epoch 2)"},
-		"one is being connected to":   {Members(2, of("orc")), OK, ""},
-		"one is away":                 {Members(2, of("orx")), Degraded, "c (weight 1) is unreachable: connection refused"},
-		"one abstains":                {Members(2, of("ora")), Degraded, "c (weight 1) reports that it is not voting"},
-		"many are away":               {Members(2, of("oxxxxxxx")), Degraded, "; and 2 more"},
-		"all can pay fees":            {Settling(of("orrx")), OK, ""},
-		"one cannot":                  {Settling(of("orbr")), Degraded, "for c"},
-		"none can":                    {Settling(of("bbx")), Down, "cannot settle: a, b"},
+		"all":                             {Quorum(of("orrr"), 3), OK, "weight 4 of 4 is reachable, 3 is required: margin 1"},
+		"all of two":                      {Quorum(of("or"), 2), OK, "margin 0"},
+		"no margin is left":               {Quorum(of("orrx"), 3), Degraded, "without d the margin is 0, and losing one more validator stops certification"},
+		"abstainers do not count":         {Quorum(of("orra"), 3), Degraded, "without d the margin is 0"},
+		"no quorum":                       {Quorum(of("oraa"), 3), Down, "weight 2 of 4 is reachable, 3 is required: no votes from c, d"},
+		"one of seven is offline":         {Quorum(of("orrrrrx"), 5), OK, "margin 1"},
+		"unfunded is not margin":          {Quorum(of("orrb"), 3), Degraded, "weight 4 of 4 is reachable, 3 is required: without d (its sponsor cannot pay) the margin is 0"},
+		"two cannot pay":                  {Quorum(of("orbb"), 3), Degraded, "the margin is -1"},
+		"one is offline, one is unfunded": {Quorum(of("orbx"), 3), Degraded, "without d, c (its sponsor cannot pay) the margin is -1, and losing"},
+		"one of seven is unfunded":        {Quorum(of("orrrrrb"), 5), OK, "margin 1"},
+		"all are there":                   {Members(2, of("orr")), OK, "all other validators are reachable (3 in epoch 2)"},
+		"one is being connected to":       {Members(2, of("orc")), OK, ""},
+		"one is offline":                  {Members(2, of("orx")), Degraded, "c (weight 1) is unreachable: connection refused"},
+		"one abstains":                    {Members(2, of("ora")), Degraded, "c (weight 1) reports that it is not voting"},
+		"many are offline":                {Members(2, of("oxxxxxxx")), Degraded, "; and 2 more"},
+		"all can pay fees":                {Settling(of("orrx")), OK, ""},
+		"one cannot":                      {Settling(of("orbr")), Degraded, "for c"},
+		"none can":                        {Settling(of("bbx")), Down, "cannot settle: a, b"},
 	})
 	// The margin is counted in weight, not in validators.
 	heavy := []Member{{Name: "a", Weight: 5, Reached: true}, {Name: "b", Weight: 4, Reached: true}, {Name: "c", Weight: 1}}
@@ -162,11 +162,11 @@ func TestSupplyIsJudged(t *testing.T) {
 		return Sponsor("0x01", uint256.NewInt(held), uint256.NewInt(fee), was)
 	}
 	verify(t, map[string]findingCase{
-		"room":             {Space("data", 5<<30, OK), OK, "5.0 GiB are free for data"},
-		"little room":      {Space("data", 5<<30-1, OK), Degraded, "5.0 GiB"},
+		"space":            {Space("data", 5<<30, OK), OK, "5.0 GiB are free for data"},
+		"little space":     {Space("data", 5<<30-1, OK), Degraded, "5.0 GiB"},
 		"still little":     {Space("data", 5<<30, Degraded), Degraded, ""},
-		"room again":       {Space("data", 6<<30, Degraded), OK, ""},
-		"no room":          {Space("data", 1<<30-1, OK), Down, "1.0 GiB"},
+		"space again":      {Space("data", 6<<30, Degraded), OK, ""},
+		"no space":         {Space("data", 1<<30-1, OK), Down, "1.0 GiB"},
 		"still none":       {Space("data", 1<<30, Down), Down, ""},
 		"money":            {sponsor(25_000, 100, OK), OK, "can pay for 250 payments"},
 		"little money":     {sponsor(24_999, 100, OK), Degraded, "enough for 249 payments"},

@@ -23,5 +23,5 @@ func ExampleRegistry() {
 	// Output:
 	// ok
 	// chain down
-	// the chain node at 127.0.0.1:8545 has shown no new block for 16s, since height 50: look at the chain node, and whether chain.rpc in config.toml names it
+	// the chain node at 127.0.0.1:8545 has reported no new block for 16s, since height 50: check that the chain node is running and that chain.rpc in config.toml points to it
 }

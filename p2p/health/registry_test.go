@@ -25,15 +25,15 @@ func TestConditionsAreThoseOfTheirOwners(t *testing.T) {
 	r.Register("store", func(Severity) Finding { return Bad(Degraded, "look", "slow") })
 	require.Equal(t, OK, r.Conditions()[0].Severity)
 
-	answer = Bad(Down, "mend it", "it broke")
+	answer = Bad(Down, "fix it", "it broke")
 	broken := now.Add(time.Minute)
 	now = broken
 	want := []Condition{{"chain", answer, broken}, {"store", Bad(Degraded, "look", "slow"), time.Unix(1_900_000_000, 0)}}
 	require.Equal(t, want, Standing(r.Conditions()))
 	now = now.Add(time.Minute)
-	require.Equal(t, want, Standing(r.Conditions()), "it stands since then")
+	require.Equal(t, want, Standing(r.Conditions()), "Since does not change")
 	require.Equal(t, Down, Worst(r.Conditions()))
-	require.Equal(t, "it broke: mend it", want[0].String())
+	require.Equal(t, "it broke: fix it", want[0].String())
 	require.NoError(t, testutil.GatherAndCompare(metrics, strings.NewReader(`# HELP allegro_health_condition 1 while the health condition is failing with this severity, otherwise 0. Use it for alerts.
 # TYPE allegro_health_condition gauge
 allegro_health_condition{name="chain",severity="degraded"} 0

@@ -17,7 +17,7 @@ func pair(t *testing.T, roundTrip time.Duration) *link.Stream {
 	t.Helper()
 	answer := func(request []byte) ([]byte, error) {
 		if len(request) == 0 {
-			return nil, errors.New("nothing was asked")
+			return nil, errors.New("empty request")
 		}
 		return bytes.ToUpper(request), nil
 	}

@@ -24,5 +24,5 @@ func Example() {
 	unsigned := p2p.NoteKey{Account: common.HexToAddress("0xb0b"), Key: [32]byte{9}}
 	_, err = keeper.Answer(context.Background(), &p2p.NotesRequest{Keys: []p2p.NoteKey{unsigned}})
 	fmt.Println(err)
-	// Output: the signature of a note or a note key does not verify
+	// Output: invalid signature on a note or a note key
 }

@@ -9,7 +9,7 @@ import (
 func TestNetNeedsLatency(t *testing.T) {
 	defer func() {
 		if recover() == nil {
-			t.Error("a network without latency is made")
+			t.Error("NewNet accepts zero latency")
 		}
 	}()
 	p2ptest.NewNet(0)

@@ -40,7 +40,7 @@ func TestOutcomesOutlastARestart(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, first, *o)
 	require.NoError(t, kept.Keep([]tx76.Outcome{last, first, refused}))
-	require.NoError(t, kept.Keep([]tx76.Outcome{first}), "somebody asked for an old one")
+	require.NoError(t, kept.Keep([]tx76.Outcome{first}), "an older outcome was looked up")
 	require.NoError(t, store.Close())
 
 	store, kept = open()
@@ -49,7 +49,7 @@ func TestOutcomesOutlastARestart(t *testing.T) {
 	require.Equal(t, last, *o)
 	o, err = kept.Last(other)
 	require.NoError(t, err)
-	require.Equal(t, refused, *o, "what its payee refused can be claimed")
+	require.Equal(t, refused, *o, "a blocked transfer stays claimable")
 	o, err = kept.Last(tx76.Lane{Owner: lane.Owner, NonceKey: *uint256.NewInt(7)})
 	require.NoError(t, err)
 	require.Nil(t, o)

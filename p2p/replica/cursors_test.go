@@ -155,7 +155,7 @@ func TestAFurtherAccountIsAskedForAlone(t *testing.T) {
 		r.Watch(common.Address{1}, payer)
 		soon, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		require.Error(t, r.AwaitAccount(soon, payer), "nobody has told of it")
+		require.Error(t, r.AwaitAccount(soon, payer), "no catch-up has covered it")
 		for _, m := range members {
 			replica.Wallet{Replica: r}.News(m, p2p.News{Grown: true})
 		}

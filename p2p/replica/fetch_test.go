@@ -54,7 +54,7 @@ func TestCatchUpTakesEverything(t *testing.T) {
 		peer := n.join("source", w.key(0), serve(source))
 		require.NoError(t, r.CatchUp(t.Context(), n, peer))
 		equal(t, r, source)
-		require.Len(t, n.requests("source"), 4, "what there is, and then 256 payments at a time")
+		require.Len(t, n.requests("source"), 4, "one request for names, then 256 payments at a time")
 	})
 }
 
@@ -135,7 +135,7 @@ func TestVotedPaymentsAreFetched(t *testing.T) {
 			require.Equal(t, p2p.SyncIDs, req.Kind)
 			require.NotContains(t, req.IDs, txs[0].ID())
 		}
-		require.Empty(t, n.requests("mirror"), "members are asked first")
+		require.Empty(t, n.requests("mirror"), "validators are queried first")
 		r.Read(func(b *fastpay.Board) {
 			for _, tx := range txs {
 				_, voted := b.Certificate(tx.ID(), 0)
@@ -334,7 +334,7 @@ func TestSharesAreOfPayments(t *testing.T) {
 		spend(0, 1) // its whole quota
 		time.Sleep(100 * time.Millisecond)
 		both(2)
-		require.Zero(t, overQuota(), "the other member has a share")
+		require.Zero(t, overQuota(), "the other validator has quota left")
 		spend(1, 3)
 		time.Sleep(100 * time.Millisecond)
 		before := overQuota()

@@ -365,9 +365,9 @@ func TestWhoWasAwayIsBehind(t *testing.T) {
 		require.False(t, r.Behind())
 		<-changed
 		r.PeerEvent(p2p.PeerEvent{Joined: true, Peer: n.join("second", w.key(1), silent)})
-		require.False(t, r.Behind(), "the first has told it all")
+		require.False(t, r.Behind(), "the catch-up with the first has succeeded")
 		r.PeerEvent(p2p.PeerEvent{Peer: first})
-		require.True(t, r.Behind(), "the second one is all there is")
+		require.True(t, r.Behind(), "only the second is connected")
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		require.False(t, r.Behind(), "and does not answer")

@@ -81,9 +81,9 @@ func (r *Replica) caughtUp(id p2p.PeerID, accounts int) {
 
 // Heard reports whether this replica has caught up with a connected validator of the active committee. If quorum is set
 // it requires a quorum of them, which guarantees that the replica has seen every certified payment.
-func (r *Replica) Heard(quorum bool) (heard bool) {
-	r.Read(func(b *fastpay.Board) { heard = r.syncedLocked(b, quorum, 0) })
-	return heard
+func (r *Replica) Heard(quorum bool) (synced bool) {
+	r.Read(func(b *fastpay.Board) { synced = r.syncedLocked(b, quorum, 0) })
+	return synced
 }
 
 // AwaitMembers blocks until [Replica.Heard] is true.

@@ -21,7 +21,7 @@ func TestWhatCameToNothing(t *testing.T) {
 			return (&replica.Record{Stage: stage, Final: final, Evidence: &fastpay.StageEvidence{Cause: cause}}).CameToNothing()
 		}
 		require.True(t, of(true, fastpay.CauseSlotTaken), stage)
-		require.False(t, of(false, fastpay.CauseSlotTaken), "%s: its block may be taken back", stage)
+		require.False(t, of(false, fastpay.CauseSlotTaken), "%s: its block may be reverted", stage)
 		require.False(t, of(true, fastpay.CauseRedirected), "%s: the money went elsewhere", stage)
 	}
 }

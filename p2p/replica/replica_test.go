@@ -125,7 +125,7 @@ func TestHeadsOfAForkRaiseAnAlarm(t *testing.T) {
 	}
 	require.Equal(t, []replica.Fork{fork(1, 6), fork(2, 7), fork(3, 6)}, r.Forks(w.committee.ID()))
 	announce(1, 7, 0, 2)
-	require.Equal(t, []replica.Fork{fork(2, 7), fork(3, 6)}, r.Forks(w.committee.ID()), "its node came back")
+	require.Equal(t, []replica.Fork{fork(2, 7), fork(3, 6)}, r.Forks(w.committee.ID()), "its node is back on this chain")
 }
 
 // Payments, votes, proofs and new blocks all wake the Board's waiters.
@@ -155,7 +155,7 @@ func TestEveryChangeWakesWaiters(t *testing.T) {
 			case err := <-woken:
 				require.NoError(t, err, change.name)
 			default:
-				require.Fail(t, "nobody was woken", change.name)
+				require.Fail(t, "the waiter was not woken", change.name)
 			}
 		}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -440,7 +440,7 @@ func TestDecidedBeforeThisPeerWatched(t *testing.T) {
 		r.Advance(view(6), time.Now())
 		a, b = stages()
 		require.Equal(t, fastpay.StageFinalized, a)
-		require.Equal(t, fastpay.StageExpired, b, "its slot is unused and its time is over")
+		require.Equal(t, fastpay.StageExpired, b, "its slot is unused and it has expired")
 	})
 }
 
@@ -473,7 +473,7 @@ func TestSlowLanesHoldUpNoBlock(t *testing.T) {
 		}
 		require.IsNonDecreasing(t, blocks)
 		require.Equal(t, uint64(3), blocks[len(blocks)-1])
-		require.Len(t, owners, len(asked), "a lane was asked about twice")
+		require.Len(t, owners, len(asked), "a lane was read twice")
 		first := slices.Index(blocks, 2)
 		require.Equal(t, certified.Sender(), asked[first].owner)
 

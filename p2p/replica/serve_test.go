@@ -247,11 +247,11 @@ func TestOwnRefusalsAreServed(t *testing.T) {
 	for _, r := range []*replica.Replica{member, w.replica(nil)} {
 		add(t, r, tx)
 		require.NoError(t, r.Update(func(b *fastpay.Board) { b.NoteReject(tx.ID(), 2, fastpay.Reject{Code: fastpay.Expired}) }))
-		require.Empty(t, served(r), "another member's refusal")
+		require.Empty(t, served(r), "another validator's rejection")
 		require.NoError(t, r.Update(func(b *fastpay.Board) {
 			b.NoteReject(tx.ID(), 1, fastpay.Reject{Code: fastpay.InsufficientFunds, Retryable: true})
 		}))
-		require.Empty(t, served(r), "a refusal for now")
+		require.Empty(t, served(r), "a temporary rejection")
 		require.NoError(t, r.Update(func(b *fastpay.Board) { b.NoteReject(tx.ID(), 1, own) }))
 	}
 	require.Equal(t, []fastpay.Reject{own}, served(member))
@@ -261,7 +261,7 @@ func TestOwnRefusalsAreServed(t *testing.T) {
 	mirror := w.replica(nil)
 	add(t, mirror, tx)
 	require.NoError(t, mirror.Update(func(b *fastpay.Board) { b.NoteReject(tx.ID(), 1, own) }))
-	require.Empty(t, served(mirror), "it is no member")
+	require.Empty(t, served(mirror), "it is not a validator")
 }
 
 // Only validators vote.

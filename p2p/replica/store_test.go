@@ -175,7 +175,7 @@ func TestBrokenDiskFailsTheStoreForGood(t *testing.T) {
 	}{
 		{"a sync fails", []errorfs.OpKind{errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo}, true},
 		{"a write fails", []errorfs.OpKind{errorfs.OpFileWrite}, true},
-		{"a write fails and nobody syncs", []errorfs.OpKind{errorfs.OpFileWrite}, false},
+		{"an unsynced write fails", []errorfs.OpKind{errorfs.OpFileWrite}, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			disk := &brokenDisk{suffix: ".log", kinds: tc.kinds}

@@ -45,6 +45,7 @@ type firstCopy struct {
 
 var _ pubsub.RawTracer = (*Tracer)(nil)
 
+// NewTracer returns a Tracer that calls changed after a mesh changes.
 func NewTracer(m *Metrics, changed func()) *Tracer {
 	return &Tracer{metrics: m, changed: changed, OnMessage: func(peer.ID) {}, drops: newDrops(), mesh: make(map[string]map[peer.ID]struct{}), pruned: make(map[string]bool)}
 }

@@ -14,6 +14,7 @@ const itemsPerCore = 2
 // concurrent callers together start no more goroutines than there are cores.
 type Pool chan struct{}
 
+// NewPool returns a Pool for GOMAXPROCS cores.
 func NewPool() Pool { return make(Pool, runtime.GOMAXPROCS(0)) }
 
 // Each calls f with 0 to n-1 and waits for all calls. A panic in f is raised again in the caller.

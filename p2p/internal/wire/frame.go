@@ -112,6 +112,7 @@ type FrameReader struct {
 	reserved int // bytes reserved for the largest frame so far
 }
 
+// NewFrameReader returns a reader for frames of at most limit bytes.
 func NewFrameReader(stream network.Stream, limit int) *FrameReader {
 	return &FrameReader{in: bufio.NewReader(stream), limit: limit, scope: stream.Scope()}
 }
