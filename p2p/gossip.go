@@ -194,10 +194,5 @@ func (g *gossipRouter) onUnsubscribe(p PeerID) {
 
 // subscribes reports whether p subscribes to any joined topic.
 func (g *gossipRouter) subscribes(p PeerID) bool {
-	for _, r := range g.joined() {
-		if r.subscribesToAny(p) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(g.joined(), func(r *committeeTopics) bool { return r.subscribesToAny(p) })
 }

@@ -72,7 +72,11 @@ func (f *subscriberSet) add(w *subscriber, accounts []common.Address, relay bool
 	f.metrics.accounts.Set(float64(f.accounts))
 	if relay != w.relay {
 		w.relay = relay
-		f.relaying.Add(map[bool]int64{true: 1, false: -1}[relay])
+		if relay {
+			f.relaying.Add(1)
+		} else {
+			f.relaying.Add(-1)
+		}
 	}
 	w.confirm(len(w.accounts))
 }

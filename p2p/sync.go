@@ -200,24 +200,8 @@ func (r *SyncRequest) matches(tx *fastpay.Tx) bool {
 
 // String returns the kind's metric label.
 func (k SyncKind) String() string {
-	switch k {
-	case SyncIDs:
-		return "ids"
-	case SyncLane:
-		return "lane"
-	case SyncAccount:
-		return "account"
-	case SyncSince:
-		return "since"
-	case SyncDigests:
-		return "digests"
-	case SyncBucket:
-		return "bucket"
-	case SyncNames:
-		return "names"
-	case SyncBucketNames:
-		return "bucket_names"
-	default:
+	if k < SyncIDs || k > SyncBucketNames {
 		return "unknown"
 	}
+	return [...]string{"ids", "lane", "account", "since", "digests", "bucket", "names", "bucket_names"}[k-SyncIDs]
 }

@@ -128,16 +128,13 @@ func (f *Follower) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	known, err := p.Store.Get([]byte{storekey.PeerGenesis})
+	key := []byte{storekey.PeerGenesis}
+	known, err := p.Store.Get(key)
 	if err != nil {
 		return err
 	}
 	if known == nil {
-		w := p.Store.NewWrite()
-		if err := w.Set([]byte{storekey.PeerGenesis}, genesis.Hash[:]); err != nil {
-			return err
-		}
-		return p.Store.Commit(w, true)
+		return p.Store.Put(map[string][]byte{string(key): genesis.Hash[:]}, true)
 	}
 	if common.BytesToHash(known) != genesis.Hash {
 		return fmt.Errorf("%w: genesis at %s is %s, this home directory belongs to genesis %s", ErrWrongChain, f.host(), genesis.Hash, common.BytesToHash(known))

@@ -56,12 +56,8 @@ func (p *Peer) openSuccessions() (err error) {
 // saveSuccession stores a succession durably. It also exports it to a file, for commands that run while the peer is
 // stopped.
 func (p *Peer) saveSuccession(s *fastpay.Succession) error {
-	w := p.Store.NewWrite()
 	key := binary.BigEndian.AppendUint64([]byte{storekey.PeerSuccession}, s.Proposal().Committee().Epoch())
-	if err := w.Set(key, s.Encode()); err != nil {
-		return err
-	}
-	if err := p.Store.Commit(w, true); err != nil {
+	if err := p.Store.Put(map[string][]byte{string(key): s.Encode()}, true); err != nil {
 		return err
 	}
 	if err := p.exportSuccessions(append(p.Rules.Successions(), s)); err != nil {

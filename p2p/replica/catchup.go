@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
-	"golang.org/x/sync/errgroup"
 )
 
 // PeerEvent handles a peer that joins or leaves. Register it with [p2p.Node.OnPeer].
@@ -33,7 +33,7 @@ func (r *Replica) catchUpSoon(peer p2p.PeerInfo) {
 // runJoined catches up with each new peer, to recover the gossip from before the connection. Catch-ups run
 // concurrently, so a peer that sends endless pages delays no other.
 func (r *Replica) runJoined(ctx context.Context, network Network) error {
-	var g errgroup.Group
+	var g sync.WaitGroup
 	busy := make(map[p2p.PeerID]bool)          // the value is true for non-validators
 	again := make(map[p2p.PeerID]p2p.PeerInfo) // peers that need another catch-up when the current one ends
 	type end struct {
@@ -45,7 +45,7 @@ func (r *Replica) runJoined(ctx context.Context, network Network) error {
 	for {
 		select {
 		case <-ctx.Done():
-			_ = g.Wait() // the goroutines return no errors
+			g.Wait()
 			return ctx.Err()
 		case e := <-done:
 			if busy[e.peer.ID] {
@@ -72,13 +72,12 @@ func (r *Replica) runJoined(ctx context.Context, network Network) error {
 			if nonValidator {
 				nonValidators++
 			}
-			g.Go(func() error {
+			g.Go(func() {
 				e := end{peer, r.catchUpJoined(ctx, network, peer)}
 				select {
 				case done <- e:
 				case <-ctx.Done():
 				}
-				return nil
 			})
 		}
 	}

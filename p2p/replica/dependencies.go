@@ -9,7 +9,6 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 )
 
@@ -106,15 +105,5 @@ func (r *Replica) CompleteCredits(ctx context.Context, network Network, account 
 			}
 		}
 	})
-	errs := make([]error, len(ids))
-	var g errgroup.Group
-	g.SetLimit(maxParallel)
-	for i, id := range ids {
-		g.Go(func() error {
-			errs[i] = r.complete(ctx, network, id)
-			return nil
-		})
-	}
-	_ = g.Wait() // the errors are in errs
-	return errors.Join(errs...)
+	return errors.Join(parallel(len(ids), func(i int) error { return r.complete(ctx, network, ids[i]) })...)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -235,21 +236,26 @@ func (r *Replica) FetchAccount(ctx context.Context, network Network, account com
 
 // eachValidator calls ask for all connected validators, and waits until every call has returned or timed out.
 func eachValidator(ctx context.Context, network Network, ask func(ctx context.Context, peer p2p.PeerInfo) error) error {
-	peers := Greeted(network)
-	errs := make([]error, len(peers))
-	var g errgroup.Group
-	g.SetLimit(maxParallel)
-	for i, peer := range peers {
-		if peer.Member == nil {
-			break // validators are sorted first
-		}
-		g.Go(func() error {
-			ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-			defer cancel()
-			errs[i] = ask(ctx, peer)
-			return nil
+	validators := slices.DeleteFunc(Greeted(network), func(p p2p.PeerInfo) bool { return p.Member == nil })
+	return errors.Join(parallel(len(validators), func(i int) error {
+		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+		defer cancel()
+		return ask(ctx, validators[i])
+	})...)
+}
+
+// parallel calls f with 0 to n-1, at most maxParallel at a time, and returns the results in that order.
+func parallel[T any](n int, f func(i int) T) []T {
+	results := make([]T, n)
+	running := make(chan struct{}, maxParallel)
+	var g sync.WaitGroup
+	for i := range n {
+		running <- struct{}{}
+		g.Go(func() {
+			results[i] = f(i)
+			<-running
 		})
 	}
-	_ = g.Wait() // the errors are in errs
-	return errors.Join(errs...)
+	g.Wait()
+	return results
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
-	"golang.org/x/sync/errgroup"
 )
 
 // maxLocated limits the peers that Locate queries.
@@ -22,19 +21,10 @@ type Asked struct {
 // returns one result per queried peer, validators first.
 func (r *Replica) Locate(ctx context.Context, network Network, id fastpay.ID) []Asked {
 	peers := Greeted(network)
-	peers = peers[:min(len(peers), maxLocated)]
-	asked := make([]Asked, len(peers))
-	var g errgroup.Group
-	g.SetLimit(maxParallel)
-	for i, peer := range peers {
-		g.Go(func() error {
-			ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-			defer cancel()
-			resp, err := r.fetch(ctx, network, peer, kindIDs, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: []fastpay.ID{id}})
-			asked[i] = Asked{Peer: peer, Held: len(resp.Items) > 0, Err: err}
-			return nil
-		})
-	}
-	_ = g.Wait() // the errors are in asked
-	return asked
+	return parallel(min(len(peers), maxLocated), func(i int) Asked {
+		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+		defer cancel()
+		resp, err := r.fetch(ctx, network, peers[i], kindIDs, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: []fastpay.ID{id}})
+		return Asked{Peer: peers[i], Held: len(resp.Items) > 0, Err: err}
+	})
 }

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 )
 
@@ -138,8 +138,8 @@ func (w *missingSet) done(e fetchRequest, found bool, now time.Time) bool {
 // most are in no mesh. Validators flood their votes to all peers, and those clients get the payments this way or
 // through a later IHAVE.
 func (r *Replica) runMissing(ctx context.Context, network Node) error {
-	var g errgroup.Group
-	defer func() { _ = g.Wait() }() // the goroutines return no errors
+	var g sync.WaitGroup
+	defer g.Wait()
 	var lastScan time.Time
 	var again <-chan time.Time
 	for {
@@ -164,7 +164,7 @@ func (r *Replica) runMissing(ctx context.Context, network Node) error {
 			again = time.After(hedgeDelay)
 		}
 		for _, e := range requests {
-			g.Go(func() error {
+			g.Go(func() {
 				found, err := r.fetchMissing(ctx, network, e)
 				if err != nil && ctx.Err() == nil {
 					logger.Debugw("fetching payments that votes refer to", "payments", len(e.ids), "error", err)
@@ -175,7 +175,6 @@ func (r *Replica) runMissing(ctx context.Context, network Node) error {
 				if more {
 					r.missingAdded.Notify()
 				}
-				return nil
 			})
 		}
 	}
@@ -203,10 +202,10 @@ func (r *Replica) fetchMissing(ctx context.Context, network Network, e fetchRequ
 		peers[0], peers[i] = peers[i], peers[0]
 	}
 	answers := make(chan error, len(peers))
-	var g errgroup.Group
+	var g sync.WaitGroup
 	defer func() {
 		cancel()
-		_ = g.Wait() // errors are sent on answers
+		g.Wait()
 	}()
 	var errs []error
 	for open := 0; ; {
@@ -217,11 +216,10 @@ func (r *Replica) fetchMissing(ctx context.Context, network Network, e fetchRequ
 		if len(peers) > 0 {
 			peer, ask := peers[0], ids
 			peers = peers[1:]
-			g.Go(func() error {
+			g.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 				defer cancel()
 				answers <- r.fetchIDs(ctx, network, peer, kindWanted, ask)
-				return nil
 			})
 			open++
 			hedge = time.After(hedgeDelay)

@@ -66,9 +66,7 @@ func (r *Replica) page(ids []fastpay.ID, req p2p.SyncRequest) p2p.SyncResponse {
 	if len(req.Cursor) == 8 {
 		from = binary.BigEndian.Uint64(req.Cursor)
 	}
-	if from > uint64(len(ids)) {
-		from = uint64(len(ids))
-	}
+	from = min(from, uint64(len(ids)))
 	ids = ids[from:]
 	more := len(ids) > req.Limit
 	if more {
