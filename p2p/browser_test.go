@@ -16,6 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/stretchr/testify/require"
 )
 
 // A peer with a browser's transports can use hello, gossip, submit and sync over either transport, like any other
@@ -43,13 +44,9 @@ func browse(t *testing.T, transport string) {
 	}()
 	digest := w.Config(0).NetworkDigest
 	browser, err := p2ptest.NewBrowser("browser", digest, w.Now.ID())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer browser.Close()
-	if err := browser.Connect(ctx, addrOf(t, v, "/"+transport+"/")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, browser.Connect(ctx, addrOf(t, v, "/"+transport+"/")))
 	if _, err := v.Await(ctx, w.Now.ID(), func(p2p.Readiness) bool {
 		return slices.ContainsFunc(v.Peers(), func(p p2p.PeerInfo) bool {
 			return p.ID == browser.ID() && p.State == p2p.PeerReady && p.Role == p2p.RoleClient && p.Transport == transport && len(p.Addrs) == 0
@@ -60,9 +57,7 @@ func browse(t *testing.T, transport string) {
 
 	var nonce [32]byte
 	hello, err := rlp.EncodeToBytes([]any{"v0", "client", []any{[]any{"file", digest}}, w.Now.ID(), [][]byte{}, nonce, []string{}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	answer, err := browser.Request(ctx, v.ID(), "/allegro/hello/2", hello)
 	if err != nil {
 		t.Fatalf("hello: %v", err)
@@ -86,9 +81,7 @@ func browse(t *testing.T, transport string) {
 	payment := w.Payments(1)[0]
 	topic := fastpay.TopicPrefix(w.Now.ID()) + "/tx"
 	for _, p := range w.Payments(200) { // repeat until gossip is established
-		if err := browser.PublishValue(ctx, topic, fastpay.EncodePayments([]fastpay.Payment{p})); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, browser.PublishValue(ctx, topic, fastpay.EncodePayments([]fastpay.Payment{p})))
 		soon, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
 		err := rec.Await(soon, func() bool { return len(rec.Payments()) > 0 })
 		cancel()
@@ -105,9 +98,7 @@ func browse(t *testing.T, transport string) {
 	}
 	certificate := w.Batch(w.Now, 0, payment.Tx.ID()).Certificate(0)
 	want, err := rlp.EncodeToBytes([]any{[]any{payment.Tx.ID(), []rlp.RawValue{certificate.Encode()}, []any{}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if string(answer) != string(want) {
 		t.Errorf("submit is answered with %x, want %x", answer, want)
 	}
@@ -115,9 +106,7 @@ func browse(t *testing.T, transport string) {
 		return p2p.SyncResponse{Items: []p2p.SyncItem{{Tx: payment.Tx}}}, nil
 	})
 	sync, err := rlp.EncodeToBytes([]any{uint64(1), []fastpay.ID{payment.Tx.ID()}, common.Hash{}, uint64(0), common.Address{}, []byte{}, uint64(0), uint64(0), uint64(0), []common.Address{}, []byte{}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if answer, err = browser.Request(ctx, v.ID(), syncProtocol, sync); err != nil || !strings.Contains(string(answer), string(payment.Tx.Encode())) {
 		t.Errorf("sync is answered with %x, %v", answer, err)
 	}
@@ -141,9 +130,7 @@ func browserNode(t *testing.T, w *p2p.World, change ...func(*p2p.Config)) (*p2p.
 		f(&cfg)
 	}
 	n, err := p2p.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return n, rec
 }
 
@@ -179,15 +166,11 @@ func TestBrowserOverTLS(t *testing.T) {
 	defer cancel()
 	connect := func(name string, roots *x509.CertPool) error {
 		browser, err := p2ptest.NewSecureBrowser(name, w.Config(0).NetworkDigest, w.Now.ID(), roots)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer browser.Close()
 		return browser.Connect(ctx, addrOf(t, v, "/tls/ws/"))
 	}
-	if err := connect("first", roots); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, connect("first", roots))
 	renewed := p2ptest.WriteCertificate(t, chain, key, "127.0.0.1")
 	if err := connect("after the renewal", renewed); err != nil {
 		t.Error(err)
@@ -195,9 +178,7 @@ func TestBrowserOverTLS(t *testing.T) {
 	if err := connect("with the old certificate", roots); err == nil {
 		t.Error("the old certificate is still in use")
 	}
-	if err := os.WriteFile(key, []byte("half a key"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(key, []byte("half a key"), 0o600))
 	if err := connect("during a renewal", renewed); err != nil {
 		t.Errorf("while the files do not fit: %v", err)
 	}
@@ -243,9 +224,7 @@ func TestBrowserAddrs(t *testing.T) {
 	if !strings.HasPrefix(webrtc, strings.TrimSuffix(quic, "/quic-v1"+suffix)+"/webrtc-direct/") {
 		t.Errorf("WebRTC is at %s, QUIC at %s", webrtc, quic)
 	}
-	if err := stop(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, stop())
 
 	announced := []string{"/dns4/example.org/tcp/4001", "/ip4/192.0.2.1/udp/4001/quic-v1"}
 	again, _ := browserNode(t, w, func(c *p2p.Config) {

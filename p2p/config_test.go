@@ -9,6 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p"
+	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 )
@@ -23,9 +24,7 @@ func TestConfigValidate(t *testing.T) {
 	}
 	for _, i := range []int{-1, 0} {
 		cfg := good(i)
-		if err := cfg.Validate(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, cfg.Validate())
 	}
 	for want, change := range map[string]func(c *Config){
 		"Identity is required":                  func(c *Config) { c.Identity = Identity{} },

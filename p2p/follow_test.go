@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/stretchr/testify/require"
 )
 
 const followProtocol = "/allegro/follow/2"
@@ -64,18 +65,14 @@ func TestFollow(t *testing.T) {
 
 		ours, other := w.TxTo(1, w.Account(2)), w.Tx(w.Now, 5, 0)
 		back := w.TxTo(3, w.Account(1))
-		if err := payer.PublishPayments(s.Context(), w.Now.ID(), []fastpay.Payment{{Tx: ours}}); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, payer.PublishPayments(s.Context(), w.Now.ID(), []fastpay.Payment{{Tx: ours}}))
 		for _, v := range all {
 			s.await(v, func() bool { return len(v.rec.Payments()) == 1 })
 		}
 		began := time.Now()
 		for i, v := range all {
 			v.Tell(w.BatchOf(i, other, ours, back), []*fastpay.Tx{back, other, ours})
-			if err := v.PublishBatch(s.Context(), w.BatchOf(i, other, ours, back)); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, v.PublishBatch(s.Context(), w.BatchOf(i, other, ours, back)))
 		}
 		for _, a := range []*testNode{payer, payee} {
 			s.await(a, func() bool { return voted(a.wallet.Told())[ours.ID()] == 4 && voted(a.wallet.Told())[back.ID()] == 4 })
@@ -168,18 +165,14 @@ func TestFollowAgain(t *testing.T) {
 			s.Errorf("a broken stream is back after %s, want a round trip or two", d)
 		}
 		notify(2)
-		if err := v.Disconnect(wallet.ID()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v.Disconnect(wallet.ID()))
 		s.until("lost", time.Second, func() bool { return !wallet.Members(w.Now.ID())[0].Reached() })
 		s.ready(wallet)
 		notify(3)
 		if n := v.count("allegro_followers"); n != 1 {
 			s.Errorf("%v subscribers are counted, want 1", n)
 		}
-		if err := wallet.stop(); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, wallet.stop())
 		s.until("forgotten", time.Minute, func() bool { return v.count("allegro_followers")+v.count("allegro_follow_accounts") == 0 })
 	})
 }
@@ -216,9 +209,7 @@ func TestForgedNews(t *testing.T) {
 			if got := wallet.wallet.Told(); len(got.Payments) != 0 || got.Votes[0].Signer() != 1 {
 				s.Errorf("%s: the wallet received %+v", c.name, got)
 			}
-			if err := wallet.stop(); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, wallet.stop())
 		}
 	})
 }
@@ -253,17 +244,13 @@ func TestRelay(t *testing.T) {
 		early, tx := w.TxTo(5, w.Account(1)), w.TxTo(1, w.Account(9))
 		publish := func(by int, tx *fastpay.Tx) {
 			s.Helper()
-			if err := all[by].PublishPayments(s.Context(), w.Now.ID(), []fastpay.Payment{{Tx: tx}}); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, all[by].PublishPayments(s.Context(), w.Now.ID(), []fastpay.Payment{{Tx: tx}}))
 		}
 		publish(1, tx)
 		s.await(all[0], func() bool { return len(all[0].rec.Payments()) == 1 })
 		for i, v := range all {
 			v.Tell(w.BatchOf(i, tx, early), []*fastpay.Tx{tx})
-			if err := v.PublishBatch(s.Context(), w.BatchOf(i, tx, early)); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, v.PublishBatch(s.Context(), w.BatchOf(i, tx, early)))
 		}
 		s.await(wallet, func() bool { return voted(wallet.wallet.Told())[tx.ID()] == 4 })
 		if got := voted(wallet.wallet.Told()); len(got) != 1 {
@@ -282,9 +269,7 @@ func TestRelay(t *testing.T) {
 		before := len(wallet.wallet.Told().Votes)
 		last := w.Tx(w.Now, 1, 1)
 		publish(1, last)
-		if err := all[2].PublishBatch(s.Context(), w.BatchOf(2, last)); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[2].PublishBatch(s.Context(), w.BatchOf(2, last)))
 		time.Sleep(time.Second)
 		if n := len(wallet.wallet.Told().Votes); n != before {
 			s.Errorf("%d votes are still relayed", n-before)
@@ -301,12 +286,8 @@ func TestTailOfAWallet(t *testing.T) {
 		tail := s.tail(wallet)
 		time.Sleep(time.Second) // the subscriptions are announced
 		for i := range 2 {
-			if err := all[i].PublishPayments(s.Context(), w.Now.ID(), w.Payments(4)[i:i+1]); err != nil {
-				s.Fatal(err)
-			}
-			if err := all[i].PublishBatch(s.Context(), w.Batch(w.Now, i, fastpay.ID{byte(i)})); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, all[i].PublishPayments(s.Context(), w.Now.ID(), w.Payments(4)[i:i+1]))
+			require.NoError(s, all[i].PublishBatch(s.Context(), w.Batch(w.Now, i, fastpay.ID{byte(i)})))
 		}
 		var kinds []string
 		for range 4 {
@@ -319,9 +300,7 @@ func TestTailOfAWallet(t *testing.T) {
 		}
 		tail.Close()
 		time.Sleep(time.Second)
-		if err := all[0].PublishPayments(s.Context(), w.Now.ID(), w.Payments(4)[3:]); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[0].PublishPayments(s.Context(), w.Now.ID(), w.Payments(4)[3:]))
 		time.Sleep(3 * time.Second)
 		if n := wallet.count("allegro_gossip_messages_total", "topic", "tx", "result", "delivered"); n != 2 {
 			s.Errorf("the wallet received %v tx messages, want the two sent while the tail was open", n)
@@ -341,18 +320,12 @@ func TestClientOfAllGossip(t *testing.T) {
 		s.ready(full)
 		s.net.Partition([]string{"wallet"}, []string{"v0"})
 		wallet := s.startWallet("wallet", w.Account(1))
-		if err := wallet.Connect(s.Context(), full.host.Addr()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, wallet.Connect(s.Context(), full.host.Addr()))
 		s.until("subscribed", 5*time.Second, func() bool { return full.count("allegro_follow_accounts") == 1 })
 		tx := w.TxTo(5, w.Account(1))
-		if err := v.PublishPayments(s.Context(), w.Now.ID(), []fastpay.Payment{{Tx: tx}}); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v.PublishPayments(s.Context(), w.Now.ID(), []fastpay.Payment{{Tx: tx}}))
 		s.await(full, func() bool { return len(full.rec.Payments()) == 1 })
-		if err := v.PublishBatch(s.Context(), w.BatchOf(0, tx)); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v.PublishBatch(s.Context(), w.BatchOf(0, tx)))
 		s.await(wallet, func() bool {
 			return voted(wallet.wallet.Told())[tx.ID()] == 1 && len(wallet.wallet.Told().Payments) == 1
 		})

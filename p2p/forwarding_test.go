@@ -8,6 +8,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/stretchr/testify/require"
 )
 
 // seededJitter gives a validator deterministic random numbers.
@@ -71,9 +72,7 @@ func TestTwoFacedMemberIsConvicted(t *testing.T) {
 				time.Sleep(time.Second) // the meshes form
 				honest, liar := judges[:3], all[3]
 				notify := func(to *testNode, tx *fastpay.Tx) {
-					if err := liar.PublishTo(s.Context(), to.ID(), s.world.Now.ID(), "cert", s.world.BatchOf(3, tx).Encode()); err != nil {
-						s.Fatal(err)
-					}
+					require.NoError(s, liar.PublishTo(s.Context(), to.ID(), s.world.Now.ID(), "cert", s.world.BatchOf(3, tx).Encode()))
 				}
 				convicted := 0
 				for payer := range slots {
@@ -117,12 +116,8 @@ func TestVotesAreForwardedOnce(t *testing.T) {
 		const batches = 100
 		payments := s.world.Payments(batches)
 		for i, p := range payments {
-			if err := all[0].PublishPayments(s.Context(), s.world.Now.ID(), payments[i:i+1]); err != nil {
-				s.Fatal(err)
-			}
-			if err := all[0].PublishBatch(s.Context(), s.world.BatchOf(0, p.Tx)); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, all[0].PublishPayments(s.Context(), s.world.Now.ID(), payments[i:i+1]))
+			require.NoError(s, all[0].PublishBatch(s.Context(), s.world.BatchOf(0, p.Tx)))
 			time.Sleep(100 * time.Millisecond)
 		}
 		copies := func(topic string) (n float64) {

@@ -10,6 +10,7 @@ import (
 	"testing/iotest"
 
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
+	"github.com/stretchr/testify/require"
 )
 
 func free(int) error { return nil }
@@ -22,9 +23,7 @@ func TestFrames(t *testing.T) {
 	for _, size := range []int{1, 4095, 4096, 4097, 70_000} {
 		payload := bytes.Repeat([]byte{7}, size)
 		var data bytes.Buffer
-		if err := wire.WriteFrame(&data, payload, 70_000); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, wire.WriteFrame(&data, payload, 70_000))
 		if data.Len() != 4+size {
 			t.Errorf("%d bytes make a frame of %d", size, data.Len())
 		}

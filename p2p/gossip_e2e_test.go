@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/stretchr/testify/require"
 )
 
 // A message that can never be valid is dropped and penalized. One that an honest peer could have relayed is only
@@ -67,9 +68,7 @@ func TestGossipOfJunk(t *testing.T) {
 				evil := s.start("c0", -1)
 				s.ready(evil)
 				s.net.Partition([]string{"c0"}, []string{"v1"}) // v1 gets only what v0 forwards
-				if err := evil.PublishRaw(s.Context(), s.world.Now.ID(), c.kind, c.data(s.world)); err != nil {
-					s.Fatal(err)
-				}
+				require.NoError(s, evil.PublishRaw(s.Context(), s.world.Now.ID(), c.kind, c.data(s.world)))
 				result, other := "rejected", "ignored"
 				if !c.rejected {
 					result, other = other, result

@@ -12,6 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	pb "github.com/libp2p/go-libp2p-pubsub/pb"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -22,9 +23,7 @@ func TestGossipReachesEverybodyInOneHop(t *testing.T) {
 		s.ready(client)
 		payments := s.world.Payments(3)
 		began := time.Now()
-		if err := client.PublishPayments(s.Context(), s.world.Now.ID(), payments); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, client.PublishPayments(s.Context(), s.world.Now.ID(), payments))
 		for _, a := range all {
 			s.await(a, func() bool { return len(a.rec.Payments()) == len(payments) })
 		}
@@ -94,9 +93,7 @@ func TestGossipVerdictOfSink(t *testing.T) {
 		}
 		publish := func(items ...fastpay.Payment) {
 			s.Helper()
-			if err := client.PublishPayments(s.Context(), s.world.Now.ID(), items); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, client.PublishPayments(s.Context(), s.world.Now.ID(), items))
 			time.Sleep(2 * roundTrip)
 		}
 		forwarded := func() int { return int(v1.count("allegro_gossip_messages_total", "result", "delivered")) }
@@ -125,9 +122,7 @@ func TestOwnMessagesAreNotJudged(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		all[0].rec.JudgeBy(func(p2p.PeerID, any) error { return fastpay.ErrKnown })
-		if err := all[0].PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[0].PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)))
 		s.await(all[1], func() bool { return len(all[1].rec.Payments()) == 1 })
 	})
 }
@@ -142,9 +137,7 @@ func TestDuplicatesReachTheSinkOnce(t *testing.T) {
 		all[0].rec.JudgeBy(func(p2p.PeerID, any) error { calls.Add(1); return nil })
 		payment := s.world.Payments(1)
 		for _, a := range []*testNode{client, all[1], client} {
-			if err := a.PublishPayments(s.Context(), s.world.Now.ID(), payment); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, a.PublishPayments(s.Context(), s.world.Now.ID(), payment))
 		}
 		s.await(all[0], func() bool { return len(all[0].rec.Payments()) == 1 })
 		time.Sleep(3 * time.Second)
@@ -166,14 +159,10 @@ func TestPanicInSink(t *testing.T) {
 		all := s.startAll()
 		all[1].rec.JudgeBy(func(p2p.PeerID, any) error { panic("bug") })
 		ctx, payments := s.Context(), s.world.Payments(2)
-		if err := all[0].PublishPayments(ctx, s.world.Now.ID(), payments[:1]); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[0].PublishPayments(ctx, s.world.Now.ID(), payments[:1]))
 		s.until("ignored", time.Second, func() bool { return all[1].count("allegro_gossip_messages_total", "result", "ignored") == 1 })
 		all[1].rec.JudgeBy(nil)
-		if err := all[0].PublishPayments(ctx, s.world.Now.ID(), payments[1:]); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[0].PublishPayments(ctx, s.world.Now.ID(), payments[1:]))
 		s.await(all[1], func() bool { return len(all[1].rec.Payments()) == 1 })
 	})
 }
@@ -185,22 +174,16 @@ func TestRepeatedJunkIsGraylisted(t *testing.T) {
 		evil, other := s.start("c0", -1), s.start("c1", -1)
 		s.ready(evil, other)
 		for i := range 3 {
-			if err := evil.PublishRaw(s.Context(), s.world.Now.ID(), "cert", []byte{0xc0, byte(i)}); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, evil.PublishRaw(s.Context(), s.world.Now.ID(), "cert", []byte{0xc0, byte(i)}))
 		}
 		s.until("rejected", time.Second, func() bool { return v.count("allegro_gossip_messages_total", "result", "rejected") == 3 })
 		payments := s.world.Payments(2)
-		if err := evil.PublishPayments(s.Context(), s.world.Now.ID(), payments[:1]); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, evil.PublishPayments(s.Context(), s.world.Now.ID(), payments[:1]))
 		time.Sleep(5 * time.Second)
 		if n := len(v.rec.Payments()); n != 0 {
 			s.Errorf("%d payments of a graylisted peer get through", n)
 		}
-		if err := other.PublishPayments(s.Context(), s.world.Now.ID(), payments[1:]); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, other.PublishPayments(s.Context(), s.world.Now.ID(), payments[1:]))
 		s.await(v, func() bool { return len(v.rec.Payments()) == 1 })
 	})
 }
@@ -213,14 +196,10 @@ func TestGraftFloodIsGraylisted(t *testing.T) {
 		s.ready(evil)
 		topic := evil.Topics()[0].Name // tx
 		stream, err := evil.OpenRaw(s.Context(), v.ID(), string(pubsub.GossipSubID_v11))
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		send := func(rpc *pb.RPC) {
 			data, err := proto.Marshal(rpc)
-			if err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, err)
 			if _, err := stream.Write(append(binary.AppendUvarint(nil, uint64(len(data))), data...)); err != nil {
 				s.Fatal(err)
 			}
@@ -252,22 +231,16 @@ func TestPeerExchangeIsIgnored(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		stranger := s.start("c0", -1, func(c *p2p.Config) { c.Members = nil })
-		if err := stranger.Connect(s.Context(), all[1].host.Addr()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, stranger.Connect(s.Context(), all[1].host.Addr()))
 		s.until("greeted", time.Second, func() bool { return all[1].peer(stranger.ID()).State == p2p.PeerReady })
 		record := stranger.SignedRecord()
 		stream, err := all[1].OpenRaw(s.Context(), all[0].ID(), string(pubsub.GossipSubID_v11))
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		for _, topic := range all[1].Topics() {
 			data, err := proto.Marshal(&pb.RPC{Control: &pb.ControlMessage{Prune: []*pb.ControlPrune{{
 				TopicID: &topic.Name, Peers: []*pb.PeerInfo{{PeerID: []byte(stranger.ID()), SignedPeerRecord: record}},
 			}}}})
-			if err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, err)
 			if _, err := stream.Write(append(binary.AppendUvarint(nil, uint64(len(data))), data...)); err != nil {
 				s.Fatal(err)
 			}

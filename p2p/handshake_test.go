@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/require"
 )
 
 const helloProtocol = "/allegro/hello/2"
@@ -110,9 +111,7 @@ func TestReplayedHello(t *testing.T) {
 		v := s.start("v0", 0, func(c *p2p.Config) { c.SignHello = replay })
 		client := s.start("c0", -1)
 		s.ready(client)
-		if err := client.Disconnect(v.ID()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, client.Disconnect(v.ID()))
 		s.until("refused", 5*time.Second, func() bool { return client.peer(v.ID()).State == p2p.PeerRefused })
 	})
 }
@@ -125,9 +124,7 @@ func TestTwins(t *testing.T) {
 		twin := s.start("twin", 0, func(c *p2p.Config) { c.Peers = []string{client.host.Addr()} })
 		holder := func() p2p.PeerID { return client.Members(s.world.Now.ID())[0].Peer }
 		s.until("greeted", 5*time.Second, func() bool { return holder() == twin.ID() })
-		if err := twin.stop(); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, twin.stop())
 		s.until("replaced", time.Second, func() bool { return holder() == v.ID() })
 	})
 }
@@ -153,9 +150,7 @@ func TestSinceWhen(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		stopped := time.Now()
-		if err := all[1].stop(); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[1].stop())
 		s.until("lost", time.Second, func() bool { return members()[1].Peer == "" })
 		if m := members()[1]; m.Since.Before(stopped) || m.Since.After(time.Now()) {
 			s.Errorf("validator 1 is lost since %s, it stopped at %s", m.Since, stopped)
@@ -209,9 +204,7 @@ func TestHelloFlood(t *testing.T) {
 		s.ready(client)
 		for range 30 {
 			stream, err := client.OpenRaw(s.Context(), v.ID(), helloProtocol)
-			if err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, err)
 			_ = p2p.WriteFrame(stream, []byte{0xc0}, 10)
 			_, _ = stream.Read(make([]byte, 1))
 			_ = stream.Reset()

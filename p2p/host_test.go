@@ -11,6 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	"github.com/libp2p/go-libp2p/p2p/protocol/ping"
+	"github.com/stretchr/testify/require"
 )
 
 // All connected peers can use identify, ping and gossip at once. libp2p's default limits allow only 64 per GB of
@@ -19,9 +20,7 @@ func TestStreamsForAll(t *testing.T) {
 	limits := DefaultConfig(RoleValidator).Limits
 	limits.SetConnections(3000)
 	resources, err := transport.NewResourceManager(limits.ConnHigh, true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer func() {
 		if err := resources.Close(); err != nil {
 			t.Error(err)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
+	"github.com/stretchr/testify/require"
 )
 
 func TestIdentityFile(t *testing.T) {
@@ -18,12 +19,8 @@ func TestIdentityFile(t *testing.T) {
 		t.Fatalf("loading a missing file: %v, want fs.ErrNotExist", err)
 	}
 	made, err := NewIdentity()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := made.Save(path); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, made.Save(path))
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("key file has mode %v (%v), want 0600", info.Mode(), err)
 	}
@@ -40,17 +37,11 @@ func TestIdentityFile(t *testing.T) {
 
 func TestLoadIdentityRefuses(t *testing.T) {
 	secp, _, err := crypto.GenerateSecp256k1Key(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	other, err := crypto.MarshalPrivateKey(secp)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	good, err := crypto.MarshalPrivateKey(IdentityFromSeed("a").key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, c := range []struct {
 		name string
 		data []byte
@@ -66,12 +57,8 @@ func TestLoadIdentityRefuses(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "p2p key")
-			if err := os.WriteFile(path, c.data, c.mode); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.Chmod(path, c.mode); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.WriteFile(path, c.data, c.mode))
+			require.NoError(t, os.Chmod(path, c.mode))
 			if _, err := LoadIdentity(path); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v, want one with %q", err, c.want)
 			}

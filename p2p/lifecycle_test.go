@@ -14,6 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/stretchr/testify/require"
 )
 
 // A late peer misses earlier gossip, can fetch it by sync, and receives new gossip.
@@ -22,9 +23,7 @@ func TestLateJoiner(t *testing.T) {
 		all := s.startAll()
 		w := s.world
 		early := w.Payments(2)
-		if err := all[0].PublishPayments(s.Context(), w.Now.ID(), early[:1]); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[0].PublishPayments(s.Context(), w.Now.ID(), early[:1]))
 		s.await(all[3], func() bool { return len(all[3].rec.Payments()) == 1 })
 		time.Sleep(10 * time.Second)
 		all[0].rec.SyncBy(func(context.Context, p2p.PeerID, p2p.SyncRequest) (p2p.SyncResponse, error) {
@@ -43,9 +42,7 @@ func TestLateJoiner(t *testing.T) {
 		if err != nil || len(resp.Items) != 1 {
 			s.Errorf("%d payments by sync, %v", len(resp.Items), err)
 		}
-		if err := all[2].PublishPayments(s.Context(), w.Now.ID(), early[1:]); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[2].PublishPayments(s.Context(), w.Now.ID(), early[1:]))
 		s.await(late, func() bool { return len(late.rec.Payments()) == 1 })
 	})
 }
@@ -110,9 +107,7 @@ func TestPartitionHeals(t *testing.T) {
 			s.Errorf("the gauge shows a reachable weight of %v, want 2", got)
 		}
 		time.Sleep(time.Minute)
-		if err := v0.PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v0.PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)))
 		s.await(all[1], func() bool { return len(all[1].rec.Payments()) == 1 })
 		s.net.Heal()
 		began := time.Now()
@@ -120,9 +115,7 @@ func TestPartitionHeals(t *testing.T) {
 		if d := time.Since(began); d > 16*time.Second {
 			s.Errorf("a healed partition joins after %s, want at most a backoff and a dial", d)
 		}
-		if err := all[3].PublishPayments(s.Context(), s.world.Now.ID(), []fastpay.Payment{{Tx: s.world.Tx(s.world.Now, 9, 0)}}); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[3].PublishPayments(s.Context(), s.world.Now.ID(), []fastpay.Payment{{Tx: s.world.Tx(s.world.Now, 9, 0)}}))
 		for _, a := range all[:3] {
 			s.await(a, func() bool {
 				return slices.ContainsFunc(a.rec.Payments(), func(p fastpay.Payment) bool { return p.Tx.ID() == s.world.Tx(s.world.Now, 9, 0).ID() })
@@ -145,9 +138,7 @@ func TestPowerLoss(t *testing.T) {
 		v1, v2 := s.start("v1", 1), s.start("v2", 2)
 		s.ready(v0, v1, v2)
 		v2.host.Kill()
-		if err := v2.stop(); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v2.stop())
 		time.Sleep(time.Second)
 		again := s.start("v2", 2)
 		s.ready(again)
@@ -160,9 +151,7 @@ func TestPowerLoss(t *testing.T) {
 			s.Errorf("peer events of v2: %v, want a second join", got)
 		}
 		s.ready(v0, v1)
-		if err := v0.PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v0.PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)))
 		s.await(again, func() bool { return len(again.rec.Payments()) == 1 })
 	})
 }
@@ -175,9 +164,7 @@ func TestSlowPings(t *testing.T) {
 		s.ready(v0, v1)
 		v1.RefusePings()
 		for i := range 30 {
-			if err := v1.PublishBatch(s.Context(), s.world.Batch(s.world.Now, 1, fastpay.ID{byte(i)})); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, v1.PublishBatch(s.Context(), s.world.Batch(s.world.Now, 1, fastpay.ID{byte(i)})))
 			time.Sleep(3 * time.Second)
 		}
 		if got := seen.of("v1"); slices.Contains(got, false) {
@@ -193,9 +180,7 @@ func TestMovedPeer(t *testing.T) {
 		v, client := s.start("v0", 0), s.start("c0", -1)
 		s.ready(v, client)
 		client.host.Move()
-		if err := client.stop(); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, client.stop())
 		again := s.start("c0", -1)
 		s.ready(again)
 		time.Sleep(5 * time.Second)
@@ -203,9 +188,7 @@ func TestMovedPeer(t *testing.T) {
 			s.Errorf("the validator has %d connections to the wallet, want the new one", n)
 		}
 		began := time.Now()
-		if err := v.PublishBatch(s.Context(), s.world.Batch(s.world.Now, 0, fastpay.ID{1})); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v.PublishBatch(s.Context(), s.world.Batch(s.world.Now, 0, fastpay.ID{1})))
 		s.await(again, func() bool { return len(again.rec.Batches()) == 1 })
 		if d := time.Since(began); d > roundTrip {
 			s.Errorf("a vote takes %s to the wallet, want one way", d)
@@ -220,15 +203,11 @@ func TestLeaveStopsDialing(t *testing.T) {
 		if _, err := v0.WaitReady(s.Context(), s.world.Now.ID()); err != nil {
 			s.Fatal(err)
 		}
-		if err := v0.Join(s.world.Later.ID()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v0.Join(s.world.Later.ID()))
 		if p := v0.peer(gone); p.State != p2p.PeerAbsent {
 			s.Errorf("an absent validator is listed as %+v", p)
 		}
-		if err := v0.Leave(s.world.Now.ID()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v0.Leave(s.world.Now.ID()))
 		time.Sleep(10 * time.Second) // a dial may be in progress
 		if p := v0.peer(gone); p.ID != "" {
 			s.Errorf("a validator of no joined committee is listed as %+v", p)
@@ -239,9 +218,7 @@ func TestLeaveStopsDialing(t *testing.T) {
 		if perDial > 1.5 { // only v1, at most every 15 s
 			s.Errorf("%v dials a cycle, want dials of only one validator", perDial)
 		}
-		if err := v0.Join(s.world.Now.ID()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v0.Join(s.world.Now.ID()))
 		if p := v0.peer(gone); p.State != p2p.PeerAbsent {
 			s.Errorf("a validator of a joined committee is listed as %+v", p)
 		}
@@ -258,9 +235,7 @@ func TestRoundTripOfTheConnected(t *testing.T) {
 		if p := all[0].peer(all[1].ID()); p.State != p2p.PeerReady || p.Latency < roundTrip {
 			s.Errorf("a connected peer is listed as %+v", p)
 		}
-		if err := all[1].stop(); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, all[1].stop())
 		time.Sleep(10 * time.Second) // a dial may be in progress
 		if p := all[0].peer(all[1].ID()); p.State != p2p.PeerAbsent || p.Latency != 0 {
 			s.Errorf("a peer that has gone is listed as %+v", p)
@@ -315,9 +290,7 @@ func TestCommitteeChange(t *testing.T) {
 		all := s.startAll()
 		now, later := s.world.Now.ID(), s.world.Later.ID()
 		for _, a := range all {
-			if err := a.Join(later); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, a.Join(later))
 			if err := a.Join(later); err != nil {
 				s.Errorf("joining twice: %v", err)
 			}
@@ -333,17 +306,13 @@ func TestCommitteeChange(t *testing.T) {
 		}
 		publish := func(c *fastpay.Committee, payer int) {
 			s.Helper()
-			if err := all[0].PublishPayments(s.Context(), c.ID(), []fastpay.Payment{{Tx: s.world.Tx(c, payer, 0)}}); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, all[0].PublishPayments(s.Context(), c.ID(), []fastpay.Payment{{Tx: s.world.Tx(c, payer, 0)}}))
 		}
 		publish(s.world.Now, 1)
 		publish(s.world.Later, 2)
 		s.await(all[1], func() bool { return len(all[1].rec.Payments()) == 2 })
 		for _, a := range all {
-			if err := a.Leave(now); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, a.Leave(now))
 			if err := a.Leave(now); err != nil {
 				s.Errorf("leaving twice: %v", err)
 			}
@@ -369,9 +338,7 @@ func TestInspection(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		client := s.start("c0", -1, func(c *p2p.Config) { c.Members = nil })
-		if err := client.Connect(s.Context(), all[0].host.Addr()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, client.Connect(s.Context(), all[0].host.Addr()))
 		s.until("greeted", time.Second, func() bool { return client.peer(all[0].ID()).State == p2p.PeerReady })
 		if d, err := client.Ping(s.Context(), all[0].ID()); err != nil || d < roundTrip || d > roundTrip+5*time.Millisecond {
 			s.Errorf("a ping takes %s, %v, want %s", d, err, roundTrip)
@@ -387,9 +354,7 @@ func TestInspection(t *testing.T) {
 				s.Errorf("topic %+v", topic)
 			}
 		}
-		if err := client.Disconnect(all[0].ID()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, client.Disconnect(all[0].ID()))
 		s.until("gone", time.Second, func() bool { return client.peer(all[0].ID()).ID == "" })
 		time.Sleep(20 * time.Second)
 		if client.ConnCount(all[0].ID()) != 0 {
@@ -407,9 +372,7 @@ func TestNodeRunsOnce(t *testing.T) {
 		if got := v.Addrs(); len(got) != 1 || got[0] != v.host.Addr() {
 			s.Errorf("addresses %v, want %s", got, v.host.Addr())
 		}
-		if err := v.stop(); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v.stop())
 		if err := v.Run(s.Context()); !errors.Is(err, p2p.ErrRunning) {
 			s.Errorf("running after stopping: %v, want ErrRunning", err)
 		}
@@ -430,9 +393,7 @@ func TestCloseWithoutRun(t *testing.T) {
 		cfg.Sink, cfg.Responder = rec, rec
 		s.net.Host("v0").Configure(&cfg)
 		n, err := p2p.New(cfg)
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		if err := n.Close(); err != nil {
 			s.Error(err)
 		}
@@ -451,9 +412,7 @@ func TestGossipStreamDies(t *testing.T) {
 					s.ready(all...)
 					id := fastpay.ID{byte(i + 1)}
 					for j, a := range all {
-						if err := a.PublishBatch(s.Context(), s.world.Batch(s.world.Now, j, id)); err != nil {
-							s.Fatal(err)
-						}
+						require.NoError(s, a.PublishBatch(s.Context(), s.world.Batch(s.world.Now, j, id)))
 						s.await(all[1-j], func() bool { return len(all[1-j].rec.Batches()) == i+1 })
 					}
 				}

@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
+	"github.com/stretchr/testify/require"
 )
 
 // Two nodes communicate over real sockets, with each transport.
@@ -57,16 +58,12 @@ func loopback(t *testing.T, transport, mark string) {
 	if p := client.Peers(); len(p) != 1 || p[0].Transport != transport {
 		t.Errorf("peers %+v, want one by %s", p, transport)
 	}
-	if err := client.PublishPayments(ctx, w.Now.ID(), w.Payments(1)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, client.PublishPayments(ctx, w.Now.ID(), w.Payments(1)))
 	if err := vrec.Await(ctx, func() bool { return len(vrec.Payments()) == 1 }); err != nil {
 		t.Fatalf("the payment does not arrive: %v", err)
 	}
 	tx := w.Payments(1)[0].Tx
-	if err := validator.PublishBatch(ctx, w.Batch(w.Now, 0, tx.ID())); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, validator.PublishBatch(ctx, w.Batch(w.Now, 0, tx.ID())))
 	if err := crec.Await(ctx, func() bool { return len(crec.Batches()) == 1 }); err != nil {
 		t.Fatalf("the vote does not arrive: %v", err)
 	}
@@ -88,9 +85,7 @@ func loopbackNode(t *testing.T, w *p2p.World, name string, i int, members []p2p.
 		cfg.Listen = nil // a wallet only dials
 	}
 	n, err := p2p.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return n, rec
 }
 
@@ -115,17 +110,13 @@ func TestAddressInUse(t *testing.T) {
 	defer stop()
 	for _, taken := range first.Addrs() {
 		a, err := p2p.ParsePeer(taken)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		cfg, rec := w.Config(-1), &p2ptest.Recorder{}
 		cfg.Sink, cfg.Responder = rec, rec
 		p2ptest.Loopback(&cfg, "second")
 		cfg.Listen = []string{a.Addr}
 		second, err := p2p.New(cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if err := p2ptest.Run(second)(); err == nil || !strings.Contains(err.Error(), "listening on "+a.Addr) || !strings.Contains(err.Error(), "choose another port") {
 			t.Errorf("listening on %s, which is in use: %v", a.Addr, err)
 		}

@@ -6,15 +6,14 @@ import (
 
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
 )
 
 // Dashboards and `allegro metrics` depend on these names.
 func TestMetricNames(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	m, err := newMetrics(reg, RoleClient, "test")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	w := NewWorld(t, 4)
 	m.setCommittee(w.Now, 3)
 	for _, vec := range []*prometheus.CounterVec{m.hello, m.helloServed, m.submitSent, m.submitServed, m.dials} {
@@ -30,9 +29,7 @@ func TestMetricNames(t *testing.T) {
 	m.streamSeconds.WithLabelValues(string(wire.Sync.ID))
 	got := make(map[string]bool)
 	families, err := reg.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, f := range families {
 		var labels []string
 		for _, l := range f.GetMetric()[0].GetLabel() {
@@ -66,9 +63,7 @@ func TestMetricNames(t *testing.T) {
 func TestMetricsOfTwoNodes(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	first, err := newMetrics(reg, RoleClient, "test")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if _, err := newMetrics(reg, RoleClient, "test"); err == nil || !strings.Contains(err.Error(), "its own registry") {
 		t.Errorf("a second node on a registry: %v", err)
 	}

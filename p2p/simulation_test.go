@@ -12,6 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
 )
 
 // roundTrip is the round-trip time between simulated hosts.
@@ -86,9 +87,7 @@ func (s *simulation) startWith(name string, i int, before func(*p2p.Node), chang
 		f(&cfg)
 	}
 	node, err := p2p.New(cfg)
-	if err != nil {
-		s.Fatal(err)
-	}
+	require.NoError(s, err)
 	a.Node = node
 	before(node)
 	a.stop = p2ptest.Run(node)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/stretchr/testify/require"
 )
 
 // Peers behind one router receive votes, however many have connected within the hour. The validator has the settings
@@ -23,17 +24,13 @@ func TestManyBehindOneAddress(t *testing.T) {
 			return a
 		}
 		for i := range 40 { // a user reloads a page
-			if err := behind(fmt.Sprintf("reload %d", i)).stop(); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, behind(fmt.Sprintf("reload %d", i)).stop())
 		}
 		var tabs []*testNode
 		for i := range 30 {
 			tabs = append(tabs, behind(fmt.Sprintf("tab %d", i)))
 		}
-		if err := v.PublishBatch(s.Context(), s.world.Batch(s.world.Now, 0, fastpay.ID{1})); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v.PublishBatch(s.Context(), s.world.Batch(s.world.Now, 0, fastpay.ID{1})))
 		for _, tab := range tabs {
 			s.await(tab, func() bool { return len(tab.rec.Batches()) == 1 })
 		}

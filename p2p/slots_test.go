@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/stretchr/testify/require"
 )
 
 // A node at its connection limit still accepts validators.
@@ -43,9 +44,7 @@ func TestNobodyIsKeptForLeaving(t *testing.T) {
 			a := s.start(fmt.Sprintf("c%d", i), -1)
 			s.ready(a)
 			s.until("meshed", time.Minute, func() bool { return slices.Contains(v.Topics()[0].Mesh, a.ID()) })
-			if err := a.stop(); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, a.stop())
 			gone = append(gone, a.ID())
 		}
 		s.until("gone", time.Minute, func() bool { return len(v.Topics()[0].Peers) == 0 })

@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/stretchr/testify/require"
 )
 
 const (
@@ -39,9 +40,7 @@ func TestSubmit(t *testing.T) {
 		items := s.world.Payments(64)
 		began := time.Now()
 		results, err := client.Submit(s.Context(), v.ID(), items)
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		if d := time.Since(began); d < roundTrip || d > roundTrip+15*time.Millisecond {
 			s.Errorf("a submit takes %s, want one round trip of %s", d, roundTrip)
 		}
@@ -75,17 +74,11 @@ func TestSubmitItemByItem(t *testing.T) {
 			fastpay.Payment{Tx: foreign.Tx(foreign.Now, 0, 0)}.Encode(),
 		})
 		stream, err := client.OpenRaw(s.Context(), v.ID(), submitProtocol)
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		defer stream.Close()
-		if err := p2p.WriteFrame(stream, request, 1<<20); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, p2p.WriteFrame(stream, request, 1<<20))
 		answer, err := p2p.ReadFrame(stream, 1<<20, func(int) error { return nil })
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		var results []struct {
 			ID           fastpay.ID
 			Certificates []rlp.RawValue
@@ -119,9 +112,7 @@ func TestSubmitToWhomDoesNotVote(t *testing.T) {
 		s.ready(other)
 		s.until("connected", 5*time.Second, func() bool { return other.peer(client.ID()).State == p2p.PeerReady })
 		results, err := other.Submit(s.Context(), client.ID(), s.world.Payments(1))
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		if r := results[0].Reject; !errors.Is(r, fastpay.TemporaryUnavailable) || !r.Retryable {
 			s.Errorf("the rejection is %+v", r)
 		}
@@ -207,9 +198,7 @@ func TestSlowRequester(t *testing.T) {
 		v, client := pair(s)
 		for _, sent := range [][]byte{nil, {0, 0}, {0, 0, 1, 0, 0xc1}} {
 			stream, err := client.OpenRaw(s.Context(), v.ID(), submitProtocol)
-			if err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, err)
 			began := time.Now()
 			if _, err := stream.Write(append([]byte(nil), sent...)); err != nil {
 				s.Fatal(err)
@@ -259,9 +248,7 @@ func TestBrokenRequests(t *testing.T) {
 			"hello with wrong nesting": {helloProtocol, []byte{0, 0, 0, 2, 0xc1, 0xc0}},
 		} {
 			stream, err := client.OpenRaw(s.Context(), v.ID(), c.protocol)
-			if err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, err)
 			if _, err := stream.Write(c.wire); err != nil {
 				s.Fatal(err)
 			}
@@ -377,9 +364,7 @@ func TestSyncWaits(t *testing.T) {
 		}()
 		time.Sleep(time.Second)
 		began = time.Now()
-		if err := v.stop(); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, v.stop())
 		if d := time.Since(began); d > time.Second {
 			s.Errorf("stopping takes %s while a request waits", d)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/stretchr/testify/require"
 )
 
 func TestSubmitResults(t *testing.T) {
@@ -31,9 +32,7 @@ func TestSubmitResults(t *testing.T) {
 		{ID: items[2].Tx.ID(), Certificate: certificate(items[2].Tx)},
 	}
 	got, err := decodeSubmitResults(newVerifier(w.Rules, nil), encodeSubmitResults(sent), items)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for i, r := range got {
 		if r.ID != items[i].Tx.ID() || r.check() != nil || (r.Certificate == nil) != (sent[i].Certificate == nil) {
 			t.Errorf("result %d is %+v", i, r)

@@ -14,6 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
+	"github.com/stretchr/testify/require"
 )
 
 // goodSyncRequests returns one request of each kind, with every allowed field set.
@@ -144,9 +145,7 @@ func TestSyncResponses(t *testing.T) {
 	items := syncItems(w, 3)
 	sent := SyncResponse{Items: items, Next: []byte("cursor"), More: true}
 	data, err := sent.encode()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	got, err := decodeSyncResponse(newVerifier(w.Rules, nil), data, &SyncRequest{Kind: SyncSince, Limit: 3})
 	if err != nil || len(got.Items) != 3 || string(got.Next) != "cursor" || !got.More || got.Dropped != 0 {
 		t.Fatalf("answer with %d items, next %q, more %v, %d dropped: %v", len(got.Items), got.Next, got.More, got.Dropped, err)
@@ -199,9 +198,7 @@ func TestLargestQCFitsIntoAnAnswer(t *testing.T) {
 		Signature            [ed25519.SignatureSize]byte
 	}
 	one := w.Batch(w.Now, 0, ids...).Certificate(slices.Index(ids, tx.ID()))
-	if err := rlp.DecodeBytes(one.Encode(), &vote); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, rlp.DecodeBytes(one.Encode(), &vote))
 	item := SyncItem{Tx: tx, Stage: fastpay.StageCertified}
 	for i := range w.Now.Len() { // the same batch, and so the same path
 		digest := fastpay.BatchDigest(w.Now.ID(), w.Now.Key(i), len(ids), root)
@@ -256,9 +253,7 @@ func TestSyncDrops(t *testing.T) {
 	} {
 		resp := SyncResponse{Items: c.items}
 		data, err := resp.encode()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		got, err := decodeSyncResponse(newVerifier(w.Rules, nil), data, &c.req)
 		if err != nil || len(got.Items) != c.want || got.Dropped != c.dropped {
 			t.Errorf("%s: %d items, %d dropped, %v, want %d and %d", c.name, len(got.Items), got.Dropped, err, c.want, c.dropped)

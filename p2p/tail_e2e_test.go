@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/stretchr/testify/require"
 )
 
 // When a slow reader's queue is full, new messages are dropped, and the next message carries their count. Gossip is not
@@ -19,9 +20,7 @@ func TestTailOfASlowReader(t *testing.T) {
 		defer slow.Close()
 		publish := func(from, n int) {
 			for i := range n {
-				if err := all[0].PublishHead(s.Context(), w.Head(w.Now, 0, uint64(from+i))); err != nil {
-					s.Fatal(err)
-				}
+				require.NoError(s, all[0].PublishHead(s.Context(), w.Head(w.Now, 0, uint64(from+i))))
 				time.Sleep(time.Millisecond)
 			}
 			s.await(all[1], func() bool { return len(all[1].rec.Heads()) == from+n })

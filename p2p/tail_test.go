@@ -8,6 +8,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/stretchr/testify/require"
 )
 
 // next returns the next message of a tail.
@@ -16,18 +17,14 @@ func (s *simulation) next(tail *p2p.Tail) p2p.Heard {
 	ctx, cancel := context.WithTimeout(s.Context(), 10*time.Second)
 	defer cancel()
 	h, err := tail.Next(ctx)
-	if err != nil {
-		s.Fatal(err)
-	}
+	require.NoError(s, err)
 	return h
 }
 
 func (s *simulation) tail(a *testNode) *p2p.Tail {
 	s.Helper()
 	tail, err := a.Tail()
-	if err != nil {
-		s.Fatal(err)
-	}
+	require.NoError(s, err)
 	return tail
 }
 
@@ -42,9 +39,7 @@ func TestTailOfGossip(t *testing.T) {
 		defer own.Close()
 		defer others.Close()
 		payments := w.Payments(2)
-		if err := client.PublishPayments(ctx, w.Now.ID(), payments); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, client.PublishPayments(ctx, w.Now.ID(), payments))
 		data := fastpay.EncodePayments(payments)
 		mine, theirs := s.next(own), s.next(others)
 		if !mine.Own || mine.From != client.ID() || theirs.Own || theirs.From != client.ID() {
@@ -57,9 +52,7 @@ func TestTailOfGossip(t *testing.T) {
 			}
 		}
 		// Rejected messages are included, with the reason.
-		if err := client.PublishRaw(ctx, w.Now.ID(), "cert", []byte("junk")); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, client.PublishRaw(ctx, w.Now.ID(), "cert", []byte("junk")))
 		if h := s.next(others); h.Kind != "cert" || h.Verdict != fastpay.VerdictReject || !errors.Is(h.Problem, fastpay.InvalidFormat) || string(h.Data) != "junk" {
 			s.Errorf("received %+v", h)
 		}
@@ -121,9 +114,7 @@ func TestTailsAreFew(t *testing.T) {
 		open[3].Close()
 		open[3].Close()
 		s.tail(node).Close()
-		if err := node.PublishHead(s.Context(), s.world.Head(s.world.Now, 0, 1)); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, node.PublishHead(s.Context(), s.world.Head(s.world.Now, 0, 1)))
 		s.next(open[0])
 		ended, cancel := context.WithCancel(s.Context())
 		cancel()

@@ -13,15 +13,14 @@ import (
 	pb "github.com/libp2p/go-libp2p-pubsub/pb"
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 )
 
 func value(t *testing.T, m prometheus.Metric) float64 {
 	t.Helper()
 	var out dto.Metric
-	if err := m.Write(&out); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, m.Write(&out))
 	return out.GetCounter().GetValue() + out.GetGauge().GetValue()
 }
 
@@ -78,9 +77,7 @@ func TestTracerKnowsTheMesh(t *testing.T) {
 func gossipSeries(t *testing.T, registry *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := registry.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	all := make(map[string]float64)
 	for _, f := range families {
 		for _, m := range f.GetMetric() {

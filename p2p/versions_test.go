@@ -12,6 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/stretchr/testify/require"
 )
 
 // A peer that adds unknown fields to every message is served normally. An unknown kind of request gets its own reset
@@ -22,13 +23,9 @@ func TestPeerOfALaterVersion(t *testing.T) {
 		w, ctx := s.world, s.Context()
 		digest := w.Config(0).NetworkDigest
 		later, err := p2ptest.NewRaw(s.net.Host("later"), digest, w.Now.ID())
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		defer later.Close()
-		if err := later.Connect(ctx, v.host.Addr()); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, later.Connect(ctx, v.host.Addr()))
 		s.until("greeted", time.Second, func() bool { return v.peer(later.ID()).State == p2p.PeerReady })
 		more := []any{"more", []any{"and more"}}
 		ask := func(protocol string, fields ...any) []rlp.RawValue {
@@ -38,9 +35,7 @@ func TestPeerOfALaterVersion(t *testing.T) {
 				s.Fatalf("%s: %v", protocol, err)
 			}
 			var values []rlp.RawValue
-			if err := rlp.DecodeBytes(answer, &values); err != nil {
-				s.Fatal(err)
-			}
+			require.NoError(s, rlp.DecodeBytes(answer, &values))
 			return values
 		}
 
@@ -51,9 +46,7 @@ func TestPeerOfALaterVersion(t *testing.T) {
 		tx := w.Tx(w.Now, 1, 0)
 		item := []any{rlp.RawValue(tx.Encode()), []any{}, "an encrypted note"}
 		answer, err := later.Request(ctx, v.ID(), submitProtocol, mustRLP([]any{item}))
-		if err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, err)
 		var results []struct {
 			ID      fastpay.ID
 			Certs   []rlp.RawValue
@@ -75,12 +68,8 @@ func TestPeerOfALaterVersion(t *testing.T) {
 		}
 
 		topic := fastpay.TopicPrefix(w.Now.ID())
-		if err := later.Publish(ctx, topic+"/vault", []byte("a topic of a later version")); err != nil {
-			s.Fatal(err)
-		}
-		if err := later.Publish(ctx, topic+"/tx", mustRLP(append([]any{[]any{item}, uint64(1)}, more...))); err != nil {
-			s.Fatal(err)
-		}
+		require.NoError(s, later.Publish(ctx, topic+"/vault", []byte("a topic of a later version")))
+		require.NoError(s, later.Publish(ctx, topic+"/tx", mustRLP(append([]any{[]any{item}, uint64(1)}, more...))))
 		s.await(v, func() bool { return len(v.rec.Payments()) == 1 && v.rec.Payments()[0].Tx.ID() == tx.ID() })
 		if score := v.peer(later.ID()).Score; score < 0 {
 			s.Errorf("its score is %v", score)
