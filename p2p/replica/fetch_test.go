@@ -459,10 +459,9 @@ func TestRepairFindsWhatDiffers(t *testing.T) {
 		stop()
 		buckets := 0
 		for _, req := range n.requests("source") {
-			if req.Kind == p2p.SyncBucket {
-				buckets++
-			}
+			buckets += len(req.Buckets)
 		}
+		require.NotZero(t, buckets)
 		require.LessOrEqual(t, buckets, 2, "buckets that agree were fetched")
 	})
 }
