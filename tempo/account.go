@@ -10,39 +10,36 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Account is the state of one lane, an account's balance of one token and its
-// nonce of one key, at one block.
+// Account is the state of one lane at one block: the owner's balance in one token and its nonce for one nonce key.
 type Account struct {
-	Balance uint256.Int // token units
-	Nonce   uint64      // the next position to be used
-	Exiting bool        // the owner has asked to leave the vault that the money is in
+	Balance uint256.Int // in token units
+	Nonce   uint64      // the next nonce to be used
+	Exiting bool        // the owner has requested an exit from the vault
 
-	// Last is the outcome at position Nonce-1; nil when Nonce is 0. Why it reverted, if it did, is not
-	// looked up: [Chain.OutcomeAt] does that.
+	// Last is the outcome at Nonce-1, or nil if Nonce is 0. It lacks the cause of a revert, which [Chain.OutcomeAt]
+	// adds.
 	Last *tx76.Outcome
 }
 
-// Account reads the lane of owner for token at block. Balance and nonce are
-// pinned to the block's hash and come in one exchange. The last outcome is
-// remembered, so that it costs a search of the logs only once.
+// Account reads the lane of owner for token at block. Balance and nonce are read in one request, pinned to the block's
+// hash. The last outcome is cached, so the logs are searched for it only once.
 //
-// It returns [ErrUnavailable] when block is not canonical or its state is no
-// longer kept, or when the chain changed while it was read.
+// It returns [ErrUnavailable] if block is not canonical, if the node has pruned its state, or if the chain was
+// reorganised during the read.
 func (c *Chain) Account(ctx context.Context, block Header, token, owner common.Address, nonceKey uint256.Int) (Account, error) {
 	accounts, errs := c.Accounts(ctx, block, token, []tx76.Lane{{Owner: owner, NonceKey: nonceKey}})
 	return accounts[0], errs[0]
 }
 
-// Accounts is [Chain.Account] for many lanes, in as few exchanges as the node allows. It
-// returns an account and an error for each of them; where the error is not nil, the account
-// says nothing.
+// Accounts is like [Chain.Account] for many lanes, in as few requests as the node allows. It returns an account and an
+// error for each lane. An account with an error is the zero value.
 func (c *Chain) Accounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
 	for i := range lanes {
 		c.recent.add(lanes[i].Owner) // before the read, so that the follower misses no later block
 	}
 	accounts, errs := c.source.accounts(ctx, block, token, lanes)
 	var last []tx76.Slot
-	var indexes []int // in lanes, of the slots in last
+	var indexes []int // the index in lanes of each slot in last
 	for i, lane := range lanes {
 		if errs[i] == nil && accounts[i].Nonce > 0 {
 			last, indexes = append(last, tx76.Slot{Lane: lane, Nonce: accounts[i].Nonce - 1}), append(indexes, i)

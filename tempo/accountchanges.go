@@ -6,17 +6,15 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// balanceChanges sums up transfers, each account and token once, in the order they came.
+// balanceChanges sums transfers by account and token, in order of first appearance.
 type balanceChanges struct {
 	list  []tx76.BalanceChange
 	index map[balanceKey]int // into list
 }
 
-// holding names one balance.
 type balanceKey struct{ account, token common.Address }
 
-// add counts what came to a balance and what left it. The zero address, where tokens come
-// from and go to that are minted and burnt, has none.
+// add records a credit and a debit. It ignores the zero address, which stands for mints and burns.
 func (c *balanceChanges) add(account, token common.Address, in, out *uint256.Int) {
 	if account == (common.Address{}) {
 		return
@@ -35,13 +33,13 @@ func (c *balanceChanges) add(account, token common.Address, in, out *uint256.Int
 	change.Out.Add(&change.Out, out)
 }
 
-// touches gathers what the logs of a block changed.
+// accountChanges collects the changes in the logs of a block.
 type accountChanges struct {
-	accounts addressSet // whose balance changed, in the order of the logs
+	accounts addressSet // accounts that changed, in log order
 	balances balanceChanges
 }
 
-// sent notes what a transfer changed for whom it is from, and received for whom it is to.
+// sent records the debit of a transfer, and received its credit.
 func (t *accountChanges) sent(transfer *Transfer) {
 	t.accounts.add(transfer.From)
 	t.balances.add(transfer.From, transfer.Token, new(uint256.Int), &transfer.Amount)
@@ -52,14 +50,13 @@ func (t *accountChanges) received(transfer *Transfer) {
 	t.balances.add(transfer.To, transfer.Token, &transfer.Amount, new(uint256.Int))
 }
 
-// addressSet collects addresses, each once, in the order they came.
+// addressSet is a set of addresses in insertion order.
 type addressSet struct {
 	list []common.Address
 	has  map[common.Address]bool
 }
 
-// add puts in addresses. The zero address, where tokens come from and go to
-// that are minted and burnt, is no account.
+// add inserts addresses. It ignores the zero address, which stands for mints and burns.
 func (s *addressSet) add(addresses ...common.Address) {
 	for _, a := range addresses {
 		if a == (common.Address{}) || s.has[a] {

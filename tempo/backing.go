@@ -9,17 +9,17 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Backing is what stands behind the accounts of a vault in one token.
+// Backing compares a vault's holdings in one token with the amount that it owes, and records the issuer's restrictions.
 type Backing struct {
 	Held   uint256.Int // the vault's balance, in token units
-	Owed   uint256.Int // the sum of its accounts
-	Frozen bool        // the issuer does not let the vault send
-	Paused bool        // the issuer lets nobody send
+	Owed   uint256.Int // the sum of its accounts' balances
+	Frozen bool        // the issuer forbids transfers from the vault
+	Paused bool        // the issuer has paused all transfers
 
-	policy uint64 // the issuer's
+	policy uint64 // the id of the issuer's transfer policy
 }
 
-// Fault says why the vault could not pay out all that it owes. It is empty if the vault could.
+// Fault returns the reason why the vault cannot pay out everything that it owes, or "" if it can.
 func (b *Backing) Fault() string {
 	switch {
 	case b.Held.Lt(&b.Owed):
@@ -34,17 +34,16 @@ func (b *Backing) Fault() string {
 
 var selectorBacking = selectorOf("backing(address)")
 
-// maxBackings bounds the backings that a Chain remembers. Decisions ask for those of the last few final blocks.
+// maxBackings bounds the cache of backings. Validators request only those of the last few final blocks.
 const maxBackings = 256
 
-// backingKey names the backing of a token at a block.
 type backingKey struct {
 	block common.Hash
 	token common.Address
 }
 
-// Backing reads what stands behind the vault's accounts in a token at block. The answer is remembered, so that
-// all payments of a block share one request. Errors are those of [Chain.Account].
+// Backing reads the vault's backing in a token at block. The result is cached, so all payments of a block share one
+// request. It returns the same errors as [Chain.Account].
 func (c *Chain) Backing(ctx context.Context, block Header, token common.Address) (Backing, error) {
 	key := backingKey{block.Hash, token}
 	b, known := c.backings.Get(key)
@@ -63,7 +62,7 @@ func (c *Chain) Backing(ctx context.Context, block Header, token common.Address)
 	return b, nil
 }
 
-// decode takes over the contract's answer.
+// decode fills b from the result of the contract's backing function.
 func (b *Backing) decode(answer []byte) (err error) {
 	if len(answer) != 5*32 {
 		return fmt.Errorf("the vault returned %d bytes for its backing, expected five words: %w", len(answer), ErrBadAnswer)
@@ -77,14 +76,14 @@ func (b *Backing) decode(answer []byte) (err error) {
 	return nil
 }
 
-// backingRead is what came of reading a backing.
+// backingRead is the result of reading a backing.
 type backingRead struct {
 	Backing
 	err error
 }
 
-// Backing returns the backing of a followed token at the final block of the last update, or why the node did not
-// tell it. Before the first update, and without a vault, it is the zero value. Any goroutine may call it.
+// Backing returns the backing of a followed token at the final block of the last update, or the error of that read. It
+// returns the zero value before the first update and in a network without a vault. It is safe for concurrent use.
 func (f *Follower) Backing(token common.Address) (Backing, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -92,12 +91,12 @@ func (f *Follower) Backing(token common.Address) (Backing, error) {
 	return read.Backing, read.err
 }
 
-// readBackings reads the backings at a final block and returns the tokens whose fault may have changed. A read that
-// fails does not hold up the follower, which may be catching up through blocks whose state the node no longer has:
-// that token is returned, so that nobody relies on what was known of it.
+// readBackings reads the backings at a final block and returns the tokens whose fault may have changed. A failed read
+// does not stop the follower, which may be catching up through blocks whose state the node has pruned. That token is
+// returned as changed, so that callers discard cached results for it.
 func (f *Follower) readBackings(ctx context.Context, final Header) (changed []common.Address) {
 	if f.backingsAt == final.Hash {
-		return nil // whoever takes updates looks for changes only when the final block moves
+		return nil // consumers of updates check for changes only when the final block advances
 	}
 	f.backingsAt = final.Hash
 	for _, token := range f.cfg.Tokens {

@@ -14,8 +14,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// read returns the headers of the blocks after the fork point, as many as span
-// and MaxUnfinalized allow, each the parent of the next.
+// readNewHeaders returns the linked headers of the blocks after the fork point, as many as span and MaxUnfinalized
+// allow.
 func (f *Follower) readNewHeaders(ctx context.Context, fork uint64, latest, final rpcHeader) ([]rpcHeader, error) {
 	from := fork + 1
 	to := min(latest.Number, fork+uint64(f.span), max(final.Number, f.window.finalized().Number)+uint64(f.cfg.MaxUnfinalized))
@@ -32,7 +32,7 @@ func (f *Follower) readNewHeaders(ctx context.Context, fork uint64, latest, fina
 	parent, _ := f.window.hash(fork)
 	for i := range headers {
 		h := &headers[i]
-		// The chain may have changed since the fork point was looked for.
+		// The chain may have been reorganised since the fork point was found.
 		if h.Parent != parent || h.Number == latest.Number && h.Hash != latest.Hash || h.Number == final.Number && h.Hash != final.Hash {
 			return nil, errReplaced(h.Number)
 		}
@@ -41,41 +41,40 @@ func (f *Follower) readNewHeaders(ctx context.Context, fork uint64, latest, fina
 	return headers, nil
 }
 
-// Scope says whom a [Follower] tells of.
+// Scope selects the accounts whose transfers a [Follower] reports.
 type Scope int
 
 const (
-	// Everybody: all uses of the nonce keys, and all transfers of the tokens.
+	// Everybody reports all uses of the followed nonce keys and all transfers of the followed tokens.
 	Everybody Scope = iota
-	// Readers is for who knows some accounts: all uses of the nonce keys, and the transfers from and to
-	// accounts that were read lately with [Chain.Account].
+	// Readers reports all uses of the followed nonce keys, but only the transfers from and to accounts that were
+	// recently read with [Chain.Account].
 	Readers
 )
 
-// What a question asks for.
+// Kinds of logQuery.
 const (
 	nonceLogs          = iota
-	vaultLogs          // all that moves in the vault
-	newVaultLogs       // anywhere on the chain
-	registryLogs       // in the registry
-	tokenPolicyLogs    // which token has which policy
-	sentLogs           // transfers from the followed accounts, or from anybody to anybody
-	receivedLogs       // transfers to them
-	senderTransferLogs // transfers by those who used a nonce
+	vaultLogs          // balance changes and exits in the vault
+	newVaultLogs       // vault creations anywhere on the chain
+	registryLogs       // changes in the policy registry
+	tokenPolicyLogs    // a token changed its policy or was paused or unpaused
+	sentLogs           // transfers from the followed accounts, or all transfers
+	receivedLogs       // transfers to the followed accounts
+	senderTransferLogs // transfers by the senders of a block's outcomes
 )
 
-// question asks for some logs of a block.
+// logQuery requests one kind of logs from one block.
 type logQuery struct {
 	block *block
 	kind  int
 	logFilter
-	result json.RawMessage // the answer; none where the block can have no such logs
+	result json.RawMessage // nil if the bloom filter rules out such logs
 }
 
-// contents returns the blocks with those headers, seen now, with what used the followed nonces in
-// them. In the same exchange it reads how balances changed in the blocks that become final, which
-// are some of these and of the window up to the fork point. How much it reads depends on the
-// followed accounts alone, whatever else the blocks hold.
+// readBlocks returns the blocks with the given headers, including their outcomes. In the same request it reads the
+// balance changes of the blocks that become final, which may be new blocks or blocks of the window up to the fork
+// point. The amount read depends only on the followed accounts, not on the blocks' other transactions.
 func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, final uint64, now time.Time) ([]block, error) {
 	known := f.followedAccounts()
 	blocks := make([]block, len(headers))
@@ -103,7 +102,7 @@ func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, fi
 	return blocks, nil
 }
 
-// followed are the accounts that the follower tells of now; nil stands for everybody.
+// followedAccounts returns the accounts whose transfers the follower currently reports. nil means all accounts.
 func (f *Follower) followedAccounts() *tx76.Accounts {
 	if f.cfg.Scope == Everybody {
 		return nil
@@ -111,8 +110,8 @@ func (f *Follower) followedAccounts() *tx76.Accounts {
 	return f.chain.recent.snapshot()
 }
 
-// becomingFinal are the blocks up to final that were not final before: of the window, up to the
-// fork point, and of those that are added to it.
+// becomingFinal iterates over the blocks up to final that were not final before: those in the window up to the fork
+// point, then the added ones.
 func (f *Follower) becomingFinal(added []block, fork, final uint64) iter.Seq[*block] {
 	return func(yield func(*block) bool) {
 		kept := f.window.blocks[f.window.final+1 : fork-f.window.blocks[0].Number+1]
@@ -126,7 +125,7 @@ func (f *Follower) becomingFinal(added []block, fork, final uint64) iter.Seq[*bl
 	}
 }
 
-// eventsOf asks for the uses of nonces in a block, and whether policies may have changed.
+// queriesForNewBlock returns the queries for a block's outcomes and policy changes.
 func (f *Follower) queriesForNewBlock(b *block) []logQuery {
 	// Every log of the registry counts as a change, because hardforks add new events.
 	registry := logFilter{Address: []common.Address{PolicyRegistry}, Topics: [][]common.Hash{}}
@@ -139,11 +138,11 @@ func (f *Follower) queriesForNewBlock(b *block) []logQuery {
 	return queries
 }
 
-// maxNamed is the number of accounts that one filter names: nodes take no more than a thousand.
+// maxFilterAccounts is the largest number of accounts in one log filter. Nodes accept at most 1,000.
 const maxFilterAccounts = 1_000
 
-// ask returns the questions with a filter that names accounts in one place. Accounts that the block's
-// logs cannot name are left out, and what nodes do not take at once is asked for in parts.
+// accountQueries returns the queries for a filter that lists accounts at one topic position. It omits accounts that the
+// block's bloom filter rules out, and splits the rest into lists that nodes accept.
 func (b *block) accountQueries(kind int, filter logFilter, position int) []logQuery {
 	if !filter.mayMatch(b.bloom) {
 		return nil
@@ -162,7 +161,7 @@ func (b *block) accountQueries(kind int, filter logFilter, position int) []logQu
 	return queries
 }
 
-// takeAnswers takes over what the logs say, but for effects.
+// applyResults applies the logs in the results to their blocks. It handles every kind except senderTransferLogs.
 func applyResults(queries []logQuery) error {
 	touched := make(map[*block]*accountChanges)
 	for i := range queries {
@@ -192,7 +191,6 @@ func applyResults(queries []logQuery) error {
 	return nil
 }
 
-// take takes over one log.
 func (b *block) applyLog(kind int, log *types.Log, touched *accountChanges) error {
 	switch kind {
 	case nonceLogs:

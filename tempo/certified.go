@@ -6,9 +6,9 @@ import (
 	"errors"
 )
 
-// Certified reports whether a node of a public Tempo chain checks the certificates of the chain's validators
-// before it calls a block final. One that was started with --follow.nocertify, or follows in a release before 1.9.1,
-// repeats what another node says; it has no consensus of its own, and so no methods that tell of it.
+// Certified reports whether a node of a public Tempo chain verifies the consensus certificates of a block before it
+// reports the block as final. A node that runs with --follow.nocertify, or follows in a release before 1.9.1, trusts
+// its upstream node. Such a node lacks the consensus RPC methods, which is how Certified detects it.
 func (c *Chain) Certified(ctx context.Context) (bool, error) {
 	var state json.RawMessage
 	err := c.call(ctx, query{"consensus_getLatest", nil, &state})
@@ -18,5 +18,5 @@ func (c *Chain) Certified(ctx context.Context) (bool, error) {
 	case errors.Is(err, ErrUnreachable) || ctx.Err() != nil:
 		return false, err
 	}
-	return true, nil // whatever it answers, it has the method
+	return true, nil // any other response shows that the method exists
 }

@@ -14,13 +14,12 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Chain talks to a Tempo node by JSON-RPC, the peer's own or a backup of it. It keeps no state of the chain
-// but a bounded memory of outcomes and backings, and makes no attempt twice: what to do
-// about an error is the caller's decision, see the sentinel errors.
+// Chain is a JSON-RPC client of a Tempo node, with optional backup nodes. Apart from bounded caches of outcomes and
+// backings it holds no chain state. It does not retry failed requests: the caller decides that from the sentinel
+// errors.
 //
-// All methods are safe for concurrent use. Each exchange with the node is
-// bounded by the caller's context and by [Options.RequestTimeout]. The transfers
-// of an outcome are shared by all who were given it and must not be changed.
+// All methods are safe for concurrent use. Each request is bounded by the caller's context and by
+// [Options.RequestTimeout]. The transfers of a returned outcome are shared between callers and must not be modified.
 type Chain struct {
 	opts    Options
 	metrics *metrics
@@ -33,19 +32,17 @@ type Chain struct {
 	backings  *lru.Cache[backingKey, Backing]
 	recent    *recentAccounts
 	pruned    *lru.Cache[tx76.Slot, prunedOutcome]
-	finalized atomic.Uint64 // highest number seen under the finalized tag
-	height    atomic.Uint64 // highest number seen under any
+	finalized atomic.Uint64 // highest block number seen with the finalized tag
+	height    atomic.Uint64 // highest block number seen with any tag
 }
 
-// Dial returns a client of the node at rawURL, whose scheme is http, https, ws
-// or wss. A ws URL is used for everything. With an http URL, new heads are
-// subscribed to by ws on the same host and port where the node offers that, or at
-// [Options.Heads], else they are polled. While that node gives no answer, those of
-// [Options.Backups] are used in its place.
+// Dial returns a client of the node at rawURL, whose scheme must be http, https, ws or wss. A WebSocket URL carries
+// both requests and the subscription to new heads. With an HTTP URL, the client subscribes at [Options.Heads] or by
+// WebSocket on the same host and port, and polls if the node supports neither. While the node does not respond,
+// [Options.Backups] replace it.
 //
-// Only a URL that cannot be used is an error. Dial tries to connect once,
-// within ctx, but a node that is down is dialled again by the requests that
-// need it.
+// Dial fails only for an invalid URL. It makes one connection attempt within ctx. If the node is down, later requests
+// connect again.
 func Dial(ctx context.Context, rawURL string, opts Options) (*Chain, error) {
 	primary, err := newNode(rawURL, opts.Heads)
 	if err != nil {
@@ -64,14 +61,13 @@ func Dial(ctx context.Context, rawURL string, opts Options) (*Chain, error) {
 	return c, nil
 }
 
-// New returns a client of the node behind an existing connection, for example
-// the in-process one of the embedded chain. Close closes client. There are no
-// backups.
+// New returns a client that uses an existing connection, such as the in-process connection to the embedded chain. Close
+// closes client. Backups are not supported.
 func New(client *rpc.Client, opts Options) *Chain {
 	return newChain([]*node{connectedNode(client)}, opts)
 }
 
-// newChain assembles a Chain of the own node and its backups.
+// newChain returns a Chain for a primary node, which is first in all, and its backups.
 func newChain(all []*node, opts Options) *Chain {
 	opts = opts.withDefaults()
 	c := &Chain{
@@ -100,7 +96,7 @@ func newCache[K comparable, V any](size int) *lru.Cache[K, V] {
 	return cache
 }
 
-// connect dials the own node once, ahead of the first request.
+// connect makes one attempt to connect to the primary node before the first request.
 func (c *Chain) connect(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.RequestTimeout)
 	defer cancel()
@@ -110,29 +106,27 @@ func (c *Chain) connect(ctx context.Context) {
 	}
 }
 
-// Node returns the host of the node in use, without what else its URL may hold,
-// and whether that is a backup.
+// Node returns the host of the active node, without the rest of its URL, and whether it is a backup.
 func (c *Chain) Node() (host string, backup bool) {
 	n := c.failover.active()
 	return n.host, n != c.failover.all[0]
 }
 
-// Silent returns since when the node in use gives no answer; zero while it does.
+// Silent returns the time since which the active node has not responded, or the zero time if it responds.
 func (c *Chain) Silent() time.Time {
 	c.failover.mu.Lock()
 	defer c.failover.mu.Unlock()
 	return c.failover.failingSince
 }
 
-// Close ends the connections and with them every request under way. Requests
-// made later fail.
+// Close closes the connections and cancels pending requests. Later requests fail.
 func (c *Chain) Close() {
 	for _, n := range c.failover.all {
 		n.close()
 	}
 }
 
-// ChainID returns the id of the node's chain, the one that transactions sign.
+// ChainID returns the id of the node's chain, which transactions include in their signatures.
 func (c *Chain) ChainID(ctx context.Context) (uint64, error) {
 	var id hexutil.Uint64
 	if err := c.call(ctx, query{"eth_chainId", nil, &id}); err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// CodeHash returns the hash of a contract's code at the newest block; zeros if there is none.
+// CodeHash returns the hash of a contract's code at the latest block, or the zero hash if it has no code.
 func (c *Chain) CodeHash(ctx context.Context, contract common.Address) (common.Hash, error) {
 	var code hexutil.Bytes
 	if err := c.call(ctx, codeQuery(contract, Latest, &code)); err != nil || len(code) == 0 {
@@ -26,7 +26,7 @@ func (c *Chain) CodeHash(ctx context.Context, contract common.Address) (common.H
 	return crypto.Keccak256Hash(code), nil
 }
 
-// IsContract tells whether an account has code of its own at the newest block. One that borrows code (EIP-7702) has not.
+// IsContract reports whether an account has code at the latest block. An EIP-7702 delegation does not count as code.
 func (c *Chain) IsContract(ctx context.Context, account common.Address) (bool, error) {
 	var code hexutil.Bytes
 	err := c.call(ctx, codeQuery(account, Latest, &code))
@@ -34,7 +34,7 @@ func (c *Chain) IsContract(ctx context.Context, account common.Address) (bool, e
 	return len(code) > 0 && !delegated, err
 }
 
-// View returns what a contract answers at the newest block. The error is a [RevertError] if it reverts.
+// View calls a contract at the latest block and returns the result. The error is a [RevertError] if the call reverts.
 func (c *Chain) View(ctx context.Context, contract common.Address, input []byte) ([]byte, error) {
 	var answer hexutil.Bytes
 	err := c.call(ctx, query{"eth_call", []any{callMsg{To: contract, Data: input}, Latest}, &answer})
@@ -44,25 +44,26 @@ func (c *Chain) View(ctx context.Context, contract common.Address, input []byte)
 	return answer, err
 }
 
-// ViewAt returns what a contract answers at a block.
+// ViewAt calls a contract at the given block and returns the result.
 func (c *Chain) ViewAt(ctx context.Context, block Header, contract common.Address, input []byte) ([]byte, error) {
 	var answer hexutil.Bytes
 	err := c.call(ctx, callQuery(block, contract, input, &answer))
 	return answer, err
 }
 
-// transactPoll is how often the node is asked whether a block has a transaction.
+// transactPoll is the interval at which the receipt of a submitted transaction is polled.
 const transactPoll = 200 * time.Millisecond
 
 var (
-	// ErrReverted means that a block has a transaction, which had no effect but its fee.
+	// ErrReverted means that a transaction was included in a block but reverted. Only its fee was paid.
 	ErrReverted = errors.New("the transaction reverted")
-	// ErrNotIncluded means that a transaction has expired, and that no block has it: nothing has happened.
+	// ErrNotIncluded means that a transaction expired before a block included it. It had no effect.
 	ErrNotIncluded = errors.New("the transaction expired before a block included it")
 )
 
-// Transact makes calls in an account's name, all or none, and returns when a block has them. They are made once at most:
-// after [ErrReverted], [ErrNotIncluded] and [ErrRefused] they have had no effect; after another error they still may.
+// Transact sends calls as one atomic transaction from an account, and waits until a block includes it. The calls are
+// executed at most once. After [ErrReverted], [ErrNotIncluded] and [ErrRefused] they have had no effect; after any
+// other error they may still be executed.
 func (c *Chain) Transact(ctx context.Context, by Payer, gas uint64, calls ...tx76.Call) (common.Hash, error) {
 	id, err := c.ChainID(ctx)
 	if err != nil {
@@ -72,7 +73,8 @@ func (c *Chain) Transact(ctx context.Context, by Payer, gas uint64, calls ...tx7
 	if err != nil {
 		return common.Hash{}, err
 	}
-	// Any past time does. Without it the chain would take the same calls, made twice in a second, for one transaction.
+	// A random past time makes the transaction unique. Otherwise equal calls within one second would be one
+	// transaction.
 	by.validAfter = rand.Uint64N(head.Time + 1)
 	tx, err := by.Sign(id, head.Time, gas, calls...)
 	if err != nil {
@@ -111,7 +113,7 @@ func (c *Chain) FeePaid(ctx context.Context, tx common.Hash) (uint256.Int, error
 	return *Fee(uint64(*r.Gas), (*uint256.Int)(r.Price)), nil
 }
 
-// Transferred returns how much of a token an executed transaction has moved from one account to another.
+// Transferred returns the amount of a token that an executed transaction moved from one account to another.
 func (c *Chain) Transferred(ctx context.Context, tx common.Hash, token, from, to common.Address) (sum uint256.Int, err error) {
 	var r receipt
 	if err := c.call(ctx, receiptQuery(tx, &r)); err != nil {
@@ -128,7 +130,7 @@ func (c *Chain) Transferred(ctx context.Context, tx common.Hash, token, from, to
 	return sum, nil
 }
 
-// execute sends a transaction that expires, and returns when a block has it.
+// sendAndWait submits a transaction with an expiry and waits until a block includes it.
 func (c *Chain) sendAndWait(ctx context.Context, tx *tx76.Transaction) (common.Hash, error) {
 	hash, err := c.Send(ctx, tx.Encode())
 	if err != nil && !errors.Is(err, ErrCheckNonce) {
@@ -137,10 +139,10 @@ func (c *Chain) sendAndWait(ctx context.Context, tx *tx76.Transaction) (common.H
 	return hash, c.waitIncluded(ctx, hash, tx.ValidBefore)
 }
 
-// await waits until a block has a transaction that expires, or until none can any more.
+// waitIncluded waits until a block includes a transaction, or until the transaction has expired.
 func (c *Chain) waitIncluded(ctx context.Context, hash common.Hash, expiry uint64) error {
 	for {
-		head, err := c.Header(ctx, Latest) // before the receipt: it could be in the block between
+		head, err := c.Header(ctx, Latest) // read before the receipt, or a block in between could include the transaction
 		var r receipt
 		if err == nil {
 			err = c.call(ctx, receiptQuery(hash, &r))

@@ -1,16 +1,13 @@
-// Package tempo is Allegro's view of the Tempo blockchain: the calls and logs
-// of TIP-20 tokens and 2D nonces, and a client of one node.
+// Package tempo is Allegro's client of the Tempo blockchain. It covers the calls and logs of TIP-20 tokens, 2D nonces
+// and vaults.
 //
-// [Chain] asks: lanes pinned to one block ([Chain.Account]), what became of
-// transactions ([Chain.Outcomes]), whether a token would allow a transfer
-// ([Chain.CanTransfer]); and it submits signed transactions ([Chain.Send]).
-// Who has much to ask or to send does it at once: [Chain.Accounts], [Chain.SendAll].
-// [Follower] turns the node's heads into a gapless sequence of [Update]
-// values, across outages and reorganisations, of everybody or of some [Accounts].
-// Neither signs anything and neither knows the payment protocol.
+// A lane is one nonce sequence of an account, and an outcome is the result of the transaction that used one of its
+// nonces. [Chain] reads lanes at a given block ([Chain.Account]), reads outcomes ([Chain.Outcomes]), checks whether a
+// token allows a transfer ([Chain.CanTransfer]) and submits signed transactions ([Chain.Send]). [Chain.Accounts] and
+// [Chain.SendAll] are the batch forms. [Follower] turns the node's heads into a gapless sequence of [Update] values,
+// across outages and reorganisations. The package does not know the payment protocol.
 //
-// go-ethereum's ethclient cannot parse Tempo's transactions of type 0x76, so
-// blocks are read without transactions, and hashes are taken as the node says
-// them. The transaction codec is package tx76; an embedded chain for
-// development and tests is package devchain.
+// go-ethereum's ethclient cannot parse Tempo's transactions of type 0x76, so blocks are read without transaction
+// bodies, and the node's block hashes are trusted. Package tx76 is the transaction codec. Package devchain is an
+// embedded chain for development and tests.
 package tempo

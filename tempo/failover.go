@@ -13,21 +13,18 @@ import (
 )
 
 const (
-	// ownNodeInterval is how often the own node is tried while a backup is used:
-	// a restart takes a node about as long.
+	// primaryCheckInterval is how often the primary node is checked while a backup is active. A node takes about this
+	// long to restart.
 	primaryCheckInterval = 10 * time.Second
-	// ownNodeLag is how many blocks the own node may be behind what was seen
-	// before it is used again: a block reaches nodes at different moments, and a
-	// node that has just started may be hours behind.
+	// maxPrimaryLag is how many blocks the primary node may be behind the highest block seen and still become active
+	// again. Blocks reach nodes at slightly different times, but a restarted node may be hours behind.
 	maxPrimaryLag = 8
 )
 
-// errOtherChain tells that a node is not used because it follows another chain.
 var errOtherChain = errors.New("this node is on a different chain than the other nodes: correct its URL")
 
-// nodes chooses between a peer's own node, which is the first, and its backups.
-// One is in use at a time, until it has given no answer for a while. Safe for
-// concurrent use.
+// failover chooses between the primary node, which is first in all, and its backups. One node is active until it has
+// stopped responding for some time. It is safe for concurrent use.
 type failover struct {
 	all     []*node
 	opts    *Options
@@ -35,31 +32,30 @@ type failover struct {
 
 	switched wake.Broadcast // notified when the active node changes
 
-	mu           sync.Mutex // guards what follows
+	mu           sync.Mutex // guards the fields below
 	current      int
-	failingSince time.Time     // since when the current node gives no answer; zero if it does
-	lastResponse time.Time     // when it last did; zero if it never has since it is in use
-	warned       bool          // that the node before it gives no answer
-	chain        chainIdentity // of the node that answered first
+	failingSince time.Time     // when the active node stopped responding; zero if it responds
+	lastResponse time.Time     // zero if it has not responded since it became active
+	warned       bool          // a warning has been logged for the current outage
+	chain        chainIdentity // of the first node that responded
 }
 
-// inUse returns the node that receives requests.
+// active returns the node that receives requests.
 func (s *failover) active() *node {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.all[s.current]
 }
 
-// note takes the outcome of an exchange with a node that began at a moment. A node
-// that gave no answer for [Options.SwitchAfter], or follows another chain, is
-// replaced by the next one, after the last by the first.
+// record processes the result of a request to a node that started at began. If the node has not responded for
+// [Options.SwitchAfter], or is on another chain, the next node in round-robin order becomes active.
 func (s *failover) record(n *node, began time.Time, err error) {
 	now := s.opts.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case s.all[s.current] != n, errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return // it says nothing about the node in use
+		return // the result says nothing about the active node
 	case !errors.Is(err, ErrUnreachable):
 		s.failingSince, s.lastResponse, s.warned = time.Time{}, now, false
 		return
@@ -67,7 +63,7 @@ func (s *failover) record(n *node, began time.Time, err error) {
 	if s.failingSince.IsZero() {
 		s.failingSince = began
 		if s.lastResponse.After(began) {
-			s.failingSince = s.lastResponse // while this one waited, others were answered
+			s.failingSince = s.lastResponse // other requests succeeded while this one was pending
 		}
 	}
 	other := errors.Is(err, errOtherChain)
@@ -80,14 +76,13 @@ func (s *failover) record(n *node, began time.Time, err error) {
 		s.opts.Logger.Errorw("chain node is not used", args...)
 	case !s.warned:
 		s.opts.Logger.Warnw("chain node gives no answer, the next one is used", args...)
-	default: // none of them answers
+	default: // no node responds
 		s.opts.Logger.Debugw("chain node gives no answer, the next one is used", args...)
 	}
 	s.warned = true
 	s.switchLocked(next)
 }
 
-// moveLocked puts another node in use.
 func (s *failover) switchLocked(next int) {
 	s.current, s.failingSince, s.lastResponse = next, time.Time{}, time.Time{}
 	s.switched.Notify()
@@ -95,7 +90,6 @@ func (s *failover) switchLocked(next int) {
 	s.metrics.switches.Inc()
 }
 
-// back puts the own node in use again.
 func (s *failover) switchToPrimary() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -106,8 +100,7 @@ func (s *failover) switchToPrimary() {
 	}
 }
 
-// admit takes what chain a node is of, and refuses it if the node that answered
-// first is of another.
+// checkIdentity returns an error if a node is on a different chain than the first node that responded.
 func (s *failover) checkIdentity(n *node, is chainIdentity) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -121,8 +114,7 @@ func (s *failover) checkIdentity(n *node, is chainIdentity) error {
 	return nil
 }
 
-// identify makes sure, once, that a node is of the same chain as the others. A
-// single node is whatever it is.
+// identify checks once that a node is on the same chain as the others. A single node is not checked.
 func (c *Chain) identify(ctx context.Context, n *node) error {
 	if len(c.failover.all) == 1 || n.identified.Load() {
 		return nil
@@ -143,8 +135,8 @@ func (c *Chain) identify(ctx context.Context, n *node) error {
 	return c.failover.checkIdentity(n, chainIdentity{uint64(id), genesis.Hash})
 }
 
-// watchOwnNode puts the own node in use again once it answers and has about the
-// newest blocks, until ctx ends. With no backup there is nothing to do.
+// watchPrimary switches back to the primary node whenever that responds and has nearly caught up. It runs until ctx
+// ends, and returns at once if there are no backups.
 func (c *Chain) watchPrimary(ctx context.Context) {
 	if len(c.failover.all) == 1 {
 		return
@@ -169,7 +161,7 @@ func (c *Chain) watchPrimary(ctx context.Context) {
 	}
 }
 
-// tryOwnNode returns why the own node should not be used.
+// checkPrimary returns an error if the primary node is not ready to become active.
 func (c *Chain) checkPrimary(ctx context.Context) error {
 	var latest rpcHeader
 	if _, errs := c.exchangeWith(ctx, c.failover.all[0], []query{blockQuery(Latest, &latest)}); errs[0] != nil {

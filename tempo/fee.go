@@ -9,13 +9,12 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// priceScale is how many of the price's units make one token unit: prices
-// count 10^-18 USD and tokens 10^-6.
+// priceScale is the number of price units in one token unit: prices are in 10^-18 USD and tokens in 10^-6 USD.
 var priceScale = uint256.NewInt(1_000_000_000_000)
 
-// Fee returns the fee for an amount of gas in units of the fee token, rounded up: it
-// is never less than 1 unless the price is 0. A transaction's payer must hold that of
-// its gas limit and MaxFeePerGas. Prices have at most 129 bits, so nothing overflows.
+// Fee returns the fee for an amount of gas in units of the fee token. It rounds up, so the fee is 0 only if gas or
+// price is. A transaction's fee payer must hold the fee for its gas limit at MaxFeePerGas. Prices have at most 129
+// bits, so the product cannot overflow.
 func Fee(gas uint64, price *uint256.Int) *uint256.Int {
 	fee := new(uint256.Int).Mul(uint256.NewInt(gas), price)
 	fee.Add(fee, priceScale)
@@ -23,7 +22,7 @@ func Fee(gas uint64, price *uint256.Int) *uint256.Int {
 	return fee.Div(fee, priceScale)
 }
 
-// BaseFee returns the least price of gas in the newest block, in attodollars.
+// BaseFee returns the base fee of the latest block, in attodollars per gas.
 func (c *Chain) BaseFee(ctx context.Context) (uint64, error) {
 	var block struct {
 		BaseFee *hexutil.Uint64 `json:"baseFeePerGas"`
@@ -37,8 +36,8 @@ func (c *Chain) BaseFee(ctx context.Context) (uint64, error) {
 	return uint64(*block.BaseFee), nil
 }
 
-// HasToken reports whether the chain has a TIP-20 token. Of Tempo's own ones, pathUSD alone is on every
-// network. Errors are [ErrUnreachable], [ErrBadAnswer] and [ErrUnavailable].
+// HasToken reports whether a TIP-20 token exists on the chain. Of Tempo's predefined tokens, only pathUSD exists on
+// every network. It may return [ErrUnreachable], [ErrBadAnswer] or [ErrUnavailable].
 func (c *Chain) HasToken(ctx context.Context, token common.Address) (bool, error) {
 	var code hexutil.Bytes
 	if err := c.call(ctx, codeQuery(token, Latest, &code)); err != nil {

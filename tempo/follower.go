@@ -15,7 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Defaults of [FollowerConfig]; each reason stands at its field.
+// Defaults of [FollowerConfig]. The comments of its fields give the reasons.
 const (
 	defaultPollInterval   = 500 * time.Millisecond
 	defaultMinBackoff     = 250 * time.Millisecond
@@ -24,74 +24,65 @@ const (
 	defaultMaxUnfinalized = 4096
 )
 
-// patience is the number of looks in a row that may find the chain changing
-// under them before the node counts as down.
+// maxReorgRetries is the number of consecutive polls that may fail with [ErrUnavailable], as during a reorganisation,
+// before the node counts as down.
 const maxReorgRetries = 3
 
-// FollowerConfig configures a [Follower]. The zero value of each field, and a
-// negative one where it makes no sense, means its default.
+// FollowerConfig configures a [Follower]. A zero or negative value selects the field's default.
 type FollowerConfig struct {
-	// Finality is the tag of the blocks that count as final: [Finalized], the
-	// default, or [Latest] for a development chain that finalizes nothing. By
-	// Latest a reorganisation is a violation.
+	// Finality is the tag of the blocks that count as final. The default is [Finalized]. Use [Latest] for a development
+	// chain that finalizes nothing; any reorganisation is then a finality violation.
 	Finality Tag
 
-	// Tokens are the TIP-20 tokens whose transfers touch accounts.
+	// Tokens are the TIP-20 tokens whose transfers are reported.
 	Tokens []common.Address
 
-	// NonceKeys returns the keys of the 2D nonces whose uses are told; nil: all. A payment network has
-	// a few.
+	// NonceKeys returns the 2D nonce keys whose uses are reported. A payment network has only a few. If NonceKeys is
+	// nil, all uses are reported.
 	NonceKeys func() []uint256.Int
 
-	// Scope says whose uses and transfers are told. Everybody's are more than a peer needs, and on a
-	// public chain more than it can read.
+	// Scope selects the accounts whose transfers are reported. [Everybody] is more than a peer needs, and on a public
+	// chain more than it can read.
 	Scope Scope
 
-	// Holds reports whether this peer holds payments of a lane: only then it is looked up what a
-	// transaction did that used the lane, else its outcome is partial. nil: it always is.
+	// Holds reports whether this peer holds payments of a lane. The follower reads a transaction's transfers only for
+	// such lanes; other outcomes are partial. If Holds is nil, every outcome is complete.
 	Holds func(tx76.Lane) bool
 
-	// Start is the first block whose outcomes and touched accounts are
-	// reported. 0, or a block that is not final yet, means the one after the
-	// block that is final when Run begins.
+	// Start is the first block whose outcomes and touched accounts are reported. If it is 0 or not yet final, reporting
+	// starts after the block that is final when Run begins.
 	Start uint64
 
-	// Anchor is a final block known from an earlier run, if it is not the zero
-	// value. The node must have it; until the node has finalized it too,
-	// nothing is reported.
+	// Anchor is an optional final block from an earlier run. The node must have the same block, and nothing is reported
+	// until the node has finalized it.
 	Anchor Header
 
-	// PollInterval is the longest time between two looks at the chain, whether
-	// or not the node announces heads. It bounds how late a missed head is
-	// noticed, and a block that becomes final between two heads. The default
-	// of 500 ms is Tempo's block time; one look costs one small batch.
+	// PollInterval is the longest time between two polls, with or without a head subscription. It bounds the delay in
+	// noticing a missed head, or a block that becomes final between two heads. The default of 500 ms is Tempo's block
+	// time. A poll costs one small batch request.
 	PollInterval time.Duration
 
-	// MinBackoff and MaxBackoff bound the wait after a failed look or a lost
-	// subscription; it doubles with each failure in a row. The defaults are
-	// 250 ms, about what a node's restart behind a proxy takes, and 10 s, so
-	// that a node that comes back is used again at once by human standards.
+	// MinBackoff and MaxBackoff bound the delay after a failed poll or a lost subscription. The delay doubles with each
+	// consecutive failure. The defaults are 250 ms, about the restart time of a node behind a proxy, and 10 s, so that
+	// a recovered node is used again promptly.
 	MinBackoff, MaxBackoff time.Duration
 
-	// MaxRange is the largest number of blocks read and reported at once while
-	// catching up. It is halved with each failure, in case the answers are too
-	// large, and grows again with each success. The default is 32: the logs of 32 blocks with 500 payments each
-	// are about 20 MB of JSON, just below what nodes answer to one batch.
+	// MaxRange is the largest number of blocks that one poll reads and reports while catching up. The actual number is
+	// halved after each failure, in case the responses were too large, and grows after each success. The default is 32:
+	// the logs of 32 blocks with 500 payments each are about 20 MB of JSON, just below the nodes' limit for a batch
+	// response.
 	MaxRange int
 
-	// MaxUnfinalized is the largest number of blocks above the final one that
-	// are followed, because they are kept in memory: if finality stalls
-	// longer, Latest stops there until it goes on. The default of 4,096 is
-	// half an hour of Tempo's blocks.
+	// MaxUnfinalized bounds the unfinalized blocks that the follower keeps in memory. If finality stalls for longer,
+	// Latest stops advancing until finality resumes. The default of 4,096 is half an hour of Tempo's blocks.
 	MaxUnfinalized int
 
-	// Jitter returns numbers in [0, 1) that spread the waits. It is called from
-	// two goroutines. The default is math/rand/v2's Float64.
+	// Jitter returns random numbers in [0, 1) for the backoff delays. Two goroutines call it. The default is
+	// math/rand/v2's Float64.
 	Jitter func() float64
 }
 
-// withDefaults returns c with every unset field filled in, or an error if a
-// field has a value that no default can replace.
+// withDefaults fills in the unset fields and validates the others.
 func (c FollowerConfig) withDefaults() (FollowerConfig, error) {
 	switch c.Finality {
 	case "":
@@ -124,27 +115,26 @@ func (c FollowerConfig) withDefaults() (FollowerConfig, error) {
 	return c, nil
 }
 
-// Follower follows the chain of one node. An announced head is a reason to look, and spares
-// the question which block is the latest; what is reported is read block by block, each
-// linked to its parent, so that a lost announcement or connection loses nothing.
+// Follower reports the blocks of a [Chain] in order. A head notification triggers a poll and saves the request for the
+// latest block. Every block is still read and linked to its parent, so a lost notification or connection loses no data.
 type Follower struct {
 	chain *Chain
 	cfg   FollowerConfig
 
-	// Owned by the goroutine of Run.
-	window          *window     // nil until the first look succeeded
-	reported        bool        // an update was reported
-	backingsAt      common.Hash // the final block at which backings were read last
-	span            int         // blocks read at once, 1 to cfg.MaxRange
-	fastGrowthLimit int         // up to so many span grows fast: more were too many before
+	// These fields belong to the goroutine that polls.
+	window          *window     // nil until the first poll has found its starting block
+	reported        bool        // an update has been reported
+	backingsAt      common.Hash // the final block at which backings were last read
+	span            int         // blocks read per poll, 1 to cfg.MaxRange
+	fastGrowthLimit int         // span doubles up to this value and then grows by one, because a larger span has failed
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	status   Status
 	backings map[common.Address]backingRead // by token
 }
 
-// NewFollower returns a follower of chain's node. Its clock, logger and metrics
-// are those of chain, so a Chain has at most one Follower.
+// NewFollower returns a follower of chain. It shares the clock, logger and metrics of chain, so a Chain must have at
+// most one Follower.
 func NewFollower(chain *Chain, cfg FollowerConfig) (*Follower, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -153,14 +143,13 @@ func NewFollower(chain *Chain, cfg FollowerConfig) (*Follower, error) {
 	return &Follower{chain: chain, cfg: cfg, span: cfg.MaxRange, fastGrowthLimit: cfg.MaxRange, backings: make(map[common.Address]backingRead)}, nil
 }
 
-// Run follows the chain until ctx ends and calls handle with each update, one
-// after another, on its own goroutine. It outlasts every failure of the node.
-// It returns the error of ctx, an error of handle as it is, or
-// [ErrFinalityViolated]. Run is called once. When ctx ends on a connection that
-// hangs, leaving the head subscription takes up to ten seconds.
+// Run follows the chain until ctx ends, and calls handle with each update, sequentially and from one goroutine. It
+// retries after every node failure. It returns the error of ctx, the unwrapped error of handle, or
+// [ErrFinalityViolated]. Call Run only once. If the connection hangs when ctx ends, unsubscribing takes up to ten
+// seconds.
 func (f *Follower) Run(ctx context.Context, handle func(Update) error) error {
 	group, ctx := errgroup.WithContext(ctx)
-	heads := make(chan rpcHeader, 1) // the newest one is enough
+	heads := make(chan rpcHeader, 1) // only the latest head matters
 	group.Go(func() error {
 		f.watchHeads(ctx, heads)
 		return nil
@@ -173,15 +162,14 @@ func (f *Follower) Run(ctx context.Context, handle func(Update) error) error {
 	return group.Wait()
 }
 
-// Status returns what is known about the node now. It may be called at any
-// time from any goroutine.
+// Status returns the current state of the connection to the node. It is safe for concurrent use.
 func (f *Follower) Status() Status {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.status
 }
 
-// follow looks at the chain, again and again, until an error ends it.
+// follow polls the chain until a fatal error occurs.
 func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads <-chan rpcHeader) error {
 	pause := backoff{min: f.cfg.MinBackoff, max: f.cfg.MaxBackoff, jitter: f.cfg.Jitter}
 	var notified rpcHeader
@@ -198,8 +186,7 @@ func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads 
 			f.chain.opts.Logger.Errorw("finality violated", "error", err)
 			return err
 		case err != nil:
-			// A reorganisation in the middle of a look is no outage, unless it
-			// goes on.
+			// A reorganisation during a poll counts as an outage only if it keeps happening.
 			if !errors.Is(err, ErrUnavailable) || pause.failures >= maxReorgRetries {
 				f.pollFailed(err)
 			}
@@ -225,8 +212,8 @@ func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads 
 	}
 }
 
-// await waits for a head, which it returns, another node, or until the time is over, or
-// returns the error of ctx.
+// waitForHead waits for a new head, a switch to another node, or the timeout. It returns the head if one arrived, and
+// the error of ctx if that ended first.
 func waitForHead(ctx context.Context, wait time.Duration, heads <-chan rpcHeader, switched <-chan struct{}) (head rpcHeader, err error) {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -240,7 +227,6 @@ func waitForHead(ctx context.Context, wait time.Duration, heads <-chan rpcHeader
 	return head, nil
 }
 
-// failed notes that a look at the chain failed.
 func (f *Follower) pollFailed(err error) {
 	f.mu.Lock()
 	first := f.status.DownSince.IsZero()
@@ -255,7 +241,6 @@ func (f *Follower) pollFailed(err error) {
 	}
 }
 
-// answered notes that a look at the chain succeeded.
 func (f *Follower) pollSucceeded() {
 	f.mu.Lock()
 	since := f.status.DownSince
@@ -268,7 +253,7 @@ func (f *Follower) pollSucceeded() {
 	}
 }
 
-// sighted notes the newest block that the node reports.
+// recordHead records the node's latest block and when it was first seen.
 func (f *Follower) recordHead(head Header, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -278,7 +263,6 @@ func (f *Follower) recordHead(head Header, now time.Time) {
 	}
 }
 
-// subscribed notes whether the node announces heads.
 func (f *Follower) setSubscribed(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

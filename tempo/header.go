@@ -12,36 +12,36 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
 
-// Tag names a block by its place in the chain.
+// Tag is a JSON-RPC block tag.
 type Tag string
 
-// The tags that Allegro reads by. On Tempo the latest block may be no more
-// than notarized and can still be replaced; a finalized one cannot.
+// The tags that Allegro uses. On Tempo the latest block may be only notarized and can still be replaced; a finalized
+// block cannot.
 const (
 	Latest    Tag = "latest"
 	Finalized Tag = "finalized"
 )
 
-// Header is what Allegro needs of a block header. Hash is what the node says:
+// Header holds the fields of a block header that Allegro needs. Hash is taken from the node and not recomputed, because
 // Tempo hashes fields that Ethereum's header does not have.
 type Header struct {
 	Number uint64
 	Hash   common.Hash
 	Parent common.Hash
-	Time   uint64 // seconds since 1970
+	Time   uint64 // Unix time in seconds
 }
 
-// answeredHeader is a block as eth_getBlockBy… answers it, other fields ignored.
+// rpcHeader is the decoded result of eth_getBlockByNumber or eth_getBlockByHash.
 type rpcHeader struct {
 	Header
 	found    bool // the node has the block
-	complete bool // nothing of Header is missing
+	complete bool // every field of Header was present
 
-	// bloom tells which logs the block can have; nil if the node does not say.
+	// bloom is the block's log filter, or nil if the node omitted it.
 	bloom *types.Bloom
 }
 
-// read implements [textReader].
+// read implements [resultReader].
 func (h *rpcHeader) read(c *wire.Cursor) {
 	*h = rpcHeader{}
 	if c.Null() {
@@ -73,7 +73,7 @@ func (h *rpcHeader) read(c *wire.Cursor) {
 	h.complete = has == 15 && h.Hash != common.Hash{}
 }
 
-// check tells what is wrong with the answer for a block, which what describes.
+// check returns an error if the block was not found or is incomplete. what describes the block in the error.
 func (h *rpcHeader) check(what string) error {
 	switch {
 	case !h.found:
@@ -84,8 +84,8 @@ func (h *rpcHeader) check(what string) error {
 	return nil
 }
 
-// Header returns the header of the block that tag names now. A node that has
-// finalized nothing yet answers the finalized tag with [ErrUnavailable].
+// Header returns the header of the block with the given tag. For [Finalized] it returns [ErrUnavailable] if the node
+// has not finalized a block yet.
 func (c *Chain) Header(ctx context.Context, tag Tag) (Header, error) {
 	headers, err := c.headersByTag(ctx, tag)
 	if err != nil {
@@ -104,8 +104,8 @@ func (c *Chain) HeaderByNumber(ctx context.Context, number uint64) (Header, erro
 	return headers[0].Header, nil
 }
 
-// HeadersUpTo returns the headers of the canonical blocks up to a number, which ascend: so many, or
-// all if the chain is younger.
+// HeadersUpTo returns the last count canonical headers up to the block last, in ascending order. It returns fewer if
+// the chain is shorter.
 func (c *Chain) HeadersUpTo(ctx context.Context, last uint64, count int) ([]Header, error) {
 	responses, err := c.headersByNumber(ctx, last-min(last, uint64(count-1)), last)
 	if err != nil {
@@ -118,7 +118,7 @@ func (c *Chain) HeadersUpTo(ctx context.Context, last uint64, count int) ([]Head
 	return headers, nil
 }
 
-// tagged returns the headers that the tags name, read in one exchange.
+// headersByTag reads the headers with the given tags in one request.
 func (c *Chain) headersByTag(ctx context.Context, tags ...Tag) ([]rpcHeader, error) {
 	headers := make([]rpcHeader, len(tags))
 	queries := make([]query, len(tags))
@@ -140,9 +140,8 @@ func (c *Chain) headersByTag(ctx context.Context, tags ...Tag) ([]rpcHeader, err
 	return headers, nil
 }
 
-// numbered returns the canonical headers of the numbers from..to, both
-// included. Whether each is the parent of the next is for the caller to check:
-// the chain may change while they are read.
+// headersByNumber returns the canonical headers from..to, inclusive. The chain may be reorganised during the read, so
+// the caller must check that they are linked.
 func (c *Chain) headersByNumber(ctx context.Context, from, to uint64) ([]rpcHeader, error) {
 	headers := make([]rpcHeader, to-from+1)
 	queries := make([]query, len(headers))
@@ -164,7 +163,7 @@ func (c *Chain) headersByNumber(ctx context.Context, from, to uint64) ([]rpcHead
 	return headers, nil
 }
 
-// hashed returns the headers of the blocks with those hashes, canonical or not.
+// headersByHash returns the headers with the given hashes, canonical or not.
 func (c *Chain) headersByHash(ctx context.Context, hashes []common.Hash) ([]rpcHeader, error) {
 	headers := make([]rpcHeader, len(hashes))
 	queries := make([]query, len(hashes))
@@ -185,7 +184,7 @@ func (c *Chain) headersByHash(ctx context.Context, hashes []common.Hash) ([]rpcH
 	return headers, nil
 }
 
-// raise notes that a block of that number was seen.
+// storeMax atomically raises highest to number.
 func storeMax(highest *atomic.Uint64, number uint64) {
 	for {
 		known := highest.Load()

@@ -10,13 +10,12 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
-// headBuffer is the room for announced heads that were not looked at yet. They
-// are taken at once, so it only spares the connection's reader a wait.
+// headBuffer is the capacity of the subscription's channel. Heads are received promptly, so the buffer only keeps the
+// connection's reader from blocking.
 const headBuffer = 16
 
-// watchHeads keeps a subscription to new heads until ctx ends and hands each to the
-// follower. It waits for another node where the connection cannot carry
-// one: the follower polls in any case.
+// watchHeads maintains a subscription to new heads until ctx ends, and forwards them to the follower. If the node does
+// not support subscriptions, it waits for a switch to another node. The follower polls in either case.
 func (f *Follower) watchHeads(ctx context.Context, notified chan rpcHeader) {
 	pause := backoff{min: f.cfg.MinBackoff, max: f.cfg.MaxBackoff, jitter: f.cfg.Jitter}
 	logger := f.chain.opts.Logger
@@ -41,7 +40,7 @@ func (f *Follower) watchHeads(ctx context.Context, notified chan rpcHeader) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-switched: // another node may
+			case <-switched: // the new node may support subscriptions
 			}
 			continue
 		}
@@ -57,10 +56,9 @@ func (f *Follower) watchHeads(ctx context.Context, notified chan rpcHeader) {
 	}
 }
 
-// watchHeads subscribes to new heads, calls began, and then puts the zero header into
-// announced for the beginning, and each head, in place of one that is still there. It
-// returns when ctx ends or, with the reason, when the subscription does or another node is
-// in use.
+// watchHeads subscribes to new heads and calls began. It then sends a zero header and each new head to notified,
+// replacing any unread value. It returns an error when ctx ends, when the subscription ends, or when another node
+// becomes active.
 func (c *Chain) watchHeads(ctx context.Context, began func(), notified chan rpcHeader) error {
 	heads := make(chan json.RawMessage, headBuffer)
 	switched := c.failover.switched.Next()
@@ -73,7 +71,7 @@ func (c *Chain) watchHeads(ctx context.Context, began func(), notified chan rpcH
 	began()
 	for head := (rpcHeader{}); ; {
 		select {
-		case <-notified: // nobody puts in another one
+		case <-notified: // this is the only sender, so the send below cannot block
 		default:
 		}
 		notified <- head
@@ -86,13 +84,13 @@ func (c *Chain) watchHeads(ctx context.Context, began func(), notified chan rpcH
 			return fmt.Errorf("%w: switched to another node", ErrUnreachable)
 		case text := <-heads:
 			if decode(text, &head) != nil {
-				head = rpcHeader{} // there is one, whatever it is
+				head = rpcHeader{} // an unreadable head still triggers a poll
 			}
 		}
 	}
 }
 
-// subscribe asks a node to announce new heads, which then arrive in heads.
+// subscribe subscribes to the new heads of a node.
 func (c *Chain) subscribe(ctx context.Context, n *node, heads chan<- json.RawMessage) (*rpc.ClientSubscription, error) {
 	limited, cancel := context.WithTimeout(ctx, c.opts.RequestTimeout)
 	defer cancel()

@@ -16,25 +16,23 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
 
-// poster is the transport to a node that is asked by HTTP. go-ethereum's client can do that
-// too, but it goes through an answer several times before it hands it over, which for the
-// blocks of a busy chain takes longer than all that is done with them.
+// httpTransport sends JSON-RPC requests over HTTP. go-ethereum's client scans and copies each response several times,
+// which for the logs of a busy chain costs more than processing them.
 type httpTransport struct {
 	url    string
 	client *http.Client
 
-	closing context.Context // ends the requests under way
+	closing context.Context // its cancellation aborts pending requests
 	stop    context.CancelFunc
 }
 
-// newPoster returns a transport to the node at an URL.
 func newHTTPTransport(url string, through http.RoundTripper) *httpTransport {
 	p := &httpTransport{url: url, client: &http.Client{Transport: through}}
 	p.closing, p.stop = context.WithCancel(context.Background())
 	return p
 }
 
-// connect implements [transport]: a connection is made with the first request.
+// connect implements [transport]. It does nothing, because the first request opens the connection.
 func (p *httpTransport) connect(context.Context) error { return nil }
 
 // close implements [transport].
@@ -65,10 +63,10 @@ func (p *httpTransport) roundTrip(ctx context.Context, queries []query, response
 	return readResponses(text, responses)
 }
 
-// errTooLarge means that a node does not take so long a request. Fewer queries may fit.
+// errTooLarge means that the node rejected the size of a request. A smaller batch may succeed.
 var errTooLarge = errors.New("the request is too large for the node")
 
-// post sends a request and returns the answer's text.
+// post sends a request and returns the response body.
 func (p *httpTransport) post(ctx context.Context, request []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url, bytes.NewReader(request))
 	if err != nil {
@@ -86,12 +84,12 @@ func (p *httpTransport) post(ctx context.Context, request []byte) ([]byte, error
 	case response.StatusCode == http.StatusRequestEntityTooLarge:
 		return nil, errTooLarge
 	case response.StatusCode/100 != 2:
-		return nil, errors.New(response.Status) // a page of HTML is no help
+		return nil, errors.New(response.Status) // the body is usually an HTML page
 	}
 	return text, err
 }
 
-// readBody reads an answer to its end. What is left unread costs the connection.
+// readBody reads a response body completely, which allows the connection to be reused.
 func readBody(response *http.Response) ([]byte, error) {
 	if whole, ok := response.Body.(bufferedBody); ok {
 		return whole.text, nil
@@ -111,8 +109,7 @@ func readBody(response *http.Response) ([]byte, error) {
 	return text, err
 }
 
-// writeRequest returns the JSON-RPC request of the queries: a batch if there are several.
-// Their ids count from 1.
+// writeRequest encodes queries as a JSON-RPC request, or as a batch if there are several. Their ids start at 1.
 func writeRequest(queries []query) ([]byte, error) {
 	var text []byte
 	for i, q := range queries {
@@ -125,7 +122,7 @@ func writeRequest(queries []query) ([]byte, error) {
 			if j > 0 {
 				text = append(text, ',')
 			}
-			if raw, ok := arg.(hexutil.Bytes); ok { // a transaction: most of what is sent
+			if raw, ok := arg.(hexutil.Bytes); ok { // a raw transaction, which makes up most of the bytes sent
 				text = wire.AppendHex(text, raw)
 				continue
 			}
@@ -144,8 +141,7 @@ func writeRequest(queries []query) ([]byte, error) {
 	return append(text, ']'), nil
 }
 
-// readAnswers takes the answers out of the text that came back for as many queries. The
-// results stay part of the text.
+// readResponses parses a response body into one response for each query. The results alias text.
 func readResponses(text []byte, responses []response) error {
 	cursor := wire.NewCursor(text)
 	c := &cursor
@@ -154,12 +150,12 @@ func readResponses(text []byte, responses []response) error {
 	}
 	switch {
 	case len(responses) == 1:
-		// An error without an id is one of the request as a whole, which is the query.
+		// An error without an id refers to the whole request, and so to this query.
 		if id, a := readResponse(c); id == 1 || a.result == nil {
 			responses[0] = a
 		}
 	case c.Peek() == '{':
-		c.Skip() // an error of the batch as a whole
+		c.Skip() // an error for the whole batch
 	default:
 		for more := c.Begin('['); more; more = c.More(']') {
 			if c.Null() {
@@ -180,7 +176,7 @@ func readResponses(text []byte, responses []response) error {
 	}
 }
 
-// readAnswer takes one answer and its id, 0 if that is none of ours.
+// readResponse parses one response. id is 0 if it is missing or not a number.
 func readResponse(c *wire.Cursor) (id uint64, a response) {
 	a.err = rpc.ErrNoResult
 	for more := c.Begin('{'); more; more = c.More('}') {
@@ -201,7 +197,7 @@ func readResponse(c *wire.Cursor) (id uint64, a response) {
 	return id, a
 }
 
-// readError returns the error that an error object stands for.
+// readError parses a JSON-RPC error object.
 func readError(text []byte) error {
 	var object struct {
 		Code    int    `json:"code"`

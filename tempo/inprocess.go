@@ -9,20 +9,19 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
-// NewInProcess returns a client of a node in this process, for example the embedded chain:
-// handler answers its requests as over HTTP but without a socket, and client has its heads
-// announced. Close closes client. There are no backups. It takes in the blocks of a busy
-// chain with less effort than what [New] returns.
+// NewInProcess returns a client of a node in the same process, such as the embedded chain. handler serves the HTTP
+// requests without a socket, and client carries the subscription to new heads. Close closes client. Backups are not
+// supported. On a busy chain it uses less CPU than a client from [New].
 func NewInProcess(handler http.Handler, client *rpc.Client, opts Options) *Chain {
 	n := connectedNode(client)
 	n.calls = newHTTPTransport("http://"+inProcess, handlerTransport{handler})
 	return newChain([]*node{n}, opts)
 }
 
-// inProcess names the host of a node without a socket.
+// inProcess is the host name in the URL of a node without a socket.
 const inProcess = "in-process"
 
-// direct hands requests to a handler.
+// handlerTransport passes HTTP requests directly to a handler.
 type handlerTransport struct{ handler http.Handler }
 
 // RoundTrip implements [http.RoundTripper].
@@ -35,7 +34,7 @@ func (d handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// written is what a handler answers.
+// responseBuffer records a handler's response.
 type responseBuffer struct {
 	header http.Header
 	status int
@@ -57,7 +56,7 @@ func (w *responseBuffer) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// textBody is an answer that is all there.
+// bufferedBody is a response body that readBody can use without copying it.
 type bufferedBody struct {
 	io.Reader
 	text []byte

@@ -12,8 +12,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// NonceAt returns the next position of a 2D nonce at the block with that number
-// and hash. Errors are those of [Chain.Account].
+// NonceAt returns the next nonce of a 2D nonce key at the block with the given number and hash. It returns the same
+// errors as [Chain.Account].
 func (c *Chain) NonceAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int) (uint64, error) {
 	nonces, err := c.NoncesAt(ctx, number, hash, []tx76.Lane{{Owner: owner, NonceKey: nonceKey}})
 	if err != nil {
@@ -22,8 +22,8 @@ func (c *Chain) NonceAt(ctx context.Context, number uint64, hash common.Hash, ow
 	return nonces[0], nil
 }
 
-// NoncesAt is [Chain.NonceAt] for many lanes, in as few exchanges as the node allows. With
-// an error nothing is known about any.
+// NoncesAt is like [Chain.NonceAt] for many lanes, in as few requests as the node allows. It returns no nonces if any
+// read fails.
 func (c *Chain) NoncesAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]uint64, error) {
 	holdings, err := c.HoldingsAt(ctx, number, hash, lanes)
 	if err != nil {
@@ -36,7 +36,8 @@ func (c *Chain) NoncesAt(ctx context.Context, number uint64, hash common.Hash, l
 	return nonces, nil
 }
 
-// HoldingsAt is [Chain.NoncesAt] with all else that a vault tells in the same answer. Of a lane outside it has the nonce alone.
+// HoldingsAt is like [Chain.NoncesAt], but for a vault lane it also returns the balance and exit status, which the same
+// call provides. For other lanes only Nonce is set.
 func (c *Chain) HoldingsAt(ctx context.Context, number uint64, hash common.Hash, lanes []tx76.Lane) ([]tx76.Holding, error) {
 	words := make([]hexutil.Bytes, len(lanes))
 	queries := make([]query, len(lanes))
@@ -56,8 +57,8 @@ func (c *Chain) HoldingsAt(ctx context.Context, number uint64, hash common.Hash,
 	return holdings, nil
 }
 
-// BalanceAt returns what owner holds of token, in token units, at the block with that
-// number and hash. Errors are those of [Chain.Account].
+// BalanceAt returns the balance of owner in token, in token units, at the block with the given number and hash. It
+// returns the same errors as [Chain.Account].
 func (c *Chain) BalanceAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (uint256.Int, error) {
 	var word hexutil.Bytes
 	if err := c.call(ctx, balanceQuery(Header{Number: number, Hash: hash}, token, owner, &word)); err != nil {
@@ -70,15 +71,15 @@ func (c *Chain) BalanceAt(ctx context.Context, number uint64, hash common.Hash, 
 	return balance, nil
 }
 
-// OutcomeAt returns what used a position that is used at the block with that
-// number and hash. Errors are those of [Chain.Account].
+// OutcomeAt returns the outcome of the transaction that used a nonce. The nonce must have been used as of the block
+// with the given number and hash. It returns the same errors as [Chain.Account].
 func (c *Chain) OutcomeAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int, nonce uint64) (*tx76.Outcome, error) {
 	outcomes, errs := c.OutcomesAt(ctx, number, hash, []tx76.Slot{{Lane: tx76.Lane{Owner: owner, NonceKey: nonceKey}, Nonce: nonce}})
 	return outcomes[0], errs[0]
 }
 
-// OutcomesAt is [Chain.OutcomeAt] for many positions, whose blocks are searched for
-// together. It returns an outcome and an error for each of them, one of which is nil.
+// OutcomesAt is like [Chain.OutcomeAt] for many slots, which share one search. For each slot it returns either an
+// outcome or an error.
 func (c *Chain) OutcomesAt(ctx context.Context, number uint64, hash common.Hash, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
 	finalized := c.finalized.Load()
 	outcomes, errs := c.outcomesAt(ctx, Header{Number: number, Hash: hash}, slots)
@@ -91,15 +92,13 @@ func (c *Chain) OutcomesAt(ctx context.Context, number uint64, hash common.Hash,
 	return outcomes, errs
 }
 
-// AccountAt is [Chain.Account] at the block with that number and hash, for packages
-// that do not know this one.
+// AccountAt is like [Chain.Account], with a signature that packages can use without importing this one.
 func (c *Chain) AccountAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address, nonceKey uint256.Int) (balance uint256.Int, nonce uint64, last *tx76.Outcome, err error) {
 	a, err := c.Account(ctx, Header{Number: number, Hash: hash}, token, owner, nonceKey)
 	return a.Balance, a.Nonce, a.Last, err
 }
 
-// AccountsAt is [Chain.Accounts] at the block with that number and hash, for packages
-// that do not know this one.
+// AccountsAt is like [Chain.Accounts], with a signature that packages can use without importing this one.
 func (c *Chain) AccountsAt(ctx context.Context, number uint64, hash common.Hash, token common.Address, lanes []tx76.Lane) (balances []uint256.Int, nonces []uint64, last []*tx76.Outcome, errs []error) {
 	accounts, errs := c.Accounts(ctx, Header{Number: number, Hash: hash}, token, lanes)
 	for _, a := range accounts {
@@ -108,8 +107,8 @@ func (c *Chain) AccountsAt(ctx context.Context, number uint64, hash common.Hash,
 	return balances, nonces, last, errs
 }
 
-// RefusalAt is [Chain.CanTransfer] at the block with that number and hash: refusal is
-// the token's, err says nothing about the transfer.
+// RefusalAt is like [Chain.CanTransfer] at the block with the given number and hash, with two results: refusal is set
+// if the transfer is forbidden, and err if the check failed.
 func (c *Chain) RefusalAt(ctx context.Context, number uint64, hash common.Hash, token, from, to common.Address) (refusal, err error) {
 	err = c.CanTransfer(ctx, Header{Number: number, Hash: hash}, token, from, to, common.Hash{})
 	if errors.Is(err, ErrPolicy) {

@@ -9,27 +9,27 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
 
-// logCursor walks through the text of a list of logs.
+// logCursor iterates over a JSON array of logs without allocating.
 type logCursor struct {
 	wire.Cursor
-	more bool // the list goes on
+	more bool // the array has another element
 
-	// log is the one that next read. The next one takes its place, topics and data
-	// included. Data of another size than that of the events that matter here is left out.
+	// log is the current log. The next call of next overwrites it, including its topics and data. Data is omitted
+	// unless it has the size of an event that Allegro reads.
 	log    types.Log
 	topics [4]common.Hash
 	data   [blockedSize]byte
 }
 
-// newLogCursor returns a cursor before the first log of a list. No text is an empty list.
+// newLogCursor returns a cursor before the first log of an array. Empty input counts as an empty array.
 func newLogCursor(text []byte) *logCursor {
 	c := &logCursor{Cursor: wire.NewCursor(text)}
 	c.more = len(text) > 0 && c.Begin('[')
 	return c
 }
 
-// next reads the next log, if there is one. After false, End tells whether the list is
-// whole.
+// next advances to the next log and reports whether there is one. After it returns false, End reports whether the whole
+// array was valid.
 func (c *logCursor) next() bool {
 	if !c.more {
 		return false
@@ -39,7 +39,7 @@ func (c *logCursor) next() bool {
 	return !c.Failed()
 }
 
-// The members that every log has.
+// Bits for the required fields of a log.
 const (
 	hasAddress = 1 << iota
 	hasTopics
@@ -51,7 +51,6 @@ const (
 	hasAll = 1<<iota - 1
 )
 
-// readLog reads one log.
 func (c *logCursor) readLog() {
 	c.log = types.Log{}
 	has := 0
@@ -80,7 +79,7 @@ func (c *logCursor) readLog() {
 			c.Skip()
 		}
 		if has&member != 0 {
-			c.Fail() // which one counts?
+			c.Fail() // a duplicate field is ambiguous
 		}
 		has |= member
 	}
@@ -89,7 +88,6 @@ func (c *logCursor) readLog() {
 	}
 }
 
-// readTopics reads the topics, of which a log has four at most.
 func (c *logCursor) readTopics() {
 	n := 0
 	for more := c.Begin('['); more; more = c.More(']') {
@@ -103,7 +101,6 @@ func (c *logCursor) readTopics() {
 	c.log.Topics = c.topics[:n]
 }
 
-// readData reads the data.
 func (c *logCursor) readData() {
 	text := c.String()
 	if len(text) < 2 || len(text)%2 == 1 || text[0] != '0' || text[1] != 'x' {
@@ -118,10 +115,10 @@ func (c *logCursor) readData() {
 	}
 }
 
-// logList is the answer of eth_getLogs, all logs at once.
+// logList is a fully decoded result of eth_getLogs.
 type logList []types.Log
 
-// read implements [textReader].
+// read implements [resultReader].
 func (l *logList) read(c *wire.Cursor) {
 	logs := newLogCursor(c.Skip())
 	*l = nil

@@ -11,30 +11,28 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 )
 
-// logFilter is the parameter of eth_getLogs: either BlockHash is set, or both
-// ends of a range.
+// logFilter is the parameter of eth_getLogs. Either BlockHash or both ends of the range are set.
 type logFilter struct {
 	BlockHash *common.Hash     `json:"blockHash,omitempty"`
 	FromBlock *hexutil.Uint64  `json:"fromBlock,omitempty"`
 	ToBlock   *hexutil.Uint64  `json:"toBlock,omitempty"`
-	Address   []common.Address `json:"address,omitempty"` // anybody if empty
+	Address   []common.Address `json:"address,omitempty"` // empty matches any contract
 	Topics    [][]common.Hash  `json:"topics"`
 }
 
-// within returns the filter for the blocks from..to, both included.
+// within restricts the filter to the blocks from..to, inclusive.
 func (f logFilter) within(from, to uint64) logFilter {
 	f.FromBlock, f.ToBlock = (*hexutil.Uint64)(&from), (*hexutil.Uint64)(&to)
 	return f
 }
 
-// in returns the filter for the block with that hash.
+// in restricts the filter to one block.
 func (f logFilter) in(hash common.Hash) logFilter {
 	f.BlockHash = &hash
 	return f
 }
 
-// possible tells whether a block with that bloom can have logs that match the filter. A
-// nil bloom tells nothing.
+// mayMatch reports whether a block with the given bloom filter can have matching logs. It is true for a nil bloom.
 func (f *logFilter) mayMatch(bloom *types.Bloom) bool {
 	if bloom == nil {
 		return true
@@ -50,10 +48,9 @@ func (f *logFilter) mayMatch(bloom *types.Bloom) bool {
 	return true
 }
 
-// logs returns the logs that match filter in the blocks from..to, in their
-// order. refused tells of an error that a shorter range may avoid: nodes limit
-// the range, the size of the answer and the time for it, each by its own rule,
-// code and text. [Chain.logRange] is shorter then.
+// logs returns the matching logs of the blocks from..to, in order. refused reports an error that a shorter range may
+// avoid; [Chain.logRange] has then been reduced. Any error response counts, because nodes limit range, response size
+// and time with different codes and texts.
 func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (found logList, refused bool, err error) {
 	n := c.failover.active()
 	span := to - from + 1
@@ -77,13 +74,12 @@ func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (fo
 	return found, false, nil
 }
 
-// logRange is how many blocks the node in use is asked about at once.
+// logRange returns the number of blocks for one eth_getLogs call to the active node.
 func (c *Chain) logRange() uint64 {
 	return c.failover.active().logRange.Load()
 }
 
-// allLogs returns the logs that match filter in the blocks from..to, in their
-// order, in as many pieces as the node wants.
+// allLogs is like logs, but splits the range into as many calls as the node requires.
 func (c *Chain) allLogs(ctx context.Context, filter logFilter, from, to uint64) (all []types.Log, err error) {
 	for from <= to {
 		end := min(to, from+c.logRange()-1)
@@ -99,8 +95,8 @@ func (c *Chain) allLogs(ctx context.Context, filter logFilter, from, to uint64) 
 	return all, nil
 }
 
-// answerAll asks for the logs of each block by its hash, so that a reorganisation cannot mix two
-// branches. Nothing is asked that a block cannot have by its bloom filter.
+// runLogQueries fills in the results of queries. It selects each block by hash, so a reorganisation cannot mix two
+// branches. It skips queries that the block's bloom filter rules out.
 func (c *Chain) runLogQueries(ctx context.Context, queries []logQuery) error {
 	calls := make([]query, 0, len(queries))
 	for i := range queries {

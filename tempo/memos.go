@@ -7,14 +7,14 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Memo is a transferWithMemo to an account that was asked for.
+// Memo is a transfer with a memo, together with its block.
 type Memo struct {
 	tx76.MemoTransfer
 	Block Header
 }
 
-// Memos returns the transfers of a token with a memo to an account in the blocks from..to, both included, in
-// their order. The blocks must be final.
+// Memos returns the transfers with a memo to an account in the blocks from..to, inclusive and in order. The blocks must
+// be final.
 func (c *Chain) Memos(ctx context.Context, token, account common.Address, from, to uint64) ([]Memo, error) {
 	filter := logFilter{Address: []common.Address{token}, Topics: [][]common.Hash{{TopicTransferWithMemo}, nil, {addressWord(account)}}}
 	var found []Memo

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// metrics are the instruments of one Chain and its Follower.
+// metrics holds the metrics of one Chain and its Follower.
 type metrics struct {
 	height     prometheus.Gauge
 	finalized  prometheus.Gauge
@@ -20,11 +20,11 @@ type metrics struct {
 	node       prometheus.Gauge
 	switches   prometheus.Counter
 
-	headSeen atomic.Pointer[time.Time] // nil until a Follower saw a head
+	headSeen atomic.Pointer[time.Time] // nil until a Follower has seen a head
 }
 
-// newMetrics makes the instruments and registers them, if registerer is not
-// nil. It panics if the registerer holds those of another Chain.
+// newMetrics creates the metrics, and registers them unless registerer is nil. It panics if registerer already has the
+// metrics of another Chain.
 func newMetrics(registerer prometheus.Registerer, now func() time.Time) *metrics {
 	factory := promauto.With(registerer)
 	m := &metrics{
@@ -70,13 +70,12 @@ func newMetrics(registerer prometheus.Registerer, now func() time.Time) *metrics
 	return m
 }
 
-// request counts one query. The methods are those that this package calls and
-// the results those below, so the number of series is bounded.
+// request counts one call. The methods and results are fixed, so the number of series is bounded.
 func (m *metrics) request(method string, err error) {
 	m.requests.WithLabelValues(method, resultOf(err)).Inc()
 }
 
-// resultOf names how a query ended.
+// resultOf returns the value of the result label for the error of a call.
 func resultOf(err error) string {
 	switch {
 	case err == nil:

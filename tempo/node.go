@@ -12,36 +12,33 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
-// maxMessage is the largest message accepted on a WebSocket connection, in
-// bytes: the largest answer that reth, Tempo's node, gives by default.
+// maxMessage is the largest accepted response in bytes. It is the default response limit of reth, on which Tempo's node
+// is based.
 const maxMessage = 160 << 20
 
-// node is one chain node with the connections to it.
+// node holds the connections to one chain node.
 type node struct {
-	host  string    // for people: the URL itself may hold an access token
-	calls transport // requests
-	heads *rpcConn  // the subscription to new heads; may be the same as calls
+	host  string    // for messages; the full URL may contain an access token
+	calls transport // carries requests
+	heads *rpcConn  // carries the head subscription; may be the same as calls
 
-	// batch is the number of queries that the node takes in one request, as far as is
-	// known: it is halved when the node refuses a batch and grows with each that it takes.
+	// batch estimates how many calls the node accepts in one request. It is halved when the node rejects a batch, and
+	// grows when it accepts one.
 	batch atomic.Int32
 
-	// logRange is how many blocks the node takes in one question for logs, as far as is known: like batch, it
-	// is halved when the node refuses and grows again.
+	// logRange estimates how many blocks the node accepts in one eth_getLogs call. It adapts like batch.
 	logRange atomic.Uint64
 
-	// identified is set once the node has shown to be of the same chain as the
-	// others.
+	// identified is set once the node is known to be on the same chain as the others.
 	identified atomic.Bool
 }
 
-// newNode returns the node at rawURL, which announces new heads at announceURL; empty: by WebSocket at
-// the same place. It does not connect yet.
+// newNode returns the node at rawURL without connecting to it. It subscribes to heads at announceURL or, if that is
+// empty, by WebSocket at rawURL.
 func newNode(rawURL, announceURL string) (*node, error) {
 	target, err := url.Parse(rawURL)
 	if err != nil || target.Host == "" {
-		// The parser's error is left out because it repeats the URL, which may
-		// hold a password or an access token.
+		// The parser's error is omitted because it repeats the URL, which may contain a password or an access token.
 		return nil, errors.New("the node's URL is invalid: use a URL like http://127.0.0.1:8545")
 	}
 	heads := *target
@@ -75,14 +72,14 @@ func newNode(rawURL, announceURL string) (*node, error) {
 	return n, nil
 }
 
-// socketAt returns a WebSocket connection, which is not open yet.
+// socketAt returns a WebSocket connection that is dialled on first use.
 func socketAt(rawURL string) *rpcConn {
 	return newRPCConn(func(ctx context.Context) (*rpc.Client, error) {
 		return rpc.DialOptions(ctx, rawURL, rpc.WithWebsocketMessageSizeLimit(maxMessage))
 	})
 }
 
-// connectedNode returns the node behind an existing connection.
+// connectedNode returns a node that uses an existing connection.
 func connectedNode(client *rpc.Client) *node {
 	l := newRPCConn(nil)
 	l.client = client
@@ -91,7 +88,6 @@ func connectedNode(client *rpc.Client) *node {
 	return n
 }
 
-// close ends the connections and with them every request under way.
 func (n *node) close() {
 	n.calls.close()
 	if n.calls != transport(n.heads) {
@@ -99,7 +95,7 @@ func (n *node) close() {
 	}
 }
 
-// identity tells one chain from another.
+// chainIdentity distinguishes one chain from another.
 type chainIdentity struct {
 	chainID uint64
 	genesis common.Hash

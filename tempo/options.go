@@ -11,10 +11,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// logger exists before a program sets levels: a level reaches only loggers that are there.
+// logger is created at initialization, because setting a log level affects only existing loggers.
 var logger = log.Logger("allegro/tempo")
 
-// Defaults of [Options]; each reason stands at its field.
+// Defaults of [Options]. The comments of its fields give the reasons.
 const (
 	defaultRequestTimeout = 5 * time.Second
 	defaultSwitchAfter    = 3 * time.Second
@@ -22,77 +22,67 @@ const (
 	defaultOutcomeCache   = 16_384
 )
 
-// Options configures a [Chain]. The zero value of each field, and a negative
-// one where it makes no sense, means its default.
+// Options configures a [Chain]. A zero or negative value selects the field's default.
 type Options struct {
-	// RequestTimeout bounds one exchange with the node, a batch counting as
-	// one. The default of 5 s is a hundred times what a node near by needs and
-	// still shorter than ten blocks, so that a node that hangs is noticed
-	// before what is known about the chain has become useless.
+	// RequestTimeout bounds one request or batch request. The default of 5 s is a hundred times the latency of a nearby
+	// node but no more than ten blocks, so a hanging node is detected before the known chain state becomes useless.
 	RequestTimeout time.Duration
 
-	// Backups are URLs of further nodes of the same chain, as [Dial] takes them. They
-	// are used in their order, and from the last one on the own node again, when the
-	// node in use gives no answer; a running [Follower] goes back to the own node once
-	// that answers and has the newest blocks. All of them are trusted alike: another
-	// hash for a final block, by whichever node, is [ErrFinalityViolated]. A node with
-	// another chain id or genesis block than the one that answered first is not used.
+	// Backups are the URLs of further nodes of the same chain, in the format of [Dial]. When the active node stops
+	// responding, the next one replaces it, and the primary node follows the last backup. A running [Follower] switches
+	// back once the primary node responds and has caught up. All nodes are trusted equally: if any returns a different
+	// hash for a final block, that is [ErrFinalityViolated]. A node is not used if its chain id or genesis block
+	// differs from that of the first node that responded.
 	Backups []string
 
-	// Heads is the ws or wss URL at which the own node announces new heads. Empty: at the place that
-	// [Dial] was given. Tempo's node has a port of its own for WebSocket unless it is told otherwise.
+	// Heads is the ws or wss URL for subscribing to the primary node's new heads. The default is derived from the URL
+	// passed to [Dial]. By default Tempo's node serves WebSocket on a separate port.
 	Heads string
 
-	// SwitchAfter is how long the node in use may give no answer before the next of
-	// Backups is used. The default of 3 s is several failed looks in a row: a node
-	// that is down is a reason, a connection that was reset is none.
+	// SwitchAfter is how long the active node may fail to respond before the next of Backups replaces it. The default
+	// of 3 s covers several polls, so a node that is down causes a switch but a reset connection does not.
 	SwitchAfter time.Duration
 
-	// tryOwnEvery is shorter where a test does not want to wait for ownNodeInterval.
+	// checkPrimaryEvery lets tests shorten primaryCheckInterval.
 	checkPrimaryEvery time.Duration
 
-	// LogRange is the largest number of blocks that one eth_getLogs covers.
-	// Nodes refuse more than a limit of their own, commonly 10,000 or more;
-	// a range that the node refuses is halved until it accepts, and what it takes is remembered.
+	// LogRange is the largest number of blocks in one eth_getLogs call. Nodes have their own limits, commonly 10,000 or
+	// more. A rejected range is halved until the node accepts it, and later calls start from the accepted size.
 	LogRange uint64
 
-	// Vault is the contract that has the accounts' money; zero: the tokens have it.
+	// Vault is the address of the contract that holds the accounts' money, or zero for a network without a vault.
 	Vault common.Address
 
-	// FirstBlock is the oldest block that a search for a lane's last outcome
-	// looks at. Name the block in which the network began, so that a lane that
-	// does not exist costs no walk to the genesis block. Default 0.
+	// FirstBlock is the oldest block that is searched for a lane's last outcome. Set it to the block at which the
+	// network started, so that a failed search does not scan back to genesis. The default is 0.
 	FirstBlock uint64
 
-	// OutcomeCache is the number of outcomes that are remembered, one lane
-	// needing one. The default of 16,384 takes about 8 MB.
+	// OutcomeCache is the number of cached outcomes. Each lane needs one. The default of 16,384 takes about 8 MB.
 	OutcomeCache int
 
-	// Outcomes keeps the last final outcome of each lane over restarts. nil: it is searched for in the
-	// node's logs, which some nodes throw away after an hour.
+	// Outcomes persists the last final outcome of each lane across restarts. If it is nil, outcomes are searched for in
+	// the node's logs, which some nodes prune after an hour.
 	Outcomes OutcomeStore
 
-	// Now is the clock that dates heads. It must be monotonic as time.Now is,
-	// which is the default.
+	// Now is the clock that timestamps heads. It must be monotonic. The default is time.Now.
 	Now func() time.Time
 
-	// Registerer receives the metrics; nil keeps them private. One registerer
-	// takes one Chain: wrap it with a label where a process runs several.
+	// Registerer registers the metrics; if it is nil, they are not exported. Each Chain needs its own registerer, so
+	// wrap it with a label if a process has several.
 	Registerer prometheus.Registerer
 
-	// Logger is the logger "allegro/tempo" by default.
+	// Logger defaults to the logger "allegro/tempo".
 	Logger *zap.SugaredLogger
 }
 
-// OutcomeStore keeps outcomes in final blocks. It is safe for concurrent use.
+// OutcomeStore persists the outcomes of final blocks. It must be safe for concurrent use.
 type OutcomeStore interface {
-	// Last returns the last outcome that was kept of a lane, nil if there is none.
+	// Last returns the last stored outcome of a lane, or nil if there is none.
 	Last(tx76.Lane) (*tx76.Outcome, error)
-	// Keep takes outcomes in place of earlier ones of their lanes.
+	// Keep stores outcomes, replacing earlier ones of the same lanes.
 	Keep([]tx76.Outcome) error
 }
 
-// withDefaults returns o with every unset field filled in.
 func (o Options) withDefaults() Options {
 	if o.RequestTimeout <= 0 {
 		o.RequestTimeout = defaultRequestTimeout

@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// nonceUses matches every use of a 2D nonce.
+// nonceFilter matches every use of a 2D nonce.
 func nonceFilter() logFilter {
 	return logFilter{
 		Address: []common.Address{NoncePrecompile},
@@ -18,13 +18,12 @@ func nonceFilter() logFilter {
 	}
 }
 
-// Outcomes returns the outcomes of all transactions with a 2D nonce in the
-// canonical blocks from..to, both included, by block and by place in it. Long
-// ranges are read in pieces of [Options.LogRange] blocks; the caller bounds the
-// range by what it can hold.
+// Outcomes returns the outcomes of all transactions with a 2D nonce in the canonical blocks from..to, inclusive, in
+// chain order. It reads long ranges in chunks of [Options.LogRange] blocks. The caller must limit the range so that the
+// result fits in memory.
 //
-// It returns [ErrUnavailable] when a block is not there or when the chain
-// changed while it was read. Only a finalized range is sure to be consistent.
+// It returns [ErrUnavailable] if a block is missing or the chain was reorganised during the read. Only a finalized
+// range is guaranteed to be consistent.
 func (c *Chain) Outcomes(ctx context.Context, from, to uint64) ([]tx76.Outcome, error) {
 	var all []tx76.Outcome
 	for from <= to {
@@ -47,10 +46,8 @@ func (c *Chain) Outcomes(ctx context.Context, from, to uint64) ([]tx76.Outcome, 
 	return all, nil
 }
 
-// outcomesOf returns the outcomes of the transactions that emitted the logs,
-// in the order of the logs, and remembers them. Every log must be a
-// NonceIncremented log. settled is the number of a block that was final when the logs
-// were read, or 0.
+// outcomesOf returns and caches the outcomes of the transactions that emitted the logs, in the order of the logs. Every
+// log must record the use of a slot in source. finalized is a block that was final when the logs were read, or 0.
 func (c *Chain) outcomesOf(ctx context.Context, source accountSource, logs []types.Log, finalized uint64) ([]tx76.Outcome, error) {
 	headers, err := c.headersOf(ctx, logs)
 	if err != nil {
@@ -78,8 +75,8 @@ func pointers(outcomes []tx76.Outcome) []*tx76.Outcome {
 	return out
 }
 
-// useOf returns what a NonceIncremented log of a block says about the outcome of its
-// transaction: everything but whether it succeeded and what it did.
+// parseNonceOutcome returns the part of an outcome that a NonceIncremented log provides: everything except the
+// transaction's status and transfers.
 func parseNonceOutcome(log *types.Log, block Header) (o tx76.Outcome, ok bool) {
 	use, ok := ParseNonceIncremented(log)
 	if !ok || use.NewNonce == 0 {

@@ -13,31 +13,25 @@ import (
 )
 
 const (
-	// firstWindow is the number of blocks that a search for outcomes
-	// begins with: most lanes that are asked for were just used.
+	// firstWindow is the number of blocks in the first step of a search for outcomes. Most requested lanes were used
+	// recently.
 	firstWindow = 512
-	// windowGrowth is how much longer each window of the search is than the
-	// one before it, up to [Options.LogRange].
+	// windowGrowth is the factor by which each step of the search grows, up to [Options.LogRange].
 	windowGrowth = 4
-	// maxSearched is the number of slots that are searched for together, and so that
-	// of accounts in a filter, which nodes limit.
+	// maxSearchSlots is the number of slots in one search. It bounds the accounts in a filter, which nodes limit.
 	maxSearchSlots = 256
-	// maxRemembered is the largest number of transfers of an outcome that is
-	// remembered. A payment has one; a foreign transaction with thousands must
-	// not fill the memory.
+	// maxCachedTransfers is the largest number of transfers in a cached outcome. A payment has one; an unrelated
+	// transaction with thousands must not exhaust memory.
 	maxCachedTransfers = 16
 )
 
-// remembered is an outcome in memory.
 type cachedOutcome struct {
 	tx76.Outcome
-	// settled: its block is final, so it is canonical for ever. Otherwise a
-	// reorganisation may have replaced it.
+	// final is set if the outcome's block is final. Otherwise a reorganisation may have replaced it.
 	final bool
 }
 
-// remember keeps outcomes for the reads to come. Those in blocks up to the
-// number settled are known to be in the final chain.
+// cacheOutcomes adds outcomes to the cache. Those in blocks up to finalized are marked as final.
 func (c *Chain) cacheOutcomes(outcomes []tx76.Outcome, finalized uint64) {
 	for i := range outcomes {
 		if o := &outcomes[i]; cacheable(o) {
@@ -46,12 +40,12 @@ func (c *Chain) cacheOutcomes(outcomes []tx76.Outcome, finalized uint64) {
 	}
 }
 
-// memorable reports whether an outcome is kept: it is known, and not too long.
+// cacheable reports whether an outcome is complete and small enough to cache or store.
 func cacheable(o *tx76.Outcome) bool {
 	return !o.Partial && len(o.Transfers)+len(o.Blocked) <= maxCachedTransfers
 }
 
-// settle notes that the block of outcomes is final.
+// markFinal records in the cache that the blocks of the outcomes are final.
 func (c *Chain) markFinal(outcomes []tx76.Outcome) {
 	for i := range outcomes {
 		o := &outcomes[i]
@@ -61,12 +55,11 @@ func (c *Chain) markFinal(outcomes []tx76.Outcome) {
 	}
 }
 
-// outcomesAt returns the outcomes at slots that are used at block: from memory,
-// if they are canonical still, else by searching the logs. Where there is none, the error
-// at the same place says why.
+// outcomesAt returns the outcomes of slots that have been used as of block. It tries the cache, the store and then the
+// node's logs. For each slot it returns either an outcome or an error.
 func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
 	outcomes, errs := c.cachedOutcomes(ctx, block, slots)
-	missing := make(map[tx76.Slot][]int) // to the places that ask for it
+	missing := make(map[tx76.Slot][]int) // slot → its indexes in slots
 	search := func() {
 		found, err := c.searchOutcomes(ctx, block, missing)
 		for slot, indexes := range missing {
@@ -102,8 +95,8 @@ func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot)
 	return outcomes, errs
 }
 
-// kept returns the outcome at a slot from the store, nil if it does not have it. It is in a final block, and
-// so in the chain of every later one.
+// storedOutcome returns the outcome of a slot from the store, or nil. Stored outcomes are final, so they are valid at
+// every later block.
 func (c *Chain) storedOutcome(block Header, slot tx76.Slot) *tx76.Outcome {
 	if c.opts.Outcomes == nil {
 		return nil
@@ -120,7 +113,7 @@ func (c *Chain) storedOutcome(block Header, slot tx76.Slot) *tx76.Outcome {
 	return o
 }
 
-// keep stores outcomes in final blocks, of which the last one of a lane counts.
+// storeOutcomes persists final outcomes. The store keeps the last one of each lane.
 func (c *Chain) storeOutcomes(outcomes []tx76.Outcome) {
 	if c.opts.Outcomes == nil {
 		return
@@ -139,8 +132,8 @@ func (c *Chain) storeOutcomes(outcomes []tx76.Outcome) {
 	}
 }
 
-// explainAll explains outcomes. Where that fails, the error takes the outcome's place.
-// settled is the number of a block that was final when they were read, or 0.
+// describeEachRevert calls describeReverts for each reverted outcome, and replaces the outcome by the error if that
+// fails. finalized is a block that was final when the outcomes were read, or 0.
 func (c *Chain) describeEachRevert(ctx context.Context, outcomes []*tx76.Outcome, errs []error, finalized uint64) {
 	for i, o := range outcomes {
 		if o == nil || o.Success || o.Attempted != (common.Hash{}) {
@@ -154,8 +147,7 @@ func (c *Chain) describeEachRevert(ctx context.Context, outcomes []*tx76.Outcome
 	}
 }
 
-// recall returns the outcomes at slots from memory, nil for one that is not there or
-// no longer in the chain of block.
+// cachedOutcomes returns the cached outcome of each slot, or nil if there is none or its block is no longer canonical.
 func (c *Chain) cachedOutcomes(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
 	outcomes, errs := make([]*tx76.Outcome, len(slots)), make([]error, len(slots))
 	finalized := c.finalized.Load()
@@ -163,7 +155,7 @@ func (c *Chain) cachedOutcomes(ctx context.Context, block Header, slots []tx76.S
 		hash common.Hash // of the canonical block
 		err  error
 	}
-	checked := make(map[uint64]branch) // by number
+	checked := make(map[uint64]branch) // by block number
 	for i, slot := range slots {
 		known, ok := c.outcomes.Get(slot)
 		if !ok || known.BlockNumber > block.Number {
@@ -186,8 +178,8 @@ func (c *Chain) cachedOutcomes(ctx context.Context, block Header, slots []tx76.S
 	return outcomes, errs
 }
 
-// search looks for the outcomes at slots from block backwards, in windows that
-// grow, or shrink where the node refuses them. The error says why some were not found.
+// searchOutcomes searches the logs backwards from block for the outcomes of slots. The range of each request grows, or
+// shrinks if the node rejects it. The error explains why some outcomes were not found.
 func (c *Chain) searchOutcomes(ctx context.Context, block Header, slots map[tx76.Slot][]int) (map[tx76.Slot]*tx76.Outcome, error) {
 	finalized := c.finalized.Load()
 	found := make(map[tx76.Slot]*tx76.Outcome, len(slots))
@@ -232,8 +224,8 @@ func (c *Chain) searchOutcomes(ctx context.Context, block Header, slots map[tx76
 	}
 }
 
-// orPruned returns [ErrPruned] if the node does not have the receipts of a block, else err: who finds
-// nothing there would search all blocks before it in vain.
+// orPruned returns [ErrPruned] if the node has pruned the receipts of a block, and err otherwise. This stops a search
+// from scanning all earlier blocks in vain.
 func (c *Chain) orPruned(ctx context.Context, number uint64, err error) error {
 	if err != nil && !errors.Is(err, ErrUnavailable) {
 		return err
@@ -248,7 +240,7 @@ func (c *Chain) orPruned(ctx context.Context, number uint64, err error) error {
 	return err
 }
 
-// usesOf matches the uses of the slots that are not found yet, and others of the same
+// missingSlotsFilter returns a filter for the slots that have not been found. It also matches other slots of the same
 // accounts.
 func (c *Chain) missingSlotsFilter(slots map[tx76.Slot][]int, found map[tx76.Slot]*tx76.Outcome) logFilter {
 	var owners, keys []common.Hash
@@ -261,13 +253,13 @@ func (c *Chain) missingSlotsFilter(slots map[tx76.Slot][]int, found map[tx76.Slo
 	return c.source.outcomeFilter(distinct(owners), distinct(keys))
 }
 
-// distinct returns words in their order, each once.
+// distinct sorts words in place and removes duplicates.
 func distinct(words []common.Hash) []common.Hash {
 	slices.SortFunc(words, common.Hash.Cmp)
 	return slices.Compact(words)
 }
 
-// asked returns the logs that record the use of one of the slots. It modifies logs.
+// logsOfSlots returns the logs that record the use of one of the slots. It modifies logs.
 func (c *Chain) logsOfSlots(logs []types.Log, slots map[tx76.Slot][]int) []types.Log {
 	return slices.DeleteFunc(logs, func(log types.Log) bool {
 		o, ok := c.source.parseOutcome(&log, Header{})
@@ -275,9 +267,8 @@ func (c *Chain) logsOfSlots(logs []types.Log, slots map[tx76.Slot][]int) []types
 	})
 }
 
-// confirm tells whether block is canonical still after logs were searched by
-// number: a reorganisation meanwhile would show those of another branch. Up to
-// the block settled there is none.
+// checkCanonical returns an error if block is no longer canonical. Logs that were read by block number could then
+// belong to another branch. Blocks up to finalized need no check.
 func (c *Chain) checkCanonical(ctx context.Context, block Header, finalized uint64) error {
 	if block.Number <= finalized {
 		return nil

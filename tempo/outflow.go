@@ -10,16 +10,14 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// OutflowWindow is the number of blocks, the one of a reverted payment included, in
-// which the transaction that took its money is looked for: an hour of Tempo's blocks,
-// the default life of a payment. It is the same for every peer, so that all name the
-// same transaction, and bounds what a revert costs them. The search is of one
-// account's logs, in pieces of [Options.LogRange].
+// OutflowWindow is the number of blocks, up to and including that of a reverted payment, that are searched for the
+// transaction that drained the payer's account. It is an hour of Tempo's blocks, the default lifetime of a payment. It
+// bounds the cost of a revert, and it is a constant so that all peers find the same transaction. The search reads one
+// account's logs in chunks of [Options.LogRange].
 const OutflowWindow = 7_200
 
-// outflow returns the last transaction before that of o, within [OutflowWindow], that
-// moved token out of the sender's account without using the nonce key of o; the zero
-// hash if there is none.
+// outflow returns the last transaction before o, within [OutflowWindow], that moved token out of the sender's account
+// without using the nonce key of o. It returns the zero hash if there is none.
 func (c *Chain) outflow(ctx context.Context, o *tx76.Outcome, token common.Address) (common.Hash, error) {
 	filter := logFilter{
 		Address: []common.Address{token, NoncePrecompile},
@@ -45,14 +43,13 @@ func (c *Chain) outflow(ctx context.Context, o *tx76.Outcome, token common.Addre
 	}
 }
 
-// logged tells whether the logs, which were read by number, are of the chain that o
-// is in.
+// containsOutcome reports whether logs that were read by block number come from the same branch as o.
 func containsOutcome(logs []types.Log, o *tx76.Outcome) bool {
 	return slices.ContainsFunc(logs, func(l types.Log) bool { return l.TxHash == o.TxHash && l.BlockHash == o.BlockHash })
 }
 
-// lastOutflow returns the last transaction before that of o which moved money
-// according to the logs of its sender and did not use its nonce key.
+// lastOutflow finds in the sender's logs the last transaction before o that moved money and did not use the nonce key
+// of o.
 func lastOutflow(logs []types.Log, o *tx76.Outcome) (hash common.Hash, found bool) {
 	lane := make(map[common.Hash]bool) // transactions that used the key
 	for i := range logs {

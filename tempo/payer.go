@@ -10,27 +10,28 @@ import (
 )
 
 const (
-	// UsualTip is what a [Payer] offers for a place in a block at first, in attodollars per gas. Most wallets give this.
+	// UsualTip is the initial priority fee of a [Payer], in attodollars per gas. Most wallets offer the same.
 	UsualTip = 1_000_000_000
-	// MaxRaise is how often validators and payees double that at most.
+	// MaxRaise is the largest number of times that validators and payees double the tip.
 	MaxRaise = 8
-	// payerLife is how long the chain may execute a payer's transaction, in seconds. Without a nonce, 30 are possible.
+	// payerTxLifetime is the validity of a payer's transaction in seconds. The chain allows at most 30 with an expiring
+	// nonce.
 	payerTxLifetime = 25
 )
 
-// Payer is an account that makes transactions of its own, and pays their fees.
+// Payer is an account that sends its own transactions and pays their fees.
 type Payer struct {
 	Key      *ecdsa.PrivateKey
 	FeeToken common.Address
-	MaxFee   uint256.Int // attodollars per gas, without the tip
-	Raised   uint        // how often the usual tip is doubled
+	MaxFee   uint256.Int // in attodollars per gas, excluding the tip
+	Raised   uint        // the number of times that UsualTip is doubled
 
-	ceiling    *uint256.Int // of the price with the tip; nil if there is none
-	validAfter uint64       // chain seconds; 0 if there is no such time
+	ceiling    *uint256.Int // limit of the price including the tip; nil if unlimited
+	validAfter uint64       // chain time in seconds; 0 if unrestricted
 }
 
-// Within returns the payer with prices so low that a gas limit costs no more than some units of the fee token. The chain
-// takes its base fee first, and of the tip what is left.
+// Within returns a copy of the payer whose prices are capped so that the given gas costs at most the given units of the
+// fee token. The chain takes the base fee first, and the remainder as the tip.
 func (p *Payer) Within(gas uint64, units *uint256.Int) Payer {
 	within := *p
 	if p.Fee(gas).Gt(units) {
@@ -40,7 +41,7 @@ func (p *Payer) Within(gas uint64, units *uint256.Int) Payer {
 	return within
 }
 
-// prices are what the account offers for a place in a block, and the most that it pays with that, in attodollars per gas.
+// prices returns the priority fee and the maximum fee including it, in attodollars per gas.
 func (p *Payer) prices() (tip, most uint256.Int) {
 	tip.Lsh(uint256.NewInt(UsualTip), p.Raised)
 	most.Add(&p.MaxFee, &tip)
@@ -53,14 +54,15 @@ func (p *Payer) prices() (tip, most uint256.Int) {
 	return tip, most
 }
 
-// Fee is the most that a transaction of the account's can cost, in units of the fee token. The account must hold it.
+// Fee returns the maximum fee of a transaction with the given gas limit, in units of the fee token. The account must
+// hold this amount.
 func (p *Payer) Fee(gas uint64) *uint256.Int {
 	_, most := p.prices()
 	return Fee(gas, &most)
 }
 
-// Sign makes a transaction of the account's. It has no nonce, so that none which is stuck holds up the next one, and expires
-// soon after now, the time of the newest block.
+// Sign creates and signs a transaction. It uses an expiring nonce, so a stuck transaction cannot block the next one.
+// The transaction expires shortly after now, which is the time of the latest block.
 func (p *Payer) Sign(chainID, now, gas uint64, calls ...tx76.Call) (tx *tx76.Transaction, err error) {
 	tx = &tx76.Transaction{
 		ChainID: chainID, Gas: gas, Calls: calls, FeeToken: new(p.FeeToken),

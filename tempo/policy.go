@@ -12,15 +12,15 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// RevertError is what a reverted call left.
+// RevertError describes a reverted call.
 type RevertError struct {
-	// Data is the ABI-encoded error, empty if the node gave none.
+	// Data is the ABI-encoded error, or empty if the node returned none.
 	Data []byte
-	// Message is the node's own text.
+	// Message is the node's error message.
 	Message string
 }
 
-// Error names the token's error if it is one of those that transfers end in.
+// Error describes the errors that a token transfer can revert with, and shows any other by selector or message.
 func (e *RevertError) Error() string {
 	if len(e.Data) >= 4 {
 		switch Selector(e.Data[:4]) {
@@ -38,46 +38,46 @@ func (e *RevertError) Error() string {
 	return fmt.Sprintf("the token reverted with message %q", e.Message)
 }
 
-// CanTransfer tells whether from can pay to in token, at block. It calls transferWithMemo(to, 0,
-// memo) from that account without sending anything, which the token reverts if its issuer forbids
-// the transfer, and asks the policy registry whether the payee's receive policy takes it: a call
-// that this refuses succeeds, and the payee has nothing. It returns nil, or [ErrPolicy] with the
-// [RevertError] or [tx76.ErrReceivePolicy], or an error that says nothing about the transfer.
+// CanTransfer checks whether from can pay to in token at block. It returns nil if so, and an error that wraps
+// [ErrPolicy] if the transfer is forbidden. Any other error means that the check failed.
 //
-// In a vault it asks for the token's [Backing], whether the issuer lets the payer pay, and whether
-// the payee is a vault.
+// Without a vault, it simulates transferWithMemo(to, 0, memo), which reverts with a [RevertError] if the issuer forbids
+// the transfer. It also checks the payee's receive policy ([tx76.ErrReceivePolicy]), because a transfer that the payee
+// refuses succeeds without crediting the payee.
+//
+// In a vault, it checks the token's [Backing], that the issuer allows the payer to send, and that the payee is not a
+// vault.
 func (c *Chain) CanTransfer(ctx context.Context, block Header, token, from, to common.Address, memo common.Hash) error {
 	return c.source.canTransfer(ctx, block, token, from, to, memo)
 }
 
-// payeeRefusal is what a payee's receive policy refuses, for people.
+// payeeRefusal is the error for a transfer that the payee's receive policy refuses.
 type payeeRefusal string
 
-// Error returns the text.
+// Error implements error.
 func (r payeeRefusal) Error() string { return string(r) }
 
-// Is tells that it is the payee who refuses, and that the transfer cannot be made.
+// Is matches [tx76.ErrReceivePolicy] and [ErrPolicy].
 func (payeeRefusal) Is(target error) bool {
 	return target == tx76.ErrReceivePolicy || target == ErrPolicy
 }
 
-// validateQuery asks whether a payee's receive policy takes a transfer.
+// validateQuery checks a transfer against the payee's receive policy.
 func validateQuery(block Header, token, from, to common.Address, into *hexutil.Bytes) query {
 	return callQuery(block, PolicyRegistry, EncodeValidateReceivePolicy(token, from, to), into)
 }
 
-// receivePolicies knows whether the chain has receive policies, which came with hardfork T6.
+// receivePolicySupport caches whether the chain has receive policies, which hardfork T6 introduced.
 type receivePolicySupport struct {
-	lock          chan struct{} // held by who uses what follows
+	lock          chan struct{} // guards the fields below
 	supported     bool
-	unsupportedAt uint64 // time of a block that had none
+	unsupportedAt uint64 // time of the last block that was found to lack them
 }
 
-// recheck is after how many seconds of chain time a chain without receive policies is asked
-// again whether it has them by now.
+// receivePolicyRecheck is the chain time in seconds after which a chain without receive policies is checked again.
 const receivePolicyRecheck = 60
 
-// known tells whether the chain has receive policies at a block.
+// check reports whether the chain has receive policies at a block.
 func (r *receivePolicySupport) check(ctx context.Context, c *Chain, block Header) (bool, error) {
 	select {
 	case r.lock <- struct{}{}:
@@ -91,7 +91,7 @@ func (r *receivePolicySupport) check(ctx context.Context, c *Chain, block Header
 	var result hexutil.Bytes
 	err := c.call(ctx, validateQuery(block, common.Address{}, common.Address{}, common.Address{}, &result))
 	if _, ok := revertOf(err); ok {
-		err, result = nil, nil // there is no such function
+		err, result = nil, nil // the function does not exist
 	}
 	if err != nil {
 		return false, fmt.Errorf("checking whether the chain supports receive policies: %w", err)
@@ -102,18 +102,17 @@ func (r *receivePolicySupport) check(ctx context.Context, c *Chain, block Header
 	return r.supported, nil
 }
 
-// policyUpdates are what logs say about who may pay whom.
+// policyUpdates summarizes the logs that change which transfers are allowed.
 type policyUpdates struct {
-	global    bool             // nobody can say whom it concerns
-	addresses []common.Address // accounts and tokens whose transfers it concerns
+	global    bool             // any transfer may be affected
+	addresses []common.Address // the accounts and tokens whose transfers are affected
 }
 
-// maxPolicyUpdates bounds the accounts and tokens of a block. Beyond it all transfers count.
+// maxPolicyUpdates bounds the addresses recorded for one block. Beyond it, all transfers count as affected.
 const maxPolicyUpdates = 1024
 
-// note takes over a log of the policy registry, or one by which a token changed its policy, was
-// stopped or goes on, or that of a new vault. What hardforks to come may have the registry log can
-// concern anybody.
+// add records a log of the policy registry, a token's policy change or pause, or the creation of a vault. An unknown
+// event, such as one from a future hardfork, may affect any transfer.
 func (p *policyUpdates) add(log *types.Log) {
 	kind := common.Hash{}
 	if log.Address == PolicyRegistry && len(log.Topics) > 0 {
@@ -135,7 +134,7 @@ func (p *policyUpdates) add(log *types.Log) {
 	}
 }
 
-// revertOf returns the revert that a failed eth_call ended in.
+// revertOf returns the revert in the error of an eth_call, if it was one.
 func revertOf(err error) (*RevertError, bool) {
 	answer, ok := errors.AsType[*nodeError](err)
 	if !ok || answer.code != codeRevert {
@@ -143,7 +142,7 @@ func revertOf(err error) (*RevertError, bool) {
 	}
 	revert := &RevertError{Message: answer.message}
 	if text, ok := answer.data.(string); ok {
-		// Data that is no hex is no data; the message still stands.
+		// Invalid hex counts as no data. The message is still useful.
 		revert.Data, _ = hexutil.Decode(text)
 	}
 	return revert, true

@@ -10,16 +10,14 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// look reads what is new on the chain, up to span blocks, and returns it as an
-// update, nil if there is nothing. Either all of it is taken over into the
-// window or, with an error, nothing. announced is the head that the node just announced, if
-// that is the reason to look.
+// poll reads up to span new blocks and returns them as an update, or nil if nothing changed. After an error the window
+// is unchanged. notified is the head from the subscription, if one triggered the poll.
 func (f *Follower) poll(ctx context.Context, notified rpcHeader) (*Update, error) {
 	latest, final, err := f.tips(ctx, notified)
 	if err != nil {
 		return nil, err
 	}
-	// Whatever is read from here on existed when the tips were answered.
+	// Every block that is read below already existed at this time.
 	now := f.chain.opts.Now()
 	f.recordHead(latest.Header, now)
 	if f.window == nil {
@@ -54,8 +52,7 @@ func (f *Follower) poll(ctx context.Context, notified rpcHeader) (*Update, error
 	return update, nil
 }
 
-// tips returns the latest block, which is the announced one if there is one, and the one that
-// counts as final.
+// tips returns the latest block and the final block. If notified is complete, it is used as the latest block.
 func (f *Follower) tips(ctx context.Context, notified rpcHeader) (latest, final rpcHeader, err error) {
 	var tags []Tag
 	if !notified.complete {
@@ -73,14 +70,14 @@ func (f *Follower) tips(ctx context.Context, notified rpcHeader) (latest, final 
 		headers = append([]rpcHeader{notified}, headers...)
 	}
 	latest, final = headers[0], headers[len(headers)-1]
-	// The two are read one after the other and a block may come between them.
+	// The two tags are read in sequence, so a new block may arrive in between.
 	if final.Number > latest.Number {
 		latest = final
 	}
 	return latest, final, nil
 }
 
-// begin returns the window that the first look starts from.
+// initialWindow verifies the anchor and returns the window from which the first poll starts.
 func (f *Follower) initialWindow(ctx context.Context, final Header, now time.Time) (*window, error) {
 	if anchor := f.cfg.Anchor; anchor != (Header{}) {
 		if final.Number < anchor.Number {
@@ -104,8 +101,7 @@ func (f *Follower) initialWindow(ctx context.Context, final Header, now time.Tim
 	return newWindow(block{Header: base, seen: now}), nil
 }
 
-// checkFinal tells whether a header that the node shows contradicts a block
-// that was final.
+// checkFinal returns an error if a header from the node contradicts a final block.
 func (f *Follower) checkFinal(h Header) error {
 	if known, ok := f.window.hash(h.Number); ok && h.Number <= f.window.finalized().Number && known != h.Hash {
 		return errFinalityViolation(h.Number, known, h.Hash)
@@ -113,19 +109,17 @@ func (f *Follower) checkFinal(h Header) error {
 	return nil
 }
 
-// violation reports that a final block has another hash.
 func errFinalityViolation(number uint64, was, is common.Hash) error {
 	return fmt.Errorf("the hash of block %d changed from %s to %s: %w", number, was, is, ErrFinalityViolated)
 }
 
-// moved reports that the chain changed while it was read.
+// errReplaced reports a reorganisation during a read.
 func errReplaced(number uint64) error {
 	return fmt.Errorf("block %d was replaced while it was read: %w", number, ErrUnavailable)
 }
 
-// forkPoint returns the number of the newest block of the window that is in
-// the chain of latest. A node that merely lags gives no reason to go back: the
-// fork point is then the head.
+// forkPoint returns the number of the newest block in the window that is on the chain of latest. If the node is merely
+// behind, the fork point is the window's head.
 func (f *Follower) forkPoint(ctx context.Context, latest Header) (uint64, error) {
 	head, final := f.window.head(), f.window.finalized()
 	if latest.Hash == head.Hash || latest.Parent == head.Hash || latest.Number < final.Number {
@@ -150,12 +144,12 @@ func (f *Follower) forkPoint(ctx context.Context, latest Header) (uint64, error)
 	if err != nil || ok {
 		return head.Number, err
 	}
-	// Blocks are shared up to the fork point and none above it. The final one
-	// is shared, or same says that finality was violated.
+	// Binary search: the blocks match up to the fork point and differ above it. The final block must match, or same
+	// reports a finality violation.
 	if _, err := same(final.Number); err != nil {
 		return 0, err
 	}
-	low, high := final.Number, top // shared, not shared
+	low, high := final.Number, top // low matches, high differs
 	for high-low > 1 {
 		middle := low + (high-low)/2
 		ok, err := same(middle)
@@ -171,8 +165,8 @@ func (f *Follower) forkPoint(ctx context.Context, latest Header) (uint64, error)
 	return low, nil
 }
 
-// take puts the added blocks into the window in place of those above the fork
-// point, moves finality on, and returns what changed, nil if nothing did.
+// advance replaces the blocks above the fork point by the added ones and advances finality. It returns the changes, or
+// nil if there are none.
 func (f *Follower) advance(fork uint64, added []block, latest, final uint64) *Update {
 	cut := f.window.replace(fork, added)
 	head := f.window.head()
@@ -213,7 +207,6 @@ func (f *Follower) advance(fork uint64, added []block, latest, final uint64) *Up
 	return update
 }
 
-// outcomesIn returns the outcomes of the blocks, in order.
 func outcomesIn(blocks []block) []tx76.Outcome {
 	var all []tx76.Outcome
 	for _, b := range blocks {
@@ -222,8 +215,8 @@ func outcomesIn(blocks []block) []tx76.Outcome {
 	return all
 }
 
-// finalOutcomes is outcomesIn for blocks of which the window forgets everything but the
-// header.
+// finalOutcomes is like outcomesIn, but avoids the copy for a single block. That is safe because the window drops the
+// outcomes of final blocks.
 func finalOutcomes(blocks []block) []tx76.Outcome {
 	if len(blocks) == 1 {
 		return blocks[0].outcomes
@@ -231,7 +224,7 @@ func finalOutcomes(blocks []block) []tx76.Outcome {
 	return outcomesIn(blocks)
 }
 
-// changesIn returns which accounts such blocks touched and how balances changed in them.
+// changesIn returns the touched accounts and the balance changes of blocks that have become final.
 func changesIn(blocks []block) ([]common.Address, []tx76.BalanceChange) {
 	var all accountChanges
 	for _, b := range blocks {

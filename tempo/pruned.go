@@ -14,21 +14,22 @@ import (
 )
 
 const (
-	// probedBlocks is in how many blocks a transaction is looked for whose receipt the node should have.
+	// probedBlocks is the number of blocks that are searched for a transaction whose receipt shows whether the node has
+	// pruned them.
 	probedBlocks = 4
-	// searchedBlocks is the same where a wrong guess would hide payments.
+	// searchedBlocks replaces probedBlocks where a wrong guess would hide payments.
 	searchedBlocks = 256
-	// lostFor is how long nobody asks again for an outcome that the node has lost, unless another node is
-	// in use: payers try again each second.
+	// prunedRetryDelay is how long a pruned outcome is not requested again from the same node. Without it, every retry
+	// of a payer, once a second, would start a new search.
 	prunedRetryDelay = 10 * time.Minute
-	// maxLost bounds the outcomes that are remembered to be lost.
+	// maxPrunedOutcomes bounds the cache of pruned outcomes.
 	maxPrunedOutcomes = 4_096
 )
 
-// firstTransaction is the hash of a block's first transaction, zero if there is none.
+// firstTransaction is the hash of a block's first transaction, or zero if it has none.
 type firstTransaction common.Hash
 
-// read implements [textReader] for a block as eth_getBlockByNumber answers it.
+// read implements [resultReader] for eth_getBlockByNumber.
 func (f *firstTransaction) read(c *wire.Cursor) {
 	*f = firstTransaction{}
 	if c.Null() {
@@ -51,14 +52,14 @@ func (f *firstTransaction) read(c *wire.Cursor) {
 	}
 }
 
-// KeepsReceipts tells whether the node has the receipts of the blocks from a number on. A node that has
-// pruned them keeps the headers, and answers as if nothing had been logged. Where no transaction is near, it
-// is taken to have them.
+// KeepsReceipts reports whether the node has the receipts of the blocks from number on. A node that has pruned them
+// keeps the headers and returns empty logs. If the next few blocks have no transaction, KeepsReceipts assumes that the
+// node has the receipts.
 func (c *Chain) KeepsReceipts(ctx context.Context, number uint64) (bool, error) {
 	return c.KeepsLogs(ctx, number, number+probedBlocks-1)
 }
 
-// KeepsLogs is [Chain.KeepsReceipts] for the blocks first..last. It looks further for a transaction.
+// KeepsLogs is like [Chain.KeepsReceipts] for the blocks first..last, and searches more blocks for a transaction.
 func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error) {
 	last = min(last, first+searchedBlocks-1)
 	for count := uint64(probedBlocks); first <= last; first, count = first+count, 2*count {
@@ -72,14 +73,14 @@ func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
 		var r receipt
 		err = c.call(ctx, receiptQuery(tx, &r))
 		if _, answered := errors.AsType[*nodeError](err); answered && errors.Is(err, ErrUnavailable) {
-			return false, nil // other nodes say so
+			return false, nil // some nodes return an error instead of null
 		}
 		return r.found, err
 	}
 	return true, nil
 }
 
-// firstTransactionIn returns the first transaction in some blocks from a number on, zero if there is none.
+// firstTransactionIn returns the first transaction in count blocks from number on, or zero if there is none.
 func (c *Chain) firstTransactionIn(ctx context.Context, number, count uint64) (common.Hash, error) {
 	blocks := make([]firstTransaction, count)
 	queries := make([]query, count)
@@ -90,26 +91,25 @@ func (c *Chain) firstTransactionIn(ctx context.Context, number, count uint64) (c
 	return common.Hash(cmp.Or(blocks...)), err
 }
 
-// lost is an outcome that a node has no receipt of.
+// prunedOutcome records that a node has pruned the receipt of an outcome.
 type prunedOutcome struct {
 	node  *node
 	until time.Time
 }
 
-// isLost tells whether the node in use is known not to have an outcome.
+// isPruned reports whether the active node is known to have pruned the outcome of a slot.
 func (c *Chain) isPruned(slot tx76.Slot) bool {
 	known, ok := c.pruned.Get(slot)
 	return ok && known.node == c.failover.active() && c.opts.Now().Before(known.until)
 }
 
-// lose notes that the node in use has no receipt of what used a slot.
 func (c *Chain) markPruned(slot tx76.Slot) {
 	n := c.failover.active()
 	c.pruned.Add(slot, prunedOutcome{n, c.opts.Now().Add(prunedRetryDelay)})
 	c.opts.Logger.Warnw("cannot find an account's last transaction: the node has pruned its receipt", "account", slot.Owner, "node", n.host)
 }
 
-// Lost is how many outcomes were asked for lately that the node in use no longer has.
+// Lost returns the number of recently requested outcomes that the active node has pruned.
 func (c *Chain) Lost() (count int) {
 	for _, slot := range c.pruned.Keys() {
 		if c.isPruned(slot) {

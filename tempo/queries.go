@@ -7,8 +7,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// pin is a block parameter that names a block by hash (EIP-1898), and only as
-// long as it is canonical.
+// blockRef is a block parameter that selects a block by hash and requires it to be canonical (EIP-1898).
 type blockRef struct {
 	BlockHash        common.Hash `json:"blockHash"`
 	RequireCanonical bool        `json:"requireCanonical"`
@@ -21,7 +20,6 @@ type callMsg struct {
 	Data hexutil.Bytes   `json:"input"`
 }
 
-// pinnedTo returns the block parameter that selects block.
 func pinnedTo(block Header) blockRef {
 	return blockRef{BlockHash: block.Hash, RequireCanonical: true}
 }
@@ -45,12 +43,10 @@ func codeQuery(account common.Address, ref any, into *hexutil.Bytes) query {
 	return query{"eth_getCode", []any{account, ref}, into}
 }
 
-// balanceQuery asks what owner holds of token at block.
 func balanceQuery(block Header, token, owner common.Address, into *hexutil.Bytes) query {
 	return callQuery(block, token, EncodeBalanceOf(owner), into)
 }
 
-// nonceQuery asks for the next position of a lane at block.
 func nonceQuery(block Header, lane tx76.Lane, into *hexutil.Bytes) query {
 	return callQuery(block, NoncePrecompile, EncodeGetNonce(lane.Owner, &lane.NonceKey), into)
 }

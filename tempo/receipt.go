@@ -10,19 +10,19 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// receipt is what Allegro needs of a transaction's receipt.
+// receipt holds the fields of a transaction receipt that Allegro needs.
 type receipt struct {
-	found     bool // the node has one
-	complete  bool // with a status and the hashes
+	found     bool // the node has the receipt
+	complete  bool // the status, the logs and both hashes were present
 	tx        common.Hash
 	block     common.Hash
-	number    uint64 // of the block
+	number    uint64 // block number
 	success   bool
-	gas       uint64 // that was used
+	gas       uint64 // gas used
 	transfers txTransfers
 }
 
-// read implements [textReader] for the answer of eth_getTransactionReceipt.
+// read implements [resultReader] for eth_getTransactionReceipt.
 func (r *receipt) read(c *wire.Cursor) {
 	*r = receipt{}
 	if c.Null() {
@@ -61,7 +61,7 @@ func (r *receipt) read(c *wire.Cursor) {
 	r.complete = has == 15
 }
 
-// check tells whether r is the receipt of the transaction that o is of.
+// check returns an error unless r is the complete receipt of the transaction and block of o.
 func (r *receipt) check(o *tx76.Outcome) error {
 	switch {
 	case !r.found:
@@ -74,7 +74,7 @@ func (r *receipt) check(o *tx76.Outcome) error {
 	return nil
 }
 
-// readReceipts completes outcomes of which only the use of the nonce is known.
+// readReceipts adds status and transfers to outcomes that were parsed from a nonce log.
 func (c *Chain) readReceipts(ctx context.Context, outcomes []*tx76.Outcome) error {
 	receipts := make([]receipt, len(outcomes))
 	queries := make([]query, len(outcomes))
@@ -96,7 +96,7 @@ func (c *Chain) readReceipts(ctx context.Context, outcomes []*tx76.Outcome) erro
 	return nil
 }
 
-// TxResult is what the receipt of a transaction says. It is the zero value if no block has the transaction.
+// TxResult summarizes the receipt of a transaction. It is the zero value if no block includes the transaction.
 type TxResult struct {
 	Found       bool
 	Success     bool

@@ -13,19 +13,20 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Received is a transfer of a TIP-20 token that has reached a payee.
+// Received is a TIP-20 transfer that was credited to a payee.
 type Received struct {
 	Token, From, To common.Address
 	Amount          uint256.Int
-	Memo            common.Hash // zeros: none
+	Memo            common.Hash // zero if the transfer has no memo
 
 	TxHash common.Hash
-	// LogIndex is the place in the block of its TransferWithMemo log, or of its Transfer log if it has no other.
+	// LogIndex is the index in the block of the transfer's TransferWithMemo log or, without a memo, of its Transfer
+	// log.
 	LogIndex uint64
 	Block    Header
 
-	// Sender, NonceKey and Nonce tell a payment of a lane from an ordinary transfer. They are zero unless
-	// From has sent the transaction itself, with a 2D nonce.
+	// Sender, NonceKey and Nonce distinguish a lane's payment from an ordinary transfer. They are zero unless From sent
+	// the transaction itself, with a 2D nonce.
 	Sender   common.Address
 	NonceKey uint256.Int
 	Nonce    uint64
@@ -33,29 +34,29 @@ type Received struct {
 
 // ReceivedFilter selects transfers.
 type ReceivedFilter struct {
-	Payees      []common.Address // none: nothing is selected
-	Tokens      []common.Address // none: all TIP-20 tokens
-	Memos       []common.Hash    // none: with any memo, or without
-	First, Last uint64           // blocks, both included
+	Payees      []common.Address // empty selects nothing
+	Tokens      []common.Address // empty selects all TIP-20 tokens
+	Memos       []common.Hash    // empty selects transfers with any memo or none
+	First, Last uint64           // block numbers, inclusive
 }
 
-// maxPayeeFilters bounds the queries for one range of blocks. With more payees all transfers are read.
+// maxPayeeFilters bounds the filters for one block range. If the payees need more, all transfers are read.
 const maxPayeeFilters = 4
 
-// stablecoinExchange is the contract at which accounts swap their own tokens.
+// stablecoinExchange is the contract at which accounts swap tokens.
 var stablecoinExchange = common.HexToAddress("0xdec0000000000000000000000000000000000000")
 
-// Received returns what others have paid to some accounts, in the order of the chain. It leaves out transfers
-// of nothing, those to oneself, mints, and what the vault or the chain's own contracts pay out.
+// Received returns the transfers that other accounts made to the selected payees, in chain order. It omits zero
+// transfers, self-transfers, mints, and payouts of the vault or of the chain's built-in contracts.
 //
-// The caller bounds the range. A node that lacks its last block is [ErrUnavailable], but one that has pruned
-// receipts answers as if nothing was paid: see [Chain.KeepsLogs]. The queries grow with the blocks that have
-// such transfers, and not with the transfers.
+// The caller must limit the range. If the node lacks the last block, the error is [ErrUnavailable]. A node that has
+// pruned receipts returns no transfers and no error: see [Chain.KeepsLogs]. The number of calls grows with the number
+// of blocks that have such transfers, not with the number of transfers.
 func (c *Chain) Received(ctx context.Context, f ReceivedFilter) ([]Received, error) {
 	if len(f.Payees) == 0 || f.First > f.Last {
 		return nil, nil
 	}
-	if _, err := c.HeaderByNumber(ctx, f.Last); err != nil { // a node that lags would answer for fewer blocks
+	if _, err := c.HeaderByNumber(ctx, f.Last); err != nil { // a lagging node would silently cover fewer blocks
 		return nil, err
 	}
 	var found []Received
@@ -85,7 +86,7 @@ func compareReceived(a, b Received) int {
 	return cmp.Or(cmp.Compare(a.Block.Number, b.Block.Number), cmp.Compare(a.LogIndex, b.LogIndex))
 }
 
-// logFilters match the logs of the selected transfers, each once, and perhaps those of others.
+// logFilters returns filters that match each log of the selected transfers once. They may match other logs too.
 func (f *ReceivedFilter) logFilters() (filters []logFilter) {
 	to := func(payees []common.Hash) logFilter {
 		if len(f.Memos) > 0 && len(f.Memos) <= maxFilterAccounts {
@@ -106,7 +107,7 @@ func (f *ReceivedFilter) logFilters() (filters []logFilter) {
 	return filters
 }
 
-// transfersOf reads logs. A TransferWithMemo log and the equal Transfer log before it are one transfer.
+// transfersOf parses transfer logs. A TransferWithMemo log and the equal Transfer log before it count as one transfer.
 func transfersOf(logs []types.Log) (found []Received) {
 	for i := range logs {
 		log := &logs[i]
@@ -131,14 +132,14 @@ func transfersOf(logs []types.Log) (found []Received) {
 	return found
 }
 
-// pays reports whether a transfer is money from somebody else. Any contract can emit logs of that form, and a
-// token pays rewards from its own address.
+// isIncomingPayment reports whether a transfer is real money from another account. Any contract can emit transfer logs,
+// and a token pays rewards from its own address.
 func (c *Chain) isIncomingPayment(r *Received) bool {
 	excluded := []common.Address{{}, r.To, c.opts.Vault, FeeManager, ReceivePolicyGuard, stablecoinExchange}
 	return IsTIP20(r.Token) && !r.Amount.IsZero() && !IsTIP20(r.From) && !slices.Contains(excluded, r.From)
 }
 
-// describeReceived completes the headers of transfers, and adds the nonces that their payers have used.
+// completeReceived adds the full block headers and the payers' nonces to transfers.
 func (c *Chain) completeReceived(ctx context.Context, found []Received) error {
 	var hashes []common.Hash
 	payers := make(map[common.Hash][]common.Hash) // by block

@@ -11,18 +11,18 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// ReceivePolicyGuard holds the money of transfers that the receive policy of their payee has
-// blocked (TIP-1028, since hardfork T6), until somebody claims it.
+// ReceivePolicyGuard is the contract that holds the money of transfers that the payee's receive policy has blocked,
+// until it is claimed (TIP-1028, since hardfork T6).
 var ReceivePolicyGuard = common.HexToAddress("0xb10c000000000000000000000000000000000000")
 
-// Functions of the policy registry and of the guard.
+// Function selectors of the policy registry and the guard.
 var (
 	SelectorValidateReceivePolicy = selectorOf("validateReceivePolicy(address,address,address)")
 	SelectorSetReceivePolicy      = selectorOf("setReceivePolicy(uint64,uint64,address)")
 	SelectorClaim                 = selectorOf("claim(address,bytes)")
 )
 
-// First topics of what the registry and the guard log.
+// Event topics of the policy registry and the guard.
 var (
 	// TopicReceivePolicyUpdated: ReceivePolicyUpdated(address indexed account, uint64 senderPolicyId,
 	// uint64 tokenFilterId, address recoveryAuthority).
@@ -31,13 +31,14 @@ var (
 	// updater, address indexed account, bool).
 	TopicWhitelistUpdated = crypto.Keccak256Hash([]byte("WhitelistUpdated(uint64,address,address,bool)"))
 	TopicBlacklistUpdated = crypto.Keccak256Hash([]byte("BlacklistUpdated(uint64,address,address,bool)"))
-	// These change nothing about who may pay whom: a policy is referred to only once it is there.
+	// These events do not change which transfers are allowed, because a policy can be referenced only after its
+	// creation.
 	TopicPolicyCreated         = crypto.Keccak256Hash([]byte("PolicyCreated(uint64,address,uint8)"))
 	TopicPolicyAdminUpdated    = crypto.Keccak256Hash([]byte("PolicyAdminUpdated(uint64,address,address)"))
 	TopicCompoundPolicyCreated = crypto.Keccak256Hash([]byte("CompoundPolicyCreated(uint64,address,uint64,uint64,uint64)"))
-	// TopicTransferBlocked: TransferBlocked(address indexed token, address indexed receiver, uint64
-	// indexed blockedNonce, uint256 amount, uint8 receiptVersion, bytes receipt). It takes the place
-	// of TransferWithMemo, beside a Transfer to the guard.
+	// TopicTransferBlocked: TransferBlocked(address indexed token, address indexed receiver, uint64 indexed
+	// blockedNonce, uint256 amount, uint8 receiptVersion, bytes receipt). It replaces TransferWithMemo, and accompanies
+	// a Transfer to the guard.
 	TopicTransferBlocked = crypto.Keccak256Hash([]byte("TransferBlocked(address,address,uint64,uint256,uint8,bytes)"))
 )
 
@@ -47,27 +48,26 @@ func EncodeValidateReceivePolicy(token, from, to common.Address) []byte {
 	return encodeCall(SelectorValidateReceivePolicy, addressWord(token), addressWord(from), addressWord(to))
 }
 
-// EncodeSetReceivePolicy returns the calldata of the registry's setReceivePolicy: whom an account
-// takes transfers from, which tokens it takes, both by the id of a policy, 0 for none and 1 for
-// all, and who may claim what it refuses, zero for the payer.
+// EncodeSetReceivePolicy returns the calldata of the registry's setReceivePolicy. payers and tokens are the ids of the
+// policies that list the accepted payers and tokens; 0 rejects all and 1 accepts all. recovery is the account that may
+// claim refused transfers, or zero for the payer.
 func EncodeSetReceivePolicy(payers, tokens uint64, recovery common.Address) []byte {
 	return encodeCall(SelectorSetReceivePolicy, word(payers), word(tokens), addressWord(recovery))
 }
 
-// EncodeClaim returns the calldata of the guard's claim: it pays what a receipt stands for to an
-// account.
+// EncodeClaim returns the calldata of the guard's claim, which pays the amount of a receipt to an account.
 func EncodeClaim(to common.Address, receipt []byte) []byte {
 	input := encodeCall(SelectorClaim, addressWord(to), word(2*32), word(uint64(len(receipt))))
 	return append(input, common.RightPadBytes(receipt, (len(receipt)+31)/32*32)...)
 }
 
-// Refusal says why a payee's receive policy refuses a transfer.
+// Refusal is the reason why a payee's receive policy refuses a transfer.
 type Refusal uint8
 
-// What validateReceivePolicy answers.
+// Results of validateReceivePolicy.
 const (
 	RefusesNothing Refusal = iota
-	RefusesToken           // by the payee's filter of tokens
+	RefusesToken           // the payee's token filter refuses it
 	RefusesPayer
 )
 
@@ -90,28 +90,27 @@ func DecodeValidateReceivePolicy(result []byte) (Refusal, error) {
 	return Refusal(reason), nil
 }
 
-// Receipt is what the guard notes of a blocked transfer and wants to see from who claims the
-// money.
+// Receipt is the guard's record of a blocked transfer. A claim must present it.
 type Receipt struct {
 	Token common.Address
-	// Recovery may claim the money; zero stands for the payer.
+	// Recovery is the account that may claim the money, or zero for the payer.
 	Recovery common.Address
 	From, To common.Address
-	Time     uint64 // of the block
-	Number   uint64 // of the receipt, from 1
+	Time     uint64 // block time
+	Number   uint64 // sequence number of the receipt, from 1
 	Refusal  Refusal
 	Memo     common.Hash
 }
 
-// A receipt is ten words, of which the first says that it is one of these and the ninth that it
-// is of a transfer, not of new tokens. The log has four words before it.
+// A receipt has ten words. The first is its version, and the ninth distinguishes a transfer from a mint. In the log's
+// data, four words precede the receipt.
 const (
 	receiptVersion = 1
 	receiptSize    = 10 * 32
 	blockedSize    = 4*32 + receiptSize
 )
 
-// Encode returns the receipt as the guard logs it and takes it.
+// Encode returns the receipt in the form that the guard logs and accepts.
 func (r *Receipt) Encode() []byte {
 	return encodeCall(Selector{}, word(receiptVersion), addressWord(r.Token), addressWord(r.Recovery), addressWord(r.From), addressWord(r.To),
 		word(r.Time), word(r.Number), word(uint64(r.Refusal)), word(0), r.Memo)[4:]
@@ -142,7 +141,7 @@ func DecodeReceipt(data []byte) (r Receipt, err error) {
 	return r, nil
 }
 
-// BlockedLog returns the log that ParseTransferBlocked reads a receipt of an amount from.
+// BlockedLog returns the TransferBlocked log for a receipt and an amount. It is the inverse of [ParseTransferBlocked].
 func BlockedLog(r *Receipt, amount *uint256.Int) *types.Log {
 	data := encodeCall(Selector{}, amount.Bytes32(), word(receiptVersion), word(3*32), word(receiptSize))[4:]
 	return &types.Log{
@@ -172,5 +171,5 @@ func ParseTransferBlocked(log *types.Log) (tx76.Blocked, bool) {
 	return b, true
 }
 
-// word returns a number as the ABI encodes it.
+// word returns the ABI encoding of x.
 func word(x uint64) common.Hash { return uint256.NewInt(x).Bytes32() }

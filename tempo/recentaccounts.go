@@ -9,18 +9,18 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// maxKnown bounds the accounts that a [Follower] asks about in each block. Who pays after as many
-// others were read is read again, which costs two queries.
+// maxRecentAccounts bounds the accounts whose transfers a [Follower] requests for each block. An evicted account must
+// be read again when it next pays, which costs two calls.
 const maxRecentAccounts = 4_096
 
-// knownAccounts are those that were read lately. Safe for concurrent use.
+// recentAccounts is the set of recently read accounts. It is safe for concurrent use.
 type recentAccounts struct {
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	recent *lru.Cache[common.Address, struct{}]
-	set    *tx76.Accounts // nil: it has changed since
+	set    *tx76.Accounts // cached snapshot; nil after a change
 }
 
-// add puts in an account, in place of the one that was read the longest ago if there are too many.
+// add inserts an account, and evicts the least recently read one if the set is full.
 func (k *recentAccounts) add(account common.Address) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -30,7 +30,7 @@ func (k *recentAccounts) add(account common.Address) {
 	}
 }
 
-// now returns the accounts there are.
+// snapshot returns the current accounts as an immutable set.
 func (k *recentAccounts) snapshot() *tx76.Accounts {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -11,51 +11,47 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
 
-// maxBatch is the number of queries put into one exchange. Nodes cap a batch
-// at about a thousand queries and the answer at some 25 MB; a hundred receipts
-// of payments stay far below both. A node that takes fewer is asked for fewer.
+// maxBatch is the largest number of calls in one request. Nodes limit a batch to about 1,000 calls and its response to
+// about 25 MB; 100 payment receipts stay far below both. Batches shrink for a node with lower limits.
 const maxBatch = 100
 
-// JSON-RPC error codes that decide how a request goes on.
+// JSON-RPC error codes that the client distinguishes.
 const (
 	codeRevert        = 3      // eth_call: the execution reverted
-	codeInvalid       = -32600 // JSON-RPC 2.0: the request is none
+	codeInvalid       = -32600 // JSON-RPC 2.0: invalid request
 	codeUnknownMethod = -32601 // JSON-RPC 2.0
-	codeTimeout       = -32002 // the node gave up on the request
+	codeTimeout       = -32002 // the request timed out on the node
 	codeLimitExceeded = -32005 // EIP-1474: too many requests, or too large ones
 )
 
-// query is one JSON-RPC request and where its result goes: a [textReader], or a pointer
-// that package json can fill. A null result leaves a pointer behind it nil.
+// query is one JSON-RPC call. into receives its result, and is a [resultReader] or a pointer for json.Unmarshal. If
+// into points to a pointer, a null result leaves that nil.
 type query struct {
 	method string
 	args   []any
 	into   any
 }
 
-// textReader is a result that takes itself from the text of an answer. It keeps nothing
-// of the text.
+// resultReader is a result that decodes itself from JSON. It must not retain the input.
 type resultReader interface {
 	read(*wire.Cursor)
 }
 
-// answer is what came back for one query: the text of its result, or an error. Both are
-// missing where the node said nothing about the query.
+// response is the raw result or the error of one query.
 type response struct {
 	result json.RawMessage
 	err    error
 }
 
-// answerError is an error object that the node answered with. Its kind is
-// ErrUnavailable, ErrUnreachable if the node only has no time, or ErrBadAnswer if it
-// takes the request for none, unless the method gives it another meaning.
+// nodeError is a JSON-RPC error object from the node. It matches ErrUnreachable if the node is overloaded, ErrBadAnswer
+// if the node considers the request invalid, and ErrUnavailable otherwise. Some methods reclassify it.
 type nodeError struct {
 	code    int
 	message string
-	data    any // of the error object, nil if it has none
+	data    any // nil if the error object has no data
 }
 
-// kind returns the sentinel for the error.
+// kind returns the sentinel error that e matches.
 func (e *nodeError) kind() error {
 	switch e.code {
 	case codeTimeout, codeLimitExceeded:
@@ -66,27 +62,25 @@ func (e *nodeError) kind() error {
 	return ErrUnavailable
 }
 
-// Error tells what the node said.
+// Error implements error.
 func (e *nodeError) Error() string {
 	return fmt.Sprintf("%v: node says %q (code %d)", e.kind(), e.message, e.code)
 }
 
-// Is makes errors.Is find the kind, and errUnsupported by the code.
+// Is matches the error's kind, and errUnsupported for an unknown method.
 func (e *nodeError) Is(target error) bool {
 	return target == e.kind() || target == errUnsupported && e.code == codeUnknownMethod
 }
 
-// errNoAnswer means that the node answered, but not to this query.
 var errMissingResult = errors.New("the node's response has no result for this call")
 
-// call makes one request. Its error wraps a sentinel and names the method.
+// call runs one query. Its error wraps a sentinel and includes the method name.
 func (c *Chain) call(ctx context.Context, q query) error {
 	return c.batch(ctx, []query{q})
 }
 
-// batch makes all queries in as few exchanges as the node allows, each with
-// its own time limit, and returns the first error, by order of the queries. If
-// it is not nil, nothing may be assumed about any result.
+// batch runs queries in as few requests as the node allows, each with its own timeout. It returns the error of the
+// first query that failed, in which case all results are undefined.
 func (c *Chain) batch(ctx context.Context, queries []query) error {
 	for len(queries) > 0 {
 		sent, errs := c.exchange(ctx, queries)
@@ -98,8 +92,8 @@ func (c *Chain) batch(ctx context.Context, queries []query) error {
 	return nil
 }
 
-// each makes all queries like batch, and returns an error for each of them, nil where
-// its result is there. Once the node gives no answer, the rest is not asked.
+// batchEach is like batch, but returns one error for each query. Once the node is unreachable, the remaining queries
+// fail without being sent.
 func (c *Chain) batchEach(ctx context.Context, queries []query) []error {
 	all := make([]error, 0, len(queries))
 	for len(all) < len(queries) {
@@ -112,8 +106,8 @@ func (c *Chain) batchEach(ctx context.Context, queries []query) []error {
 	return all
 }
 
-// exchange makes as many of the queries as fit one request to the node in use, and
-// returns how many these are and an error for each of them.
+// exchange sends as many queries as fit in one request to the active node, and records the result for failover. It
+// returns the number of queries sent and one error for each.
 func (c *Chain) exchange(ctx context.Context, queries []query) (int, []error) {
 	n := c.failover.active()
 	began := c.opts.Now()
@@ -122,8 +116,7 @@ func (c *Chain) exchange(ctx context.Context, queries []query) (int, []error) {
 	return sent, errs
 }
 
-// exchangeWith is exchange with a certain node, once that is known to be of the right
-// chain.
+// exchangeWith calls sendBatch after checking that the node is on the right chain.
 func (c *Chain) exchangeWith(ctx context.Context, n *node, queries []query) (int, []error) {
 	if err := c.identify(ctx, n); err != nil {
 		return len(queries), slices.Repeat([]error{err}, len(queries))
@@ -131,7 +124,7 @@ func (c *Chain) exchangeWith(ctx context.Context, n *node, queries []query) (int
 	return c.sendBatch(ctx, n, queries)
 }
 
-// ask makes as many of the queries as a node takes in one request.
+// sendBatch sends as many queries as the node accepts in one request.
 func (c *Chain) sendBatch(ctx context.Context, n *node, queries []query) (int, []error) {
 	limited, cancel := context.WithTimeout(ctx, c.opts.RequestTimeout)
 	defer cancel()
@@ -168,16 +161,14 @@ func (c *Chain) sendBatch(ctx context.Context, n *node, queries []query) (int, [
 	}
 }
 
-// refused tells whether a node did not take a batch because it has too many queries. There
-// is no rule how nodes say so: some answer the first query, some none at all.
+// batchRejected reports whether the node rejected a batch for its size. Nodes signal this inconsistently: some respond
+// to the first call only, others to none.
 func batchRejected(responses []response) bool {
 	return slices.ContainsFunc(responses, func(a response) bool { return errors.Is(a.err, errMissingResult) })
 }
 
-// errText answers a result that is not what the method returns.
 var errResultFormat = errors.New("the result has an unexpected format")
 
-// decode fills into with a result.
 func decode(result json.RawMessage, into any) error {
 	switch into := into.(type) {
 	case *json.RawMessage:

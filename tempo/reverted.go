@@ -10,15 +10,15 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// wireTransaction is a 0x76 transaction as eth_getTransactionByHash answers it,
-// other fields ignored. go-ethereum's own type cannot hold one.
+// wireTransaction holds the needed fields of a 0x76 transaction from eth_getTransactionByHash. go-ethereum's
+// transaction type cannot represent one.
 type wireTransaction struct {
 	Hash  common.Hash    `json:"hash"`
-	Gas   hexutil.Uint64 `json:"gas"` // its limit
+	Gas   hexutil.Uint64 `json:"gas"` // the gas limit
 	Calls []wireCall     `json:"calls"`
 }
 
-// wireCall is a call of a wireTransaction; To is nil for a creation.
+// wireCall is one call of a wireTransaction. To is nil for a contract creation.
 type wireCall struct {
 	To    *common.Address `json:"to"`
 	Input hexutil.Bytes   `json:"input"`
@@ -39,9 +39,9 @@ func paymentMemo(calls []wireCall) (memo common.Hash, ok bool) {
 	return memo, err == nil
 }
 
-// explain fills in what reverted transactions tried to do, and what had taken their money. A
-// receipt does not say it, since a revert leaves no log of the transfer. It costs a search of the
-// logs of each sender.
+// describeReverts adds to each reverted outcome the payment that it attempted and the transaction that had drained the
+// sender's account. The receipt shows neither, because a revert discards the transfer's logs. It searches the logs of
+// each sender.
 func (c *Chain) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) error {
 	var reverted []*tx76.Outcome
 	for _, o := range outcomes {

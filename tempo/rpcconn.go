@@ -7,31 +7,28 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
-// errClosed is what a link answers after close.
 var errClosed = errors.New("the chain client is closed")
 
-// link is one connection to the node, dialled when it is first needed: a node
-// that is down when its peer starts is an outage like any other. Once dialled,
-// the rpc client renews a lost connection by itself. Safe for concurrent use.
+// rpcConn is a connection to a node that is dialled on first use, so a node that is down at startup is an ordinary
+// outage. After the first dial, go-ethereum's client reconnects automatically. It is safe for concurrent use.
 type rpcConn struct {
 	dial func(context.Context) (*rpc.Client, error)
 
-	// turn holds one token; its holder owns the fields below. A channel rather
-	// than a mutex, because dialling may take as long as the caller's context.
+	// lock holds one token, whose holder owns the fields below. Unlike a mutex, it lets a caller give up while another
+	// one dials.
 	lock   chan struct{}
 	client *rpc.Client
 	closed bool
 }
 
-// newLink returns a link that dials with dial, which is not needed where client
-// is set.
+// newRPCConn returns an unconnected rpcConn. dial may be nil if the caller sets client.
 func newRPCConn(dial func(context.Context) (*rpc.Client, error)) *rpcConn {
 	l := &rpcConn{dial: dial, lock: make(chan struct{}, 1)}
 	l.lock <- struct{}{}
 	return l
 }
 
-// get returns the client, dialling if there is none yet.
+// get returns the client, dialling first if necessary.
 func (l *rpcConn) get(ctx context.Context) (*rpc.Client, error) {
 	select {
 	case <-ctx.Done():
@@ -52,8 +49,7 @@ func (l *rpcConn) get(ctx context.Context) (*rpc.Client, error) {
 	return l.client, nil
 }
 
-// close ends the connection and every request on it. It waits for a dialling
-// in progress.
+// close closes the connection and cancels its requests. It waits for a dial in progress.
 func (l *rpcConn) close() {
 	<-l.lock
 	defer func() { l.lock <- struct{}{} }()

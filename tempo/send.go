@@ -12,21 +12,20 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// Nodes have no codes for why they refuse a transaction. The texts are those of
-// reth, which Tempo's node is made of, of anvil and of geth.
+// Nodes have no error codes for rejected transactions, so the client matches their messages. The texts are those of
+// reth, on which Tempo's node is based, of anvil and of geth.
 var (
-	// checkNonceTexts say that a transaction, or another one in its place, is
-	// already there.
+	// checkNonceTexts mean that the node already has the transaction, or another one with its nonce.
 	checkNonceTexts = []string{
 		"already imported",
 		"already known",
 		"known transaction",
 		"nonce too low",
-		"replacement", // "replacement transaction underpriced": beside one for the same nonce
+		"replacement", // "replacement transaction underpriced": another one has the same nonce
 		"replace existing",
 	}
-	// outbidTexts say that a transaction offers too little and was not taken. One
-	// that others push out of a full pool at once is answered as if that were full.
+	// outbidTexts mean that the transaction was rejected for its price. A transaction that is immediately evicted from
+	// a full pool gets the "pool is full" message.
 	outbidTexts = []string{
 		"underpriced",
 		"pool is full",
@@ -35,20 +34,19 @@ var (
 	}
 )
 
-// Send submits a signed transaction of type 0x76 to the node's pool and
-// returns its hash, which is that of raw, also beside an error.
+// Send submits a signed 0x76 transaction to the node's pool. It returns the hash of raw, even with an error.
 //
-// A nil error is no promise: nodes drop transactions without a word. Besides
-// [ErrUnreachable] and [ErrBadAnswer], after which the transaction may be in
-// the pool, the errors are [ErrCheckNonce], [ErrOutbid] and [ErrRefused].
+// A nil error does not guarantee inclusion, because nodes drop transactions silently. After [ErrUnreachable] and
+// [ErrBadAnswer] the transaction may be in the pool. The other errors are [ErrCheckNonce], [ErrOutbid] and
+// [ErrRefused].
 func (c *Chain) Send(ctx context.Context, raw []byte) (common.Hash, error) {
 	hashes, errs := c.SendAll(ctx, [][]byte{raw})
 	return hashes[0], errs[0]
 }
 
-// SendAll is [Chain.Send] for many transactions, which reach the node in their order and in
-// as few requests as it allows. It returns a hash and an error for each of them. Once the
-// node gives no answer, the rest is not sent.
+// SendAll is like [Chain.Send] for many transactions, which it sends in order and in as few requests as the node
+// allows. It returns a hash and an error for each. Once the node is unreachable, the remaining transactions are not
+// sent.
 func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []error) {
 	hashes, got := make([]common.Hash, len(raws)), make([]common.Hash, len(raws))
 	queries := make([]query, len(raws))
@@ -67,7 +65,7 @@ func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []er
 	return hashes, errs
 }
 
-// refusal returns the sentinel for what a node answers to a transaction.
+// classifyRejection returns the sentinel error for a node's rejection of a transaction.
 func classifyRejection(answer *nodeError) error {
 	text := strings.ToLower(answer.message)
 	says := func(known string) bool { return strings.Contains(text, known) }

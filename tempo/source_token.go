@@ -20,8 +20,7 @@ import (
 // nonce precompile.
 type tokenSource struct{ chain *Chain }
 
-// errProtocolNonce answers a nonce key that the nonce precompile does not
-// know.
+// errProtocolNonce rejects nonce key 0, which the nonce precompile does not track.
 var errProtocolNonce = errors.New("nonce key 0 is the account's protocol nonce: use the lane's nonce key")
 
 func (s tokenSource) accounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
@@ -178,7 +177,7 @@ func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []b
 	return s.chain.describeReverts(ctx, unread)
 }
 
-// readEffects takes over the transfers that senders of the block's outcomes have logged.
+// applyTransferLogs adds the senders' transfers in an eth_getLogs result to the block's outcomes.
 func (b *block) applyTransferLogs(text json.RawMessage) error {
 	logs := newLogCursor(text)
 	var transfers txTransfers
@@ -195,12 +194,12 @@ func (b *block) applyTransferLogs(text json.RawMessage) error {
 			at++
 		}
 		if at == len(b.outcomes) || b.outcomes[at].TxIndex != uint64(tx) || b.outcomes[at].Partial {
-			continue // it used no nonce that is followed, or one that matters to nobody
+			continue // the transaction used no followed nonce key, or a lane that this peer does not hold
 		}
 		if o := &b.outcomes[at]; o.TxHash != hash {
 			return fmt.Errorf("logs of block %s include two transactions with the same index: %w", b.Hash, ErrBadAnswer)
 		} else if transfers.hasMemoFrom(o.Sender) {
-			o.Success = true // a revert would have taken the logs back
+			o.Success = true // a revert would have discarded the logs
 			transfers.fillOutcome(o)
 		}
 	}

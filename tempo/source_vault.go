@@ -73,16 +73,16 @@ func (s vaultSource) canTransfer(ctx context.Context, block Header, token, from,
 	return nil
 }
 
-// vaultRefusal is why no payment is to be certified although the contract would settle it.
+// vaultRefusal is a reason not to certify a payment that the contract itself would settle.
 type vaultRefusal struct {
 	kind   error
 	detail string
 }
 
-// Error returns the text.
+// Error implements error.
 func (r vaultRefusal) Error() string { return r.kind.Error() + ": " + r.detail }
 
-// Is tells the kind, and that the transfer cannot be made.
+// Is matches the specific sentinel and [ErrPolicy].
 func (r vaultRefusal) Is(target error) bool { return target == r.kind || target == ErrPolicy }
 
 func (s vaultSource) outcomeFilter(owners, _ []common.Hash) logFilter {

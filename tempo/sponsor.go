@@ -14,25 +14,28 @@ import (
 )
 
 const (
-	// unpaidLife is how long a transaction can wait for its sponsor, in seconds: people hand it over.
+	// unpaidTxLifetime is how long a transaction can wait for its sponsor, in seconds. It is long because people pass
+	// the transaction on by hand.
 	unpaidTxLifetime = 24 * 60 * 60
-	// firstNonceGas is what the first use of a nonce key costs.
+	// firstNonceGas is the gas for the first use of a nonce key.
 	firstNonceGas = 250_000
 )
 
-// unpaidKey is the nonce key of transactions that wait for a sponsor. Without a nonce they would live for 30 seconds.
+// unpaidKey is the nonce key of transactions that wait for a sponsor. With an expiring nonce they would be valid for
+// only 30 seconds.
 var unpaidKey = *new(uint256.Int).SetBytes([]byte("allegro/v1/sponsor"))
 
-// Unpaid is a transaction that its sender has signed, and whose fee anybody may pay. It does nothing but its calls.
+// Unpaid is a transaction that its sender has signed and that any account may sponsor. It has no effect other than its
+// calls.
 type Unpaid struct {
 	tx76.Transaction
 	Sender common.Address
 }
 
-// Fee is the most that the sponsor pays, in units of the fee token.
+// Fee returns the maximum fee that the sponsor pays, in units of the fee token.
 func (u *Unpaid) Fee() *uint256.Int { return Fee(u.Gas, &u.MaxFeePerGas) }
 
-// Covers tells whether the gas limit is enough for calls that need so much gas in [Chain.Transact].
+// Covers reports whether the gas limit is enough for calls that need the given gas in [Chain.Transact].
 func (u *Unpaid) Covers(gas uint64) bool { return u.Gas >= gas+u.nonceGas() }
 
 func (u *Unpaid) nonceGas() uint64 {
@@ -42,8 +45,8 @@ func (u *Unpaid) nonceGas() uint64 {
 	return 0
 }
 
-// SignForSponsor signs calls in an account's name, and sends nothing. Of the transactions that an account signs so before
-// one of them is executed, only that one ever is.
+// SignForSponsor signs calls as a transaction that still needs a sponsor. It does not submit the transaction. All such
+// transactions of an account have the same nonce until one is executed, so at most one of them takes effect.
 func (c *Chain) SignForSponsor(ctx context.Context, by Payer, gas uint64, calls ...tx76.Call) (*Unpaid, error) {
 	id, err := c.ChainID(ctx)
 	if err != nil {
@@ -66,8 +69,8 @@ func (c *Chain) SignForSponsor(ctx context.Context, by Payer, gas uint64, calls 
 	return u, err
 }
 
-// ParseUnpaid decodes and verifies what [Chain.SignForSponsor] has made for a chain. The sponsor has yet to look at its
-// calls and its fee.
+// ParseUnpaid decodes and verifies a transaction that [Chain.SignForSponsor] created for the given chain. The sponsor
+// must still check its calls and its fee.
 func ParseUnpaid(raw []byte, chainID uint64) (*Unpaid, error) {
 	tx, err := tx76.Decode(raw)
 	if err != nil {
@@ -89,7 +92,8 @@ func ParseUnpaid(raw []byte, chainID uint64) (*Unpaid, error) {
 	return u, nil
 }
 
-// CheckUnpaid returns [ErrCheckNonce] if a transaction's nonce is not its sender's next one, and [ErrNotIncluded] if it has expired.
+// CheckUnpaid returns [ErrCheckNonce] if the transaction's nonce is not the sender's next one, and [ErrNotIncluded] if
+// the transaction has expired.
 func (c *Chain) CheckUnpaid(ctx context.Context, u *Unpaid) error {
 	head, err := c.Header(ctx, Latest)
 	if err != nil {
@@ -106,7 +110,8 @@ func (c *Chain) CheckUnpaid(ctx context.Context, u *Unpaid) error {
 	return nil
 }
 
-// Sponsor sends a transaction at an account's cost, and returns when a block has it. Errors are those of [Chain.Transact].
+// Sponsor signs a transaction as its fee payer, submits it, and waits until a block includes it. It returns the same
+// errors as [Chain.Transact].
 func (c *Chain) Sponsor(ctx context.Context, by Payer, u *Unpaid) (common.Hash, error) {
 	tx := u.Transaction
 	tx.FeeToken = &by.FeeToken

@@ -12,20 +12,19 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Contracts that are part of the chain itself.
+// Addresses of the chain's built-in contracts.
 var (
-	// NoncePrecompile counts the 2D nonces and logs their use.
+	// NoncePrecompile stores the 2D nonces and logs their use.
 	NoncePrecompile = common.HexToAddress("0x4e4f4e4345000000000000000000000000000000")
-	// FeeManager receives the fees and keeps each account's preferred fee token.
+	// FeeManager receives the fees and stores each account's preferred fee token.
 	FeeManager = common.HexToAddress("0xfeec000000000000000000000000000000000000")
-	// PolicyRegistry keeps who may pay and be paid (TIP-403), and logs each change.
+	// PolicyRegistry stores the transfer policies (TIP-403) and logs each change.
 	PolicyRegistry = common.HexToAddress("0x403c000000000000000000000000000000000000")
-	// SignatureVerifier lets contracts check the signatures of accounts (TIP-1020).
+	// SignatureVerifier lets contracts verify account signatures (TIP-1020).
 	SignatureVerifier = common.HexToAddress("0x5165300000000000000000000000000000000000")
 )
 
-// TIP-20 tokens that every Tempo development chain has. Their amounts count
-// millionths of a US dollar.
+// TIP-20 tokens that every Tempo development chain has. Their unit is a millionth of a US dollar.
 var (
 	PathUSD  = common.HexToAddress("0x20c0000000000000000000000000000000000000")
 	AlphaUSD = common.HexToAddress("0x20c0000000000000000000000000000000000001")
@@ -36,12 +35,10 @@ var (
 // Decimals is the number of decimals of every TIP-20 token.
 const Decimals = 6
 
-// tip20Prefix is what the address of every TIP-20 token begins with; the
-// remaining eight bytes number the token.
+// tip20Prefix is the address prefix of every TIP-20 token. The remaining eight bytes identify the token.
 var tip20Prefix = common.FromHex("0x20c000000000000000000000")
 
-// IsTIP20 tells whether an address belongs to the TIP-20 tokens. Such an
-// address cannot receive transfers.
+// IsTIP20 reports whether an address is in the range of TIP-20 tokens. Such an address cannot receive transfers.
 func IsTIP20(a common.Address) bool { return bytes.HasPrefix(a[:], tip20Prefix) }
 
 // Selector is the first four bytes of calldata or of revert data.
@@ -73,7 +70,7 @@ var (
 	SelectorInvalidRecipient = selectorOf("InvalidRecipient()")
 	// SelectorPolicyForbids: the issuer's transfer policy forbids one of the parties.
 	SelectorPolicyForbids = selectorOf("PolicyForbids()")
-	// SelectorContractPaused: the issuer stopped the token.
+	// SelectorContractPaused: the issuer has paused the token.
 	SelectorContractPaused = selectorOf("ContractPaused()")
 	// SelectorProtocolNonceNotSupported: getNonce of key 0, which is the
 	// account's transaction count.
@@ -84,19 +81,18 @@ var (
 var (
 	// TopicTransfer: Transfer(address indexed from, address indexed to, uint256).
 	TopicTransfer = crypto.Keccak256Hash([]byte("Transfer(address,address,uint256)"))
-	// TopicTransferWithMemo: TransferWithMemo(address indexed from, address
-	// indexed to, uint256, bytes32 indexed memo), emitted beside Transfer.
+	// TopicTransferWithMemo: TransferWithMemo(address indexed from, address indexed to, uint256, bytes32 indexed memo),
+	// emitted in addition to Transfer.
 	TopicTransferWithMemo = crypto.Keccak256Hash([]byte("TransferWithMemo(address,address,uint256,bytes32)"))
 	// TopicNonceIncremented: NonceIncremented(address indexed account, uint256
 	// indexed nonceKey, uint64 newNonce), emitted also when the transaction
 	// reverts.
 	TopicNonceIncremented = crypto.Keccak256Hash([]byte("NonceIncremented(address,uint256,uint64)"))
-	// TopicTransferPolicyUpdate: TransferPolicyUpdate(address indexed updater,
-	// uint64 indexed newPolicyId), emitted when a token gets another policy of
-	// PolicyRegistry.
+	// TopicTransferPolicyUpdate: TransferPolicyUpdate(address indexed updater, uint64 indexed newPolicyId), emitted
+	// when a token switches to another policy of PolicyRegistry.
 	TopicTransferPolicyUpdate = crypto.Keccak256Hash([]byte("TransferPolicyUpdate(address,uint64)"))
-	// TopicPauseStateUpdate: PauseStateUpdate(address indexed updater, bool), emitted
-	// when a token is stopped or goes on.
+	// TopicPauseStateUpdate: PauseStateUpdate(address indexed updater, bool), emitted when a token is paused or
+	// unpaused.
 	TopicPauseStateUpdate = crypto.Keccak256Hash([]byte("PauseStateUpdate(address,bool)"))
 )
 
@@ -158,9 +154,8 @@ func DecodeBalanceOf(input []byte) (account common.Address, err error) {
 	return wordAddress("balanceOf account", w[0])
 }
 
-// EncodeGetNonce returns the calldata of the nonce precompile's
-// getNonce(account, nonceKey). Its result is read with DecodeUint64. Key 0
-// makes the call revert: ask for the account's transaction count instead.
+// EncodeGetNonce returns the calldata of the nonce precompile's getNonce(account, nonceKey). Its result is read with
+// DecodeUint64. The call reverts for key 0, whose nonce is the account's transaction count.
 func EncodeGetNonce(account common.Address, nonceKey *uint256.Int) []byte {
 	return encodeCall(SelectorGetNonce, addressWord(account), nonceKey.Bytes32())
 }
@@ -217,7 +212,7 @@ func ParseTransfer(log *types.Log) (Transfer, bool) {
 	return t, true
 }
 
-// Log returns the log that ParseTransfer reads t from.
+// Log encodes t as a log. It is the inverse of [ParseTransfer].
 func (t Transfer) Log() *types.Log {
 	return eventLog(t.Token, &t.Amount, TopicTransfer, addressWord(t.From), addressWord(t.To))
 }
@@ -234,12 +229,12 @@ func ParseTransferWithMemo(log *types.Log) (tx76.MemoTransfer, bool) {
 	return m, true
 }
 
-// TransferWithMemoLog returns the log that ParseTransferWithMemo reads m from.
+// TransferWithMemoLog encodes m as a log. It is the inverse of [ParseTransferWithMemo].
 func TransferWithMemoLog(m tx76.MemoTransfer) *types.Log {
 	return eventLog(m.Token, &m.Amount, TopicTransferWithMemo, addressWord(m.From), addressWord(m.To), m.Memo)
 }
 
-// NonceIncremented tells that Account used position NewNonce-1 of NonceKey.
+// NonceIncremented is the event that records that Account used nonce NewNonce-1 of NonceKey.
 type NonceIncremented struct {
 	Account  common.Address
 	NonceKey uint256.Int
@@ -263,19 +258,18 @@ func ParseNonceIncremented(log *types.Log) (NonceIncremented, bool) {
 	return n, true
 }
 
-// Log returns the log that ParseNonceIncremented reads n from.
+// Log encodes n as a log. It is the inverse of [ParseNonceIncremented].
 func (n NonceIncremented) Log() *types.Log {
 	return eventLog(NoncePrecompile, uint256.NewInt(n.NewNonce),
 		TopicNonceIncremented, addressWord(n.Account), n.NonceKey.Bytes32())
 }
 
-// isEvent tells whether a log is the event with that first topic: the number of
-// topics, first included, must fit, and its data must be one word.
+// isEvent reports whether a log has the given first topic, the given total number of topics, and one word of data.
 func isEvent(log *types.Log, topic common.Hash, topics int) bool {
 	return len(log.Topics) == topics && log.Topics[0] == topic && len(log.Data) == 32
 }
 
-// topicAddress returns an indexed address.
+// topicAddress returns topic i as an address.
 func topicAddress(log *types.Log, i int) common.Address {
 	return common.BytesToAddress(log.Topics[i][12:])
 }

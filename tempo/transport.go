@@ -11,14 +11,13 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
-// transport carries queries to a node. Implementations are safe for concurrent use.
+// transport sends queries to a node. Implementations are safe for concurrent use.
 type transport interface {
-	// connect makes ready for the first request, where there is something to do.
+	// connect opens the connection before the first request, if the transport has one.
 	connect(context.Context) error
-	// roundTrip sends the queries as one request, a batch if there are several, and
-	// fills in what came back for each. An error of its own means that nothing did.
+	// roundTrip sends the queries in one request and fills in their responses. An error means that no response arrived.
 	roundTrip(ctx context.Context, queries []query, responses []response) error
-	// close ends the requests under way and refuses others.
+	// close cancels pending requests and makes later ones fail.
 	close()
 }
 
@@ -28,7 +27,7 @@ func (l *rpcConn) connect(ctx context.Context) error {
 	return err
 }
 
-// roundTrip implements [transport] for a connection of go-ethereum's client.
+// roundTrip implements [transport] with go-ethereum's client.
 func (l *rpcConn) roundTrip(ctx context.Context, queries []query, responses []response) error {
 	client, err := l.get(ctx)
 	if err != nil {
@@ -52,8 +51,8 @@ func (l *rpcConn) roundTrip(ctx context.Context, queries []query, responses []re
 	return err
 }
 
-// classify turns an error of a transport into one of this package. ctx is
-// the caller's: its end is told apart from a node that is too slow.
+// classify converts a transport error into an error of this package. ctx is the caller's context, so that its
+// cancellation is not mistaken for a slow node.
 func classify(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -71,17 +70,17 @@ func classify(ctx context.Context, err error) error {
 	if isInvalidResponse(err) {
 		return fmt.Errorf("%w: %v", ErrBadAnswer, err)
 	}
-	// The URL that net/http puts into its errors may hold an access token.
+	// The URL in errors of net/http may contain an access token.
 	if located, ok := errors.AsType[*url.Error](err); ok {
 		err = located.Err
 	}
 	return fmt.Errorf("%w: %v", ErrUnreachable, err)
 }
 
-// nonsense reports whether err says that bytes arrived but were no answer.
+// isInvalidResponse reports whether err means that the node sent something other than a valid response.
 func isInvalidResponse(err error) bool {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return false // cut off on the way
+		return false // the connection broke
 	}
 	_, syntax := errors.AsType[*json.SyntaxError](err)
 	_, kind := errors.AsType[*json.UnmarshalTypeError](err)

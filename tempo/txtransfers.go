@@ -9,15 +9,15 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// effects are the transfers of TIP-20 tokens that one transaction logged.
+// txTransfers holds the TIP-20 transfers that one transaction logged.
 type txTransfers struct {
 	plain   []Transfer
 	memos   []tx76.MemoTransfer
 	blocked []tx76.Blocked
 }
 
-// add takes a log if it is one of a transfer. Any contract can emit logs of that form,
-// so only those of tokens count, and of the guard.
+// add records a log if it describes a transfer. Any contract can emit logs of the same form, so only those of tokens
+// and of the receive policy guard count.
 func (e *txTransfers) add(log *types.Log) {
 	if blocked, ok := ParseTransferBlocked(log); ok {
 		e.blocked = append(e.blocked, blocked)
@@ -33,15 +33,15 @@ func (e *txTransfers) add(log *types.Log) {
 	}
 }
 
-// moved tells whether an account's own money moved with a memo.
+// hasMemoFrom reports whether there is a transfer with a memo from an account.
 func (e *txTransfers) hasMemoFrom(from common.Address) bool {
 	return slices.ContainsFunc(e.memos, func(m tx76.MemoTransfer) bool { return m.From == from })
 }
 
-// reset forgets all transfers and keeps the room for others.
+// reset removes all transfers and keeps the allocated memory.
 func (e *txTransfers) reset() { e.plain, e.memos, e.blocked = e.plain[:0], e.memos[:0], e.blocked[:0] }
 
-// describe puts the transfers of the sender's own money into an outcome.
+// fillOutcome stores the transfers from the outcome's sender in the outcome.
 func (e *txTransfers) fillOutcome(o *tx76.Outcome) {
 	o.Transfers, o.Plain, o.Blocked = nil, 0, nil
 	for _, b := range e.blocked {
@@ -57,14 +57,14 @@ func (e *txTransfers) fillOutcome(o *tx76.Outcome) {
 	switch len(o.Transfers) {
 	case 0:
 		return
-	case 1: // a payment
+	case 1: // the common case: a payment
 		if slices.Contains(e.plain, plainTransfer(&o.Transfers[0])) {
 			o.Plain = 1
 		}
 		return
 	}
-	// There may be more Transfer logs, the fee's at least, so each memo log takes one
-	// that is equal to it, wherever it stands.
+	// There may be further Transfer logs, at least for the fee, so each memo log is paired with an equal Transfer log
+	// at any position.
 	plain := make(map[Transfer]int, len(e.plain))
 	for _, transfer := range e.plain {
 		plain[transfer]++
@@ -77,7 +77,7 @@ func (e *txTransfers) fillOutcome(o *tx76.Outcome) {
 	}
 }
 
-// twin is the Transfer log that stands beside a TransferWithMemo log.
+// plainTransfer returns the Transfer log that accompanies a TransferWithMemo log.
 func plainTransfer(m *tx76.MemoTransfer) Transfer {
 	return Transfer{Token: m.Token, From: m.From, To: m.To, Amount: m.Amount}
 }

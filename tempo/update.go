@@ -10,106 +10,94 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Update is one step of the chain as a [Follower] saw it. The updates of one
-// run leave no gap: the outcomes of each block are reported once for each time
-// that the block becomes part of the canonical chain.
+// Update describes the changes that one poll of a [Follower] found. The updates of a run have no gaps: a block's
+// outcomes are reported once each time that the block becomes canonical.
 type Update struct {
-	// Latest is the newest block followed, Finalized the newest one of those
-	// that the node calls final. Finalized.Number never goes down, and is
-	// never above Latest.Number.
+	// Latest is the newest block that the follower has read, and Finalized the newest of these that the node reports as
+	// final. Finalized.Number never decreases and never exceeds Latest.Number.
 	Latest, Finalized Header
 
-	// LatestSeen and FinalizedSeen say when this process first saw these
-	// blocks, final or not, on the Follower's clock.
+	// LatestSeen and FinalizedSeen are the times at which this process first saw these blocks, final or not, on the
+	// Follower's clock.
 	LatestSeen, FinalizedSeen time.Time
 
-	// Behind is how many blocks the node has above Latest. It is above 0 while
-	// the Follower catches up after a start or an outage; Latest and Finalized
-	// are then blocks of the past.
+	// Behind is the number of blocks that the node has after Latest. It is positive while the Follower catches up after
+	// a start or an outage; Latest and Finalized are then out of date.
 	Behind uint64
 
-	// Reverted is the number of the first block that is no longer canonical
-	// since the update before, 0 if there is none. It is above the number of
-	// the block that was final then.
+	// Reverted is the number of the first block that a reorganisation has replaced since the previous update, or 0. It
+	// is always after the block that was final in that update.
 	Reverted uint64
-	// Replaced are the outcomes, by block, that were reported before in the
-	// blocks from Reverted on and no longer hold. The transactions may be
-	// among Outcomes again, or may come back in a later block, or never.
+	// Replaced lists the previously reported outcomes of the blocks from Reverted on, in chain order. They are no
+	// longer valid. Their transactions may reappear in Outcomes, in a later block, or never.
 	Replaced []tx76.Outcome
 
-	// Outcomes are those of the blocks that became canonical with this update,
-	// by block and by place in it.
+	// Outcomes lists the outcomes of the blocks that became canonical with this update, in chain order.
 	Outcomes []tx76.Outcome
 
-	// Touched are the accounts whose balance of a followed token or whose 2D
-	// nonce changed in the blocks that became final with this update, each
-	// once. Only these need be read again at Finalized.
+	// Touched lists, without duplicates, the accounts whose balance in a followed token or whose 2D nonce changed in
+	// the newly final blocks. Only these accounts need to be read again at Finalized.
 	Touched []common.Address
 
-	// Balances are by how much the balances of the followed tokens changed in the same
-	// blocks, each account and token once. A balance of Tempo does not change otherwise
-	// than by the Transfer logs that this is the sum of, so that who knew one at the final
-	// block before knows it at Finalized. What a development chain's anvil_setStorageAt
-	// writes past the rules is not in it, and touches nobody.
+	// Balances lists the balance changes in the newly final blocks, with one entry for each account and followed token.
+	// Every balance change on Tempo has a Transfer log, so a balance at the previous final block plus its change is the
+	// balance at Finalized. Writes by anvil_setStorageAt on a development chain appear neither here nor in Touched.
 	Balances []tx76.BalanceChange
 
-	// FinalOutcomes are the outcomes in the same blocks, by block and by place in it: the
-	// next position of a 2D nonce at Finalized is one more than that of its last outcome.
+	// FinalOutcomes lists the outcomes of the newly final blocks, in chain order. A lane's next nonce at Finalized is
+	// the nonce of its last outcome plus one.
 	FinalOutcomes []tx76.Outcome
 
-	// PoliciesChanged tells whether one of these blocks may have changed for anybody which
-	// transfers of the followed tokens are forbidden: a token got another policy, was
-	// stopped or goes on. Only then need [Chain.CanTransfer] be asked again at Finalized
-	// about all transfers.
+	// PoliciesChanged reports that the newly final blocks may have changed whether any transfer of the followed tokens
+	// is allowed, for example because a token changed its policy or was paused or unpaused. Only then must all results
+	// of [Chain.CanTransfer] be checked again at Finalized.
 	PoliciesChanged bool
-	// PoliciesOf are the accounts and tokens that got onto a list of a policy or off one, and
-	// the payees with another receive policy: about transfers from them, to them and of them
-	// [Chain.CanTransfer] need be asked again. In a vault also the tokens whose [Backing] has
-	// another fault than before, and new vaults.
+	// PoliciesOf lists the accounts and tokens that were added to or removed from a policy's list, and the payees whose
+	// receive policy changed. Results of [Chain.CanTransfer] that involve them must be checked again. In a vault it
+	// also lists new vaults and the tokens whose [Backing.Fault] changed.
 	PoliciesOf []common.Address
 
-	// Leaving are the accounts that asked in these blocks for an exit from the vault, or left it: they are to be read
-	// again, whatever else is known.
+	// Leaving lists the accounts that requested an exit from the vault, or withdrew from it, in the newly final blocks.
+	// They must be read again, regardless of Balances.
 	Leaving []common.Address
 
-	// Followed are the accounts of which Balances tell everything, nil for all: what was read of another
-	// one at the final block before holds no more.
+	// Followed is the set of accounts for which Balances is complete, or nil for all accounts. Cached state of any
+	// other account is no longer valid.
 	Followed *tx76.Accounts
 
-	blooms []*types.Bloom // of these blocks
+	blooms []*types.Bloom // of the newly final blocks
 }
 
-// MayName reports whether a log of the blocks that became final with this update can name an account. Who wants
-// to know more asks the node.
+// MayName reports whether, according to their bloom filters, the newly final blocks may have a log with the account as
+// a topic.
 func (u *Update) MayName(account common.Address) bool { return u.mayLog(addressWord(account)) }
 
-// MayTransfer reports whether these blocks can have a transfer of a token.
+// MayTransfer reports whether the newly final blocks may contain a token transfer.
 func (u *Update) MayTransfer() bool { return u.mayLog(TopicTransfer) }
 
 func (u *Update) mayLog(word common.Hash) bool {
 	return slices.ContainsFunc(u.blooms, func(b *types.Bloom) bool { return b == nil || types.BloomLookup(*b, word) })
 }
 
-// Progress is what the blocks that became final with this update did to accounts.
+// Progress returns the account changes of the newly final blocks.
 func (u *Update) Progress() tx76.Progress {
 	return tx76.Progress{Touched: u.Touched, Balances: u.Balances, Outcomes: u.FinalOutcomes, PoliciesChanged: u.PoliciesChanged, PoliciesOf: u.PoliciesOf, Leaving: u.Leaving, Followed: u.Followed}
 }
 
-// Status is what a [Follower] knows about its node now.
+// Status is the state of a [Follower]'s connection to its node.
 type Status struct {
-	// Connected tells whether the last look at the chain was answered.
+	// Connected reports whether the last poll succeeded.
 	Connected bool
-	// DownSince is when looks began to fail; the zero time while Connected.
+	// DownSince is the time at which polls began to fail, or zero while Connected.
 	DownSince time.Time
-	// LastError is why the last look failed that did, nil if none has. It stays
-	// set after the node is back.
+	// LastError is the error of the most recent failed poll, or nil. It remains set after the node recovers.
 	LastError error
 
-	// Subscribed tells whether the node announces heads. If not, it is polled.
+	// Subscribed reports whether a subscription to new heads is active. Without one, the follower relies on polling.
 	Subscribed bool
 
-	// Head is the newest block that the node reported, HeadSeen when this
-	// process first saw it; the zero values before the first answer.
+	// Head is the latest block that the node reported, and HeadSeen the time at which this process first saw it. Both
+	// are zero before the first response.
 	Head     Header
 	HeadSeen time.Time
 }

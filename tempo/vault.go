@@ -13,11 +13,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Where accounts have their money in a vault ([Options.Vault]), the contract tells what the token and the nonce
-// precompile tell of others: balances, positions and what used them. A lane is then an owner in one token, whose
-// nonce key is [VaultKey]. Package vault has the contract.
+// In a network with a vault ([Options.Vault]), the contract stores balances and nonces and logs their changes. A lane
+// is then one owner in one token, and its nonce key is [VaultKey]. The contract is in package vault.
 
-// Sizes of the data of a Moved log: token, amount and position, followed in version 2 by the fee.
+// Data sizes of a Moved log: token, amount and nonce, followed in version 2 by the fee.
 const (
 	movedSize   = 3 * 32
 	movedSizeV2 = 4 * 32
@@ -26,7 +25,7 @@ const (
 // vaultLane is the first byte of a vault lane's nonce key.
 const vaultLane = 0x56
 
-// VaultKey is the nonce key by which lanes of a token in a vault are named. No transaction uses it.
+// VaultKey returns the nonce key that identifies a token's lanes in a vault. No transaction uses it.
 func VaultKey(token common.Address) (key uint256.Int) {
 	word := addressWord(token)
 	word[0] = vaultLane
@@ -47,18 +46,18 @@ var (
 	topicExiting          = crypto.Keccak256Hash([]byte("Exiting(address,address,uint64)"))
 	topicAppointed        = crypto.Keccak256Hash([]byte("Appointed(bytes32,bytes32,uint64,uint64)"))
 
-	// vaultMark is in the code of every vault. A hash of the code would tell one version alone.
+	// vaultCodeMarker occurs in the code of every vault version. A code hash would identify only one version.
 	vaultCodeMarker = crypto.Keccak256([]byte("allegro/vault"))
 
 	selectorIsAuthorizedSender = selectorOf("isAuthorizedSender(uint64,address)")
 )
 
-// vaultQuery asks for an account in the vault.
+// vaultQuery reads an account in the vault.
 func (c *Chain) vaultQuery(block Header, token, owner common.Address, into *hexutil.Bytes) query {
 	return callQuery(block, c.opts.Vault, encodeCall(selectorVaultAccounts, addressWord(token), addressWord(owner)), into)
 }
 
-// decodeVault takes over an account as the vault tells it: balance, next position, and when an exit is due.
+// decodeVault fills a from the vault's account record: balance, next nonce and exit time.
 func (a *Account) decodeVault(answer []byte) error {
 	if len(answer) != 3*32 {
 		return fmt.Errorf("the vault returned %d bytes for an account, expected three words: %w", len(answer), ErrBadAnswer)
@@ -72,8 +71,8 @@ func (a *Account) decodeVault(answer []byte) error {
 	return nil
 }
 
-// ExitingAt tells whether an owner has asked to leave the vault with all of a token, at the block with that number and
-// hash. Errors are those of [Chain.Account].
+// ExitingAt reports whether an owner has a pending exit from the vault for a token, at the block with the given number
+// and hash. It returns the same errors as [Chain.Account].
 func (c *Chain) ExitingAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (bool, error) {
 	var answer hexutil.Bytes
 	if err := c.call(ctx, c.vaultQuery(Header{Number: number, Hash: hash}, token, owner, &answer)); err != nil {
@@ -84,9 +83,9 @@ func (c *Chain) ExitingAt(ctx context.Context, number uint64, hash common.Hash, 
 	return a.Exiting, err
 }
 
-// vaultMove is what a Moved log says.
+// vaultMove is a decoded Moved log.
 type vaultMove struct {
-	id       common.Hash // of a payment, else zero
+	id       common.Hash // the payment's id, or zero for other moves
 	from, to common.Address
 	token    common.Address
 	amount   uint256.Int
@@ -110,7 +109,7 @@ func parseVaultMove(log *types.Log) (m vaultMove, ok bool) {
 	return m, err == nil
 }
 
-// outcome is what a payment did to its lane. The contract has executed it as it is, or there would be no log.
+// outcome returns the outcome of a payment. It always succeeded, because the contract logs only executed payments.
 func (m *vaultMove) outcome(log *types.Log, block Header) tx76.Outcome {
 	return tx76.Outcome{
 		Sender: m.from, NonceKey: VaultKey(m.token), Nonce: m.seq,
@@ -120,7 +119,7 @@ func (m *vaultMove) outcome(log *types.Log, block Header) tx76.Outcome {
 	}
 }
 
-// takeMove takes over a log of the vault.
+// applyVaultLog applies a Moved or Exiting log to the block.
 func (b *block) applyVaultLog(log *types.Log, touched *accountChanges) error {
 	if len(log.Topics) == 3 && log.Topics[0] == topicExiting {
 		b.leaving = append(b.leaving, topicAddress(log, 2))
@@ -134,12 +133,12 @@ func (b *block) applyVaultLog(log *types.Log, touched *accountChanges) error {
 	if m.id != (common.Hash{}) {
 		b.outcomes = append(b.outcomes, m.outcome(log, b.Header))
 	} else if m.to == (common.Address{}) {
-		b.leaving = append(b.leaving, m.from) // a payout too, which costs a question
+		b.leaving = append(b.leaving, m.from) // includes payouts, at the cost of one extra read
 	}
 	t := Transfer{Token: m.token, From: m.from, To: m.to, Amount: m.amount}
 	debit := t
 	debit.Amount.Add(&m.amount, &m.fee)
-	touched.sent(&debit) // the zero address has no account
+	touched.sent(&debit) // ignores the zero address
 	touched.received(&t)
 	return nil
 }

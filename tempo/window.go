@@ -9,41 +9,36 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// keptFinal is the least number of finalized headers that are remembered, to
-// notice a node that shows others for them. A node that lags or forgets its
-// newest blocks in a crash stays well within a minute of half-second blocks.
+// keptFinal is the minimum number of final headers kept to detect finality violations. It is about a minute of Tempo's
+// blocks, far more than a node lags or loses in a crash.
 const keptFinal = 128
 
-// block is what a Follower keeps of a block.
+// block is a Follower's record of one block.
 type block struct {
 	Header
 	seen     time.Time // when this process first saw it
 	outcomes []tx76.Outcome
 	touched  []common.Address
 	balances []tx76.BalanceChange
-	leaving  []common.Address // who asked for an exit from the vault, or left it
-	accounts *tx76.Accounts   // whose balances are here
-	policies policyUpdates    // of followed tokens, and of payees
-	bloom    *types.Bloom     // which logs it can have; nil if the node does not say
+	leaving  []common.Address // accounts that requested an exit from the vault or withdrew from it
+	accounts *tx76.Accounts   // the accounts that balances covers
+	policies policyUpdates    // changes to the policies of followed tokens and of payees
+	bloom    *types.Bloom     // nil if the node omitted it
 }
 
-// window is the newest part of the chain as a Follower reported it: some
-// finalized blocks and all blocks above them, without a gap, each the parent of
-// the next. It is never empty.
+// window is the most recent part of the chain that a Follower has reported: some final blocks and all blocks after
+// them, linked by parent hash. It is never empty.
 type window struct {
 	blocks []block // ascending
 	final  int     // index of the newest finalized block
 }
 
-// newWindow returns a window that begins with a finalized block.
 func newWindow(base block) *window {
 	return &window{blocks: []block{base}}
 }
 
-// finalized returns the newest finalized block.
 func (w *window) finalized() block { return w.blocks[w.final] }
 
-// head returns the newest block.
 func (w *window) head() block { return w.blocks[len(w.blocks)-1] }
 
 // hash returns the hash of the block with that number, if it is in the window.
@@ -55,8 +50,7 @@ func (w *window) hash(number uint64) (common.Hash, bool) {
 	return w.blocks[number-first].Hash, true
 }
 
-// replace cuts off the blocks above number, which must not be final, appends
-// blocks, and returns what it cut off.
+// replace removes the blocks after number, which must not be final, and appends blocks. It returns the removed blocks.
 func (w *window) replace(number uint64, blocks []block) (cut []block) {
 	keep := int(number-w.blocks[0].Number) + 1
 	cut = append(cut, w.blocks[keep:]...)
@@ -64,8 +58,7 @@ func (w *window) replace(number uint64, blocks []block) (cut []block) {
 	return cut
 }
 
-// finalize makes the blocks up to number final and returns those that were not
-// before.
+// finalize marks the blocks up to number as final, and returns those that were not final before.
 func (w *window) finalize(number uint64) []block {
 	if number <= w.finalized().Number {
 		return nil
@@ -75,8 +68,7 @@ func (w *window) finalize(number uint64) []block {
 	return w.blocks[old+1 : w.final+1]
 }
 
-// trim forgets the oldest finalized blocks, when it is worth a copy, and of the
-// others that are final everything but the header.
+// trim reduces final blocks to their headers. It drops the oldest ones once there are enough to justify the copy.
 func (w *window) trim() {
 	for i := 0; i <= w.final; i++ {
 		w.blocks[i] = block{Header: w.blocks[i].Header, seen: w.blocks[i].seen}
