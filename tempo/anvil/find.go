@@ -10,27 +10,25 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/program"
 )
 
-// Folder is where the repository pins anvil's version, and where npm installs it.
+// Folder is the directory of the repository that pins anvil's version and in which npm installs it.
 const Folder = "testnet/anvil"
 
-// environment names the variable that names the program.
+// environment is the environment variable that holds the program's path.
 const environment = "ALLEGRO_ANVIL"
 
-// ErrNotFound tells that there is no anvil, and how to get one.
+// ErrNotFound means that anvil is not installed. Its text explains how to install it.
 var ErrNotFound = errors.New("anvil not found: run npm ci --ignore-scripts in " + Folder + ", or set its path in " + environment)
 
-// Find returns the path of the program: the one that ALLEGRO_ANVIL names, else the
-// one that npm installed in [Folder] of the checkout that the working directory or
-// this program lies in, else the one in PATH. The installed one comes before PATH
-// because it has the version that this module is tested with.
+// Find returns the path of anvil. It tries ALLEGRO_ANVIL, then [Folder] in the checkout that contains the working
+// directory or this executable, then PATH. Folder precedes PATH because it has the version that this module is tested
+// with.
 //
-// The error is ErrNotFound, or tells that ALLEGRO_ANVIL names no program.
+// It returns ErrNotFound, or another error if ALLEGRO_ANVIL is not an executable.
 func Find() (string, error) {
 	if path, set, err := program.FromEnv(environment); set {
 		return path, err
 	}
-	// The package for the platform has the program itself. What npm links to is a
-	// script in front of it, which needs node.
+	// Use the binary in the platform package. npm's link points to a wrapper script that requires Node.js.
 	installed := filepath.Join(Folder, "node_modules", "@foundry-rs", "anvil-"+runtime.GOOS+"-"+runtime.GOARCH, "bin", "anvil")
 	for _, from := range searchRoots() {
 		for dir := from; ; dir = filepath.Dir(dir) {
@@ -48,8 +46,8 @@ func Find() (string, error) {
 	return "", ErrNotFound
 }
 
-// origins returns the folders from which the checkout is looked for, upwards. One
-// that cannot be told is left out.
+// searchRoots returns the directories from which Find searches upwards for the checkout. It omits any that cannot be
+// determined.
 func searchRoots() (folders []string) {
 	if dir, err := os.Getwd(); err == nil {
 		folders = append(folders, dir)

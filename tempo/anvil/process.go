@@ -11,49 +11,44 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/program"
 )
 
-// startLimit is how long anvil may take until it listens. It needs 0.1 s; a
-// machine under load gets the rest.
+// startLimit is how long anvil may take to start listening. It normally needs 0.1 s; the rest allows for a loaded
+// machine.
 const startLimit = 30 * time.Second
 
-// Options says what chain to start. The zero value is hardfork T0 with free
-// transactions in order of arrival, finality two blocks behind the latest, and a
-// block whenever evm_mine is called.
+// Options configures the chain. The zero value selects hardfork T0, free transactions in order of arrival, finality two
+// blocks behind the latest, and one block for each call of evm_mine.
 type Options struct {
-	// Path is the program; empty means the one that [Find] finds.
+	// Path is the path of the program. If it is empty, [Find] is used.
 	Path string
 
-	// Port is the one to listen on, on loopback. 0 takes any that is free.
+	// Port is the loopback port to listen on. 0 selects a free port.
 	Port uint16
 
 	// Hardfork is one of "t0" to "t4"; empty means anvil's default, T0.
 	Hardfork string
 
-	// BlockTime is the time from one block to the next. With 0 blocks come from
-	// evm_mine alone.
+	// BlockTime is the interval between blocks. If it is 0, only evm_mine produces blocks.
 	BlockTime time.Duration
 
 	// GenesisTime is the time of block 0, in whole seconds; zero means now.
 	GenesisTime time.Time
 
-	// OwnFees leaves anvil its own fees and order: a base fee that moves as
-	// Ethereum's does, and blocks sorted by the most that a transaction offers.
+	// OwnFees keeps anvil's default fees and ordering: a base fee that adjusts like Ethereum's, and blocks sorted by
+	// each transaction's maximum fee.
 	OwnFees bool
 
-	// OwnFinality leaves anvil its own finality: the finalized block is block 0
-	// until there are 65 blocks, and then 64 blocks behind the latest. Whoever
-	// reads at the finalized block sees no payment until then.
+	// OwnFinality keeps anvil's default finality: the finalized block is block 0 until there are 65 blocks, and then 64
+	// blocks behind the latest. Until then, reads at the finalized block see no payments.
 	OwnFinality bool
 
-	// Accounts is how many accounts of the public mnemonic have money, from the first on; 0
-	// means anvil's ten. Deriving their keys is half of what anvil does until it listens.
+	// Accounts is the number of funded accounts of the public mnemonic; 0 means anvil's default of ten. Deriving their
+	// keys takes half of anvil's startup time.
 	Accounts int
 
-	// Output receives what anvil prints, each request included; nil discards it.
-	// Only one goroutine writes to it.
+	// Output receives anvil's output, which includes every request; nil discards it. Only one goroutine writes to it.
 	Output io.Writer
 }
 
-// args returns the command line.
 func (o Options) args() []string {
 	args := []string{"--network", "tempo", "--host", "127.0.0.1", "--port", strconv.Itoa(int(o.Port))}
 	if o.BlockTime > 0 {
@@ -85,10 +80,9 @@ type Process struct {
 	process *program.Process
 }
 
-// Start starts anvil and returns when it listens. The process ends with ctx or by
-// [Process.Stop], whichever comes first, and one of them must come: it outlives a
-// program that ends without. The error is that of [Find], or quotes what anvil
-// said if it ended at once.
+// Start starts anvil and returns once it is listening. The process stops when ctx ends or [Process.Stop] is called. One
+// of these must happen, or anvil outlives the calling program. The error is that of [Find], or quotes anvil's output if
+// it exited immediately.
 func Start(ctx context.Context, opts Options) (*Process, error) {
 	if opts.Path == "" {
 		var err error
@@ -108,22 +102,20 @@ func Start(ctx context.Context, opts Options) (*Process, error) {
 	return &Process{url, process}, nil
 }
 
-// URL returns the address of the chain's JSON-RPC over HTTP. WebSocket is at the
-// same place.
+// URL returns the HTTP URL of the JSON-RPC endpoint, which also accepts WebSocket.
 func (p *Process) URL() string { return p.url }
 
-// Done is closed when the process has ended, asked to or not.
+// Done returns a channel that is closed when the process has exited for any reason.
 func (p *Process) Done() <-chan struct{} { return p.process.Done() }
 
-// Stop ends the process, if it still runs, and returns when it has ended. The error
-// tells that it had ended before, unasked, and quotes what it said.
+// Stop stops the process and waits for it to exit. If it had already exited unexpectedly, the error quotes its output.
 func (p *Process) Stop() error { return p.process.Stop() }
 
-// announcement takes what anvil prints, and finds the line that says where anvil listens.
+// listenWatcher scans anvil's output for the line with its listen address.
 type listenWatcher struct {
-	next     io.Writer   // is given everything; nil for none
-	url      chan string // holds one: where anvil listens
-	buffered []byte      // until it was sent
+	next     io.Writer   // receives all output; may be nil
+	url      chan string // receives anvil's URL once
+	buffered []byte      // output so far, until the URL is sent
 	sent     bool
 }
 
@@ -142,8 +134,7 @@ func (a *listenWatcher) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// listening returns the address from the line that says where anvil listens, once
-// the whole of it is there.
+// listenAddress returns the address in anvil's "Listening on" line, once text contains the complete line.
 func listenAddress(text []byte) (address string, ok bool) {
 	_, rest, ok := bytes.Cut(text, []byte("Listening on "))
 	if !ok {

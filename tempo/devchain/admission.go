@@ -12,14 +12,13 @@ import (
 const (
 	maxCalls      = 32
 	maxInput      = 128 << 10
-	minTimeLeft   = 3   // seconds that valid_before must be ahead
-	maxValidAfter = 120 // seconds that valid_after may be ahead
+	minTimeLeft   = 3   // minimum seconds until valid_before
+	maxValidAfter = 120 // maximum seconds until valid_after
 )
 
-// admit checks what a transaction may be refused for at submission. It does not
-// run the calls: like a node, the chain takes transactions that will revert, and
-// into a sub-block also those whose fee cannot be paid. Before T12 it takes nonces
-// that were used, as anvil does.
+// admit validates a transaction on submission. Like a node, it does not run the calls, so it accepts transactions that
+// will revert. For a sub-block it also accepts a transaction whose fee cannot be paid. Before T12 it accepts used
+// nonces, as anvil does.
 func admit(cfg Config, head *block, w *world, s *signedTx) error {
 	if err := checkSupported(cfg.Fork, s); err != nil {
 		return err
@@ -63,8 +62,7 @@ func admit(cfg Config, head *block, w *world, s *signedTx) error {
 	return nil
 }
 
-// checkSupported refuses what a node refuses for its form and what this chain
-// leaves out.
+// checkSupported rejects transactions that a node considers malformed, and features that this chain does not implement.
 func checkSupported(fork Fork, s *signedTx) error {
 	tx := s.tx
 	switch {

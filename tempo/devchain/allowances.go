@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// What contracts ask of a token beside what wallets do.
+// Token functions that contracts use and wallets do not.
 var (
 	selectorAllowance        = selectorFor("allowance(address,address)")
 	selectorTransferFrom     = selectorFor("transferFrom(address,address,uint256)")
@@ -18,10 +18,10 @@ var (
 	topicApproval            = crypto.Keccak256Hash([]byte("Approval(address,address,uint256)"))
 )
 
-// slotAllowances is where a token keeps who may spend how much of whose money: owner → spender → uint256.
+// slotAllowances is the storage slot of a token's allowances: owner → spender → uint256.
 const slotAllowances = 10
 
-// callForContracts runs a call of a token that contracts need, and who uses them.
+// callTokenExtension runs the token functions that only contracts and their users need.
 func (f frame) callTokenExtension(token common.Address, input []byte) ([]byte, error) {
 	args := arguments(input)
 	switch selectorOf(input) {
@@ -42,7 +42,7 @@ func (f frame) callTokenExtension(token common.Address, input []byte) ([]byte, e
 	return nil, errUnknownFunction(token, input)
 }
 
-// transferFrom moves tokens of somebody who lets the caller do so.
+// transferFrom transfers tokens from an account that has given the caller an allowance.
 func (f frame) transferFrom(token, from, to common.Address, amount *uint256.Int) error {
 	at := f.at(token, slotAllowances, keyOf(from), keyOf(f.caller))
 	left := f.integer(f.cell(at))
@@ -56,7 +56,7 @@ func (f frame) transferFrom(token, from, to common.Address, amount *uint256.Int)
 	return f.transfer(token, to, amount)
 }
 
-// amount returns an argument that may have 256 bits.
+// amount returns argument i as a 256-bit integer.
 func (a arguments) amount(i int) *uint256.Int {
 	w := a.word(i)
 	return new(uint256.Int).SetBytes32(w[:])

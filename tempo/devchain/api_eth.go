@@ -11,23 +11,22 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// ethAPI is the eth namespace. Its exported methods are JSON-RPC methods: the
-// name with a small first letter after "eth_".
+// ethAPI implements the eth namespace. Each exported method is a JSON-RPC method: GetLogs serves eth_getLogs.
 type ethAPI struct {
 	chain  *Chain
 	server *server
 }
 
-// ChainId returns the chain id. The JSON-RPC name fixes the spelling.
+// ChainId returns the chain id. The JSON-RPC method name dictates the spelling.
 func (a *ethAPI) ChainId() hexutil.Uint64 { return hexutil.Uint64(a.chain.cfg.ChainID) }
 
 // BlockNumber returns the number of the latest block.
 func (a *ethAPI) BlockNumber() hexutil.Uint64 { return hexutil.Uint64(a.chain.head().number()) }
 
-// Syncing returns false: the chain has nobody to sync from.
+// Syncing always returns false.
 func (a *ethAPI) Syncing() bool { return false }
 
-// GasPrice returns the least price that includes a transaction.
+// GasPrice returns the base fee of the next block.
 func (a *ethAPI) GasPrice() hexutil.Uint64 {
 	return hexutil.Uint64(a.chain.cfg.baseFee(a.chain.head().header))
 }
@@ -110,8 +109,7 @@ func (a *ethAPI) GetTransactionReceipt(hash common.Hash) jsonChunks {
 	return jsonNull
 }
 
-// GetTransactionByHash returns a transaction that a block includes or that
-// waits for one, or null.
+// GetTransactionByHash returns an included or pending transaction, or null.
 func (a *ethAPI) GetTransactionByHash(hash common.Hash) *transactionJSON {
 	b, tx, s := a.chain.find(hash)
 	if s == nil {
@@ -124,16 +122,16 @@ func (a *ethAPI) GetTransactionByHash(hash common.Hash) *transactionJSON {
 	return out
 }
 
-// SendRawTransaction takes a signed transaction into the pool, or into the sub-block
-// lane of this endpoint's validator, and returns its hash. A hash is no promise: before T12 a transaction whose nonce
-// does not fit when the next block is built is dropped without a word, and since then one that others outbid.
+// SendRawTransaction adds a signed transaction to the pool, or to the sub-block lane of this endpoint's validator, and
+// returns its hash. This does not guarantee inclusion. Before T12, a transaction with the wrong nonce is silently
+// dropped when the next block is built; from T12 on, a transaction that is outbid is.
 func (a *ethAPI) SendRawTransaction(raw hexutil.Bytes) (common.Hash, error) {
 	hashes, errs := a.chain.submit([][]byte{raw}, a.server.lane)
 	return hashes[0], withCode(codeRejected, errs[0])
 }
 
-// placeholderBalance is what Tempo answers for native balances, which do not
-// exist: 4242…42 in decimal, so that no wallet thinks it cannot pay for gas.
+// placeholderBalance is the native balance that Tempo reports for every account, although it has no native currency. It
+// is 4242…42 in decimal, so that wallets assume they can pay for gas.
 var placeholderBalance = hexutil.U256(*uint256.MustFromDecimal(strings.Repeat("42", 38)))
 
 // GetBalance returns a placeholder for every account, as Tempo does.
@@ -150,8 +148,7 @@ func (a *ethAPI) GetTransactionCount(account common.Address, ref *rpc.BlockNumbe
 	return hexutil.Uint64(w.protocolNonce(account)), w.err
 }
 
-// GetCode returns the code of an account: 0xef for what is part of the chain,
-// nothing for everything else.
+// GetCode returns the code of an account. The code of a precompile is 0xef.
 func (a *ethAPI) GetCode(account common.Address, ref *rpc.BlockNumberOrHash) (hexutil.Bytes, error) {
 	w, err := a.chain.stateAt(ref)
 	if err != nil {
@@ -169,8 +166,7 @@ func (a *ethAPI) GetStorageAt(account common.Address, slot slotNumber, ref *rpc.
 	return w.cells[w.cell(location{account, common.Hash(slot)})].value, w.err
 }
 
-// slotNumber is a storage slot in JSON: hex digits with or without leading
-// zeros, as clients write both.
+// slotNumber is a storage slot in JSON. Clients write it in hex, with or without leading zeros.
 type slotNumber common.Hash
 
 // UnmarshalText implements [encoding.TextUnmarshaler].
@@ -190,8 +186,7 @@ func (s *slotNumber) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// callJSON is the call object of eth_call. Fees and limits in it do not
-// matter.
+// callJSON is the call object of eth_call. Fees and gas limits are ignored.
 type callJSON struct {
 	From  *common.Address `json:"from"`
 	To    *common.Address `json:"to"`
@@ -200,11 +195,11 @@ type callJSON struct {
 	Input hexutil.Bytes   `json:"input"`
 }
 
-// callGas is the gas of a call that costs nobody anything.
+// callGas is the gas limit of a call that is not charged.
 const callGas = 1 << 62
 
-// Call runs a call on the state after a block and returns its result. Nothing
-// of it stays. A revert is an error with code 3 and the revert data.
+// Call runs a call on the state after a block and returns its result, without changing state. A revert is an error with
+// code 3 and the revert data.
 func (a *ethAPI) Call(args callJSON, ref *rpc.BlockNumberOrHash) (hexutil.Bytes, error) {
 	input := args.Input
 	if input == nil {

@@ -11,11 +11,11 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
-// maxLogs is the most logs that one query returns of several blocks. One block is answered
-// whole, as nodes do: who follows the chain could not go on otherwise.
+// maxLogs is the largest number of logs that a query over several blocks may return. As on real nodes, a single block
+// has no limit, because followers could not get past it otherwise.
 const maxLogs = 10_000
 
-// Bounds of one filter, each far above what anybody needs.
+// Limits of one filter.
 const (
 	maxFilterAddresses = 1_000
 	maxFilterTopics    = 1_000
@@ -26,19 +26,18 @@ type logFilter struct {
 	BlockHash *common.Hash     `json:"blockHash"`
 	FromBlock *rpc.BlockNumber `json:"fromBlock"`
 	ToBlock   *rpc.BlockNumber `json:"toBlock"`
-	// Addresses are the emitters, any if empty.
+	// Addresses lists the accepted emitters. An empty list accepts any.
 	Addresses oneOrMore[common.Address] `json:"address"`
-	// Topics are the accepted values by place, any where empty.
+	// Topics lists the accepted values for each position. An empty list accepts any.
 	Topics []oneOrMore[common.Hash] `json:"topics"`
 
-	// sets have the values of a place with so many that a list is slow to search.
+	// sets indexes the positions that have too many values for a linear search.
 	sets [maxTopics]map[common.Hash]bool
 }
 
-// topicPlaces is the number of topics that a log has at most.
 const maxTopics = 4
 
-// oneOrMore is a JSON value or a list of them. null is none.
+// oneOrMore is a JSON value or an array of such values. null is an empty list.
 type oneOrMore[T any] []T
 
 // UnmarshalJSON implements [json.Unmarshaler].
@@ -63,8 +62,7 @@ func (l *oneOrMore[T]) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// check refuses filters that are too large or contradict themselves, and makes the others
-// ready for use.
+// check rejects filters that are too large or contradictory, and builds sets.
 func (f *logFilter) check() error {
 	if f.BlockHash != nil && (f.FromBlock != nil || f.ToBlock != nil) {
 		return errors.New("filter has both blockHash and a block range: use only one")
@@ -89,7 +87,6 @@ func (f *logFilter) check() error {
 	return nil
 }
 
-// matches tells whether a log passes the filter.
 func (f *logFilter) matches(l *types.Log) bool {
 	if len(f.Addresses) > 0 && !slices.Contains(f.Addresses, l.Address) {
 		return false
@@ -109,7 +106,7 @@ func (f *logFilter) matches(l *types.Log) bool {
 	return true
 }
 
-// possible tells by a block's bloom whether it may have matching logs.
+// mayMatch reports whether a block with the given bloom filter can have matching logs.
 func (f *logFilter) mayMatch(bloom types.Bloom) bool {
 	if len(f.Addresses) > 0 && !slices.ContainsFunc(f.Addresses, func(a common.Address) bool { return types.BloomLookup(bloom, a) }) {
 		return false
@@ -137,8 +134,8 @@ func (f *logFilter) in(b *block) (found []*types.Log) {
 	return found
 }
 
-// GetLogs returns the logs that pass a filter, in order. Without a range it
-// looks into the latest block. More than maxLogs of several blocks are an error.
+// GetLogs returns the logs that match a filter, in order. Without a range it searches the latest block. It fails if
+// several blocks have more than maxLogs matches in total.
 func (a *ethAPI) GetLogs(filter logFilter) (jsonChunks, error) {
 	if err := filter.check(); err != nil {
 		return nil, withCode(codeInvalidParams, err)
@@ -159,13 +156,13 @@ func (a *ethAPI) GetLogs(filter logFilter) (jsonChunks, error) {
 			return nil, withCode(codeLimit, fmt.Errorf("query returns more than %d logs: request fewer blocks", maxLogs))
 		}
 	}
-	if last := len(list) - 1; found > 0 { // without the comma behind it
+	if last := len(list) - 1; found > 0 { // remove the trailing comma
 		list[last] = list[last][:len(list[last])-1]
 	}
 	return append(list, []byte{']'}), nil
 }
 
-// blocksOf returns the blocks a filter asks about.
+// blocksOf returns the blocks that a filter selects.
 func (c *Chain) blocksOf(f *logFilter) ([]*block, error) {
 	if f.BlockHash != nil {
 		b := c.blockByHash(*f.BlockHash)
@@ -185,14 +182,14 @@ func (c *Chain) blocksOf(f *logFilter) ([]*block, error) {
 	if from > to {
 		return nil, withCode(codeInvalidParams, fmt.Errorf("range from block %d to %d is empty", from, to))
 	}
-	if latest := c.head().number(); to > latest { // anvil answers what there is, a node refuses it
+	if latest := c.head().number(); to > latest { // real nodes reject this, although anvil does not
 		return nil, withCode(codeInvalidParams, fmt.Errorf("range ends at block %d, beyond the latest, %d", to, latest))
 	}
 	blocks, err := c.blockRange(from, to)
 	return blocks, withCode(codeNotFound, err)
 }
 
-// bound returns the block number that one end of a range means.
+// rangeEnd resolves one end of a range to a block number.
 func (c *Chain) rangeEnd(n *rpc.BlockNumber) (uint64, error) {
 	if n == nil {
 		return c.head().number(), nil

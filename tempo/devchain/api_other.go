@@ -20,7 +20,7 @@ func (a *netAPI) Version() string { return strconv.FormatUint(a.chain.cfg.ChainI
 // web3API is the web3 namespace.
 type web3API struct{}
 
-// ClientVersion says what this is, so that nobody takes it for a node.
+// ClientVersion identifies this as a development chain, so that it is not mistaken for a real node.
 func (web3API) ClientVersion() string { return "allegro-devchain/v1 (development only)" }
 
 // tempoAPI is the tempo namespace.
@@ -33,14 +33,14 @@ type forkJSON struct {
 	Active         bool   `json:"active"`
 }
 
-// scheduleJSON is the answer of tempo_forkSchedule.
+// scheduleJSON is the result of tempo_forkSchedule.
 type scheduleJSON struct {
 	Schedule []forkJSON `json:"schedule"`
 	Active   string     `json:"active"`
 }
 
-// ForkSchedule returns Tempo's hardforks up to the chain's own, all active from the
-// start. None is to come.
+// ForkSchedule returns Tempo's hardforks up to the configured one. All are active from genesis, and no later one is
+// scheduled.
 func (a *tempoAPI) ForkSchedule() scheduleJSON {
 	names := a.chain.cfg.Fork.reached()
 	forks := make([]forkJSON, len(names))
@@ -53,8 +53,8 @@ func (a *tempoAPI) ForkSchedule() scheduleJSON {
 // evmAPI is the evm namespace. It is served only with Config.DevRPC.
 type evmAPI struct{ chain *Chain }
 
-// Mine produces a block and returns 0, as anvil does. The block's time is the one
-// given, which must not be before the latest block's, or now.
+// Mine produces a block and returns 0, as anvil does. The block has the given time, which must not be before that of
+// the latest block, or else the current time.
 func (a *evmAPI) Mine(seconds *timestamp) (hexutil.Uint64, error) {
 	if seconds == nil {
 		_, err := a.chain.Mine()
@@ -67,8 +67,7 @@ func (a *evmAPI) Mine(seconds *timestamp) (hexutil.Uint64, error) {
 	return 0, err
 }
 
-// timestamp is seconds since 1970 in JSON: a number or 0x and hex digits, since
-// clients of anvil write both.
+// timestamp is a Unix time in JSON. Clients of anvil write it as a number or as a hex string.
 type timestamp uint64
 
 // UnmarshalJSON implements [json.Unmarshaler].
@@ -82,9 +81,8 @@ func (t *timestamp) UnmarshalJSON(data []byte) error {
 // anvilAPI is the anvil namespace. It is served only with Config.DevRPC.
 type anvilAPI struct{ chain *Chain }
 
-// SetStorageAt sets a storage slot past every rule, for example a balance. A
-// block is produced at once, so that the change is visible under a header. It
-// does not mend totalSupply.
+// SetStorageAt overwrites a storage slot, such as a balance, bypassing all rules. It produces a block immediately, so
+// that the change belongs to a header. It does not adjust totalSupply.
 func (a *anvilAPI) SetStorageAt(contract common.Address, slot slotNumber, value common.Hash) (bool, error) {
 	_, err := a.chain.mine(a.chain.now(), []storageWrite{{Contract: contract, Slot: common.Hash(slot), Value: value}})
 	return err == nil, err

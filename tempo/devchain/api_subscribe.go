@@ -13,8 +13,7 @@ func (a *ethAPI) NewHeads(ctx context.Context) (*rpc.Subscription, error) {
 	})
 }
 
-// Logs subscribes to the logs of new blocks that pass a filter. A range in the
-// filter does not matter.
+// Logs subscribes to the logs of new blocks that match a filter. The filter's block range is ignored.
 func (a *ethAPI) Logs(ctx context.Context, filter logFilter) (*rpc.Subscription, error) {
 	if err := filter.check(); err != nil {
 		return nil, withCode(codeInvalidParams, err)
@@ -29,9 +28,8 @@ func (a *ethAPI) Logs(ctx context.Context, filter logFilter) (*rpc.Subscription,
 	})
 }
 
-// subscribe calls tell for every new block until the subscriber goes away or
-// the chain is closed. A subscriber who falls too far behind is disconnected,
-// so that it notices.
+// subscribe calls send for every new block until the subscription ends or the chain is closed. A subscriber that falls
+// too far behind is disconnected, so that it notices the gap.
 func (a *ethAPI) subscribe(ctx context.Context, send func(*block, func(any) error) error) (*rpc.Subscription, error) {
 	notifier, ok := rpc.NotifierFromContext(ctx)
 	if !ok {
@@ -49,7 +47,7 @@ func (a *ethAPI) subscribe(ctx context.Context, send func(*block, func(any) erro
 				if !ok {
 					return
 				}
-				if send(b, notify) != nil { // the connection takes nothing more
+				if send(b, notify) != nil { // the connection is broken or blocked
 					disconnect()
 					return
 				}

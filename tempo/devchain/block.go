@@ -14,21 +14,21 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// blockGasLimit is Tempo's, and with it the most payments of one block.
+// blockGasLimit is Tempo's block gas limit. It bounds the number of payments in a block.
 const blockGasLimit = 500_000_000
 
-// block is one block with what came of its transactions. Blocks never change
-// once they are sealed, but for what is kept of their text; they are read without locks.
+// block is a block with its executed transactions. A sealed block is immutable, except for its JSON cache, and is read
+// without locks.
 type block struct {
 	header         *types.Header
 	hash           common.Hash
 	txs            []*includedTx
-	sharedGasLimit uint64 // gas of sub-blocks
+	sharedGasLimit uint64 // gas reserved for sub-blocks
 
 	cache jsonCache
 }
 
-// included is one transaction of a block.
+// includedTx is an executed transaction of a block.
 type includedTx struct {
 	*signedTx
 	receipt  *types.Receipt
@@ -37,10 +37,10 @@ type includedTx struct {
 
 func (b *block) number() uint64 { return b.header.Number.Uint64() }
 
-// newHeader returns the header of the block after parent, or of block 0 if that is nil. Its time, its place
-// and its roots are still to be set.
+// newHeader returns the header of the block after parent, or of block 0 if parent is nil. The caller must set its time,
+// number, parent hash and roots.
 func newHeader(cfg Config, parent *types.Header) *types.Header {
-	// Two chains that differ in nothing but id or lanes differ in their hashes.
+	// The extra data gives different hashes to chains that differ only in id or hardfork.
 	extra := fmt.Appendf(nil, "allegro devchain %d", cfg.ChainID)
 	if cfg.Fork != T4 {
 		extra = fmt.Appendf(extra, " %s", cfg.Fork)
@@ -55,8 +55,8 @@ func newHeader(cfg Config, parent *types.Header) *types.Header {
 	}
 }
 
-// seal commits the state, completes the header with roots, bloom and gas, and
-// tells receipts and logs which block they are in.
+// seal commits the state, sets the header's roots, bloom filter and gas, and stores the block hash in the receipts and
+// logs.
 func seal(cfg Config, db state.Database, header *types.Header, w *world, txs []*includedTx) (*block, error) {
 	root, err := w.commit(db, header.Number.Uint64())
 	if err != nil {
@@ -81,8 +81,8 @@ func seal(cfg Config, db state.Database, header *types.Header, w *world, txs []*
 	return b, nil
 }
 
-// transactionList and receiptList give the tries of a block the encodings of
-// type 0x76, which go-ethereum's own lists do not know.
+// transactionList and receiptList provide the 0x76 encodings for a block's tries. go-ethereum's own lists do not
+// support that type.
 type (
 	transactionList []*includedTx
 	receiptList     []*includedTx
@@ -97,8 +97,8 @@ func (l transactionList) EncodeIndex(i int, w *bytes.Buffer) { w.Write(l[i].raw)
 // Len implements [types.DerivableList].
 func (l receiptList) Len() int { return len(l) }
 
-// EncodeIndex implements [types.DerivableList]: it writes the consensus form of
-// receipt i, its type before the list of status, cumulative gas, bloom and logs.
+// EncodeIndex implements [types.DerivableList]. It writes the consensus form of receipt i: the type byte, then the list
+// of status, cumulative gas, bloom and logs.
 func (l receiptList) EncodeIndex(i int, w *bytes.Buffer) {
 	r := l[i].receipt
 	w.WriteByte(tx76.Type)
@@ -121,5 +121,5 @@ func (l receiptList) EncodeIndex(i int, w *bytes.Buffer) {
 	}
 	buffer.ListEnd(logs)
 	buffer.ListEnd(list)
-	_ = buffer.Flush() // a bytes.Buffer takes everything
+	_ = buffer.Flush() // writing to a bytes.Buffer cannot fail
 }

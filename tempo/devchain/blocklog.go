@@ -17,8 +17,7 @@ import (
 	"github.com/gofrs/flock"
 )
 
-// ErrInUse is returned by New if another chain, of this process or another,
-// keeps its blocks in Config.Dir.
+// ErrInUse is returned by New if another chain, in this process or another, is using Config.Dir.
 var ErrInUse = errors.New("devchain: directory is in use by another chain")
 
 // Files in Config.Dir.
@@ -27,57 +26,52 @@ const (
 	lockName = "lock"
 )
 
-// Files returns the files that a chain has in a folder, see Config.Dir.
+// Files returns the paths of the files that a chain stores in dir. See Config.Dir.
 func Files(dir string) []string {
 	return []string{filepath.Join(dir, logName), filepath.Join(dir, lockName)}
 }
 
-// logMagic is what a log begins with. The number is that of the format.
+// logMagic is the prefix of a block log. The number is the format version.
 const logMagic = "allegro devchain blocks 1\n"
 
-// frameBytes is the length of what comes before a record: the record's length
-// in 8 bytes, its checksum in 4, and the checksum of those 12 in 4, so that a
-// damaged length is not taken for a record that a crash cut short. Integers are
-// big-endian.
+// frameBytes is the size of the frame before each record: the record's length (8 bytes), its checksum (4), and the
+// checksum of those 12 bytes (4), all big-endian. The second checksum distinguishes a corrupt length from a record that
+// a crash truncated.
 const frameBytes = 16
 
-// checksums is the table of CRC-32C.
 var checksums = crc32.MakeTable(crc32.Castagnoli)
 
-// blockLog is the file in which a chain keeps its blocks: logMagic, the header
-// record and one record per block from block 1 on. Records are RLP. It is read
-// to its end first and then appended to; it is not safe for concurrent use.
+// blockLog is the file that stores a chain's blocks: logMagic, the header record, and one RLP record for each block
+// from block 1 on. It must be read to the end before it is appended to. It is not safe for concurrent use.
 type blockLog struct {
 	path   string
 	lock   *flock.Flock
 	file   *os.File
 	reader *bufio.Reader
 
-	end     int64 // of the file when it was opened
-	size    int64 // of the records read or written so far, with logMagic
-	records int   // their number
-	err     error // of a write: what is on disk is unknown then
+	end     int64 // size of the file when it was opened
+	size    int64 // bytes read or written so far, including logMagic
+	records int   // records read or written so far
+	err     error // first write error, after which the file's content is unknown
 }
 
-// logHeader is the first record: what the blocks cannot be computed without.
+// logHeader is the first record. It holds the configuration that is needed to replay the blocks.
 type logHeader struct {
 	ChainID uint64
 	BaseFee uint64
-	// GenesisSeconds and GenesisNanos are the genesis time since 1970: block
-	// times are counted from it and it need not be a whole second.
+	// GenesisSeconds and GenesisNanos are the genesis time as Unix time. Block times are counted from it, and it need
+	// not be a whole second.
 	GenesisSeconds uint64
 	GenesisNanos   uint64
-	Genesis        common.Hash // of block 0
+	Genesis        common.Hash // hash of block 0
 	Alloc          []logBalance
 
-	// Fork is empty for T4. Both are left out then: chains were kept before there
-	// was another one.
+	// Fork and Validators are omitted for T4, so logs without these fields remain readable.
 	Fork       Fork          `rlp:"optional"`
 	Validators []common.Hash `rlp:"optional"`
 }
 
-// logBlock is the record of one block: what it is built from, and the hash that
-// must come out.
+// logBlock is the record of one block: its inputs, and the hash that replaying them must produce.
 type logBlock struct {
 	Hash         common.Hash
 	Time         uint64
@@ -85,16 +79,15 @@ type logBlock struct {
 	Writes       []storageWrite
 }
 
-// openLog opens the log in a folder, and makes the folder if there is none.
-// Nobody else can open it until it is closed: the error is ErrInUse then.
+// openLog opens and locks the log in dir, creating the directory if necessary. It returns ErrInUse if the log is
+// already open.
 func openLog(dir string) (_ *blockLog, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("devchain: creating the block directory: %w", err)
 	}
 	l := &blockLog{
 		path: filepath.Join(dir, logName),
-		// A file of its own: some systems let nobody write a file that is
-		// locked, not even the one who locked it.
+		// The lock is a separate file, because on some systems even the lock's holder cannot write to a locked file.
 		lock: flock.New(filepath.Join(dir, lockName)),
 	}
 	locked, err := l.lock.TryLock()
@@ -122,7 +115,7 @@ func openLog(dir string) (_ *blockLog, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("devchain: reading the block log: %w", err)
 	}
-	// A crash may have left less than all of it. Nothing comes after it then.
+	// A crash may have left only a prefix of the magic, with nothing after it.
 	if !bytes.HasPrefix([]byte(logMagic), magic) {
 		return nil, fmt.Errorf("devchain: %s is not a block log in a format that this version supports: use another directory", l.path)
 	}
@@ -142,9 +135,8 @@ func (l *blockLog) readBlock() (b logBlock, err error) {
 	return b, err
 }
 
-// next decodes the next record into v. At the end of the log it returns io.EOF.
-// A last record that is not all there was being written when the machine or the
-// process died: nobody heard of it, and it is cut off.
+// next decodes the next record into v, or returns io.EOF at the end of the log. It truncates an incomplete last record.
+// Such a record was being written during a crash, so its block was never published.
 func (l *blockLog) next(v any) error {
 	record, err := l.read()
 	switch {
@@ -187,8 +179,7 @@ func (l *blockLog) read() ([]byte, error) {
 	return record, nil
 }
 
-// readError names the file in an error of reading it. Both ends of file stay
-// what they are.
+// readError adds the file name to a read error, except for the two end-of-file errors.
 func (l *blockLog) readError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
@@ -196,7 +187,7 @@ func (l *blockLog) readError(err error) error {
 	return fmt.Errorf("devchain: reading %s at byte %d: %w", l.path, l.size, err)
 }
 
-// damaged is the error of a record whose bytes are not those that were written.
+// damaged returns the error for a corrupt record.
 func (l *blockLog) damaged(reason error) error {
 	if l.records == 0 {
 		return fmt.Errorf("devchain: %s is damaged in the record at byte %d, its header: %w; restore it from a copy, or use another directory", l.path, l.size, reason)
@@ -205,7 +196,7 @@ func (l *blockLog) damaged(reason error) error {
 		l.path, l.size, l.records, reason)
 }
 
-// cut removes what follows the records read so far, and returns io.EOF.
+// truncate removes everything after the records read so far, and returns io.EOF.
 func (l *blockLog) truncate() error {
 	logger.Warnw("truncating an incomplete last record of the block log", "file", l.path, "offset", l.size, "block", l.records)
 	if err := l.file.Truncate(l.size); err != nil {
@@ -217,8 +208,7 @@ func (l *blockLog) truncate() error {
 	return io.EOF
 }
 
-// begin writes the first record of a new log. When it returns, the log is on
-// disk and so is its name.
+// writeHeader writes the first record of a new log, and syncs the file and its directory.
 func (l *blockLog) writeHeader(h logHeader) error {
 	l.size = 0
 	if err := l.write([]byte(logMagic), h); err != nil {
@@ -230,9 +220,8 @@ func (l *blockLog) writeHeader(h logHeader) error {
 	return nil
 }
 
-// appendBlock writes the record of a block. When it returns, the block is on
-// disk. After an error every further call returns the same one: what is on disk
-// is then known only to the next reader.
+// appendBlock writes and syncs the record of a block. After an error, every later call returns the same error, because
+// the file's content is unknown until it is read again.
 func (l *blockLog) appendBlock(b *block, writes []storageWrite) error {
 	record := logBlock{Hash: b.hash, Time: b.header.Time, Writes: writes}
 	for _, tx := range b.txs {
@@ -266,7 +255,7 @@ func (l *blockLog) write(prefix []byte, v any) error {
 	return nil
 }
 
-// close ends writing and lets others open the log.
+// close closes the file and releases the lock.
 func (l *blockLog) close() error {
 	var err error
 	if l.file != nil {
@@ -278,10 +267,10 @@ func (l *blockLog) close() error {
 	return nil
 }
 
-// syncFolder makes the names of a folder's files safe from a crash.
+// syncDir makes the entries of a directory durable.
 func syncDir(dir string) error {
 	if runtime.GOOS == "windows" {
-		return nil // it syncs names by itself and refuses to be asked
+		return nil // Windows syncs directory entries automatically and rejects the call
 	}
 	d, err := os.Open(dir)
 	if err != nil {

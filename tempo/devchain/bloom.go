@@ -8,24 +8,22 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// maxBlooms bounds the words whose bits are remembered: some 5 MB.
+// maxBlooms bounds the entries of a bloomCache, to about 5 MB.
 const maxBlooms = 1 << 16
 
-// bloomer makes the bloom filters of receipts. It remembers the bits of what logs name again
-// and again: events, tokens, accounts and keys. It is not safe for concurrent use.
+// bloomCache computes the bloom filters of receipts. It caches the bits of values that recur in logs: events, tokens,
+// accounts and nonce keys. It is not safe for concurrent use.
 type bloomCache map[bloomWord][3]uint16
 
-// bloomWord is what a filter can be asked for: a topic, or the address of an emitter, which
-// is hashed without the zeros before it.
+// bloomWord is an item of a bloom filter: a topic, or an emitter's address, which is hashed without its padding.
 type bloomWord struct {
 	word    common.Hash
 	emitter bool
 }
 
-// memoTopic is the place of a memo among the topics. It is another one each time.
+// memoTopic is the position of the memo among the topics. Memos are unique, so they are not cached.
 const memoTopic = 3
 
-// bloomOf returns the filter for logs.
 func (b bloomCache) bloomOf(logs []*types.Log) (bloom types.Bloom) {
 	for _, l := range logs {
 		b.add(&bloom, bloomWord{common.BytesToHash(l.Address[:]), true})
@@ -40,7 +38,6 @@ func (b bloomCache) bloomOf(logs []*types.Log) (bloom types.Bloom) {
 	return bloom
 }
 
-// add puts a word into a filter.
 func (b bloomCache) add(bloom *types.Bloom, w bloomWord) {
 	bits, known := b[w]
 	if !known {
@@ -57,7 +54,7 @@ func (b bloomCache) add(bloom *types.Bloom, w bloomWord) {
 	setBits(bloom, bits)
 }
 
-// bitsOf returns which of the 2,048 bits stand for data: three that its hash names.
+// bitsOf returns the three of the 2,048 bits that represent data.
 func bitsOf(data []byte) (bits [3]uint16) {
 	hash := crypto.Keccak256(data)
 	for i := range bits {
@@ -66,7 +63,7 @@ func bitsOf(data []byte) (bits [3]uint16) {
 	return bits
 }
 
-// setBits sets bits of a filter, which counts them from its end.
+// setBits sets bits in a filter. Bits are numbered from the filter's end.
 func setBits(bloom *types.Bloom, bits [3]uint16) {
 	for _, bit := range bits {
 		bloom[types.BloomByteLength-1-bit/8] |= 1 << (bit % 8)

@@ -11,19 +11,19 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// frame runs calls of one account on one state. A call that fails may leave
-// changes behind: the caller of the frame takes a snapshot first.
+// frame is the context in which one account's calls run. A failed call may leave changes behind, so the frame's user
+// must take a snapshot first.
 type frame struct {
 	*world
 	caller  common.Address
 	gas     *gasMeter
 	fork    Fork
 	chainID uint64
-	header  *types.Header // of the block
+	header  *types.Header // of the current block
 }
 
-// call runs one call and returns its result. The error is a *revertError or
-// errOutOfGas. An address without code takes every call and does nothing.
+// call runs one call and returns its result. The error is a *revertError or errOutOfGas. A call to an address without
+// code succeeds and does nothing.
 func (f frame) call(to common.Address, input []byte) ([]byte, error) {
 	if err := f.gas.charge(gasCall); err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func (f frame) call(to common.Address, input []byte) ([]byte, error) {
 	}
 }
 
-// batch runs the calls of a transaction in order. The first of them can make a contract, whose address is returned.
+// batch runs the calls of a transaction in order. If the first call creates a contract, batch returns its address.
 func (f frame) batch(tx *tx76.Transaction) (created *common.Address, err error) {
 	for _, c := range tx.Calls {
 		if c.To == nil {
@@ -77,14 +77,13 @@ func selectorOf(input []byte) (s tempo.Selector) {
 	return s
 }
 
-// exact returns calldata whose first argument is an address in the form that package
-// tempo decodes, which is the only one for its arguments: Tempo ignores what follows
-// them, and what stands above an address.
+// canonicalInput normalizes calldata whose first argument is an address, so that the strict decoders of package tempo
+// accept it. Tempo ignores trailing bytes and the upper 12 bytes of an address.
 func canonicalInput(input []byte, arguments int) []byte {
 	const selector, word = 4, 32
 	length := selector + arguments*word
 	if len(input) < length {
-		return input // which does not decode
+		return input // decoding will fail
 	}
 	input = bytes.Clone(input[:length])
 	clear(input[selector : selector+word-common.AddressLength])
@@ -130,14 +129,13 @@ func (f frame) callToken(token common.Address, input []byte) ([]byte, error) {
 	}
 }
 
-// transfer moves tokens of the caller and logs it.
+// transfer is pay without a memo.
 func (f frame) transfer(token, to common.Address, amount *uint256.Int) error {
 	_, err := f.pay(token, to, amount, common.Hash{})
 	return err
 }
 
-// pay moves tokens of the caller, unless the payee refuses them: then the guard has them, and
-// the call goes well all the same.
+// pay transfers tokens of the caller. If the payee refuses them, they go to the guard, and the call still succeeds.
 func (f frame) pay(token, to common.Address, amount *uint256.Int, memo common.Hash) (paid bool, err error) {
 	if to == (common.Address{}) || tempo.IsTIP20(to) {
 		return false, errInvalidRecipient()
@@ -153,7 +151,7 @@ func (f frame) pay(token, to common.Address, amount *uint256.Int, memo common.Ha
 	return true, f.credit(token, f.caller, to, amount)
 }
 
-// credit moves tokens and logs it.
+// credit moves tokens and emits the Transfer log.
 func (f frame) credit(token, from, to common.Address, amount *uint256.Int) error {
 	if f.balance(token, to).IsZero() && !amount.IsZero() {
 		if err := f.gas.charge(gasNewBalance); err != nil {
@@ -167,7 +165,7 @@ func (f frame) credit(token, from, to common.Address, amount *uint256.Int) error
 	return nil
 }
 
-// transferWithMemo is transfer with a second log that names the memo, if the payee is paid.
+// transferWithMemo is like transfer, but also emits a TransferWithMemo log if the payee is paid.
 func (f frame) transferWithMemo(token, to common.Address, amount *uint256.Int, memo common.Hash) error {
 	if err := f.gas.charge(gasMemo); err != nil {
 		return err
@@ -182,7 +180,7 @@ func (f frame) transferWithMemo(token, to common.Address, amount *uint256.Int, m
 // callNonces runs a call of the nonce precompile.
 func (f frame) callNonces(input []byte) ([]byte, error) {
 	if selectorOf(input) != tempo.SelectorGetNonce {
-		return nil, errUnknownFunction(tempo.NoncePrecompile, nil) // which says nothing more
+		return nil, errUnknownFunction(tempo.NoncePrecompile, nil) // the precompile reverts without data
 	}
 	account, key, err := tempo.DecodeGetNonce(canonicalInput(input, 2))
 	if err != nil {
@@ -208,7 +206,7 @@ func encodeBool(b bool) []byte {
 	return encodeInteger(&x)
 }
 
-// encodeString takes strings of at most 32 bytes: those of token names.
+// encodeString supports strings of at most 32 bytes, which is enough for token names.
 func encodeString(s string) []byte {
 	result := append(encodeInteger(uint256.NewInt(32)), encodeInteger(uint256.NewInt(uint64(len(s))))...)
 	return append(result, common.RightPadBytes([]byte(s), 32)...)

@@ -20,55 +20,52 @@ var logger = log.Logger("allegro/devchain")
 // ErrClosed is returned by methods of a closed chain.
 var ErrClosed = errors.New("devchain: closed")
 
-// Chain is one development chain. Blocks come from Run or from Mine; clients
-// come in through Client or Handler. All methods are safe for concurrent use.
+// Chain is a development chain. Run or Mine produces its blocks, and clients connect through Client, Dial or Handler.
+// All methods are safe for concurrent use.
 type Chain struct {
 	cfg     Config
 	db      state.Database
 	server  *server
-	genesis *block // is never forgotten: by it a peer knows the chain again
+	genesis *block // never pruned, because peers identify the chain by it
 
-	// log keeps the blocks, nil without Config.Dir. building guards it.
+	// log stores the blocks, and is nil without Config.Dir. buildMu guards it.
 	log *blockLog
 
-	// building is held while a block is built, so that one block is built at a
-	// time. It is taken before mu and guards blooms and world, the state after the latest
-	// block, which is nil if it has to be read anew.
+	// buildMu serializes block production and is acquired before mu. It guards blooms and world. world is the state
+	// after the latest block, or nil if it must be reloaded.
 	buildMu sync.Mutex
 	world   *world
 	blooms  bloomCache
 
-	// admitting guards admitted, the state after the latest block that transactions are
-	// looked at by when they come in.
+	// admissionMu guards admissionState, the state after the latest block against which incoming transactions are
+	// validated.
 	admissionMu    sync.Mutex
 	admissionState *world
 
-	// mu guards what follows. Blocks themselves never change.
+	// mu guards the fields below. The blocks themselves are immutable.
 	mu     sync.RWMutex
 	closed bool
 	blocks []*block // oldest first, without gaps, never empty
 	byHash map[common.Hash]*block
-	byTx   map[common.Hash]txLocation // where a transaction is included
+	byTx   map[common.Hash]txLocation // included transactions
 	pool   pool
 
-	// subBlocks are the lanes of Config.Validators. The list never changes.
+	// subBlocks holds the lanes of Config.Validators. The slice never changes.
 	subBlocks []*subBlock
 
-	feed feed // has its own lock, taken after mu
+	feed feed // has its own lock, acquired after mu
 }
 
-// place is where a transaction is.
 type txLocation struct {
 	block *block
 	index int
 }
 
-// New starts a chain at its genesis block, or goes on with the one that is kept
-// in cfg.Dir: every block of it is executed again and must come out with the
-// same hash. The chain has no goroutines until Run is called or a client
-// connects. The error says which field of cfg is wrong; it is ErrInUse or a
-// *MismatchError if cfg.Dir belongs to another chain, and names file and offset
-// if what is kept there is damaged.
+// New starts a chain at its genesis block, or resumes the chain stored in cfg.Dir. To resume, it replays every block
+// and verifies its hash. The chain starts no goroutines until Run is called or a client connects.
+//
+// New returns an error that names the field if cfg is invalid, ErrInUse or a *MismatchError if cfg.Dir belongs to
+// another chain, and an error with file and offset if the stored blocks are corrupt.
 func New(cfg Config) (_ *Chain, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -104,16 +101,15 @@ func New(cfg Config) (_ *Chain, err error) {
 	return c, nil
 }
 
-// GenesisHash returns the hash of block 0, which tells one chain from another.
+// GenesisHash returns the hash of block 0, which identifies the chain.
 func (c *Chain) GenesisHash() common.Hash { return c.genesis.hash }
 
 // Height returns the number of the latest block.
 func (c *Chain) Height() uint64 { return c.head().number() }
 
-// Close disconnects every client and refuses further blocks and transactions.
-// It returns when no goroutine of the chain works for a client any more and
-// another chain may open Config.Dir. End the context of Run before or after;
-// Close a Client itself to free its side.
+// Close disconnects all clients and rejects further blocks and transactions. When it returns, no goroutine of the chain
+// is serving a client, and another chain may open Config.Dir. The context of Run may be cancelled before or after
+// Close. Each client must still be closed to free its own resources.
 func (c *Chain) Close() error {
 	c.mu.Lock()
 	wasClosed := c.closed
@@ -128,7 +124,7 @@ func (c *Chain) Close() error {
 		lane.server.rpc.Stop()
 	}
 	c.feed.workers.Wait()
-	c.buildMu.Lock() // a block may still be on its way to the log
+	c.buildMu.Lock() // wait for a block that is still being written to the log
 	defer c.buildMu.Unlock()
 	var logErr error
 	if c.log != nil {
@@ -140,14 +136,13 @@ func (c *Chain) Close() error {
 	return logErr
 }
 
-// submit takes raw transactions into the pool in their order, or into the sub-block lane of
-// the validator whose node they were handed to. It returns a hash or an error for each. Before
-// T12 a transaction that a block already includes is no error. at is nil for an endpoint that is no
-// validator's.
+// submit adds raw transactions, in order, to the pool or to the sub-block lane at. at is nil if the endpoint does not
+// belong to a validator. submit returns a hash or an error for each transaction. Before T12, resubmitting an included
+// transaction is not an error.
 func (c *Chain) submit(raws [][]byte, at *subBlock) ([]common.Hash, []error) {
 	hashes := make([]common.Hash, len(raws))
 	txs, errs := verifyAll(raws, func(raw []byte) (*signedTx, error) {
-		// Peers send again what is slow, and each other's.
+		// Skip verification for known transactions: peers resubmit slow transactions, including each other's.
 		if _, _, known := c.find(crypto.Keccak256Hash(raw)); known != nil {
 			return known, nil
 		}
@@ -164,7 +159,7 @@ func (c *Chain) submit(raws [][]byte, at *subBlock) ([]common.Hash, []error) {
 	return hashes, errs
 }
 
-// take puts a transaction where it waits for a block.
+// enqueue validates a transaction and adds it to the pool or to a sub-block lane.
 func (c *Chain) enqueue(s *signedTx, at *subBlock) error {
 	refused := c.admit(s)
 
@@ -177,7 +172,7 @@ func (c *Chain) enqueue(s *signedTx, at *subBlock) error {
 	switch {
 	case c.closed:
 		return ErrClosed
-	case c.byTx[s.hash].block != nil && c.cfg.Fork != T12: // since then its nonce is too low
+	case c.byTx[s.hash].block != nil && c.cfg.Fork != T12: // at T12 it fails with "nonce too low"
 		return nil
 	case known:
 		return errKnown
@@ -193,7 +188,7 @@ func (c *Chain) enqueue(s *signedTx, at *subBlock) error {
 	return nil
 }
 
-// admit says what a transaction is refused for at the latest block, nil if for nothing.
+// admit validates a transaction against the state of the latest block.
 func (c *Chain) admit(s *signedTx) error {
 	c.admissionMu.Lock()
 	defer c.admissionMu.Unlock()
@@ -208,8 +203,7 @@ func (c *Chain) admit(s *signedTx) error {
 	return admit(c.cfg, head, c.admissionState, s)
 }
 
-// room says why a transaction cannot wait where it was handed to, nil if it can.
-// The caller holds mu.
+// checkCapacity returns an error if the pool or lane cannot accept a transaction. The caller holds mu.
 func (c *Chain) checkCapacity(s *signedTx, at *subBlock) error {
 	if s.isSubBlock() {
 		return c.checkSubBlockCapacity(s, at)
@@ -220,7 +214,7 @@ func (c *Chain) checkCapacity(s *signedTx, at *subBlock) error {
 	return nil
 }
 
-// pending returns a transaction that waits for a block. The caller holds mu.
+// pending looks up a pending transaction. The caller holds mu.
 func (c *Chain) pending(hash common.Hash) (*signedTx, bool) {
 	if s, ok := c.pool.known[hash]; ok {
 		return s, true
@@ -233,10 +227,10 @@ func (c *Chain) pending(hash common.Hash) (*signedTx, bool) {
 	return nil, false
 }
 
-// errKnown is anvil's answer to a transaction that already waits.
+// errKnown is anvil's response to a transaction that is already pending.
 var errKnown = errors.New("transaction already imported")
 
-// open returns the state after a block, for one reader.
+// open returns the state after a block, for use by one goroutine.
 func (c *Chain) open(b *block) (*world, error) {
 	reader, err := c.db.Reader(b.header.Root)
 	if err != nil {
@@ -245,29 +239,27 @@ func (c *Chain) open(b *block) (*world, error) {
 	return newWorld(b.header.Root, reader), nil
 }
 
-// head returns the latest block.
 func (c *Chain) head() *block {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.blocks[len(c.blocks)-1]
 }
 
-// final returns the block that is FinalityLag behind the latest, or the first.
+// final returns the block that is FinalityLag behind the latest, or the oldest block if there are too few.
 func (c *Chain) final() *block {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.blocks[max(0, len(c.blocks)-1-int(c.cfg.FinalityLag))]
 }
 
-// blockByHash returns a block, nil if there is none or it was forgotten.
+// blockByHash returns a block, or nil if it does not exist or was pruned.
 func (c *Chain) blockByHash(hash common.Hash) *block {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.byHash[hash]
 }
 
-// blockByNumber returns a block, nil if it does not exist yet. The error tells
-// that it was forgotten.
+// blockByNumber returns a block, nil if it does not exist yet, or an error if it was pruned.
 func (c *Chain) blockByNumber(number uint64) (*block, error) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -288,8 +280,7 @@ func errPruned(number, first uint64) error {
 	return fmt.Errorf("block %d was pruned: this chain retains blocks from %d on", number, first)
 }
 
-// blockRange returns the retained blocks from one number to another, both
-// included and cut at the latest. The error tells that the first was forgotten.
+// blockRange returns the blocks from..to, inclusive, up to the latest. It returns an error if the first was pruned.
 func (c *Chain) blockRange(from, to uint64) ([]*block, error) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -304,8 +295,7 @@ func (c *Chain) blockRange(from, to uint64) ([]*block, error) {
 	return slices.Clone(c.blocks[from-first : end-first+1]), nil
 }
 
-// find returns an included transaction and its block, or the transaction that
-// waits for one, or nothing.
+// find looks up a transaction. For a pending one only the last result is set, and for an unknown one all are nil.
 func (c *Chain) find(hash common.Hash) (*block, *includedTx, *signedTx) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -317,8 +307,8 @@ func (c *Chain) find(hash common.Hash) (*block, *includedTx, *signedTx) {
 	return nil, nil, s
 }
 
-// append makes a block the latest, takes settled transactions from those that
-// wait, forgets what is too old and tells the subscribers.
+// append makes a block the latest, removes the transactions in done from the pools, prunes old blocks and notifies the
+// subscribers.
 func (c *Chain) append(b *block, done map[common.Hash]bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -339,8 +329,8 @@ func (c *Chain) append(b *block, done map[common.Hash]bool) {
 	c.feed.publish(b)
 }
 
-// forget drops the oldest blocks beyond the configured bounds, but never one
-// that finality still needs. The caller holds mu.
+// pruneBlocks drops the oldest blocks beyond the configured limits, but never the final block or a later one. The
+// caller holds mu.
 func (c *Chain) pruneBlocks() {
 	keep := int(c.cfg.FinalityLag) + 1
 	n := 0
@@ -359,5 +349,4 @@ func (c *Chain) pruneBlocks() {
 	c.blocks = c.blocks[n:]
 }
 
-// now returns the configured clock's time.
 func (c *Chain) now() time.Time { return c.cfg.Now() }

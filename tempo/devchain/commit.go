@@ -9,19 +9,16 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 )
 
-// stateRules are the rules that states are finalised by: accounts without
-// nonce, balance and code vanish.
+// stateRules are the rules for finalizing a state: accounts without nonce, balance and code are removed.
 var stateRules = params.Rules{IsEIP158: true, IsCancun: true}
 
-// precompileCode is the code of everything that is part of the chain itself.
+// precompileCode is the code of every built-in contract.
 var precompileCode = []byte{0xef}
 
-// maxCells is the number of storage slots that are remembered from one block to the next,
-// which is some 50 MB.
+// maxCells bounds the storage slots that are cached from one block to the next, to about 50 MB.
 const maxCells = 1 << 18
 
-// commit writes what was changed, and returns the root of the new state, which is retained
-// until somebody lets go of it.
+// commit writes the changes and returns the root of the new state, which is retained until it is dereferenced.
 func (w *world) commit(db state.Database, number uint64) (common.Hash, error) {
 	changed, err := state.NewWithReader(w.root, db, cachedReader{w.reader, w})
 	if err != nil {
@@ -47,7 +44,7 @@ func (w *world) commit(db state.Database, number uint64) (common.Hash, error) {
 	return next, db.TrieDB().Reference(next, common.Hash{})
 }
 
-// origins reads the state after a block and takes what it can from a world on top of it.
+// cachedReader reads the state after a block, using the original values that a world has cached.
 type cachedReader struct {
 	state.Reader
 	world *world
@@ -61,8 +58,7 @@ func (o cachedReader) Storage(contract common.Address, slot common.Hash) (common
 	return o.Reader.Storage(contract, slot)
 }
 
-// advance makes the world that of the next block, which is the state that it was committed
-// to. It forgets everything if that has become too much.
+// advance rebases the world on the state that it was just committed to. It drops the cache if that has grown too large.
 func (w *world) advance(db state.Database, root common.Hash) (*world, error) {
 	reader, err := db.Reader(root)
 	if err != nil {

@@ -10,82 +10,71 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Config describes one development chain. Take DefaultConfig and change what
-// differs.
+// Config configures a development chain. Start from DefaultConfig.
 type Config struct {
 	// ChainID is the id that transactions must be signed for.
 	ChainID uint64
 
-	// BlockTime is the time from one block to the next while Run runs. With
-	// less than a second several blocks have the same timestamp, which counts
-	// seconds.
+	// BlockTime is the interval at which Run produces blocks. Timestamps are in seconds, so with a shorter interval
+	// several blocks share one.
 	BlockTime time.Duration
 
-	// Manual leaves block production to Mine: Run then only waits.
+	// Manual disables automatic block production: only Mine produces blocks, and Run only waits.
 	Manual bool
 
-	// FinalityLag is how many blocks the finalized and the safe block are
-	// behind the latest. 0 makes every block final at once.
+	// FinalityLag is the number of blocks by which the finalized and safe blocks trail the latest. With 0, every block
+	// is final immediately.
 	FinalityLag uint64
 
-	// BaseFee is the price of gas in 10^-18 USD before T7, where it never moves.
-	// With 0, transactions that offer no tip are free. From T7 on the chain sets
-	// it between MinBaseFee and MaxBaseFee, and it must be 0 here.
+	// BaseFee is the constant gas price before T7, in 10^-18 USD. With 0, transactions without a tip are free. From T7
+	// on it must be 0, because the chain adjusts the base fee between MinBaseFee and MaxBaseFee.
 	BaseFee uint64
 
-	// Fork is the hardfork that the chain is at from its first block on.
+	// Fork is the hardfork that is active from genesis.
 	Fork Fork
 
-	// Validators are the Ed25519 keys of the validators whose nodes a chain before
-	// T4 plays: each has a sub-block lane, which takes transactions only through
-	// ValidatorClient or the validator's path of Handler. A block has their
-	// sub-blocks in the order of the keys; the order of this list does not matter.
+	// Validators lists the Ed25519 keys of the validators whose nodes a chain before T4 simulates. Each has a sub-block
+	// lane, which accepts transactions only through ValidatorClient or the validator's path of Handler. Sub-blocks are
+	// ordered by key, so the order of this list does not matter.
 	Validators [][32]byte
 
-	// Alloc sets token balances at genesis, in token units: token → account →
-	// balance. It goes over what the development accounts hold anyway. nil
-	// takes what is kept in Dir.
+	// Alloc sets the token balances at genesis, in token units: token → account → balance. It overrides the default
+	// balances of the development accounts. If it is nil, a chain in Dir keeps its stored allocation.
 	Alloc map[common.Address]map[common.Address]*uint256.Int
 
-	// GenesisTime is the time of block 0 and the edge that block times are
-	// counted from. Zero means that of the chain in Dir, or else the moment New
-	// is called.
+	// GenesisTime is the time of block 0, from which block times are counted. If it is zero, the chain uses the time
+	// stored in Dir, or else the time at which New is called.
 	GenesisTime time.Time
 
-	// Dir is the folder that keeps the blocks: a chain that is started with it
-	// again goes on where the last one ended, be it by Close, by a crash or by a
-	// power cut. Every block is on disk before anybody hears of it.
-	// Transactions that wait for a block are not kept: submit them again. The
-	// time in between produces no blocks. ChainID, BaseFee, Fork,
-	// Validators, GenesisTime and Alloc must stay what they were, everything else may change. One chain at a
-	// time can have a folder. Empty keeps everything in memory only.
+	// Dir is the directory that stores the blocks. If it is empty, the chain exists only in memory. A chain that is
+	// started with the same Dir resumes where the previous one stopped, whether by Close, a crash or a power failure.
+	// Every block is on disk before it is published. Pending transactions are not stored and must be resubmitted, and
+	// no blocks are produced for the downtime. ChainID, BaseFee, Fork, Validators, GenesisTime and Alloc must not
+	// change between runs; all other fields may. Only one chain at a time can use a directory.
 	Dir string
 
 	// Now is the clock. It must agree with the timers of package time, as
 	// time.Now does, inside a testing/synctest bubble too.
 	Now func() time.Time
 
-	// RetainBlocks and RetainTransactions bound the memory: the oldest blocks
-	// are forgotten, with their state, receipts and logs, while more blocks or
-	// more transactions than this are held.
+	// RetainBlocks and RetainTransactions bound memory use. While the chain holds more blocks or transactions than
+	// this, it prunes the oldest blocks with their state, receipts and logs.
 	RetainBlocks       int
 	RetainTransactions int
 
-	// KeepReceipts is how many of the newest blocks have receipts and logs, as on a node that prunes them:
-	// 10,064 with --full, 64 with --minimal. 0 keeps them as long as their blocks.
+	// KeepReceipts simulates a pruning node: only this many recent blocks have receipts and logs. Tempo's node keeps
+	// 10,064 with --full and 64 with --minimal. With 0, receipts are kept as long as their blocks.
 	KeepReceipts int
 
-	// PoolLimit is the number of transactions that may wait for a block. At T12
-	// those that offer the least make room for others.
+	// PoolLimit is the largest number of pending transactions. At T12 a full pool evicts the lowest-priced transaction.
 	PoolLimit int
 
-	// DevRPC serves evm_mine and anvil_setStorageAt. Whoever reaches the
-	// endpoint can then print tokens.
+	// DevRPC enables evm_mine and anvil_setStorageAt. Anybody who can reach the endpoint can then create tokens.
 	DevRPC bool
 }
 
-// DefaultConfig returns a chain with anvil's id, a block every 5 seconds,
-// finality one block behind, free transactions and hardfork T4.
+// DefaultConfig returns a configuration with anvil's chain id, a block every 5 seconds, finality one block behind, free
+// transactions and hardfork T4.
 func DefaultConfig() Config {
 	return Config{
 		ChainID:     31337,
@@ -93,8 +82,8 @@ func DefaultConfig() Config {
 		FinalityLag: 1,
 		Fork:        T4,
 		Now:         time.Now,
-		// Over five days of 5-second blocks; a payment takes about 3 KiB with
-		// its receipt, so that the transactions stay near 300 MiB.
+		// This is over five days of 5-second blocks. A payment with its receipt takes about 3 KiB, so the transactions
+		// use about 300 MiB.
 		RetainBlocks:       100_000,
 		RetainTransactions: 100_000,
 		// Two full blocks of payments.
@@ -102,7 +91,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate reports the first field that has no meaning.
+// Validate returns an error for the first invalid field.
 func (c Config) Validate() error {
 	switch {
 	case c.ChainID == 0:

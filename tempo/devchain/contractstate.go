@@ -13,17 +13,17 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// contractState is a world as a [machine] wants it, with what lasts for one call alone. Nobody has native money in it,
-// and no contract can destroy itself.
+// contractState adapts a world to the EVM's state interface, and holds the state that lasts for only one call. It has
+// no native balances and does not support self-destruct.
 type contractState struct {
 	*world
 	machine   *machine
 	snapshots []snapshot
 	refund    uint64
 	transient map[location]common.Hash
-	warm      map[location]bool // slots; an account is warm if it is in accounts
+	warm      map[location]bool // warm slots; accounts holds the warm accounts
 	accounts  map[common.Address]bool
-	before    map[int32]common.Hash // values of cells when the call began
+	before    map[int32]common.Hash // values of cells at the start of the call
 	created   map[common.Address]bool
 }
 
@@ -36,7 +36,6 @@ func newContractState(w *world, m *machine) *contractState {
 	}
 }
 
-// isOwn reports whether a contract is part of the chain.
 func (s *contractState) isPrecompile(a common.Address) bool {
 	_, own := s.machine.precompiles[a]
 	return own
@@ -53,7 +52,7 @@ func (s *contractState) RevertToSnapshot(id int) {
 	s.snapshots = s.snapshots[:id]
 }
 
-// Storage.
+// Storage methods.
 
 func (s *contractState) GetState(a common.Address, slot common.Hash) common.Hash {
 	return s.cells[s.cell(location{a, slot})].value
@@ -95,7 +94,7 @@ func (s *contractState) SetTransientState(a common.Address, slot, value common.H
 	s.onRevert(func() { s.transient[at] = was })
 }
 
-// Accounts: a nonce and code.
+// Account methods. An account has only a nonce and code.
 
 func (s *contractState) GetNonce(a common.Address) uint64 { return s.protocolNonce(a) }
 
@@ -152,7 +151,7 @@ func (s *contractState) CreateContract(a common.Address) {
 
 func (s *contractState) IsNewContract(a common.Address) bool { return s.created[a] }
 
-// What was touched before is cheaper.
+// Access list methods. Warm accounts and slots cost less gas.
 
 func (s *contractState) AddressInAccessList(a common.Address) bool { return s.accounts[a] }
 
@@ -187,7 +186,7 @@ func (s *contractState) setRefund(gas uint64) {
 
 func (s *contractState) AddLog(l *types.Log) { s.log(l) }
 
-// The rest of [vm.StateDB] is about what this chain does not have.
+// The remaining methods of [vm.StateDB] concern features that this chain does not have.
 
 func (*contractState) CreateAccount(common.Address) {}
 func (*contractState) SubBalance(common.Address, *uint256.Int, tracing.BalanceChangeReason) (none uint256.Int) {

@@ -10,12 +10,11 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// claimsAtOnce is how many signatures one goroutine checks.
 const checksPerGoroutine = 16
 
-// claims are the signatures that contracts ask about while a block is executed. Checking them is most of a vault's work,
-// and nearly all are good. So execution goes on as if they were, while other processors check them. A block with a bad
-// one is executed again without this.
+// deferredChecks verifies in the background the signatures that contracts check during a block. Verification is most of
+// a vault's work and nearly always succeeds, so execution continues as if every signature were valid. If one is
+// invalid, the block is executed again with immediate checks.
 type deferredChecks struct {
 	waiting  []signatureCheck
 	checkers sync.WaitGroup
@@ -44,7 +43,7 @@ func (c *deferredChecks) check(some []signatureCheck) {
 	}
 }
 
-// hold waits until all are checked, and reports whether all are good.
+// allValid waits for all checks and reports whether they passed.
 func (c *deferredChecks) allValid() bool {
 	c.check(c.waiting)
 	c.checkers.Wait()

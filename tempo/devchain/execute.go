@@ -12,31 +12,31 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// verdict is what becomes of a waiting transaction when a block is built.
+// verdict is the decision about a pending transaction while a block is built.
 type verdict int
 
 const (
-	include verdict = iota // it is in the block, whether it succeeded or not
-	drop                   // it can never run, or not any more
-	wait                   // it stays in the pool
-	full                   // it stays, and so do all after it: the block is full
+	include verdict = iota // include it, whether it succeeds or reverts
+	drop                   // remove it from the pool
+	wait                   // leave it in the pool
+	full                   // the block is full: leave it and all later ones in the pool
 )
 
-// executor runs the transactions of one block, one after the other.
+// executor runs the transactions of one block sequentially.
 type executor struct {
 	*world
 	blooms   bloomCache
 	fork     Fork
 	chainID  uint64
 	header   *types.Header
-	limit    uint64 // of the gas of ordinary transactions
-	gas      uint64 // used by the transactions so far
-	general  uint64 // the part of gas that the general lane has used
+	limit    uint64 // gas limit for ordinary transactions
+	gas      uint64 // gas used so far
+	general  uint64 // gas used so far in the general lane
 	txs      []*includedTx
-	logCount uint // logs of the transactions so far
+	logCount uint // logs emitted so far
 }
 
-// reasons for a transaction to be dropped, for the log.
+// Reasons for not including a transaction. They appear only in the log.
 var (
 	errExpired         = errors.New("valid_before has passed")
 	errNonceOrder      = errors.New("nonce is not the next one for its nonce key")
@@ -47,8 +47,7 @@ var (
 	errOverBudget      = errors.New("gas limit exceeds the sub-block's remaining gas")
 )
 
-// run executes one transaction on top of those before it. The error says why a
-// transaction is dropped.
+// run executes one transaction on the current state. For a dropped transaction it returns the reason.
 func (x *executor) run(s *signedTx) (verdict, error) {
 	switch err := x.validate(s); {
 	case errors.Is(err, errNotYet), errors.Is(err, errUnderpriced): // the base fee may fall
@@ -71,10 +70,9 @@ func (x *executor) run(s *signedTx) (verdict, error) {
 	return include, nil
 }
 
-// runSubBlock executes one transaction of a sub-block, of which left is the gas that
-// the validator has left. What is invalid is not in the block, as validators looked
-// at that first, and what is over the budget is thrown away. What cannot pay its fee
-// uses its nonce and its gas.
+// runSubBlock executes one transaction of a sub-block; left is the validator's remaining gas. Invalid transactions are
+// dropped, because real validators checked them first, and so are transactions that exceed left. A transaction that
+// cannot pay its fee still consumes its nonce and its gas.
 func (x *executor) runSubBlock(s *signedTx, left *uint64) (verdict, error) {
 	if err := x.validate(s); err != nil {
 		return drop, err
@@ -82,7 +80,7 @@ func (x *executor) runSubBlock(s *signedTx, left *uint64) (verdict, error) {
 	if s.tx.Gas > *left {
 		return drop, errOverBudget
 	}
-	*left -= s.tx.Gas // by its limit, whatever it uses
+	*left -= s.tx.Gas // the gas limit counts, not the gas used
 	if x.canPay(s) {
 		x.include(s)
 	} else {
@@ -91,7 +89,7 @@ func (x *executor) runSubBlock(s *signedTx, left *uint64) (verdict, error) {
 	return include, nil
 }
 
-// invalid says why a transaction cannot be in the block, nil if it can.
+// validate returns the reason why a transaction cannot be in this block, or nil.
 func (x *executor) validate(s *signedTx) error {
 	tx, now := s.tx, x.header.Time
 	switch {
@@ -109,18 +107,18 @@ func (x *executor) validate(s *signedTx) error {
 	return nil
 }
 
-// canPay reports whether the payer holds the most that a transaction can cost.
+// canPay reports whether the fee payer holds the transaction's maximum fee.
 func (x *executor) canPay(s *signedTx) bool {
 	return !x.balance(x.feeToken(s), s.payer).Lt(tempo.Fee(s.tx.Gas, &s.tx.MaxFeePerGas))
 }
 
-// include puts a transaction into the block.
+// include executes a transaction, charges its fee and adds it to the block.
 func (x *executor) include(s *signedTx) {
 	tx, token := s.tx, x.feeToken(s)
 	price := priceOf(tx, x.header.BaseFee.Uint64())
-	// Taken for the whole gas limit before the calls run: they cannot spend it.
+	// The fee for the whole gas limit is taken first, so that the calls cannot spend it.
 	deposit := tempo.Fee(tx.Gas, price)
-	x.move(token, s.payer, tempo.FeeManager, deposit) // covered: price <= limit
+	x.move(token, s.payer, tempo.FeeManager, deposit) // cannot fail: canPay checked a price at least as high
 	x.consumeNonce(s)
 	used, created, success := x.execute(s)
 	fee := tempo.Fee(used, price)
@@ -134,14 +132,13 @@ func (x *executor) include(s *signedTx) {
 	}
 }
 
-// burn puts a transaction into the block whose fee cannot be paid: it uses its nonce
-// and all its gas, and nobody pays.
+// burn includes a transaction whose fee cannot be paid. It consumes its nonce and all its gas, and no fee is charged.
 func (x *executor) burn(s *signedTx) {
 	x.consumeNonce(s)
 	x.add(s, x.feeToken(s), s.tx.Gas, false, priceOf(s.tx, x.header.BaseFee.Uint64()))
 }
 
-// add ends a transaction that is in the block.
+// add appends a finished transaction and its receipt to the block.
 func (x *executor) add(s *signedTx, feeToken common.Address, used uint64, success bool, price *uint256.Int) {
 	x.gas += used
 	x.txs = append(x.txs, &includedTx{
@@ -151,7 +148,7 @@ func (x *executor) add(s *signedTx, feeToken common.Address, used uint64, succes
 	})
 }
 
-// execute runs the batch: all of it or nothing. The nonce is used either way. made is the contract that it made.
+// execute runs a transaction's calls atomically. created is the address of the contract that it created, if any.
 func (x *executor) execute(s *signedTx) (used uint64, created *common.Address, success bool) {
 	meter := &gasMeter{limit: s.tx.Gas}
 	before := x.snapshot()
@@ -167,8 +164,7 @@ func (x *executor) execute(s *signedTx) (used uint64, created *common.Address, s
 	return meter.used, created, true
 }
 
-// receipt returns the receipt of the transaction that just ran. The block's
-// hash goes in when the block is sealed.
+// receipt returns the receipt of the transaction that just ran. seal adds the block hash later.
 func (x *executor) receipt(s *signedTx, used uint64, success bool, price *uint256.Int) *types.Receipt {
 	r := &types.Receipt{
 		Type:              tx76.Type,
@@ -185,7 +181,7 @@ func (x *executor) receipt(s *signedTx, used uint64, success bool, price *uint25
 		r.Status = types.ReceiptStatusSuccessful
 	}
 	if r.Logs == nil {
-		r.Logs = []*types.Log{} // JSON clients want a list
+		r.Logs = []*types.Log{} // JSON clients expect an array, not null
 	}
 	for _, l := range r.Logs {
 		l.BlockNumber, l.BlockTimestamp = x.header.Number.Uint64(), x.header.Time

@@ -8,19 +8,20 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// Transactions with nonce key 2^256-1 have no nonce (TIP-1009): the chain remembers them until they expire.
+// Transactions with nonce key 2^256-1 use an expiring nonce (TIP-1009): instead of counting them, the chain stores
+// their hashes until they expire.
 
-// Storage of the nonce precompile beside the nonces.
+// Storage slots of the nonce precompile for expiring nonces.
 const (
 	slotExpiring     = 1 // hash → expiry
-	slotExpiringRing = 2 // place → hash
-	slotExpiringNext = 3 // place
+	slotExpiringRing = 2 // ring index → hash
+	slotExpiringNext = 3 // next ring index
 )
 
-// expiringRing is how many of them the chain remembers.
+// expiringRing is the capacity of the ring buffer of hashes.
 const expiringRing = 300_000
 
-// expiringLife is how many seconds they may live at most.
+// maxExpiringLifetime returns the longest validity of such a transaction, in seconds.
 func maxExpiringLifetime(f Fork) uint64 {
 	if f.since(T12) {
 		return 300 // since T11
@@ -30,10 +31,10 @@ func maxExpiringLifetime(f Fork) uint64 {
 
 var expiringKey = new(uint256.Int).SetAllOne()
 
-// expiring reports whether the transaction has no nonce.
+// expiring reports whether the transaction uses an expiring nonce.
 func (s *signedTx) expiring() bool { return s.tx.NonceKey == *expiringKey }
 
-// identity is the hash by which the chain remembers such a transaction, whoever pays for it.
+// identity returns the hash that the chain stores for such a transaction. It does not depend on the fee payer.
 func (s *signedTx) identity() common.Hash {
 	hash := s.tx.SignHash()
 	return crypto.Keccak256Hash(hash[:], s.sender[:])
@@ -43,12 +44,12 @@ func (w *world) expiry(hash common.Hash) int32 {
 	return w.cell(location{tempo.NoncePrecompile, entryOf(wordOf(slotExpiring), hash)})
 }
 
-// repeats reports whether a transaction without a nonce was executed and has not expired.
+// isReplay reports whether a transaction with an expiring nonce has already been executed and has not expired.
 func (x *executor) isReplay(s *signedTx) bool {
 	return x.integer(x.expiry(s.identity())).GtUint64(x.header.Time)
 }
 
-// use counts a transaction that is in the block.
+// consumeNonce marks the nonce of an included transaction as used.
 func (x *executor) consumeNonce(s *signedTx) {
 	if !s.expiring() {
 		x.useNonce(s.sender, &s.tx.NonceKey)

@@ -9,17 +9,17 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// The base fee since T7 (TIP-1067), in 10^-18 USD per gas.
+// Limits of the base fee since T7 (TIP-1067), in 10^-18 USD per gas.
 const (
 	MinBaseFee = MaxBaseFee / 20
 	MaxBaseFee = 12_000_000_000
 
-	// baseFeeTarget is the gas of a block after which it stays, and baseFeeInertia bounds how much it moves.
+	// baseFeeTarget is the gas usage at which the base fee stays constant. baseFeeInertia divides each adjustment.
 	baseFeeTarget  = 10_000_000
 	baseFeeInertia = 8
 )
 
-// baseFee returns that of the block after another one, nil for the first.
+// baseFee returns the base fee of the block after parent, or of block 0 if parent is nil.
 func (c Config) baseFee(parent *types.Header) uint64 {
 	switch {
 	case c.Fork != T12:
@@ -34,8 +34,7 @@ func (c Config) baseFee(parent *types.Header) uint64 {
 	return max(fee-fee*(baseFeeTarget-used)/baseFeeTarget/baseFeeInertia, MinBaseFee)
 }
 
-// priceOf returns what a transaction pays per gas: base fee and tip, but no
-// more than its limit.
+// priceOf returns a transaction's effective gas price: the base fee plus the tip, capped at its maximum fee.
 func priceOf(tx *tx76.Transaction, baseFee uint64) *uint256.Int {
 	price := new(uint256.Int).AddUint64(&tx.MaxPriorityFeePerGas, baseFee)
 	if price.Gt(&tx.MaxFeePerGas) {
@@ -44,9 +43,8 @@ func priceOf(tx *tx76.Transaction, baseFee uint64) *uint256.Int {
 	return price
 }
 
-// feeToken returns the token that a transaction's fee is taken in: the one it
-// names, else the one its payer prefers, else the one it transfers if the
-// sender pays, else pathUSD.
+// feeToken returns the token in which a transaction's fee is paid. In order of precedence, that is the transaction's
+// FeeToken, the fee payer's preferred token, the transferred token if the sender pays the fee, or pathUSD.
 func (w *world) feeToken(s *signedTx) common.Address {
 	if s.tx.FeeToken != nil {
 		return *s.tx.FeeToken
@@ -60,8 +58,7 @@ func (w *world) feeToken(s *signedTx) common.Address {
 	return tempo.PathUSD
 }
 
-// transferredToken returns the token of a batch that does nothing but transfer
-// one token.
+// transferredToken returns the token if all calls are transfers of the same token.
 func transferredToken(calls []tx76.Call) (token common.Address, ok bool) {
 	for i, call := range calls {
 		if call.To == nil || !tempo.IsTIP20(*call.To) || len(call.Input) < 4 {

@@ -5,30 +5,27 @@ import (
 	"sync"
 )
 
-// subscriberBuffer is how many blocks a subscriber may be behind: a minute of
-// 1-second blocks. Blocks are shared, so a buffer costs a pointer for each.
+// subscriberBuffer is the number of blocks that a subscriber may fall behind: a minute of 1-second blocks. Blocks are
+// shared, so each entry costs only a pointer.
 const subscriberBuffer = 64
 
-// maxSubscribers bounds the goroutines that one program full of subscriptions
-// can cause. A test network has some tens.
+// maxSubscribers bounds the goroutines that clients can start by subscribing. A test network needs a few dozen.
 const maxSubscribers = 1_024
 
-// feed gives new blocks to subscribers. It never waits for one: whoever falls
-// behind by more than subscriberBuffer blocks is dropped.
+// feed delivers new blocks to subscribers without blocking. A subscriber that falls more than subscriberBuffer blocks
+// behind is dropped.
 type feed struct {
-	// workers counts the goroutines that follow started.
+	// workers tracks the goroutines that subscribe has started.
 	workers sync.WaitGroup
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	closed bool
-	subs   map[chan *block]func() // what cuts the subscriber off
+	subs   map[chan *block]func() // each subscriber's disconnect function
 }
 
-// follow runs worker in a goroutine of its own with a channel of the blocks to
-// come. The channel is closed when the feed is closed, or when the worker was
-// too slow: then cut is called as well, which must not block and must free a
-// worker that is stuck. It runs nothing and returns an error if the feed is
-// closed already or has too many subscribers.
+// subscribe runs worker in a new goroutine with a channel of future blocks. The channel is closed when the feed is
+// closed or the worker falls too far behind. In the latter case disconnect is also called; it must not block, and must
+// unblock a stuck worker. subscribe returns an error if the feed is closed or has too many subscribers.
 func (f *feed) subscribe(worker func(<-chan *block), disconnect func()) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -50,14 +47,12 @@ func (f *feed) subscribe(worker func(<-chan *block), disconnect func()) error {
 	return nil
 }
 
-// leave ends a subscription.
 func (f *feed) unsubscribe(ch chan *block) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.subs, ch)
 }
 
-// publish hands a block to every subscriber.
 func (f *feed) publish(b *block) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -73,8 +68,7 @@ func (f *feed) publish(b *block) {
 	}
 }
 
-// close ends every subscription and refuses new ones. It does not wait for the
-// workers.
+// close ends all subscriptions and rejects new ones. It does not wait for the workers.
 func (f *feed) close() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

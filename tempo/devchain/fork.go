@@ -5,26 +5,25 @@ import (
 	"slices"
 )
 
-// Fork is a hardfork of Tempo, by the name that anvil's --hardfork knows it by.
+// Fork is a hardfork of Tempo, named as in anvil's --hardfork flag.
 type Fork string
 
-// The hardforks that a development chain can be at.
+// The hardforks that a development chain supports.
 const (
-	T3 Fork = "t3" // the last one with sub-block lanes: no Tempo runs it any more
-	T4 Fork = "t4" // the first one without
-	// T6 is the first one with receive policies, by which a payee can refuse transfers (TIP-1028).
+	T3 Fork = "t3" // the last hardfork with sub-block lanes; no Tempo network still runs it
+	T4 Fork = "t4" // the first hardfork without sub-block lanes
+	// T6 is the first hardfork with receive policies, with which a payee can refuse transfers (TIP-1028).
 	T6 Fork = "t6"
-	// T12 is Tempo of today. Since T7 the base fee follows the chain's load. Beside that, the chain is
-	// strict where older ones are lenient: as on a node, the pool keeps the transactions of a nonce key in
-	// their order and lets go of those that offer the least, and a block has the highest tip first. It runs
-	// contracts.
+	// T12 is the current hardfork. It includes the load-dependent base fee of T7, and runs contracts. At T12 the pool
+	// also behaves like that of a real node: it orders the transactions of each nonce key, evicts the lowest-priced
+	// ones when it is full, and fills blocks by highest tip first.
 	T12 Fork = "t12"
 )
 
-// Forks are the hardforks that a development chain can be at, in their order.
+// Forks returns the supported hardforks in order.
 func Forks() []Fork { return []Fork{T3, T4, T6, T12} }
 
-// reached returns the hardforks that are active at f, in their order, as tempo_forkSchedule names them.
+// reached returns the names of the hardforks that are active at f, in order, as tempo_forkSchedule spells them.
 func (f Fork) reached() []string {
 	last := map[Fork]int{T3: 3, T4: 4, T6: 6, T12: 12}[f]
 	names := make([]string, last+1)
@@ -34,13 +33,12 @@ func (f Fork) reached() []string {
 	return names
 }
 
-// since tells whether f is a hardfork or a later one.
+// since reports whether f is other or a later hardfork.
 func (f Fork) since(other Fork) bool {
 	return slices.Index(Forks(), f) >= slices.Index(Forks(), other)
 }
 
-// sharedGasLimit is the part of a block's gas that belongs to sub-blocks: a tenth
-// before T4, nothing since.
+// sharedGasLimit returns the part of a block's gas that is reserved for sub-blocks: a tenth before T4, and none since.
 func (f Fork) sharedGasLimit() uint64 {
 	if f == T3 {
 		return blockGasLimit / 10

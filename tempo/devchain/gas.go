@@ -8,22 +8,21 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// The gas schedule. The constants add up to what was measured on Tempo at T4:
-// a transfer takes 52,570 on the protocol nonce and 57,770 on a nonce key,
-// 302,570 with the first use of a nonce, and 549,770 if the recipient is new
-// as well. What was not measured is an estimate.
+// The gas schedule. The constants reproduce measurements on Tempo at T4: a transfer uses 52,570 with the protocol
+// nonce, 57,770 with a nonce key, 302,570 with the first use of a nonce, and 549,770 if the recipient is also new.
+// Costs that were not measured are estimates.
 const (
 	gasTransaction = 21_000
 	gasCall        = 31_570
 	gasNonceKey    = 5_200   // a key that was used before
-	gasFirstNonce  = 250_000 // nonce 0 of any key, in place of gasNonceKey
-	gasExpiring    = 13_000  // a transaction without a nonce
+	gasFirstNonce  = 250_000 // nonce 0 of any key, instead of gasNonceKey
+	gasExpiring    = 13_000  // an expiring nonce
 	gasNewBalance  = 247_200 // a balance that was zero
 	gasMemo        = 2_500   // the second log; estimate
 	gasP256        = 5_000   // P256 and WebAuthn signatures
-	gasVerify      = 3_000   // a signature that a contract asks about
+	gasVerify      = 3_000   // a signature that a contract verifies
 
-	// What contracts cost beside what Ethereum asks for them (TIP-1000).
+	// Costs of contracts in addition to Ethereum's (TIP-1000).
 	gasNewSlot  = 250_000 - params.SstoreSetGasEIP2200
 	gasCreate   = 500_000
 	gasCodeByte = 1_000 - params.CreateDataGas
@@ -32,7 +31,6 @@ const (
 // maxTransactionGas is the highest gas limit of one transaction.
 const maxTransactionGas = 30_000_000
 
-// errOutOfGas ends a batch whose gas limit is used up.
 var errOutOfGas = errors.New("out of gas")
 
 // gasMeter counts the gas of one transaction.
@@ -40,7 +38,7 @@ type gasMeter struct {
 	limit, used uint64
 }
 
-// charge uses gas, or all that is left and fails.
+// charge consumes gas. If too little is left, it consumes the rest and returns errOutOfGas.
 func (m *gasMeter) charge(gas uint64) error {
 	if gas > m.limit-m.used {
 		m.used = m.limit
@@ -50,7 +48,7 @@ func (m *gasMeter) charge(gas uint64) error {
 	return nil
 }
 
-// intrinsicGas is what a transaction costs before its first call runs.
+// intrinsicGas returns the gas that a transaction uses before its first call.
 func intrinsicGas(s *signedTx) uint64 {
 	gas := uint64(gasTransaction)
 	switch {

@@ -17,9 +17,8 @@ import (
 // Tempo caps a token's supply at 128 bits.
 const maxBalanceBits = 128
 
-// DevAccounts returns the ten accounts of the public mnemonic "test test test
-// test test test test test test test test junk", which every development chain
-// funds. Everybody has their keys.
+// DevAccounts returns the ten accounts of the public mnemonic "test test test test test test test test test test test
+// junk", which every development chain funds. Their keys are public.
 func DevAccounts() []common.Address {
 	return []common.Address{
 		common.HexToAddress("0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"),
@@ -35,8 +34,7 @@ func DevAccounts() []common.Address {
 	}
 }
 
-// tokenNames are the tokens of this chain and what they call themselves; name
-// and symbol are the same.
+// tokenNames maps this chain's tokens to their names, which are also their symbols.
 var tokenNames = map[common.Address]string{
 	tempo.PathUSD:  "PathUSD",
 	tempo.AlphaUSD: "AlphaUSD",
@@ -44,8 +42,7 @@ var tokenNames = map[common.Address]string{
 	tempo.ThetaUSD: "ThetaUSD",
 }
 
-// devBalance is what each development account holds of each token: 2^64-1
-// units, as on anvil.
+// devBalance is the initial balance of each development account in each token: 2^64-1 units, as on anvil.
 const devBalance = 1<<64 - 1
 
 // The CREATE2 factory that Tempo's chains have in their genesis. Every state has its code, but no state root covers it,
@@ -79,7 +76,7 @@ func genesis(cfg Config, db state.Database) (*block, error) {
 		}
 		w.setSupply(token, &supply)
 	}
-	// Their fees do not touch pathUSD, so that balances in tests stay exact.
+	// They pay fees in AlphaUSD, so that tests can compare exact pathUSD balances.
 	for _, account := range DevAccounts() {
 		w.setPreferredFeeToken(account, tempo.AlphaUSD)
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// headerJSON is a header as Tempo's JSON-RPC shows it: Ethereum's fields, the
-// block hash, and Tempo's own.
+// headerJSON is a header in the format of Tempo's JSON-RPC: Ethereum's fields, the block hash, and Tempo's additional
+// fields.
 type headerJSON struct {
 	Hash             common.Hash      `json:"hash"`
 	ParentHash       common.Hash      `json:"parentHash"`
@@ -32,7 +32,7 @@ type headerJSON struct {
 	Nonce            types.BlockNonce `json:"nonce"`
 	BaseFee          *hexutil.Big     `json:"baseFeePerGas"`
 	GeneralGasLimit  hexutil.Uint64   `json:"mainBlockGeneralGasLimit"`
-	SharedGasLimit   hexutil.Uint64   `json:"sharedGasLimit"` // of sub-blocks: 0 since T4
+	SharedGasLimit   hexutil.Uint64   `json:"sharedGasLimit"` // for sub-blocks; 0 since T4
 	TimestampMillis  hexutil.Uint64   `json:"timestampMillis"`
 	MillisecondsPart hexutil.Uint64   `json:"timestampMillisPart"`
 }
@@ -91,7 +91,6 @@ func newBlockJSON(b *block, full bool) *blockJSON {
 	return out
 }
 
-// callOfJSON is one call of a transaction.
 type txCallJSON struct {
 	To    *common.Address `json:"to"`
 	Value hexutil.U256    `json:"value"`
@@ -104,8 +103,7 @@ type tupleJSON struct {
 	StorageKeys []common.Hash  `json:"storageKeys"`
 }
 
-// transactionJSON is a 0x76 transaction. It has no to, value and input of its
-// own: they are in the calls.
+// transactionJSON is a 0x76 transaction. It has no top-level to, value or input; these belong to its calls.
 type transactionJSON struct {
 	Hash                 common.Hash     `json:"hash"`
 	BlockHash            *common.Hash    `json:"blockHash"`
@@ -148,7 +146,7 @@ func newTransactionJSON(s *signedTx) *transactionJSON {
 		ValidBefore:          optional(tx.ValidBefore),
 		ValidAfter:           optional(tx.ValidAfter),
 		FeeToken:             tx.FeeToken,
-		AuthorizationList:    []struct{}{}, // admission refuses all others
+		AuthorizationList:    []struct{}{}, // admission rejects a non-empty list
 		Signature:            newSignatureJSON(s.kind, tx.Signature),
 	}
 	for i, c := range tx.Calls {
@@ -164,7 +162,7 @@ func newTransactionJSON(s *signedTx) *transactionJSON {
 	return out
 }
 
-// include adds the place in the chain.
+// include adds the fields of an included transaction.
 func (t *transactionJSON) include(b *block, tx *includedTx) {
 	index := hexutil.Uint(tx.receipt.TransactionIndex)
 	t.BlockHash = &b.hash
@@ -173,7 +171,7 @@ func (t *transactionJSON) include(b *block, tx *includedTx) {
 	t.GasPrice = (*hexutil.Big)(tx.receipt.EffectiveGasPrice)
 }
 
-// optional returns nil for 0, which stands for none.
+// optional returns nil for 0, which means unset.
 func optional(x uint64) *hexutil.Uint64 {
 	if x == 0 {
 		return nil
@@ -181,9 +179,9 @@ func optional(x uint64) *hexutil.Uint64 {
 	return (*hexutil.Uint64)(&x)
 }
 
-// signatureJSON is a signature taken apart by its kind.
+// signatureJSON holds the components of a signature.
 type signatureJSON struct {
-	Type         string          `json:"type,omitempty"` // none for a fee payer
+	Type         string          `json:"type,omitempty"` // empty for a fee payer
 	R            hexutil.U256    `json:"r"`
 	S            hexutil.U256    `json:"s"`
 	YParity      *hexutil.Uint64 `json:"yParity,omitempty"`
@@ -194,10 +192,10 @@ type signatureJSON struct {
 	WebAuthnData hexutil.Bytes   `json:"webauthnData,omitempty"`
 }
 
-// newSignatureJSON takes a verified signature apart.
+// newSignatureJSON splits a verified signature into its components.
 func newSignatureJSON(kind tx76.Kind, sig []byte) *signatureJSON {
 	out := &signatureJSON{Type: kind.String()}
-	ecdsa := sig // r ‖ s and what follows
+	ecdsa := sig // starts with r ‖ s
 	switch kind {
 	case tx76.Secp256k1:
 		parity := hexutil.Uint64(sig[64] & 1)

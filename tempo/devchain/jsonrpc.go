@@ -21,13 +21,13 @@ type rpcError struct {
 	err  error
 }
 
-// Error returns the text of the error behind the code.
+// Error implements error.
 func (e *rpcError) Error() string { return e.err.Error() }
 
 // ErrorCode implements [rpc.Error].
 func (e *rpcError) ErrorCode() int { return e.code }
 
-// coded gives an error a JSON-RPC code. nil stays nil.
+// withCode attaches a JSON-RPC code to an error. It returns nil for nil.
 func withCode(code int, err error) error {
 	if err == nil {
 		return nil
@@ -35,11 +35,11 @@ func withCode(code int, err error) error {
 	return &rpcError{code: code, err: err}
 }
 
-// latest is the block that methods use where the caller names none.
+// latest is the default block parameter.
 var latest = rpc.BlockNumberOrHashWithNumber(rpc.LatestBlockNumber)
 
-// byNumber resolves a number or tag. A block that does not exist yet is nil,
-// a forgotten one an error. There is no pending block: it is the latest.
+// byNumber resolves a number or tag. It returns nil for a future block and an error for a pruned one. The pending block
+// is the latest block.
 func (c *Chain) byNumber(n rpc.BlockNumber) (*block, error) {
 	switch n {
 	case rpc.LatestBlockNumber, rpc.PendingBlockNumber:
@@ -53,8 +53,8 @@ func (c *Chain) byNumber(n rpc.BlockNumber) (*block, error) {
 	return b, withCode(codeNotFound, err)
 }
 
-// resolve resolves a number, a tag or an EIP-1898 object; nil means latest. A
-// block that does not exist, or whose hash was forgotten, is nil.
+// resolve resolves a number, a tag or an EIP-1898 object; nil means latest. It returns nil for a future block or an
+// unknown hash.
 func (c *Chain) resolve(ref *rpc.BlockNumberOrHash) (*block, error) {
 	if ref == nil {
 		ref = &latest
@@ -69,14 +69,13 @@ func (c *Chain) resolve(ref *rpc.BlockNumberOrHash) (*block, error) {
 	return c.byNumber(n)
 }
 
-// stateAt opens the state after a block. Here a block that does not exist is
-// an error.
+// stateAt opens the state after a block. Unlike resolve, it returns an error if the block does not exist.
 func (c *Chain) stateAt(ref *rpc.BlockNumberOrHash) (*world, error) {
 	_, w, err := c.blockAndState(ref)
 	return w, err
 }
 
-// blockAndState is stateAt with the block.
+// blockAndState is like stateAt, but also returns the block.
 func (c *Chain) blockAndState(ref *rpc.BlockNumberOrHash) (*block, *world, error) {
 	b, err := c.resolve(ref)
 	if err != nil {

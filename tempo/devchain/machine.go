@@ -14,32 +14,31 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// machine runs contracts on Ethereum's virtual machine, for one call of a transaction. The chain's own contracts
-// are precompiled ones to it, which know who calls them.
+// machine runs one call of a transaction on the EVM. It installs Tempo's built-in contracts as precompiles, and tracks
+// the call stack so that they know their caller.
 type machine struct {
 	state       *contractState
 	evm         *vm.EVM
 	outer       frame
 	precompiles map[common.Address]precompile
-	stack       []callInfo // the calls that have not returned, the innermost last
-	extraGas    uint64     // gas that was used beside the machine's
+	stack       []callInfo // active calls, innermost last
+	extraGas    uint64     // gas used in addition to the EVM's own accounting
 }
 
-// callee is what is known of a call on its way.
+// callInfo describes an active call.
 type callInfo struct {
 	caller    common.Address
-	static    bool // it may change nothing
-	delegated bool // it runs with somebody else's storage
+	static    bool // it must not change state
+	delegated bool // it runs with another contract's storage
 }
 
-// newMachine returns a machine for a call of a frame.
 func newMachine(f frame) *machine {
 	m := &machine{outer: f, precompiles: make(map[common.Address]precompile)}
 	m.state = newContractState(f.world, m)
 	config := *params.MergedTestChainConfig
 	config.ChainID = new(big.Int).SetUint64(f.chainID)
 	block := vm.BlockContext{
-		CanTransfer: func(vm.StateDB, common.Address, *uint256.Int) bool { return true }, // nobody has any
+		CanTransfer: func(vm.StateDB, common.Address, *uint256.Int) bool { return true }, // there is no native currency
 		Transfer:    func(vm.StateDB, common.Address, common.Address, *uint256.Int, *params.Rules) {},
 		GetHash:     func(uint64) common.Hash { return common.Hash{} },
 		GasLimit:    f.header.GasLimit, BlockNumber: f.header.Number, Time: f.header.Time,
@@ -77,11 +76,11 @@ func (f frame) run(contract common.Address, input []byte) ([]byte, error) {
 	return result, m.end(left.Used(budget), result, err)
 }
 
-// create makes a contract, whose address depends on the creator's protocol nonce. first is the nonce of the
-// transaction if it is that one: it has been counted already.
+// create deploys a contract at the address derived from the creator's protocol nonce. If the transaction itself uses
+// the protocol nonce, first points to that nonce, which has already been incremented.
 func (f frame) create(code []byte, first *uint64) (common.Address, error) {
 	if first != nil {
-		f.onRevert(func() { f.nonces[f.caller] = *first + 1 }) // it stays used
+		f.onRevert(func() { f.nonces[f.caller] = *first + 1 }) // the nonce remains used after a revert
 		f.nonces[f.caller] = *first
 	}
 	if err := f.gas.charge(gasCreate); err != nil {
@@ -96,7 +95,7 @@ func (f frame) create(code []byte, first *uint64) (common.Address, error) {
 	return address, m.end(left.Used(budget), result, err)
 }
 
-// end charges for a call, and says how it ended.
+// end charges the gas of a call and converts its error.
 func (m *machine) end(used uint64, result []byte, err error) error {
 	used -= min(m.state.refund, used/params.RefundQuotientEIP3529)
 	charged := m.outer.gas.charge(used)
@@ -118,15 +117,15 @@ func (m *machine) end(used uint64, result []byte, err error) error {
 	return charged
 }
 
-// errStaticCall reverts a call of the chain's own contracts that changes something and may not.
+// errStaticCall reverts a static call of a built-in contract that changes state.
 var errStaticCall = revertFor("StaticCallNotAllowed()")
 
-// ownContracts are those that are part of the chain.
+// precompileAddresses returns the addresses of Tempo's built-in contracts.
 func precompileAddresses() []common.Address {
 	return append(Tokens(), tempo.NoncePrecompile, tempo.FeeManager, tempo.PolicyRegistry, tempo.ReceivePolicyGuard, tempo.SignatureVerifier)
 }
 
-// ownContract is one of the chain's own contracts, as the machine sees it.
+// precompile exposes a built-in contract to the EVM.
 type precompile struct {
 	machine *machine
 	address common.Address
@@ -135,7 +134,7 @@ type precompile struct {
 // Name implements [vm.PrecompiledContract].
 func (c precompile) Name() string { return c.address.Hex() }
 
-// RequiredGas implements [vm.PrecompiledContract]. What it needs is known once it has run.
+// RequiredGas implements [vm.PrecompiledContract]. It returns 0, because the cost is known only after Run.
 func (precompile) RequiredGas([]byte) uint64 { return 0 }
 
 // Run implements [vm.PrecompiledContract].
@@ -149,7 +148,7 @@ func (c precompile) Run(input []byte) ([]byte, error) {
 	f.caller, f.gas = by.caller, &gasMeter{limit: callGas}
 	before := f.snapshot()
 	result, err := f.call(c.address, input)
-	m.extraGas += f.gas.used - min(f.gas.used, gasCall) // the machine has charged for the call itself
+	m.extraGas += f.gas.used - min(f.gas.used, gasCall) // the EVM has already charged for the call itself
 	if by.static && f.snapshot() != before {
 		err = errStaticCall
 	}

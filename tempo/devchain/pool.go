@@ -10,20 +10,19 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// pool holds transactions that wait for a block, in order of arrival. The chain's
-// lock guards it.
+// pool holds pending transactions in order of arrival. The chain's mu guards it.
 type pool struct {
 	queue []*signedTx
 	known map[common.Hash]*signedTx
-	slots map[slot]*signedTx // those that came by offer
+	slots map[slot]*signedTx // only transactions added by offer
 }
 
-// slot is what one transaction alone can use.
+// slot identifies a nonce, which only one transaction can use.
 type slot struct {
 	sender common.Address
 	key    uint256.Int
 	nonce  uint64
-	hash   common.Hash // of a transaction without a nonce
+	hash   common.Hash // set only for an expiring nonce
 }
 
 func slotOf(s *signedTx) slot {
@@ -42,7 +41,7 @@ func (p *pool) add(s *signedTx) {
 	p.known[s.hash] = s
 }
 
-// remove takes transactions out and keeps the order of the rest.
+// remove deletes transactions and preserves the order of the rest.
 func (p *pool) remove(gone map[common.Hash]bool) {
 	kept := p.queue[:0]
 	for _, s := range p.queue {
@@ -59,18 +58,18 @@ func (p *pool) remove(gone map[common.Hash]bool) {
 	p.queue = kept
 }
 
-// What a node of Tempo answers to transactions that it does not keep.
+// The errors with which a Tempo node rejects transactions from its pool.
 var (
 	errReplacement = errors.New("replacement transaction underpriced")
 	errPoolFull    = errors.New("txpool is full")
 )
 
-// priceBump is by how many percent a transaction must offer more than the one whose slot it takes.
+// priceBump is the percentage by which a replacement must outbid the pending transaction in its slot.
 const priceBump = 10
 
-// offer adds a transaction as a node does: in place of another one of its slot only if it offers more, and
-// at the cost of what offers the least, the newest first, if the pool is full. The error says that it is
-// not there.
+// offer adds a transaction by the rules of a real node. It replaces the transaction in the same slot only if it outbids
+// it. If the pool is full, the lowest-priced transaction is evicted, and the newest among equals. An error means that s
+// is not in the pool.
 func (p *pool) offer(s *signedTx, limit int, baseFee uint64) error {
 	if other := p.slots[slotOf(s)]; other != nil {
 		if !bumped(&s.tx.MaxFeePerGas, &other.tx.MaxFeePerGas) || !bumped(&s.tx.MaxPriorityFeePerGas, &other.tx.MaxPriorityFeePerGas) {
@@ -100,15 +99,16 @@ func (p *pool) offer(s *signedTx, limit int, baseFee uint64) error {
 	return nil
 }
 
-// bumped reports whether a price is enough above another one to take its place.
+// bumped reports whether price exceeds other by at least priceBump percent.
 func bumped(price, other *uint256.Int) bool {
-	least := new(uint256.Int).Mul(other, uint256.NewInt(100+priceBump)) // prices have 128 bits
+	least := new(uint256.Int).Mul(other, uint256.NewInt(100+priceBump)) // prices have 128 bits, so this cannot overflow
 	return !new(uint256.Int).Mul(price, uint256.NewInt(100)).Lt(least)
 }
 
-// best returns waiting transactions in the order in which a node puts them into a block: of those that are
-// next for their nonce keys the one with the highest tip, and of these the one that came first. Each is
-// executed before the next one is asked for. Those whose nonce or time has passed are settled.
+// byPriority iterates over pending transactions in the order in which a node includes them. Among those with the next
+// nonce of their key, the highest tip comes first, and then the earliest arrival. The caller must execute each
+// transaction before it takes the next. Transactions with a used nonce, and expired ones behind a nonce gap, are added
+// to done.
 func (x *executor) byPriority(waiting []*signedTx, done map[common.Hash]bool) iter.Seq[*signedTx] {
 	return func(yield func(*signedTx) bool) {
 		left := make(map[slot]candidate, len(waiting))
@@ -142,14 +142,14 @@ func (x *executor) byPriority(waiting []*signedTx, done map[common.Hash]bool) it
 	}
 }
 
-// candidate is a transaction that may be the next one of a block.
+// candidate is a transaction that may be included next.
 type candidate struct {
 	*signedTx
 	price   *uint256.Int
 	arrival int
 }
 
-// candidates is a heap of them, the best one first.
+// candidates is a heap with the highest priority first.
 type candidates []candidate
 
 // Len implements [heap.Interface].

@@ -14,11 +14,9 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
-// Run produces a block at every whole multiple of BlockTime from genesis until
-// ctx ends, and returns nil then. Edges that pass while a block is still being
-// built are left out. With Config.Manual it produces nothing and only waits for
-// ctx. The error is that of a block that could not be built; the chain cannot
-// go on after it.
+// Run produces a block at every multiple of BlockTime after genesis, and returns nil when ctx ends. It skips times that
+// pass while a block is being built. With Config.Manual it only waits for ctx. It returns an error if a block cannot be
+// built, after which the chain cannot continue.
 func (c *Chain) Run(ctx context.Context) error {
 	if c.cfg.Manual {
 		<-ctx.Done()
@@ -27,7 +25,7 @@ func (c *Chain) Run(ctx context.Context) error {
 	var last time.Time
 	for {
 		edge := c.NextBlock()
-		if !edge.After(last) { // the timer fired a moment before the clock's edge
+		if !edge.After(last) { // the timer fired slightly early
 			edge = last.Add(c.cfg.BlockTime)
 		}
 		last = edge
@@ -44,9 +42,8 @@ func (c *Chain) Run(ctx context.Context) error {
 	}
 }
 
-// NextBlock returns the moment at which Run produces its next block: the first
-// multiple of BlockTime from genesis that is still ahead. It is the zero time
-// if the chain is Manual.
+// NextBlock returns the time at which Run produces its next block: the next multiple of BlockTime after genesis. It
+// returns the zero time if the chain is Manual.
 func (c *Chain) NextBlock() time.Time {
 	if c.cfg.Manual {
 		return time.Time{}
@@ -60,14 +57,14 @@ func (c *Chain) Mine() (common.Hash, error) {
 	return c.mine(c.now(), nil)
 }
 
-// storageWrite sets one storage slot, past every rule of the chain.
+// storageWrite overwrites one storage slot, bypassing the chain's rules.
 type storageWrite struct {
 	Contract    common.Address
 	Slot, Value common.Hash
 }
 
-// mine builds a block with the transactions that wait now, keeps it in the log if there is one, and makes it the latest. The
-// writes come before the transactions.
+// mine builds a block from writes and the pending transactions, stores it in the log if there is one, and makes it the
+// latest block.
 func (c *Chain) mine(at time.Time, writes []storageWrite) (common.Hash, error) {
 	c.buildMu.Lock()
 	defer c.buildMu.Unlock()
@@ -81,14 +78,14 @@ func (c *Chain) mine(at time.Time, writes []storageWrite) (common.Hash, error) {
 		return common.Hash{}, ErrClosed
 	}
 
-	// Timestamps count seconds and never fall. Blocks within a second share one.
+	// Timestamps are in seconds and never decrease. Blocks within one second share a timestamp.
 	seconds := max(uint64(max(at.Unix(), 0)), parent.header.Time)
 	b, done, err := c.build(parent, seconds, writes, waiting)
 	if err != nil {
 		return common.Hash{}, err
 	}
 	if c.log != nil {
-		// Nobody may hear of a block that a crash could take back.
+		// A block must be durable before it is published.
 		if err := c.log.appendBlock(b, writes); err != nil {
 			return common.Hash{}, err
 		}
@@ -98,9 +95,8 @@ func (c *Chain) mine(at time.Time, writes []storageWrite) (common.Hash, error) {
 	return b.hash, nil
 }
 
-// build seals a block on top of parent: first the writes, then those of the
-// transactions that can run, the ordinary ones before the sub-blocks. It also returns the hashes of the transactions
-// that are settled: included or dropped. The caller holds building.
+// build seals a block on top of parent. It applies the writes, then the ordinary transactions, then the sub-blocks. It
+// also returns the hashes of the transactions that were included or dropped. The caller holds buildMu.
 func (c *Chain) build(parent *block, seconds uint64, writes []storageWrite, waiting pendingTxs) (*block, map[common.Hash]bool, error) {
 	return c.buildWith(new(deferredChecks), parent, seconds, writes, waiting)
 }
@@ -134,15 +130,14 @@ func (c *Chain) buildWith(deferred *deferredChecks, parent *block, seconds uint6
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(writes) == 0 { // the state does not keep writes to what is no contract
+	if len(writes) == 0 { // the commit discards writes to accounts without code, so the cache would be wrong
 		c.world, err = w.advance(c.db, b.header.Root)
 	}
 	return b, done, err
 }
 
-// execute runs waiting transactions: the ordinary ones, in order of arrival or by tip, then
-// one sub-block after the other. It returns those of the block and the hashes of
-// all that are settled: included or dropped.
+// execute runs the ordinary transactions, by arrival or by tip, and then each sub-block. It returns the included
+// transactions, and the hashes of all that were included or dropped.
 func (c *Chain) execute(w *world, header *types.Header, waiting pendingTxs) ([]*includedTx, map[common.Hash]bool) {
 	shared := c.cfg.Fork.sharedGasLimit()
 	x := &executor{world: w, blooms: c.blooms, fork: c.cfg.Fork, chainID: c.cfg.ChainID, header: header, limit: header.GasLimit - shared}
@@ -175,7 +170,7 @@ func (c *Chain) execute(w *world, header *types.Header, waiting pendingTxs) ([]*
 	return x.txs, done
 }
 
-// settle notes what became of a transaction.
+// recordVerdict adds a transaction to done unless it stays in the pool.
 func (x *executor) recordVerdict(done map[common.Hash]bool, s *signedTx, verdict verdict, reason error) {
 	if verdict == wait {
 		return

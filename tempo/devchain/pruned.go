@@ -1,8 +1,7 @@
 package devchain
 
-// pruned tells whether this chain no longer has the receipts of a block, and the logs in them. Like a node
-// of Tempo 1.13 that was started with --full or --minimal it keeps the headers, and answers as if nothing
-// had happened in such a block. The caller does not hold mu.
+// pruned reports whether a block's receipts and logs count as pruned. Like a Tempo 1.13 node with --full or --minimal,
+// the chain keeps the header and responds as if the block had no logs. The caller must not hold mu.
 func (c *Chain) pruned(b *block) bool {
 	return c.cfg.KeepReceipts > 0 && b.number()+uint64(c.cfg.KeepReceipts) <= c.head().number()
 }

@@ -9,20 +9,20 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// Receive policies (TIP-1028) and as much of the policies that they refer to (TIP-403) as
-// accounts need to make some of their own. The tokens of this chain have none.
+// This file implements receive policies (TIP-1028), and enough of transfer policies (TIP-403) for accounts to create
+// their own lists. The tokens of this chain have no transfer policies.
 
 // Storage slots of the policy registry and of the guard.
 const (
 	slotPolicyCount     = 0 // registry: the next policy's id
 	slotPolicies        = 1 // registry: id → kind in the lowest byte, admin above it
-	slotPolicyMembers   = 2 // registry: id → account → whether it is listed
-	slotReceivePolicies = 3 // registry: account → receivePolicy, and who may claim in the next slot
+	slotPolicyMembers   = 2 // registry: id → account → whether the account is listed
+	slotReceivePolicies = 3 // registry: account → receivePolicy, with the recovery account in the next slot
 	slotReceiptCount    = 0 // guard: the next receipt's number
 	slotReceipts        = 1 // guard: hash of a receipt → amount
 )
 
-// Ids that are no lists, and the kinds of those that are.
+// The ids of the built-in policies, and the kinds of list.
 const (
 	rejectAll   = 0
 	allowAll    = 1
@@ -32,7 +32,7 @@ const (
 	blacklist = 1
 )
 
-// Functions and errors that this chain alone needs.
+// Selectors and errors that only this chain needs.
 var (
 	selectorIsAuthorizedSender = selectorFor("isAuthorizedSender(uint64,address)")
 	selectorCreatePolicy       = selectorFor("createPolicy(address,uint8)")
@@ -59,14 +59,14 @@ func revertFor(signature string) *revertError {
 	return &revertError{reason: signature, data: selector[:]}
 }
 
-// receivePolicy is what an account lets come: from the listed payers, in the listed tokens.
+// receivePolicy specifies the payers and tokens that an account accepts.
 type receivePolicy struct {
 	set            bool
-	payers, tokens uint64 // ids of policies
+	payers, tokens uint64 // policy ids
 	recovery       common.Address
 }
 
-// at returns the place of an entry of a mapping of the registry or the guard.
+// at returns the location of an entry in a possibly nested mapping.
 func (w *world) at(contract common.Address, mapping uint64, keys ...common.Hash) location {
 	slot := wordOf(mapping)
 	for _, key := range keys {
@@ -78,7 +78,7 @@ func (w *world) at(contract common.Address, mapping uint64, keys ...common.Hash)
 func (w *world) read(at location) common.Hash         { return w.cells[w.cell(at)].value }
 func (w *world) write(at location, value common.Hash) { w.set(w.cell(at), value) }
 
-// next is the slot after one, where the second part of a value is.
+// next returns the following slot, which holds the second word of a value.
 func (l location) next() location {
 	slot := new(uint256.Int).SetBytes32(l.slot[:])
 	l.slot = slot.AddUint64(slot, 1).Bytes32()
@@ -87,8 +87,8 @@ func (l location) next() location {
 
 func keyOf(a common.Address) common.Hash { return common.BytesToHash(a[:]) }
 
-// The packed form of a receive policy, from the lowest byte up: whether there is one, the id and
-// the kind of the list of payers, the same of the list of tokens.
+// receivePolicy reads an account's policy. From the lowest byte up, its packed form has a flag that it is set, the id
+// and kind of the payer list, and the id and kind of the token list.
 func (w *world) receivePolicy(of common.Address) receivePolicy {
 	at := w.at(tempo.PolicyRegistry, slotReceivePolicies, keyOf(of))
 	packed := w.read(at)
@@ -110,7 +110,7 @@ func (w *world) setReceivePolicy(of common.Address, p receivePolicy) {
 	w.write(at.next(), keyOf(p.recovery))
 }
 
-// kindOf tells which kind of list a policy is; the built-in ones count as one that is empty.
+// kindOf returns whether a policy is a whitelist or a blacklist. The built-in policies count as empty lists.
 func (w *world) kindOf(policy uint64) byte {
 	if policy < firstPolicy {
 		return byte(policy)
@@ -118,7 +118,7 @@ func (w *world) kindOf(policy uint64) byte {
 	return w.read(w.at(tempo.PolicyRegistry, slotPolicies, wordOf(policy)))[31]
 }
 
-// allows tells whether a policy lets a payer or a token pass.
+// allows reports whether a policy accepts a payer or a token.
 func (w *world) allows(policy uint64, who common.Address) bool {
 	switch policy {
 	case rejectAll:
@@ -130,8 +130,8 @@ func (w *world) allows(policy uint64, who common.Address) bool {
 	return listed == (w.kindOf(policy) == whitelist)
 }
 
-// refusal tells whether the payee's receive policy refuses a transfer, and who can claim it
-// then, zero for the payer.
+// refusal returns whether and why the payee's receive policy refuses a transfer, and the account that may then claim
+// it, which is zero for the payer.
 func (w *world) refusal(token, from, to common.Address) (tempo.Refusal, common.Address) {
 	p := w.receivePolicy(to)
 	switch {
@@ -179,12 +179,11 @@ func (f frame) callRegistry(input []byte) ([]byte, error) {
 	}
 }
 
-// nextPolicy is the id of the next policy.
 func (w *world) nextPolicy() uint64 {
 	return max(firstPolicy, w.integer(w.cell(location{tempo.PolicyRegistry, wordOf(slotPolicyCount)})).Uint64())
 }
 
-// createPolicy makes an empty list and returns its id.
+// createPolicy creates an empty list and returns its id.
 func (f frame) createPolicy(admin common.Address, kind uint64) ([]byte, error) {
 	if kind > blacklist {
 		return nil, errPolicyKind
@@ -203,7 +202,7 @@ func (f frame) createPolicy(admin common.Address, kind uint64) ([]byte, error) {
 	return encodeInteger(uint256.NewInt(id)), nil
 }
 
-// modifyPolicy puts an account on a list of a kind, or takes it off.
+// modifyPolicy adds an account to a list of the given kind, or removes it.
 func (f frame) modifyPolicy(kind byte, topic common.Hash, args arguments) error {
 	id, account, listed := args.number(0), args.address(1), args.word(2)
 	record := f.read(f.at(tempo.PolicyRegistry, slotPolicies, wordOf(id)))
@@ -223,11 +222,11 @@ func (f frame) modifyPolicy(kind byte, topic common.Hash, args arguments) error 
 	return nil
 }
 
-// block sends a transfer that the payee refuses to the guard, which notes it. The call goes well.
+// blockTransfer sends a refused transfer to the guard and records a receipt. The call succeeds.
 func (f frame) blockTransfer(r tempo.Receipt, amount *uint256.Int) error {
 	count := location{tempo.ReceivePolicyGuard, wordOf(slotReceiptCount)}
 	r.Time, r.Number = f.header.Time, max(1, f.integer(f.cell(count)).Uint64())
-	gas := uint64(gasNewBalance) // the receipt
+	gas := uint64(gasNewBalance) // for storing the receipt
 	if r.Number == 1 {
 		gas += gasNewBalance
 	}
@@ -243,12 +242,12 @@ func (f frame) blockTransfer(r tempo.Receipt, amount *uint256.Int) error {
 	return nil
 }
 
-// receiptOf is where the guard keeps the amount of a receipt.
+// receiptOf returns the location at which the guard stores the amount of a receipt.
 func (w *world) receiptOf(receipt []byte) location {
 	return w.at(tempo.ReceivePolicyGuard, slotReceipts, crypto.Keccak256Hash(receipt))
 }
 
-// callGuard runs a call of the guard, which hands out what it holds.
+// callGuard runs a call of the guard, which pays out blocked transfers.
 func (f frame) callGuard(input []byte) ([]byte, error) {
 	args := arguments(input)
 	if selectorOf(input) != tempo.SelectorClaim {
@@ -259,8 +258,8 @@ func (f frame) callGuard(input []byte) ([]byte, error) {
 	if err != nil {
 		return nil, errInvalidReceipt
 	}
-	// The payee of a claim is judged as if the payer paid it, or else the refusing payee did; a
-	// payee takes its own money without that.
+	// The destination's receive policy is checked against the original payer or, if there is a recovery account,
+	// against the original payee. A recovery account's claim to the original payee is not checked.
 	claimant, subject := r.Recovery, r.To
 	if r.Recovery == (common.Address{}) {
 		claimant, subject = r.From, r.From
@@ -291,7 +290,7 @@ func (f frame) callGuard(input []byte) ([]byte, error) {
 
 var topicReceiptClaimed = crypto.Keccak256Hash([]byte("ReceiptClaimed(address,address,uint64,uint64,uint8,address,address,address,address,address,uint256)"))
 
-// event returns a log with so many words of data.
+// event returns a log with the given topics and data words.
 func event(from common.Address, topics []common.Hash, data ...common.Hash) *types.Log {
 	l := &types.Log{Address: from, Topics: topics, Data: []byte{}}
 	for _, word := range data {
@@ -300,10 +299,10 @@ func event(from common.Address, topics []common.Hash, data ...common.Hash) *type
 	return l
 }
 
-// arguments is calldata. What it lacks is zero.
+// arguments is calldata. Missing bytes read as zero.
 type arguments []byte
 
-// word returns an argument, from 0.
+// word returns argument i, counted from 0.
 func (a arguments) word(i int) (w common.Hash) {
 	if from := 4 + 32*i; from < len(a) {
 		copy(w[:], a[from:])
@@ -321,7 +320,7 @@ func (a arguments) number(i int) uint64 {
 	return new(uint256.Int).SetBytes32(w[:]).Uint64()
 }
 
-// bytes returns an argument of variable length, nil if it does not fit the calldata.
+// bytes returns a variable-length argument, or nil if it exceeds the calldata.
 func (a arguments) bytes(i int) []byte {
 	from := a.number(i) + 4
 	if from+32 < from || from+32 > uint64(len(a)) {

@@ -13,16 +13,15 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// MismatchError is returned by New if the blocks in Config.Dir are those of a
-// chain that was configured otherwise.
+// MismatchError is returned by New if the blocks in Config.Dir belong to a chain with a different configuration.
 type MismatchError struct {
-	Path  string // of the file with the blocks
-	Field string // of Config: ChainID, BaseFee, Fork, Validators, GenesisTime or Alloc
-	Kept  string // the field's value for the blocks; empty for Alloc
-	Given string // its value in Config; empty for Alloc
+	Path  string // the block log
+	Field string // the field of Config: ChainID, BaseFee, Fork, Validators, GenesisTime or Alloc
+	Kept  string // the stored value; empty for Alloc
+	Given string // the value in Config; empty for Alloc
 }
 
-// Error says which field differs and what to do.
+// Error names the field that differs and the remedy.
 func (e *MismatchError) Error() string {
 	if e.Field == "Alloc" {
 		return fmt.Sprintf("devchain: the chain in %s was created with different balances: Alloc applies only to a new chain, omit it or use another directory", e.Path)
@@ -36,7 +35,7 @@ type logBalance struct {
 	Amount         *uint256.Int
 }
 
-// logBalances returns an Alloc in the order of its addresses.
+// logBalances returns the entries of an Alloc, sorted by token and account.
 func logBalances(alloc map[common.Address]map[common.Address]*uint256.Int) []logBalance {
 	var list []logBalance
 	for token, balances := range alloc {
@@ -50,8 +49,7 @@ func logBalances(alloc map[common.Address]map[common.Address]*uint256.Int) []log
 	return list
 }
 
-// start puts the chain at its genesis block and, if a log has more, at the last
-// block of that.
+// start creates the genesis block and replays the stored blocks, if any.
 func (c *Chain) start() error {
 	if c.log == nil {
 		_, err := c.createGenesis()
@@ -89,7 +87,7 @@ func sameBalance(a, b logBalance) bool {
 	return a.Token == b.Token && a.Account == b.Account && a.Amount.Eq(b.Amount)
 }
 
-// begin makes the genesis block the latest and returns it.
+// createGenesis builds the genesis block, makes it the latest block and returns it.
 func (c *Chain) createGenesis() (*block, error) {
 	if c.cfg.GenesisTime.IsZero() {
 		c.cfg.GenesisTime = c.now()
@@ -103,12 +101,11 @@ func (c *Chain) createGenesis() (*block, error) {
 	return b, nil
 }
 
-// newLogHeader returns the header record of a chain that begins.
 func newLogHeader(cfg Config, genesis *block) logHeader {
 	h := logHeader{
 		ChainID:        cfg.ChainID,
 		BaseFee:        cfg.BaseFee,
-		GenesisSeconds: uint64(cfg.GenesisTime.Unix()), // not before 1970: Validate
+		GenesisSeconds: uint64(cfg.GenesisTime.Unix()), // Validate has rejected times before 1970
 		GenesisNanos:   uint64(cfg.GenesisTime.Nanosecond()),
 		Genesis:        genesis.hash,
 		Alloc:          logBalances(cfg.Alloc),
@@ -119,7 +116,7 @@ func newLogHeader(cfg Config, genesis *block) logHeader {
 	return h
 }
 
-// logValidators returns the validators in the order of their keys.
+// logValidators returns the validators' keys, sorted.
 func logValidators(cfg Config) []common.Hash {
 	var keys []common.Hash
 	for _, key := range cfg.Validators {
@@ -129,9 +126,8 @@ func logValidators(cfg Config) []common.Hash {
 	return keys
 }
 
-// adopt returns cfg with what it leaves open taken from the log's header. The
-// error is a *MismatchError if it says otherwise than the header; whether Alloc
-// does shows in the hash of the genesis block.
+// adopt returns cfg with its unset fields taken from the header. It returns a *MismatchError if cfg contradicts the
+// header. A different Alloc is detected later, from the genesis hash.
 func (h *logHeader) adopt(cfg Config, path string) (Config, error) {
 	began := time.Unix(int64(h.GenesisSeconds), int64(h.GenesisNanos))
 	mismatch := func(field string, kept, given any) error {
@@ -162,8 +158,7 @@ func (h *logHeader) adopt(cfg Config, path string) (Config, error) {
 	return cfg, nil
 }
 
-// replay builds the blocks of the log again, one on top of the other, and
-// forgets old ones on the way as it would have.
+// replay rebuilds the blocks of the log in order, and prunes old ones as usual.
 func (c *Chain) replay() error {
 	for {
 		record, err := c.log.readBlock()
@@ -199,8 +194,8 @@ func (c *Chain) replay() error {
 	}
 }
 
-// otherHash is the error of a block that does not come out as the log says. Its
-// bytes are as they were written, so it was another program that wrote them.
+// hashMismatch returns the error for a block that replays to a different hash. Its checksum was valid, so a different
+// version of the program must have written it.
 func (c *Chain) hashMismatch(b *block, kept common.Hash) error {
 	return fmt.Errorf("devchain: block %d of %s replays to hash %s, not %s: another version of this program wrote it, use that version or use another directory",
 		b.number(), c.log.path, b.hash, kept)

@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// revertError is a call that reverted. As an answer of eth_call it carries the
-// revert data the way clients of Ethereum expect it.
+// revertError is the error of a reverted call. In a response to eth_call it carries the revert data in the format that
+// Ethereum clients expect.
 type revertError struct {
 	reason string
 	data   []byte
@@ -26,14 +26,13 @@ func (e *revertError) ErrorCode() int { return 3 }
 // ErrorData returns the revert data as 0x and hex digits.
 func (e *revertError) ErrorData() any { return hexutil.Encode(e.data) }
 
-// Selectors of errors that only a mistaken call ends in.
+// Selectors of errors that only invalid calls cause.
 var (
 	selectorUninitialized           = tempo.Selector(common.FromHex("0x1c72fad4")) // Uninitialized()
 	selectorUnknownFunctionSelector = tempo.Selector(common.FromHex("0xaa4bc69a")) // UnknownFunctionSelector(bytes4)
 )
 
-// errUnknownFunction reverts with the selector that calldata begins with, or
-// without data if it has none.
+// errUnknownFunction reverts with the selector of the calldata, or without data if there is none.
 func errUnknownFunction(contract common.Address, input []byte) error {
 	revert := &revertError{reason: fmt.Sprintf("%s has no such function on this development chain", contract)}
 	if len(input) >= 4 {
@@ -47,7 +46,7 @@ func errUninitialized(token common.Address) error {
 	return &revertError{reason: fmt.Sprintf("Uninitialized(): token %s does not exist", token), data: selectorUninitialized[:]}
 }
 
-// errBadArguments reverts calldata that does not fit its function.
+// errBadArguments reverts a call whose arguments cannot be decoded.
 func errBadArguments(err error) error {
 	return &revertError{reason: err.Error()}
 }

@@ -14,21 +14,19 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// Limits on what one request may cost.
+// Limits of one request.
 const (
-	// maxRequestBytes is the largest HTTP body or WebSocket message: a batch
-	// of a thousand payments fits.
+	// maxRequestBytes is the largest HTTP body or WebSocket message. It fits a batch of 1,000 payments.
 	maxRequestBytes = 2 << 20
-	// maxBatchItems and maxBatchBytes bound a batch and its answers. Nodes
-	// have about the same.
+	// maxBatchItems and maxBatchBytes bound a batch and its response. Real nodes have similar limits.
 	maxBatchItems = 1_000
 	maxBatchBytes = 25_000_000
 )
 
-// server is the chain's JSON-RPC at one endpoint.
+// server is one JSON-RPC endpoint of the chain.
 type server struct {
 	chain     *Chain
-	lane      *subBlock // of the validator whose node this is, or nil
+	lane      *subBlock // nil unless this is a validator's node
 	rpc       *rpc.Server
 	websocket http.Handler
 
@@ -37,14 +35,13 @@ type server struct {
 	conns map[string]net.Conn
 }
 
-// newServer returns the JSON-RPC of a chain at the node of a validator, or at one
-// that is no validator's.
+// newServer returns the endpoint of the validator with the given lane, or an ordinary endpoint if lane is nil.
 func newServer(c *Chain, lane *subBlock) (*server, error) {
 	s := &server{chain: c, lane: lane, rpc: rpc.NewServer(), conns: make(map[string]net.Conn)}
 	s.rpc.SetHTTPBodyLimit(maxRequestBytes)
 	s.rpc.SetWebsocketReadLimit(maxRequestBytes)
 	s.rpc.SetBatchLimits(maxBatchItems, maxBatchBytes)
-	s.websocket = s.rpc.WebsocketHandler(nil) // browsers from localhost only
+	s.websocket = s.rpc.WebsocketHandler(nil) // accepts browsers only from localhost
 
 	apis := map[string]any{
 		"eth":   &ethAPI{chain: c, server: s},
@@ -64,23 +61,20 @@ func newServer(c *Chain, lane *subBlock) (*server, error) {
 	return s, nil
 }
 
-// Client returns a JSON-RPC client that is connected in process: the same
-// methods and subscriptions as over a socket, and no socket. It works inside a
-// testing/synctest bubble. The caller closes it.
+// Client returns an in-process JSON-RPC client, with the same methods and subscriptions as over a socket. It works
+// inside a testing/synctest bubble. The caller must close it.
 func (c *Chain) Client() *rpc.Client { return rpc.DialInProc(c.server.rpc) }
 
-// Dial returns a client of the chain that package tempo makes: it is connected in process
-// as that of Client is, and takes in the blocks of a busy chain with less effort. The
-// caller closes it.
+// Dial returns an in-process [tempo.Chain]. On a busy chain it uses less CPU than one built on Client. The caller must
+// close it.
 func (c *Chain) Dial(opts tempo.Options) *tempo.Chain { return c.server.dial(opts) }
 
 func (s *server) dial(opts tempo.Options) *tempo.Chain {
 	return tempo.NewInProcess(http.HandlerFunc(s.serveHTTP), rpc.DialInProc(s.rpc), opts)
 }
 
-// Handler returns the JSON-RPC over HTTP and, on the same paths, WebSocket. Under
-// ValidatorPath it is that of a validator's node, everywhere else that of a node
-// that is no validator's.
+// Handler serves JSON-RPC over HTTP and WebSocket. Under ValidatorPath it acts as that validator's node, and on any
+// other path as an ordinary node.
 func (c *Chain) Handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s := c.server
@@ -107,8 +101,7 @@ func (s *server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	s.websocket.ServeHTTP(&trackingWriter{ResponseWriter: w, server: s, addr: r.RemoteAddr}, r)
 }
 
-// trackingWriter notes the connection that a WebSocket takes over, so that a
-// subscriber who does not keep up can be disconnected.
+// trackingWriter records the connection that a WebSocket hijacks, so that a slow subscriber can be disconnected.
 type trackingWriter struct {
 	http.ResponseWriter
 	server *server
@@ -132,14 +125,13 @@ func (s *server) untrack(addr string) {
 	delete(s.conns, addr)
 }
 
-// disconnect closes the connection that a request came over, if it is a
-// WebSocket. A client in process takes what it is given and needs no such
-// thing.
+// disconnect closes the WebSocket connection of a request. An in-process client never blocks the server, so it is not
+// disconnected.
 func (s *server) disconnect(ctx context.Context) {
 	addr := rpc.PeerInfoFromContext(ctx).RemoteAddr
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if conn := s.conns[addr]; conn != nil {
-		_ = conn.Close() // it is being given up; there is no one to tell
+		_ = conn.Close() // the connection is being abandoned, so an error does not matter
 	}
 }

@@ -11,19 +11,18 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// signed is a transaction whose signatures were verified. It never changes.
+// signedTx is an immutable transaction whose signatures have been verified.
 type signedTx struct {
 	tx     *tx76.Transaction
 	raw    []byte // the wire form
 	hash   common.Hash
 	sender common.Address
 	kind   tx76.Kind
-	payer  common.Address // of the fee: the sponsor, or the sender
+	payer  common.Address // the fee payer: the sponsor, or else the sender
 }
 
-// verify decodes a transaction and recovers who sent it and who pays for it. Like a
-// node it keeps the one form that it would encode itself: a v of 0 or 1 becomes 27
-// or 28, and the hash is that of the result.
+// verify decodes a transaction and recovers its sender and fee payer. Like a node, it normalizes a v of 0 or 1 to 27 or
+// 28, and hashes the normalized encoding.
 func verify(raw []byte) (*signedTx, error) {
 	tx, err := tx76.Decode(raw)
 	if err != nil {
@@ -46,8 +45,7 @@ func verify(raw []byte) (*signedTx, error) {
 	return s, nil
 }
 
-// verifyAll verifies transactions by verify, on all processors. It returns a transaction or
-// an error for each.
+// verifyAll calls verify for each transaction in parallel, and returns a transaction or an error for each.
 func verifyAll(raws [][]byte, verify func([]byte) (*signedTx, error)) ([]*signedTx, []error) {
 	txs, errs := make([]*signedTx, len(raws)), make([]error, len(raws))
 	var next atomic.Int64

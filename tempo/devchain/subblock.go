@@ -12,42 +12,38 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// Sub-block lanes, as Tempo had them before T4. A nonce key with the prefix 0x5b
-// names a validator by the first bytes of its Ed25519 key. Such a transaction goes
-// to that validator's own node, which puts it into its sub-block of the next block.
-// This chain plays the nodes of all its validators.
+// This file implements Tempo's sub-block lanes, which existed before T4. A nonce key with the prefix 0x5b selects a
+// validator by the first bytes of its Ed25519 key. Such a transaction must be sent to that validator's node, which
+// includes it in its sub-block of the next block. This chain simulates the nodes of all its validators.
 const (
 	// subBlockPrefix is the first byte of a sub-block lane's nonce key, and
 	// validatorBytes the number of the validator key's bytes that follow.
 	subBlockPrefix = 0x5b
 	validatorBytes = 15
 
-	// maxSubBlock is how many transactions may wait at one validator's node, and
-	// maxSubBlocks how many at all of them. They are Tempo's.
+	// maxSubBlock and maxSubBlocks are Tempo's limits on pending transactions at one validator and at all validators.
 	maxSubBlock  = 10_000
 	maxSubBlocks = 100_000
 
-	// maxValidators bounds the endpoints. It leaves each sub-block a million gas,
-	// which is what payments have as their limit.
+	// maxValidators bounds the endpoints. It leaves each sub-block a million gas, the gas limit of a payment.
 	maxValidators = 50
 )
 
-// errTargetMismatch is Tempo's answer where a transaction names another validator
-// than the node's, or the node is no validator's.
+// errTargetMismatch is Tempo's error for a transaction that was sent to a node other than its validator's.
 var errTargetMismatch = errors.New("subblock transaction rejected: target validator mismatch")
 
-// errNoSubBlocks says what a current node does not: why it refuses.
+// errNoSubBlocks gives the reason for the rejection, which a current node omits.
 var errNoSubBlocks = errors.New("subblock transaction rejected: sub-block lanes ended with T4, a nonce key must not begin with 0x5b: use another key")
 
 // subBlock is the lane of one validator.
 type subBlock struct {
 	validator [32]byte
-	server    *server // the JSON-RPC of the validator's node
-	pool      pool    // guarded by the chain's lock
+	server    *server // the endpoint of the validator's node
+	pool      pool    // guarded by the chain's mu
 }
 
-// newSubBlocks returns the lanes of a chain's validators in the order of their keys,
-// in which a block has their sub-blocks.
+// newSubBlocks returns the lanes of the chain's validators, sorted by key. A block has its sub-blocks in the same
+// order.
 func newSubBlocks(c *Chain) ([]*subBlock, error) {
 	keys := slices.Clone(c.cfg.Validators)
 	slices.SortFunc(keys, compareKeys)
@@ -64,7 +60,7 @@ func newSubBlocks(c *Chain) ([]*subBlock, error) {
 
 func compareKeys(a, b [32]byte) int { return bytes.Compare(a[:], b[:]) }
 
-// checkValidators refuses validators that nonce keys cannot tell apart.
+// checkValidators validates Config.Validators. Nonce keys must be able to distinguish all validators.
 func checkValidators(fork Fork, keys [][32]byte) error {
 	if fork != T3 && len(keys) > 0 {
 		return fmt.Errorf("devchain: %d validators are given, but sub-block lanes ended with T4: omit them, or set Fork to T3", len(keys))
@@ -83,16 +79,16 @@ func checkValidators(fork Fork, keys [][32]byte) error {
 	return nil
 }
 
-// isSubBlock reports whether a transaction is one of a sub-block lane.
+// isSubBlock reports whether a transaction belongs to a sub-block lane.
 func (s *signedTx) isSubBlock() bool { return s.tx.NonceKey.Bytes32()[0] == subBlockPrefix }
 
-// names reports whether a transaction of a sub-block lane names this validator.
+// isTargetOf reports whether a sub-block transaction is addressed to this validator.
 func (l *subBlock) isTargetOf(s *signedTx) bool {
 	key := s.tx.NonceKey.Bytes32()
 	return bytes.Equal(key[1:1+validatorBytes], l.validator[:validatorBytes])
 }
 
-// validatorLane returns the lane of a validator, nil if the chain has no such one.
+// validatorLane returns the lane of a validator, or nil if the chain has no such validator.
 func (c *Chain) validatorLane(key [32]byte) *subBlock {
 	i, ok := slices.BinarySearchFunc(c.subBlocks, key, func(l *subBlock, key [32]byte) int { return compareKeys(l.validator, key) })
 	if !ok {
@@ -101,9 +97,9 @@ func (c *Chain) validatorLane(key [32]byte) *subBlock {
 	return c.subBlocks[i]
 }
 
-// ValidatorClient returns a client like that of Client, connected to the node of a
-// validator: only there its sub-block lane takes transactions. The error tells that
-// Config.Validators does not have it. The caller closes the client.
+// ValidatorClient is like Client, but connects to a validator's node, which is the only endpoint that accepts
+// transactions for its sub-block lane. It returns an error if key is not in Config.Validators. The caller must close
+// the client.
 func (c *Chain) ValidatorClient(key [32]byte) (*rpc.Client, error) {
 	lane, err := c.requireLane(key)
 	if err != nil {
@@ -112,7 +108,7 @@ func (c *Chain) ValidatorClient(key [32]byte) (*rpc.Client, error) {
 	return rpc.DialInProc(lane.server.rpc), nil
 }
 
-// DialValidator is to Dial what ValidatorClient is to Client.
+// DialValidator is like Dial, but connects to a validator's node, as ValidatorClient does.
 func (c *Chain) DialValidator(key [32]byte, opts tempo.Options) (*tempo.Chain, error) {
 	lane, err := c.requireLane(key)
 	if err != nil {
@@ -129,7 +125,7 @@ func (c *Chain) requireLane(key [32]byte) (*subBlock, error) {
 	return lane, nil
 }
 
-// ValidatorPath is the path under which Handler serves the node of a validator.
+// ValidatorPath returns the path under which Handler serves a validator's node.
 func ValidatorPath(key [32]byte) string { return validatorPath + hex.EncodeToString(key[:]) }
 
 const validatorPath = "/validator/"
@@ -143,8 +139,8 @@ func (c *Chain) laneOf(digits string) *subBlock {
 	return c.validatorLane([32]byte(key))
 }
 
-// roomFor says why a transaction of a sub-block lane cannot wait at the node that it
-// was handed to, nil if it can. The caller holds the chain's lock.
+// checkSubBlockCapacity returns an error if a sub-block transaction was sent to the wrong node or its lane is full. The
+// caller holds mu.
 func (c *Chain) checkSubBlockCapacity(s *signedTx, at *subBlock) error {
 	if at == nil || !at.isTargetOf(s) {
 		return errTargetMismatch
@@ -159,13 +155,13 @@ func (c *Chain) checkSubBlockCapacity(s *signedTx, at *subBlock) error {
 	return nil
 }
 
-// batch is what waits for one block.
+// pendingTxs holds the candidates for one block.
 type pendingTxs struct {
 	ordinary  []*signedTx
 	subBlocks [][]*signedTx // by validator, in the order of Chain.subBlocks
 }
 
-// waiting returns what waits now. The caller holds the chain's lock.
+// waiting returns a snapshot of the pending transactions. The caller holds mu.
 func (c *Chain) waiting() pendingTxs {
 	b := pendingTxs{ordinary: slices.Clone(c.pool.queue)}
 	for _, lane := range c.subBlocks {
@@ -174,7 +170,7 @@ func (c *Chain) waiting() pendingTxs {
 	return b
 }
 
-// split returns the batch that a block's transactions were.
+// split sorts the transactions of a stored block into their lanes, for replay.
 func (c *Chain) split(txs []*signedTx) (pendingTxs, error) {
 	b := pendingTxs{subBlocks: make([][]*signedTx, len(c.subBlocks))}
 	for _, s := range txs {

@@ -15,7 +15,7 @@ var (
 	errInvalidSignature = revertFor("InvalidSignature()")
 )
 
-// callVerifier runs a call of the verifier of signatures (TIP-1020), which contracts use.
+// callVerifier runs a call of the signature verifier precompile (TIP-1020).
 func (f frame) callVerifier(input []byte) ([]byte, error) {
 	if err := f.gas.charge(gasVerify); err != nil {
 		return nil, err

@@ -13,52 +13,50 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// world is the state after a block with what is changed on top of it. It has Tempo's storage
-// layout, so that slots read or written from outside mean the same as on a node. What was
-// read once is remembered. It is not safe for concurrent use.
+// world is the world state after a block, plus uncommitted changes. It uses Tempo's storage layout, so raw slots have
+// the same meaning as on a node. It caches every slot that it reads. It is not safe for concurrent use.
 type world struct {
-	root   common.Hash // of the state after the block
+	root   common.Hash // state root of the block
 	reader state.Reader
-	err    error // the first one of reader
+	err    error // errors of reader
 
 	cells     []cell
-	index     map[location]int32 // into cells
-	entries   map[entry]int32    // into cells: slots of mappings are long to compute
-	dirty     []int32            // the cells that were written
-	undo      []cellWrite        // since the last transaction ended
-	undoFuncs []func()           // the same of what is in no cell, as functions that undo it
+	index     map[location]int32 // indexes into cells
+	entries   map[entry]int32    // indexes into cells; avoids rehashing the slots of mappings
+	dirty     []int32            // indexes of the cells that were written
+	undo      []cellWrite        // cell writes of the current transaction
+	undoFuncs []func()           // undo functions for its other changes
 
-	deferred *deferredChecks // of the block being built; nil: signatures are checked at once
+	deferred *deferredChecks // nil if signatures are verified immediately
 
-	precompiles []common.Address // that get their code with the next block
+	precompiles []common.Address // receive their code at the next commit
 
-	nonces map[common.Address]uint64 // protocol nonces that were used
-	codes  map[common.Address][]byte // of contracts that were made
-	logs   []*types.Log              // since the last transaction ended
+	nonces map[common.Address]uint64 // changed protocol nonces
+	codes  map[common.Address][]byte // code of created contracts
+	logs   []*types.Log              // logs of the current transaction
 }
 
-// location names a storage slot.
+// location identifies a storage slot.
 type location struct {
 	contract common.Address
 	slot     common.Hash
 }
 
-// cell is a storage slot with its value.
+// cell is a cached storage slot.
 type cell struct {
 	location
 	value  common.Hash
-	origin common.Hash // after the block
+	origin common.Hash // the value before the uncommitted changes
 	dirty  bool
 }
 
-// written is a cell as it was.
+// cellWrite records the previous value of a cell.
 type cellWrite struct {
 	cell  int32
 	value common.Hash
 }
 
-// entry names an entry of a mapping: that of an account or, of the nonce precompile, that
-// of an account and a key.
+// entry identifies an entry of a mapping by account or, for the nonce precompile, by account and key.
 type entry struct {
 	contract common.Address
 	mapping  uint64
@@ -66,7 +64,6 @@ type entry struct {
 	key      common.Hash
 }
 
-// newWorld returns the state with that root, which reader reads.
 func newWorld(root common.Hash, reader state.Reader) *world {
 	return &world{
 		root: root, reader: reader, index: make(map[location]int32), entries: make(map[entry]int32),
@@ -88,7 +85,7 @@ func wordOf(x uint64) (h common.Hash) {
 	return h
 }
 
-// slot returns where an entry is stored.
+// slot returns the storage slot of the entry.
 func (e *entry) slot() common.Hash {
 	slot := entryOf(wordOf(e.mapping), common.BytesToHash(e.account[:]))
 	if e.contract == tempo.NoncePrecompile {
@@ -102,7 +99,7 @@ func entryOf(mapping, key common.Hash) common.Hash {
 	return crypto.Keccak256Hash(key[:], mapping[:])
 }
 
-// cell returns the place of a storage slot in cells.
+// cell returns the index of a storage slot in cells, loading it if necessary.
 func (w *world) cell(at location) int32 {
 	i, known := w.index[at]
 	if !known {
@@ -115,7 +112,7 @@ func (w *world) cell(at location) int32 {
 	return i
 }
 
-// entry returns the place of a mapping's entry in cells.
+// entry returns the index of a mapping's entry in cells.
 func (w *world) entry(e entry) int32 {
 	i, known := w.entries[e]
 	if !known {
@@ -125,7 +122,7 @@ func (w *world) entry(e entry) int32 {
 	return i
 }
 
-// set writes a cell.
+// set writes a cell and records how to undo the write.
 func (w *world) set(i int32, value common.Hash) {
 	c := &w.cells[i]
 	w.undo = append(w.undo, cellWrite{i, c.value})
@@ -136,15 +133,15 @@ func (w *world) set(i int32, value common.Hash) {
 	}
 }
 
-// moment is a point in a transaction that can be gone back to.
+// snapshot is a point within a transaction to which the state can be reverted.
 type snapshot struct{ undo, other, logs int }
 
 func (w *world) snapshot() snapshot { return snapshot{len(w.undo), len(w.undoFuncs), len(w.logs)} }
 
-// undone notes how to undo a change that is in no cell.
+// onRevert registers a function that undoes a change outside the cells.
 func (w *world) onRevert(f func()) { w.undoFuncs = append(w.undoFuncs, f) }
 
-// revert undoes what was written and logged since a moment.
+// revert undoes the writes and logs since a snapshot.
 func (w *world) revert(to snapshot) {
 	for i := len(w.undo) - 1; i >= to.undo; i-- {
 		w.cells[w.undo[i].cell].value = w.undo[i].value
@@ -155,7 +152,7 @@ func (w *world) revert(to snapshot) {
 	w.undo, w.undoFuncs, w.logs = w.undo[:to.undo], w.undoFuncs[:to.other], w.logs[:to.logs]
 }
 
-// finish ends a transaction: what it did stays. It returns its logs.
+// finish ends a transaction, keeps its changes and returns its logs.
 func (w *world) finish() []*types.Log {
 	logs := w.logs
 	w.undo, w.undoFuncs, w.logs = w.undo[:0], w.undoFuncs[:0], nil
@@ -204,14 +201,13 @@ func (w *world) protocolNonce(account common.Address) uint64 {
 	return 0
 }
 
-// account returns an account as it was after the block, nil if there was none.
+// account returns an account as of the block, or nil if it did not exist.
 func (w *world) account(address common.Address) *types.StateAccount {
 	found, err := w.reader.Account(address)
 	w.err = errors.Join(w.err, err)
 	return found
 }
 
-// code returns the code of an account.
 func (w *world) code(address common.Address) []byte {
 	if address == factory {
 		return factoryCode
@@ -226,7 +222,7 @@ func (w *world) code(address common.Address) []byte {
 	return w.reader.Code(address, common.BytesToHash(found.CodeHash))
 }
 
-// useNonce counts one use of a key and logs it, except for the protocol nonce.
+// useNonce increments the nonce of a key. It emits a log, except for the protocol nonce.
 func (w *world) useNonce(account common.Address, key *uint256.Int) {
 	next := w.nonce(account, key) + 1
 	if key.IsZero() {
@@ -251,8 +247,8 @@ func (w *world) setPreferredFeeToken(account, token common.Address) {
 	w.set(w.userTokenCell(account), common.BytesToHash(token[:]))
 }
 
-// move takes amount from one balance to another, without a log. It reports
-// false, and changes nothing, if the first is too low.
+// move transfers amount between two balances without a log. It returns false and changes nothing if the source balance
+// is too low.
 func (w *world) move(token, from, to common.Address, amount *uint256.Int) bool {
 	source, target := w.balanceCell(token, from), w.balanceCell(token, to)
 	have := w.integer(source)
@@ -260,7 +256,7 @@ func (w *world) move(token, from, to common.Address, amount *uint256.Int) bool {
 		return false
 	}
 	w.set(source, have.Sub(have, amount).Bytes32())
-	// Read only now: the two accounts may be one. The supply bounds the sum.
+	// Read the target after the debit, because the two accounts may be the same. The supply bounds the sum.
 	have = w.integer(target)
 	w.set(target, have.Add(have, amount).Bytes32())
 	return true

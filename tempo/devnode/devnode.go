@@ -1,9 +1,8 @@
-// Package devnode starts Tempo's own node as a chain for development: the program that public networks
-// run, alone on this machine.
+// Package devnode starts Tempo's own node, the program that public networks run, as a single-node development chain.
 //
-// The program is no part of this module and in no package registry: it comes from Tempo's releases, or is
-// built from its sources. [Find] says how it is found. Its development chain has the chain id 1337, every hardfork
-// that the program knows from the first block on, and ten accounts with money whose keys everybody has.
+// The program is not part of this module and is in no package registry: download it from Tempo's releases or build it
+// from source. [Find] locates it. Its development chain has chain id 1337, activates all of the program's hardforks at
+// genesis, and funds ten accounts whose keys are public.
 package devnode
 
 import (
@@ -26,17 +25,17 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/program"
 )
 
-// ChainID is that of the development chain.
+// ChainID is the id of the development chain.
 const ChainID = 1337
 
-// environment names the variable that names the program.
+// environment is the environment variable that holds the program's path.
 const environment = "ALLEGRO_TEMPO"
 
-// ErrNotFound tells that there is no program, and how to get one.
+// ErrNotFound means that the program is not installed. Its text explains how to install it.
 var ErrNotFound = errors.New("the Tempo node was not found: install tempo from Tempo's releases, or set its path in " + environment)
 
-// Find returns the path of the program: the one that ALLEGRO_TEMPO names, else tempo in PATH. The error is
-// ErrNotFound, or tells that ALLEGRO_TEMPO names no program.
+// Find returns the path of the program: ALLEGRO_TEMPO if that is set, or else tempo in PATH. It returns ErrNotFound, or
+// another error if ALLEGRO_TEMPO is not an executable.
 func Find() (string, error) {
 	if path, set, err := program.FromEnv(environment); set {
 		return path, err
@@ -48,28 +47,28 @@ func Find() (string, error) {
 }
 
 const (
-	// startLimit is how long the node may take until it answers: it makes its database first.
+	// startLimit is how long the node may take to respond. It creates its database first.
 	startLimit = time.Minute
-	// startPoll is how often it is asked meanwhile.
+	// startPoll is the polling interval during startup.
 	startPoll = 100 * time.Millisecond
 )
 
-// Options says what chain to start.
+// Options configures the chain.
 type Options struct {
-	// Path is the program; empty means the one that [Find] finds.
+	// Path is the path of the program. If it is empty, [Find] is used.
 	Path string
 
-	// Listen is the HOST:PORT of the JSON-RPC over HTTP and WebSocket; empty means a free port of loopback.
+	// Listen is the HOST:PORT for JSON-RPC over HTTP and WebSocket. Empty selects a free loopback port.
 	Listen string
 
-	// BlockTime is the time from one block to the next. Each is final when the next one is there.
+	// BlockTime is the interval between blocks. A block becomes final when the next one is produced.
 	BlockTime time.Duration
 
-	// Dir keeps the chain: with the same folder it goes on later. Empty means a folder that is
-	// deleted when the node has ended.
+	// Dir is the data directory, from which the chain can be resumed later. Empty selects a temporary directory that
+	// Stop deletes.
 	Dir string
 
-	// Output receives what the node prints; nil discards it. Only one goroutine writes to it.
+	// Output receives the node's output; nil discards it. Only one goroutine writes to it.
 	Output io.Writer
 }
 
@@ -82,7 +81,7 @@ func (o *Options) args(ports []string) ([]string, error) {
 	}
 	return []string{
 		"node", "--dev", "--dev.block-time", o.BlockTime.String(), "--dev.finality-depth", "1", "--datadir", o.Dir,
-		"--engine.cross-block-cache-size", "16", // its 4 GB slow small machines to a block in seconds
+		"--engine.cross-block-cache-size", "16", // the default of 4 GB makes blocks take seconds on small machines
 		"--log.file.max-files", "0", // otherwise it writes logs to the user's cache folder
 		"--addr", "127.0.0.1", "--port", ports[0], "--disable-discovery", "--nat", "none", "--no-persist-peers", "--tempo.bootnodes-endpoint", "none",
 		"--ipcdisable", "--authrpc.addr", "127.0.0.1", "--authrpc.port", ports[1],
@@ -90,14 +89,14 @@ func (o *Options) args(ports []string) ([]string, error) {
 	}, nil
 }
 
-// freePorts returns ports of loopback that are free now.
+// freePorts returns loopback ports that are currently free.
 func freePorts(count int) (ports []string, err error) {
 	for range count {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			return nil, fmt.Errorf("finding a free port: %w", err)
 		}
-		defer listener.Close() // all at once, so that none is found twice
+		defer listener.Close() // keep all open, so that no port is returned twice
 		ports = append(ports, strconv.Itoa(listener.Addr().(*net.TCPAddr).Port))
 	}
 	return ports, nil
@@ -107,11 +106,11 @@ func freePorts(count int) (ports []string, err error) {
 type Process struct {
 	url     string
 	process *program.Process
-	remove  string // a folder to delete; empty for none
+	remove  string // a temporary directory to delete, or empty
 }
 
-// Start starts a node and returns when it answers. It ends with ctx or by [Process.Stop], and Stop must be
-// called in any case. The error is that of [Find], or quotes what the program said if it ended at once.
+// Start starts a node and returns once it responds. The node stops when ctx ends or [Process.Stop] is called, and Stop
+// must be called in either case. The error is that of [Find], or quotes the program's output if it exited immediately.
 func Start(ctx context.Context, opts Options) (_ *Process, err error) {
 	if opts.Path == "" {
 		if opts.Path, err = Find(); err != nil {
@@ -160,7 +159,7 @@ func Start(ctx context.Context, opts Options) (_ *Process, err error) {
 	return p, nil
 }
 
-// answers asks a node until it answers; false after the end of ctx.
+// waitReady polls a node until it responds. It returns false if ctx ends first.
 func waitReady(ctx context.Context, url string) bool {
 	for {
 		if client, err := rpc.DialContext(ctx, url); err == nil {
@@ -177,14 +176,13 @@ func waitReady(ctx context.Context, url string) bool {
 	}
 }
 
-// URL returns the address of the chain's JSON-RPC over HTTP. WebSocket is at the same place.
+// URL returns the HTTP URL of the JSON-RPC endpoint, which also accepts WebSocket.
 func (p *Process) URL() string { return p.url }
 
-// Done is closed when the process has ended, asked to or not.
+// Done returns a channel that is closed when the process has exited for any reason.
 func (p *Process) Done() <-chan struct{} { return p.process.Done() }
 
-// Stop ends the process, if it still runs, and returns when it has ended. The error tells that it had ended
-// before, unasked, and quotes what it said.
+// Stop stops the process and waits for it to exit. If it had already exited unexpectedly, the error quotes its output.
 func (p *Process) Stop() error {
 	err := p.process.Stop()
 	if p.remove != "" {

@@ -2,13 +2,13 @@ package tx76
 
 import "github.com/ethereum/go-ethereum/common"
 
-// Accounts is a set of accounts that never changes. The nil one has everybody.
+// Accounts is an immutable set of accounts. A nil *Accounts contains every account.
 type Accounts struct {
 	list []common.Address
 	has  map[common.Address]struct{}
 }
 
-// NewAccounts returns the set of the accounts given, each of them once.
+// NewAccounts returns the set of the given accounts, which should be distinct.
 func NewAccounts(list ...common.Address) *Accounts {
 	a := &Accounts{list: list, has: make(map[common.Address]struct{}, len(list))}
 	for _, account := range list {
@@ -26,7 +26,7 @@ func (a *Accounts) Has(account common.Address) bool {
 	return has
 }
 
-// List returns the accounts, which nobody may change. Of everybody there is no list.
+// List returns the accounts, or nil for the set of all accounts. The caller must not modify the result.
 func (a *Accounts) List() []common.Address {
 	if a == nil {
 		return nil
@@ -34,7 +34,7 @@ func (a *Accounts) List() []common.Address {
 	return a.list
 }
 
-// And returns the accounts that are in both sets.
+// And returns the intersection of two sets.
 func (a *Accounts) And(other *Accounts) *Accounts {
 	switch {
 	case a == other || other == nil:

@@ -9,19 +9,16 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// Decode parses the signed wire form. It is strict: exactly one byte string
-// decodes to a given transaction, and Encode returns it again. Refused are
-// integers or lengths that are not minimal, missing or further items, values
-// of the wrong size, anything after the list, a signature of no known form, and
-// what the type itself rules out: no calls at all, contract creation anywhere
-// but first or together with authorizations, and an empty time window.
+// Decode parses the signed wire form. It is strict: each transaction has exactly one encoding, which Encode reproduces.
+// It rejects non-minimal integers and lengths, missing or extra items, values of the wrong size, trailing bytes and
+// unknown signature formats. It also rejects what the transaction type forbids: an empty list of calls, a contract
+// creation that is not the first call or is combined with authorizations, and an empty validity window.
 //
-// A half-signed sponsored transaction is accepted (see Encode). Signatures are
-// not verified: ask Sender and Sponsor. Every error wraps ErrMalformed and says
-// which field is wrong at which byte of wire.
+// A half-signed sponsored transaction is accepted (see Encode). Decode does not verify signatures; Sender and Sponsor
+// do. Every error wraps ErrMalformed and gives the invalid field and its byte offset in wire.
 //
-// The result does not alias wire. A transaction takes at most about twenty
-// times the memory of its wire form; callers limit the length of wire.
+// The result does not alias wire. It takes at most about twenty times the memory of wire, so callers must limit the
+// length of wire.
 func Decode(wire []byte) (*Transaction, error) {
 	if len(wire) == 0 {
 		return nil, fmt.Errorf("%w: no bytes", ErrMalformed)
@@ -157,8 +154,8 @@ func readAuthorizations(r *reader) []Authorization {
 	return auths
 }
 
-// readKeyAuthorization reads field 14, which is there only if the next item is
-// a list: [authorization, signature]. The whole item is kept raw.
+// readKeyAuthorization reads field 14, which is present only if the next item is a list: [authorization, signature]. It
+// returns the raw item.
 func readKeyAuthorization(r *reader) []byte {
 	const field = "key_authorization"
 	if r.failed() || !r.atList() {
@@ -172,8 +169,7 @@ func readKeyAuthorization(r *reader) []byte {
 	return bytes.Clone(before[:len(before)-len(r.rest)])
 }
 
-// checkShape refuses what the transaction type rules out whatever the chain's
-// state is.
+// checkShape rejects transactions that are invalid regardless of the chain's state.
 func (t *Transaction) checkShape() error {
 	if len(t.Calls) == 0 {
 		return errors.New("calls: empty, expected at least one")

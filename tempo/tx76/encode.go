@@ -8,8 +8,8 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// sponsorMagic is the byte before the list a sponsor signs. It keeps a
-// sponsor's signature from being read as a sender's.
+// sponsorMagic is the first byte of the data that a sponsor signs. It prevents a sponsor's signature from being used as
+// a sender's.
 const sponsorMagic = 0x78
 
 // form selects one of the encodings that differ only in the fee token, the fee
@@ -17,9 +17,9 @@ const sponsorMagic = 0x78
 type form uint8
 
 const (
-	wireForm    form = iota // what goes over the network
-	senderForm              // what the sender signs
-	sponsorForm             // what the sponsor signs
+	wireForm    form = iota // sent over the network
+	senderForm              // signed by the sender
+	sponsorForm             // signed by the sponsor
 )
 
 // Encode returns the signed wire form. A sponsored transaction without a
@@ -36,21 +36,19 @@ func (t *Transaction) Hash() common.Hash {
 	return t.hash(wireForm, common.Address{})
 }
 
-// SignHash returns the hash the sender signs. It commits to every field but
-// the signatures; for a sponsored transaction it commits neither to the fee
-// token nor to who the sponsor is.
+// SignHash returns the hash that the sender signs. It covers every field except the signatures. For a sponsored
+// transaction it covers neither the fee token nor the sponsor's identity.
 func (t *Transaction) SignHash() common.Hash {
 	return t.hash(senderForm, common.Address{})
 }
 
-// EncodeForSigning returns the bytes whose keccak256 is SignHash: what a wallet is shown
-// that signs for somebody else's program.
+// EncodeForSigning returns the preimage of SignHash, which an external wallet needs in order to display and sign the
+// transaction.
 func (t *Transaction) EncodeForSigning() []byte {
 	return t.appendForm(nil, senderForm, common.Address{})
 }
 
-// SponsorHash returns the hash a sponsor of sender's transaction signs. Unlike
-// the sender's it commits to the fee token.
+// SponsorHash returns the hash that a sponsor signs for the given sender. Unlike SignHash, it covers the fee token.
 func (t *Transaction) SponsorHash(sender common.Address) common.Hash {
 	return t.hash(sponsorForm, sender)
 }
@@ -95,7 +93,7 @@ func (t *Transaction) appendForm(dst []byte, f form, sender common.Address) []by
 		magic = sponsorMagic
 	}
 	dst = w.AppendToBytes(append(dst, magic))
-	w.Flush() // gives the buffer back; it has no writer that could fail
+	w.Flush() // returns the buffer to its pool; it has no writer, so it cannot fail
 	return dst
 }
 
@@ -127,9 +125,8 @@ func (t *Transaction) writeAccessList(w rlp.EncoderBuffer) {
 	w.ListEnd(list)
 }
 
-// writeFeeToken writes field 11. The sender of a sponsored transaction leaves
-// the token to the sponsor, so its form, and the half-signed form that repeats
-// it on the wire, have it empty.
+// writeFeeToken writes field 11. The sponsor chooses the token of a sponsored transaction, so the field is empty in the
+// sender's form and in the half-signed wire form.
 func (t *Transaction) writeFeeToken(w rlp.EncoderBuffer, f form) {
 	if t.Sponsored && f == senderForm || t.halfSigned() && f == wireForm {
 		writeOptionalAddress(w, nil)
@@ -138,9 +135,8 @@ func (t *Transaction) writeFeeToken(w rlp.EncoderBuffer, f form) {
 	writeOptionalAddress(w, t.FeeToken)
 }
 
-// writeFeePayer writes field 12: the sender's address in the sponsor's form,
-// empty when there is no sponsor, a raw zero byte where the sponsor's signature
-// is not yet known or not signed for, else [y_parity, r, s].
+// writeFeePayer writes field 12. It is the sender's address in the sponsor's form, and empty without a sponsor. It is a
+// zero byte in the sender's form and while the sponsor's signature is missing. Otherwise it is [y_parity, r, s].
 func (t *Transaction) writeFeePayer(w rlp.EncoderBuffer, f form, sender common.Address) {
 	switch {
 	case f == sponsorForm:
@@ -159,8 +155,8 @@ func (t *Transaction) writeFeePayer(w rlp.EncoderBuffer, f form, sender common.A
 	}
 }
 
-// sponsorPlaceholder stands in the fee payer slot while the sponsor's signature
-// is missing. As RLP it is the one-byte string 0x00.
+// sponsorPlaceholder fills the fee payer slot while the sponsor's signature is missing. As RLP it is the one-byte
+// string 0x00.
 var sponsorPlaceholder = []byte{0x00}
 
 func (t *Transaction) writeAuthorizations(w rlp.EncoderBuffer) {

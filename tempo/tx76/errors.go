@@ -2,30 +2,28 @@ package tx76
 
 import "errors"
 
-// Sentinel errors, one for each decision a caller takes. Every error of this
-// package wraps exactly one of them.
+// Sentinel errors, one for each way in which a caller should react. Every error of this package wraps exactly one of
+// them.
 var (
-	// ErrMalformed marks bytes that are not a 0x76 transaction or not the only
-	// encoding of one. No peer can make them valid: refuse them for ever.
+	// ErrMalformed means that bytes are not the canonical encoding of a 0x76 transaction. They can never become valid,
+	// so they can be rejected permanently.
 	ErrMalformed = errors.New("malformed 0x76 transaction")
 
-	// ErrSignature marks a signature that has no accepted form or does not
-	// verify over the hash it was given for.
+	// ErrSignature means that a signature has an unknown format or does not verify.
 	ErrSignature = errors.New("invalid signature")
 
-	// ErrNotSponsored is returned when a sponsor is asked for, or asked to
-	// sign, where the transaction has none: the sender signed the self-paid
-	// form, or the sponsor's signature is still missing.
+	// ErrNotSponsored means that an operation requires a sponsor but the transaction has none: the sender signed the
+	// self-paid form, or the sponsor's signature is still missing.
 	ErrNotSponsored = errors.New("transaction has no sponsor")
 
-	// ErrReceivePolicy marks a transfer that the payee's receive policy refuses (TIP-1028):
-	// it would succeed, and the payee would have nothing.
+	// ErrReceivePolicy means that the payee's receive policy refuses a transfer (TIP-1028). The transfer would succeed
+	// without crediting the payee.
 	ErrReceivePolicy = errors.New("the payee's receive policy refuses the transfer")
 
-	// ErrUnbacked marks a payment in a vault that could not pay out what it owes: it is short
-	// of the token, or the issuer lets none of it leave.
+	// ErrUnbacked means that a payment's vault cannot pay out what it owes: it holds too little of the token, or the
+	// issuer blocks its transfers.
 	ErrUnbacked = errors.New("the vault cannot pay out what it owes")
 
-	// ErrVaultPayee marks a payment from one vault to another, where the money would belong to nobody.
+	// ErrVaultPayee means that a payment goes from one vault to another, where the money would have no owner.
 	ErrVaultPayee = errors.New("the payee is a vault")
 )

@@ -18,9 +18,8 @@ const p256Length = 1 + 4*32 + 1
 // p256HalfOrder is half the order of P-256, rounded down.
 var p256HalfOrder = common.FromHex("7fffffff800000007fffffffffffffffde737d56d38bcf4279dce5617e3192a8")
 
-// verifyP256 returns the account of a P256 signature over hash. A flag other
-// than 0 and 1 is refused: the chain would read it as 1 but hash the
-// transaction as if 1 had been written.
+// verifyP256 verifies a P256 signature over hash and returns its account. It rejects a flag other than 0 and 1, because
+// the chain would normalize the flag to 1 and so compute a different transaction hash.
 func verifyP256(hash common.Hash, sig []byte) (common.Address, error) {
 	digest := hash[:]
 	switch flag := sig[p256Length-1]; flag {

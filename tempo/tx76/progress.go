@@ -5,35 +5,34 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// BalanceChange is what came to an account's balance of one token, and what left it, in
-// token units. Who knew the balance before adds In and takes Out; the order of the two
-// does not matter to a [uint256.Int].
+// BalanceChange holds the total credits and debits of an account in one token, in token units. The new balance is the
+// old one plus In minus Out. The order of the two operations does not matter, because [uint256.Int] wraps around.
 type BalanceChange struct {
 	Account, Token common.Address
 	In, Out        uint256.Int
 }
 
-// Progress is what the blocks between two final ones did to accounts.
+// Progress describes how accounts changed between two final blocks.
 type Progress struct {
-	// Touched are the accounts whose balance or whose 2D nonces changed. Those of which
-	// nothing else is said are read again.
+	// Touched lists the accounts whose balance or 2D nonces changed. An account that the other fields do not describe
+	// must be read again.
 	Touched  []common.Address
 	Balances []BalanceChange
-	Outcomes []Outcome // of 2D nonces, by block and by place in it
-	// PoliciesChanged tells whether it may have changed for anybody who may be paid.
+	Outcomes []Outcome // of 2D nonces, in chain order
+	// PoliciesChanged reports that any transfer may have become allowed or forbidden.
 	PoliciesChanged bool
-	// PoliciesOf are the accounts and tokens for whose transfers it may have changed.
+	// PoliciesOf lists the accounts and tokens whose transfers may have become allowed or forbidden.
 	PoliciesOf []common.Address
-	// Leaving are accounts of which more has changed than balance and nonces: they are read again.
+	// Leaving lists the accounts whose state changed beyond balance and nonces. They must be read again.
 	Leaving []common.Address
-	// Followed are the accounts that all of this is about. What is known of others holds no more.
+	// Followed is the set of accounts that this Progress covers. Cached state of any other account is no longer valid.
 	Followed *Accounts
 }
 
-// maxPoliciesOf bounds PoliciesOf. Beyond it PoliciesChanged says as much.
+// maxPoliciesOf bounds PoliciesOf. Beyond it, PoliciesChanged is set instead.
 const maxPoliciesOf = 4096
 
-// Add puts a later step behind this one.
+// Add appends a later Progress to p.
 func (p *Progress) Add(later Progress) {
 	p.Touched = append(p.Touched, later.Touched...)
 	p.Balances = append(p.Balances, later.Balances...)

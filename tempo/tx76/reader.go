@@ -8,34 +8,31 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// reader takes RLP items off the front of a byte string and knows where in the
-// whole transaction it stands. The first fault sticks: later reads return zero
-// values, so that a decoder can be written without a check after each field.
+// reader consumes RLP items and tracks its offset in the transaction. Errors are sticky: after the first one all reads
+// return zero values, so a decoder needs no check after each field.
 type reader struct {
 	rest   []byte
 	offset int // of rest[0] in the wire form
 	err    *error
 }
 
-// fault records the first error with the place it was found at.
+// fault records the first error with its offset.
 func (r *reader) fault(at int, field, format string, args ...any) {
 	if *r.err == nil {
 		*r.err = fmt.Errorf("%w: %s at byte %d: %s", ErrMalformed, field, at, fmt.Sprintf(format, args...))
 	}
 }
 
-// failed tells whether a fault was recorded.
 func (r *reader) failed() bool { return *r.err != nil }
 
-// more tells whether items are left to read.
+// more reports whether items remain.
 func (r *reader) more() bool { return !r.failed() && len(r.rest) > 0 }
 
-// atList tells whether the next item is a list. False at the end.
+// atList reports whether the next item is a list. It is false at the end.
 func (r *reader) atList() bool { return len(r.rest) > 0 && r.rest[0] >= 0xc0 }
 
-// item takes the next item and returns its content and the content's offset.
-// Length headers that are not minimal are faults, as is a single byte below
-// 0x80 that was given a header.
+// item reads the next item and returns its content and the content's offset. It rejects non-minimal length headers, and
+// a header on a single byte below 0x80.
 func (r *reader) item(field string, want rlp.Kind) (content []byte, start int) {
 	if r.failed() {
 		return nil, 0
@@ -62,14 +59,13 @@ func (r *reader) item(field string, want rlp.Kind) (content []byte, start int) {
 	return content, r.offset - len(content)
 }
 
-// bytes takes a byte string of any length. The result aliases the input.
+// bytes reads a byte string of any length. The result aliases the input.
 func (r *reader) bytes(field string) []byte {
 	b, _ := r.item(field, rlp.String)
 	return b
 }
 
-// integer takes a big-endian integer of at most size bytes, without leading
-// zeros: 0 is the empty string.
+// integer reads a big-endian integer of at most size bytes, without leading zeros. Zero is the empty string.
 func (r *reader) integer(field string, size int) []byte {
 	b, at := r.item(field, rlp.String)
 	switch {
@@ -83,7 +79,6 @@ func (r *reader) integer(field string, size int) []byte {
 	return b
 }
 
-// uint64 takes an integer of at most 64 bits.
 func (r *reader) uint64(field string) uint64 {
 	var x uint64
 	for _, b := range r.integer(field, 8) {
@@ -92,13 +87,13 @@ func (r *reader) uint64(field string) uint64 {
 	return x
 }
 
-// uint256 takes an integer of at most size bytes.
+// uint256 reads an integer of at most size bytes.
 func (r *reader) uint256(field string, size int) (x uint256.Int) {
 	x.SetBytes(r.integer(field, size))
 	return x
 }
 
-// fixed takes a byte string of exactly len(dst) bytes into dst.
+// fixed reads a byte string of exactly len(dst) bytes into dst.
 func (r *reader) fixed(field string, dst []byte) {
 	b, at := r.item(field, rlp.String)
 	if r.failed() {
@@ -111,7 +106,7 @@ func (r *reader) fixed(field string, dst []byte) {
 	copy(dst, b)
 }
 
-// optionalAddress takes 20 bytes, or nil from the empty string.
+// optionalAddress reads 20 bytes, or returns nil for the empty string.
 func (r *reader) optionalAddress(field string) *common.Address {
 	b, at := r.item(field, rlp.String)
 	switch {
@@ -125,14 +120,13 @@ func (r *reader) optionalAddress(field string) *common.Address {
 	return &a
 }
 
-// list takes a list and returns a reader over its items. It shares the fault
-// of r. The caller ends it with end.
+// list reads a list and returns a reader of its items that shares the error of r. The caller must call end on it.
 func (r *reader) list(field string) *reader {
 	content, at := r.item(field, rlp.List)
 	return &reader{rest: content, offset: at, err: r.err}
 }
 
-// end makes items that nobody asked for a fault.
+// end records an error if unread items remain.
 func (r *reader) end(field string) {
 	if r.more() {
 		r.fault(r.offset, field, "%d bytes too many", len(r.rest))

@@ -10,13 +10,11 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// secp256k1HalfOrder is half the group order, rounded down: the greatest s of
-// a signature in its one accepted form.
+// secp256k1HalfOrder is half the group order, rounded down. It is the largest s of a canonical signature.
 var secp256k1HalfOrder = common.FromHex("7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0")
 
-// IsCanonicalSecp256k1 tells whether sig is a secp256k1 signature in the one
-// form that Allegro's payments carry: 65 bytes, s in the lower half, v 27 or
-// 28. It does not verify the signature.
+// IsCanonicalSecp256k1 reports whether sig has the only secp256k1 form that Allegro's payments may use: 65 bytes, s in
+// the lower half, and v 27 or 28. It does not verify the signature.
 func IsCanonicalSecp256k1(sig []byte) bool {
 	return len(sig) == secp256k1Length && lowS(sig) && (sig[64] == 27 || sig[64] == 28)
 }
@@ -53,11 +51,10 @@ func recoverSecp256k1(hash common.Hash, sig []byte) (common.Address, error) {
 	return addressOf(pub[1:]), nil
 }
 
-// errHighS refuses the second form of an ECDSA signature, which anybody can
-// make from the first.
+// errHighS rejects the malleated form of an ECDSA signature, which anybody can derive from the canonical one.
 var errHighS = errors.New("s is above half of the group order")
 
-// lowS tells whether the s of a 65-byte signature is in the lower half.
+// lowS reports whether the s of a 65-byte signature is in the lower half of the group order.
 func lowS(sig []byte) bool {
 	return bytes.Compare(sig[32:64], secp256k1HalfOrder) <= 0
 }

@@ -14,11 +14,10 @@ type Kind uint8
 
 // The signature kinds that the chain accepts.
 const (
-	// Secp256k1 is Ethereum's: 65 bytes r ‖ s ‖ v, the signer recovered.
+	// Secp256k1 is Ethereum's signature: 65 bytes r ‖ s ‖ v, from which the signer is recovered.
 	Secp256k1 Kind = iota
-	// P256 is ECDSA on NIST P-256 with the public key beside it: 0x01 ‖ r ‖ s ‖
-	// x ‖ y ‖ flag, 130 bytes. With flag 1 the signed digest is SHA-256 of the
-	// hash, which is what browser keys produce.
+	// P256 is ECDSA on NIST P-256 and includes the public key: 0x01 ‖ r ‖ s ‖ x ‖ y ‖ flag, 130 bytes. With flag 1 the
+	// signed digest is the SHA-256 of the hash, as browser keys produce it.
 	P256
 	// WebAuthn is a passkey's assertion: 0x02 ‖ authenticatorData ‖
 	// clientDataJSON ‖ r ‖ s ‖ x ‖ y.
@@ -28,7 +27,7 @@ const (
 	Keychain
 )
 
-// String returns the kind's name as the product prints it.
+// String returns the name of the kind.
 func (k Kind) String() string {
 	switch k {
 	case Secp256k1:
@@ -52,12 +51,12 @@ const (
 	markKeychainV2 = 0x04
 )
 
-// secp256k1Length is the length that marks a secp256k1 signature: the kind is
-// found by length first and by the first byte only after that.
+// secp256k1Length is the length of a secp256k1 signature. The kind of a signature is determined by its length first,
+// and only then by its first byte.
 const secp256k1Length = 65
 
-// kindOf returns the kind of sig by its form alone. For a keychain signature
-// the inner one must have a form of its own.
+// kindOf returns the kind of sig from its format, without verifying it. The inner signature of a keychain signature
+// must be well formed too.
 func kindOf(sig []byte) (Kind, error) {
 	switch {
 	case len(sig) == 0:
@@ -94,12 +93,11 @@ func kindOf(sig []byte) (Kind, error) {
 	}
 }
 
-// Recover verifies sig over hash completely and returns the account it speaks
-// for and its kind. Both forms of v (0/1 and 27/28) are accepted; s must be in
-// the lower half of the group order for every kind.
+// Recover verifies sig over hash and returns the signing account and the kind of signature. It accepts both forms of v
+// (0/1 and 27/28). For every kind, s must be in the lower half of the group order.
 //
-// A keychain signature yields the root account. Whether that account has
-// authorized the access key is state of the chain and not checked here.
+// For a keychain signature it returns the root account. It does not check that this account has authorized the access
+// key, because that depends on the chain's state.
 //
 // Every error wraps ErrSignature. Recover is safe for concurrent use.
 func Recover(hash common.Hash, sig []byte) (common.Address, Kind, error) {
@@ -124,8 +122,8 @@ func Recover(hash common.Hash, sig []byte) (common.Address, Kind, error) {
 	return signer, kind, nil
 }
 
-// Sender verifies the sender's signature and returns the account that sent the
-// transaction and how it signed. The error wraps ErrSignature.
+// Sender verifies the sender's signature and returns the sender's address and the kind of signature. The error wraps
+// ErrSignature.
 func (t *Transaction) Sender() (common.Address, Kind, error) {
 	return Recover(t.SignHash(), t.Signature)
 }
@@ -145,7 +143,7 @@ func (t *Transaction) Sponsor() (common.Address, error) {
 	return t.SponsorOf(sender)
 }
 
-// SponsorOf is Sponsor for a caller who knows the sender already, from Sender.
+// SponsorOf is like Sponsor for a caller that has already obtained the sender from Sender.
 func (t *Transaction) SponsorOf(sender common.Address) (common.Address, error) {
 	if err := t.checkSponsored(); err != nil {
 		return common.Address{}, err
@@ -157,7 +155,7 @@ func (t *Transaction) SponsorOf(sender common.Address) (common.Address, error) {
 	return sponsor, nil
 }
 
-// checkSponsored refuses a transaction without a sponsor signature.
+// checkSponsored returns an error if the transaction has no sponsor signature.
 func (t *Transaction) checkSponsored() error {
 	switch {
 	case !t.Sponsored:
@@ -168,10 +166,9 @@ func (t *Transaction) checkSponsored() error {
 	return nil
 }
 
-// SignSponsor signs the transaction as the sponsor of sender and sets
-// SponsorSignature. Set FeeToken before: the sponsor commits to it. The error
-// wraps ErrNotSponsored if the sender's form is the self-paid one, because such
-// a transaction cannot take a sponsor without a new signature of the sender.
+// SignSponsor signs the transaction as the sponsor of sender and sets SponsorSignature. Set FeeToken first, because the
+// signature covers it. The error wraps ErrNotSponsored if the sender signed the self-paid form, which cannot be
+// sponsored without a new signature from the sender.
 func (t *Transaction) SignSponsor(sender common.Address, key *ecdsa.PrivateKey) error {
 	if !t.Sponsored {
 		return fmt.Errorf("%w: the sender signed to pay the fee itself", ErrNotSponsored)
@@ -199,7 +196,6 @@ func verifyKeychain(hash common.Hash, sig []byte) (common.Address, error) {
 	return root, nil
 }
 
-// splitKeychain takes a keychain signature apart.
 func splitKeychain(sig []byte) (root common.Address, inner []byte, err error) {
 	const head = 1 + common.AddressLength
 	if len(sig) <= head {

@@ -30,9 +30,8 @@ const (
 	flagExtensions   = 0x80
 )
 
-// maxClientDataDepth bounds the nesting of clientDataJSON. Browsers write a
-// flat object; the chain's parser gives up at a depth of its own, and what it
-// would refuse must be refused here too.
+// maxClientDataDepth bounds the nesting of clientDataJSON. Browsers write a flat object. The chain's parser has its own
+// depth limit, and this package must not accept anything that the chain rejects.
 const maxClientDataDepth = 16
 
 // verifyWebAuthn returns the account of a passkey assertion over hash.
@@ -54,7 +53,7 @@ func verifyWebAuthn(hash common.Hash, sig []byte) (common.Address, error) {
 	return verifyRSXY(digest[:], rsxy)
 }
 
-// checkAuthenticatorFlags wants a user who was there and nothing appended.
+// checkAuthenticatorFlags requires user presence or verification, and no appended data.
 func checkAuthenticatorFlags(flags byte) error {
 	switch {
 	case flags&(flagUserPresent|flagUserVerified) == 0:
@@ -67,11 +66,10 @@ func checkAuthenticatorFlags(flags byte) error {
 	return nil
 }
 
-// checkClientData wants a JSON object of an assertion whose challenge is hash.
+// checkClientData requires the JSON object of an assertion whose challenge is hash.
 //
-// It accepts less than JSON allows, so that no reader of the same bytes can see
-// another challenge or refuse them: valid UTF-8, no escape sequences, each of
-// the two members exactly once and spelt exactly so.
+// It accepts only a subset of JSON, so that no other parser can see a different challenge in the same bytes or reject
+// them: valid UTF-8, no escape sequences, and each of the two required members exactly once, in its exact spelling.
 func checkClientData(data []byte, hash common.Hash) error {
 	switch {
 	case !utf8.Valid(data):
@@ -117,7 +115,7 @@ func checkClientData(data []byte, hash common.Hash) error {
 	return nil
 }
 
-// skipValue takes one JSON value of bounded depth from dec.
+// skipValue consumes one JSON value of bounded depth from dec.
 func skipValue(dec *json.Decoder) error {
 	for depth := 0; ; {
 		token, err := dec.Token()

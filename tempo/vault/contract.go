@@ -9,7 +9,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 )
 
-// Payment is what a payer signs for the contract, with the signature.
+// Payment holds the fields that a payer signs for the contract, and the signature.
 type Payment struct {
 	Asset       common.Address
 	From        common.Address
@@ -17,53 +17,55 @@ type Payment struct {
 	To          common.Address
 	Amount      *big.Int // below 2^128
 	Fee         *big.Int // debited in addition to Amount and paid to the caller of settle; nil is 0. Version 1 has no fees.
-	Payout      bool     // to the payee's own account, outside
+	Payout      bool     // pay to the payee's ordinary account, outside the vault
 	ValidBefore uint64
-	Context     common.Hash // of what only peers look at
-	Signature   []byte      // as TIP-1020 wants it
+	Context     common.Hash // hash of the fields that only peers read
+	Signature   []byte      // in the format of TIP-1020
 }
 
-// Committee is who votes. Body is the hash of what only peers look at.
+// Committee is a set of validators as the contract sees it. Body is the hash of the fields that only peers read.
 type Committee struct {
 	Body       common.Hash
 	Start, End uint64
 	Members    []*big.Int // see Member
 }
 
-// Member is a member as the contract has it: its address, and its weight above that.
+// Member returns the contract's encoding of a validator: the address in the low 160 bits, and the weight above them.
 func Member(a common.Address, weight uint32) *big.Int {
 	m := new(big.Int).Lsh(new(big.Int).SetUint64(uint64(weight)), 160)
 	return m.Or(m, a.Big())
 }
 
-// Vote is a member's signature for a list of payments or a successor. Vs has the parity of y in its highest bit.
+// Vote is a validator's signature on a list of payments or on the next committee. The highest bit of Vs is the parity
+// of y.
 type Vote struct {
-	Signer *big.Int // place in Members
+	Signer *big.Int // index in Members
 	R, Vs  common.Hash
 }
 
-// Proof is a member's vote for one payment of a list, from a batch of its own.
+// Proof is a validator's vote for one payment of a list, with the payment's Merkle path in the batch that the validator
+// signed.
 type Proof struct {
-	Payment *big.Int // place in the list
+	Payment *big.Int // index in the list
 	Signer  *big.Int
-	Index   *big.Int // place in the batch
-	Count   *big.Int // of the batch
+	Index   *big.Int // index in the batch
+	Count   *big.Int // size of the batch
 	Path    []common.Hash
 	R, Vs   common.Hash
 }
 
-// Result is what became of a payment of a list. Only Settled changes anything.
+// Result is the contract's result for one payment of a list. Only Settled changes state.
 type Result uint8
 
-// Results, in the order of the contract's.
+// Results, in the order of the contract's enumeration.
 const (
 	Settled Result = iota
 	Malformed
-	Turn    // its seq is not the next one
-	Expired // or it outlives its committee
+	Turn    // the payment's Seq is not the next one
+	Expired // the payment has expired, or expires after its committee's end
 	Funds
-	Frozen // the issuer does not let the payer pay
-	Votes  // of less than a quorum
+	Frozen // the issuer forbids transfers from the payer
+	Votes  // the votes do not form a quorum
 	Signature
 )
 
@@ -76,11 +78,11 @@ func (r Result) String() string {
 	return names[r]
 }
 
-// Account is what the contract keeps of an owner in a token.
+// Account is the contract's record of one owner in one token.
 type Account struct {
 	Balance *big.Int
-	Next    uint64 // seq of the next payment
-	Exit    uint64 // when the rest may leave; 0 if nobody has asked for it
+	Next    uint64 // Seq of the next payment
+	Exit    uint64 // time from which the balance may be withdrawn; 0 if no exit is pending
 }
 
 // call returns the calldata of a method that is the same in all versions.
@@ -110,16 +112,16 @@ func EncodeAppoint(old, next Committee, votes []Vote) []byte {
 	return call("appoint", old, next, votes)
 }
 
-// EncodeAccount returns the calldata that asks for an account.
+// EncodeAccount returns the calldata that reads an account.
 func EncodeAccount(asset, owner common.Address) []byte { return call("accounts", asset, owner) }
 
-// EncodeOffice returns the calldata that asks for a committee's office.
+// EncodeOffice returns the calldata that reads the contract's record of a committee's epoch.
 func EncodeOffice(committee common.Hash) []byte { return call("offices", committee) }
 
-// EncodeDelay returns the calldata that asks how long an exit takes.
+// EncodeDelay returns the calldata that reads the exit delay.
 func EncodeDelay() []byte { return call("delay") }
 
-// DecodeSettle reads what settle returns.
+// DecodeSettle decodes the result of settle.
 func DecodeSettle(result []byte) ([]Result, error) {
 	var out []uint8
 	if err := decode("settle", result, &out); err != nil {
@@ -132,13 +134,14 @@ func DecodeSettle(result []byte) ([]Result, error) {
 	return results, nil
 }
 
-// DecodeAccount reads an account.
+// DecodeAccount decodes the result of the call from [EncodeAccount].
 func DecodeAccount(result []byte) (a Account, err error) {
 	err = decode("accounts", result, &a)
 	return a, err
 }
 
-// DecodeOffice reads when a committee's payments end, 0 if it was never in office, and whether it has a successor.
+// DecodeOffice decodes the result of the call from [EncodeOffice]. end is the time at which the committee's payments
+// expire, or 0 if it was never active. relieved reports whether the next committee has been registered.
 func DecodeOffice(result []byte) (end uint64, relieved bool, err error) {
 	var office struct {
 		End      uint64
@@ -148,7 +151,7 @@ func DecodeOffice(result []byte) (end uint64, relieved bool, err error) {
 	return office.End, office.Relieved, err
 }
 
-// DecodeDelay reads how long an exit takes, in seconds.
+// DecodeDelay decodes the exit delay, in seconds.
 func DecodeDelay(result []byte) (delay uint64, err error) {
 	err = decode("delay", result, &delay)
 	return delay, err

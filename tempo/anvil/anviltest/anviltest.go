@@ -18,12 +18,12 @@ func Path(t testing.TB) string {
 	return path
 }
 
-// Start starts an anvil that ends with the test, with money for the first account of the
-// public mnemonic. What the test started later ends before it.
+// Start starts anvil with the first account of the public mnemonic funded. A cleanup function stops it, after any
+// cleanups that the test registers later.
 func Start(t testing.TB, opts anvil.Options) *anvil.Process {
 	t.Helper()
 	opts.Path, opts.Accounts = Path(t), 1
-	process, err := anvil.Start(context.WithoutCancel(t.Context()), opts) // it ends by Stop
+	process, err := anvil.Start(context.WithoutCancel(t.Context()), opts) // Stop ends it
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, process.Stop()) })
 	return process

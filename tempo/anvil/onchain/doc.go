@@ -1,9 +1,8 @@
-// Package onchain holds the tests of networks that settle on a chain which others
-// wrote, with sockets, disks and clocks as they are: on Foundry's anvil, and on Tempo's own
-// node. One plays the scene; each of the others is an attack or a fault, after which every
-// peer must show the payments in the stage that the protocol names, with its evidence.
+// Package onchain tests networks that settle on an independently implemented chain, Foundry's anvil or Tempo's own
+// node, with real sockets, disks and clocks. One test plays the demo scene. Each of the others injects an attack or a
+// fault, after which every peer must show the payments in the stage that the protocol specifies, with its evidence.
 //
-// The same subjects are tested in virtual time in package testnet, on the embedded
-// chain. The tests here need the build tag e2e and anvil: see package anvil. Those that do not stop its
-// making of blocks run on Tempo's own node too, where there is one: see package devnode.
+// Package testnet tests the same subjects in virtual time on the embedded chain. The tests here require the build tag
+// e2e and anvil: see package anvil. Those that do not pause block production also run on Tempo's own node if it is
+// installed: see package devnode.
 package onchain

@@ -1,4 +1,4 @@
-// Package devnodetest starts Tempo's own node for tests, and says what becomes of a test without it.
+// Package devnodetest starts Tempo's own node for tests, and skips them if the node is not installed.
 package devnodetest
 
 import (
@@ -12,14 +12,15 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devnode"
 )
 
-// Found reports whether tests run on Tempo's own node: also if what its variable names is no program, so that
-// they fail.
+// Found reports whether tests should run on Tempo's own node. It is also true if ALLEGRO_TEMPO is invalid, so that
+// those tests fail.
 func Found() bool {
 	_, err := devnode.Find()
 	return !errors.Is(err, devnode.ErrNotFound)
 }
 
-// Path returns the program. Without it a test is skipped everywhere: no package registry has it.
+// Path returns the path of the program. If it is missing, the test is skipped, even in CI, because no package registry
+// has it.
 func Path(t testing.TB) string {
 	t.Helper()
 	path, err := devnode.Find()
@@ -30,10 +31,11 @@ func Path(t testing.TB) string {
 	return path
 }
 
-// Start starts a node that ends with the test, and returns its URL. What the test started later ends before it.
+// Start starts a node and returns its URL. A cleanup function stops it, after any cleanups that the test registers
+// later.
 func Start(t testing.TB, blockTime time.Duration) (url string) {
 	t.Helper()
-	node, err := devnode.Start(context.WithoutCancel(t.Context()), devnode.Options{Path: Path(t), BlockTime: blockTime}) // it ends by Stop
+	node, err := devnode.Start(context.WithoutCancel(t.Context()), devnode.Options{Path: Path(t), BlockTime: blockTime}) // Stop ends it
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, node.Stop()) })
 	return node.URL()

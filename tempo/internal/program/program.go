@@ -1,4 +1,4 @@
-// Package program runs the program of a chain node beside this one.
+// Package program runs a chain node as a child process.
 package program
 
 import (
@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// stopGrace is how long a program may take to end when it is asked to, before it is killed.
+	// stopGrace is how long a program has to exit after the stop signal, before it is killed.
 	stopGrace = 10 * time.Second
-	// maxTail is how much of the end of what it printed an error quotes, in bytes.
+	// maxTail is the number of trailing output bytes that an error quotes.
 	maxTail = 2 << 10
 )
 
@@ -34,16 +34,16 @@ func FromEnv(variable string) (path string, set bool, err error) {
 
 // Process is a running program. Its methods are safe for concurrent use.
 type Process struct {
-	name   string // in errors
+	name   string // for error messages
 	cancel context.CancelFunc
-	done   chan struct{} // closed when the process has ended
-	err    error         // why it ended unasked, set before done is closed
+	done   chan struct{} // closed when the process has exited
+	err    error         // describes an unexpected exit; set before done is closed
 	out    *output
 }
 
-// Start starts a program, which errors call name. It ends with ctx or by [Process.Stop], whichever comes
-// first, and one of them must come: it outlives a program that ends without. What it prints goes to out too,
-// from one goroutine; nil discards it.
+// Start starts a program; name identifies it in errors. The process stops when ctx ends or [Process.Stop] is called.
+// One of these must happen, or it outlives the calling program. One goroutine copies its output to out, which may be
+// nil.
 func Start(ctx context.Context, name, path string, args []string, out io.Writer) (*Process, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	p := &Process{name: name, cancel: cancel, done: make(chan struct{}), out: &output{next: out}}
@@ -68,8 +68,8 @@ func Start(ctx context.Context, name, path string, args []string, out io.Writer)
 	return p, nil
 }
 
-// Await waits until the process tells by ready where it listens. A process that does not within limit is
-// ended. The error quotes what it printed.
+// Await waits until ready delivers the URL at which the process listens. If that takes longer than limit, it stops the
+// process. The error quotes the process's output.
 func (p *Process) Await(ctx context.Context, ready <-chan string, limit time.Duration) (url string, err error) {
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
@@ -78,7 +78,7 @@ func (p *Process) Await(ctx context.Context, ready <-chan string, limit time.Dur
 		return url, nil
 	case <-p.done:
 		select {
-		case url = <-ready: // it has listened before it ended
+		case url = <-ready: // it started listening before it exited
 			return url, nil
 		default:
 		}
@@ -87,25 +87,24 @@ func (p *Process) Await(ctx context.Context, ready <-chan string, limit time.Dur
 		}
 		return "", fmt.Errorf("starting %s: %w", p.name, context.Cause(ctx))
 	case <-timer.C:
-		_ = p.Stop() // the limit is the error
+		_ = p.Stop() // the timeout is reported instead
 		return "", fmt.Errorf("%s did not start listening within %s: %s", p.name, limit, p.out.recent())
 	}
 }
 
-// Done is closed when the process has ended, asked to or not.
+// Done returns a channel that is closed when the process has exited for any reason.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Stop ends the process, if it still runs, and returns when it has ended. The error
-// tells that it had ended before, unasked, and quotes what it said.
+// Stop stops the process and waits for it to exit. If it had already exited unexpectedly, the error quotes its output.
 func (p *Process) Stop() error {
 	p.cancel()
 	<-p.done
 	return p.err
 }
 
-// output passes on what a program prints, and keeps the end of it.
+// output forwards a program's output and keeps its last bytes.
 type output struct {
-	next io.Writer // nil for none
+	next io.Writer // may be nil
 
 	mu   sync.Mutex // guards tail
 	tail []byte
@@ -123,7 +122,6 @@ func (o *output) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// end returns the end of what was printed.
 func (o *output) recent() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()

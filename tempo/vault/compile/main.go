@@ -40,7 +40,7 @@ func compile(compiler, contract string) ([]byte, error) {
 		"sources":  object{source: object{"content": string(text)}},
 		"settings": object{
 			"viaIR": true, "evmVersion": "cancun", "optimizer": object{"enabled": true, "runs": 200},
-			"metadata":        object{"bytecodeHash": "none", "appendCBOR": false}, // else a comment would change the code
+			"metadata":        object{"bytecodeHash": "none", "appendCBOR": false}, // otherwise editing a comment would change the code
 			"outputSelection": object{"*": object{"*": []string{"abi", "evm.bytecode.object", "evm.deployedBytecode.object"}}},
 		},
 	})
@@ -69,7 +69,7 @@ func compile(compiler, contract string) ([]byte, error) {
 			} `json:"evm"`
 		} `json:"contracts"`
 	}
-	// The command says first that it reads the standard input.
+	// solcjs prints a notice about standard input before the JSON.
 	if err := json.Unmarshal(answer[max(bytes.IndexByte(answer, '{'), 0):], &output); err != nil {
 		return nil, fmt.Errorf("reading the compiler's output: %w", err)
 	}
