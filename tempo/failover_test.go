@@ -19,21 +19,21 @@ import (
 )
 
 // noAnswer is what a node says that is overloaded, which counts as no answer.
-var noAnswer = rpcError{code: codeLimitExceeded, message: "too many requests"}
+var overloaded = rpcError{code: codeLimitExceeded, message: "too many requests"}
 
 // down makes a node give no answer, or answer again.
 func (n *fakeNode) down(yes bool) {
 	n.script(func() {
 		n.fail = nil
 		if yes {
-			n.fail = failing(noAnswer)
+			n.fail = failing(overloaded)
 		}
 	})
 }
 
 // take makes the node have the chain of another one, up to a number, and announces
 // its head.
-func (n *fakeNode) take(other *fakeNode, upTo uint64) {
+func (n *fakeNode) copyChain(other *fakeNode, upTo uint64) {
 	other.mu.Lock()
 	canonical, known := slices.Clone(other.canonical[:upTo+1]), maps.Clone(other.known)
 	finalized := min(other.finalized, upTo)
@@ -46,10 +46,10 @@ func (n *fakeNode) take(other *fakeNode, upTo uint64) {
 // of blocks by announcements alone.
 type cluster struct {
 	*replica
-	own, backup *fakeNode
-	chain       *Chain
-	logs        *observer.ObservedLogs
-	done        chan error
+	primary, backup *fakeNode
+	chain           *Chain
+	logs            *observer.ObservedLogs
+	done            chan error
 }
 
 // newCluster starts one inside a bubble. The backup has the own node's genesis block
@@ -57,12 +57,12 @@ type cluster struct {
 func newCluster(t *testing.T, prepare func(c *cluster)) *cluster {
 	t.Helper()
 	core, logs := observer.New(zap.DebugLevel)
-	c := &cluster{replica: &replica{t: t}, own: newFakeNode(t), backup: newFakeNode(t), logs: logs, done: make(chan error, 1)}
+	c := &cluster{replica: &replica{t: t}, primary: newFakeNode(t), backup: newFakeNode(t), logs: logs, done: make(chan error, 1)}
 	if prepare != nil {
 		prepare(c)
 	}
 	var all []*node
-	for i, n := range []*fakeNode{c.own, c.backup} {
+	for i, n := range []*fakeNode{c.primary, c.backup} {
 		all = append(all, connectedNode(rpc.DialInProc(n.server)))
 		all[i].host = []string{"own", "backup"}[i]
 	}
@@ -79,9 +79,9 @@ func newCluster(t *testing.T, prepare func(c *cluster)) *cluster {
 }
 
 // both makes a block that both nodes have.
-func (c *cluster) both(payments ...payment) Header {
-	head := c.own.extend(payments...)
-	c.backup.take(c.own, head.Number)
+func (c *cluster) extendBoth(payments ...payment) Header {
+	head := c.primary.extend(payments...)
+	c.backup.copyChain(c.primary, head.Number)
 	return head
 }
 
@@ -107,12 +107,12 @@ func TestBackupTakesTheOwnNodesPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil)
 		settle()
-		c.both(payment{from: account(1), to: account(2), amount: 1})
+		c.extendBoth(payment{from: account(1), to: account(2), amount: 1})
 		settle()
-		c.requireAt(c.own, 1)
+		c.requireAt(c.primary, 1)
 		c.requireNode("own", 0)
 
-		c.own.down(true)
+		c.primary.down(true)
 		began := time.Now()
 		for {
 			_, err := c.chain.Send(t.Context(), []byte{0x76})
@@ -127,7 +127,7 @@ func TestBackupTakesTheOwnNodesPlace(t *testing.T) {
 		require.Len(t, c.backup.sent, 1)
 		require.Equal(t, 1, c.logs.FilterMessage(switchText).FilterLevelExact(zap.WarnLevel).Len())
 		for range 3 {
-			c.both(payment{from: account(1), to: account(2), amount: 1})
+			c.extendBoth(payment{from: account(1), to: account(2), amount: 1})
 			time.Sleep(10 * time.Millisecond)
 			c.requireAt(c.backup, 1)
 		}
@@ -135,20 +135,20 @@ func TestBackupTakesTheOwnNodesPlace(t *testing.T) {
 		require.NoError(t, err)
 		require.EqualValues(t, 4, a.Nonce)
 
-		before := c.own.count("eth_chainId") + c.own.count("eth_getBlockByNumber")
+		before := c.primary.count("eth_chainId") + c.primary.count("eth_getBlockByNumber")
 		time.Sleep(10 * primaryCheckInterval)
-		tried := c.own.count("eth_chainId") + c.own.count("eth_getBlockByNumber") - before
+		tried := c.primary.count("eth_chainId") + c.primary.count("eth_getBlockByNumber") - before
 		require.InDelta(t, 10, tried, 1, "the own node is tried now and then")
 		c.requireNode("backup", 1)
 
-		c.own.down(false)
+		c.primary.down(false)
 		time.Sleep(primaryCheckInterval + time.Second)
 		c.requireNode("own", 2)
 		require.Equal(t, 1, c.logs.FilterMessage(backText).Len())
 		c.backup.down(true)
-		c.own.extend(payment{from: account(1), to: account(2), amount: 1})
+		c.primary.extend(payment{from: account(1), to: account(2), amount: 1})
 		time.Sleep(10 * time.Millisecond)
-		c.requireAt(c.own, 1)
+		c.requireAt(c.primary, 1)
 		require.Equal(t, 1, c.logs.FilterMessage(switchText).FilterLevelExact(zap.WarnLevel).Len(), "once")
 	})
 }
@@ -160,22 +160,22 @@ func TestBackupBehind(t *testing.T) {
 		c := newCluster(t, nil)
 		settle()
 		for range 20 {
-			c.own.extend(payment{from: account(1), to: account(2), amount: 1})
+			c.primary.extend(payment{from: account(1), to: account(2), amount: 1})
 		}
-		c.own.finalize(12)
-		c.own.extend()
+		c.primary.finalize(12)
+		c.primary.extend()
 		settle()
-		c.requireAt(c.own, 1)
+		c.requireAt(c.primary, 1)
 		updates := c.count()
-		c.own.down(true)
-		c.own.announce()
+		c.primary.down(true)
+		c.primary.announce()
 		for _, height := range []uint64{5, 12, 17} {
-			c.backup.take(c.own, height)
+			c.backup.copyChain(c.primary, height)
 			settle()
 			c.requireNode("backup", 1)
 			require.Equal(t, updates, c.count(), "at block %d of the backup", height)
 		}
-		c.backup.take(c.own, 21)
+		c.backup.copyChain(c.primary, 21)
 		c.backup.extend(payment{from: account(1), to: account(2), amount: 1})
 		c.backup.finalize(22)
 		c.backup.announce()
@@ -190,17 +190,17 @@ func TestBackupWithAnotherFinalBlock(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, func(c *cluster) {
-					c.backup.script(func() { c.backup.made = 1_000 }) // other blocks on the same genesis
+					c.backup.script(func() { c.backup.created = 1_000 }) // other blocks on the same genesis
 					c.backup.extendBy(height)
 				})
 				settle()
-				c.own.extendBy(10)
-				c.own.finalize(10)
+				c.primary.extendBy(10)
+				c.primary.finalize(10)
 				settle()
-				c.own.extend()
+				c.primary.extend()
 				settle()
-				c.own.down(true)
-				c.own.announce()
+				c.primary.down(true)
+				c.primary.announce()
 				require.ErrorIs(t, <-c.done, ErrFinalityViolated)
 				c.requireNode("backup", 1)
 			})
@@ -214,35 +214,35 @@ func TestBackupOfAnotherChain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, func(c *cluster) {
 			c.backup.script(func() {
-				c.backup.made = 1_000
+				c.backup.created = 1_000
 				c.backup.canonical[0] = c.backup.make(nil)
 			})
 			c.backup.extendBy(50)
 		})
 		settle()
-		c.own.extend(payment{from: account(1), to: account(2), amount: 1})
+		c.primary.extend(payment{from: account(1), to: account(2), amount: 1})
 		settle()
 		updates := c.count()
-		c.own.down(true)
-		c.own.announce()
+		c.primary.down(true)
+		c.primary.announce()
 		settle()
 		require.NotZero(t, c.logs.FilterMessage("chain node is not used").Len())
 		require.Equal(t, updates, c.count())
 		require.Zero(t, c.backup.count("eth_getLogs"))
-		c.own.down(false)
+		c.primary.down(false)
 		settle()
-		c.requireAtOwn()
+		c.requireAtPrimary()
 	})
 }
 
 // requireAtOwn checks that the follower has what the own node has, which is in use.
-func (c *cluster) requireAtOwn() {
+func (c *cluster) requireAtPrimary() {
 	c.t.Helper()
 	host, _ := c.chain.Node()
 	require.Equal(c.t, "own", host)
-	c.own.extend(payment{from: account(1), to: account(2), amount: 1})
+	c.primary.extend(payment{from: account(1), to: account(2), amount: 1})
 	settle()
-	c.requireAt(c.own, 1)
+	c.requireAt(c.primary, 1)
 }
 
 // An own node that answers and lacks many blocks is not used yet.
@@ -250,18 +250,18 @@ func TestOwnNodeThatMustCatchUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil)
 		settle()
-		c.both()
+		c.extendBoth()
 		settle()
-		c.own.down(true)
-		c.own.announce()
+		c.primary.down(true)
+		c.primary.announce()
 		settle()
 		c.requireNode("backup", 1)
 		c.backup.extendBy(maxPrimaryLag + 1)
 		settle()
-		c.own.down(false)
+		c.primary.down(false)
 		settle()
 		c.requireNode("backup", 1)
-		c.own.take(c.backup, 2)
+		c.primary.copyChain(c.backup, 2)
 		settle()
 		c.requireNode("own", 2)
 	})
@@ -273,16 +273,16 @@ func TestNoNodeAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil)
 		settle()
-		c.own.down(true)
+		c.primary.down(true)
 		c.backup.down(true)
-		c.own.announce()
+		c.primary.announce()
 		settle()
 		settle()
 		require.Greater(t, testutil.ToFloat64(c.chain.metrics.switches), 2.0)
 		require.Equal(t, 1, c.logs.FilterMessage(switchText).FilterLevelExact(zap.WarnLevel).Len())
-		c.own.down(false)
+		c.primary.down(false)
 		settle()
-		c.requireAtOwn()
+		c.requireAtPrimary()
 	})
 }
 
@@ -355,9 +355,9 @@ func TestBackupOverSockets(t *testing.T) {
 		Backups: []string{"ws://" + backupSocket.addr}, SwitchAfter: 50 * time.Millisecond, checkPrimaryEvery: 50 * time.Millisecond,
 	})
 	require.NoError(t, err)
-	f, err := NewFollower(c, quick())
+	f, err := NewFollower(c, fastRetries())
 	require.NoError(t, err)
-	w := &watched{replica: &replica{t: t}, follower: f, updates: make(chan Update, 1000)}
+	w := &socketFollower{replica: &replica{t: t}, follower: f, updates: make(chan Update, 1000)}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
@@ -373,7 +373,7 @@ func TestBackupOverSockets(t *testing.T) {
 	}()
 	block := func() {
 		head := primary.extend(payment{from: account(1), to: account(2), amount: 1})
-		backup.take(primary, head.Number)
+		backup.copyChain(primary, head.Number)
 		w.await(t, head)
 	}
 	block()

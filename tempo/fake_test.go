@@ -67,7 +67,7 @@ type fakeNode struct {
 	mu        sync.Mutex
 	canonical []*fakeBlock
 	known     map[common.Hash]*fakeBlock
-	made      uint64 // blocks made, canonical or not
+	created   uint64 // blocks made, canonical or not
 	finalized uint64
 	latest    int // index shown as latest, -1 for the newest
 	calls     map[string]int
@@ -101,14 +101,14 @@ func newFakeNode(t testing.TB) *fakeNode {
 
 // make makes a block on parent; nil is for the genesis block.
 func (n *fakeNode) make(parent *fakeBlock, payments ...payment) *fakeBlock {
-	n.made++
+	n.created++
 	b := &fakeBlock{
 		receipts: make(map[common.Hash]wireReceipt),
 		txs:      make(map[common.Hash]wireTransaction),
 		nonces:   make(map[common.Address]uint64),
 		balances: make(map[common.Address]uint64),
 	}
-	b.Hash = crypto.Keccak256Hash(binary.BigEndian.AppendUint64([]byte("block"), n.made))
+	b.Hash = crypto.Keccak256Hash(binary.BigEndian.AppendUint64([]byte("block"), n.created))
 	if parent != nil {
 		b.Number, b.Parent, b.Time = parent.Number+1, parent.Hash, parent.Time+1
 		for k, v := range parent.nonces {

@@ -61,7 +61,7 @@ func (r *replica) apply(u Update) error {
 	for u.Reverted > 0 && keep > 0 && r.outcomes[keep-1].BlockNumber >= u.Reverted {
 		keep--
 	}
-	sameOutcomes(t, r.outcomes[keep:], u.Replaced, "replaced outcomes")
+	assertSameOutcomes(t, r.outcomes[keep:], u.Replaced, "replaced outcomes")
 	r.outcomes = append(r.outcomes[:keep:keep], u.Outcomes...)
 	for i := 1; i < len(r.outcomes); i++ {
 		assert.LessOrEqual(t, r.outcomes[i-1].BlockNumber, r.outcomes[i].BlockNumber, "outcomes out of order")
@@ -84,7 +84,7 @@ func (r *replica) apply(u Update) error {
 }
 
 // sameOutcomes compares outcomes by what identifies them.
-func sameOutcomes(t testing.TB, want, got []tx76.Outcome, what string) {
+func assertSameOutcomes(t testing.TB, want, got []tx76.Outcome, what string) {
 	assert.Equal(t, describe(want), describe(got), what)
 }
 
@@ -114,12 +114,12 @@ func (r *replica) requireAt(n *fakeNode, from uint64) {
 	require.Zero(r.t, u.Behind)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	sameOutcomes(r.t, n.outcomes(from, n.head().Number), r.outcomes, "outcomes of the chain")
-	sameOutcomes(r.t, n.outcomes(from, max(n.finalized, from-1)), r.final, "outcomes of final blocks")
+	assertSameOutcomes(r.t, n.outcomes(from, n.head().Number), r.outcomes, "outcomes of the chain")
+	assertSameOutcomes(r.t, n.outcomes(from, max(n.finalized, from-1)), r.final, "outcomes of final blocks")
 }
 
 // following runs a follower of n, in a bubble, until the test ends it.
-type following struct {
+type followerRun struct {
 	*replica
 	follower *Follower
 	stop     func() error // ends Run and returns its error
@@ -127,7 +127,7 @@ type following struct {
 }
 
 // follow starts a follower in process.
-func follow(t *testing.T, n *fakeNode, cfg FollowerConfig) *following {
+func follow(t *testing.T, n *fakeNode, cfg FollowerConfig) *followerRun {
 	t.Helper()
 	if cfg.Jitter == nil {
 		cfg.Jitter = func() float64 { return 0 }
@@ -140,7 +140,7 @@ func follow(t *testing.T, n *fakeNode, cfg FollowerConfig) *following {
 	go func() { done <- f.Run(ctx, r.apply) }()
 	stop := sync.OnceValue(func() error { cancel(); return <-done })
 	t.Cleanup(func() { cancel() })
-	return &following{replica: r, follower: f, stop: stop, done: done}
+	return &followerRun{replica: r, follower: f, stop: stop, done: done}
 }
 
 // settle lets everything that is under way come to rest.

@@ -17,12 +17,12 @@ import (
 )
 
 // shelf keeps outcomes in memory.
-type shelf struct {
+type memoryStore struct {
 	mu   sync.Mutex // guards what follows
 	last map[tx76.Lane]tx76.Outcome
 }
 
-func (s *shelf) Last(l tx76.Lane) (*tx76.Outcome, error) {
+func (s *memoryStore) Last(l tx76.Lane) (*tx76.Outcome, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if o, ok := s.last[l]; ok {
@@ -31,7 +31,7 @@ func (s *shelf) Last(l tx76.Lane) (*tx76.Outcome, error) {
 	return nil, nil
 }
 
-func (s *shelf) Keep(all []tx76.Outcome) error {
+func (s *memoryStore) Keep(all []tx76.Outcome) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, o := range all {
@@ -46,7 +46,7 @@ func TestPrunedNode(t *testing.T) {
 	s := newScene(t, func(cfg *devchain.Config) { cfg.KeepReceipts = 600 })
 	paid := s.send(s.payment(s.alice, s.bob, 10, 0, common.Hash{1}))
 	s.mine()
-	stored := &shelf{last: make(map[tx76.Lane]tx76.Outcome)}
+	stored := &memoryStore{last: make(map[tx76.Lane]tx76.Outcome)}
 	seen := errors.New("seen")
 	first := tempo.New(s.chain.Client(), tempo.Options{Outcomes: stored})
 	defer first.Close()

@@ -88,26 +88,26 @@ func (s *socket) drop() {
 }
 
 // watched runs a follower over a socket and tells of its updates.
-type watched struct {
+type socketFollower struct {
 	*replica
 	follower *Follower
 	updates  chan Update
 }
 
 // watch follows the node at url until the test ends.
-func watch(t *testing.T, url string, cfg FollowerConfig) *watched {
+func watch(t *testing.T, url string, cfg FollowerConfig) *socketFollower {
 	t.Helper()
-	return watchBy(t, url, Options{}, cfg)
+	return watchWith(t, url, Options{}, cfg)
 }
 
 // watchBy is watch with options of the node.
-func watchBy(t *testing.T, url string, opts Options, cfg FollowerConfig) *watched {
+func watchWith(t *testing.T, url string, opts Options, cfg FollowerConfig) *socketFollower {
 	t.Helper()
 	c, err := Dial(t.Context(), url, opts)
 	require.NoError(t, err)
 	f, err := NewFollower(c, cfg)
 	require.NoError(t, err)
-	w := &watched{replica: &replica{t: t}, follower: f, updates: make(chan Update, 1000)}
+	w := &socketFollower{replica: &replica{t: t}, follower: f, updates: make(chan Update, 1000)}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
@@ -125,7 +125,7 @@ func watchBy(t *testing.T, url string, opts Options, cfg FollowerConfig) *watche
 }
 
 // await returns once an update names head as latest.
-func (w *watched) await(t *testing.T, head Header) {
+func (w *socketFollower) await(t *testing.T, head Header) {
 	t.Helper()
 	timeout := time.After(deadline)
 	for {
@@ -142,7 +142,7 @@ func (w *watched) await(t *testing.T, head Header) {
 
 // quick makes failures cost little time, and announcements the only reason to
 // look again within a test.
-func quick() FollowerConfig {
+func fastRetries() FollowerConfig {
 	return FollowerConfig{PollInterval: time.Hour, MinBackoff: time.Millisecond, MaxBackoff: 20 * time.Millisecond}
 }
 
@@ -153,7 +153,7 @@ func TestDroppedConnection(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			n := newFakeNode(t)
 			s := listen(t, n, true)
-			w := watch(t, scheme+s.addr, quick())
+			w := watch(t, scheme+s.addr, fastRetries())
 			w.await(t, n.head())
 			for range 5 {
 				w.await(t, n.extend(payment{from: account(1), to: account(2), amount: 1}))
@@ -177,7 +177,7 @@ func TestHeadsFromElsewhere(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			n := newFakeNode(t)
 			sent, announces := listen(t, n, scheme == "ws://"), listen(t, n, true)
-			w := watchBy(t, scheme+sent.addr, Options{Heads: "ws://" + announces.addr}, quick())
+			w := watchWith(t, scheme+sent.addr, Options{Heads: "ws://" + announces.addr}, fastRetries())
 			for range 3 {
 				w.await(t, n.extend(payment{from: account(1), to: account(2), amount: 1}))
 			}
@@ -193,7 +193,7 @@ func TestHeadsFromElsewhere(t *testing.T) {
 func TestHTTPOnly(t *testing.T) {
 	n := newFakeNode(t)
 	s := listen(t, n, false)
-	cfg := quick()
+	cfg := fastRetries()
 	cfg.PollInterval = time.Millisecond
 	w := watch(t, "http://"+s.addr, cfg)
 	for range 5 {
@@ -209,7 +209,7 @@ func TestNodeDownThenUp(t *testing.T) {
 			n := newFakeNode(t)
 			s := listen(t, n, true)
 			s.setDown(true)
-			w := watch(t, scheme+s.addr, quick())
+			w := watch(t, scheme+s.addr, fastRetries())
 			for range 4 {
 				n.extend(payment{from: account(1), to: account(2), amount: 1})
 				require.Zero(t, len(w.updates))
@@ -219,7 +219,7 @@ func TestNodeDownThenUp(t *testing.T) {
 			}
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			sameOutcomes(t, n.outcomes(1, 4), w.outcomes, "outcomes of the chain")
+			assertSameOutcomes(t, n.outcomes(1, 4), w.outcomes, "outcomes of the chain")
 		})
 	}
 }

@@ -105,7 +105,7 @@ func TestNobodySponsorsThemselves(t *testing.T) {
 		require.Zero(t, c.nonce(c.alice.address, &lane))
 		hash := c.send(c.sponsored(draft(0, payment(c.bob, dollars(1), 1)), c.alice))
 		c.mine()
-		c.ends(hash, types.ReceiptStatusSuccessful)
+		c.requireStatus(hash, types.ReceiptStatusSuccessful)
 	})
 }
 
@@ -123,7 +123,7 @@ func TestOneHashForBothFormsOfV(t *testing.T) {
 		require.ErrorIs(t, c.offer(tx), tempo.ErrCheckNonce, "it is there")
 		c.mine()
 		c.absent(short.Hash())
-		c.ends(tx.Hash(), types.ReceiptStatusSuccessful)
+		c.requireStatus(tx.Hash(), types.ReceiptStatusSuccessful)
 		c.has(c.bob, dollars(15))
 	})
 }

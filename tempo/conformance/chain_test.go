@@ -90,8 +90,8 @@ type chain struct {
 	eth  *ethclient.Client // the same connection
 	id   uint64
 
-	read  uint64      // the last block whose transactions a live chain was asked for
-	gifts []tx76.Call // transfers for the next block of a live chain
+	read    uint64      // the last block whose transactions a live chain was asked for
+	funding []tx76.Call // transfers for the next block of a live chain
 
 	alice, bob, carol, sponsor person
 }
@@ -178,7 +178,7 @@ func (c *chain) give(token, who common.Address, amount *uint256.Int) {
 	}
 	has := c.account(token, person{address: who}).Balance
 	require.False(c.t, amount.Lt(&has), "a live chain cannot lower a balance")
-	c.gifts = append(c.gifts, call(token, tempo.EncodeTransfer(who, new(uint256.Int).Sub(amount, &has))))
+	c.funding = append(c.funding, call(token, tempo.EncodeTransfer(who, new(uint256.Int).Sub(amount, &has))))
 }
 
 // balanceSlot returns the slot of an account's balance in every token.
@@ -211,17 +211,17 @@ const devKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80
 // several blocks cannot go on, and is skipped: the chain did nothing wrong.
 func (c *chain) await() tempo.Header {
 	c.t.Helper()
-	if len(c.gifts) > 0 {
+	if len(c.funding) > 0 {
 		key, err := crypto.HexToECDSA(devKey)
 		require.NoError(c.t, err)
 		from := person{key: key, address: crypto.PubkeyToAddress(key.PublicKey)}
 		nonce, err := c.eth.NonceAt(c.t.Context(), from.address, nil)
 		require.NoError(c.t, err)
-		tx := draft(nonce, c.gifts...)
+		tx := draft(nonce, c.funding...)
 		tx.NonceKey.Clear()
-		tx.Gas, tx.FeeToken, c.gifts = uint64(1+len(c.gifts))*tx.Gas, &tempo.PathUSD, nil
+		tx.Gas, tx.FeeToken, c.funding = uint64(1+len(c.funding))*tx.Gas, &tempo.PathUSD, nil
 		hash := c.send(c.sign(tx, from))
-		defer func() { c.ends(hash, types.ReceiptStatusSuccessful) }()
+		defer func() { c.requireStatus(hash, types.ReceiptStatusSuccessful) }()
 	}
 	latest := c.head()
 	next := latest.Number + 2 // the block after latest may have been begun before
@@ -229,7 +229,7 @@ func (c *chain) await() tempo.Header {
 		head, err := c.node.Header(c.t.Context(), tempo.Latest)
 		latest = head
 		return err == nil && head.Number >= next
-	}, patience, 5*time.Millisecond)
+	}, waitLimit, 5*time.Millisecond)
 	made := latest
 	for filled := false; c.read < latest.Number; {
 		c.read++
@@ -266,7 +266,7 @@ func (c *chain) mineAt(seconds uint64) tempo.Header {
 
 // sealed checks that a block's hash is that of its header as Ethereum has it. Tempo's own node
 // hashes fields of Tempo's too.
-func (c *chain) sealed(block tempo.Header, header *types.Header) {
+func (c *chain) checkHash(block tempo.Header, header *types.Header) {
 	c.t.Helper()
 	if !c.live {
 		require.Equal(c.t, block.Hash, header.Hash(), "block %d", block.Number)

@@ -29,7 +29,7 @@ func TestSponsorPaysAndSenderIsExact(t *testing.T) {
 		for nonce, amount := range []*uint256.Int{dollars(10), dollars(5)} {
 			hash := c.send(c.sponsored(tipped(uint64(nonce), payment(c.bob, amount, 1)), c.alice))
 			c.mine()
-			fee := c.ends(hash, types.ReceiptStatusSuccessful).fee
+			fee := c.requireStatus(hash, types.ReceiptStatusSuccessful).fee
 			require.Equal(t, []common.Address{tempo.AlphaUSD, c.sponsor.address}, []common.Address{fee.Token, fee.From})
 			spent.Add(spent, &fee.Amount)
 		}
@@ -94,7 +94,7 @@ func TestFeeToken(t *testing.T) {
 			tx.NonceKey = *uint256.NewInt(uint64(i + 1))
 			hash := c.send(tt.sign(tx))
 			c.mine()
-			fee := c.ends(hash, types.ReceiptStatusSuccessful).fee
+			fee := c.requireStatus(hash, types.ReceiptStatusSuccessful).fee
 			require.Equal(t, []common.Address{tt.token, tt.payer.address}, []common.Address{fee.Token, fee.From}, tt.name)
 		}
 	})
@@ -106,7 +106,7 @@ func TestFeeOutOfThePayment(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		hash := c.send(c.sign(tipped(0, payment(c.bob, dollars(15), 1)), c.alice))
 		c.mine()
-		r := c.ends(hash, types.ReceiptStatusFailed)
+		r := c.requireStatus(hash, types.ReceiptStatusFailed)
 		require.Equal(t, []common.Address{tempo.PathUSD, c.alice.address}, []common.Address{r.fee.Token, r.fee.From})
 		c.has(c.alice, new(uint256.Int).Sub(dollars(15), &r.fee.Amount))
 		c.has(c.bob, dollars(5))
@@ -116,9 +116,9 @@ func TestFeeOutOfThePayment(t *testing.T) {
 		hash = c.send(c.sign(draft(0, payment(c.carol, dollars(5), 1)), c.bob))
 		c.mine()
 		if c.fees {
-			c.ends(hash, types.ReceiptStatusFailed)
+			c.requireStatus(hash, types.ReceiptStatusFailed)
 		} else {
-			c.ends(hash, types.ReceiptStatusSuccessful)
+			c.requireStatus(hash, types.ReceiptStatusSuccessful)
 			c.has(c.carol, dollars(5))
 		}
 	})
@@ -138,7 +138,7 @@ func TestPayerMustAffordTheLimit(t *testing.T) {
 		c.mine()
 		hash := c.send(tx)
 		c.mine()
-		r := c.ends(hash, types.ReceiptStatusSuccessful)
+		r := c.requireStatus(hash, types.ReceiptStatusSuccessful)
 		left := uint256.NewInt(need - 1)
 		if r.fee != nil {
 			left.Sub(left, &r.fee.Amount)
@@ -160,13 +160,13 @@ func TestPayerThatBecamePoor(t *testing.T) {
 		second.FeeToken = &tempo.AlphaUSD
 		c.send(c.sponsoredBy(second, c.alice, other))
 		c.mine()
-		c.ends(first, types.ReceiptStatusSuccessful)
+		c.requireStatus(first, types.ReceiptStatusSuccessful)
 		c.absent(second.Hash())
 		require.Zero(t, c.nonce(c.alice.address, &lane))
 
 		again := c.send(c.sponsored(draft(0, payment(c.bob, dollars(2), 2)), c.alice))
 		c.mine()
-		c.ends(again, types.ReceiptStatusSuccessful)
+		c.requireStatus(again, types.ReceiptStatusSuccessful)
 		c.has(c.bob, dollars(7))
 	})
 }

@@ -17,7 +17,7 @@ import (
 
 // patience bounds the wait for what happens elsewhere; it is used up only by a
 // failure.
-const patience = 30 * time.Second
+const waitLimit = 30 * time.Second
 
 // receive returns the next value of a channel.
 func receive[T any](t *testing.T, what string, ch <-chan T) T {
@@ -25,7 +25,7 @@ func receive[T any](t *testing.T, what string, ch <-chan T) T {
 	select {
 	case v := <-ch:
 		return v
-	case <-time.After(patience):
+	case <-time.After(waitLimit):
 		require.Fail(t, "waited in vain for "+what)
 		panic("unreachable")
 	}
@@ -52,18 +52,18 @@ func TestSubscriptions(t *testing.T) {
 				head = receive(t, "the next head", heads)
 			}
 			require.Equal(t, block.Number, head.Number.Uint64())
-			c.sealed(block, head)
+			c.checkHash(block, head)
 			log := receive(t, "a log", logs)
 			require.Equal(t, []any{hash, block.Hash}, []any{log.TxHash, log.BlockHash})
 			memo, ok := tempo.ParseTransferWithMemo(&log)
 			require.True(t, ok)
-			require.Equal(t, noted(c.alice, c.bob, dollars(1), byte(nonce)), memo)
+			require.Equal(t, memoTransfer(c.alice, c.bob, dollars(1), byte(nonce)), memo)
 		}
 	})
 }
 
 // following is a follower at work, and what it said so far.
-type following struct {
+type followerRun struct {
 	*tempo.Follower
 	t       *testing.T
 	updates chan tempo.Update
@@ -76,18 +76,18 @@ type following struct {
 
 // follow starts a follower of the node at url. It looks when it is told to, and
 // not by itself.
-func follow(t *testing.T, url string, finality tempo.Tag) *following {
+func follow(t *testing.T, url string, finality tempo.Tag) *followerRun {
 	t.Helper()
 	return followWith(t, url, finality, tempo.Options{})
 }
 
 // followWith starts one with options.
-func followWith(t *testing.T, url string, finality tempo.Tag, options tempo.Options) *following {
+func followWith(t *testing.T, url string, finality tempo.Tag, options tempo.Options) *followerRun {
 	t.Helper()
 	node, err := tempo.Dial(t.Context(), url, options)
 	require.NoError(t, err)
 	t.Cleanup(node.Close)
-	f := &following{t: t, updates: make(chan tempo.Update, 1024), touched: make(map[common.Address]bool)}
+	f := &followerRun{t: t, updates: make(chan tempo.Update, 1024), touched: make(map[common.Address]bool)}
 	f.Follower, err = tempo.NewFollower(node, tempo.FollowerConfig{
 		Finality: finality, Tokens: []common.Address{tempo.PathUSD},
 		PollInterval: time.Hour, MinBackoff: time.Millisecond, MaxBackoff: 20 * time.Millisecond,
@@ -110,13 +110,13 @@ func followWith(t *testing.T, url string, finality tempo.Tag, options tempo.Opti
 }
 
 // subscribed waits until the node announces heads, or does not.
-func (f *following) subscribed(yes bool) {
+func (f *followerRun) subscribed(yes bool) {
 	f.t.Helper()
-	require.Eventually(f.t, func() bool { return f.Status().Subscribed == yes }, patience, time.Millisecond)
+	require.Eventually(f.t, func() bool { return f.Status().Subscribed == yes }, waitLimit, time.Millisecond)
 }
 
 // reaches waits until the follower is at a block or above, and checks each step to there.
-func (f *following) reaches(block tempo.Header) {
+func (f *followerRun) reaches(block tempo.Header) {
 	f.t.Helper()
 	for f.last.Latest.Number < block.Number {
 		u := receive(f.t, "the follower", f.updates)
@@ -135,7 +135,7 @@ func (f *following) reaches(block tempo.Header) {
 }
 
 // change returns by how many units the follower has seen an account's pathUSD change in final blocks.
-func (f *following) change(who person) (units int64) {
+func (f *followerRun) change(who person) (units int64) {
 	for _, c := range f.changes {
 		if c.Account == who.address && c.Token == tempo.PathUSD {
 			units += int64(c.In.Uint64()) - int64(c.Out.Uint64())
@@ -145,7 +145,7 @@ func (f *following) change(who person) (units int64) {
 }
 
 // finalize makes all blocks so far final, and waits for the follower if there is one.
-func (c *chain) finalize(f *following) {
+func (c *chain) finalize(f *followerRun) {
 	for range finalityLag {
 		c.mine()
 	}
@@ -179,7 +179,7 @@ func TestFollowerOutlastsItsConnection(t *testing.T) {
 			pay()
 			pay()
 			head := pay()
-			relay.mend()
+			relay.restore()
 			f.reaches(head)
 			f.subscribed(true)
 			f.reaches(pay())

@@ -24,7 +24,7 @@ func TestEachKeyCountsForItself(t *testing.T) {
 			tx.NonceKey = *key
 			hash := c.send(c.sponsored(tx, c.alice))
 			c.mine()
-			return c.ends(hash, types.ReceiptStatusSuccessful).use
+			return c.requireStatus(hash, types.ReceiptStatusSuccessful).use
 		}
 		large := new(uint256.Int).Sub(new(uint256.Int).SetAllOne(), uint256.NewInt(1)) // the last key of users
 		for _, key := range []*uint256.Int{uint256.NewInt(1), &lane, large} {
@@ -52,7 +52,7 @@ func TestRevertBurnsTheNonce(t *testing.T) {
 			tx.MaxPriorityFeePerGas = tip // so that a fee is due everywhere
 			hash := c.send(sign(tx, c.alice))
 			c.mine()
-			r := c.ends(hash, types.ReceiptStatusFailed)
+			r := c.requireStatus(hash, types.ReceiptStatusFailed)
 			require.EqualValues(t, nonce+1, r.use.NewNonce)
 			require.NotNil(t, r.fee)
 			require.Empty(t, r.transfers)
@@ -65,7 +65,7 @@ func TestRevertBurnsTheNonce(t *testing.T) {
 		tx.NonceKey.Clear()
 		hash := c.send(c.sponsored(tx, c.alice))
 		c.mine()
-		require.Nil(t, c.ends(hash, types.ReceiptStatusFailed).use)
+		require.Nil(t, c.requireStatus(hash, types.ReceiptStatusFailed).use)
 		n, err := c.eth.NonceAt(t.Context(), c.alice.address, nil)
 		require.NoError(t, err)
 		require.EqualValues(t, 1, n)
@@ -85,7 +85,7 @@ func TestRevertNamesWhatMovedTheMoney(t *testing.T) {
 			}
 			hash := c.send(c.sponsored(draft(uint64(i), payment(c.bob, dollars(10), 7)), c.alice))
 			c.mine()
-			c.ends(hash, types.ReceiptStatusFailed)
+			c.requireStatus(hash, types.ReceiptStatusFailed)
 			last := c.outcome(c.alice, uint64(i))
 			require.Equal(t, hash, last.TxHash)
 			require.Equal(t, moved, last.Outflow)
@@ -105,7 +105,7 @@ func TestStorageLayout(t *testing.T) {
 
 		hash := c.send(c.sponsored(draft(5, payment(c.bob, dollars(10), 1)), c.alice))
 		c.mine()
-		c.ends(hash, types.ReceiptStatusSuccessful)
+		c.requireStatus(hash, types.ReceiptStatusSuccessful)
 		for who, want := range map[person]*uint256.Int{c.alice: dollars(5), c.bob: dollars(15)} {
 			value, err := c.eth.StorageAt(t.Context(), tempo.PathUSD, balanceSlot(who.address), nil)
 			require.NoError(t, err)

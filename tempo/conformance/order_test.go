@@ -18,7 +18,7 @@ func TestPaymentOutOfPaymentInOneBlock(t *testing.T) {
 		t2 := c.send(c.sponsored(draft(0, payment(c.carol, dollars(10), 2)), c.bob))
 		block := c.mine()
 		for i, hash := range []common.Hash{t1, t2} {
-			r := c.ends(hash, types.ReceiptStatusSuccessful)
+			r := c.requireStatus(hash, types.ReceiptStatusSuccessful)
 			require.Equal(t, block.Hash, r.BlockHash)
 			require.EqualValues(t, i, r.TransactionIndex, "in order of arrival")
 		}
@@ -35,12 +35,12 @@ func TestPaymentBeforeItsParentBurnsItsNonce(t *testing.T) {
 		t2 := c.send(raw)
 		t1 := c.send(c.sponsored(draft(0, payment(c.bob, dollars(10), 1)), c.alice))
 		block := c.mine()
-		failed := c.ends(t2, types.ReceiptStatusFailed)
+		failed := c.requireStatus(t2, types.ReceiptStatusFailed)
 		require.Zero(t, failed.TransactionIndex)
 		require.Equal(t, tempo.NonceIncremented{Account: c.bob.address, NonceKey: lane, NewNonce: 1}, *failed.use)
 		require.Empty(t, failed.transfers)
 		require.Empty(t, failed.memos)
-		require.EqualValues(t, 1, c.ends(t1, types.ReceiptStatusSuccessful).TransactionIndex)
+		require.EqualValues(t, 1, c.requireStatus(t1, types.ReceiptStatusSuccessful).TransactionIndex)
 
 		c.has(c.alice, dollars(5))
 		c.has(c.bob, dollars(15))
@@ -58,7 +58,7 @@ func TestPaymentBeforeItsParentBurnsItsNonce(t *testing.T) {
 		next := c.send(c.sponsored(draft(1, payment(c.carol, dollars(10), 3)), c.bob))
 		c.mine()
 		require.Equal(t, block.Hash, c.result(t2).BlockHash)
-		c.ends(next, types.ReceiptStatusSuccessful)
+		c.requireStatus(next, types.ReceiptStatusSuccessful)
 		c.has(c.carol, dollars(10))
 	})
 }
@@ -75,7 +75,7 @@ func TestSixHopsInOneBlock(t *testing.T) {
 		}
 		block := c.mine()
 		for i, hash := range hashes {
-			r := c.ends(hash, types.ReceiptStatusSuccessful)
+			r := c.requireStatus(hash, types.ReceiptStatusSuccessful)
 			require.Equal(t, block.Hash, r.BlockHash)
 			require.EqualValues(t, i, r.TransactionIndex)
 		}
@@ -93,7 +93,7 @@ func TestLaneGoesOnWithinABlock(t *testing.T) {
 		}
 		c.mine()
 		for i, hash := range hashes {
-			r := c.ends(hash, types.ReceiptStatusSuccessful)
+			r := c.requireStatus(hash, types.ReceiptStatusSuccessful)
 			require.EqualValues(t, i, r.TransactionIndex)
 			require.EqualValues(t, i+1, r.use.NewNonce)
 		}
@@ -109,7 +109,7 @@ func TestFirstOfTwoForOnePositionWins(t *testing.T) {
 		_, _ = c.node.Send(t.Context(), second.Encode()) // refused or dropped
 		c.mine()
 		c.mine()
-		c.ends(first, types.ReceiptStatusSuccessful)
+		c.requireStatus(first, types.ReceiptStatusSuccessful)
 		c.absent(second.Hash())
 		c.has(c.alice, dollars(14))
 		require.EqualValues(t, 1, c.nonce(c.alice.address, &lane))
@@ -131,7 +131,7 @@ func TestPaymentWithTwoSponsors(t *testing.T) {
 		c.send(one)
 		_, _ = c.node.Send(t.Context(), two.Encode()) // refused or dropped
 		c.mine()
-		c.ends(one.Hash(), types.ReceiptStatusSuccessful)
+		c.requireStatus(one.Hash(), types.ReceiptStatusSuccessful)
 		c.absent(two.Hash())
 		c.has(c.bob, dollars(15))
 	})
@@ -148,7 +148,7 @@ func TestDuplicates(t *testing.T) {
 			require.ErrorIs(t, err, tempo.ErrCheckNonce)
 		}
 		c.mine()
-		require.Equal(t, block.Hash, c.ends(tx.Hash(), types.ReceiptStatusSuccessful).BlockHash)
+		require.Equal(t, block.Hash, c.requireStatus(tx.Hash(), types.ReceiptStatusSuccessful).BlockHash)
 		c.has(c.bob, dollars(15))
 		require.EqualValues(t, 1, c.nonce(c.alice.address, &lane))
 	})
@@ -163,11 +163,11 @@ func TestGapIsNotUsed(t *testing.T) {
 		c.absent(ahead.Hash())
 		first := c.send(c.sponsored(draft(0, payment(c.bob, dollars(1), 0)), c.alice))
 		c.mine()
-		c.ends(first, types.ReceiptStatusSuccessful)
+		c.requireStatus(first, types.ReceiptStatusSuccessful)
 		if c.nonce(c.alice.address, &lane) == 1 { // it was dropped, so it comes again
 			c.send(ahead)
 			c.mine()
 		}
-		require.EqualValues(t, 2, c.ends(ahead.Hash(), types.ReceiptStatusSuccessful).use.NewNonce)
+		require.EqualValues(t, 2, c.requireStatus(ahead.Hash(), types.ReceiptStatusSuccessful).use.NewNonce)
 	})
 }

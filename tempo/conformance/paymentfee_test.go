@@ -28,16 +28,16 @@ func TestPaymentWithAFee(t *testing.T) {
 		f.reaches(c.head())
 		settled := c.send(c.sponsored(c.feePayment(0, 3, 3), c.alice))
 		c.mine()
-		t.Logf("the first payment of a lane, to a new payee and a new fee recipient, uses %d gas", c.ends(settled, types.ReceiptStatusSuccessful).GasUsed)
+		t.Logf("the first payment of a lane, to a new payee and a new fee recipient, uses %d gas", c.requireStatus(settled, types.ReceiptStatusSuccessful).GasUsed)
 		reverted := c.send(c.sponsored(c.feePayment(1, 9, 1), c.alice))
 		c.mine()
-		c.ends(reverted, types.ReceiptStatusFailed)
+		c.requireStatus(reverted, types.ReceiptStatusFailed)
 		c.finalize(f)
 
 		require.Len(t, f.outcomes, 2)
 		for _, o := range []*tx76.Outcome{&f.outcomes[0], c.outcome(c.alice, 0)} {
 			require.True(t, o.Success)
-			require.Equal(t, []tx76.MemoTransfer{noted(c.alice, c.carol, dollars(3), 7)}, o.Transfers)
+			require.Equal(t, []tx76.MemoTransfer{memoTransfer(c.alice, c.carol, dollars(3), 7)}, o.Transfers)
 			require.Equal(t, 1, o.Plain)
 		}
 		for _, o := range []*tx76.Outcome{&f.outcomes[1], c.outcome(c.alice, 1)} {
@@ -57,7 +57,7 @@ func TestRevertWithAnotherSecondCallIsNoPayment(t *testing.T) {
 			calls := append([]tx76.Call{payment(c.carol, dollars(100), 7)}, rest...)
 			hash := c.send(c.sponsored(draft(uint64(nonce), calls...), c.alice))
 			c.mine()
-			c.ends(hash, types.ReceiptStatusFailed)
+			c.requireStatus(hash, types.ReceiptStatusFailed)
 			require.Zero(t, c.outcome(c.alice, uint64(nonce)).Attempted)
 		}
 	})
@@ -105,6 +105,6 @@ func TestPaymentWithAFeeIsInThePaymentLane(t *testing.T) {
 		tx.Gas = 30_000_000 // would not fit after the other call
 		first, second := c.send(c.sponsored(general, c.bob)), c.send(c.sponsored(tx, c.alice))
 		c.mine()
-		require.Equal(t, c.result(first).BlockNumber, c.ends(second, types.ReceiptStatusSuccessful).BlockNumber)
+		require.Equal(t, c.result(first).BlockNumber, c.requireStatus(second, types.ReceiptStatusSuccessful).BlockNumber)
 	})
 }

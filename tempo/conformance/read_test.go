@@ -117,7 +117,7 @@ func TestTransactionInJSON(t *testing.T) {
 			check()
 		}
 		block := c.mine()
-		c.ends(hash, types.ReceiptStatusSuccessful)
+		c.requireStatus(hash, types.ReceiptStatusSuccessful)
 		want["blockHash"], want["blockNumber"], want["transactionIndex"] = block.Hash.Hex(), hexutil.EncodeUint64(block.Number), "0x0"
 		check()
 	})
@@ -199,7 +199,7 @@ func TestHeaders(t *testing.T) {
 			require.Equal(t, parent, h.Parent)
 			header, err := c.eth.HeaderByNumber(t.Context(), new(big.Int).SetUint64(number))
 			require.NoError(t, err)
-			c.sealed(h, header)
+			c.checkHash(h, header)
 			require.Equal(t, []any{h.Number, h.Parent, h.Time}, []any{header.Number.Uint64(), header.ParentHash, header.Time})
 			byHash, err := c.eth.HeaderByHash(t.Context(), h.Hash)
 			require.NoError(t, err)
@@ -286,9 +286,9 @@ func TestOutcomes(t *testing.T) {
 		failed.Attempted = common.Hash{2}
 		paid := outcome(c.alice, 0, t1, first)
 		paid.TxIndex = 1
-		paid.Success, paid.Plain, paid.Transfers = true, 1, []tx76.MemoTransfer{noted(c.alice, c.bob, dollars(10), 1)}
+		paid.Success, paid.Plain, paid.Transfers = true, 1, []tx76.MemoTransfer{memoTransfer(c.alice, c.bob, dollars(10), 1)}
 		next := outcome(c.bob, 1, t3, second)
-		next.Success, next.Plain, next.Transfers = true, 1, []tx76.MemoTransfer{noted(c.bob, c.carol, dollars(10), 3)}
+		next.Success, next.Plain, next.Transfers = true, 1, []tx76.MemoTransfer{memoTransfer(c.bob, c.carol, dollars(10), 3)}
 
 		outcomes, err := c.node.Outcomes(t.Context(), start.Number, second.Number)
 		require.NoError(t, err)

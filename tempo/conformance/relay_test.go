@@ -47,7 +47,7 @@ func (r *relay) accept() {
 			return
 		}
 		node, err := net.Dial("tcp", r.target)
-		if err != nil || !r.keep(client, node) {
+		if err != nil || !r.track(client, node) {
 			_ = client.Close() // as if nobody were there
 			continue
 		}
@@ -58,7 +58,7 @@ func (r *relay) accept() {
 
 // keep notes the two sides of a connection, unless the relay is cut: then it closes
 // the second and reports false.
-func (r *relay) keep(client, node net.Conn) bool {
+func (r *relay) track(client, node net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.broken {
@@ -91,7 +91,7 @@ func (r *relay) cut() {
 }
 
 // mend lets connections through again.
-func (r *relay) mend() {
+func (r *relay) restore() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.broken = false

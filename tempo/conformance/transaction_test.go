@@ -158,7 +158,7 @@ func feeOf(receipt *types.Receipt) *uint256.Int {
 }
 
 // ends checks how a transaction that is in a block ended.
-func (c *chain) ends(hash common.Hash, status uint64) result {
+func (c *chain) requireStatus(hash common.Hash, status uint64) result {
 	c.t.Helper()
 	r := c.result(hash)
 	require.Equal(c.t, status, r.Status, "status of %s", hash)
@@ -166,11 +166,11 @@ func (c *chain) ends(hash common.Hash, status uint64) result {
 }
 
 // moved returns a transfer of pathUSD.
-func moved(from, to person, amount *uint256.Int) tempo.Transfer {
+func plainTransfer(from, to person, amount *uint256.Int) tempo.Transfer {
 	return tempo.Transfer{Token: tempo.PathUSD, From: from.address, To: to.address, Amount: *amount}
 }
 
 // noted returns a transfer of pathUSD with a memo.
-func noted(from, to person, amount *uint256.Int, memo byte) tx76.MemoTransfer {
+func memoTransfer(from, to person, amount *uint256.Int, memo byte) tx76.MemoTransfer {
 	return tx76.MemoTransfer{Token: tempo.PathUSD, From: from.address, To: to.address, Amount: *amount, Memo: common.Hash{memo}}
 }

@@ -30,9 +30,9 @@ func TestCalls(t *testing.T) {
 		nonces := func(key uint64) tx76.Call {
 			return call(tempo.NoncePrecompile, tempo.EncodeGetNonce(c.alice.address, uint256.NewInt(key)))
 		}
-		carol := []tempo.Transfer{moved(c.alice, c.carol, dollars(1))}
-		bob := []tempo.Transfer{moved(c.alice, c.bob, dollars(1))}
-		beta := moved(c.alice, c.bob, dollars(1))
+		carol := []tempo.Transfer{plainTransfer(c.alice, c.carol, dollars(1))}
+		bob := []tempo.Transfer{plainTransfer(c.alice, c.bob, dollars(1))}
+		beta := plainTransfer(c.alice, c.bob, dollars(1))
 		beta.Token = tempo.BetaUSD
 		for i, tt := range []struct {
 			name      string
@@ -43,19 +43,19 @@ func TestCalls(t *testing.T) {
 		}{
 			{name: "transfer", calls: []tx76.Call{transfer(c.carol, dollars(1))}, transfers: carol},
 			{name: "transfer with a memo", calls: []tx76.Call{payment(c.carol, dollars(1), 9)}, transfers: carol,
-				memos: []tx76.MemoTransfer{noted(c.alice, c.carol, dollars(1), 9)}},
+				memos: []tx76.MemoTransfer{memoTransfer(c.alice, c.carol, dollars(1), 9)}},
 			{name: "transfer of another token", calls: []tx76.Call{call(tempo.BetaUSD, tempo.EncodeTransfer(c.bob.address, dollars(1)))},
 				transfers: []tempo.Transfer{beta}},
 			{name: "transfer to oneself", calls: []tx76.Call{transfer(c.alice, dollars(1))},
-				transfers: []tempo.Transfer{moved(c.alice, c.alice, dollars(1))}},
+				transfers: []tempo.Transfer{plainTransfer(c.alice, c.alice, dollars(1))}},
 			{name: "transfer of nothing", calls: []tx76.Call{transfer(c.bob, dollars(0))},
-				transfers: []tempo.Transfer{moved(c.alice, c.bob, dollars(0))}},
+				transfers: []tempo.Transfer{plainTransfer(c.alice, c.bob, dollars(0))}},
 			{name: "words after the arguments", calls: []tx76.Call{after(tempo.EncodeTransfer(c.bob.address, dollars(1)), 1, 2, 3)}, transfers: bob},
 			{name: "words after the memo", calls: []tx76.Call{after(tempo.EncodeTransferWithMemo(c.bob.address, dollars(1), common.Hash{4}), 1, 2, 3)}, transfers: bob,
-				memos: []tx76.MemoTransfer{noted(c.alice, c.bob, dollars(1), 4)}},
+				memos: []tx76.MemoTransfer{memoTransfer(c.alice, c.bob, dollars(1), 4)}},
 			{name: "bytes above the recipient", calls: []tx76.Call{after(dirty)}, transfers: bob},
 			{name: "two transfers", calls: []tx76.Call{transfer(c.bob, dollars(1)), payment(c.carol, dollars(1), 3)},
-				transfers: append(bob[:1:1], carol...), memos: []tx76.MemoTransfer{noted(c.alice, c.carol, dollars(1), 3)}},
+				transfers: append(bob[:1:1], carol...), memos: []tx76.MemoTransfer{memoTransfer(c.alice, c.carol, dollars(1), 3)}},
 			{name: "call of a view", calls: []tx76.Call{call(tempo.PathUSD, tempo.EncodeBalanceOf(c.bob.address)), nonces(7)}},
 			{name: "call of an account without code", calls: []tx76.Call{call(c.carol.address, []byte{1, 2, 3, 4})}},
 
@@ -99,8 +99,8 @@ func TestWholeBalance(t *testing.T) {
 		first := c.send(c.sponsored(draft(0, payment(c.carol, dollars(15), 1)), c.alice))
 		back := c.send(c.sponsored(draft(0, payment(c.alice, dollars(15), 2)), c.carol))
 		c.mine()
-		c.ends(first, types.ReceiptStatusSuccessful)
-		c.ends(back, types.ReceiptStatusSuccessful)
+		c.requireStatus(first, types.ReceiptStatusSuccessful)
+		c.requireStatus(back, types.ReceiptStatusSuccessful)
 		c.has(c.alice, dollars(15))
 		c.has(c.carol, dollars(0))
 	})

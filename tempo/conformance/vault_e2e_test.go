@@ -14,7 +14,7 @@ import (
 // What a payment between known accounts costs, by the number that are settled together. Whoever changes the contract
 // sees here what that costs.
 func TestVaultGas(t *testing.T) {
-	inEmptyVaults(t, named("anvil T4"), vaultVersions, func(t *testing.T, s *safe) {
+	inEmptyVaults(t, named("anvil T4"), vaultVersions, func(t *testing.T, s *vaultFixture) {
 		s.deposit(s.alice, dollars(15))
 		s.deposit(s.bob, dollars(5))
 		s.settle(s.order(s.alice, s.bob, 0, dollars(1))) // the first payment makes a slot that is no longer zero

@@ -26,7 +26,7 @@ import (
 const exitDelay = 1000
 
 // safe is a vault on a chain, with the committee that votes for its payments.
-type safe struct {
+type vaultFixture struct {
 	*chain
 	version   vault.Version
 	address   common.Address
@@ -42,7 +42,7 @@ var vaultVersions = []vault.Version{vault.V1, vault.V2}
 func withContracts() []kind { return kindsWith(func(k kind) bool { return k.contracts }) }
 
 // inEmptyVaults runs a case in a new vault of each version, on some kinds of chain.
-func inEmptyVaults(t *testing.T, some []kind, versions []vault.Version, run func(t *testing.T, s *safe)) {
+func inEmptyVaults(t *testing.T, some []kind, versions []vault.Version, run func(t *testing.T, s *vaultFixture)) {
 	for _, version := range versions {
 		t.Run(fmt.Sprintf("version %d", version), func(t *testing.T) {
 			among(t, some, func(t *testing.T, c *chain) { run(t, newSafe(t, c, version)) })
@@ -52,15 +52,17 @@ func inEmptyVaults(t *testing.T, some []kind, versions []vault.Version, run func
 
 // inVaults runs a case for both versions on every chain that runs contracts: four members vote, three are a quorum. Alice
 // has 15 dollars in the vault, Bob has 5, and nobody has anything outside.
-func inVaults(t *testing.T, run func(t *testing.T, s *safe)) { inVaultsOf(t, vaultVersions, run) }
+func inVaults(t *testing.T, run func(t *testing.T, s *vaultFixture)) {
+	inVaultsOf(t, vaultVersions, run)
+}
 
 // inVaultsV2 is inVaults for a rule that only version 2 has.
-func inVaultsV2(t *testing.T, run func(t *testing.T, s *safe)) {
+func inVaultsV2(t *testing.T, run func(t *testing.T, s *vaultFixture)) {
 	inVaultsOf(t, []vault.Version{vault.V2}, run)
 }
 
-func inVaultsOf(t *testing.T, versions []vault.Version, run func(t *testing.T, s *safe)) {
-	inEmptyVaults(t, withContracts(), versions, func(t *testing.T, s *safe) {
+func inVaultsOf(t *testing.T, versions []vault.Version, run func(t *testing.T, s *vaultFixture)) {
+	inEmptyVaults(t, withContracts(), versions, func(t *testing.T, s *vaultFixture) {
 		s.deposit(s.alice, dollars(15))
 		s.deposit(s.bob, dollars(5))
 		run(t, s)
@@ -68,8 +70,8 @@ func inVaultsOf(t *testing.T, versions []vault.Version, run func(t *testing.T, s
 }
 
 // newSafe makes an empty vault on a chain.
-func newSafe(t *testing.T, c *chain, version vault.Version) *safe {
-	s := &safe{chain: c, version: version, address: vault.Factory, sent: make(map[common.Address]uint64)}
+func newSafe(t *testing.T, c *chain, version vault.Version) *vaultFixture {
+	s := &vaultFixture{chain: c, version: version, address: vault.Factory, sent: make(map[common.Address]uint64)}
 	s.committee, s.keys = s.newCommittee(1, "member", 4)
 	s.create(exitDelay, 1, 1, 1, 1)
 	return s
@@ -77,7 +79,7 @@ func newSafe(t *testing.T, c *chain, version vault.Version) *safe {
 
 // create creates a vault for the first members of s.committee with the given weights, and makes it the vault of s. The
 // transaction has the gas limit that vault deploy asks for, which must be close to what it uses.
-func (s *safe) create(delay uint64, weights ...uint64) {
+func (s *vaultFixture) create(delay uint64, weights ...uint64) {
 	s.t.Helper()
 	var members []fastpay.Member
 	for i, weight := range weights {
@@ -106,7 +108,7 @@ func (s *safe) create(delay uint64, weights ...uint64) {
 }
 
 // creation returns the call that creates a vault with any arguments.
-func (s *safe) creation(c vault.Committee, delay uint64) tx76.Call {
+func (s *vaultFixture) creation(c vault.Committee, delay uint64) tx76.Call {
 	if s.version == vault.V1 {
 		return tx76.Call{Input: vault.EncodeCreation(c, delay)}
 	}
@@ -114,14 +116,14 @@ func (s *safe) creation(c vault.Committee, delay uint64) tx76.Call {
 }
 
 // newContract has Bob create a contract, and returns its address.
-func (s *safe) newContract(code []byte) common.Address {
+func (s *vaultFixture) newContract(code []byte) common.Address {
 	s.t.Helper()
 	address := s.nextContract(s.bob)
 	require.True(s.t, s.calls(s.bob, tx76.Call{Input: code}))
 	return address
 }
 
-func (s *safe) committeeOf(epoch, start, end uint64, members []fastpay.Member) *fastpay.Committee {
+func (s *vaultFixture) committeeOf(epoch, start, end uint64, members []fastpay.Member) *fastpay.Committee {
 	build := fastpay.NewVaultCommitteeV2
 	if s.version == vault.V1 {
 		build = fastpay.NewVaultCommittee
@@ -132,16 +134,16 @@ func (s *safe) committeeOf(epoch, start, end uint64, members []fastpay.Member) *
 }
 
 // requestExit and completeExit return the two calls of an owner's exit.
-func (s *safe) requestExit(owner person) tx76.Call {
+func (s *vaultFixture) requestExit(owner person) tx76.Call {
 	return call(s.address, s.version.EncodeRequestExit(tempo.PathUSD, owner.address))
 }
 
-func (s *safe) completeExit(owner person) tx76.Call {
+func (s *vaultFixture) completeExit(owner person) tx76.Call {
 	return call(s.address, s.version.EncodeCompleteExit(tempo.PathUSD, owner.address))
 }
 
 // newCommittee returns a committee with the keys of its members, which votes from now on.
-func (s *safe) newCommittee(epoch uint64, name string, members int) (*fastpay.Committee, []ed25519.PrivateKey) {
+func (s *vaultFixture) newCommittee(epoch uint64, name string, members int) (*fastpay.Committee, []ed25519.PrivateKey) {
 	byKey := make(map[[32]byte]ed25519.PrivateKey)
 	var all []fastpay.Member
 	for i := range members {
@@ -163,7 +165,7 @@ func (s *safe) newCommittee(epoch uint64, name string, members int) (*fastpay.Co
 }
 
 // inContract returns a committee as the contract takes it.
-func (s *safe) inContract(c *fastpay.Committee) vault.Committee {
+func (s *vaultFixture) inContract(c *fastpay.Committee) vault.Committee {
 	out := vault.Committee{Body: c.VaultBody(), Start: c.Start(), End: c.End()}
 	for i := range c.Len() {
 		m := c.Member(i)
@@ -173,7 +175,7 @@ func (s *safe) inContract(c *fastpay.Committee) vault.Committee {
 }
 
 // draft returns somebody's next transaction.
-func (s *safe) draft(from person, calls ...tx76.Call) *tx76.Transaction {
+func (s *vaultFixture) draft(from person, calls ...tx76.Call) *tx76.Transaction {
 	tx := draft(s.sent[from.address], calls...)
 	tx.Gas = 29_000_000 // anvil asks more for code than a node does
 	s.sent[from.address]++
@@ -181,7 +183,7 @@ func (s *safe) draft(from person, calls ...tx76.Call) *tx76.Transaction {
 }
 
 // run sends a transaction, makes a block and returns the receipt.
-func (s *safe) run(tx *tx76.Transaction, from person) *types.Receipt {
+func (s *vaultFixture) run(tx *tx76.Transaction, from person) *types.Receipt {
 	s.t.Helper()
 	hash := s.send(s.sponsored(tx, from))
 	s.mine()
@@ -191,18 +193,18 @@ func (s *safe) run(tx *tx76.Transaction, from person) *types.Receipt {
 }
 
 // calls runs calls of somebody's, and reports whether they went well.
-func (s *safe) calls(from person, calls ...tx76.Call) bool {
+func (s *vaultFixture) calls(from person, calls ...tx76.Call) bool {
 	s.t.Helper()
 	return s.run(s.draft(from, calls...), from).Status == types.ReceiptStatusSuccessful
 }
 
-func (s *safe) deposit(who person, amount *uint256.Int) {
+func (s *vaultFixture) deposit(who person, amount *uint256.Int) {
 	s.t.Helper()
 	require.True(s.t, s.calls(who, call(tempo.PathUSD, tempo.EncodeApprove(s.address, amount)), call(s.address, vault.EncodeDeposit(tempo.PathUSD, amount.ToBig()))))
 }
 
 // inside returns somebody's account.
-func (s *safe) inside(who person) vault.Account {
+func (s *vaultFixture) inside(who person) vault.Account {
 	s.t.Helper()
 	a, err := vault.DecodeAccount(s.view(s.address, vault.EncodeAccount(tempo.PathUSD, who.address)))
 	require.NoError(s.t, err)
@@ -210,7 +212,7 @@ func (s *safe) inside(who person) vault.Account {
 }
 
 // hold checks what people have inside, in dollars.
-func (s *safe) hold(alice, bob, carol uint64) {
+func (s *vaultFixture) requireInside(alice, bob, carol uint64) {
 	s.t.Helper()
 	for i, who := range []person{s.alice, s.bob, s.carol} {
 		require.Equal(s.t, dollars([]uint64{alice, bob, carol}[i]).Dec(), s.inside(who).Balance.String(), "person %d", i)
@@ -224,7 +226,7 @@ type order struct {
 }
 
 // order signs a payment.
-func (s *safe) order(from, to person, seq uint64, amount *uint256.Int, change ...func(*fastpay.Envelope)) order {
+func (s *vaultFixture) order(from, to person, seq uint64, amount *uint256.Int, change ...func(*fastpay.Envelope)) order {
 	s.t.Helper()
 	e := fastpay.Envelope{
 		ChainID: s.id, CommitteeID: s.committee.ID(), Asset: tempo.PathUSD, Sender: from.address, Seq: seq, Prev: common.Hash{1},
@@ -243,7 +245,7 @@ func (s *safe) order(from, to person, seq uint64, amount *uint256.Int, change ..
 }
 
 // votes returns what some members sign for a list as a whole.
-func (s *safe) votes(list []order, signers ...int) []vault.Vote {
+func (s *vaultFixture) votes(list []order, signers ...int) []vault.Vote {
 	s.t.Helper()
 	var ids []fastpay.ID
 	for _, o := range list {
@@ -259,7 +261,7 @@ func (s *safe) votes(list []order, signers ...int) []vault.Vote {
 }
 
 // proofs returns a member's votes for payments of a list, by their places, from a batch of its own with others in it.
-func (s *safe) proofs(list []order, signer int, places ...int) []vault.Proof {
+func (s *vaultFixture) proofs(list []order, signer int, places ...int) []vault.Proof {
 	s.t.Helper()
 	ids := []fastpay.ID{{1}, {0x80}, {0xff}}
 	for _, i := range places {
@@ -281,7 +283,7 @@ func (s *safe) proofs(list []order, signer int, places ...int) []vault.Proof {
 }
 
 // settle has payments settled by votes of the first three members, and returns what the contract says of each.
-func (s *safe) settle(list ...order) []vault.Result {
+func (s *vaultFixture) settle(list ...order) []vault.Result {
 	s.t.Helper()
 	results, ok := s.settleBy(s.committee, list, s.votes(list, 0, 1, 2), nil)
 	require.True(s.t, ok)
@@ -289,7 +291,7 @@ func (s *safe) settle(list ...order) []vault.Result {
 }
 
 // settleBy asks what a call would do, then makes it. It reports false if it reverts.
-func (s *safe) settleBy(c *fastpay.Committee, list []order, votes []vault.Vote, proofs []vault.Proof) ([]vault.Result, bool) {
+func (s *vaultFixture) settleBy(c *fastpay.Committee, list []order, votes []vault.Vote, proofs []vault.Proof) ([]vault.Result, bool) {
 	s.t.Helper()
 	var payments []vault.Payment
 	for _, o := range list {
@@ -309,19 +311,19 @@ func (s *safe) settleBy(c *fastpay.Committee, list []order, votes []vault.Vote, 
 
 // The scene: Alice pays Bob 10 dollars, and Bob pays them on at once. One list has both.
 func TestVaultScene(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		t1, t2 := s.order(s.alice, s.bob, 0, dollars(10)), s.order(s.bob, s.carol, 0, dollars(10))
 		require.Equal(t, []vault.Result{vault.Funds, vault.Settled}, s.settle(t2, t1), "the child first is left out, and loses nothing")
-		s.hold(5, 15, 0)
+		s.requireInside(5, 15, 0)
 		require.Equal(t, []vault.Result{vault.Turn, vault.Settled}, s.settle(t1, t2))
-		s.hold(5, 5, 10)
+		s.requireInside(5, 5, 10)
 		require.EqualValues(t, 1, s.inside(s.alice).Next)
 	})
 }
 
 // What cannot be settled is left out, says why, and costs nobody anything.
 func TestVaultRefuses(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		now := s.head().Time
 		var refused []order
 		var want []vault.Result
@@ -346,13 +348,13 @@ func TestVaultRefuses(t *testing.T) {
 		results, ok := s.settleBy(s.committee, []order{bobs}, s.votes([]order{bobs}, 0, 1), nil)
 		require.True(t, ok)
 		require.Equal(t, []vault.Result{vault.Votes}, results, "two of four are no quorum")
-		s.hold(15, 5, 0)
+		s.requireInside(15, 5, 0)
 	})
 }
 
 // Votes are for one list of one committee, and each member has one.
 func TestVaultVotes(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		list := []order{s.order(s.alice, s.bob, 0, dollars(1)), s.order(s.bob, s.carol, 0, dollars(2))}
 		reverts := func(why string, list []order, votes []vault.Vote, proofs []vault.Proof) {
 			t.Helper()
@@ -376,26 +378,26 @@ func TestVaultVotes(t *testing.T) {
 		stranger, _ := s.newCommittee(1, "stranger", 4)
 		_, ok := s.settleBy(stranger, list, votes, nil)
 		require.False(t, ok, "a committee that nobody has appointed")
-		s.hold(15, 5, 0)
+		s.requireInside(15, 5, 0)
 
 		// Bob settles what he got from the votes that he holds: nobody has signed a list for him.
 		alone := list[:1]
 		results, ok := s.settleBy(s.committee, alone, nil, slices.Concat(s.proofs(alone, 0, 0), s.proofs(alone, 1, 0), s.proofs(alone, 3, 0)))
 		require.True(t, ok)
 		require.Equal(t, []vault.Result{vault.Settled}, results)
-		s.hold(14, 6, 0)
+		s.requireInside(14, 6, 0)
 		// Votes of both kinds add up.
 		list[0] = s.order(s.alice, s.carol, 1, dollars(1))
 		results, ok = s.settleBy(s.committee, list, s.votes(list, 0, 1), s.proofs(list, 2, 1))
 		require.True(t, ok)
 		require.Equal(t, []vault.Result{vault.Votes, vault.Settled}, results)
-		s.hold(14, 4, 2)
+		s.requireInside(14, 4, 2)
 	})
 }
 
 // A payout reaches the payee's own account. Where that cannot be, the payee has it inside.
 func TestVaultPayout(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		out := func(e *fastpay.Envelope) { e.Payout = true }
 		toToken := func(e *fastpay.Envelope) { out(e); e.Recipient = tempo.BetaUSD } // which no transfer reaches
 		list := []order{s.order(s.alice, s.carol, 0, dollars(4), out), s.order(s.alice, s.carol, 1, dollars(1), toToken)}
@@ -411,16 +413,16 @@ func TestVaultPayout(t *testing.T) {
 		require.Equal(t, dollars(1).Dec(), s.inside(person{address: tempo.BetaUSD}).Balance.String())
 		if s.fork == "T12" {
 			s.has(s.bob, dollars(0))
-			s.hold(8, 7, 0)
+			s.requireInside(8, 7, 0)
 		} else {
-			s.hold(10, 5, 0)
+			s.requireInside(10, 5, 0)
 		}
 	})
 }
 
 // An exit is the owner's, and takes longer than any certificate lives.
 func TestVaultExit(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s.skipLive("it sets the chain's time")
 		request, exit := s.requestExit(s.alice), s.completeExit(s.alice)
 		require.False(t, s.calls(s.bob, request), "nobody sends another one's money away")
@@ -434,17 +436,17 @@ func TestVaultExit(t *testing.T) {
 		require.False(t, s.calls(s.alice, exit), "a second too early")
 		require.True(t, s.calls(s.alice, exit))
 		s.has(s.alice, dollars(5))
-		s.hold(0, 15, 0)
+		s.requireInside(0, 15, 0)
 		require.Equal(t, uint64(1), s.inside(s.alice).Next, "no payment can come again")
 		require.Zero(t, s.inside(s.alice).Exit)
 		s.deposit(s.alice, dollars(5))
-		s.hold(5, 15, 0)
+		s.requireInside(5, 15, 0)
 	})
 }
 
 // A committee says once who follows it, by a quorum. What it certified before ends with its office.
 func TestVaultSuccession(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		first, keys := s.committee, s.keys
 		next, nextKeys := s.newCommittee(2, "successor", 3)
 		other, _ := s.newCommittee(2, "rival", 3)
@@ -472,13 +474,13 @@ func TestVaultSuccession(t *testing.T) {
 		require.Equal(t, []vault.Result{vault.Expired}, s.settle(late), "it outlives the office of those who voted for it")
 		s.committee, s.keys = next, nextKeys
 		require.Equal(t, []vault.Result{vault.Settled}, s.settle(s.order(s.alice, s.bob, 0, dollars(1))))
-		s.hold(14, 6, 0)
+		s.requireInside(14, 6, 0)
 	})
 }
 
 // A deposit is what the caller has approved, of a token, and belongs to the caller.
 func TestVaultDeposit(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s.give(tempo.PathUSD, s.carol.address, dollars(3))
 		s.mine()
 		deposit := func(asset common.Address, amount *uint256.Int) tx76.Call {
@@ -492,6 +494,6 @@ func TestVaultDeposit(t *testing.T) {
 		require.False(t, s.calls(s.carol, deposit(noToken, dollars(1))), "no token that there is")
 		require.True(t, s.calls(s.carol, approve, deposit(tempo.PathUSD, dollars(2))))
 		require.True(t, s.calls(s.carol, transfer(person{address: s.address}, dollars(1))), "what is sent there belongs to nobody")
-		s.hold(15, 5, 2)
+		s.requireInside(15, 5, 2)
 	})
 }

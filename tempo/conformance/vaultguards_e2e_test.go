@@ -11,7 +11,7 @@ import (
 
 // An account that borrows code (EIP-7702) has a key, and its exit is its own. The embedded chain has no such accounts.
 func TestVaultExitOfADelegation(t *testing.T) {
-	inEmptyVaults(t, named("anvil T4"), vaultVersions, func(t *testing.T, s *safe) {
+	inEmptyVaults(t, named("anvil T4"), vaultVersions, func(t *testing.T, s *vaultFixture) {
 		s.deposit(s.alice, dollars(15))
 		s.do(nil, "anvil_setCode", s.alice.address, hexutil.Bytes(types.AddressToDelegation(s.address)))
 		s.mine()

@@ -20,7 +20,7 @@ import (
 )
 
 // reverts requires that somebody's call of the vault ends in one of the contract's errors. loss is what it would do otherwise.
-func (s *safe) reverts(name string, from person, input []byte, loss string) {
+func (s *vaultFixture) reverts(name string, from person, input []byte, loss string) {
 	s.t.Helper()
 	_, err := s.eth.CallContract(s.t.Context(), ethereum.CallMsg{From: from.address, To: &s.address, Data: input}, nil)
 	data, reverted := ethclient.RevertErrorData(err)
@@ -29,12 +29,12 @@ func (s *safe) reverts(name string, from person, input []byte, loss string) {
 }
 
 // settling is the call that settles one payment.
-func (s *safe) settling(o order) tx76.Call {
+func (s *vaultFixture) settleCall(o order) tx76.Call {
 	return call(s.address, s.version.EncodeSettle(s.inContract(s.committee), []vault.Payment{o.Payment}, s.votes([]order{o}, 0, 1, 2), nil))
 }
 
 // another makes a second vault with the same members, who weigh as told.
-func (s *safe) another(weights ...uint64) *safe {
+func (s *vaultFixture) another(weights ...uint64) *vaultFixture {
 	other := *s
 	other.create(exitDelay+1, weights...) // in version 2, the same terms would give the same address
 	s.give(tempo.PathUSD, s.alice.address, dollars(15))
@@ -45,7 +45,7 @@ func (s *safe) another(weights ...uint64) *safe {
 
 // No vault is made with a committee or a delay that would undo its promises. Successors pass the same check.
 func TestVaultTerms(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		made := func(c vault.Committee, delay uint64) bool {
 			return s.calls(s.carol, s.creation(c, delay))
 		}
@@ -84,7 +84,7 @@ func TestVaultTerms(t *testing.T) {
 // A quorum is more than two thirds of the weight, whatever the number of heads. With less, two quorums might share no
 // honest member.
 func TestVaultWeights(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s = s.another(1, 1, 2, 5)
 		list := []order{s.order(s.alice, s.bob, 0, dollars(1))}
 		for _, c := range []struct {
@@ -99,23 +99,23 @@ func TestVaultWeights(t *testing.T) {
 
 // What was signed once is paid once: not twice in a list, and not again in another vault of the same members.
 func TestVaultReplay(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		other := s.another(1, 1, 1, 1)
 		o := s.order(s.alice, s.bob, 0, dollars(1))
 		require.Equal(t, []vault.Result{vault.Settled, vault.Turn}, s.settle(o, o))
 		// In version 2 both vaults know these members, but under different ids.
-		other.reverts(map[vault.Version]string{vault.V1: "BadCommittee", vault.V2: "BadVote"}[s.version], s.bob, s.settling(o).Input, "the same call would pay Bob again")
+		other.reverts(map[vault.Version]string{vault.V1: "BadCommittee", vault.V2: "BadVote"}[s.version], s.bob, s.settleCall(o).Input, "the same call would pay Bob again")
 		again := other.order(s.alice, s.bob, 0, dollars(1), func(e *fastpay.Envelope) { e.ValidBefore = o.ValidBefore })
 		again.Signature = o.Signature
 		require.Equal(t, []vault.Result{vault.Signature}, other.settle(again))
-		s.hold(14, 6, 0)
-		other.hold(15, 0, 0)
+		s.requireInside(14, 6, 0)
+		other.requireInside(15, 0, 0)
 	})
 }
 
 // A proof shows one place in one batch, and counts once.
 func TestVaultProofs(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		list := []order{s.order(s.alice, s.bob, 0, dollars(1))}
 		with := func(proofs ...vault.Proof) []byte {
 			return s.version.EncodeSettle(s.inContract(s.committee), []vault.Payment{list[0].Payment}, nil, proofs)
@@ -132,12 +132,12 @@ func TestVaultProofs(t *testing.T) {
 
 // Whoever submits a payout cannot keep it inside by giving it too little gas.
 func TestVaultPayoutWantsGas(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
-		payout := s.settling(s.order(s.alice, s.bob, 0, dollars(4), func(e *fastpay.Envelope) { e.Payout = true }))
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
+		payout := s.settleCall(s.order(s.alice, s.bob, 0, dollars(4), func(e *fastpay.Envelope) { e.Payout = true }))
 		tx := s.draft(s.carol, payout)
 		tx.Gas = 1_000_000
 		require.Equal(t, types.ReceiptStatusFailed, s.run(tx, s.carol).Status)
-		s.hold(15, 5, 0)
+		s.requireInside(15, 5, 0)
 		require.True(t, s.calls(s.carol, payout))
 		s.has(s.bob, dollars(4))
 	})
@@ -145,20 +145,20 @@ func TestVaultPayoutWantsGas(t *testing.T) {
 
 // A payee who leaves just before a list does not make it dearer: it would run out of gas, with the payments of all others.
 func TestVaultExitKeepsTheSlot(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
-		before := s.run(s.draft(s.carol, s.settling(s.order(s.alice, s.bob, 0, dollars(1)))), s.carol)
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
+		before := s.run(s.draft(s.carol, s.settleCall(s.order(s.alice, s.bob, 0, dollars(1)))), s.carol)
 		require.True(t, s.calls(s.bob, s.requestExit(s.bob)))
 		s.mineAt(s.head().Time + exitDelay)
 		require.True(t, s.calls(s.bob, s.completeExit(s.bob)))
-		after := s.run(s.draft(s.carol, s.settling(s.order(s.alice, s.bob, 1, dollars(1)))), s.carol)
+		after := s.run(s.draft(s.carol, s.settleCall(s.order(s.alice, s.bob, 1, dollars(1)))), s.carol)
 		require.InEpsilon(t, before.GasUsed, after.GasUsed, 0.01)
-		s.hold(13, 1, 0)
+		s.requireInside(13, 1, 0)
 	})
 }
 
 // Anybody can make the exit of a contract, to that contract and after the same delay. What it was paid would be lost otherwise.
 func TestVaultExitOfAContract(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		payee := person{address: s.newContract(forwarder(vm.STATICCALL))}
 		s.settle(s.order(s.alice, payee, 0, dollars(4)))
 		s.reverts("BadToken", s.carol, s.version.EncodeRequestExit(s.bob.address, payee.address), "the vault would keep accounts of what is no token")
@@ -174,7 +174,7 @@ func TestVaultExitOfAContract(t *testing.T) {
 
 // An exit that the owner's receive policy refuses leaves the money inside. Anvil has no such policies.
 func TestVaultExitThatIsRefused(t *testing.T) {
-	inEmptyVaults(t, named("devchain of today"), vaultVersions, func(t *testing.T, s *safe) {
+	inEmptyVaults(t, named("devchain of today"), vaultVersions, func(t *testing.T, s *vaultFixture) {
 		s.deposit(s.alice, dollars(15))
 		exit := s.completeExit(s.alice)
 		require.True(t, s.calls(s.alice, s.requestExit(s.alice), call(tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(0, 1, common.Address{}))))
@@ -187,7 +187,7 @@ func TestVaultExitThatIsRefused(t *testing.T) {
 
 // A vault that is short takes no deposit, and peers certify nothing in it until it is whole. Nor do they to another vault.
 func TestVaultBacking(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		node, err := tempo.Dial(t.Context(), s.url, tempo.Options{Vault: s.address})
 		require.NoError(t, err)
 		defer node.Close()

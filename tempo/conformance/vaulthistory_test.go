@@ -22,7 +22,7 @@ type vaultModel struct {
 }
 
 // settle executes a payment as the rules of the contract say.
-func (m *vaultModel) settle(o *drawn, now uint64) vault.Result {
+func (m *vaultModel) settle(o *randomPayment, now uint64) vault.Result {
 	switch {
 	case o.seq != m.next[o.from]:
 		return vault.Turn
@@ -43,7 +43,7 @@ func (m *vaultModel) settle(o *drawn, now uint64) vault.Result {
 }
 
 // drawn is a payment by chance, of which some cannot be settled.
-type drawn struct {
+type randomPayment struct {
 	from, to         int
 	seq, amount, fee uint64
 	expiry           uint64
@@ -53,7 +53,7 @@ type drawn struct {
 // In histories by chance the contract does what the model does, and never owes more than it has.
 func TestVaultHistories(t *testing.T) {
 	const steps = 150
-	inEmptyVaults(t, named("devchain of today"), vaultVersions, func(t *testing.T, s *safe) {
+	inEmptyVaults(t, named("devchain of today"), vaultVersions, func(t *testing.T, s *vaultFixture) {
 		people := []person{s.alice, s.bob, s.carol}
 		for _, who := range people {
 			s.give(tempo.PathUSD, who.address, dollars(30))
@@ -92,10 +92,10 @@ func TestVaultHistories(t *testing.T) {
 			case 2:
 				s.mineAt(s.head().Time + 1 + chance.Uint64N(exitDelay))
 			default:
-				list, orders := make([]order, 1+chance.IntN(4)), []drawn{}
+				list, orders := make([]order, 1+chance.IntN(4)), []randomPayment{}
 				expected := m
 				for i := range list {
-					o := drawn{
+					o := randomPayment{
 						from: chance.IntN(3), to: chance.IntN(3), amount: 1 + chance.Uint64N(8), expiry: s.head().Time + chance.Uint64N(20), payout: chance.IntN(4) == 0,
 					}
 					o.seq = expected.next[o.from] + chance.Uint64N(8)/7

@@ -14,7 +14,7 @@ import (
 // What a peer reads of accounts in a vault is what it would read of ordinary ones: balance, next position, what used
 // the last one, and by each block what it has changed.
 func TestVaultIsRead(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s.skipLive("its blocks become final by themselves")
 		options := tempo.Options{Vault: s.address}
 		node, err := tempo.Dial(t.Context(), s.url, options)

@@ -66,7 +66,7 @@ func (k passkey) asserts(flags byte, more string) func(common.Hash) []byte {
 // The contract settles every signature that peers take, however odd: with one that it refused, a payer would get a
 // certificate that is worth nothing. One that it refuses holds up no other payment of the list.
 func TestVaultSignatures(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		k := newPasskey(t)
 		const present, verified, backedUp, extensions = 0x01, 0x04, 0x18, 0x80
 		ofLength := func(n int) func(common.Hash) []byte {
@@ -118,7 +118,7 @@ func TestVaultSignatures(t *testing.T) {
 
 // An access key's signature is refused although it is well made: its owner could revoke the key after the certificate.
 func TestVaultAccessKey(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		o := s.order(s.alice, s.bob, 0, dollars(1))
 		inner, err := tx76.SignSecp256k1(ethcrypto.Keccak256Hash([]byte{4}, o.id[:], s.alice.address[:]), s.bob.key)
 		require.NoError(t, err)
@@ -127,6 +127,6 @@ func TestVaultAccessKey(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, s.alice.address, root)
 		require.Equal(t, []vault.Result{vault.Signature}, s.settle(o))
-		s.hold(15, 5, 0)
+		s.requireInside(15, 5, 0)
 	})
 }

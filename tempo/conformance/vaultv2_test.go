@@ -20,7 +20,7 @@ func withFee(fee *uint256.Int) func(*fastpay.Envelope) {
 }
 
 // dial returns a client that reads accounts in the vault.
-func (s *safe) dial() *tempo.Chain {
+func (s *vaultFixture) dial() *tempo.Chain {
 	node, err := tempo.Dial(s.t.Context(), s.url, tempo.Options{Vault: s.address})
 	require.NoError(s.t, err)
 	s.t.Cleanup(node.Close)
@@ -28,7 +28,7 @@ func (s *safe) dial() *tempo.Chain {
 }
 
 // backs checks how many dollars of a token the vault holds and owes.
-func (s *safe) backs(token common.Address, held, owed uint64) {
+func (s *vaultFixture) requireBacking(token common.Address, held, owed uint64) {
 	s.t.Helper()
 	b, err := s.dial().Backing(s.t.Context(), s.head(), token)
 	require.NoError(s.t, err)
@@ -36,7 +36,7 @@ func (s *safe) backs(token common.Address, held, owed uint64) {
 }
 
 // settleReceipt has Carol settle a list, and returns the receipt.
-func (s *safe) settleReceipt(list ...order) *types.Receipt {
+func (s *vaultFixture) settleReceipt(list ...order) *types.Receipt {
 	s.t.Helper()
 	var payments []vault.Payment
 	for _, o := range list {
@@ -49,7 +49,7 @@ func (s *safe) settleReceipt(list ...order) *types.Receipt {
 
 // The payer is debited amount plus fee, the payee gets the amount, and the caller gets one transfer for each token.
 func TestVaultFees(t *testing.T) {
-	inVaultsV2(t, func(t *testing.T, s *safe) {
+	inVaultsV2(t, func(t *testing.T, s *vaultFixture) {
 		s.give(tempo.BetaUSD, s.alice.address, dollars(9))
 		s.mine()
 		require.True(t, s.calls(s.alice,
@@ -76,16 +76,16 @@ func TestVaultFees(t *testing.T) {
 			{Token: tempo.PathUSD, From: s.address, To: s.carol.address, Amount: *dollars(3)},
 			{Token: tempo.BetaUSD, From: s.address, To: s.carol.address, Amount: *dollars(7)},
 		}, toCarol)
-		s.hold(4, 10, 0)
+		s.requireInside(4, 10, 0)
 		s.has(s.bob, dollars(3))
-		s.backs(tempo.PathUSD, 14, 14)
-		s.backs(tempo.BetaUSD, 2, 2)
+		s.requireBacking(tempo.PathUSD, 14, 14)
+		s.requireBacking(tempo.BetaUSD, 2, 2)
 	})
 }
 
 // The balance must cover the fee too. No fee overflows, and nobody but the payer can set it.
 func TestVaultFeeIsSignedAndCovered(t *testing.T) {
-	inVaultsV2(t, func(t *testing.T, s *safe) {
+	inVaultsV2(t, func(t *testing.T, s *vaultFixture) {
 		most := new(uint256.Int).Rsh(new(uint256.Int).SetAllOne(), 128)
 		raised := s.order(s.alice, s.bob, 0, dollars(1), withFee(dollars(2)))
 		raised.Signature = s.order(s.alice, s.bob, 0, dollars(1), withFee(dollars(1))).Signature
@@ -98,11 +98,11 @@ func TestVaultFeeIsSignedAndCovered(t *testing.T) {
 		all := s.order(s.alice, s.bob, 0, dollars(14), withFee(dollars(1)))
 		dropped := all
 		dropped.Fee = new(big.Int)
-		s.reverts("BadVote", s.carol, s.settling(dropped).Input, "the votes would not bind the fee")
-		s.hold(15, 5, 0)
+		s.reverts("BadVote", s.carol, s.settleCall(dropped).Input, "the votes would not bind the fee")
+		s.requireInside(15, 5, 0)
 		s.has(s.carol, dollars(0))
 		require.Equal(t, []vault.Result{vault.Settled}, s.settle(all))
-		s.hold(0, 19, 0)
+		s.requireInside(0, 19, 0)
 		s.has(s.carol, dollars(1))
 	})
 }
@@ -110,31 +110,31 @@ func TestVaultFeeIsSignedAndCovered(t *testing.T) {
 // Fees that cannot be transferred are credited inside, and the list is settled all the same.
 func TestVaultFeesThatAreRefused(t *testing.T) {
 	t.Run("by the token", func(t *testing.T) {
-		inVaultsV2(t, func(t *testing.T, s *safe) {
+		inVaultsV2(t, func(t *testing.T, s *vaultFixture) {
 			s.set(tempo.PathUSD, balanceSlot(s.address), dollars(1)) // as if the issuer had burnt the rest
 			s.mine()
 			require.Equal(t, []vault.Result{vault.Settled}, s.settle(s.order(s.alice, s.bob, 0, dollars(4), withFee(dollars(2)))))
-			s.hold(9, 9, 2)
-			s.backs(tempo.PathUSD, 1, 20)
+			s.requireInside(9, 9, 2)
+			s.requireBacking(tempo.PathUSD, 1, 20)
 		})
 	})
 	t.Run("by a receive policy", func(t *testing.T) {
-		inEmptyVaults(t, named("devchain of today"), []vault.Version{vault.V2}, func(t *testing.T, s *safe) {
+		inEmptyVaults(t, named("devchain of today"), []vault.Version{vault.V2}, func(t *testing.T, s *vaultFixture) {
 			s.deposit(s.alice, dollars(15))
 			require.True(t, s.calls(s.carol, call(tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(0, 1, common.Address{}))))
 			require.Equal(t, []vault.Result{vault.Settled}, s.settle(s.order(s.alice, s.bob, 0, dollars(4), withFee(dollars(2)))))
-			s.hold(9, 4, 2)
-			s.backs(tempo.PathUSD, 15, 15)
+			s.requireInside(9, 4, 2)
+			s.requireBacking(tempo.PathUSD, 15, 15)
 		})
 	})
 }
 
 // The transfer of the fees needs no reserve of gas, and costs at most what a list allows for it.
 func TestVaultFeeGas(t *testing.T) {
-	inVaultsV2(t, func(t *testing.T, s *safe) {
+	inVaultsV2(t, func(t *testing.T, s *vaultFixture) {
 		s.settle(s.order(s.alice, s.bob, 0, dollars(1)))
 		free := s.settleReceipt(s.order(s.alice, s.bob, 1, dollars(1))).GasUsed
-		tx := s.draft(s.carol, s.settling(s.order(s.alice, s.bob, 2, dollars(1), withFee(dollars(1)))))
+		tx := s.draft(s.carol, s.settleCall(s.order(s.alice, s.bob, 2, dollars(1), withFee(dollars(1)))))
 		tx.Gas = free + 320_000
 		first := s.run(tx, s.carol)
 		s.has(s.carol, dollars(1))
@@ -146,7 +146,7 @@ func TestVaultFeeGas(t *testing.T) {
 
 // The logs alone give exact balances, whether the fees leave the vault or stay in it.
 func TestVaultFeesAreFollowed(t *testing.T) {
-	inVaultsV2(t, func(t *testing.T, s *safe) {
+	inVaultsV2(t, func(t *testing.T, s *vaultFixture) {
 		s.skipLive("its blocks become final by themselves")
 		s.finalize(nil)
 		f := followWith(t, s.url, tempo.Finalized, tempo.Options{Vault: s.address})
@@ -157,7 +157,7 @@ func TestVaultFeesAreFollowed(t *testing.T) {
 		s.mine()
 		s.settle(s.order(s.alice, s.alice, 1, dollars(1), withFee(dollars(3))))
 		s.finalize(f)
-		s.hold(7, 4, 3)
+		s.requireInside(7, 4, 3)
 		require.Equal(t, []int64{-8e6, -1e6, 3e6}, []int64{f.change(s.alice), f.change(s.bob), f.change(s.carol)})
 		require.Len(t, f.outcomes, 3)
 		for i, o := range f.outcomes {
@@ -171,7 +171,7 @@ func TestVaultFeesAreFollowed(t *testing.T) {
 
 // Repeating either call of an exit is harmless: the request keeps its time, and the completion starts no new exit.
 func TestVaultExitCalledTwice(t *testing.T) {
-	inVaultsV2(t, func(t *testing.T, s *safe) {
+	inVaultsV2(t, func(t *testing.T, s *vaultFixture) {
 		request, complete := s.requestExit(s.alice), s.completeExit(s.alice)
 		s.reverts("NoExit", s.alice, complete.Input, "the money would leave without a delay")
 		require.True(t, s.calls(s.alice, request))
@@ -180,7 +180,7 @@ func TestVaultExitCalledTwice(t *testing.T) {
 		s.mineAt(due)
 		require.True(t, s.calls(s.alice, request))
 		require.Equal(t, due, s.inside(s.alice).Exit)
-		s.hold(15, 5, 0)
+		s.requireInside(15, 5, 0)
 
 		s.reverts("NotOwner", s.bob, complete.Input, "anybody could choose when Alice's money leaves")
 		require.True(t, s.calls(s.alice, complete))
@@ -192,10 +192,10 @@ func TestVaultExitCalledTwice(t *testing.T) {
 
 // Anybody can create a vault, but only once, and its address does not depend on the sender.
 func TestVaultIsCreatedOnce(t *testing.T) {
-	inVaultsV2(t, func(t *testing.T, s *safe) {
+	inVaultsV2(t, func(t *testing.T, s *vaultFixture) {
 		first := s.inContract(s.committee)
 		require.False(t, s.calls(s.bob, s.creation(first, exitDelay)))
-		s.hold(15, 5, 0)
+		s.requireInside(15, 5, 0)
 		require.True(t, s.calls(s.bob, s.creation(first, exitDelay+1)))
 		delay, err := vault.DecodeDelay(s.view(vault.Address(first, exitDelay+1), vault.EncodeDelay()))
 		require.NoError(t, err)
@@ -205,7 +205,7 @@ func TestVaultIsCreatedOnce(t *testing.T) {
 
 // A node shows the transaction that created a version 1 vault, which peers compare with their own creation code.
 func TestVaultCreationIsFound(t *testing.T) {
-	inVaults(t, func(t *testing.T, s *safe) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		code, err := s.node.VaultCreation(t.Context(), s.address)
 		if s.version == vault.V2 {
 			require.ErrorIs(t, err, tempo.ErrForeignCreation, "a contract has created it")

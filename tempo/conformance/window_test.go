@@ -30,7 +30,7 @@ func TestValidBefore(t *testing.T) {
 		last.ValidBefore = limit
 		hash := c.send(c.sponsored(last, c.alice))
 		block := c.mineAt(limit - 1)
-		require.Equal(t, block.Hash, c.ends(hash, types.ReceiptStatusSuccessful).BlockHash)
+		require.Equal(t, block.Hash, c.requireStatus(hash, types.ReceiptStatusSuccessful).BlockHash)
 		c.has(c.bob, dollars(7))
 	})
 }
@@ -46,9 +46,9 @@ func TestValidAfter(t *testing.T) {
 		other := c.send(c.sponsored(draft(0, payment(c.bob, dollars(10), 2)), c.alice))
 		c.mineAt(start - 1)
 		c.absent(early)
-		c.ends(other, types.ReceiptStatusSuccessful)
+		c.requireStatus(other, types.ReceiptStatusSuccessful)
 		block := c.mineAt(start)
-		require.Equal(t, block.Hash, c.ends(early, types.ReceiptStatusSuccessful).BlockHash)
+		require.Equal(t, block.Hash, c.requireStatus(early, types.ReceiptStatusSuccessful).BlockHash)
 		c.has(c.carol, dollars(10))
 	})
 }
@@ -66,7 +66,7 @@ func TestExpiringNonce(t *testing.T) {
 		}
 		c.mine()
 		for _, tx := range sent {
-			c.ends(tx.Hash(), types.ReceiptStatusSuccessful)
+			c.requireStatus(tx.Hash(), types.ReceiptStatusSuccessful)
 		}
 		_ = c.offer(sent[0]) // a node may take it
 		c.mine()
@@ -92,7 +92,7 @@ func TestTimestampsMayRepeat(t *testing.T) {
 		hash := c.send(c.sponsored(tx, c.alice))
 		second := c.mineAt(first.Time)
 		require.NotEqual(t, first.Hash, second.Hash)
-		c.ends(hash, types.ReceiptStatusSuccessful)
+		c.requireStatus(hash, types.ReceiptStatusSuccessful)
 		var zero string
 		require.Error(t, c.rpc.CallContext(t.Context(), &zero, "evm_mine", first.Time-1), "but never fall")
 		require.Equal(t, second, c.head())

@@ -15,8 +15,8 @@ func TestTornBlockIsCutOff(t *testing.T) {
 	offsets := records(t, log)
 	last := offsets[len(offsets)-2]
 	for size := last + 1; size < len(log); size++ {
-		dir := folderWith(t, log[:size])
-		c := start(t, keptIn(dir))
+		dir := dirWithLog(t, log[:size])
+		c := start(t, storedIn(dir))
 		if c.Height() != 2 {
 			t.Fatalf("height %d with %d of %d bytes of block 3", c.Height(), size-last, len(log)-last)
 		}
@@ -38,7 +38,7 @@ func TestTornBlockIsCutOff(t *testing.T) {
 func TestTornHeaderBeginsAnew(t *testing.T) {
 	log := threePayments(t)
 	for size := range records(t, log)[1] {
-		c := start(t, keptIn(folderWith(t, log[:size])), withBaseFee(5))
+		c := start(t, storedIn(dirWithLog(t, log[:size])), withBaseFee(5))
 		if c.Height() != 0 {
 			t.Fatalf("height %d with %d bytes", c.Height(), size)
 		}

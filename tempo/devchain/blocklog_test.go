@@ -36,7 +36,7 @@ func readLog(t testing.TB, dir string) []byte {
 }
 
 // folderWith returns a new folder with a log.
-func folderWith(t testing.TB, log []byte) string {
+func dirWithLog(t testing.TB, log []byte) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(logFile(dir), log, 0o600); err != nil {
@@ -78,7 +78,7 @@ func frame(t testing.TB, record any) []byte {
 func threePayments(t testing.TB) []byte {
 	t.Helper()
 	dir := t.TempDir()
-	c := start(t, keptIn(dir))
+	c := start(t, storedIn(dir))
 	for nonce := range uint64(3) {
 		c.send(c.sign(draft(nonce, pay(c.bob, usd(1))), c.alice))
 		c.mine()
@@ -90,8 +90,8 @@ func threePayments(t testing.TB) []byte {
 // refuses checks that a folder's log is refused in words, and left as it is.
 func refuses(t testing.TB, log []byte, says ...string) {
 	t.Helper()
-	dir := folderWith(t, log)
-	err := opening(t, keptIn(dir))
+	dir := dirWithLog(t, log)
+	err := openError(t, storedIn(dir))
 	if err == nil {
 		t.Fatalf("a log is taken that must be refused for: %s", strings.Join(says, ", "))
 	}
@@ -117,8 +117,8 @@ func TestFalseBlocksAreRefused(t *testing.T) {
 		Alloc                            []struct{}
 	}
 	genesis := frame(t, header{ChainID: 31337, Seconds: uint64(genesisTime.Unix()), Genesis: common.Hash{1}})
-	dir := folderWith(t, append([]byte(logMagic), genesis...))
-	err := opening(t, keptIn(dir), func(cfg *devchain.Config) { cfg.Alloc = nil })
+	dir := dirWithLog(t, append([]byte(logMagic), genesis...))
+	err := openError(t, storedIn(dir), func(cfg *devchain.Config) { cfg.Alloc = nil })
 	if err == nil || !strings.Contains(err.Error(), "block 0 of "+logFile(dir)+" replays to hash") {
 		t.Errorf("another genesis block: %v", err)
 	}
@@ -148,8 +148,8 @@ func TestFalseBlocksAreRefused(t *testing.T) {
 // What is not a log is not overwritten.
 func TestForeignFileIsRefused(t *testing.T) {
 	refuses(t, []byte("minutes of the meeting"), "use another directory")
-	file := logFile(folderWith(t, nil))
-	if err := opening(t, keptIn(file)); err == nil || !strings.Contains(err.Error(), file) {
+	file := logFile(dirWithLog(t, nil))
+	if err := openError(t, storedIn(file)); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("a file as folder: %v", err)
 	}
 }
@@ -157,18 +157,18 @@ func TestForeignFileIsRefused(t *testing.T) {
 // One folder has one chain, until it is closed or could not begin.
 func TestFolderInUse(t *testing.T) {
 	dir := t.TempDir()
-	c := start(t, keptIn(dir))
+	c := start(t, storedIn(dir))
 	c.mine()
-	err := opening(t, keptIn(dir))
+	err := openError(t, storedIn(dir))
 	if !errors.Is(err, devchain.ErrInUse) || !strings.Contains(err.Error(), dir) {
 		t.Errorf("a second chain: %v", err)
 	}
 	c.mine() // the refused one took nothing away
 	c.close()
-	if err := opening(t, keptIn(dir), withBaseFee(1)); err == nil || errors.Is(err, devchain.ErrInUse) {
+	if err := openError(t, storedIn(dir), withBaseFee(1)); err == nil || errors.Is(err, devchain.ErrInUse) {
 		t.Errorf("another base fee: %v", err)
 	}
-	if c = start(t, keptIn(dir)); c.Height() != 2 {
+	if c = start(t, storedIn(dir)); c.Height() != 2 {
 		t.Errorf("height %d", c.Height())
 	}
 }
@@ -176,7 +176,7 @@ func TestFolderInUse(t *testing.T) {
 // A block that cannot be written is not spoken of, and none comes after it:
 // whoever opens the log next decides what is in it.
 func TestUnwritableBlockIsNotSpokenOf(t *testing.T) {
-	c := start(t, keptIn(t.TempDir()))
+	c := start(t, storedIn(t.TempDir()))
 	c.mine()
 	if err := c.BreakLog(); err != nil {
 		t.Fatal(err)

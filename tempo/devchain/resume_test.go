@@ -22,7 +22,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
-func keptIn(dir string) func(*devchain.Config) {
+func storedIn(dir string) func(*devchain.Config) {
 	return func(cfg *devchain.Config) { cfg.Dir = dir }
 }
 
@@ -39,13 +39,13 @@ func (c *chain) close() {
 func (c *chain) restart(change ...func(*devchain.Config)) *chain {
 	c.t.Helper()
 	c.close()
-	next := start(c.t, append([]func(*devchain.Config){keptIn(c.dir)}, change...)...)
+	next := start(c.t, append([]func(*devchain.Config){storedIn(c.dir)}, change...)...)
 	next.clock = c.clock.Add(time.Minute)
 	return next
 }
 
 // opening returns the error of starting the tests' chain with changes.
-func opening(t testing.TB, change ...func(*devchain.Config)) error {
+func openError(t testing.TB, change ...func(*devchain.Config)) error {
 	t.Helper()
 	cfg := startConfig(t, change...)
 	c, err := devchain.New(cfg)
@@ -67,7 +67,7 @@ func (c *chain) header(number int64) *types.Header {
 
 // spoken returns all that the chain says about its blocks, their transactions,
 // receipts and logs, and about balances and nonces at each.
-func (c *chain) spoken() string {
+func (c *chain) dump() string {
 	c.t.Helper()
 	ask := func(method string, args ...any) json.RawMessage {
 		var answer json.RawMessage
@@ -97,7 +97,7 @@ func (c *chain) spoken() string {
 func TestChainGoesOn(t *testing.T) {
 	live := []func(*devchain.Config){withBaseFee(20_000_000_000), func(cfg *devchain.Config) { cfg.DevRPC = true }}
 	dir := t.TempDir()
-	c := start(t, append(live, keptIn(dir))...)
+	c := start(t, append(live, storedIn(dir))...)
 	if c.GenesisHash() != c.header(0).Hash() {
 		t.Errorf("genesis hash %s", c.GenesisHash())
 	}
@@ -121,13 +121,13 @@ func TestChainGoesOn(t *testing.T) {
 	late.ValidAfter = uint64(c.clock.Unix()) + 60
 	waiting := c.send(c.sponsored(late, c.alice))
 	c.mine()
-	said := c.spoken()
+	said := c.dump()
 	c.holds(c.carol, uint256.NewInt(77))
 
 	for range 3 {
 		height := c.Height()
 		c = c.restart(live...)
-		if again := c.spoken(); again != said {
+		if again := c.dump(); again != said {
 			t.Fatalf("after a restart the chain says\n%s\nbefore\n%s", again, said)
 		}
 		if _, _, err := c.client.TransactionByHash(t.Context(), waiting); err == nil {
@@ -140,7 +140,7 @@ func TestChainGoesOn(t *testing.T) {
 		if next := c.header(int64(height) + 1); next.ParentHash != head.Hash() || next.Time <= head.Time {
 			t.Errorf("block %d does not follow block %d", next.Number, head.Number)
 		}
-		said = c.spoken()
+		said = c.dump()
 	}
 	c.holds(c.bob, usd(18))
 }
@@ -149,7 +149,7 @@ func TestChainGoesOn(t *testing.T) {
 // life, as after a power cut, has every block.
 func TestBlocksAreKeptBeforeTheyAreSpokenOf(t *testing.T) {
 	dir := t.TempDir()
-	c := start(t, keptIn(dir))
+	c := start(t, storedIn(dir))
 	heads := make(chan *types.Header, 1)
 	if _, err := c.client.SubscribeNewHead(t.Context(), heads); err != nil {
 		t.Fatal(err)
@@ -158,7 +158,7 @@ func TestBlocksAreKeptBeforeTheyAreSpokenOf(t *testing.T) {
 		c.send(c.sign(draft(nonce, pay(c.bob, usd(1))), c.alice))
 		c.mine()
 		heard := <-heads
-		copied := start(t, keptIn(folderWith(t, readLog(t, dir))))
+		copied := start(t, storedIn(dirWithLog(t, readLog(t, dir))))
 		if head := copied.header(int64(copied.Height())); head.Hash() != heard.Hash() {
 			t.Errorf("the copy ends with block %d, %s was heard of", head.Number, heard.Number)
 		}
@@ -170,7 +170,7 @@ func TestBlocksAreKeptBeforeTheyAreSpokenOf(t *testing.T) {
 // error says in what.
 func TestOtherChainIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	c := start(t, keptIn(dir))
+	c := start(t, storedIn(dir))
 	c.mine()
 	c.close()
 	for want, change := range map[devchain.MismatchError]func(*devchain.Config){
@@ -182,17 +182,17 @@ func TestOtherChainIsRefused(t *testing.T) {
 		{Field: "Alloc"}: func(cfg *devchain.Config) { cfg.Alloc[tempo.BetaUSD] = cfg.Alloc[tempo.AlphaUSD] },
 	} {
 		want.Path = logFile(dir)
-		err := opening(t, keptIn(dir), change)
+		err := openError(t, storedIn(dir), change)
 		var got *devchain.MismatchError
 		if !errors.As(err, &got) || *got != want {
 			t.Errorf("%v, want %v", err, &want)
 		}
 	}
 	var none *devchain.MismatchError
-	if err := opening(t, keptIn(dir), func(cfg *devchain.Config) { clear(cfg.Alloc) }); !errors.As(err, &none) || none.Field != "Alloc" {
+	if err := openError(t, storedIn(dir), func(cfg *devchain.Config) { clear(cfg.Alloc) }); !errors.As(err, &none) || none.Field != "Alloc" {
 		t.Errorf("no balances at all: %v", err)
 	}
-	if err := opening(t, keptIn(dir), withBaseFee(9)); err == nil || err.Error() != "devchain: BaseFee of the chain in "+logFile(dir)+" is 0, not 9: set it to 0 or use another directory" {
+	if err := openError(t, storedIn(dir), withBaseFee(9)); err == nil || err.Error() != "devchain: BaseFee of the chain in "+logFile(dir)+" is 0, not 9: set it to 0 or use another directory" {
 		t.Error(err)
 	}
 }
@@ -200,11 +200,11 @@ func TestOtherChainIsRefused(t *testing.T) {
 // What changes no block may change, and what is left open is what it was.
 func TestWhatMayChange(t *testing.T) {
 	dir := t.TempDir()
-	c := start(t, keptIn(dir), func(cfg *devchain.Config) { cfg.GenesisTime = genesisTime.Add(time.Nanosecond) })
+	c := start(t, storedIn(dir), func(cfg *devchain.Config) { cfg.GenesisTime = genesisTime.Add(time.Nanosecond) })
 	for range 5 {
 		c.mine()
 	}
-	said := c.spoken()
+	said := c.dump()
 	c = c.restart(func(cfg *devchain.Config) {
 		cfg.Alloc = nil
 		cfg.Manual = false
@@ -212,7 +212,7 @@ func TestWhatMayChange(t *testing.T) {
 		cfg.FinalityLag = 3
 		cfg.PoolLimit = 1
 	})
-	if c.spoken() != said {
+	if c.dump() != said {
 		t.Error("the blocks changed")
 	}
 	if n := c.finalized(); n != 2 {
@@ -223,14 +223,14 @@ func TestWhatMayChange(t *testing.T) {
 		t.Errorf("next block at %s, want %s: nanoseconds of the genesis time count", next, want)
 	}
 	c = c.restart(func(cfg *devchain.Config) { cfg.GenesisTime = genesisTime.Add(time.Nanosecond) })
-	if c.spoken() != said {
+	if c.dump() != said {
 		t.Error("the blocks changed with the genesis time given")
 	}
 }
 
 // Memory is bounded while blocks are read again, too.
 func TestRetentionAfterRestart(t *testing.T) {
-	c := start(t, keptIn(t.TempDir()))
+	c := start(t, storedIn(t.TempDir()))
 	genesis := c.GenesisHash()
 	for nonce := range uint64(8) {
 		c.send(c.sign(draft(nonce, pay(c.bob, usd(1))), c.alice))
@@ -242,7 +242,7 @@ func TestRetentionAfterRestart(t *testing.T) {
 			t.Errorf("block %d is retained", want-1)
 		}
 		c.header(want)
-		if logs := c.spokenLogs(want); logs != 2*(8-int(want)+1) {
+		if logs := c.countLogs(want); logs != 2*(8-int(want)+1) {
 			t.Errorf("%d logs from block %d on", logs, want)
 		}
 		c.holds(c.bob, usd(13))
@@ -261,7 +261,7 @@ func TestRetentionAfterRestart(t *testing.T) {
 }
 
 // spokenLogs counts the logs from a block on.
-func (c *chain) spokenLogs(from int64) int {
+func (c *chain) countLogs(from int64) int {
 	c.t.Helper()
 	var logs []types.Log
 	if err := c.rpc.Call(&logs, "eth_getLogs", map[string]any{"fromBlock": hexutil.Uint64(from)}); err != nil {
@@ -337,7 +337,7 @@ func TestBlocksOfTheFirstRelease(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "blocks"), kept, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := start(t, keptIn(dir), withBaseFee(gwei20))
+	c := start(t, storedIn(dir), withBaseFee(gwei20))
 	want := common.HexToHash("0xd50657eb4db59139e6c600e449ca85efceac3ad6a47af8c677030495deb7a0fa")
 	if got := c.header(10).Hash(); c.Height() != 10 || got != want {
 		t.Fatalf("height %d with head %s, want 10 with %s", c.Height(), got, want)

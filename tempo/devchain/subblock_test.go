@@ -387,7 +387,7 @@ func TestSubBlockIsBounded(t *testing.T) {
 
 // A chain that goes on has its sub-blocks as they were, and stays at its hardfork.
 func TestSubBlocksGoOn(t *testing.T) {
-	c := start(t, beforeT4, keptIn(t.TempDir()), withBaseFee(gwei20))
+	c := start(t, beforeT4, storedIn(t.TempDir()), withBaseFee(gwei20))
 	c.sendTo(second, c.sign(priced(draftFor(second, 0, pay(c.carol, usd(1)))), devAccount(t)))
 	c.sendTo(first, c.sign(priced(draftFor(first, 0, pay(c.bob, usd(1)))), devAccount(t)))
 	poor := priced(draftFor(first, 0, pay(c.bob, usd(1))))
@@ -398,9 +398,9 @@ func TestSubBlocksGoOn(t *testing.T) {
 		t.Fatalf("%d transactions in the block", n)
 	}
 	c.mine()
-	said := c.spoken()
+	said := c.dump()
 	next := c.restart(beforeT4, withBaseFee(gwei20))
-	if next.spoken() != said {
+	if next.dump() != said {
 		t.Error("the chain came out otherwise")
 	}
 	next.sendTo(first, next.sign(priced(draftFor(first, 1, pay(c.bob, usd(1)))), devAccount(t)))
@@ -412,7 +412,7 @@ func TestSubBlocksGoOn(t *testing.T) {
 		"Fork of the chain in":       func(cfg *devchain.Config) {},
 		"Validators of the chain in": func(cfg *devchain.Config) { cfg.Fork, cfg.Validators = devchain.T3, [][32]byte{first} },
 	} {
-		if err := opening(t, keptIn(c.dir), withBaseFee(gwei20), change); err == nil || !strings.Contains(err.Error(), want) {
+		if err := openError(t, storedIn(c.dir), withBaseFee(gwei20), change); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error is %v, want %q", err, want)
 		}
 	}

@@ -166,7 +166,7 @@ func TestFullPoolKeepsWhatOffersMost(t *testing.T) {
 
 // A chain that is started again comes out the same.
 func TestTodaysChainGoesOn(t *testing.T) {
-	c := start(t, today, keptIn(t.TempDir()))
+	c := start(t, today, storedIn(t.TempDir()))
 	for i := range uint64(3) {
 		c.send(c.sponsored(offering(draft(2-i, pay(c.bob, usd(1))), i), c.alice))
 	}
@@ -180,7 +180,7 @@ func TestTodaysChainGoesOn(t *testing.T) {
 
 // A contract is there after a restart, with what it has stored.
 func TestContractsOutlastARestart(t *testing.T) {
-	c := start(t, keptIn(t.TempDir()), today)
+	c := start(t, storedIn(t.TempDir()), today)
 	// It stores the word that it is called with, and answers it when it is called without one.
 	code := common.FromHex("36600f5760005460005260206000f35b60003560005500")
 	creation := append([]byte{0x60, byte(len(code)), 0x80, 0x60, 0x0b, 0x60, 0, 0x39, 0x60, 0, 0xf3}, code...)

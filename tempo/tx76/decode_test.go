@@ -37,7 +37,7 @@ const (
 )
 
 // sound returns the tree of a transaction that decodes.
-func sound() raw {
+func validTree() raw {
 	none := []byte{}
 	return raw{
 		chainID:        []byte{0x7a, 0x69},
@@ -82,9 +82,9 @@ func rawRLP(s string) rlp.RawValue {
 }
 
 func TestDecodeSound(t *testing.T) {
-	tx, err := tx76.Decode(sound().wire(t))
+	tx, err := tx76.Decode(validTree().wire(t))
 	noError(t, err)
-	equal(t, "wire form", tx.Encode(), sound().wire(t))
+	equal(t, "wire form", tx.Encode(), validTree().wire(t))
 }
 
 func TestDecodeRefuses(t *testing.T) {
@@ -99,56 +99,56 @@ func TestDecodeRefuses(t *testing.T) {
 		tree raw
 		want string
 	}{
-		{"chain id with a leading zero", sound().with(chainID, []byte{0, 1}), "chain_id at byte"},
-		{"chain id zero as a byte", sound().with(chainID, rawRLP("00")), "chain_id at byte 3: integer with a leading zero byte"},
-		{"chain id of nine bytes", sound().with(chainID, bytes.Repeat([]byte{1}, 9)), "chain_id at byte 4: integer of 9 bytes, at most 8 fit"},
-		{"chain id as list", sound().with(chainID, []any{}), "chain_id at byte 3: expected a byte string, got a list"},
-		{"small integer with a header", sound().with(nonceKey, rawRLP("8107")), "nonce_key"},
-		{"long length for a short string", sound().with(nonceKey, rawRLP("b80107")), "nonce_key"},
-		{"tip of 17 bytes", sound().with(priorityFee, bytes.Repeat([]byte{1}, 17)), "max_priority_fee_per_gas"},
-		{"fee of 17 bytes", sound().with(maxFee, bytes.Repeat([]byte{1}, 17)), "max_fee_per_gas"},
-		{"gas of nine bytes", sound().with(gasLimit, bytes.Repeat([]byte{1}, 9)), "gas_limit"},
-		{"calls as string", sound().with(calls, []byte{}), "calls at byte"},
-		{"no calls", sound().with(calls, []any{}), "calls: empty"},
-		{"call as string", sound().with(calls, []any{[]byte{1}}), "calls[0] at byte"},
-		{"callee of 19 bytes", sound().with(calls, []any{[]any{address(1)[1:], []byte{}, []byte{}}}), "calls[0].to at byte"},
-		{"call without input", sound().with(calls, []any{[]any{address(1), []byte{}}}), "calls[0].input at byte 36: missing"},
-		{"call with a fourth item", sound().with(calls, []any{append(call, []byte{1})}), "calls[0] at byte"},
-		{"call value of 33 bytes", sound().with(calls, []any{[]any{address(1), bytes.Repeat([]byte{1}, 33), []byte{}}}), "calls[0].value"},
-		{"second call wrong", sound().with(calls, []any{call, []any{}}), "calls[1].to at byte"},
-		{"creation not first", sound().with(calls, []any{call, create}), "calls[1].to: contract creation must be the first call"},
-		{"creation with authorizations", sound().with(calls, []any{create}).with(authorizations, []any{auth}), "calls[0].to: contract creation together with authorizations"},
-		{"access list entry of one item", sound().with(accessList, []any{[]any{address(1)}}), "access_list[0].storage_keys at byte"},
-		{"storage key of 31 bytes", sound().with(accessList, []any{[]any{address(1), []any{address(1)}}}), "access_list[0].storage_keys at byte"},
-		{"access list address short", sound().with(accessList, []any{[]any{[]byte{1, 2}, []any{}}}), "access_list[0].address at byte"},
-		{"nonce key of 33 bytes", sound().with(nonceKey, bytes.Repeat([]byte{1}, 33)), "nonce_key"},
-		{"nonce of nine bytes", sound().with(nonce, bytes.Repeat([]byte{1}, 9)), "nonce at byte"},
-		{"empty window", sound().with(validAfter, []byte{100}), "valid_before: 100 is not after valid_after 100"},
-		{"fee token of 21 bytes", sound().with(feeToken, bytes.Repeat([]byte{1}, 21)), "fee_token"},
-		{"fee payer slot 0x01", sound().with(feePayer, []byte{1}), "fee_payer at byte"},
-		{"placeholder with a fee token", sound().with(feePayer, []byte{0}).with(feeToken, address(2)), "leaves fee_token empty"},
-		{"sponsor parity 2", sound().with(feePayer, []any{[]byte{2}, []byte{1}, []byte{1}}), "fee_payer.y_parity at byte"},
-		{"sponsor r with a leading zero", sound().with(feePayer, []any{[]byte{}, []byte{0, 1}, []byte{1}}), "fee_payer.r"},
-		{"sponsor s of 33 bytes", sound().with(feePayer, []any{[]byte{}, []byte{1}, bytes.Repeat([]byte{1}, 33)}), "fee_payer.s"},
-		{"sponsor signature of four items", sound().with(feePayer, []any{[]byte{}, []byte{1}, []byte{1}, []byte{1}}), "fee_payer at byte"},
-		{"authorizations as string", sound().with(authorizations, []byte{}), "authorizations at byte"},
-		{"authorization without signature", sound().with(authorizations, []any{auth[:3]}), "authorizations[0].signature at byte"},
-		{"authorization address short", sound().with(authorizations, []any{[]any{[]byte{}, []byte{1}, []byte{}, []byte{}}}), "authorizations[0].address"},
-		{"key authorization of one item", append(sound()[:signature], []any{[]any{}}, make([]byte, 65)), "key_authorization.signature at byte"},
-		{"key authorization of three items", append(sound()[:signature], []any{[]any{}, []byte{}, []byte{}}, make([]byte, 65)), "key_authorization at byte"},
-		{"key authorization of a string", append(sound()[:signature], []any{[]byte{1}, []byte{}}, make([]byte, 65)), "key_authorization.authorization at byte"},
-		{"no signature", sound()[:signature], "signature at byte 48: missing"},
-		{"empty signature", sound().with(signature, []byte{}), "signature at byte 48: empty"},
-		{"signature as list", sound().with(signature, []any{}), "key_authorization.authorization at byte"},
-		{"signature of 64 bytes", sound().with(signature, make([]byte, 64)), "unknown form: 64 bytes that begin with 0x00"},
-		{"p256 one byte short", sound().with(signature, append([]byte{1}, make([]byte, 128)...)), "p256 signature of 129 bytes, expected 130"},
-		{"webauthn too long", sound().with(signature, append([]byte{2}, make([]byte, 2049)...)), "webauthn signature of 2049 bytes"},
-		{"webauthn too short", sound().with(signature, append([]byte{2}, make([]byte, 127)...)), "webauthn signature of 127 bytes"},
-		{"keychain version 1", sound().with(signature, keychain(3, make([]byte, 65))), "keychain signature of version 1"},
-		{"keychain without inner", sound().with(signature, keychain(4, nil)), "no inner signature"},
-		{"keychain in keychain", sound().with(signature, keychain(4, keychain(4, make([]byte, 65)))), "keychain signature inside"},
-		{"keychain with inner of no form", sound().with(signature, keychain(4, []byte{7, 7})), "inner signature: unknown form"},
-		{"item after the signature", append(sound(), []byte{1}), "after the signature at byte"},
+		{"chain id with a leading zero", validTree().with(chainID, []byte{0, 1}), "chain_id at byte"},
+		{"chain id zero as a byte", validTree().with(chainID, rawRLP("00")), "chain_id at byte 3: integer with a leading zero byte"},
+		{"chain id of nine bytes", validTree().with(chainID, bytes.Repeat([]byte{1}, 9)), "chain_id at byte 4: integer of 9 bytes, at most 8 fit"},
+		{"chain id as list", validTree().with(chainID, []any{}), "chain_id at byte 3: expected a byte string, got a list"},
+		{"small integer with a header", validTree().with(nonceKey, rawRLP("8107")), "nonce_key"},
+		{"long length for a short string", validTree().with(nonceKey, rawRLP("b80107")), "nonce_key"},
+		{"tip of 17 bytes", validTree().with(priorityFee, bytes.Repeat([]byte{1}, 17)), "max_priority_fee_per_gas"},
+		{"fee of 17 bytes", validTree().with(maxFee, bytes.Repeat([]byte{1}, 17)), "max_fee_per_gas"},
+		{"gas of nine bytes", validTree().with(gasLimit, bytes.Repeat([]byte{1}, 9)), "gas_limit"},
+		{"calls as string", validTree().with(calls, []byte{}), "calls at byte"},
+		{"no calls", validTree().with(calls, []any{}), "calls: empty"},
+		{"call as string", validTree().with(calls, []any{[]byte{1}}), "calls[0] at byte"},
+		{"callee of 19 bytes", validTree().with(calls, []any{[]any{address(1)[1:], []byte{}, []byte{}}}), "calls[0].to at byte"},
+		{"call without input", validTree().with(calls, []any{[]any{address(1), []byte{}}}), "calls[0].input at byte 36: missing"},
+		{"call with a fourth item", validTree().with(calls, []any{append(call, []byte{1})}), "calls[0] at byte"},
+		{"call value of 33 bytes", validTree().with(calls, []any{[]any{address(1), bytes.Repeat([]byte{1}, 33), []byte{}}}), "calls[0].value"},
+		{"second call wrong", validTree().with(calls, []any{call, []any{}}), "calls[1].to at byte"},
+		{"creation not first", validTree().with(calls, []any{call, create}), "calls[1].to: contract creation must be the first call"},
+		{"creation with authorizations", validTree().with(calls, []any{create}).with(authorizations, []any{auth}), "calls[0].to: contract creation together with authorizations"},
+		{"access list entry of one item", validTree().with(accessList, []any{[]any{address(1)}}), "access_list[0].storage_keys at byte"},
+		{"storage key of 31 bytes", validTree().with(accessList, []any{[]any{address(1), []any{address(1)}}}), "access_list[0].storage_keys at byte"},
+		{"access list address short", validTree().with(accessList, []any{[]any{[]byte{1, 2}, []any{}}}), "access_list[0].address at byte"},
+		{"nonce key of 33 bytes", validTree().with(nonceKey, bytes.Repeat([]byte{1}, 33)), "nonce_key"},
+		{"nonce of nine bytes", validTree().with(nonce, bytes.Repeat([]byte{1}, 9)), "nonce at byte"},
+		{"empty window", validTree().with(validAfter, []byte{100}), "valid_before: 100 is not after valid_after 100"},
+		{"fee token of 21 bytes", validTree().with(feeToken, bytes.Repeat([]byte{1}, 21)), "fee_token"},
+		{"fee payer slot 0x01", validTree().with(feePayer, []byte{1}), "fee_payer at byte"},
+		{"placeholder with a fee token", validTree().with(feePayer, []byte{0}).with(feeToken, address(2)), "leaves fee_token empty"},
+		{"sponsor parity 2", validTree().with(feePayer, []any{[]byte{2}, []byte{1}, []byte{1}}), "fee_payer.y_parity at byte"},
+		{"sponsor r with a leading zero", validTree().with(feePayer, []any{[]byte{}, []byte{0, 1}, []byte{1}}), "fee_payer.r"},
+		{"sponsor s of 33 bytes", validTree().with(feePayer, []any{[]byte{}, []byte{1}, bytes.Repeat([]byte{1}, 33)}), "fee_payer.s"},
+		{"sponsor signature of four items", validTree().with(feePayer, []any{[]byte{}, []byte{1}, []byte{1}, []byte{1}}), "fee_payer at byte"},
+		{"authorizations as string", validTree().with(authorizations, []byte{}), "authorizations at byte"},
+		{"authorization without signature", validTree().with(authorizations, []any{auth[:3]}), "authorizations[0].signature at byte"},
+		{"authorization address short", validTree().with(authorizations, []any{[]any{[]byte{}, []byte{1}, []byte{}, []byte{}}}), "authorizations[0].address"},
+		{"key authorization of one item", append(validTree()[:signature], []any{[]any{}}, make([]byte, 65)), "key_authorization.signature at byte"},
+		{"key authorization of three items", append(validTree()[:signature], []any{[]any{}, []byte{}, []byte{}}, make([]byte, 65)), "key_authorization at byte"},
+		{"key authorization of a string", append(validTree()[:signature], []any{[]byte{1}, []byte{}}, make([]byte, 65)), "key_authorization.authorization at byte"},
+		{"no signature", validTree()[:signature], "signature at byte 48: missing"},
+		{"empty signature", validTree().with(signature, []byte{}), "signature at byte 48: empty"},
+		{"signature as list", validTree().with(signature, []any{}), "key_authorization.authorization at byte"},
+		{"signature of 64 bytes", validTree().with(signature, make([]byte, 64)), "unknown form: 64 bytes that begin with 0x00"},
+		{"p256 one byte short", validTree().with(signature, append([]byte{1}, make([]byte, 128)...)), "p256 signature of 129 bytes, expected 130"},
+		{"webauthn too long", validTree().with(signature, append([]byte{2}, make([]byte, 2049)...)), "webauthn signature of 2049 bytes"},
+		{"webauthn too short", validTree().with(signature, append([]byte{2}, make([]byte, 127)...)), "webauthn signature of 127 bytes"},
+		{"keychain version 1", validTree().with(signature, keychain(3, make([]byte, 65))), "keychain signature of version 1"},
+		{"keychain without inner", validTree().with(signature, keychain(4, nil)), "no inner signature"},
+		{"keychain in keychain", validTree().with(signature, keychain(4, keychain(4, make([]byte, 65)))), "keychain signature inside"},
+		{"keychain with inner of no form", validTree().with(signature, keychain(4, []byte{7, 7})), "inner signature: unknown form"},
+		{"item after the signature", append(validTree(), []byte{1}), "after the signature at byte"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			refuses(t, c.tree.wire(t), c.want)
@@ -157,7 +157,7 @@ func TestDecodeRefuses(t *testing.T) {
 }
 
 func TestDecodeRefusesBytes(t *testing.T) {
-	good := sound().wire(t)
+	good := validTree().wire(t)
 	for _, c := range []struct {
 		name string
 		wire []byte
@@ -201,11 +201,11 @@ func refuses(t *testing.T, wire []byte, want string) {
 }
 
 func TestDecodeDoesNotAlias(t *testing.T) {
-	wire := sound().wire(t)
+	wire := validTree().wire(t)
 	tx, err := tx76.Decode(wire)
 	noError(t, err)
 	clear(wire)
-	equal(t, "wire form", tx.Encode(), sound().wire(t))
+	equal(t, "wire form", tx.Encode(), validTree().wire(t))
 }
 
 // Fields that no vector carries survive the round trip.

@@ -14,7 +14,7 @@ func FuzzDecode(f *testing.F) {
 	for _, v := range vectors(f) {
 		f.Add([]byte(v.Signed))
 	}
-	f.Add(append(sound()[:signature], []any{[]any{}, []byte{}}, make([]byte, 65)).wire(f))
+	f.Add(append(validTree()[:signature], []any{[]any{}, []byte{}}, make([]byte, 65)).wire(f))
 	f.Fuzz(func(t *testing.T, wire []byte) {
 		tx, err := tx76.Decode(wire)
 		if err != nil {

@@ -26,7 +26,7 @@ func (n *network) swallow(on bool) {
 }
 
 // above is a payment of a dollar in the slot above another one, on top of it.
-func (n *network) above(id fastpay.ID, name, to string) fastpay.Envelope {
+func (n *network) nextPayment(id fastpay.ID, name, to string) fastpay.Envelope {
 	env := n.tx(id).Envelope()
 	env.Seq, env.Prev, env.Parents = env.Seq+1, id, nil
 	env.Recipient, env.Amount = n.address(to), *uint256.NewInt(testnet.Dollar)
@@ -45,25 +45,25 @@ func TestPayeeSpendsBeforeItIsPaid(t *testing.T) {
 		t1, t2 := n.pay("alice", "bob", 10), n.pay("bob", "carol", 10)
 		require.Equal(t, []fastpay.ID{t1}, n.tx(t2).Envelope().Parents)
 		burnt := n.submit(stranger, t2)
-		for _, p := range n.told(t2) {
+		for _, p := range n.subscribers(t2) {
 			n.wait(p, "what becomes of T2", func(b *fastpay.Board) bool { _, used := b.Outcome(t2); return used })
 		}
 		n.swallow(false)
 
-		evidence := n.ends(t2, fastpay.StageFailed)
+		evidence := n.waitStage(t2, fastpay.StageFailed)
 		require.Equal(t, fastpay.CauseBeforeParent, evidence.Cause)
 		require.Equal(t, burnt, evidence.ChainTx)
 		require.Equal(t, t1, evidence.Parent)
-		paid := n.ends(t1, fastpay.StageFinalized)
+		paid := n.waitStage(t1, fastpay.StageFinalized)
 		require.Greater(t, paid.Block.Number, evidence.Block.Number)
 
-		n.refused(fastpay.Equivocation, n.sign("bob", n.above(t2, "bob", "carol")))
+		n.requireRefused(fastpay.Equivocation, n.sign("bob", n.nextPayment(t2, "bob", "carol")))
 		order := n.order("alice", 6)
 		order.Parents = client.Parents{IDs: []fastpay.ID{t2}}
 		_, err := n.Peer("carol").Client.Pay(n.ctx, order)
 		require.ErrorIs(t, err, fastpay.InsufficientFunds, "Carol was not paid")
 
-		n.ends(n.pay("bob", "carol", 10), fastpay.StageFinalized) // the lane goes on from what the chain has
+		n.waitStage(n.pay("bob", "carol", 10), fastpay.StageFinalized) // the lane goes on from what the chain has
 		n.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 	})
 }
@@ -85,16 +85,16 @@ func TestPayerMovesTheMoneyAway(t *testing.T) {
 				n.waitBalance("alice", 5)
 				n.swallow(false)
 
-				evidence := n.ends(t1, fastpay.StageConflicted)
+				evidence := n.waitStage(t1, fastpay.StageConflicted)
 				require.Equal(t, fastpay.CauseOutflow, evidence.Cause)
 				require.Equal(t, away, evidence.Outflow)
 				require.NotEqual(t, away, evidence.ChainTx)
-				void := n.ends(t2, fastpay.StageFailed)
+				void := n.waitStage(t2, fastpay.StageFailed)
 				require.Equal(t, fastpay.CauseBeforeParent, void.Cause)
 				require.Equal(t, t1, void.Parent)
 				n.waitFinal()
 
-				n.refused(fastpay.Equivocation, n.sign("alice", n.above(t1, "alice", "bob")))
+				n.requireRefused(fastpay.Equivocation, n.sign("alice", n.nextPayment(t1, "alice", "bob")))
 				order := n.order("carol", 6)
 				order.Parents = client.Parents{IDs: []fastpay.ID{t1}}
 				_, err := n.Peer("bob").Client.Pay(n.ctx, order)
@@ -119,15 +119,15 @@ func TestPayerTakesTheSlot(t *testing.T) {
 		n.waitBalance("alice", 14)
 		n.swallow(false)
 
-		evidence := n.ends(t1, fastpay.StageConflicted)
+		evidence := n.waitStage(t1, fastpay.StageConflicted)
 		require.Equal(t, fastpay.CauseSlotTaken, evidence.Cause)
 		require.Equal(t, taken, evidence.ChainTx)
 		n.waitFinal()
 
-		n.refused(fastpay.Equivocation, n.sign("alice", n.above(t1, "alice", "bob")))
+		n.requireRefused(fastpay.Equivocation, n.sign("alice", n.nextPayment(t1, "alice", "bob")))
 		onward := n.pay("alice", "bob", 10) // on what the chain has
 		require.Equal(t, lane.Foreign(0, taken), n.tx(onward).Envelope().Prev)
-		n.ends(onward, fastpay.StageFinalized)
+		n.waitStage(onward, fastpay.StageFinalized)
 		n.balances(map[string]uint64{"alice": 4, "bob": 15, "carol": 6})
 	})
 }
@@ -148,7 +148,7 @@ func TestStrangerSettles(t *testing.T) {
 	n.waitSubmissions(before + 2) // beside the stranger's, which wait for a block
 	n.resume()
 	for id, hash := range by {
-		require.Equal(t, hash, n.ends(id, fastpay.StageFinalized).ChainTx)
+		require.Equal(t, hash, n.waitStage(id, fastpay.StageFinalized).ChainTx)
 	}
 	n.waitFinal()
 	n.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})

@@ -31,14 +31,14 @@ func TestValidatorsNodeDies(t *testing.T) {
 		n.wait(n.Peer("carol"), "T2 on the chain", func(b *fastpay.Board) bool { return b.Stage(t2) == fastpay.StageFinalized })
 		require.False(t, queued(home, t2), "its node is dead: another member took over")
 
-		n.nodes[home.Name].back()
+		n.nodes[home.Name].listen()
 		for _, id := range []fastpay.ID{t1, t2} {
-			require.Equal(t, fastpay.CauseSettled, n.ends(id, fastpay.StageFinalized).Cause)
+			require.Equal(t, fastpay.CauseSettled, n.waitStage(id, fastpay.StageFinalized).Cause)
 		}
 		n.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 		t3 := n.pay("bob", "carol", 1)
 		n.until("the member submits again", func() bool { return queued(home, t3) })
-		n.ends(t3, fastpay.StageFinalized)
+		n.waitStage(t3, fastpay.StageFinalized)
 	})
 }
 
@@ -56,16 +56,16 @@ func TestChainStandsStill(t *testing.T) {
 	n.halt()
 	t1, t2 := n.pay("alice", "bob", 10), n.pay("bob", "carol", 10)
 	time.Sleep(12 * blockTime)
-	n.waits(t1)
-	n.waits(t2)
+	n.requireCertifiedOnly(t1)
+	n.requireCertifiedOnly(t2)
 	n.resume()
-	n.ends(t1, fastpay.StageFinalized)
-	n.ends(t2, fastpay.StageFinalized)
+	n.waitStage(t1, fastpay.StageFinalized)
+	n.waitStage(t2, fastpay.StageFinalized)
 	n.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
 
 // dry is whether a validator says that its sponsor's account has run dry.
-func dry(t *testing.T, p *testnet.Peer) bool {
+func sponsorEmpty(t *testing.T, p *testnet.Peer) bool {
 	t.Helper()
 	return metric(t, p, "allegro_settle_sponsor_dry", "") == 1
 }
@@ -78,21 +78,21 @@ func TestSponsorRunsDry(t *testing.T) {
 		home, next := n.home("alice", 0), n.home("alice", 1)
 		price := uint256.Int(n.File().Fees.MaxFeePerGas[0])
 		less := tempo.Fee(n.Committee().Gas().Limit, &price).Uint64() - 1
-		n.hold(testnet.FeeToken, n.sponsors[home.Name], less)
+		n.setBalance(testnet.FeeToken, n.sponsors[home.Name], less)
 		t1 := n.pay("alice", "bob", 10)
-		n.ends(t1, fastpay.StageFinalized)
-		require.True(t, dry(t, home))
-		require.False(t, dry(t, next))
+		n.waitStage(t1, fastpay.StageFinalized)
+		require.True(t, sponsorEmpty(t, home))
+		require.False(t, sponsorEmpty(t, next))
 		require.Equal(t, float64(less), metric(t, home, "allegro_settle_sponsor_balance_units", ""))
 		require.Zero(t, submissions(t, home))
 		require.Positive(t, submissions(t, next))
 
-		n.hold(testnet.FeeToken, n.sponsors[home.Name], testnet.SponsorBalance)
-		n.until("the account is seen to have money", func() bool { return !dry(t, home) })
+		n.setBalance(testnet.FeeToken, n.sponsors[home.Name], testnet.SponsorBalance)
+		n.until("the account is seen to have money", func() bool { return !sponsorEmpty(t, home) })
 		n.until("the member takes turns again", func() bool {
 			return !slices.ContainsFunc(home.Node.Members(n.Committee().ID()), func(m p2p.MemberInfo) bool { return len(m.Lacks) > 0 })
 		})
-		n.ends(n.pay("alice", "bob", 1), fastpay.StageFinalized)
+		n.waitStage(n.pay("alice", "bob", 1), fastpay.StageFinalized)
 		require.Positive(t, submissions(t, home))
 		n.balances(map[string]uint64{"alice": 4, "bob": 16})
 	})
@@ -113,14 +113,14 @@ func TestNobodyMaySubmit(t *testing.T) {
 	n.halt()
 	id := n.pay("alice", "bob", 10)
 	time.Sleep(time.Until(time.Unix(int64(n.tx(id).Envelope().ValidBefore)+2, 0)))
-	n.waits(id)
+	n.requireCertifiedOnly(id)
 	n.resume()
-	require.Equal(t, fastpay.CauseUnused, n.ends(id, fastpay.StageExpired).Cause)
+	require.Equal(t, fastpay.CauseUnused, n.waitStage(id, fastpay.StageExpired).Cause)
 
 	again := n.pay("alice", "bob", 10)
 	require.Zero(t, n.tx(again).Seq())
-	n.ends(again, fastpay.StageFinalized)
-	n.ends(id, fastpay.StageExpired) // still
+	n.waitStage(again, fastpay.StageFinalized)
+	n.waitStage(id, fastpay.StageExpired) // still
 	n.balances(map[string]uint64{"alice": 5, "bob": 15})
 }
 
@@ -139,12 +139,12 @@ func TestNodesSwallowTransactions(t *testing.T) {
 			}
 			return true
 		})
-		n.waits(t1)
+		n.requireCertifiedOnly(t1)
 		n.swallow(false)
 		t2 := n.pay("alice", "bob", 5) // the payment below it is not in the pool
 		require.Equal(t, t1, n.tx(t2).Envelope().Prev)
-		n.ends(t1, fastpay.StageFinalized)
-		n.ends(t2, fastpay.StageFinalized)
+		n.waitStage(t1, fastpay.StageFinalized)
+		n.waitStage(t2, fastpay.StageFinalized)
 		n.balances(map[string]uint64{"alice": 5, "bob": 15})
 	})
 }
@@ -155,7 +155,7 @@ func TestNodesSwallowTransactions(t *testing.T) {
 func TestChainWithoutFinality(t *testing.T) {
 	t.Parallel()
 	n := start(t, onAnvil(anvil.Options{Hardfork: "t4", OwnFinality: true}), func(cfg *testnet.Config) { cfg.Funded = true })
-	n.hold(testnet.Asset, n.accounts["alice"], 15*testnet.Dollar)
+	n.setBalance(testnet.Asset, n.accounts["alice"], 15*testnet.Dollar)
 	n.balances(map[string]uint64{"alice": 15})
 	_, err := n.Peer("alice").Client.Pay(n.ctx, n.order("bob", 10))
 	require.ErrorIs(t, err, fastpay.InsufficientFunds)
@@ -168,7 +168,7 @@ func TestChainWithoutFinality(t *testing.T) {
 	rules, err := n.File().Rules()
 	require.NoError(t, err)
 	env.MaxFee, env.Prev = rules.MaxFee(), env.Lane().Genesis()
-	for _, text := range n.refused(fastpay.InsufficientFunds, n.sign("alice", env)) {
+	for _, text := range n.requireRefused(fastpay.InsufficientFunds, n.sign("alice", env)) {
 		require.Contains(t, text, "at block 0")
 	}
 }

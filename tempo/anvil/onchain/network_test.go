@@ -179,7 +179,7 @@ const faucetKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2f
 
 // hold has an account hold so much of a token, in token units: it gets what it lacks from the
 // development account, and gives it what it has above. Every peer has the block with that.
-func (n *network) hold(token common.Address, owner *ecdsa.PrivateKey, units uint64) {
+func (n *network) setBalance(token common.Address, owner *ecdsa.PrivateKey, units uint64) {
 	n.t.Helper()
 	faucet, err := crypto.HexToECDSA(faucetKey)
 	require.NoError(n.t, err)
@@ -264,7 +264,7 @@ func (n *network) waitFinal() {
 
 // ends waits until every peer shows a payment in a stage, and returns the evidence for
 // it, which is the same everywhere. Wallets ask for it if nobody tells them.
-func (n *network) ends(id fastpay.ID, want fastpay.Stage) (evidence fastpay.StageEvidence) {
+func (n *network) waitStage(id fastpay.ID, want fastpay.Stage) (evidence fastpay.StageEvidence) {
 	n.t.Helper()
 	for i, p := range n.Peers {
 		if p.Client != nil {
@@ -289,7 +289,7 @@ func (n *network) ends(id fastpay.ID, want fastpay.Stage) (evidence fastpay.Stag
 }
 
 // told are the peers that are told of a payment: all but the wallets of others.
-func (n *network) told(id fastpay.ID) (out []*testnet.Peer) {
+func (n *network) subscribers(id fastpay.ID) (out []*testnet.Peer) {
 	n.t.Helper()
 	env := n.tx(id).Envelope()
 	for _, p := range n.Peers {
@@ -302,9 +302,9 @@ func (n *network) told(id fastpay.ID) (out []*testnet.Peer) {
 
 // waits requires that every peer that is told of a payment shows it as certified and nothing
 // more.
-func (n *network) waits(id fastpay.ID) {
+func (n *network) requireCertifiedOnly(id fastpay.ID) {
 	n.t.Helper()
-	for _, p := range n.told(id) {
+	for _, p := range n.subscribers(id) {
 		n.wait(p, "the QC", func(b *fastpay.Board) bool { return b.Proved(id) }) // the payee can have it first
 		p.Replica.Read(func(b *fastpay.Board) {
 			require.Contains(n.t, []fastpay.Stage{fastpay.StageCertified, fastpay.StageQueuedOnchain}, b.Stage(id), p.Name)
@@ -326,7 +326,7 @@ func (n *network) tx(id fastpay.ID) (tx *fastpay.Tx) {
 
 // refused hands a payment to every member and expects a refusal with a code from each.
 // It returns what they say.
-func (n *network) refused(want fastpay.Code, tx *fastpay.Tx) (texts []string) {
+func (n *network) requireRefused(want fastpay.Code, tx *fastpay.Tx) (texts []string) {
 	n.t.Helper()
 	for _, p := range n.validators() {
 		results, err := n.Clients()[0].Node.Submit(n.ctx, p.Node.ID(), []fastpay.Payment{{Tx: tx}})
@@ -353,7 +353,7 @@ func (n *network) stranger() *ecdsa.PrivateKey {
 	n.t.Helper()
 	key, err := crypto.ToECDSA(crypto.Keccak256([]byte("stranger")))
 	require.NoError(n.t, err)
-	n.hold(testnet.FeeToken, key, 1_000*testnet.Dollar)
+	n.setBalance(testnet.FeeToken, key, 1_000*testnet.Dollar)
 	return key
 }
 

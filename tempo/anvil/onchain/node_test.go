@@ -31,7 +31,7 @@ type node struct {
 	done     chan error // of server
 	sockets  map[net.Conn]bool
 	swallows bool
-	taken    int // transactions swallowed
+	dropped  int // transactions swallowed
 }
 
 // newNode starts a node of the chain at a URL; it ends with the test.
@@ -41,7 +41,7 @@ func newNode(t *testing.T, chain string) *node {
 	require.NoError(t, err)
 	n := &node{t: t, address: "127.0.0.1:0", proxy: httputil.NewSingleHostReverseProxy(target)}
 	n.proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
-	n.back()
+	n.listen()
 	t.Cleanup(n.kill)
 	return n
 }
@@ -49,7 +49,7 @@ func newNode(t *testing.T, chain string) *node {
 func (n *node) url() string { return "http://" + n.address }
 
 // back listens, at the address where it did before.
-func (n *node) back() {
+func (n *node) listen() {
 	n.t.Helper()
 	listener, err := net.Listen("tcp", n.address)
 	require.NoError(n.t, err)
@@ -98,7 +98,7 @@ func (n *node) swallow(on bool) {
 func (n *node) swallowed() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.taken
+	return n.dropped
 }
 
 // ServeHTTP implements [http.Handler].
@@ -112,7 +112,7 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
-	if answer := n.forget(body); answer != nil {
+	if answer := n.swallowRequest(body); answer != nil {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = w.Write(answer) // the client has gone otherwise
 		return
@@ -122,7 +122,7 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // forget answers a transaction that is swallowed; nil is for everything else.
-func (n *node) forget(body []byte) []byte {
+func (n *node) swallowRequest(body []byte) []byte {
 	var request struct {
 		ID     json.RawMessage `json:"id"`
 		Method string          `json:"method"`
@@ -136,7 +136,7 @@ func (n *node) forget(body []byte) []byte {
 	if !n.swallows {
 		return nil
 	}
-	n.taken++
+	n.dropped++
 	answer, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": request.ID, "result": crypto.Keccak256Hash(request.Params[0])})
 	if err != nil {
 		panic(err) // it is made of text

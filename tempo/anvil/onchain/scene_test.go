@@ -30,7 +30,7 @@ func playScene(t *testing.T, on chain) {
 	require.NotEqual(t, testnet.Failed, res.Verdict, res.Reason) // a slow machine may see a block first
 	for _, hop := range res.Hops {
 		require.GreaterOrEqual(t, hop.Stage.Rank(), fastpay.StageIncluded.Rank(), hop.Name)
-		evidence := n.ends(hop.ID, fastpay.StageFinalized)
+		evidence := n.waitStage(hop.ID, fastpay.StageFinalized)
 		require.Equal(t, fastpay.CauseSettled, evidence.Cause)
 		require.Equal(t, hop.ChainTx, evidence.ChainTx)
 		require.Equal(t, hop.Included, evidence.Block.Number)
@@ -48,7 +48,7 @@ func TestSceneWithFees(t *testing.T) {
 			require.NoError(t, err)
 			require.NotEqual(t, testnet.Failed, res.Verdict, res.Reason)
 			for i, hop := range res.Hops {
-				require.Equal(t, fastpay.CauseSettled, n.ends(hop.ID, fastpay.StageFinalized).Cause)
+				require.Equal(t, fastpay.CauseSettled, n.waitStage(hop.ID, fastpay.StageFinalized).Cause)
 				require.False(t, hop.Fee.IsZero())
 				require.Equal(t, 5*testnet.Dollar-hop.Fee.Uint64(), res.Balances[i].Have.Uint64())
 			}

@@ -30,7 +30,7 @@ func TestAnEthereumWalletPaysAShop(t *testing.T) {
 		shop, key, amount := n.Peer("bob").Client, testnet.FaucetHolder().Key, uint256.NewInt(testnet.Dollar)
 		require.NoError(t, shop.Requests().Add(request.Request{Payee: shop.Address(), Asset: testnet.Asset, Amount: *amount, Note: "INV-7"}, time.Now()))
 		payment := n.pay("alice", "bob", 2)
-		n.ends(payment, fastpay.StageFinalized)
+		n.waitStage(payment, fastpay.StageFinalized)
 		wallet, err := ethclient.DialContext(n.ctx, n.url)
 		require.NoError(t, err)
 		defer wallet.Close()

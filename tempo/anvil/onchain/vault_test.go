@@ -32,7 +32,7 @@ import (
 const maxLife = 10 * time.Minute
 
 // safe is a network whose clients have their money in a vault.
-type safe struct {
+type vaultNetwork struct {
 	*network
 	eth   *ethclient.Client
 	payer *ecdsa.PrivateKey // pays the fees of what a test sends: a stranger
@@ -44,13 +44,13 @@ type safe struct {
 }
 
 // inVault starts a network on an anvil, whose clients have their money in a vault.
-func inVault(t *testing.T, change func(*testnet.Config)) *safe {
+func inVault(t *testing.T, change func(*testnet.Config)) *vaultNetwork {
 	t.Helper()
 	return inVaultOn(t, t4, change)
 }
 
 // inEachVersion runs a test on a network of each version of the contract.
-func inEachVersion(t *testing.T, run func(t *testing.T, s *safe)) {
+func inEachVersion(t *testing.T, run func(t *testing.T, s *vaultNetwork)) {
 	for _, version := range []vault.Version{vault.V1, vault.V2} {
 		t.Run(fmt.Sprintf("version %d", version), func(t *testing.T) {
 			t.Parallel()
@@ -60,7 +60,7 @@ func inEachVersion(t *testing.T, run func(t *testing.T, s *safe)) {
 }
 
 // inVaultOn is inVault on another chain.
-func inVaultOn(t *testing.T, on chain, change func(*testnet.Config)) *safe {
+func inVaultOn(t *testing.T, on chain, change func(*testnet.Config)) *vaultNetwork {
 	t.Helper()
 	signers := make(map[string]validator.VaultSigner)
 	n := start(t, on, func(cfg *testnet.Config) {
@@ -83,11 +83,11 @@ func inVaultOn(t *testing.T, on chain, change func(*testnet.Config)) *safe {
 	eth, err := ethclient.DialContext(n.ctx, n.url)
 	require.NoError(t, err)
 	t.Cleanup(eth.Close)
-	return &safe{network: n, eth: eth, payer: n.stranger(), fees: testnet.FeeToken, signers: signers}
+	return &vaultNetwork{network: n, eth: eth, payer: n.stranger(), fees: testnet.FeeToken, signers: signers}
 }
 
 // send sends calls of somebody's, for which the payer pays. Each has a nonce key of its own, so that none waits for another.
-func (s *safe) send(from *ecdsa.PrivateKey, gas uint64, calls ...tx76.Call) common.Hash {
+func (s *vaultNetwork) send(from *ecdsa.PrivateKey, gas uint64, calls ...tx76.Call) common.Hash {
 	s.t.Helper()
 	s.sent++
 	tx := &tx76.Transaction{
@@ -108,7 +108,7 @@ func (s *safe) send(from *ecdsa.PrivateKey, gas uint64, calls ...tx76.Call) comm
 }
 
 // done waits until a block has a transaction, and reports whether it went well.
-func (s *safe) done(hash common.Hash) bool {
+func (s *vaultNetwork) succeeded(hash common.Hash) bool {
 	s.t.Helper()
 	var receipt *types.Receipt
 	s.until("a receipt", func() (found bool) {
@@ -120,21 +120,21 @@ func (s *safe) done(hash common.Hash) bool {
 }
 
 // version is that of the network's contract.
-func (s *safe) version() vault.Version { return vaultlist.VersionOf(s.Committee()) }
+func (s *vaultNetwork) version() vault.Version { return vaultlist.VersionOf(s.Committee()) }
 
 // requestExit and completeExit send the two calls of a client's exit.
-func (s *safe) requestExit(name string) common.Hash {
+func (s *vaultNetwork) requestExit(name string) common.Hash {
 	s.t.Helper()
 	return s.send(s.accounts[name], 2_000_000, tx76.Call{To: &s.vault, Input: s.version().EncodeRequestExit(testnet.Asset, s.address(name))})
 }
 
-func (s *safe) completeExit(name string) common.Hash {
+func (s *vaultNetwork) completeExit(name string) common.Hash {
 	s.t.Helper()
 	return s.send(s.accounts[name], 2_000_000, tx76.Call{To: &s.vault, Input: s.version().EncodeCompleteExit(testnet.Asset, s.address(name))})
 }
 
 // envelope is the first payment of a client, with parents. It lives as long as members allow.
-func (s *safe) envelope(from, to string, dollars uint64, parents ...fastpay.ID) fastpay.Envelope {
+func (s *vaultNetwork) envelope(from, to string, dollars uint64, parents ...fastpay.ID) fastpay.Envelope {
 	env := fastpay.Envelope{
 		ChainID: s.Committee().ChainID(), CommitteeID: s.Committee().ID(), Asset: testnet.Asset, Sender: s.address(from), Recipient: s.address(to),
 		Amount: *uint256.NewInt(dollars * testnet.Dollar), Parents: parents, ValidBefore: s.final().Time + uint64(maxLife/time.Second),
@@ -144,7 +144,7 @@ func (s *safe) envelope(from, to string, dollars uint64, parents ...fastpay.ID) 
 }
 
 // final is the newest block that every member has as final.
-func (s *safe) final() (final fastpay.Block) {
+func (s *vaultNetwork) final() (final fastpay.Block) {
 	for i, p := range s.validators() {
 		p.Replica.Read(func(b *fastpay.Board) {
 			if at := b.Finalized(); i == 0 || at.Number < final.Number {
@@ -157,7 +157,7 @@ func (s *safe) final() (final fastpay.Block) {
 
 // collude has all members vote for a payment of a client, whatever their rules say of it, and settles it. It returns what
 // the contract makes of that.
-func (s *safe) collude(name string, env fastpay.Envelope) vault.Result {
+func (s *vaultNetwork) collude(name string, env fastpay.Envelope) vault.Result {
 	s.t.Helper()
 	signature, err := tx76.SignSecp256k1(s.Committee().TxID(&env), s.accounts[name])
 	require.NoError(s.t, err)
@@ -165,7 +165,7 @@ func (s *safe) collude(name string, env fastpay.Envelope) vault.Result {
 }
 
 // colludeFor is collude for a payment with any signature.
-func (s *safe) colludeFor(env fastpay.Envelope, signature []byte) vault.Result {
+func (s *vaultNetwork) colludeFor(env fastpay.Envelope, signature []byte) vault.Result {
 	s.t.Helper()
 	c := s.Committee()
 	id := c.TxID(&env)
@@ -182,12 +182,12 @@ func (s *safe) colludeFor(env fastpay.Envelope, signature []byte) vault.Result {
 	input := s.version().EncodeSettle(vaultlist.CommitteeOf(c), []vault.Payment{payment}, votes, nil)
 	results := s.results(input)
 	require.Len(s.t, results, 1)
-	require.True(s.t, s.done(s.send(s.payer, 3_000_000, tx76.Call{To: &s.vault, Input: input})))
+	require.True(s.t, s.succeeded(s.send(s.payer, 3_000_000, tx76.Call{To: &s.vault, Input: input})))
 	return results[0]
 }
 
 // results is what the contract would make of a call of settle now.
-func (s *safe) results(input []byte) []vault.Result {
+func (s *vaultNetwork) results(input []byte) []vault.Result {
 	s.t.Helper()
 	answer, err := s.eth.CallContract(s.ctx, ethereum.CallMsg{To: &s.vault, Data: input}, nil)
 	require.NoError(s.t, err)
@@ -197,7 +197,7 @@ func (s *safe) results(input []byte) []vault.Result {
 }
 
 // list has certified payments in it, with the votes of the QCs that a client holds or asks for.
-func (s *safe) list(holder string, ids ...fastpay.ID) *vaultlist.List {
+func (s *vaultNetwork) list(holder string, ids ...fastpay.ID) *vaultlist.List {
 	s.t.Helper()
 	list := new(vaultlist.List)
 	for _, id := range ids {
@@ -211,13 +211,13 @@ func (s *safe) list(holder string, ids ...fastpay.ID) *vaultlist.List {
 }
 
 // settle has somebody settle a list.
-func (s *safe) settle(by *ecdsa.PrivateKey, list *vaultlist.List) common.Hash {
+func (s *vaultNetwork) settle(by *ecdsa.PrivateKey, list *vaultlist.List) common.Hash {
 	s.t.Helper()
 	return s.send(by, list.Gas(), tx76.Call{To: &s.vault, Input: list.Input()})
 }
 
 // backing is that of a vault at the newest block.
-func (s *safe) backing(of common.Address) tempo.Backing {
+func (s *vaultNetwork) backing(of common.Address) tempo.Backing {
 	s.t.Helper()
 	chain, err := tempo.Dial(s.ctx, s.url, tempo.Options{Vault: of})
 	require.NoError(s.t, err)
@@ -231,7 +231,7 @@ func (s *safe) backing(of common.Address) tempo.Backing {
 
 // waitDecided waits until every peer decides by what the chain has now. A Board can hear of a final block a moment before
 // those who decide do, so it waits for one more.
-func (s *safe) waitDecided() {
+func (s *vaultNetwork) waitDecided() {
 	s.t.Helper()
 	s.waitFinal()
 	var seen uint64
@@ -244,7 +244,7 @@ func (s *safe) waitDecided() {
 }
 
 // outside requires what clients have outside the vault, in dollars.
-func (s *safe) outside(want map[string]uint64) {
+func (s *vaultNetwork) outside(want map[string]uint64) {
 	s.t.Helper()
 	head, err := s.chain.Header(s.ctx, tempo.Latest)
 	require.NoError(s.t, err)
@@ -263,7 +263,7 @@ func TestVaultScene(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEqual(t, testnet.Failed, res.Verdict, res.Reason) // a slow machine may see a block first
 	for _, hop := range res.Hops {
-		evidence := s.ends(hop.ID, fastpay.StageFinalized)
+		evidence := s.waitStage(hop.ID, fastpay.StageFinalized)
 		require.Equal(t, fastpay.CauseSettled, evidence.Cause)
 		require.Equal(t, hop.ChainTx, evidence.ChainTx)
 	}
@@ -280,27 +280,27 @@ func TestVaultPayerCannotTakeItBack(t *testing.T) {
 	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
 
 	away := s.foreign(s.payer, "alice", *uint256.NewInt(77), common.HexToAddress("0xacc"), 10)
-	require.False(t, s.done(away), "she has nothing outside")
+	require.False(t, s.succeeded(away), "she has nothing outside")
 
-	require.True(t, s.done(s.requestExit("alice")), "anybody may ask for an exit")
-	require.False(t, s.done(s.completeExit("alice")), "but not have it before the certificates have ended")
+	require.True(t, s.succeeded(s.requestExit("alice")), "anybody may ask for an exit")
+	require.False(t, s.succeeded(s.completeExit("alice")), "but not have it before the certificates have ended")
 
-	require.True(t, s.done(s.settle(s.payer, s.list("carol", t2))), "the child alone")
+	require.True(t, s.succeeded(s.settle(s.payer, s.list("carol", t2))), "the child alone")
 	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5}) // it was left out, and its slot is free still
 
 	other := s.tx(t1).Envelope()
 	other.Recipient = s.address("carol")
 	second := s.sign("alice", other)
-	s.refused(fastpay.Equivocation, second)
+	s.requireRefused(fastpay.Equivocation, second)
 	forged := s.list("bob", t1)
 	forged.Payments[0] = vaultlist.PaymentOf(second)
-	require.False(t, s.done(s.settle(s.payer, forged)), "the votes are for another payment")
+	require.False(t, s.succeeded(s.settle(s.payer, forged)), "the votes are for another payment")
 	forged.Proofs = nil
-	require.True(t, s.done(s.settle(s.payer, forged)), "a list without votes")
+	require.True(t, s.succeeded(s.settle(s.payer, forged)), "a list without votes")
 	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5}) // has moved nothing
 
 	s.swallow(false)
-	s.ends(t1, fastpay.StageFinalized)
-	s.ends(t2, fastpay.StageFinalized)
+	s.waitStage(t1, fastpay.StageFinalized)
+	s.waitStage(t2, fastpay.StageFinalized)
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }

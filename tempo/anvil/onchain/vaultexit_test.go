@@ -18,7 +18,7 @@ import (
 )
 
 // later moves the chain's clock on, for every peer.
-func (s *safe) later(by time.Duration) {
+func (s *vaultNetwork) advanceClock(by time.Duration) {
 	s.t.Helper()
 	s.do("evm_increaseTime", int(by/time.Second))
 	s.do("evm_mine")
@@ -33,23 +33,23 @@ func TestVaultExitBeforeAPayment(t *testing.T) {
 	inEachVersion(t, vaultExitBeforeAPayment)
 }
 
-func vaultExitBeforeAPayment(t *testing.T, s *safe) {
+func vaultExitBeforeAPayment(t *testing.T, s *vaultNetwork) {
 	for _, name := range []string{"alice", "carol"} {
-		require.True(t, s.done(s.requestExit(name)))
+		require.True(t, s.succeeded(s.requestExit(name)))
 	}
-	s.later(maxLife / 2)
+	s.advanceClock(maxLife / 2)
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 10))
 	require.ErrorIs(t, err, fastpay.InsufficientFunds)
 	require.ErrorContains(t, err, "leaves the vault")
 	late := s.envelope("carol", "bob", 5)
-	for _, text := range s.refused(fastpay.InsufficientFunds, s.sign("carol", late)) {
+	for _, text := range s.requireRefused(fastpay.InsufficientFunds, s.sign("carol", late)) {
 		require.Contains(t, text, "leaves the vault")
 	}
 
-	require.False(t, s.done(s.completeExit("alice")), "the delay is not over")
-	s.later(maxLife / 2)
+	require.False(t, s.succeeded(s.completeExit("alice")), "the delay is not over")
+	s.advanceClock(maxLife / 2)
 	for _, name := range []string{"alice", "carol"} {
-		require.True(t, s.done(s.completeExit(name)))
+		require.True(t, s.succeeded(s.completeExit(name)))
 	}
 	s.outside(map[string]uint64{"alice": 15, "carol": 5})
 	require.Equal(t, vault.Funds, s.collude("carol", late), "had the members promised it, Bob would have nothing for it")
@@ -63,10 +63,10 @@ func TestVaultExitAfterAPayment(t *testing.T) {
 	inEachVersion(t, vaultExitAfterAPayment)
 }
 
-func vaultExitAfterAPayment(t *testing.T, s *safe) {
+func vaultExitAfterAPayment(t *testing.T, s *vaultNetwork) {
 	s.swallow(true)
 	t1 := s.pay("alice", "bob", 10)
-	require.True(t, s.done(s.requestExit("alice")))
+	require.True(t, s.succeeded(s.requestExit("alice")))
 	s.waitFinal()
 	t2 := s.pay("bob", "carol", 10)
 	require.Equal(t, []fastpay.ID{t1}, s.tx(t2).Envelope().Parents)
@@ -75,15 +75,15 @@ func vaultExitAfterAPayment(t *testing.T, s *safe) {
 	early, settled := s.completeExit("alice"), s.settle(s.payer, s.list("carol", t1, t2))
 	last := min(s.tx(t1).Envelope().ValidBefore, s.tx(t2).Envelope().ValidBefore) - 1
 	s.do("evm_mine", hexutil.Uint64(last))
-	require.False(t, s.done(early), "the exit takes longer than the payments live")
-	require.True(t, s.done(settled))
+	require.False(t, s.succeeded(early), "the exit takes longer than the payments live")
+	require.True(t, s.succeeded(settled))
 	s.resume()
-	s.ends(t1, fastpay.StageFinalized)
-	s.ends(t2, fastpay.StageFinalized)
+	s.waitStage(t1, fastpay.StageFinalized)
+	s.waitStage(t2, fastpay.StageFinalized)
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 
-	s.later(maxLife)
-	require.True(t, s.done(s.completeExit("alice")))
+	s.advanceClock(maxLife)
+	require.True(t, s.succeeded(s.completeExit("alice")))
 	s.outside(map[string]uint64{"alice": 5})
 }
 
@@ -94,45 +94,45 @@ func TestVaultExitWithADeposit(t *testing.T) {
 	inEachVersion(t, vaultExitWithADeposit)
 }
 
-func vaultExitWithADeposit(t *testing.T, s *safe) {
+func vaultExitWithADeposit(t *testing.T, s *vaultNetwork) {
 	first := s.pay("alice", "bob", 1)
-	s.ends(first, fastpay.StageFinalized) // every member knows her account
-	s.hold(testnet.Asset, s.accounts["alice"], testnet.Dollar)
+	s.waitStage(first, fastpay.StageFinalized) // every member knows her account
+	s.setBalance(testnet.Asset, s.accounts["alice"], testnet.Dollar)
 	cent := uint256.NewInt(testnet.Dollar / 100)
-	require.True(t, s.done(s.send(s.accounts["alice"], 3_000_000,
+	require.True(t, s.succeeded(s.send(s.accounts["alice"], 3_000_000,
 		tx76.Call{To: &s.vault, Input: s.version().EncodeRequestExit(testnet.Asset, s.address("alice"))},
 		tx76.Call{To: &testnet.Asset, Input: tempo.EncodeApprove(s.vault, cent)},
 		tx76.Call{To: &s.vault, Input: vault.EncodeDeposit(testnet.Asset, cent.ToBig())})))
-	s.later(maxLife - time.Minute)
+	s.advanceClock(maxLife - time.Minute)
 
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 10))
 	require.ErrorIs(t, err, fastpay.InsufficientFunds)
 	late := s.envelope("alice", "bob", 10)
 	late.Seq, late.Prev = 1, first
-	s.refused(fastpay.InsufficientFunds, s.sign("alice", late))
+	s.requireRefused(fastpay.InsufficientFunds, s.sign("alice", late))
 }
 
 // TestVaultPaysAgainAfterAnExit lets Alice leave the vault and come back. She pays as before.
 func TestVaultPaysAgainAfterAnExit(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
-	require.True(t, s.done(s.requestExit("alice")))
+	require.True(t, s.succeeded(s.requestExit("alice")))
 	s.waitFinal()
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 10))
 	require.ErrorContains(t, err, "leaves the vault") // every wallet and member that asked knows it
-	s.later(maxLife)
-	require.True(t, s.done(s.completeExit("alice")))
+	s.advanceClock(maxLife)
+	require.True(t, s.succeeded(s.completeExit("alice")))
 	s.deposit("alice", 15)
-	s.ends(s.pay("alice", "bob", 10), fastpay.StageFinalized)
+	s.waitStage(s.pay("alice", "bob", 10), fastpay.StageFinalized)
 	s.balances(map[string]uint64{"alice": 5, "bob": 15})
 	s.outside(map[string]uint64{"alice": 0})
 }
 
 // deposit has a client pay into the vault, in dollars.
-func (s *safe) deposit(name string, dollars uint64) {
+func (s *vaultNetwork) deposit(name string, dollars uint64) {
 	s.t.Helper()
 	amount := uint256.NewInt(dollars * testnet.Dollar)
-	require.True(s.t, s.done(s.send(s.accounts[name], 2_000_000,
+	require.True(s.t, s.succeeded(s.send(s.accounts[name], 2_000_000,
 		tx76.Call{To: &testnet.Asset, Input: tempo.EncodeApprove(s.vault, amount)},
 		tx76.Call{To: &s.vault, Input: vault.EncodeDeposit(testnet.Asset, amount.ToBig())})))
 	s.waitFinal()

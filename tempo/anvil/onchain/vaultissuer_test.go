@@ -22,8 +22,8 @@ import (
 )
 
 // issued is a network in a vault whose token has an issuer with a blacklist: the stranger who pays the test's fees.
-type issued struct {
-	*safe
+type issuerNetwork struct {
+	*vaultNetwork
 	blacklist common.Hash // the policy's id
 }
 
@@ -41,9 +41,9 @@ func invoke(contract common.Address, function string, arguments ...common.Hash) 
 
 // withIssuer starts such a network. Nobody has the key of the admin of anvil's tokens, so that one role is written into the
 // token's storage. All else is done by the token's own functions.
-func withIssuer(t *testing.T, change func(*testnet.Config)) *issued {
+func withIssuer(t *testing.T, change func(*testnet.Config)) *issuerNetwork {
 	t.Helper()
-	s := &issued{safe: inVault(t, change)}
+	s := &issuerNetwork{vaultNetwork: inVault(t, change)}
 	issuer := account(crypto.PubkeyToAddress(s.payer.PublicKey))
 	var roles, admin common.Hash // the mapping's slot, and the role
 	s.do("anvil_setStorageAt", testnet.Asset, crypto.Keccak256Hash(admin[:], crypto.Keccak256(issuer[:], roles[:])), number(1))
@@ -62,22 +62,22 @@ func withIssuer(t *testing.T, change func(*testnet.Config)) *issued {
 }
 
 // issuer makes calls of the issuer's, and waits until every peer goes by them.
-func (s *issued) issuer(calls ...tx76.Call) {
+func (s *issuerNetwork) issuer(calls ...tx76.Call) {
 	s.t.Helper()
-	require.True(s.t, s.done(s.send(s.payer, 5_000_000, calls...)))
+	require.True(s.t, s.succeeded(s.send(s.payer, 5_000_000, calls...)))
 	s.waitDecided()
 }
 
-func (s *issued) freeze(who common.Address) tx76.Call {
+func (s *issuerNetwork) freeze(who common.Address) tx76.Call {
 	return invoke(tempo.PolicyRegistry, "modifyPolicyBlacklist(uint64,address,bool)", s.blacklist, account(who), number(1))
 }
 
-func (s *issued) thaw(who common.Address) tx76.Call {
+func (s *issuerNetwork) thaw(who common.Address) tx76.Call {
 	return invoke(tempo.PolicyRegistry, "modifyPolicyBlacklist(uint64,address,bool)", s.blacklist, account(who), number(0))
 }
 
 // payOut is pay to the payee's own account.
-func (s *safe) payOut(from, to string, dollars uint64) fastpay.ID {
+func (s *vaultNetwork) payOut(from, to string, dollars uint64) fastpay.ID {
 	s.t.Helper()
 	order := s.order(to, dollars)
 	order.Payout = true
@@ -88,18 +88,18 @@ func (s *safe) payOut(from, to string, dollars uint64) fastpay.ID {
 }
 
 // stopped requires that Alice's wallet makes no payment and that no member votes for one of Carol's, and that they say why.
-func (s *safe) stopped(why string) {
+func (s *vaultNetwork) requireStopped(why string) {
 	s.t.Helper()
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 1))
 	require.ErrorIs(s.t, err, fastpay.TemporaryUnavailable)
 	require.ErrorContains(s.t, err, why)
-	for _, text := range s.refused(fastpay.TemporaryUnavailable, s.sign("carol", s.envelope("carol", "bob", 1))) {
+	for _, text := range s.requireRefused(fastpay.TemporaryUnavailable, s.sign("carol", s.envelope("carol", "bob", 1))) {
 		require.Contains(s.t, text, why)
 	}
 }
 
 // backed waits until every peer's health says something of the vault's backing.
-func (s *safe) backed(severity health.Severity, text string) {
+func (s *vaultNetwork) waitBacking(severity health.Severity, text string) {
 	s.t.Helper()
 	for _, p := range s.Peers {
 		s.until("the health of "+p.Name, func() bool {
@@ -120,15 +120,15 @@ func TestVaultIssuerFreezesThePayer(t *testing.T) {
 	s.issuer(s.freeze(s.address("alice")))
 	list := s.list("bob", void, beside)
 	require.Equal(t, []vault.Result{vault.Frozen, vault.Settled}, s.results(list.Input()))
-	require.True(t, s.done(s.settle(s.payer, list)))
-	s.refused(fastpay.NotPaymentTx, s.sign("alice", s.above(void, "alice", "bob")))
+	require.True(t, s.succeeded(s.settle(s.payer, list)))
+	s.requireRefused(fastpay.NotPaymentTx, s.sign("alice", s.nextPayment(void, "alice", "bob")))
 	_, err := s.Peer("bob").Client.Pay(s.ctx, s.order("carol", 10))
 	require.ErrorIs(t, err, fastpay.InsufficientFunds, "her payment no longer counts for Bob")
 
-	require.True(t, s.done(s.requestExit("alice")))
-	s.later(maxLife)
-	s.ends(void, fastpay.StageExpired)
-	require.False(t, s.done(s.completeExit("alice")))
+	require.True(t, s.succeeded(s.requestExit("alice")))
+	s.advanceClock(maxLife)
+	s.waitStage(void, fastpay.StageExpired)
+	require.False(t, s.succeeded(s.completeExit("alice")))
 	s.balances(map[string]uint64{"alice": 15, "bob": 6, "carol": 4})
 }
 
@@ -139,15 +139,15 @@ func TestVaultIssuerFreezesThePayee(t *testing.T) {
 	s := withIssuer(t, nil)
 	s.issuer(s.freeze(s.address("bob")))
 	for _, id := range []fastpay.ID{s.pay("alice", "bob", 1), s.payOut("alice", "bob", 2), s.pay("alice", "carol", 3)} {
-		s.ends(id, fastpay.StageFinalized)
+		s.waitStage(id, fastpay.StageFinalized)
 	}
 	s.balances(map[string]uint64{"alice": 9, "bob": 8, "carol": 8})
-	require.True(t, s.done(s.requestExit("bob")))
-	s.later(maxLife)
-	require.False(t, s.done(s.completeExit("bob")))
+	require.True(t, s.succeeded(s.requestExit("bob")))
+	s.advanceClock(maxLife)
+	require.False(t, s.succeeded(s.completeExit("bob")))
 	s.outside(map[string]uint64{"bob": 0})
 	s.issuer(s.thaw(s.address("bob")))
-	require.True(t, s.done(s.completeExit("bob")))
+	require.True(t, s.succeeded(s.completeExit("bob")))
 	s.outside(map[string]uint64{"bob": 8})
 }
 
@@ -163,20 +163,20 @@ func TestVaultIssuerStopsTheVault(t *testing.T) {
 			if how == "paused" {
 				stop, resume = invoke(testnet.Asset, "pause()"), invoke(testnet.Asset, "unpause()")
 				s.fees = tempo.AlphaUSD // a paused token pays no fees
-				s.hold(s.fees, s.payer, 100*testnet.Dollar)
+				s.setBalance(s.fees, s.payer, 100*testnet.Dollar)
 			}
-			require.True(t, s.done(s.requestExit("bob")))
+			require.True(t, s.succeeded(s.requestExit("bob")))
 			s.swallow(true)
 			t1 := s.payOut("alice", "bob", 10)
 			s.issuer(stop)
-			s.stopped("the issuer has " + how)
-			require.True(t, s.done(s.settle(s.payer, s.list("bob", t1))))
-			s.later(maxLife)
-			require.False(t, s.done(s.completeExit("bob")))
+			s.requireStopped("the issuer has " + how)
+			require.True(t, s.succeeded(s.settle(s.payer, s.list("bob", t1))))
+			s.advanceClock(maxLife)
+			require.False(t, s.succeeded(s.completeExit("bob")))
 			s.balances(map[string]uint64{"alice": 5, "bob": 15})
 
 			s.issuer(resume)
-			require.True(t, s.done(s.completeExit("bob")))
+			require.True(t, s.succeeded(s.completeExit("bob")))
 			s.outside(map[string]uint64{"bob": 15})
 			s.pay("alice", "bob", 1)
 		})
@@ -195,21 +195,21 @@ func TestVaultIsShort(t *testing.T) {
 			c.Chain, c.Follower = chain, follower
 		}
 	})
-	s.ends(s.pay("alice", "bob", 1), fastpay.StageFinalized) // everybody has read that she may pay him
-	s.backed(health.OK, "")
+	s.waitStage(s.pay("alice", "bob", 1), fastpay.StageFinalized) // everybody has read that she may pay him
+	s.waitBacking(health.OK, "")
 	burnt := number(20 * testnet.Dollar)
 	s.issuer(s.freeze(s.vault), invoke(testnet.Asset, "burnBlocked(address,uint256)", account(s.vault), burnt), s.thaw(s.vault))
-	s.stopped("short by 20000000 units")
-	s.backed(health.Down, "short by 20000000 units")
+	s.requireStopped("short by 20000000 units")
+	s.waitBacking(health.Down, "short by 20000000 units")
 
 	require.Equal(t, vault.Settled, s.collude("carol", s.envelope("carol", "bob", 5)))
-	require.True(t, s.done(s.requestExit("bob")))
-	s.later(maxLife)
-	require.False(t, s.done(s.completeExit("bob")))
+	require.True(t, s.succeeded(s.requestExit("bob")))
+	s.advanceClock(maxLife)
+	require.False(t, s.succeeded(s.completeExit("bob")))
 
 	s.issuer(invoke(testnet.Asset, "transfer(address,uint256)", account(s.vault), burnt))
-	s.backed(health.OK, "")
-	s.ends(s.pay("alice", "bob", 1), fastpay.StageFinalized)
-	require.True(t, s.done(s.completeExit("bob")))
+	s.waitBacking(health.OK, "")
+	s.waitStage(s.pay("alice", "bob", 1), fastpay.StageFinalized)
+	require.True(t, s.succeeded(s.completeExit("bob")))
 	s.outside(map[string]uint64{"bob": 12})
 }

@@ -20,9 +20,9 @@ func TestVaultNobodySubmits(t *testing.T) {
 	s.swallow(true)
 	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
 	list := s.list("carol", t1, t2)
-	s.later(maxLife)
-	s.ends(t1, fastpay.StageExpired)
-	s.ends(t2, fastpay.StageExpired)
+	s.advanceClock(maxLife)
+	s.waitStage(t1, fastpay.StageExpired)
+	s.waitStage(t2, fastpay.StageExpired)
 	require.Equal(t, []vault.Result{vault.Expired, vault.Expired}, s.results(list.Input()))
 	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5})
 }
@@ -38,11 +38,11 @@ func TestVaultChildOvertakes(t *testing.T) {
 	s.tip = 5_000_000_000
 	child := s.settle(s.accounts["alice"], s.list("carol", t2))
 	s.resume()
-	require.True(t, s.done(parent) && s.done(child))
+	require.True(t, s.succeeded(parent) && s.succeeded(child))
 	s.balances(map[string]uint64{"alice": 5, "bob": 15, "carol": 5})
 
 	s.swallow(false)
-	s.ends(t2, fastpay.StageFinalized)
+	s.waitStage(t2, fastpay.StageFinalized)
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
 
@@ -54,10 +54,10 @@ func TestVaultChainStandsStill(t *testing.T) {
 	t1 := s.pay("alice", "bob", 10)
 	s.halt()
 	waiting := s.settle(s.payer, s.list("bob", t1))
-	s.waits(t1)
+	s.requireCertifiedOnly(t1)
 	s.do("evm_mine", hexutil.Uint64(s.tx(t1).Envelope().ValidBefore))
-	require.True(t, s.done(waiting))
+	require.True(t, s.succeeded(waiting))
 	s.resume()
-	s.ends(t1, fastpay.StageExpired)
+	s.waitStage(t1, fastpay.StageExpired)
 	s.balances(map[string]uint64{"alice": 15, "bob": 5})
 }

@@ -23,7 +23,7 @@ func TestVaultQuorumCertifiesAConflict(t *testing.T) {
 	list := s.list("bob", t1)
 	require.Equal(t, vault.Settled, s.collude("alice", s.envelope("alice", "carol", 5)))
 	require.Equal(t, []vault.Result{vault.Turn}, s.results(list.Input()))
-	s.ends(t1, fastpay.StageConflicted)
+	s.waitStage(t1, fastpay.StageConflicted)
 	s.balances(map[string]uint64{"alice": 10, "bob": 5, "carol": 10})
 }
 
@@ -47,7 +47,7 @@ func TestVaultQuorumCannotTakeMoney(t *testing.T) {
 }
 
 // stopValidators ends the honest work of all members. A test can still vote with their keys.
-func (s *safe) stopValidators() {
+func (s *vaultNetwork) stopValidators() {
 	s.t.Helper()
 	for _, p := range s.validators() {
 		require.NoError(s.t, p.Stop())
@@ -55,15 +55,15 @@ func (s *safe) stopValidators() {
 }
 
 // leave has clients go through an exit. They have nothing outside: the stranger pays their fees.
-func (s *safe) leave(names ...string) {
+func (s *vaultNetwork) exitAll(names ...string) {
 	s.t.Helper()
 	for _, name := range names {
-		require.True(s.t, s.done(s.requestExit(name)))
+		require.True(s.t, s.succeeded(s.requestExit(name)))
 	}
 	s.do("evm_increaseTime", int(maxLife/time.Second))
 	s.do("evm_mine")
 	for _, name := range names {
-		require.True(s.t, s.done(s.completeExit(name)))
+		require.True(s.t, s.succeeded(s.completeExit(name)))
 	}
 }
 
@@ -76,7 +76,7 @@ func TestVaultQuorumCensors(t *testing.T) {
 	require.Equal(t, vault.Settled, s.collude("carol", served))
 	alone := s.version().EncodeSettle(vaultlist.CommitteeOf(s.Committee()), []vault.Payment{vaultlist.PaymentOf(censored)}, nil, nil)
 	require.Equal(t, []vault.Result{vault.Votes}, s.results(alone))
-	s.leave("alice")
+	s.exitAll("alice")
 	s.outside(map[string]uint64{"alice": 15})
 	s.balances(map[string]uint64{"alice": 0, "bob": 10, "carol": 0})
 }
@@ -88,8 +88,8 @@ func TestVaultWithoutAQuorum(t *testing.T) {
 	s.swallow(true)
 	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
 	s.stopValidators()
-	require.True(t, s.done(s.settle(s.payer, s.list("bob", t1, t2))))
-	s.leave("alice", "bob", "carol")
+	require.True(t, s.succeeded(s.settle(s.payer, s.list("bob", t1, t2))))
+	s.exitAll("alice", "bob", "carol")
 	s.outside(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 	backing := s.backing(s.vault)
 	require.True(t, backing.Held.IsZero() && backing.Owed.IsZero())

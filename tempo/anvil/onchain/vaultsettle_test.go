@@ -26,14 +26,14 @@ import (
 func TestVaultPayeeSettlesAlone(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
-	s.hold(testnet.FeeToken, s.accounts["bob"], 100*testnet.Dollar)
+	s.setBalance(testnet.FeeToken, s.accounts["bob"], 100*testnet.Dollar)
 	s.swallow(true)
 	t1 := s.pay("alice", "bob", 10)
 	s.stopValidators()
 
 	s.payer = s.accounts["bob"]
 	settled := s.settle(s.payer, s.list("bob", t1))
-	require.True(t, s.done(settled))
+	require.True(t, s.succeeded(settled))
 	bob := s.Peer("bob")
 	s.wait(bob, "the end of the payment", func(b *fastpay.Board) bool { return b.Stage(t1) == fastpay.StageFinalized })
 	bob.Replica.Read(func(b *fastpay.Board) {
@@ -68,18 +68,18 @@ func TestVaultPayeeSettlesWhatItStandsOn(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, list.Add(qc, true))
 	}
-	require.True(t, s.done(s.settle(s.payer, list)))
+	require.True(t, s.succeeded(s.settle(s.payer, list)))
 	s.wait(carol, "the end of her payment", func(b *fastpay.Board) bool { return b.Stage(t2) == fastpay.StageFinalized })
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
 
 // shutNode refuses transactions until it is opened.
-type shutNode struct {
+type closedNode struct {
 	*tempo.Chain
 	open *atomic.Bool
 }
 
-func (n shutNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
+func (n closedNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
 	if n.open.Load() {
 		return n.Chain.Send(ctx, raw)
 	}
@@ -95,7 +95,7 @@ func TestVaultStrangerSettles(t *testing.T) {
 		edit := cfg.EditValidator
 		cfg.EditValidator = func(name string, c *validator.Config) {
 			edit(name, c)
-			c.Chain = shutNode{c.Chain.(*tempo.Chain), &open}
+			c.Chain = closedNode{c.Chain.(*tempo.Chain), &open}
 		}
 	})
 	s.halt()
@@ -106,7 +106,7 @@ func TestVaultStrangerSettles(t *testing.T) {
 	s.waitSubmissions(2) // beside the stranger's, which waits for a block
 	s.resume()
 	for _, id := range []fastpay.ID{t1, t2} {
-		evidence := s.ends(id, fastpay.StageFinalized)
+		evidence := s.waitStage(id, fastpay.StageFinalized)
 		require.Equal(t, first, evidence.ChainTx)
 		together, err := s.eth.TransactionCount(s.ctx, evidence.Block.Hash)
 		require.NoError(t, err)
@@ -135,14 +135,14 @@ func TestVaultPayout(t *testing.T) {
 	_, err = s.Peer("bob").Client.Pay(s.ctx, onward)
 	require.ErrorIs(t, err, fastpay.InvalidParentQC)
 	twice := s.envelope("bob", "carol", 10, t1)
-	s.refused(fastpay.InvalidParentQC, s.sign("bob", twice))
+	s.requireRefused(fastpay.InvalidParentQC, s.sign("bob", twice))
 
 	s.swallow(false)
-	s.ends(t1, fastpay.StageFinalized)
+	s.waitStage(t1, fastpay.StageFinalized)
 	s.waitFinal()
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 5})
 	s.outside(map[string]uint64{"alice": 0, "bob": 10, "carol": 0})
-	s.refused(fastpay.InvalidParentQC, s.sign("bob", twice))
+	s.requireRefused(fastpay.InvalidParentQC, s.sign("bob", twice))
 	require.Equal(t, vault.Funds, s.collude("bob", twice))
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 5})
 }
@@ -164,7 +164,7 @@ func TestVaultGasOfPayouts(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, list.Add(qc, false)) // they have accounts inside
 	}
-	require.True(t, s.done(s.settle(s.payer, list)))
+	require.True(t, s.succeeded(s.settle(s.payer, list)))
 	for _, payee := range s.Clients()[1:] {
 		s.outside(map[string]uint64{payee.Name: 1})
 	}

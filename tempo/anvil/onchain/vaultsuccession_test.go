@@ -39,7 +39,7 @@ func eachValidator(change func(name string, c *validator.Config)) func(*testnet.
 }
 
 // choose has all operators choose a successor with these members.
-func (s *safe) choose(members []netfile.Member, proofs map[netfile.Key][]byte) *fastpay.Committee {
+func (s *vaultNetwork) choose(members []netfile.Member, proofs map[netfile.Key][]byte) *fastpay.Committee {
 	s.t.Helper()
 	dave, start := s.Peer("dave").Validator, s.final().Time+uint64(2*maxLife/time.Second)
 	p, err := dave.Propose(s.ctx, netfile.Committee{Epoch: s.Committee().Epoch() + 1, Start: start, End: 2 * start, Members: members}, proofs)
@@ -55,9 +55,9 @@ func (s *safe) choose(members []netfile.Member, proofs map[netfile.Key][]byte) *
 }
 
 // takeOffice moves the clock to the office of what was chosen, and returns the rules that have the succession.
-func (s *safe) takeOffice(next *fastpay.Committee) *fastpay.Rules {
+func (s *vaultNetwork) activate(next *fastpay.Committee) *fastpay.Rules {
 	s.t.Helper()
-	s.later(2 * maxLife)
+	s.advanceClock(2 * maxLife)
 	for _, p := range s.Peers {
 		s.wait(p, "the succession", func(b *fastpay.Board) bool { _, known := b.Rules().Committee(next.ID()); return known })
 	}
@@ -75,7 +75,7 @@ func TestVaultCommitteeIsFollowed(t *testing.T) {
 		}
 	}))
 	require.NoError(t, s.Add(s.ctx, "nora", p2p.RoleValidator))
-	s.hold(testnet.FeeToken, s.sponsors["nora"], 100*testnet.Dollar)
+	s.setBalance(testnet.FeeToken, s.sponsors["nora"], 100*testnet.Dollar)
 	voter, err := testnet.VaultMember(key)
 	require.NoError(t, err)
 	nora := netfile.Member{
@@ -84,10 +84,10 @@ func TestVaultCommitteeIsFollowed(t *testing.T) {
 	}
 	stay := slices.DeleteFunc(slices.Clone(s.File().Committees[0].Members), func(m netfile.Member) bool { return m.Name == "edgar" })
 	next := s.choose(append(stay, nora), map[netfile.Key][]byte{nora.Key: netfile.SignSeat(s.File().Chain.ID, nora, key)})
-	s.ends(s.pay("alice", "bob", 4), fastpay.StageFinalized)
+	s.waitStage(s.pay("alice", "bob", 4), fastpay.StageFinalized)
 
 	s.swallow(true)
-	rules := s.takeOffice(next)
+	rules := s.activate(next)
 	require.NoError(t, s.Remove("edgar"))
 	require.NoError(t, peer.CheckVault(s.ctx, s.chain, rules, next.Start()), "a peer that starts now")
 	waiting, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 6))
@@ -95,23 +95,23 @@ func TestVaultCommitteeIsFollowed(t *testing.T) {
 	for _, p := range s.validators() {
 		s.until("calls of "+p.Name, func() bool { return s.nodes[p.Name].swallowed() > 1 })
 	}
-	s.refused(fastpay.TemporaryUnavailable, s.tx(waiting))
+	s.requireRefused(fastpay.TemporaryUnavailable, s.tx(waiting))
 
 	s.swallow(false)
-	s.ends(waiting, fastpay.StageFinalized)
+	s.waitStage(waiting, fastpay.StageFinalized)
 	require.Equal(t, next.ID(), s.tx(waiting).CommitteeID())
-	s.ends(s.pay("bob", "carol", 12), fastpay.StageFinalized)
+	s.waitStage(s.pay("bob", "carol", 12), fastpay.StageFinalized)
 	s.balances(map[string]uint64{"alice": 5, "bob": 3, "carol": 17})
 	require.NoError(t, peer.CheckVault(s.ctx, s.chain, rules, next.Start()))
 }
 
 // credulous is a node by which every committee has the office of the first.
-type credulous struct {
+type trustingNode struct {
 	*tempo.Chain
 	first common.Hash
 }
 
-func (c credulous) ViewAt(ctx context.Context, block tempo.Header, contract common.Address, input []byte) ([]byte, error) {
+func (c trustingNode) ViewAt(ctx context.Context, block tempo.Header, contract common.Address, input []byte) ([]byte, error) {
 	if office := vault.EncodeOffice(c.first); bytes.HasPrefix(input, office[:4]) {
 		input = office
 	}
@@ -123,15 +123,15 @@ func (c credulous) ViewAt(ctx context.Context, block tempo.Header, contract comm
 func TestVaultLossIfTheSuccessorDoesNotWait(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, eachValidator(func(_ string, c *validator.Config) {
-		c.Chain = credulous{c.Chain.(*tempo.Chain), c.Rules.Committees()[0].ID()}
+		c.Chain = trustingNode{c.Chain.(*tempo.Chain), c.Rules.Committees()[0].ID()}
 	}))
-	rules := s.takeOffice(s.choose(s.File().Committees[0].Members, nil))
+	rules := s.activate(s.choose(s.File().Committees[0].Members, nil))
 	list := s.list("bob", s.pay("alice", "bob", 10))
-	require.False(t, s.done(s.settle(s.payer, list)), "the vault does not know who has voted")
+	require.False(t, s.succeeded(s.settle(s.payer, list)), "the vault does not know who has voted")
 
-	s.later(maxLife)
+	s.advanceClock(maxLife)
 	input, gas := vaultlist.Appointment(s.Committee(), rules.Successions()[0])
-	require.True(t, s.done(s.send(s.payer, gas, tx76.Call{To: &s.vault, Input: input})))
+	require.True(t, s.succeeded(s.send(s.payer, gas, tx76.Call{To: &s.vault, Input: input})))
 	require.Equal(t, []vault.Result{vault.Expired}, s.results(list.Input()))
 	s.balances(map[string]uint64{"alice": 15, "bob": 5})
 }
@@ -151,6 +151,6 @@ func TestVaultWithAnotherSuccessorIsRefused(t *testing.T) {
 		votes = append(votes, vault.Vote{Signer: big.NewInt(int64(i)), R: common.Hash(vote[:32]), Vs: common.Hash(vote[32:])})
 	}
 	input := vault.EncodeAppoint(vaultlist.CommitteeOf(first), vaultlist.CommitteeOf(other), votes)
-	require.True(t, s.done(s.send(s.payer, 1_000_000, tx76.Call{To: &s.vault, Input: input})))
-	require.ErrorIs(t, peer.CheckVault(s.ctx, s.chain, s.takeOffice(next), next.Start()), peer.ErrWrongVault)
+	require.True(t, s.succeeded(s.send(s.payer, 1_000_000, tx76.Call{To: &s.vault, Input: input})))
+	require.ErrorIs(t, peer.CheckVault(s.ctx, s.chain, s.activate(next), next.Start()), peer.ErrWrongVault)
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // waitLatest waits until every member has the chain's newest block.
-func (s *safe) waitLatest() {
+func (s *vaultNetwork) waitLatest() {
 	s.t.Helper()
 	height, err := s.eth.BlockNumber(s.ctx)
 	require.NoError(s.t, err)
