@@ -48,7 +48,7 @@ func TestAccount(t *testing.T) {
 				return
 			}
 			want := n.outcomes(tt.nonce, tt.nonce)[0]
-			want.Attempted = common.Hash{} // nobody asks why to decide on the next
+			want.Attempted = common.Hash{} // Account does not look up the cause of a revert
 			require.Equal(t, want, *got.Last)
 		})
 	}
@@ -58,8 +58,7 @@ func TestAccount(t *testing.T) {
 	require.ErrorIs(t, err, ErrBadAnswer, "an account that is no token")
 }
 
-// Balance and nonce come in one request, and a last outcome that is known costs
-// none.
+// Balance and nonce are read in one request, and a cached last outcome needs none.
 func TestAccountExchanges(t *testing.T) {
 	n := newFakeNode(t)
 	n.extend(payment{from: account(1), to: account(2), amount: 10})
@@ -88,8 +87,7 @@ func TestAccountExchanges(t *testing.T) {
 	require.EqualValues(t, 1, exchanges.Load(), "a lane whose outcome is known")
 }
 
-// The last outcome is found however long ago it was, in windows the node
-// accepts.
+// The search finds an arbitrarily old outcome, in ranges that the node accepts.
 func TestAccountSearchesBackwards(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
@@ -128,8 +126,7 @@ func TestAccountWithoutLogs(t *testing.T) {
 	require.ErrorContains(t, err, "from 5 on")
 }
 
-// A remembered outcome of a branch that was given up must not be told as that
-// of the other branch, not even after that one is final.
+// A cached outcome from an abandoned branch is never returned for the new branch, even after that becomes final.
 func TestAccountForgetsReplacedOutcome(t *testing.T) {
 	alice, bob := account(1), account(2)
 	n := newFakeNode(t)
@@ -151,7 +148,7 @@ func TestAccountForgetsReplacedOutcome(t *testing.T) {
 	require.Equal(t, n.outcomes(2, 2)[0], *got.Last)
 }
 
-// A reorganisation in the middle of the read is told, not papered over.
+// A reorganisation during the read returns an error.
 func TestAccountReplacedWhileRead(t *testing.T) {
 	n := newFakeNode(t)
 	n.extendBy(1)
@@ -202,7 +199,7 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// A node that has forgotten its oldest logs still finds the newer ones.
+// Recent outcomes are still found on a node that has pruned its oldest logs.
 func TestAccountOnPrunedNode(t *testing.T) {
 	n := newFakeNode(t)
 	n.extendBy(100)
@@ -217,7 +214,7 @@ func TestAccountOnPrunedNode(t *testing.T) {
 	require.ErrorIs(t, err, ErrUnavailable)
 }
 
-// A refusal of every range ends the halving with the first block.
+// If the node rejects every range, halving stops at one block.
 func TestOutcomesRefused(t *testing.T) {
 	n := newFakeNode(t)
 	n.extendBy(1000)
@@ -227,8 +224,7 @@ func TestOutcomesRefused(t *testing.T) {
 	require.Less(t, n.count("eth_getLogs"), 15)
 }
 
-// Plain counts the Transfer logs that stand beside a memo log, one for one, by
-// what they say and not by where they stand.
+// Plain pairs Transfer logs with memo logs one to one, by content and not by position.
 func TestPlain(t *testing.T) {
 	a, b, c := account(1), account(2), account(3)
 	memo := func(token, from, to common.Address, amount uint64) *types.Log {
@@ -273,7 +269,7 @@ func TestPlain(t *testing.T) {
 	}
 }
 
-// Receipts that do not belong to the log that led to them are not used.
+// A receipt that does not match its log is rejected.
 func TestReceiptCheck(t *testing.T) {
 	o := &tx76.Outcome{TxHash: common.Hash{1}, BlockHash: common.Hash{2}}
 	good := receipt{found: true, complete: true, tx: o.TxHash, block: o.BlockHash}
@@ -290,7 +286,7 @@ func TestReceiptCheck(t *testing.T) {
 	require.ErrorIs(t, other.check(o), ErrBadAnswer)
 }
 
-// An outcome with very many transfers is read again rather than kept.
+// An outcome with very many transfers is not cached.
 func TestLargeOutcomesAreNotKept(t *testing.T) {
 	c := newFakeNode(t).inProcess(t, Options{})
 	small, large := tx76.Outcome{Nonce: 1}, tx76.Outcome{Nonce: 2}

@@ -14,8 +14,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// limited returns a client, by every kind of connection, of a node that takes no more than
-// that many queries in one request.
+// limited returns one client for each kind of connection to a node that accepts at most the given number of calls per
+// request.
 func limited(t *testing.T, n *fakeNode, most int) map[string]*Chain {
 	n.server.SetBatchLimits(most, 1<<20)
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -42,8 +42,8 @@ func limited(t *testing.T, n *fakeNode, most int) map[string]*Chain {
 	return clients
 }
 
-// Many lanes are read as each alone is, in far fewer requests, also from a node that takes
-// only short batches.
+// Reading many lanes gives the same results as reading each alone, in far fewer requests, even if the node accepts only
+// small batches.
 func TestAccounts(t *testing.T) {
 	n := newFakeNode(t)
 	for i := range byte(60) {
@@ -56,7 +56,7 @@ func TestAccounts(t *testing.T) {
 	}
 	single := n.inProcess(t, Options{})
 	block := n.head()
-	var want []Account // as each is read alone
+	var want []Account // the results of single reads
 	for _, lane := range lanes {
 		a, err := single.Account(t.Context(), block, token, lane.Owner, laneKey)
 		require.NoError(t, err)
@@ -82,7 +82,7 @@ func TestAccounts(t *testing.T) {
 	}
 }
 
-// Many outcomes are searched for together; one that is nowhere keeps none of the others back.
+// Outcomes share one search, and a missing one does not affect the others.
 func TestOutcomesAt(t *testing.T) {
 	n := newFakeNode(t)
 	for i := range byte(40) {
@@ -111,7 +111,7 @@ func TestOutcomesAt(t *testing.T) {
 	}
 }
 
-// Each transaction has a result of its own, and they reach the node in their order.
+// Each transaction gets its own result, and the node receives them in order.
 func TestSendAll(t *testing.T) {
 	for _, most := range []int{1, 7, 1000} {
 		n := newFakeNode(t)
@@ -158,7 +158,7 @@ func TestSendAll(t *testing.T) {
 	}
 }
 
-// What is behind a request that gets no answer is not sent.
+// After a request without a response, the remaining transactions are not sent.
 func TestSendAllToANodeThatFails(t *testing.T) {
 	n := newFakeNode(t)
 	n.fail = func(string) error {

@@ -15,8 +15,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// What the logs of a block tell of an outcome is what the receipt tells: after payments,
-// reverts, batches, transfers without a memo and in tokens that nobody follows.
+// Outcomes from a block's logs equal those from receipts, for payments, reverts, batches, transfers without a memo, and
+// tokens that are not followed.
 func TestLogsTellWhatReceiptsTell(t *testing.T) {
 	s := newScene(t, func(cfg *devchain.Config) {
 		for _, token := range devchain.Tokens() {
@@ -46,7 +46,7 @@ func TestLogsTellWhatReceiptsTell(t *testing.T) {
 	byLogs, changes := s.followed(blocks, tempo.Everybody)
 	require.Equal(t, byReceipts, byLogs)
 
-	// Who has read an account hears how its balance changed, and of no other one's.
+	// With the scope Readers, balance changes are reported only for accounts that were read.
 	outcomes, change := s.followed(blocks, tempo.Readers, s.alice.address)
 	require.Equal(t, byReceipts, outcomes)
 	require.Equal(t, map[common.Address]tx76.BalanceChange{s.alice.address: changes[s.alice.address]}, change)
@@ -90,8 +90,8 @@ func (s *scene) batch(random *rand.Rand, from person, people []person, nonce uin
 	return s.signed(tx, from)
 }
 
-// followed returns what a follower tells of the blocks 1..last: their outcomes, and how balances of
-// pathUSD changed. The accounts are read before.
+// followed reads the given accounts, runs a follower over the blocks 1..last, and returns the reported outcomes and
+// pathUSD balance changes.
 func (s *scene) followed(last uint64, scope tempo.Scope, read ...common.Address) ([]tx76.Outcome, map[common.Address]tx76.BalanceChange) {
 	t, chain := s.t, tempo.New(s.chain.Client(), tempo.Options{})
 	defer chain.Close()

@@ -42,7 +42,7 @@ func TestHeaders(t *testing.T) {
 	require.ErrorIs(t, err, ErrUnavailable)
 }
 
-// Nothing has to be up when a chain client is made, but the URL has to be one.
+// Dial requires a valid URL, but not a running node.
 func TestDial(t *testing.T) {
 	for _, url := range []string{"", "localhost:8545", "ftp://localhost", "http://", "http://user:secret@[::1"} {
 		_, err := Dial(t.Context(), url, Options{})
@@ -64,8 +64,7 @@ func TestDial(t *testing.T) {
 	}
 }
 
-// A node's answer that is no answer must end in an error that says so, and
-// never in a value.
+// An invalid response always results in an error that says so, never in a value.
 func TestGarbage(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -110,7 +109,7 @@ const (
 	oneHash  = "0x0000000000000000000000000000000000000000000000000000000000000001"
 )
 
-// A batch in which one answer is missing or wrong fails as a whole.
+// A batch with one missing or invalid response fails as a whole.
 func TestBatchGarbage(t *testing.T) {
 	for _, body := range []string{
 		`[{"jsonrpc":"2.0","id":1,"result":"0x` + zeroHash[2:] + `"}]`,
@@ -129,7 +128,7 @@ func TestBatchGarbage(t *testing.T) {
 	}
 }
 
-// hanging returns a script in which a node never answers the named method.
+// hanging returns a script in which the node never responds to the given method.
 func hanging(ctx context.Context, method string) func(string) {
 	return func(called string) {
 		if called == method {
@@ -203,7 +202,7 @@ func TestSend(t *testing.T) {
 	}
 }
 
-// A node that answers with another transaction's hash is not believed.
+// A response with the hash of another transaction is rejected.
 func TestSendOtherHash(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, `{"jsonrpc":"2.0","id":1,"result":"`+oneHash+`"}`)
@@ -253,13 +252,12 @@ func TestCanTransfer(t *testing.T) {
 	}
 }
 
-// revertWith returns the answer to a call that reverted with an error of the
-// token.
+// revertWith returns the response to a call that reverted with a token error.
 func revertWith(s Selector) error {
 	return rpcError{code: 3, message: "execution reverted", data: hexutil.Encode(s[:])}
 }
 
-// A call is pinned: a block that was replaced gives no answer.
+// The call is pinned to its block, so it fails if that was replaced.
 func TestCanTransferReplacedBlock(t *testing.T) {
 	n := newFakeNode(t)
 	old := n.extend()

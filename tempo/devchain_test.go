@@ -36,8 +36,7 @@ func newPerson(t *testing.T, n byte) person {
 	return person{key: key, address: crypto.PubkeyToAddress(key.PublicKey)}
 }
 
-// scene is a development chain with three people and a sponsor who pays the
-// fees in another token, and a client of it.
+// scene is a development chain and its client, with three people and a sponsor who pays the fees in another token.
 type scene struct {
 	t                        *testing.T
 	chain                    *devchain.Chain
@@ -45,8 +44,7 @@ type scene struct {
 	alice, bob, carol, payer person
 }
 
-// newScene makes a chain on which Alice has 15 dollars, Bob has 5 and Carol
-// nothing.
+// newScene starts a chain on which Alice has 15 dollars, Bob has 5 and Carol nothing.
 func newScene(t *testing.T, change func(*devchain.Config)) *scene {
 	t.Helper()
 	s := &scene{t: t, alice: newPerson(t, 1), bob: newPerson(t, 2), carol: newPerson(t, 3), payer: newPerson(t, 4)}
@@ -73,8 +71,7 @@ func newScene(t *testing.T, change func(*devchain.Config)) *scene {
 // dollars returns an amount in token units.
 func dollars(n uint64) *uint256.Int { return uint256.NewInt(n * 1_000_000) }
 
-// payment returns a signed payment of n dollars with a memo, at a position of
-// the payer's lane.
+// payment returns a signed payment of n dollars with a memo, at a nonce of the payer's lane.
 func (s *scene) payment(from, to person, n, nonce uint64, memo common.Hash) []byte {
 	s.t.Helper()
 	token := tempo.PathUSD
@@ -98,7 +95,6 @@ func (s *scene) signed(tx *tx76.Transaction, from person) []byte {
 	return tx.Encode()
 }
 
-// send submits a transaction.
 func (s *scene) send(raw []byte) common.Hash {
 	s.t.Helper()
 	hash, err := s.client.Send(s.t.Context(), raw)
@@ -106,7 +102,7 @@ func (s *scene) send(raw []byte) common.Hash {
 	return hash
 }
 
-// mine makes a block and returns its header.
+// mine produces a block and returns its header.
 func (s *scene) mine() tempo.Header {
 	s.t.Helper()
 	hash, err := s.chain.Mine()
@@ -117,7 +113,7 @@ func (s *scene) mine() tempo.Header {
 	return header
 }
 
-// account reads somebody's lane at a block.
+// account reads a person's lane at a block.
 func (s *scene) account(block tempo.Header, who person) tempo.Account {
 	s.t.Helper()
 	account, err := s.client.Account(s.t.Context(), block, tempo.PathUSD, who.address, laneKey)
@@ -125,8 +121,8 @@ func (s *scene) account(block tempo.Header, who person) tempo.Account {
 	return account
 }
 
-// T1 is Alice → Bob 10, T2 is Bob → Carol 10 out of it. In this order both take
-// effect and the balances are exact, because the sponsor pays the fees.
+// T1 pays Bob 10 dollars from Alice, and T2 pays that money to Carol. In this order both succeed, and the balances are
+// exact because the sponsor pays the fees.
 func TestDevchainPaymentOutOfPayment(t *testing.T) {
 	s := newScene(t, nil)
 	start, err := s.client.Header(t.Context(), tempo.Finalized)
@@ -162,8 +158,7 @@ func TestDevchainPaymentOutOfPayment(t *testing.T) {
 	require.Equal(t, []common.Hash{t1, t2}, []common.Hash{outcomes[0].TxHash, outcomes[1].TxHash})
 }
 
-// In the other order T2 reverts, and its outcome says so: the nonce is used and
-// nothing moved.
+// In the opposite order T2 reverts. Its outcome shows a used nonce and no transfer.
 func TestDevchainRevertedPayment(t *testing.T) {
 	s := newScene(t, nil)
 	t2 := s.send(s.payment(s.bob, s.carol, 10, 0, common.Hash{2}))
@@ -226,7 +221,7 @@ func TestDevchainIsT4(t *testing.T) {
 	require.False(t, schedule.Reached("T5"))
 }
 
-// One port serves HTTP and WebSocket; all answers are the same as in process.
+// One port serves HTTP and WebSocket, with the same responses as in process.
 func TestDevchainOverSockets(t *testing.T) {
 	s := newScene(t, nil)
 	s.send(s.payment(s.alice, s.bob, 10, 0, common.Hash{1}))
@@ -244,8 +239,7 @@ func TestDevchainOverSockets(t *testing.T) {
 	}
 }
 
-// A follower of a chain that makes its own blocks, in virtual time: payments
-// are reported in the next block and final one block later.
+// In virtual time, a follower reports a payment in the next block, and as final one block later.
 func TestDevchainFollower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const blockTime = 5 * time.Second

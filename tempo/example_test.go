@@ -11,7 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
-// A lane is read at one block, here of a chain in the same process.
+// This reads a lane at one block of an in-process chain.
 func ExampleChain_Account() {
 	node, err := devchain.New(devchain.DefaultConfig())
 	if err != nil {
@@ -38,7 +38,7 @@ func ExampleChain_Account() {
 	// Output: balance 18446744073709551615 next position 0
 }
 
-// A payment's call names its tx id as memo, which the chain's log shows again.
+// A payment's call carries its tx id as the memo, which also appears in the chain's log.
 func ExampleDecodeTransferWithMemo() {
 	txID := common.HexToHash("0x0b1549f1b82223dd943b332a96dc754681b2183a812fefb868b264fcd047260a")
 	payee := common.HexToAddress("0xd8dA6BF26964aF9D7eEd9e03E53415D37aA96045")

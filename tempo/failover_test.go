@@ -18,10 +18,10 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// noAnswer is what a node says that is overloaded, which counts as no answer.
+// overloaded is the error of an overloaded node, which counts as no response.
 var overloaded = rpcError{code: codeLimitExceeded, message: "too many requests"}
 
-// down makes a node give no answer, or answer again.
+// down sets whether the node fails every call.
 func (n *fakeNode) down(yes bool) {
 	n.script(func() {
 		n.fail = nil
@@ -31,8 +31,7 @@ func (n *fakeNode) down(yes bool) {
 	})
 }
 
-// take makes the node have the chain of another one, up to a number, and announces
-// its head.
+// copyChain gives the node another node's chain up to a block, and notifies its subscribers.
 func (n *fakeNode) copyChain(other *fakeNode, upTo uint64) {
 	other.mu.Lock()
 	canonical, known := slices.Clone(other.canonical[:upTo+1]), maps.Clone(other.known)
@@ -42,8 +41,7 @@ func (n *fakeNode) copyChain(other *fakeNode, upTo uint64) {
 	n.announce()
 }
 
-// cluster is a Chain with an own node and a backup, and a follower of it, which hears
-// of blocks by announcements alone.
+// cluster is a Chain with a primary node and a backup, and a follower that polls only after head notifications.
 type cluster struct {
 	*replica
 	primary, backup *fakeNode
@@ -52,8 +50,7 @@ type cluster struct {
 	done            chan error
 }
 
-// newCluster starts one inside a bubble. The backup has the own node's genesis block
-// alone.
+// newCluster starts a cluster inside a synctest bubble. The backup has only the primary node's genesis block.
 func newCluster(t *testing.T, prepare func(c *cluster)) *cluster {
 	t.Helper()
 	core, logs := observer.New(zap.DebugLevel)
@@ -78,14 +75,14 @@ func newCluster(t *testing.T, prepare func(c *cluster)) *cluster {
 	return c
 }
 
-// both makes a block that both nodes have.
+// extendBoth adds the same block to both nodes.
 func (c *cluster) extendBoth(payments ...payment) Header {
 	head := c.primary.extend(payments...)
 	c.backup.copyChain(c.primary, head.Number)
 	return head
 }
 
-// requireNode checks which node is in use, and how often another one was put in use.
+// requireNode checks the active node and the number of switches.
 func (c *cluster) requireNode(want string, switches int) {
 	c.t.Helper()
 	host, backup := c.chain.Node()
@@ -100,9 +97,8 @@ const (
 	backText   = "primary chain node has recovered, switching back to it"
 )
 
-// A backup takes the place of an own node that gives no answer: blocks are heard of,
-// lanes are read and transactions are sent there, with nothing left out and nothing
-// twice, and as soon as the own node answers it is used again.
+// A backup replaces a primary node that does not respond. It serves blocks, reads and submissions without gaps or
+// duplicates, until the primary node recovers.
 func TestBackupTakesTheOwnNodesPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil)
@@ -153,8 +149,7 @@ func TestBackupTakesTheOwnNodesPlace(t *testing.T) {
 	})
 }
 
-// A backup that is behind takes nothing back: what is known stays until it has caught
-// up.
+// A lagging backup causes no reorganisation. The follower keeps its state until the backup has caught up.
 func TestBackupBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil)
@@ -184,7 +179,7 @@ func TestBackupBehind(t *testing.T) {
 	})
 }
 
-// Another hash for a final block ends the run, whichever node shows it.
+// A different hash for a final block ends the run, whichever node returns it.
 func TestBackupWithAnotherFinalBlock(t *testing.T) {
 	for name, height := range map[string]int{"lower": 3, "higher": 30} {
 		t.Run(name, func(t *testing.T) {
@@ -208,8 +203,7 @@ func TestBackupWithAnotherFinalBlock(t *testing.T) {
 	}
 }
 
-// A backup of another chain is told and never used: not even its own final blocks,
-// which contradict nothing yet, are believed.
+// A backup on another chain is logged and never used, even if its final blocks contradict nothing yet.
 func TestBackupOfAnotherChain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, func(c *cluster) {
@@ -235,7 +229,7 @@ func TestBackupOfAnotherChain(t *testing.T) {
 	})
 }
 
-// requireAtOwn checks that the follower has what the own node has, which is in use.
+// requireAtPrimary checks that the primary node is active and that the follower has its chain.
 func (c *cluster) requireAtPrimary() {
 	c.t.Helper()
 	host, _ := c.chain.Node()
@@ -245,7 +239,7 @@ func (c *cluster) requireAtPrimary() {
 	c.requireAt(c.primary, 1)
 }
 
-// An own node that answers and lacks many blocks is not used yet.
+// A primary node that responds but is far behind is not used yet.
 func TestOwnNodeThatMustCatchUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil)
@@ -267,8 +261,7 @@ func TestOwnNodeThatMustCatchUp(t *testing.T) {
 	})
 }
 
-// While no node answers, each is tried in turn and it is told once; the first that
-// answers is used.
+// While no node responds, each is tried in turn and one warning is logged. The first that responds is used.
 func TestNoNodeAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil)
@@ -286,7 +279,7 @@ func TestNoNodeAnswers(t *testing.T) {
 	})
 }
 
-// One request that hangs among others that are answered says nothing about the node.
+// One hanging request among successful ones does not cause a switch.
 func TestWhenANodeIsReplaced(t *testing.T) {
 	start := time.Unix(1_800_000_000, 0)
 	type note struct {
@@ -296,7 +289,7 @@ func TestWhenANodeIsReplaced(t *testing.T) {
 	unreachable := fmt.Errorf("asking: %w", ErrUnreachable)
 	for name, tt := range map[string]struct {
 		notes []note
-		want  int // the node in use
+		want  int // index of the active node
 	}{
 		"one failure":                {[]note{{0, 0, unreachable}}, 0},
 		"failures for too long":      {[]note{{0, 0, unreachable}, {1, 1, unreachable}, {3, 3, unreachable}}, 1},
@@ -322,8 +315,7 @@ func TestWhenANodeIsReplaced(t *testing.T) {
 	}
 }
 
-// Without a backup nothing is put in the own node's place, and it is not asked which
-// chain it is of.
+// Without a backup there is no switch, and the node's chain identity is not requested.
 func TestNoBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -339,15 +331,14 @@ func TestNoBackup(t *testing.T) {
 	})
 }
 
-// A backup's URL that cannot be used is refused like the own node's, without the URL.
+// An invalid backup URL is rejected like an invalid primary URL, and the error does not contain it.
 func TestBackupURL(t *testing.T) {
 	_, err := Dial(t.Context(), "http://127.0.0.1:1", Options{Backups: []string{"http://127.0.0.1:2", "ftp://secret@host"}})
 	require.ErrorContains(t, err, "backup 2")
 	require.NotContains(t, err.Error(), "secret")
 }
 
-// Over sockets, a node that is gone is replaced by its backup, whose heads are
-// announced too, and takes its place again.
+// Over sockets, the backup replaces a stopped node, including its head subscription, until the node returns.
 func TestBackupOverSockets(t *testing.T) {
 	primary, backup := newFakeNode(t), newFakeNode(t)
 	ownSocket, backupSocket := listen(t, primary, true), listen(t, backup, true)

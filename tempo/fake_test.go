@@ -26,7 +26,7 @@ var (
 	laneKey = *uint256.NewInt(0x41)
 )
 
-// genesisBalance is what every account of the fake chain begins with.
+// genesisBalance is the initial balance of every account of the fake chain.
 const genesisBalance = 1_000_000
 
 // account returns the n-th test account.
@@ -37,7 +37,7 @@ type payment struct {
 	from, to common.Address
 	amount   uint64
 	reverts  bool
-	foreign  bool // not of the lane, so that it uses no 2D nonce
+	foreign  bool // outside the lane, so it uses no 2D nonce
 }
 
 // fakeBlock is a block of the fake chain with the state after it.
@@ -59,24 +59,24 @@ func (b *fakeBlock) balance(a common.Address) uint64 {
 	return genesisBalance
 }
 
-// fakeNode is a scripted node: its chain changes only as a test says, and each
-// method can be made to fail. It serves JSON-RPC through server.
+// fakeNode is a scripted node that serves JSON-RPC through server. Only the test changes its chain, and each method can
+// be made to fail.
 type fakeNode struct {
 	server *rpc.Server
 
 	mu        sync.Mutex
 	canonical []*fakeBlock
 	known     map[common.Hash]*fakeBlock
-	created   uint64 // blocks made, canonical or not
+	created   uint64 // blocks created, canonical or not
 	finalized uint64
-	latest    int // index shown as latest, -1 for the newest
+	latest    int // index reported as latest, or -1 for the newest
 	calls     map[string]int
-	silent    bool   // announces no heads
+	silent    bool   // sends no head notifications
 	maxRange  uint64 // blocks in one eth_getLogs, 0 for any number
 	oldest    uint64 // first block whose logs are kept
 	subs      map[rpc.ID]*rpc.Notifier
 
-	// fail, if not nil, is asked before each method.
+	// fail, if not nil, is called before each method and may return its error.
 	fail func(method string) error
 	// before, if not nil, runs before each method, without the mutex.
 	before func(method string)
@@ -99,7 +99,7 @@ func newFakeNode(t testing.TB) *fakeNode {
 	return n
 }
 
-// make makes a block on parent; nil is for the genesis block.
+// make builds a block on parent, or the genesis block if parent is nil.
 func (n *fakeNode) make(parent *fakeBlock, payments ...payment) *fakeBlock {
 	n.created++
 	b := &fakeBlock{
@@ -167,7 +167,7 @@ func (n *fakeNode) execute(b *fakeBlock, index int, p payment) {
 	}
 }
 
-// extend adds a block to the canonical chain and announces it.
+// extend adds a block to the canonical chain and notifies subscribers.
 func (n *fakeNode) extend(payments ...payment) Header {
 	n.mu.Lock()
 	b := n.make(n.canonical[len(n.canonical)-1], payments...)
@@ -177,7 +177,7 @@ func (n *fakeNode) extend(payments ...payment) Header {
 	return b.Header
 }
 
-// log adds a block in which an address logs one thing, and announces it.
+// log adds a block with one log, and notifies subscribers.
 func (n *fakeNode) log(from common.Address, topics ...common.Hash) {
 	n.mu.Lock()
 	b := n.make(n.canonical[len(n.canonical)-1])
@@ -187,7 +187,7 @@ func (n *fakeNode) log(from common.Address, topics ...common.Hash) {
 	n.announce()
 }
 
-// extendBy adds empty blocks and announces the last.
+// extendBy adds empty blocks, and notifies subscribers of the last.
 func (n *fakeNode) extendBy(count int) {
 	n.mu.Lock()
 	for range count {
@@ -197,14 +197,14 @@ func (n *fakeNode) extendBy(count int) {
 	n.announce()
 }
 
-// rollback cuts the canonical chain down to a number, without an announcement.
+// rollback truncates the canonical chain to a block, without notifying subscribers.
 func (n *fakeNode) rollback(number uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.canonical = n.canonical[:number+1]
 }
 
-// finalize makes the blocks up to number final, without an announcement.
+// finalize makes the blocks up to number final, without notifying subscribers.
 func (n *fakeNode) finalize(number uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -232,7 +232,7 @@ func (n *fakeNode) header(number uint64) Header {
 	return n.canonical[number].Header
 }
 
-// outcomes returns those of the canonical blocks from..to.
+// outcomes returns the outcomes of the canonical blocks from..to.
 func (n *fakeNode) outcomes(from, to uint64) []tx76.Outcome {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -250,7 +250,7 @@ func (n *fakeNode) count(method string) int {
 	return n.calls[method]
 }
 
-// announce tells the subscribers about the newest block.
+// announce sends the newest block to the subscribers.
 func (n *fakeNode) announce() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -264,7 +264,7 @@ func (n *fakeNode) announce() {
 	}
 }
 
-// enter begins a method call: with the mutex held if it returns no error.
+// enter starts a method call. If it returns nil, the mutex is held.
 func (n *fakeNode) enter(method string) error {
 	n.mu.Lock()
 	before, fail := n.before, n.fail
@@ -282,7 +282,7 @@ func (n *fakeNode) enter(method string) error {
 	return nil
 }
 
-// wireHeader and wireReceipt are what a node answers of a block and of a receipt.
+// wireHeader and wireReceipt are the JSON forms of a block and a receipt.
 type (
 	wireHeader struct {
 		Number     *hexutil.Uint64 `json:"number"`
@@ -436,7 +436,6 @@ func (s *fakeEth) GetLogs(f logFilter) ([]types.Log, error) {
 	return found, nil
 }
 
-// matches tells whether the filter lets a log pass.
 func (f logFilter) matches(log *types.Log) bool {
 	if len(f.Address) > 0 && !slices.Contains(f.Address, log.Address) || len(f.Topics) > len(log.Topics) {
 		return false
@@ -499,7 +498,7 @@ func (s *fakeEth) NewHeads(ctx context.Context) (*rpc.Subscription, error) {
 	return sub, nil
 }
 
-// isCanonical tells whether a block is; the mutex must be held.
+// isCanonical reports whether b is in the canonical chain. The caller holds the mutex.
 func (n *fakeNode) isCanonical(b *fakeBlock) bool {
 	return b.Number < uint64(len(n.canonical)) && n.canonical[b.Number] == b
 }
@@ -512,7 +511,7 @@ func (n *fakeNode) inProcess(t testing.TB, opts Options) *Chain {
 	return c
 }
 
-// failing returns a script that fails the named methods, all if none is named.
+// failing returns a script that fails the given methods, or all methods if none is given.
 func failing(err error, methods ...string) func(string) error {
 	return func(method string) error {
 		if len(methods) == 0 || slices.Contains(methods, method) {
@@ -522,7 +521,7 @@ func failing(err error, methods ...string) func(string) error {
 	}
 }
 
-// requireOutcomes compares outcomes, and says which differ.
+// requireOutcomes compares outcomes and shows the differences.
 func requireOutcomes(t *testing.T, want, got []tx76.Outcome) {
 	t.Helper()
 	require.Equal(t, describe(want), describe(got))

@@ -20,21 +20,19 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// replica applies updates as a consumer does and holds what every sequence of
-// them promises.
+// replica applies updates like a consumer, and checks the invariants of their sequence.
 type replica struct {
 	t testing.TB
 
 	mu       sync.Mutex
 	updates  []Update
 	outcomes []tx76.Outcome            // of the canonical chain since the start
-	touched  map[common.Address]uint64 // by the finalized block of the last update that names it
-	final    []tx76.Outcome            // those of finalized blocks, as far as updates said so
+	touched  map[common.Address]uint64 // account → finalized block of the last update that listed it
+	final    []tx76.Outcome            // outcomes that updates reported as final
 	held     map[common.Address]*uint256.Int
 }
 
-// apply takes one update. It runs on the follower's goroutine, so it only notes
-// failures.
+// apply applies one update. It runs on the follower's goroutine, so it uses assert instead of require.
 func (r *replica) apply(u Update) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -83,12 +81,11 @@ func (r *replica) apply(u Update) error {
 	return nil
 }
 
-// sameOutcomes compares outcomes by what identifies them.
+// assertSameOutcomes compares outcomes by their identifying fields.
 func assertSameOutcomes(t testing.TB, want, got []tx76.Outcome, what string) {
 	assert.Equal(t, describe(want), describe(got), what)
 }
 
-// last returns the newest update.
 func (r *replica) last() Update {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -98,14 +95,13 @@ func (r *replica) last() Update {
 	return r.updates[len(r.updates)-1]
 }
 
-// count returns the number of updates.
 func (r *replica) count() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.updates)
 }
 
-// requireAt checks that the replica has what the node has since block from.
+// requireAt checks that the replica matches the node's chain from block from on.
 func (r *replica) requireAt(n *fakeNode, from uint64) {
 	r.t.Helper()
 	u := r.last()
@@ -118,7 +114,7 @@ func (r *replica) requireAt(n *fakeNode, from uint64) {
 	assertSameOutcomes(r.t, n.outcomes(from, max(n.finalized, from-1)), r.final, "outcomes of final blocks")
 }
 
-// following runs a follower of n, in a bubble, until the test ends it.
+// followerRun is a follower that runs in a synctest bubble until the test stops it.
 type followerRun struct {
 	*replica
 	follower *Follower
@@ -143,7 +139,7 @@ func follow(t *testing.T, n *fakeNode, cfg FollowerConfig) *followerRun {
 	return &followerRun{replica: r, follower: f, stop: stop, done: done}
 }
 
-// settle lets everything that is under way come to rest.
+// settle waits until all pending work has finished.
 func settle() {
 	time.Sleep(time.Minute) // of virtual time: longer than any backoff
 	synctest.Wait()
@@ -163,8 +159,7 @@ func TestFollowerConfig(t *testing.T) {
 	require.GreaterOrEqual(t, cfg.MaxBackoff, cfg.MinBackoff)
 }
 
-// Policies are to be asked for again once a block is final that may have changed
-// them, be it together with others.
+// PoliciesChanged is set when a block that may have changed policies becomes final, even together with other blocks.
 func TestPoliciesChanged(t *testing.T) {
 	other := common.HexToAddress("0x20c00000000000000000000000000000000000ff")
 	for name, tt := range map[string]struct {
@@ -212,8 +207,8 @@ func TestPoliciesChanged(t *testing.T) {
 	}
 }
 
-// The first update names the final block the consumer begins with; from there
-// on each block is reported once, and each account when it is final.
+// The first update gives the final block at which the consumer starts. After that each block is reported once, and each
+// touched account when its block is final.
 func TestFollower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -292,8 +287,8 @@ func TestFollowerReorg(t *testing.T) {
 	pay := func(amount uint64) payment { return payment{from: account(1), to: account(2), amount: amount} }
 	tests := []struct {
 		name     string
-		to       uint64 // last block that stays
-		replace  int    // blocks that come instead
+		to       uint64 // last block that remains
+		replace  int    // number of replacement blocks
 		reverted uint64
 	}{
 		{"one block", 9, 1, 10},
@@ -340,8 +335,7 @@ func TestFollowerReorg(t *testing.T) {
 	}
 }
 
-// A node that shows another block in place of a final one ends the follower,
-// in whichever way the follower comes to see it.
+// A replaced final block stops the follower, however it discovers the replacement.
 func TestFollowerFinalityViolated(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -389,8 +383,7 @@ func TestFollowerFinalityViolated(t *testing.T) {
 	}
 }
 
-// A node that lags behind, as one of several behind a proxy may, is neither a
-// reorganisation nor a reason to take finality back.
+// A lagging node, such as one of several behind a proxy, causes neither a reorganisation nor a loss of finality.
 func TestFollowerNodeLags(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -416,7 +409,7 @@ func TestFollowerNodeLags(t *testing.T) {
 	})
 }
 
-// The final block may be newer than the one called latest a moment before.
+// The final block may be newer than the block that was the latest a moment before.
 func TestFollowerFinalAheadOfLatest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -461,7 +454,7 @@ func TestFollowerStart(t *testing.T) {
 	}
 }
 
-// A block that was final in an earlier run binds this one.
+// The node must agree with a block that was final in an earlier run.
 func TestFollowerAnchor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -520,8 +513,7 @@ func TestFollowerCatchesUp(t *testing.T) {
 	})
 }
 
-// Answers that are too large for the node or the connection make the steps
-// smaller, down to single blocks.
+// Responses that are too large for the node or the connection reduce the range, down to single blocks.
 func TestFollowerHalvesItsSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -552,8 +544,8 @@ func TestFollowerHalvesItsSteps(t *testing.T) {
 	})
 }
 
-// When finality stalls, the blocks above it are held only up to a limit, and
-// none is lost when it goes on.
+// While finality stalls, the follower holds a limited number of unfinalized blocks, and loses none when finality
+// resumes.
 func TestFollowerFinalityStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -572,7 +564,7 @@ func TestFollowerFinalityStalls(t *testing.T) {
 	})
 }
 
-// Without announcements, for whatever reason, the chain is polled.
+// Without head notifications, the follower polls.
 func TestFollowerPolls(t *testing.T) {
 	tests := []struct {
 		name       string
@@ -607,7 +599,7 @@ func TestFollowerPolls(t *testing.T) {
 	}
 }
 
-// The chain may change between any two requests of a look.
+// The chain may be reorganised between any two requests of a poll.
 func TestFollowerReorgWhileLooking(t *testing.T) {
 	for _, method := range []string{"eth_getBlockByNumber", "eth_getLogs", "eth_getTransactionReceipt"} {
 		t.Run(method, func(t *testing.T) {
@@ -645,7 +637,7 @@ func TestFollowerReorgWhileLooking(t *testing.T) {
 	}
 }
 
-// Waits grow with each failure in a row and are never longer than MaxBackoff.
+// The delay grows with each consecutive failure, up to MaxBackoff.
 func TestFollowerBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -680,7 +672,7 @@ func TestBackoff(t *testing.T) {
 	require.LessOrEqual(t, b.next(), 250*time.Millisecond)
 }
 
-// The consumer's error ends the run as it is.
+// Run returns the handler's error unchanged.
 func TestFollowerHandlerFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t)
@@ -691,8 +683,7 @@ func TestFollowerHandlerFails(t *testing.T) {
 	})
 }
 
-// Whatever a node does that keeps finality, a consumer of the updates ends up
-// with exactly the node's chain.
+// For any node behaviour that respects finality, a consumer of the updates ends with exactly the node's chain.
 func TestFollowerLosesNothing(t *testing.T) {
 	for seed := range suite.Seeds(16) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -721,8 +712,7 @@ func TestFollowerLosesNothing(t *testing.T) {
 					time.Sleep(time.Duration(random.IntN(3000)) * time.Millisecond)
 				}
 				n.script(func() { n.fail = nil })
-				// One more block, because a chain that was only cut short cannot
-				// be told from a node that lags.
+				// Add a block, because a truncated chain is indistinguishable from a lagging node.
 				n.extend()
 				n.finalize(n.head().Number)
 				settle()
@@ -737,7 +727,7 @@ func TestFollowerLosesNothing(t *testing.T) {
 	}
 }
 
-// mutate does one thing that a chain with finality may do.
+// mutate applies one random change that respects finality.
 func (n *fakeNode) mutate(random *rand.Rand) {
 	pay := func() payment {
 		return payment{from: account(byte(1 + random.IntN(8))), to: account(byte(1 + random.IntN(8))), amount: uint64(1 + random.IntN(9)), reverts: random.IntN(4) == 0}

@@ -20,8 +20,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
-// idleNode makes the test program serve a chain with a block a second instead of testing,
-// until its standard input ends.
+// idleNode is the environment variable that makes the test binary serve a chain with one block per second, until its
+// standard input closes.
 const idleNode = "ALLEGRO_TEST_NODE"
 
 func TestMain(m *testing.M) {
@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// serveIdleNode prints its address first.
+// serveIdleNode prints its address and then serves the chain.
 func serveIdleNode() error {
 	cfg := devchain.DefaultConfig()
 	cfg.BlockTime = time.Second
@@ -57,8 +57,8 @@ func serveIdleNode() error {
 	return chain.Run(ctx)
 }
 
-// BenchmarkIdleFollower is what following a chain without payments costs a peer whose
-// node makes a block a second in another process: µs/s is processor time per second.
+// BenchmarkIdleFollower measures the CPU time per second (µs/s) of following a chain without payments. The node runs in
+// another process and produces one block per second.
 func BenchmarkIdleFollower(b *testing.B) {
 	for _, scheme := range []string{"http", "ws"} {
 		b.Run(scheme, func(b *testing.B) {
@@ -87,7 +87,7 @@ func BenchmarkIdleFollower(b *testing.B) {
 				require.NoError(b, err)
 				running.Go(func() { _ = follower.Run(ctx, func(tempo.Update) error { return nil }) })
 			}
-			time.Sleep(3 * time.Second) // until all are connected and at rest
+			time.Sleep(3 * time.Second) // until all are connected and idle
 			for b.Loop() {
 				began := cpuTime(b)
 				time.Sleep(span)

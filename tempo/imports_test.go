@@ -8,9 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The package is one of the two ways to the outside world and knows neither the
-// other one nor the payment protocol: of this module it uses the transaction
-// codec only.
+// The chain client must not depend on the peer-to-peer layer or the payment protocol.
 func TestImports(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", ".").CombinedOutput()
 	require.NoError(t, err, "%s", out)

@@ -25,17 +25,16 @@ import (
 
 // The load that the peers of one process put on its chain.
 const (
-	loadAccounts = 1_600 // that pay each other; a block has room for so many first payments
-	loadSenders  = 4     // peers that submit, each for its part of the accounts
+	loadAccounts = 1_600 // accounts that pay each other; one block fits this many first payments
+	loadSenders  = 4     // peers that submit, each for its share of the accounts
 	loadPerBlock = 2_500 // payments
 )
 
-// BenchmarkSettledPayments sends payments to the embedded chain, lets it make blocks of
-// them, and waits until each follower has told of every one. cpu-µs/op is what a payment
-// costs all cores together, sig-µs/op the part that its two signatures need.
+// BenchmarkSettledPayments sends payments to the embedded chain, mines them, and waits until each follower has reported
+// all of them. cpu-µs/op is the CPU time of a payment on all cores, and sig-µs/op the part for its two signatures.
 func BenchmarkSettledPayments(b *testing.B) {
 	for _, tt := range []struct {
-		followers int // of everybody's payments
+		followers int // that follow all accounts
 		wallets   int // that follow some accounts
 		accounts  int // of each wallet
 	}{{0, 0, 0}, {4, 0, 0}, {8, 0, 0}, {0, 8, 64}, {0, 8, loadAccounts / 8}} {
@@ -64,20 +63,20 @@ func BenchmarkSettledPayments(b *testing.B) {
 	}
 }
 
-// cpuTime is the processor time that this process has used.
+// cpuTime returns the CPU time that this process has used.
 func cpuTime(t testing.TB) time.Duration {
 	var usage syscall.Rusage
 	require.NoError(t, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// load is a chain with payments for it that are signed in advance.
+// load is a chain with payments that were signed in advance.
 type load struct {
 	chain    *devchain.Chain
 	people   []person
 	sponsor  person
 	senders  []*tempo.Chain
-	payments [][]byte // of all accounts in turn
+	payments [][]byte // round-robin over all accounts
 }
 
 // newLoad returns a chain on which every account has paid once, and further payments.
@@ -108,14 +107,14 @@ func newLoad(b *testing.B, payments int) *load {
 	return l
 }
 
-// numbered returns the n-th account of many.
+// numbered returns the n-th load account.
 func numbered(t testing.TB, n int) person {
 	key, err := crypto.ToECDSA(binary.BigEndian.AppendUint64(make([]byte, 24), uint64(1+n)))
 	require.NoError(t, err)
 	return person{key: key, address: crypto.PubkeyToAddress(key.PublicKey)}
 }
 
-// sign returns the i-th payment, in which the accounts take turns.
+// sign returns the i-th payment. The payers rotate.
 func (l *load) sign(b *testing.B, i int) []byte {
 	from, to := l.people[i%loadAccounts], l.people[(i*7+1)%loadAccounts]
 	token, feeToken := tempo.PathUSD, tempo.AlphaUSD
@@ -132,7 +131,7 @@ func (l *load) sign(b *testing.B, i int) []byte {
 	return tx.Encode()
 }
 
-// settle submits the payments from..to and makes a block of them.
+// settle submits the payments from..to and mines them.
 func (l *load) settle(b *testing.B, from, to int) {
 	var group errgroup.Group
 	for s, sender := range l.senders {
@@ -152,8 +151,7 @@ func (l *load) settle(b *testing.B, from, to int) {
 	require.NoError(b, err)
 }
 
-// follow starts followers that have read some accounts, and returns how many outcomes each has told
-// of.
+// follow starts followers that have read the given accounts, and returns their counters of reported outcomes.
 func (l *load) follow(b *testing.B, followers int, scope tempo.Scope, people []person) []*atomic.Int64 {
 	seen := make([]*atomic.Int64, followers)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -190,8 +188,7 @@ func (l *load) follow(b *testing.B, followers int, scope tempo.Scope, people []p
 	return seen
 }
 
-// signatureTime measures what the signatures of one payment cost while all cores
-// recover signers.
+// signatureTime measures the CPU time for the signatures of one payment while all cores recover signers.
 func (l *load) signatureTime(b *testing.B) time.Duration {
 	const count = 1_000
 	tx, err := tx76.Decode(l.payments[0])

@@ -15,8 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// blockOfLogs returns a block of payments: the logs of the nonces that they used, and those of
-// what they moved.
+// blockOfLogs returns a block of payments with its nonce logs and its transfer logs.
 func blockOfLogs(t testing.TB, payments int) (block Header, uses, moves []byte) {
 	block = Header{Number: 77, Hash: common.Hash{9}}
 	var all [2][]*types.Log
@@ -36,7 +35,7 @@ func blockOfLogs(t testing.TB, payments int) (block Header, uses, moves []byte) 
 	return block, uses, moves
 }
 
-// readBlock returns what a follower makes of the logs of a block.
+// readBlock applies logs to a block as a follower does.
 func readBlock(header Header, uses, moves, registry []byte) (*block, error) {
 	b := &block{Header: header}
 	err := applyResults([]logQuery{{block: b, kind: nonceLogs, result: uses}, {block: b, kind: registryLogs, result: registry}})
@@ -46,7 +45,7 @@ func readBlock(header Header, uses, moves, registry []byte) (*block, error) {
 	return b, err
 }
 
-// BenchmarkReadLogs is what a block costs a follower once it has its logs.
+// BenchmarkReadLogs measures how long a follower takes to parse a block's logs.
 func BenchmarkReadLogs(b *testing.B) {
 	const payments = 1_000
 	header, uses, moves := blockOfLogs(b, payments)
@@ -60,7 +59,7 @@ func BenchmarkReadLogs(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/payments, "ns/payment")
 }
 
-// Logs that are not those of the block are no reason for anything.
+// Malformed logs, and logs of another block or transaction, are rejected.
 func TestReadLogsOfNoBlock(t *testing.T) {
 	header, uses, moves := blockOfLogs(t, 3)
 	change := func(text []byte, edit func([]types.Log)) []byte {
@@ -89,7 +88,7 @@ func TestReadLogsOfNoBlock(t *testing.T) {
 	require.Len(t, read.outcomes, 3)
 }
 
-// Only a token's logs of the sender's own money say something of an outcome.
+// Only token logs that move the sender's own money affect an outcome.
 func TestReadLogsOfStrangers(t *testing.T) {
 	header, uses, moves := blockOfLogs(t, 2)
 	var logs []types.Log
@@ -114,7 +113,7 @@ func TestReadLogsOfStrangers(t *testing.T) {
 	}
 }
 
-// logFields are those of a log that are read; what the others hold is nobody's business.
+// logFields holds the fields of a log that the cursor reads.
 type logFields struct {
 	Address     common.Address `json:"address"`
 	Topics      []common.Hash  `json:"topics"`
@@ -126,7 +125,7 @@ type logFields struct {
 	Index       hexutil.Uint   `json:"logIndex"`
 }
 
-// Whatever JSON is taken for logs says the same to package json.
+// Any JSON that the cursor accepts as logs decodes to the same values with encoding/json.
 func FuzzLogs(f *testing.F) {
 	_, _, moves := blockOfLogs(f, 1)
 	f.Add(moves)
@@ -146,7 +145,7 @@ func FuzzLogs(f *testing.F) {
 		for i := range logs {
 			data, err := hexutil.Decode(want[i].Data)
 			if err != nil || len(data) != common.HashLength {
-				data = nil // no amount
+				data = nil // not an amount
 			}
 			got := types.Log{
 				Address: want[i].Address, Topics: want[i].Topics, Data: data, BlockNumber: uint64(want[i].BlockNumber),

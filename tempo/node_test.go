@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestANodesURLIsWrittenAsItsErrorsSay: the example is one, and so is each scheme.
+// The example URL and every scheme that the errors suggest are valid.
 func TestANodesURLIsWrittenAsItsErrorsSay(t *testing.T) {
 	_, err := newNode("127.0.0.1:8545", "")
 	require.ErrorContains(t, err, "use a URL like ")

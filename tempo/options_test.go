@@ -42,7 +42,7 @@ func TestDefaults(t *testing.T) {
 	require.Equal(t, defaultMaxUnfinalized, cfg.MaxUnfinalized)
 }
 
-// What is set is used as it is.
+// Explicit values are used unchanged.
 func TestOptionsTakeEffect(t *testing.T) {
 	core, logs := observer.New(zap.DebugLevel)
 	epoch := time.Unix(1_800_000_000, 0)
@@ -76,7 +76,7 @@ func TestOptionsTakeEffect(t *testing.T) {
 	require.Panics(t, func() { New(nil, opts) }, "one registerer takes one Chain")
 }
 
-// noOutcomes has none and keeps none.
+// noOutcomes is an OutcomeStore that stores nothing.
 type noOutcomes struct{}
 
 func (noOutcomes) Last(tx76.Lane) (*tx76.Outcome, error) { return nil, nil }

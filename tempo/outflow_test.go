@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// foreignHash is the hash of the transaction at a place of a block.
+// foreignHash returns the hash of the transaction at an index of a block.
 func foreignHash(n *fakeNode, number uint64, index int) common.Hash {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -19,8 +19,8 @@ func foreignHash(n *fakeNode, number uint64, index int) common.Hash {
 	return common.Hash{}
 }
 
-// A revert names the last transaction before it that moved the money away past the
-// lane: none of the lane's own, of somebody else's, or that came later.
+// A revert identifies the last earlier transaction that moved the sender's money outside the lane. Transactions of the
+// lane, of other accounts, and later ones do not count.
 func TestOutflowBeforeARevert(t *testing.T) {
 	alice, bob := account(1), account(2)
 	away := payment{from: alice, to: bob, amount: 5, foreign: true}
@@ -28,8 +28,8 @@ func TestOutflowBeforeARevert(t *testing.T) {
 	others := payment{from: bob, to: alice, amount: 5, foreign: true}
 	revert := payment{from: alice, to: bob, amount: 9, reverts: true}
 	for name, tt := range map[string]struct {
-		blocks [][]payment // the revert is the first one that reverts
-		block  uint64      // of the outflow; 0 if none is named
+		blocks [][]payment // the first reverted payment is checked
+		block  uint64      // of the outflow; 0 if there is none
 		index  int
 	}{
 		"none":                     {[][]payment{{lane, others}, {revert, away}, {away}}, 0, 0},
@@ -48,7 +48,7 @@ func TestOutflowBeforeARevert(t *testing.T) {
 				want = foreignHash(n, tt.block, tt.index)
 				require.NotZero(t, want)
 			}
-			for _, logRange := range []uint64{0, 1} { // in one piece, and block by block
+			for _, logRange := range []uint64{0, 1} { // in one call, and block by block
 				c := n.inProcess(t, Options{LogRange: logRange})
 				outcomes, err := c.Outcomes(t.Context(), 0, uint64(len(tt.blocks)))
 				require.NoError(t, err)
@@ -67,7 +67,7 @@ func TestOutflowBeforeARevert(t *testing.T) {
 	}
 }
 
-// The search ends after OutflowWindow blocks, the one of the revert included.
+// The search covers OutflowWindow blocks, including that of the revert.
 func TestOutflowLongAgoIsNotNamed(t *testing.T) {
 	alice, bob := account(1), account(2)
 	for _, tt := range []struct {
@@ -85,7 +85,7 @@ func TestOutflowLongAgoIsNotNamed(t *testing.T) {
 	}
 }
 
-// What a node says after a reorganisation about another branch is not taken.
+// Logs from another branch after a reorganisation are rejected.
 func TestOutflowOfAnotherBranchIsNotTaken(t *testing.T) {
 	alice, bob := account(1), account(2)
 	n := newFakeNode(t)

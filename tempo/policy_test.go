@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A chain without receive policies is asked for them once a minute at most.
+// A chain without receive policies is checked for them at most once a minute.
 func TestReceivePoliciesAreLookedForOnceAMinute(t *testing.T) {
 	n := newFakeNode(t)
 	c := n.inProcess(t, Options{})
@@ -27,7 +27,7 @@ func TestReceivePoliciesAreLookedForOnceAMinute(t *testing.T) {
 	require.Equal(t, 2, sent(n.extend()))
 }
 
-// Whoever cannot read the answer must not take it for a yes.
+// An unreadable result must not count as permission.
 func TestDecodeValidateReceivePolicy(t *testing.T) {
 	yes, no := word(1), word(0)
 	for name, tt := range map[string]struct {

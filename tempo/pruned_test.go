@@ -16,9 +16,9 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// shelf keeps outcomes in memory.
+// memoryStore is an in-memory OutcomeStore.
 type memoryStore struct {
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	last map[tx76.Lane]tx76.Outcome
 }
 
@@ -40,8 +40,8 @@ func (s *memoryStore) Keep(all []tx76.Outcome) error {
 	return nil
 }
 
-// A node that has pruned its receipts answers as if nothing had happened. Nobody takes that for an answer, or
-// goes through all blocks for it: who has the outcome in store knows it, and who has not is told why.
+// A node that has pruned its receipts returns empty logs. The client neither trusts that nor scans all blocks. It
+// returns the stored outcome if it has one, and ErrPruned otherwise.
 func TestPrunedNode(t *testing.T) {
 	s := newScene(t, func(cfg *devchain.Config) { cfg.KeepReceipts = 600 })
 	paid := s.send(s.payment(s.alice, s.bob, 10, 0, common.Hash{1}))

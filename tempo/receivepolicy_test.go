@@ -13,10 +13,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// atT6 makes a chain on which payees can refuse transfers.
+// atT6 configures a chain on which payees can refuse transfers.
 func atT6(cfg *devchain.Config) { cfg.Fork = devchain.T6 }
 
-// call has somebody call a contract with a nonce key of its own, in the next block.
+// call makes a person call a contract in the next block, with a separate nonce key.
 func (s *scene) call(from person, nonce uint64, contract common.Address, input []byte) tempo.Header {
 	s.t.Helper()
 	s.send(s.signed(&tx76.Transaction{
@@ -26,7 +26,7 @@ func (s *scene) call(from person, nonce uint64, contract common.Address, input [
 	return s.mine()
 }
 
-// Since T6 a payee can refuse what the token allows.
+// Since T6 a payee can refuse a transfer that the token allows.
 func TestCanTransferAsksThePayee(t *testing.T) {
 	s := newScene(t, atT6)
 	can := func(block tempo.Header, from, to person) error {
@@ -45,8 +45,7 @@ func TestCanTransferAsksThePayee(t *testing.T) {
 	require.ErrorContains(t, can(after, s.alice, s.bob), "refuses token "+tempo.PathUSD.Hex())
 }
 
-// The follower tells what became of a payment that was refused, and a search of the logs finds the
-// same.
+// The follower reports a refused payment, and a log search returns the same outcome.
 func TestFollowerTellsOfRefusedPayments(t *testing.T) {
 	s := newScene(t, atT6)
 	s.send(s.payment(s.alice, s.bob, 1, 0, common.Hash{1}))

@@ -17,8 +17,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// reader keeps the lanes of some accounts by what updates say, and reads one at the node only
-// where they do not tell of it.
+// reader tracks the lanes of some accounts from updates, and reads a lane from the node only if the updates do not
+// cover it.
 type reader struct {
 	t       testing.TB
 	n       *fakeNode
@@ -29,7 +29,7 @@ type reader struct {
 	checked int
 }
 
-// apply takes an update, and compares every lane with the node's.
+// apply applies an update and compares every lane with the node's.
 func (r *reader) apply(u Update) error {
 	for a := range r.lanes {
 		if !u.Followed.Has(a) {
@@ -68,8 +68,8 @@ func (r *reader) apply(u Update) error {
 	return nil
 }
 
-// Who reads a lane once knows it at each later final block by the updates, whatever the node does
-// that keeps finality, while others pay each other.
+// After one read, the updates keep a lane correct at every later final block, for any node behaviour that respects
+// finality and while other accounts pay each other.
 func TestWhoReadsOnceIsToldTheRest(t *testing.T) {
 	for _, holds := range []func(tx76.Lane) bool{nil, func(tx76.Lane) bool { return false }} {
 		for seed := range suite.Seeds(8) {
@@ -101,7 +101,7 @@ func TestWhoReadsOnceIsToldTheRest(t *testing.T) {
 	}
 }
 
-// What was read the longest ago is told of no more once too much was read.
+// The least recently read account is no longer followed once the limit is exceeded.
 func TestKnownAccountsAreBounded(t *testing.T) {
 	k := newChain(nil, Options{}).recent
 	first := k.snapshot()
@@ -117,8 +117,7 @@ func TestKnownAccountsAreBounded(t *testing.T) {
 	require.Empty(t, first.List(), "a set does not change")
 }
 
-// Many accounts are asked about in parts that nodes take, and those that a block cannot name not at
-// all.
+// Long account lists are split into filters that nodes accept, and omit accounts that the bloom filter rules out.
 func TestAccountsAreAskedForInParts(t *testing.T) {
 	var all []common.Hash
 	for i := range maxRecentAccounts {
@@ -143,7 +142,7 @@ func TestAccountsAreAskedForInParts(t *testing.T) {
 	require.Empty(t, new(block).accountQueries(sentLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer}, {}}}, 1), "nobody")
 }
 
-// Sets of accounts stand for what is known by all of them.
+// Combining several steps follows only the accounts that all of them cover.
 func TestAccountsOfSeveralSteps(t *testing.T) {
 	a, b := tx76.NewAccounts(account(1), account(2)), tx76.NewAccounts(account(2), account(3))
 	require.Equal(t, []common.Address{account(2)}, a.And(b).List())

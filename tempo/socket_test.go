@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// deadline is how long a condition may take on a slow
-// machine. Nothing is measured against it.
+// deadline is the timeout for a condition on a slow machine. No test measures against it.
 const deadline = time.Minute
 
 // socket serves a fakeNode over HTTP and, where ws is set, WebSocket, and can
@@ -68,8 +67,7 @@ func listen(t *testing.T, n *fakeNode, ws bool) *socket {
 	return s
 }
 
-// setDown makes the node look down, or up again. It keeps its port meanwhile,
-// because another process might take it.
+// setDown simulates an outage or ends it. The socket keeps its port, because another process might take it.
 func (s *socket) setDown(down bool) {
 	s.mu.Lock()
 	s.down = down
@@ -87,7 +85,7 @@ func (s *socket) drop() {
 	s.conns = nil
 }
 
-// watched runs a follower over a socket and tells of its updates.
+// socketFollower runs a follower over a socket and exposes its updates.
 type socketFollower struct {
 	*replica
 	follower *Follower
@@ -100,7 +98,7 @@ func watch(t *testing.T, url string, cfg FollowerConfig) *socketFollower {
 	return watchWith(t, url, Options{}, cfg)
 }
 
-// watchBy is watch with options of the node.
+// watchWith is like watch, with options for the client.
 func watchWith(t *testing.T, url string, opts Options, cfg FollowerConfig) *socketFollower {
 	t.Helper()
 	c, err := Dial(t.Context(), url, opts)
@@ -124,7 +122,7 @@ func watchWith(t *testing.T, url string, opts Options, cfg FollowerConfig) *sock
 	return w
 }
 
-// await returns once an update names head as latest.
+// await waits for an update whose latest block is head.
 func (w *socketFollower) await(t *testing.T, head Header) {
 	t.Helper()
 	timeout := time.After(deadline)
@@ -140,14 +138,13 @@ func (w *socketFollower) await(t *testing.T, head Header) {
 	}
 }
 
-// quick makes failures cost little time, and announcements the only reason to
-// look again within a test.
+// fastRetries returns a configuration with short backoffs, in which only head notifications trigger polls during a
+// test.
 func fastRetries() FollowerConfig {
 	return FollowerConfig{PollInterval: time.Hour, MinBackoff: time.Millisecond, MaxBackoff: 20 * time.Millisecond}
 }
 
-// Heads come over WebSocket, whether the URL says so or it is found beside
-// HTTP, and a dropped connection is renewed and loses no block.
+// Heads arrive over WebSocket for both ws and http URLs. A dropped connection is re-established without losing a block.
 func TestDroppedConnection(t *testing.T) {
 	for _, scheme := range []string{"ws://", "http://"} {
 		t.Run(scheme, func(t *testing.T) {
@@ -171,7 +168,7 @@ func TestDroppedConnection(t *testing.T) {
 	}
 }
 
-// WebSocket may be at another port, whatever the node is asked by.
+// The head subscription may use another port, whichever transport carries the requests.
 func TestHeadsFromElsewhere(t *testing.T) {
 	for _, scheme := range []string{"ws://", "http://"} {
 		t.Run(scheme, func(t *testing.T) {
@@ -189,7 +186,7 @@ func TestHeadsFromElsewhere(t *testing.T) {
 	require.NotContains(t, err.Error(), "token")
 }
 
-// Where the node offers no WebSocket, it is polled.
+// A node without WebSocket is polled.
 func TestHTTPOnly(t *testing.T) {
 	n := newFakeNode(t)
 	s := listen(t, n, false)

@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// The constants as the chain has them, not as we compute them.
+// The expected values are copied from the chain, not computed.
 func TestSelectorsAndTopics(t *testing.T) {
 	for got, want := range map[string]string{
 		fmt.Sprintf("%x", SelectorTransfer):                  "a9059cbb",
@@ -131,7 +131,7 @@ func TestLogs(t *testing.T) {
 		t.Errorf("NonceIncremented: %+v %t", got, ok)
 	}
 
-	// Each reader refuses the others' logs and logs of a wrong shape.
+	// Each parser rejects the other events and malformed logs.
 	foreign := nonce.Log()
 	foreign.Address = PathUSD
 	short := nonce.Log()

@@ -11,7 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/anvil"
 )
 
-// program puts a program at a path and returns it.
+// program writes an executable script and returns its path.
 func program(t *testing.T, path, script string) string {
 	t.Helper()
 	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
@@ -19,8 +19,7 @@ func program(t *testing.T, path, script string) string {
 	return path
 }
 
-// The program named is taken before the one installed in the checkout, and that
-// before the one in PATH.
+// ALLEGRO_ANVIL takes precedence over the checkout, and the checkout over PATH.
 func TestFind(t *testing.T) {
 	checkout := t.TempDir()
 	inside := filepath.Join(checkout, "tempo", "conformance")

@@ -16,8 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/anvil/anviltest"
 )
 
-// The real program listens where it says, makes blocks by itself when it is told
-// to, and lets go of its port.
+// The real anvil listens at the reported address, produces blocks at the configured interval, and releases its port.
 func TestAnvil(t *testing.T) {
 	p, err := anvil.Start(t.Context(), anvil.Options{Path: anviltest.Path(t), BlockTime: 50 * time.Millisecond})
 	require.NoError(t, err)

@@ -13,14 +13,14 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/anvil"
 )
 
-// start starts a program in place of anvil.
+// start starts a script in place of anvil.
 func start(t *testing.T, script string, opts anvil.Options) (*anvil.Process, error) {
 	t.Helper()
 	opts.Path = program(t, filepath.Join(t.TempDir(), "anvil"), script)
 	return anvil.Start(t.Context(), opts)
 }
 
-// listens is what a program does that listens and runs until it is told to end.
+// listens is a script that reports a listen address and runs until it is stopped.
 const listens = `echo "args: $*"; printf 'Listening on 127.0.0.1:'; echo 4321; exec sleep 60`
 
 func TestArguments(t *testing.T) {
@@ -53,8 +53,7 @@ func TestStartOfAProgramThatEnds(t *testing.T) {
 	require.ErrorContains(t, err, "starting anvil")
 }
 
-// A process that was started ends by Stop, with its context, or by itself, and
-// only the last is an error.
+// A process ends by Stop, by its context, or by exiting. Only the last is an error.
 func TestEnd(t *testing.T) {
 	p, err := start(t, listens, anvil.Options{})
 	require.NoError(t, err)
@@ -80,7 +79,7 @@ func TestEnd(t *testing.T) {
 	require.ErrorContains(t, err, "out of memory")
 }
 
-// npm puts a script in front of the program: both end.
+// npm wraps the program in a script. Stopping ends both.
 func TestProgramBehindAScriptEnds(t *testing.T) {
 	var printed bytes.Buffer
 	p, err := start(t, `(trap 'echo child ended; exit' TERM; echo Listening on 127.0.0.1:1; while :; do sleep 0.01; done) & wait`,

@@ -15,21 +15,21 @@ import (
 // secp256k1Order is the order of the curve's group.
 var secp256k1Order = uint256.MustFromHex("0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141")
 
-// flip turns a signature into its other form, which has s in the upper half.
+// flip converts a signature to its malleated form, with s in the upper half.
 func flip(signature []byte) {
 	s := new(uint256.Int).SetBytes(signature[32:64])
 	s.Sub(secp256k1Order, s).WriteToSlice(signature[32:64])
 	signature[64] = 27 + 28 - signature[64]
 }
 
-// What is refused when it is submitted, on every chain.
+// Every chain rejects these transactions on submission.
 func TestRefused(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		nothing := common.HexToAddress("0x99")
 		for _, tt := range []struct {
 			name  string
-			edit  func(tx *tx76.Transaction) // before it is signed
-			after func(tx *tx76.Transaction) // it was
+			edit  func(tx *tx76.Transaction) // applied before signing
+			after func(tx *tx76.Transaction) // applied after signing
 		}{
 			{name: "another chain", edit: func(tx *tx76.Transaction) { tx.ChainID = 4217 }},
 			{name: "no calls", edit: func(tx *tx76.Transaction) { tx.Calls = nil }},
@@ -77,8 +77,8 @@ func TestRefused(t *testing.T) {
 	})
 }
 
-// No transaction can follow the last nonce, so it is not used: refused when it is
-// submitted, or dropped without a word.
+// The maximum nonce cannot be used, because no nonce follows it. The transaction is rejected on submission or dropped
+// silently.
 func TestLastNonceIsNotUsed(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		const last = 1<<64 - 1
@@ -92,8 +92,8 @@ func TestLastNonceIsNotUsed(t *testing.T) {
 	})
 }
 
-// Nobody is their own sponsor since T2: refused when it is submitted, or dropped
-// without a word. The position stays free.
+// Since T2 an account cannot sponsor itself. The transaction is rejected on submission or dropped silently, and its
+// slot stays free.
 func TestNobodySponsorsThemselves(t *testing.T) {
 	among(t, kindsWith(func(k kind) bool { return k.fork != "T0" }), func(t *testing.T, c *chain) {
 		tx := draft(0, payment(c.bob, dollars(1), 1))
@@ -109,8 +109,8 @@ func TestNobodySponsorsThemselves(t *testing.T) {
 	})
 }
 
-// A signature whose v is 0 or 1 is taken, and v becomes 27 or 28 on the way: the
-// transaction is known under the hash of that form, whoever submits which.
+// A v of 0 or 1 is accepted and normalized to 27 or 28. Both forms of the transaction have the hash of the normalized
+// form.
 func TestOneHashForBothFormsOfV(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		tx := c.sponsored(draft(0, payment(c.bob, dollars(10), 1)), c.alice)

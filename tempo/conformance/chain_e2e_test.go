@@ -11,7 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devnode/devnodetest"
 )
 
-// TestTempo says once, for all cases, that there is no node of Tempo to run them on.
+// TestTempo reports a missing Tempo node once, as a skip, for all cases.
 func TestTempo(t *testing.T) { devnodetest.Path(t) }
 
 func init() {
@@ -23,7 +23,6 @@ func init() {
 	}...)
 }
 
-// openAnvil starts an anvil.
 func openAnvil(opts anvil.Options) func(*testing.T) string {
 	return func(t *testing.T) string {
 		opts.GenesisTime = genesisTime
@@ -31,5 +30,5 @@ func openAnvil(opts anvil.Options) func(*testing.T) string {
 	}
 }
 
-// openTempo starts Tempo's own node, with time between blocks to submit several transactions.
+// openTempo starts Tempo's own node, with enough time between blocks to submit several transactions.
 func openTempo(t *testing.T) string { return devnodetest.Start(t, 500*time.Millisecond) }

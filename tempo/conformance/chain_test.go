@@ -24,29 +24,28 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// finalityLag is how far the finalized block is behind the latest, as anvil has it
-// at least.
+// finalityLag is how far the finalized block trails the latest. It is anvil's minimum.
 const finalityLag = 2
 
-// genesisTime is when every chain begins but a live one: within the windows of the
-// vectors, and nobody's present, so that only what the chain says is the time.
+// genesisTime is the start of every chain that is not live. It lies within the validity windows of the vectors, and far
+// from the present, so that tests depend only on chain time.
 var genesisTime = time.Unix(1_850_000_000, 0)
 
-// kind is one way to run a chain.
+// kind is one implementation and configuration of a chain.
 type kind struct {
 	name      string
 	fees      bool   // there is a base fee
 	fork      string // the hardfork it behaves like
-	contracts bool   // it runs them, and what they need of the chain is there
-	live      bool   // it makes blocks by itself, in the present, and nobody sets its storage
+	contracts bool   // it runs contracts and has the precompiles that they need
+	live      bool   // it produces blocks in real time, and its storage cannot be set
 	open      func(t *testing.T) (url string)
 }
 
-// kinds are the chains that every case runs on. The build tag e2e adds those that are other programs.
+// kinds lists the chains on which every case runs. The build tag e2e adds the external programs.
 var kinds = []kind{
 	{name: "devchain", fork: "T4", open: openDevchain(devchain.T4, 0)},
 	{name: "devchain with fees", fork: "T4", fees: true, open: openDevchain(devchain.T4, 20_000_000_000)},
-	{name: "devchain of today", fork: "T12", fees: true, contracts: true, open: openDevchain(devchain.T12, 0)}, // anvil ends with T4
+	{name: "devchain of today", fork: "T12", fees: true, contracts: true, open: openDevchain(devchain.T12, 0)}, // anvil supports hardforks only up to T4
 }
 
 // openDevchain starts a devchain behind a socket.
@@ -55,7 +54,7 @@ func openDevchain(fork devchain.Fork, baseFee uint64) func(*testing.T) string {
 		cfg := devchain.DefaultConfig()
 		cfg.Manual, cfg.DevRPC, cfg.Fork = true, true, fork
 		cfg.FinalityLag, cfg.BaseFee, cfg.GenesisTime = finalityLag, baseFee, genesisTime
-		cfg.Now = func() time.Time { return genesisTime } // time goes on by evm_mine
+		cfg.Now = func() time.Time { return genesisTime } // only evm_mine advances the time
 		chain, err := devchain.New(cfg)
 		require.NoError(t, err)
 		server := httptest.NewServer(chain.Handler())
@@ -67,7 +66,7 @@ func openDevchain(fork devchain.Fork, baseFee uint64) func(*testing.T) string {
 	}
 }
 
-// person is somebody who signs.
+// person is an account with its key.
 type person struct {
 	key     *ecdsa.PrivateKey
 	address common.Address
@@ -80,17 +79,17 @@ func newPerson(t *testing.T, name string) person {
 	return person{key: key, address: crypto.PubkeyToAddress(key.PublicKey)}
 }
 
-// chain is a chain of its own for one case, whose blocks the case makes.
+// chain is the chain of one case, which controls its block production.
 type chain struct {
 	kind
 	t    *testing.T
 	url  string
-	node *tempo.Chain      // what Allegro asks and submits by
-	rpc  *rpc.Client       // what package tempo does not offer
+	node *tempo.Chain      // Allegro's client
+	rpc  *rpc.Client       // for calls that package tempo does not offer
 	eth  *ethclient.Client // the same connection
 	id   uint64
 
-	read    uint64      // the last block whose transactions a live chain was asked for
+	read    uint64      // the last block of a live chain whose transactions were read
 	funding []tx76.Call // transfers for the next block of a live chain
 
 	alice, bob, carol, sponsor person
@@ -100,25 +99,25 @@ type chain struct {
 // Bob has 5, Carol nothing, and the sponsor has 100 in AlphaUSD.
 func everywhere(t *testing.T, run func(t *testing.T, c *chain)) { among(t, kinds, run) }
 
-// among runs a case on some kinds of chain.
+// among runs a case on the given kinds of chain.
 func among(t *testing.T, some []kind, run func(t *testing.T, c *chain)) {
 	require.NotEmpty(t, some, "no such chain: a case that requires anvil belongs behind the build tag e2e")
 	for _, k := range some {
 		if k.live && !devnodetest.Found() {
-			continue // TestTempo says so
+			continue // TestTempo reports the skip
 		}
 		t.Run(k.name, func(t *testing.T) { run(t, k.start(t)) })
 	}
 }
 
-// kindsWith returns the kinds of chain that something holds for, and named the one with a name.
+// kindsWith returns the kinds of chain that satisfy a predicate, and named the kind with a name.
 func kindsWith(holds func(kind) bool) []kind {
 	return slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return !holds(k) })
 }
 
 func named(name string) []kind { return kindsWith(func(k kind) bool { return k.name == name }) }
 
-// start starts a chain with its people.
+// start starts a chain and funds the test accounts.
 func (k kind) start(t *testing.T) *chain {
 	c := &chain{
 		kind: k, t: t, url: k.open(t),
@@ -144,14 +143,13 @@ func (k kind) start(t *testing.T) *chain {
 // dollars returns an amount in token units.
 func dollars(n uint64) *uint256.Int { return uint256.NewInt(n * 1_000_000) }
 
-// do makes a request that must succeed.
+// do sends a request that must succeed.
 func (c *chain) do(into any, method string, args ...any) {
 	c.t.Helper()
 	require.NoError(c.t, c.rpc.CallContext(c.t.Context(), into, method, args...), method)
 }
 
-// set sets a storage slot, which takes effect at the latest with the next block. A case
-// that does so ends here on a live chain.
+// set writes a storage slot, which takes effect with the next block at the latest. On a live chain it skips the case.
 func (c *chain) set(contract common.Address, slot common.Hash, value *uint256.Int) {
 	c.t.Helper()
 	c.skipLive("it sets the chain's storage")
@@ -160,7 +158,7 @@ func (c *chain) set(contract common.Address, slot common.Hash, value *uint256.In
 	require.True(c.t, done)
 }
 
-// skipLive ends a case that no live chain can run.
+// skipLive skips the case on a live chain.
 func (c *chain) skipLive(because string) {
 	c.t.Helper()
 	if c.live {
@@ -168,8 +166,8 @@ func (c *chain) skipLive(because string) {
 	}
 }
 
-// give raises a balance to an amount with the next block. Where storage can be set, the
-// token's supply does not take part.
+// give raises a balance to an amount with the next block. If it does so by writing storage, the token's supply is not
+// adjusted.
 func (c *chain) give(token, who common.Address, amount *uint256.Int) {
 	c.t.Helper()
 	if !c.live {
@@ -194,7 +192,7 @@ func nonceSlot(who common.Address, key *uint256.Int) common.Hash {
 // entry returns the slot of a mapping's entry.
 func entry(key, mapping common.Hash) common.Hash { return crypto.Keccak256Hash(key[:], mapping[:]) }
 
-// mine makes a block, a second after the one before. On a live chain it waits for one.
+// mine produces a block one second after the previous one. On a live chain it waits for a block.
 func (c *chain) mine() tempo.Header {
 	c.t.Helper()
 	if c.live {
@@ -203,12 +201,12 @@ func (c *chain) mine() tempo.Header {
 	return c.mineAt(c.head().Time + 1)
 }
 
-// devKey is that of the first account to which development chains give money.
+// devKey is the key of the first account that development chains fund.
 const devKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 
-// await waits until a live chain has made a block of what was submitted, and returns it,
-// or the latest one if there was nothing to be made of. A case whose transactions came in
-// several blocks cannot go on, and is skipped: the chain did nothing wrong.
+// await waits until a live chain has included the submitted transactions, and returns their block, or the latest block
+// if there were none. If they were spread over several blocks, it skips the case, because that is not an error of the
+// chain.
 func (c *chain) await() tempo.Header {
 	c.t.Helper()
 	if len(c.funding) > 0 {
@@ -224,7 +222,7 @@ func (c *chain) await() tempo.Header {
 		defer func() { c.requireStatus(hash, types.ReceiptStatusSuccessful) }()
 	}
 	latest := c.head()
-	next := latest.Number + 2 // the block after latest may have been begun before
+	next := latest.Number + 2 // the block after latest may already have been started
 	require.Eventually(c.t, func() bool {
 		head, err := c.node.Header(c.t.Context(), tempo.Latest)
 		latest = head
@@ -249,7 +247,7 @@ func (c *chain) await() tempo.Header {
 	return made
 }
 
-// mineAt makes a block with that timestamp. A case that does so ends here on a live chain.
+// mineAt produces a block with the given timestamp. On a live chain it skips the case.
 func (c *chain) mineAt(seconds uint64) tempo.Header {
 	c.t.Helper()
 	c.skipLive("it sets the chain's time")
@@ -264,8 +262,7 @@ func (c *chain) mineAt(seconds uint64) tempo.Header {
 	return head
 }
 
-// sealed checks that a block's hash is that of its header as Ethereum has it. Tempo's own node
-// hashes fields of Tempo's too.
+// checkHash checks that a block's hash is that of its Ethereum header. Tempo's own node hashes additional fields.
 func (c *chain) checkHash(block tempo.Header, header *types.Header) {
 	c.t.Helper()
 	if !c.live {
@@ -273,17 +270,16 @@ func (c *chain) checkHash(block tempo.Header, header *types.Header) {
 	}
 }
 
-// final checks which block is final when another is the latest.
+// final checks the finalized block that belongs to a latest block.
 func (c *chain) final(latest, finalized tempo.Header) {
 	c.t.Helper()
-	if c.live { // the two may have been asked for on either side of a new block
+	if c.live { // a new block may have arrived between the two reads
 		require.InDelta(c.t, latest.Number, finalized.Number, finalityLag)
 	} else {
 		require.Equal(c.t, latest.Number-finalityLag, finalized.Number)
 	}
 }
 
-// head returns the latest block.
 func (c *chain) head() tempo.Header {
 	c.t.Helper()
 	head, err := c.node.Header(c.t.Context(), tempo.Latest)
@@ -291,7 +287,7 @@ func (c *chain) head() tempo.Header {
 	return head
 }
 
-// account reads somebody's lane for a token at the latest block.
+// account reads a person's lane for a token at the latest block.
 func (c *chain) account(token common.Address, who person) tempo.Account {
 	c.t.Helper()
 	account, err := c.node.Account(c.t.Context(), c.head(), token, who.address, lane)
@@ -299,7 +295,7 @@ func (c *chain) account(token common.Address, who person) tempo.Account {
 	return account
 }
 
-// outcome returns what used a position of somebody's lane, at the head.
+// outcome returns the outcome of a nonce in a person's lane, at the latest block.
 func (c *chain) outcome(who person, nonce uint64) *tx76.Outcome {
 	c.t.Helper()
 	head := c.head()
@@ -308,8 +304,8 @@ func (c *chain) outcome(who person, nonce uint64) *tx76.Outcome {
 	return o
 }
 
-// nextContract returns the address of the next contract that an account creates. A receipt cannot tell: Tempo's node
-// derives contractAddress from the transaction's nonce, also if that is a 2D nonce.
+// nextContract returns the address of the next contract that an account creates. The receipt is unreliable: Tempo's
+// node derives contractAddress from the transaction's nonce, even if that is a 2D nonce.
 func (c *chain) nextContract(creator person) common.Address {
 	c.t.Helper()
 	nonce, err := c.eth.NonceAt(c.t.Context(), creator.address, nil)
@@ -317,20 +313,20 @@ func (c *chain) nextContract(creator person) common.Address {
 	return crypto.CreateAddress(creator.address, nonce)
 }
 
-// has checks somebody's pathUSD, in units.
+// has checks a person's pathUSD balance, in units.
 func (c *chain) has(who person, want *uint256.Int) {
 	c.t.Helper()
 	require.Equal(c.t, want.Dec(), c.balance(tempo.PathUSD, who))
 }
 
-// balance returns what somebody has of a token, in decimal.
+// balance returns a person's balance in a token, in decimal.
 func (c *chain) balance(token common.Address, who person) string {
 	c.t.Helper()
 	account := c.account(token, who)
 	return account.Balance.Dec()
 }
 
-// nonce returns the next position of somebody's lane.
+// nonce returns the next nonce of an account's key.
 func (c *chain) nonce(who common.Address, key *uint256.Int) uint64 {
 	c.t.Helper()
 	head := c.head()

@@ -14,10 +14,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// forwarder is the code that makes a contract which calls the address that its input begins with, by one of the ways
-// to call, with the rest of the input. It answers whether that went well.
+// forwarder returns the creation code of a contract that calls the address at the start of its input with the rest of
+// the input, using the given opcode. The contract returns whether the call succeeded.
 func forwarder(how vm.OpCode) []byte {
-	code := common.FromHex("6020360380602060003760006000826000") // the input to memory, and the arguments but for the last ones
+	code := common.FromHex("6020360380602060003760006000826000") // copy the input to memory, and push all but the last arguments
 	if how == vm.CALL {
 		code = append(code, common.FromHex("6000")...) // no value
 	}
@@ -26,7 +26,7 @@ func forwarder(how vm.OpCode) []byte {
 	return append([]byte{0x60, byte(len(code)), 0x80, 0x60, 0x0b, 0x60, 0, 0x39, 0x60, 0, 0xf3}, code...)
 }
 
-// A contract is the caller of what it calls, spends its own money, and goes on when a call fails.
+// A contract is the caller of its calls, spends its own money, and continues after a failed call.
 func TestContracts(t *testing.T) {
 	among(t, withContracts(), func(t *testing.T, c *chain) {
 		nonce := uint64(0)
@@ -79,7 +79,7 @@ func TestContracts(t *testing.T) {
 	})
 }
 
-// A contract's address follows from its maker's transaction count, which rises also if nothing comes of it.
+// A contract's address derives from its creator's transaction count, which increases even if the creation fails.
 func TestContractThatIsNotMade(t *testing.T) {
 	among(t, withContracts(), func(t *testing.T, c *chain) {
 		for nonce, code := range [][]byte{{byte(vm.INVALID)}, forwarder(vm.CALL)} {

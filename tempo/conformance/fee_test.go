@@ -12,15 +12,14 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// tipped returns a draft that a fee is due for on every chain.
+// tipped returns a draft that pays a fee on every chain.
 func tipped(nonce uint64, calls ...tx76.Call) *tx76.Transaction {
 	tx := draft(nonce, calls...)
 	tx.MaxPriorityFeePerGas = tip
 	return tx
 }
 
-// A sponsor pays the fee and nothing else, and the sender's balances are exact:
-// also where the sender pays the whole of what there is.
+// A sponsor pays only the fee, and the sender's balances are exact, even if the sender pays its entire balance.
 func TestSponsorPaysAndSenderIsExact(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		manager := person{address: tempo.FeeManager}
@@ -40,7 +39,7 @@ func TestSponsorPaysAndSenderIsExact(t *testing.T) {
 	})
 }
 
-// Which token a fee is taken in, and whose.
+// The chain selects the fee token and the fee payer by Tempo's rules.
 func TestFeeToken(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		for _, token := range []common.Address{tempo.BetaUSD, tempo.ThetaUSD} {
@@ -48,7 +47,7 @@ func TestFeeToken(t *testing.T) {
 			c.give(token, c.sponsor.address, dollars(10))
 		}
 		c.give(tempo.PathUSD, c.sponsor.address, dollars(10))
-		chosen := newPerson(t, "with a preference") // as setUserToken leaves it
+		chosen := newPerson(t, "with a preference") // the storage that setUserToken writes
 		c.give(tempo.PathUSD, chosen.address, dollars(10))
 		c.give(tempo.ThetaUSD, chosen.address, dollars(10))
 		word := common.BytesToHash(chosen.address[:])
@@ -100,8 +99,7 @@ func TestFeeToken(t *testing.T) {
 	})
 }
 
-// Who pays the fee out of the balance that is paid away: it is the fee that is
-// taken first, and the payment that fails.
+// If the fee and the payment come from the same balance, the fee is taken first and the payment fails.
 func TestFeeOutOfThePayment(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		hash := c.send(c.sign(tipped(0, payment(c.bob, dollars(15), 1)), c.alice))
@@ -112,7 +110,7 @@ func TestFeeOutOfThePayment(t *testing.T) {
 		c.has(c.bob, dollars(5))
 		require.EqualValues(t, 1, c.nonce(c.alice.address, &lane))
 
-		// Without a tip it depends on the base fee alone.
+		// Without a tip, the result depends only on the base fee.
 		hash = c.send(c.sign(draft(0, payment(c.carol, dollars(5), 1)), c.bob))
 		c.mine()
 		if c.fees {
@@ -124,8 +122,7 @@ func TestFeeOutOfThePayment(t *testing.T) {
 	})
 }
 
-// The payer must have what the whole gas limit costs at the highest price, though
-// only what was used is taken.
+// The fee payer must hold the fee for the whole gas limit at the maximum price, although only the used gas is charged.
 func TestPayerMustAffordTheLimit(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		const need = 40_000 // 1,000,000 gas at 40 * 10^9
@@ -147,11 +144,11 @@ func TestPayerMustAffordTheLimit(t *testing.T) {
 	})
 }
 
-// A payer who could pay when the transaction was taken, and cannot any more when
-// its turn comes, has it dropped: its position stays free.
+// A transaction is dropped if its fee payer could pay on submission but no longer can at execution. Its slot stays
+// free.
 func TestPayerThatBecamePoor(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
-		other := newPerson(t, "other sponsor") // has the fee of one at a time, and sends it away
+		other := newPerson(t, "other sponsor") // can afford one fee, and transfers that money away
 		c.give(tempo.AlphaUSD, other.address, dollars(1))
 		c.mine()
 		away := draft(0, call(tempo.AlphaUSD, tempo.EncodeTransfer(c.carol.address, uint256.NewInt(970_000))))

@@ -11,9 +11,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/anvil"
 )
 
-// Anvil as it comes finalizes nothing for 64 blocks. Whoever reads at the finalized
-// block reads at block 0 until then, and that is what the follower says, so that
-// its callers can name the height.
+// By default anvil finalizes nothing for 64 blocks. Until then the follower reports block 0 as finalized, so that its
+// callers can show that height.
 func TestFinalityThatDoesNotCome(t *testing.T) {
 	k := kind{name: "anvil with its own finality", fork: "T0", open: openAnvil(anvil.Options{OwnFinality: true})}
 	c := k.start(t)
@@ -35,7 +34,7 @@ func TestFinalityThatDoesNotCome(t *testing.T) {
 	require.Zero(t, account.Nonce)
 	require.Nil(t, account.Last)
 
-	// By its own choice a peer takes the latest block for final.
+	// A peer can be configured to treat the latest block as final.
 	byLatest := follow(t, c.url, tempo.Latest)
 	head = c.mine()
 	f.reaches(head)

@@ -15,8 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// patience bounds the wait for what happens elsewhere; it is used up only by a
-// failure.
+// waitLimit bounds waits for asynchronous events. Only a failing test reaches it.
 const waitLimit = 30 * time.Second
 
 // receive returns the next value of a channel.
@@ -31,7 +30,7 @@ func receive[T any](t *testing.T, what string, ch <-chan T) T {
 	}
 }
 
-// New heads and logs are announced, in order.
+// Subscriptions deliver new heads and logs in order.
 func TestSubscriptions(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		heads := make(chan *types.Header, 16)
@@ -62,7 +61,7 @@ func TestSubscriptions(t *testing.T) {
 	})
 }
 
-// following is a follower at work, and what it said so far.
+// followerRun is a running follower and the updates that it has reported.
 type followerRun struct {
 	*tempo.Follower
 	t       *testing.T
@@ -70,18 +69,17 @@ type followerRun struct {
 
 	last     tempo.Update
 	outcomes []tx76.Outcome
-	changes  []tx76.BalanceChange    // in what became final
-	touched  map[common.Address]bool // by what became final
+	changes  []tx76.BalanceChange    // of final blocks
+	touched  map[common.Address]bool // in final blocks
 }
 
-// follow starts a follower of the node at url. It looks when it is told to, and
-// not by itself.
+// follow starts a follower of the node at url. It polls only after a head notification.
 func follow(t *testing.T, url string, finality tempo.Tag) *followerRun {
 	t.Helper()
 	return followWith(t, url, finality, tempo.Options{})
 }
 
-// followWith starts one with options.
+// followWith is like follow, with options.
 func followWith(t *testing.T, url string, finality tempo.Tag, options tempo.Options) *followerRun {
 	t.Helper()
 	node, err := tempo.Dial(t.Context(), url, options)
@@ -109,13 +107,13 @@ func followWith(t *testing.T, url string, finality tempo.Tag, options tempo.Opti
 	return f
 }
 
-// subscribed waits until the node announces heads, or does not.
+// subscribed waits until the follower's subscription status has the given value.
 func (f *followerRun) subscribed(yes bool) {
 	f.t.Helper()
 	require.Eventually(f.t, func() bool { return f.Status().Subscribed == yes }, waitLimit, time.Millisecond)
 }
 
-// reaches waits until the follower is at a block or above, and checks each step to there.
+// reaches waits until the follower has reached a block, and checks each update on the way.
 func (f *followerRun) reaches(block tempo.Header) {
 	f.t.Helper()
 	for f.last.Latest.Number < block.Number {
@@ -134,7 +132,7 @@ func (f *followerRun) reaches(block tempo.Header) {
 	}
 }
 
-// change returns by how many units the follower has seen an account's pathUSD change in final blocks.
+// change returns the total change of an account's pathUSD balance that the follower has reported, in units.
 func (f *followerRun) change(who person) (units int64) {
 	for _, c := range f.changes {
 		if c.Account == who.address && c.Token == tempo.PathUSD {
@@ -144,7 +142,7 @@ func (f *followerRun) change(who person) (units int64) {
 	return units
 }
 
-// finalize makes all blocks so far final, and waits for the follower if there is one.
+// finalize makes all existing blocks final, and waits for the follower if there is one.
 func (c *chain) finalize(f *followerRun) {
 	for range finalityLag {
 		c.mine()
@@ -154,11 +152,10 @@ func (c *chain) finalize(f *followerRun) {
 	}
 }
 
-// A follower hears of every block by WebSocket, and when its connection is cut it
-// goes on where it was: it misses no block that was made meanwhile.
+// A follower receives every block by WebSocket. After its connection breaks, it resumes without missing a block.
 func TestFollowerOutlastsItsConnection(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
-		for range finalityLag { // what the follower begins with is final
+		for range finalityLag { // make the follower's starting block final
 			c.mine()
 		}
 		host := strings.TrimPrefix(c.url, "http://")
@@ -173,7 +170,7 @@ func TestFollowerOutlastsItsConnection(t *testing.T) {
 				nonce++
 				return c.mine()
 			}
-			f.reaches(pay()) // as it was announced
+			f.reaches(pay()) // through the subscription
 			relay.cut()
 			f.subscribed(false)
 			pay()

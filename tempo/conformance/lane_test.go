@@ -11,7 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Every key counts for itself, and the protocol nonce is one of its own.
+// Every nonce key has its own counter, and so does the protocol nonce.
 func TestEachKeyCountsForItself(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		protocol := func() uint64 {
@@ -26,7 +26,7 @@ func TestEachKeyCountsForItself(t *testing.T) {
 			c.mine()
 			return c.requireStatus(hash, types.ReceiptStatusSuccessful).use
 		}
-		large := new(uint256.Int).Sub(new(uint256.Int).SetAllOne(), uint256.NewInt(1)) // the last key of users
+		large := new(uint256.Int).Sub(new(uint256.Int).SetAllOne(), uint256.NewInt(1)) // the largest ordinary key
 		for _, key := range []*uint256.Int{uint256.NewInt(1), &lane, large} {
 			require.Zero(t, c.nonce(c.alice.address, key))
 			for nonce := range uint64(2) {
@@ -44,12 +44,12 @@ func TestEachKeyCountsForItself(t *testing.T) {
 	})
 }
 
-// A transaction that fails uses its position all the same, whatever it pays by.
+// A reverted transaction still consumes its nonce, however it pays its fee.
 func TestRevertBurnsTheNonce(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		for nonce, sign := range []func(*tx76.Transaction, person) *tx76.Transaction{c.sponsored, c.sign} {
 			tx := draft(uint64(nonce), payment(c.bob, dollars(1000), 7))
-			tx.MaxPriorityFeePerGas = tip // so that a fee is due everywhere
+			tx.MaxPriorityFeePerGas = tip // so that every chain charges a fee
 			hash := c.send(sign(tx, c.alice))
 			c.mine()
 			r := c.requireStatus(hash, types.ReceiptStatusFailed)
@@ -60,7 +60,7 @@ func TestRevertBurnsTheNonce(t *testing.T) {
 			require.EqualValues(t, 7, c.outcome(c.alice, uint64(nonce)).Attempted[0])
 		}
 
-		// The protocol nonce too.
+		// The same holds for the protocol nonce.
 		tx := draft(0, payment(c.bob, dollars(1000), 7))
 		tx.NonceKey.Clear()
 		hash := c.send(c.sponsored(tx, c.alice))
@@ -72,8 +72,7 @@ func TestRevertBurnsTheNonce(t *testing.T) {
 	})
 }
 
-// A payment whose money was moved away before, by whatever else moves money, reverts,
-// and its outcome names what did.
+// A payment whose money was moved away by any other transaction reverts, and its outcome identifies that transaction.
 func TestRevertNamesWhatMovedTheMoney(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		for i, nonceKey := range []*uint256.Int{uint256.NewInt(77), uint256.NewInt(0)} {
@@ -81,7 +80,7 @@ func TestRevertNamesWhatMovedTheMoney(t *testing.T) {
 			away.NonceKey = *nonceKey
 			moved := c.send(c.sponsored(away, c.alice))
 			if i > 0 {
-				c.mine() // in the block before
+				c.mine() // in the previous block
 			}
 			hash := c.send(c.sponsored(draft(uint64(i), payment(c.bob, dollars(10), 7)), c.alice))
 			c.mine()
@@ -93,8 +92,8 @@ func TestRevertNamesWhatMovedTheMoney(t *testing.T) {
 	})
 }
 
-// Balances and nonces are where Tempo keeps them: what is written there is read by
-// calls, and what payments change is read there.
+// Balances and nonces use Tempo's storage layout: calls see direct writes to those slots, and payments change those
+// slots.
 func TestStorageLayout(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		c.give(tempo.ThetaUSD, c.carol.address, dollars(3))

@@ -11,7 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// T1 is Alice to Bob, T2 is Bob to Carol out of what T1 brings.
+// T1 pays Bob from Alice, and T2 pays Carol from the money of T1.
 func TestPaymentOutOfPaymentInOneBlock(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		t1 := c.send(c.sponsored(draft(0, payment(c.bob, dollars(10), 1)), c.alice))
@@ -28,7 +28,7 @@ func TestPaymentOutOfPaymentInOneBlock(t *testing.T) {
 	})
 }
 
-// The other way round T2 fails, and its position is gone for ever.
+// In the opposite order T2 reverts, and its nonce is permanently used.
 func TestPaymentBeforeItsParentBurnsItsNonce(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		raw := c.sponsored(draft(0, payment(c.carol, dollars(10), 2)), c.bob)
@@ -53,7 +53,7 @@ func TestPaymentBeforeItsParentBurnsItsNonce(t *testing.T) {
 		require.Zero(t, bob.Last.Plain)
 		require.Equal(t, common.Hash{2}, c.outcome(c.bob, 0).Attempted)
 
-		// The same bytes are of no use any more, the next position is.
+		// The same transaction can no longer be executed, but the next nonce can be used.
 		_, _ = c.node.Send(t.Context(), raw.Encode()) // refused or dropped
 		next := c.send(c.sponsored(draft(1, payment(c.carol, dollars(10), 3)), c.bob))
 		c.mine()
@@ -63,7 +63,7 @@ func TestPaymentBeforeItsParentBurnsItsNonce(t *testing.T) {
 	})
 }
 
-// Each of six people spends only what the one before paid, all in one block.
+// In one block, each of six accounts spends only the money that the previous one paid it.
 func TestSixHopsInOneBlock(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		from := c.alice
@@ -84,7 +84,7 @@ func TestSixHopsInOneBlock(t *testing.T) {
 	})
 }
 
-// Positions of one lane run in one block if they arrive in order.
+// Consecutive nonces of a lane are executed in one block if they arrive in order.
 func TestLaneGoesOnWithinABlock(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		var hashes []common.Hash
@@ -101,7 +101,7 @@ func TestLaneGoesOnWithinABlock(t *testing.T) {
 	})
 }
 
-// Of two transactions for one position the first that arrived takes effect.
+// Of two transactions with the same nonce, the first to arrive takes effect.
 func TestFirstOfTwoForOnePositionWins(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		first := c.send(c.sponsored(draft(0, payment(c.bob, dollars(1), 1)), c.alice))
@@ -116,7 +116,7 @@ func TestFirstOfTwoForOnePositionWins(t *testing.T) {
 	})
 }
 
-// Two sponsors of one payment make two transactions, of which one takes effect.
+// Two sponsors of one payment create two transactions, of which only one takes effect.
 func TestPaymentWithTwoSponsors(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		other := newPerson(t, "other sponsor")
@@ -137,7 +137,7 @@ func TestPaymentWithTwoSponsors(t *testing.T) {
 	})
 }
 
-// Submitting again is harmless while the transaction waits and after it ran.
+// Resubmitting is harmless, both while the transaction is pending and after it was executed.
 func TestDuplicates(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		tx := c.sponsored(draft(0, payment(c.bob, dollars(10), 1)), c.alice)
@@ -154,7 +154,7 @@ func TestDuplicates(t *testing.T) {
 	})
 }
 
-// A position that is not the next one is never used out of turn.
+// A transaction after a nonce gap is never executed out of order.
 func TestGapIsNotUsed(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		ahead := c.sponsored(draft(1, payment(c.bob, dollars(1), 1)), c.alice)
@@ -164,7 +164,7 @@ func TestGapIsNotUsed(t *testing.T) {
 		first := c.send(c.sponsored(draft(0, payment(c.bob, dollars(1), 0)), c.alice))
 		c.mine()
 		c.requireStatus(first, types.ReceiptStatusSuccessful)
-		if c.nonce(c.alice.address, &lane) == 1 { // it was dropped, so it comes again
+		if c.nonce(c.alice.address, &lane) == 1 { // it was dropped, so resubmit it
 			c.send(ahead)
 			c.mine()
 		}

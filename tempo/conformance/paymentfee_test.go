@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// feePayment returns a payment of Alice's to Carol, whose second call pays a fee. The sponsor receives it.
+// feePayment returns a payment from Alice to Carol, whose second call pays a fee to the sponsor.
 func (c *chain) feePayment(nonce, amount, fee uint64) *tx76.Transaction {
 	tx := draft(nonce, payment(c.carol, dollars(amount), 7), transfer(c.sponsor, dollars(fee)))
 	tx.Gas = fastpay.FeePaymentGas
@@ -63,8 +63,8 @@ func TestRevertWithAnotherSecondCallIsNoPayment(t *testing.T) {
 	})
 }
 
-// The dearest payments are the first of a lane where receive policies refuse for the first time on the chain. The fee's
-// recipient cannot make a payment fail that way.
+// The most expensive payment is the first of a lane that also causes the chain's first refusal by a receive policy. The
+// fee's recipient cannot use that to make a payment fail.
 func TestPaymentWhoseFeeIsRefused(t *testing.T) {
 	for name, payeeRefuses := range map[string]bool{"alone": false, "with the payee": true} {
 		t.Run(name, func(t *testing.T) {

@@ -17,10 +17,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// beyond is so many blocks above the latest that a live chain does not get there.
+// beyond is a number of blocks that a live chain does not produce during a test.
 const beyond = 1_000_000
 
-// A block says which transactions it has, and so do its receipts.
+// A block and its receipts list the same transactions.
 func TestReceiptsOfABlock(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		empty := c.mine()
@@ -77,7 +77,7 @@ func TestReceiptsOfABlock(t *testing.T) {
 	})
 }
 
-// A transaction is shown with all its fields, before it is in a block and after.
+// A transaction is returned with all its fields, both pending and included.
 func TestTransactionInJSON(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		tx := tipped(0, payment(c.bob, dollars(1), 1), transfer(c.carol, dollars(2)))
@@ -113,7 +113,7 @@ func TestTransactionInJSON(t *testing.T) {
 				}, []any{shown["r"], shown["s"], shown["yParity"]}, field)
 			}
 		}
-		if !c.live { // a block may have it already
+		if !c.live { // a live chain may already have included it
 			check()
 		}
 		block := c.mine()
@@ -123,7 +123,7 @@ func TestTransactionInJSON(t *testing.T) {
 	})
 }
 
-// Logs are found by block, emitter and topics, in their order.
+// Logs can be filtered by block, emitter and topics, and are returned in order.
 func TestLogs(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		start := c.mine()
@@ -185,7 +185,7 @@ func TestLogs(t *testing.T) {
 	})
 }
 
-// A header is what its hash says, and links to the one before.
+// A header matches its hash and links to its parent.
 func TestHeaders(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		c.send(c.sponsored(draft(0, payment(c.bob, dollars(1), 1)), c.alice))
@@ -230,8 +230,7 @@ func TestHeaders(t *testing.T) {
 	})
 }
 
-// What is read at a block is how things were then, by number and by hash, whatever
-// came later.
+// A read at a block, by number or by hash, returns the state of that block regardless of later ones.
 func TestPinnedReads(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		blocks := []tempo.Header{c.head()}
@@ -267,7 +266,7 @@ func TestPinnedReads(t *testing.T) {
 	})
 }
 
-// What Allegro derives from receipts and logs.
+// Allegro derives the same outcomes from every chain's receipts and logs.
 func TestOutcomes(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		start := c.head()
@@ -294,7 +293,7 @@ func TestOutcomes(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, outcomes, 3)
 		require.NotZero(t, outcomes[0].GasUsed)
-		failed.GasUsed = outcomes[0].GasUsed // each chain counts it otherwise
+		failed.GasUsed = outcomes[0].GasUsed // gas differs between chains
 		require.Equal(t, []tx76.Outcome{failed, paid, next}, outcomes)
 		for _, want := range outcomes {
 			got, err := c.node.OutcomeAt(t.Context(), second.Number, second.Hash, want.Sender, lane, want.Nonce)
@@ -306,7 +305,7 @@ func TestOutcomes(t *testing.T) {
 	})
 }
 
-// A chain says who it is: its id, and, where it can, its hardforks.
+// A chain reports its id and, if it supports the method, its hardforks.
 func TestChainFacts(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		id, err := c.node.ChainID(t.Context())

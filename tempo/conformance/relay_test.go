@@ -9,14 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// relay stands between a client and its chain, and can be cut. It forwards bytes
-// and knows nothing of what they say.
+// relay is a TCP proxy between a client and its chain, whose connections a test can cut.
 type relay struct {
 	listener net.Listener
 	target   string
 	running  sync.WaitGroup
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	broken bool
 	conns  map[net.Conn]bool
 }
@@ -36,10 +35,9 @@ func newRelay(t *testing.T, target string) *relay {
 	return r
 }
 
-// address returns the host and port that it listens on.
 func (r *relay) address() string { return r.listener.Addr().String() }
 
-// accept takes connections until the listener is closed.
+// accept serves connections until the listener is closed.
 func (r *relay) accept() {
 	for {
 		client, err := r.listener.Accept()
@@ -48,7 +46,7 @@ func (r *relay) accept() {
 		}
 		node, err := net.Dial("tcp", r.target)
 		if err != nil || !r.track(client, node) {
-			_ = client.Close() // as if nobody were there
+			_ = client.Close() // simulates a node that is down
 			continue
 		}
 		r.running.Go(func() { r.pass(client, node) })
@@ -56,8 +54,7 @@ func (r *relay) accept() {
 	}
 }
 
-// keep notes the two sides of a connection, unless the relay is cut: then it closes
-// the second and reports false.
+// track records both sides of a connection. If the relay is cut, it closes the node's side and returns false.
 func (r *relay) track(client, node net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -71,7 +68,7 @@ func (r *relay) track(client, node net.Conn) bool {
 
 // pass forwards one direction until an end is closed, and closes both.
 func (r *relay) pass(from, to net.Conn) {
-	_, _ = io.Copy(to, from) // however it ends, it has ended
+	_, _ = io.Copy(to, from) // the reason does not matter
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, conn := range []net.Conn{from, to} {
@@ -80,7 +77,7 @@ func (r *relay) pass(from, to net.Conn) {
 	}
 }
 
-// cut ends every connection and lets no new one through.
+// cut closes all connections and rejects new ones.
 func (r *relay) cut() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,7 +87,7 @@ func (r *relay) cut() {
 	}
 }
 
-// mend lets connections through again.
+// restore accepts connections again.
 func (r *relay) restore() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -16,15 +16,14 @@ import (
 // lane is the nonce key of the payments.
 var lane = *uint256.NewInt(0x41)
 
-// Prices in 10^-18 USD per gas. Every transaction offers the same, since anvil by
-// default orders by what is offered at most. A tip is charged on every chain.
+// Prices in 10^-18 USD per gas. All transactions have the same maximum fee, because anvil orders by that by default.
+// Every chain charges a tip.
 var (
 	maxFee = *uint256.NewInt(40_000_000_000)
 	tip    = *uint256.NewInt(1_000_000_000)
 )
 
-// draft returns an unsigned transaction at a position of the lane, for whichever chain it
-// is signed for.
+// draft returns an unsigned transaction at a nonce of the lane. Signing sets its chain id.
 func draft(nonce uint64, calls ...tx76.Call) *tx76.Transaction {
 	return &tx76.Transaction{
 		Gas: 1_000_000, MaxFeePerGas: maxFee,
@@ -32,7 +31,6 @@ func draft(nonce uint64, calls ...tx76.Call) *tx76.Transaction {
 	}
 }
 
-// call returns a call of a contract.
 func call(to common.Address, input []byte) tx76.Call { return tx76.Call{To: &to, Input: input} }
 
 // transfer returns a call that transfers pathUSD.
@@ -64,7 +62,7 @@ func (c *chain) sponsored(tx *tx76.Transaction, from person) *tx76.Transaction {
 	return c.sponsoredBy(tx, from, c.sponsor)
 }
 
-// sponsoredBy has somebody pay the fee, in the token that the transaction names.
+// sponsoredBy makes payer sponsor the transaction, in the transaction's fee token.
 func (c *chain) sponsoredBy(tx *tx76.Transaction, from, payer person) *tx76.Transaction {
 	c.t.Helper()
 	tx.Sponsored = true
@@ -73,7 +71,7 @@ func (c *chain) sponsoredBy(tx *tx76.Transaction, from, payer person) *tx76.Tran
 	return tx
 }
 
-// offer submits a transaction and returns what comes of that.
+// offer submits a transaction and returns the node's error.
 func (c *chain) offer(tx *tx76.Transaction) error {
 	c.t.Helper()
 	hash, err := c.node.Send(c.t.Context(), tx.Encode())
@@ -81,7 +79,7 @@ func (c *chain) offer(tx *tx76.Transaction) error {
 	return err
 }
 
-// send submits a transaction that the chain must take.
+// send submits a transaction that the chain must accept.
 func (c *chain) send(tx *tx76.Transaction) common.Hash {
 	c.t.Helper()
 	require.NoError(c.t, c.offer(tx))
@@ -95,18 +93,17 @@ func (c *chain) absent(hash common.Hash) {
 	require.ErrorIs(c.t, err, ethereum.NotFound)
 }
 
-// result is a receipt whose logs were read.
+// result is a receipt with its parsed logs.
 type result struct {
 	*types.Receipt
 	use       *tempo.NonceIncremented // nil for the protocol nonce
-	transfers []tempo.Transfer        // but the fee's
+	transfers []tempo.Transfer        // excluding the fee
 	memos     []tx76.MemoTransfer
 	fee       *tempo.Transfer // nil if nothing was paid
 }
 
-// result returns the receipt of a transaction that is in a block. It checks all
-// that must be so in any receipt: its place in the block, that of its logs, and a
-// fee that is what the receipt says about gas and price.
+// result returns the receipt of an included transaction. It checks the invariants of every receipt: the indexes of the
+// transaction and its logs, and a fee that matches gas and price.
 func (c *chain) result(hash common.Hash) result {
 	c.t.Helper()
 	receipt, err := c.eth.TransactionReceipt(c.t.Context(), hash)
@@ -149,7 +146,7 @@ func (c *chain) result(hash common.Hash) result {
 	return r
 }
 
-// feeOf returns the fee that gas and price make, in token units, rounded up.
+// feeOf returns a receipt's fee from its gas and price, in token units, rounded up.
 func feeOf(receipt *types.Receipt) *uint256.Int {
 	const scale = 1_000_000_000_000
 	fee := new(big.Int).Mul(new(big.Int).SetUint64(receipt.GasUsed), receipt.EffectiveGasPrice)
@@ -157,7 +154,7 @@ func feeOf(receipt *types.Receipt) *uint256.Int {
 	return uint256.MustFromBig(fee)
 }
 
-// ends checks how a transaction that is in a block ended.
+// requireStatus checks the status of an included transaction.
 func (c *chain) requireStatus(hash common.Hash, status uint64) result {
 	c.t.Helper()
 	r := c.result(hash)
@@ -165,12 +162,12 @@ func (c *chain) requireStatus(hash common.Hash, status uint64) result {
 	return r
 }
 
-// moved returns a transfer of pathUSD.
+// plainTransfer returns a transfer of pathUSD.
 func plainTransfer(from, to person, amount *uint256.Int) tempo.Transfer {
 	return tempo.Transfer{Token: tempo.PathUSD, From: from.address, To: to.address, Amount: *amount}
 }
 
-// noted returns a transfer of pathUSD with a memo.
+// memoTransfer returns a transfer of pathUSD with a memo.
 func memoTransfer(from, to person, amount *uint256.Int, memo byte) tx76.MemoTransfer {
 	return tx76.MemoTransfer{Token: tempo.PathUSD, From: from.address, To: to.address, Amount: *amount, Memo: common.Hash{memo}}
 }

@@ -16,17 +16,17 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// noToken is an address that a token could have and none has.
+// noToken is an unused address in the range of tokens.
 var noToken = common.HexToAddress("0x20c00000000000000000000000000000000000ff")
 
-// What one call does to the chain: its logs and balances.
+// Each call produces the expected logs and balances.
 func TestCalls(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		c.give(tempo.BetaUSD, c.alice.address, dollars(1))
 		c.mine()
 		after := func(input []byte, more ...byte) tx76.Call { return call(tempo.PathUSD, append(input, more...)) }
 		dirty := tempo.EncodeTransfer(c.bob.address, dollars(1))
-		dirty[4] = 0xff // above the address
+		dirty[4] = 0xff // in the address's padding
 		nonces := func(key uint64) tx76.Call {
 			return call(tempo.NoncePrecompile, tempo.EncodeGetNonce(c.alice.address, uint256.NewInt(key)))
 		}
@@ -37,7 +37,7 @@ func TestCalls(t *testing.T) {
 		for i, tt := range []struct {
 			name      string
 			calls     []tx76.Call
-			transfers []tempo.Transfer // of what succeeds
+			transfers []tempo.Transfer // of a successful call
 			memos     []tx76.MemoTransfer
 			fails     bool
 		}{
@@ -93,7 +93,7 @@ func TestCalls(t *testing.T) {
 	})
 }
 
-// The whole of a balance can be paid, and the account used again.
+// An account can pay its entire balance and be used again.
 func TestWholeBalance(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		first := c.send(c.sponsored(draft(0, payment(c.carol, dollars(15), 1)), c.alice))
@@ -106,7 +106,7 @@ func TestWholeBalance(t *testing.T) {
 	})
 }
 
-// What can be asked of a token.
+// The view functions of a token return the expected values.
 func TestViews(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		c.skipLive("its tokens have other names and supplies")
@@ -140,7 +140,7 @@ func TestViews(t *testing.T) {
 		require.Equal(t, make([]byte, 32), c.view(tempo.PathUSD, tempo.EncodeBalanceOf(c.carol.address)))
 		require.Empty(t, c.view(c.carol.address, []byte{1, 2, 3, 4}), "an account without code")
 
-		// As if sent by Alice: the result, and nothing of it stays.
+		// Simulate a call from Alice. It returns a result and changes no state.
 		as := func(input []byte) []byte {
 			out, err := c.eth.CallContract(t.Context(), ethereum.CallMsg{From: c.alice.address, To: &tempo.PathUSD, Data: input}, nil)
 			require.NoError(t, err)
@@ -166,7 +166,7 @@ func TestViews(t *testing.T) {
 	})
 }
 
-// What a call that reverts leaves.
+// Reverted calls return the expected error data.
 func TestRevertData(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		word := func(x *uint256.Int) []byte { return x.PaddedBytes(32) }
@@ -209,7 +209,7 @@ func TestRevertData(t *testing.T) {
 			require.Equal(t, hexutil.Encode(tt.want), data, tt.name)
 		}
 
-		// As Allegro asks before it signs.
+		// This is the check that Allegro makes before it signs.
 		can := func(to common.Address) error {
 			return c.node.CanTransfer(t.Context(), c.head(), tempo.PathUSD, c.alice.address, to, common.Hash{1})
 		}

@@ -11,13 +11,13 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// What a payment between known accounts costs, by the number that are settled together. Whoever changes the contract
-// sees here what that costs.
+// TestVaultGas measures the gas of a payment between existing accounts, by batch size. It shows the cost of any change
+// to the contract.
 func TestVaultGas(t *testing.T) {
 	inEmptyVaults(t, named("anvil T4"), vaultVersions, func(t *testing.T, s *vaultFixture) {
 		s.deposit(s.alice, dollars(15))
 		s.deposit(s.bob, dollars(5))
-		s.settle(s.order(s.alice, s.bob, 0, dollars(1))) // the first payment makes a slot that is no longer zero
+		s.settle(s.order(s.alice, s.bob, 0, dollars(1))) // the first payment initializes a storage slot
 		seq := uint64(1)
 		for _, want := range map[vault.Version][]struct{ payments, gas uint64 }{
 			vault.V1: {{1, 89_876}, {10, 24_541}, {100, 18_095}},

@@ -25,7 +25,7 @@ import (
 // exitDelay is how long an exit from the tests' vaults takes, in seconds.
 const exitDelay = 1000
 
-// safe is a vault on a chain, with the committee that votes for its payments.
+// vaultFixture is a vault on a chain, with the committee that votes for its payments.
 type vaultFixture struct {
 	*chain
 	version   vault.Version
@@ -41,17 +41,17 @@ var vaultVersions = []vault.Version{vault.V1, vault.V2}
 // withContracts returns the chains that run contracts.
 func withContracts() []kind { return kindsWith(func(k kind) bool { return k.contracts }) }
 
-// inEmptyVaults runs a case in a new vault of each version, on some kinds of chain.
+// inEmptyVaults runs a case in a new vault of each version, on the given kinds of chain.
 func inEmptyVaults(t *testing.T, some []kind, versions []vault.Version, run func(t *testing.T, s *vaultFixture)) {
 	for _, version := range versions {
 		t.Run(fmt.Sprintf("version %d", version), func(t *testing.T) {
-			among(t, some, func(t *testing.T, c *chain) { run(t, newSafe(t, c, version)) })
+			among(t, some, func(t *testing.T, c *chain) { run(t, newVaultFixture(t, c, version)) })
 		})
 	}
 }
 
-// inVaults runs a case for both versions on every chain that runs contracts: four members vote, three are a quorum. Alice
-// has 15 dollars in the vault, Bob has 5, and nobody has anything outside.
+// inVaults runs a case for both versions on every chain that runs contracts. There are four validators, of which three
+// are a quorum. Alice has 15 dollars in the vault, Bob has 5, and neither has money outside.
 func inVaults(t *testing.T, run func(t *testing.T, s *vaultFixture)) {
 	inVaultsOf(t, vaultVersions, run)
 }
@@ -69,8 +69,8 @@ func inVaultsOf(t *testing.T, versions []vault.Version, run func(t *testing.T, s
 	})
 }
 
-// newSafe makes an empty vault on a chain.
-func newSafe(t *testing.T, c *chain, version vault.Version) *vaultFixture {
+// newVaultFixture deploys an empty vault on a chain.
+func newVaultFixture(t *testing.T, c *chain, version vault.Version) *vaultFixture {
 	s := &vaultFixture{chain: c, version: version, address: vault.Factory, sent: make(map[common.Address]uint64)}
 	s.committee, s.keys = s.newCommittee(1, "member", 4)
 	s.create(exitDelay, 1, 1, 1, 1)
@@ -142,7 +142,7 @@ func (s *vaultFixture) completeExit(owner person) tx76.Call {
 	return call(s.address, s.version.EncodeCompleteExit(tempo.PathUSD, owner.address))
 }
 
-// newCommittee returns a committee with the keys of its members, which votes from now on.
+// newCommittee returns a committee that is active from now on, and its validators' keys.
 func (s *vaultFixture) newCommittee(epoch uint64, name string, members int) (*fastpay.Committee, []ed25519.PrivateKey) {
 	byKey := make(map[[32]byte]ed25519.PrivateKey)
 	var all []fastpay.Member
@@ -164,7 +164,7 @@ func (s *vaultFixture) newCommittee(epoch uint64, name string, members int) (*fa
 	return c, keys
 }
 
-// inContract returns a committee as the contract takes it.
+// inContract converts a committee to the contract's representation.
 func (s *vaultFixture) inContract(c *fastpay.Committee) vault.Committee {
 	out := vault.Committee{Body: c.VaultBody(), Start: c.Start(), End: c.End()}
 	for i := range c.Len() {
@@ -174,15 +174,15 @@ func (s *vaultFixture) inContract(c *fastpay.Committee) vault.Committee {
 	return out
 }
 
-// draft returns somebody's next transaction.
+// draft returns a person's next transaction.
 func (s *vaultFixture) draft(from person, calls ...tx76.Call) *tx76.Transaction {
 	tx := draft(s.sent[from.address], calls...)
-	tx.Gas = 29_000_000 // anvil asks more for code than a node does
+	tx.Gas = 29_000_000 // anvil charges more for code than a node does
 	s.sent[from.address]++
 	return tx
 }
 
-// run sends a transaction, makes a block and returns the receipt.
+// run sends a transaction, produces a block and returns the receipt.
 func (s *vaultFixture) run(tx *tx76.Transaction, from person) *types.Receipt {
 	s.t.Helper()
 	hash := s.send(s.sponsored(tx, from))
@@ -192,7 +192,7 @@ func (s *vaultFixture) run(tx *tx76.Transaction, from person) *types.Receipt {
 	return r
 }
 
-// calls runs calls of somebody's, and reports whether they went well.
+// calls runs calls from a person, and reports whether they succeeded.
 func (s *vaultFixture) calls(from person, calls ...tx76.Call) bool {
 	s.t.Helper()
 	return s.run(s.draft(from, calls...), from).Status == types.ReceiptStatusSuccessful
@@ -203,7 +203,7 @@ func (s *vaultFixture) deposit(who person, amount *uint256.Int) {
 	require.True(s.t, s.calls(who, call(tempo.PathUSD, tempo.EncodeApprove(s.address, amount)), call(s.address, vault.EncodeDeposit(tempo.PathUSD, amount.ToBig()))))
 }
 
-// inside returns somebody's account.
+// inside returns a person's account in the vault.
 func (s *vaultFixture) inside(who person) vault.Account {
 	s.t.Helper()
 	a, err := vault.DecodeAccount(s.view(s.address, vault.EncodeAccount(tempo.PathUSD, who.address)))
@@ -211,7 +211,7 @@ func (s *vaultFixture) inside(who person) vault.Account {
 	return a
 }
 
-// hold checks what people have inside, in dollars.
+// requireInside checks the balances in the vault, in dollars.
 func (s *vaultFixture) requireInside(alice, bob, carol uint64) {
 	s.t.Helper()
 	for i, who := range []person{s.alice, s.bob, s.carol} {
@@ -219,7 +219,7 @@ func (s *vaultFixture) requireInside(alice, bob, carol uint64) {
 	}
 }
 
-// order is a payment that somebody has signed.
+// order is a signed payment.
 type order struct {
 	vault.Payment
 	id fastpay.ID
@@ -244,7 +244,7 @@ func (s *vaultFixture) order(from, to person, seq uint64, amount *uint256.Int, c
 	}}
 }
 
-// votes returns what some members sign for a list as a whole.
+// votes returns the given validators' signatures on a whole list.
 func (s *vaultFixture) votes(list []order, signers ...int) []vault.Vote {
 	s.t.Helper()
 	var ids []fastpay.ID
@@ -260,7 +260,8 @@ func (s *vaultFixture) votes(list []order, signers ...int) []vault.Vote {
 	return votes
 }
 
-// proofs returns a member's votes for payments of a list, by their places, from a batch of its own with others in it.
+// proofs returns one validator's votes for the payments at the given indexes, from a batch that also contains other
+// payments.
 func (s *vaultFixture) proofs(list []order, signer int, places ...int) []vault.Proof {
 	s.t.Helper()
 	ids := []fastpay.ID{{1}, {0x80}, {0xff}}
@@ -282,7 +283,7 @@ func (s *vaultFixture) proofs(list []order, signer int, places ...int) []vault.P
 	return proofs
 }
 
-// settle has payments settled by votes of the first three members, and returns what the contract says of each.
+// settle settles payments with the votes of the first three validators, and returns the contract's result for each.
 func (s *vaultFixture) settle(list ...order) []vault.Result {
 	s.t.Helper()
 	results, ok := s.settleBy(s.committee, list, s.votes(list, 0, 1, 2), nil)
@@ -290,7 +291,7 @@ func (s *vaultFixture) settle(list ...order) []vault.Result {
 	return results
 }
 
-// settleBy asks what a call would do, then makes it. It reports false if it reverts.
+// settleBy simulates a call of settle and then sends it. It returns false if the call reverts.
 func (s *vaultFixture) settleBy(c *fastpay.Committee, list []order, votes []vault.Vote, proofs []vault.Proof) ([]vault.Result, bool) {
 	s.t.Helper()
 	var payments []vault.Payment
@@ -309,7 +310,7 @@ func (s *vaultFixture) settleBy(c *fastpay.Committee, list []order, votes []vaul
 	return results, true
 }
 
-// The scene: Alice pays Bob 10 dollars, and Bob pays them on at once. One list has both.
+// The demo scene: Alice pays Bob 10 dollars, which Bob immediately spends. One list settles both payments.
 func TestVaultScene(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		t1, t2 := s.order(s.alice, s.bob, 0, dollars(10)), s.order(s.bob, s.carol, 0, dollars(10))
@@ -321,7 +322,7 @@ func TestVaultScene(t *testing.T) {
 	})
 }
 
-// What cannot be settled is left out, says why, and costs nobody anything.
+// A payment that cannot be settled is skipped with a reason, and changes no balance.
 func TestVaultRefuses(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		now := s.head().Time
@@ -342,7 +343,7 @@ func TestVaultRefuses(t *testing.T) {
 		bobs := s.order(s.bob, s.carol, 0, dollars(1))
 		try(vault.Signature, s.alice, 0, dollars(1)).Signature = bobs.Signature
 		keyless := try(vault.Signature, s.alice, 0, dollars(1))
-		keyless.Signature = append(append([]byte{4}, s.alice.address[:]...), keyless.Signature...) // of an access key, which can be revoked
+		keyless.Signature = append(append([]byte{4}, s.alice.address[:]...), keyless.Signature...) // signed by an access key, which can be revoked
 		require.Equal(t, want, s.settle(refused...))
 
 		results, ok := s.settleBy(s.committee, []order{bobs}, s.votes([]order{bobs}, 0, 1), nil)
@@ -352,7 +353,7 @@ func TestVaultRefuses(t *testing.T) {
 	})
 }
 
-// Votes are for one list of one committee, and each member has one.
+// A vote is valid for one list and one committee, and each validator counts once.
 func TestVaultVotes(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		list := []order{s.order(s.alice, s.bob, 0, dollars(1)), s.order(s.bob, s.carol, 0, dollars(2))}
@@ -380,7 +381,7 @@ func TestVaultVotes(t *testing.T) {
 		require.False(t, ok, "a committee that nobody has appointed")
 		s.requireInside(15, 5, 0)
 
-		// Bob settles what he got from the votes that he holds: nobody has signed a list for him.
+		// Bob settles his payment with the single votes that he holds, because no validator signed a list for him.
 		alone := list[:1]
 		results, ok := s.settleBy(s.committee, alone, nil, slices.Concat(s.proofs(alone, 0, 0), s.proofs(alone, 1, 0), s.proofs(alone, 3, 0)))
 		require.True(t, ok)
@@ -395,11 +396,11 @@ func TestVaultVotes(t *testing.T) {
 	})
 }
 
-// A payout reaches the payee's own account. Where that cannot be, the payee has it inside.
+// A payout reaches the payee's account outside the vault. If that transfer is impossible, the payee is credited inside.
 func TestVaultPayout(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		out := func(e *fastpay.Envelope) { e.Payout = true }
-		toToken := func(e *fastpay.Envelope) { out(e); e.Recipient = tempo.BetaUSD } // which no transfer reaches
+		toToken := func(e *fastpay.Envelope) { out(e); e.Recipient = tempo.BetaUSD } // a token's address cannot receive transfers
 		list := []order{s.order(s.alice, s.carol, 0, dollars(4), out), s.order(s.alice, s.carol, 1, dollars(1), toToken)}
 		if s.fork == "T12" {
 			refuse := call(tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(0, 1, common.Address{}))
@@ -420,7 +421,7 @@ func TestVaultPayout(t *testing.T) {
 	})
 }
 
-// An exit is the owner's, and takes longer than any certificate lives.
+// Only the owner can exit, and the delay exceeds the lifetime of any certificate.
 func TestVaultExit(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s.skipLive("it sets the chain's time")
@@ -444,7 +445,7 @@ func TestVaultExit(t *testing.T) {
 	})
 }
 
-// A committee says once who follows it, by a quorum. What it certified before ends with its office.
+// A quorum registers the next committee, once. The old committee's certificates expire with its epoch.
 func TestVaultSuccession(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		first, keys := s.committee, s.keys
@@ -478,7 +479,7 @@ func TestVaultSuccession(t *testing.T) {
 	})
 }
 
-// A deposit is what the caller has approved, of a token, and belongs to the caller.
+// A deposit requires the caller's approval and a valid token, and is credited to the caller.
 func TestVaultDeposit(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s.give(tempo.PathUSD, s.carol.address, dollars(3))

@@ -9,7 +9,8 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 )
 
-// An account that borrows code (EIP-7702) has a key, and its exit is its own. The embedded chain has no such accounts.
+// An account with an EIP-7702 delegation has a key, so only it can request its exit. The embedded chain has no such
+// accounts.
 func TestVaultExitOfADelegation(t *testing.T) {
 	inEmptyVaults(t, named("anvil T4"), vaultVersions, func(t *testing.T, s *vaultFixture) {
 		s.deposit(s.alice, dollars(15))

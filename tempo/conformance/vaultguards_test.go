@@ -19,7 +19,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// reverts requires that somebody's call of the vault ends in one of the contract's errors. loss is what it would do otherwise.
+// reverts requires that a call of the vault reverts with the named error. loss describes the damage if it did not.
 func (s *vaultFixture) reverts(name string, from person, input []byte, loss string) {
 	s.t.Helper()
 	_, err := s.eth.CallContract(s.t.Context(), ethereum.CallMsg{From: from.address, To: &s.address, Data: input}, nil)
@@ -28,12 +28,12 @@ func (s *vaultFixture) reverts(name string, from person, input []byte, loss stri
 	require.Equal(s.t, crypto.Keccak256([]byte(name + "()"))[:4], data, loss)
 }
 
-// settling is the call that settles one payment.
+// settleCall returns the call that settles one payment.
 func (s *vaultFixture) settleCall(o order) tx76.Call {
 	return call(s.address, s.version.EncodeSettle(s.inContract(s.committee), []vault.Payment{o.Payment}, s.votes([]order{o}, 0, 1, 2), nil))
 }
 
-// another makes a second vault with the same members, who weigh as told.
+// another deploys a second vault with the same validators and the given weights.
 func (s *vaultFixture) another(weights ...uint64) *vaultFixture {
 	other := *s
 	other.create(exitDelay+1, weights...) // in version 2, the same terms would give the same address
@@ -43,7 +43,8 @@ func (s *vaultFixture) another(weights ...uint64) *vaultFixture {
 	return &other
 }
 
-// No vault is made with a committee or a delay that would undo its promises. Successors pass the same check.
+// A vault cannot be created with a committee or delay that would break its guarantees. Later committees pass the same
+// check.
 func TestVaultTerms(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		made := func(c vault.Committee, delay uint64) bool {
@@ -81,8 +82,8 @@ func TestVaultTerms(t *testing.T) {
 	})
 }
 
-// A quorum is more than two thirds of the weight, whatever the number of heads. With less, two quorums might share no
-// honest member.
+// A quorum is more than two thirds of the weight, regardless of the number of validators. With less, two quorums might
+// share no honest validator.
 func TestVaultWeights(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s = s.another(1, 1, 2, 5)
@@ -97,13 +98,13 @@ func TestVaultWeights(t *testing.T) {
 	})
 }
 
-// What was signed once is paid once: not twice in a list, and not again in another vault of the same members.
+// A signed payment is executed once: not twice in one list, and not again in another vault with the same validators.
 func TestVaultReplay(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		other := s.another(1, 1, 1, 1)
 		o := s.order(s.alice, s.bob, 0, dollars(1))
 		require.Equal(t, []vault.Result{vault.Settled, vault.Turn}, s.settle(o, o))
-		// In version 2 both vaults know these members, but under different ids.
+		// In version 2 both vaults have these validators, but under different committee ids.
 		other.reverts(map[vault.Version]string{vault.V1: "BadCommittee", vault.V2: "BadVote"}[s.version], s.bob, s.settleCall(o).Input, "the same call would pay Bob again")
 		again := other.order(s.alice, s.bob, 0, dollars(1), func(e *fastpay.Envelope) { e.ValidBefore = o.ValidBefore })
 		again.Signature = o.Signature
@@ -113,7 +114,7 @@ func TestVaultReplay(t *testing.T) {
 	})
 }
 
-// A proof shows one place in one batch, and counts once.
+// A proof is valid for one index in one batch, and counts once.
 func TestVaultProofs(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		list := []order{s.order(s.alice, s.bob, 0, dollars(1))}
@@ -130,7 +131,7 @@ func TestVaultProofs(t *testing.T) {
 	})
 }
 
-// Whoever submits a payout cannot keep it inside by giving it too little gas.
+// The submitter cannot keep a payout inside the vault by providing too little gas.
 func TestVaultPayoutWantsGas(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		payout := s.settleCall(s.order(s.alice, s.bob, 0, dollars(4), func(e *fastpay.Envelope) { e.Payout = true }))
@@ -143,7 +144,8 @@ func TestVaultPayoutWantsGas(t *testing.T) {
 	})
 }
 
-// A payee who leaves just before a list does not make it dearer: it would run out of gas, with the payments of all others.
+// A payee who exits just before a batch does not increase its gas. Otherwise the batch would run out of gas, with all
+// its other payments.
 func TestVaultExitKeepsTheSlot(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		before := s.run(s.draft(s.carol, s.settleCall(s.order(s.alice, s.bob, 0, dollars(1)))), s.carol)
@@ -156,7 +158,8 @@ func TestVaultExitKeepsTheSlot(t *testing.T) {
 	})
 }
 
-// Anybody can make the exit of a contract, to that contract and after the same delay. What it was paid would be lost otherwise.
+// Any account can trigger the exit of a contract, which pays that contract after the usual delay. Otherwise payments to
+// it would be lost.
 func TestVaultExitOfAContract(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		payee := person{address: s.newContract(forwarder(vm.STATICCALL))}
@@ -172,7 +175,7 @@ func TestVaultExitOfAContract(t *testing.T) {
 	})
 }
 
-// An exit that the owner's receive policy refuses leaves the money inside. Anvil has no such policies.
+// If the owner's receive policy refuses an exit, the money stays in the vault. Anvil has no receive policies.
 func TestVaultExitThatIsRefused(t *testing.T) {
 	inEmptyVaults(t, named("devchain of today"), vaultVersions, func(t *testing.T, s *vaultFixture) {
 		s.deposit(s.alice, dollars(15))
@@ -185,7 +188,8 @@ func TestVaultExitThatIsRefused(t *testing.T) {
 	})
 }
 
-// A vault that is short takes no deposit, and peers certify nothing in it until it is whole. Nor do they to another vault.
+// An underfunded vault accepts no deposits, and peers certify no payments in it until it is fully backed. They also
+// certify no payments to another vault.
 func TestVaultBacking(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		node, err := tempo.Dial(t.Context(), s.url, tempo.Options{Vault: s.address})

@@ -15,13 +15,13 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// vaultModel is what a vault should have, in dollars, by person.
+// vaultModel holds the expected state of a vault, in dollars, by person.
 type vaultModel struct {
 	inside, outside [3]uint64
 	next, exit      [3]uint64
 }
 
-// settle executes a payment as the rules of the contract say.
+// settle applies a payment by the contract's rules.
 func (m *vaultModel) settle(o *randomPayment, now uint64) vault.Result {
 	switch {
 	case o.seq != m.next[o.from]:
@@ -42,7 +42,7 @@ func (m *vaultModel) settle(o *randomPayment, now uint64) vault.Result {
 	return vault.Settled
 }
 
-// drawn is a payment by chance, of which some cannot be settled.
+// randomPayment is a random payment, which may be invalid.
 type randomPayment struct {
 	from, to         int
 	seq, amount, fee uint64
@@ -50,7 +50,7 @@ type randomPayment struct {
 	payout           bool
 }
 
-// In histories by chance the contract does what the model does, and never owes more than it has.
+// In random histories the contract behaves like the model, and never owes more than it holds.
 func TestVaultHistories(t *testing.T) {
 	const steps = 150
 	inEmptyVaults(t, named("devchain of today"), vaultVersions, func(t *testing.T, s *vaultFixture) {
@@ -108,7 +108,7 @@ func TestVaultHistories(t *testing.T) {
 						e.ValidBefore, e.Payout, e.Note, e.Fee = o.expiry, o.payout, common.Hash{byte(i)}, *dollars(o.fee)
 					})
 				}
-				s.settle(list...) // what it answers is of the block before
+				s.settle(list...) // its results are simulated on the previous block
 				for i := range orders {
 					settled[m.settle(&orders[i], s.head().Time)]++
 				}

@@ -11,8 +11,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// What a peer reads of accounts in a vault is what it would read of ordinary ones: balance, next position, what used
-// the last one, and by each block what it has changed.
+// A peer reads the same data for vault accounts as for ordinary ones: balance, next nonce, last outcome, and each
+// block's changes.
 func TestVaultIsRead(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s.skipLive("its blocks become final by themselves")

@@ -52,7 +52,7 @@ func (k passkey) sign(digest [32]byte, low bool) []byte {
 	return slices.Concat(common.BigToHash(sig.R).Bytes(), common.BigToHash(sig.S).Bytes(), k.public)
 }
 
-// asserts returns what signs by WebAuthn, with the authenticator's flags and more members in the client data.
+// asserts returns a WebAuthn signing function, with the given authenticator flags and extra members in the client data.
 func (k passkey) asserts(flags byte, more string) func(common.Hash) []byte {
 	return func(id common.Hash) []byte {
 		authenticator := make([]byte, 37)
@@ -63,8 +63,8 @@ func (k passkey) asserts(flags byte, more string) func(common.Hash) []byte {
 	}
 }
 
-// The contract settles every signature that peers take, however odd: with one that it refused, a payer would get a
-// certificate that is worth nothing. One that it refuses holds up no other payment of the list.
+// The contract accepts every signature that peers accept, however unusual. Otherwise a payer could obtain a worthless
+// certificate. A rejected signature does not affect the other payments of the list.
 func TestVaultSignatures(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		k := newPasskey(t)
@@ -116,7 +116,7 @@ func TestVaultSignatures(t *testing.T) {
 	})
 }
 
-// An access key's signature is refused although it is well made: its owner could revoke the key after the certificate.
+// A valid signature by an access key is rejected, because its owner could revoke the key after certification.
 func TestVaultAccessKey(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		o := s.order(s.alice, s.bob, 0, dollars(1))

@@ -27,7 +27,7 @@ func (s *vaultFixture) dial() *tempo.Chain {
 	return node
 }
 
-// backs checks how many dollars of a token the vault holds and owes.
+// requireBacking checks how many dollars of a token the vault holds and owes.
 func (s *vaultFixture) requireBacking(token common.Address, held, owed uint64) {
 	s.t.Helper()
 	b, err := s.dial().Backing(s.t.Context(), s.head(), token)

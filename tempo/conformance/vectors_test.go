@@ -40,8 +40,7 @@ func vectors(t *testing.T) []vector {
 	return file.Vectors
 }
 
-// differs are the vectors that the chains treat differently on purpose: see the
-// package's documentation.
+// differs lists the vectors that the chains deliberately treat differently. See the package comment.
 var differs = map[string]string{
 	"subblock-key-tail-0":    "a key of the sub-block lane",
 	"subblock-key-zero-fee":  "a key of the sub-block lane",
@@ -49,9 +48,8 @@ var differs = map[string]string{
 	"expiring-nonce":         "an expiring nonce",
 }
 
-// Others' transactions mean to a chain what the codec says: hash, sender, sponsor,
-// position, and whether they can be executed at all. All kinds of signatures are
-// among them, and sponsors for each.
+// Every chain agrees with the codec about independently created transactions: their hash, sender, sponsor, nonce, and
+// whether they can be executed. The vectors cover every kind of signature, with and without a sponsor.
 func TestVectors(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		c.skipLive("the vectors are signed for another chain")
@@ -85,7 +83,7 @@ func TestVectors(t *testing.T) {
 					require.ErrorIs(t, err, tempo.ErrRefused, v.Name)
 					continue
 				}
-				succeeds = c.fork == "T0" // later its 300,000 gas are too little
+				succeeds = c.fork == "T0" // its 300,000 gas is too little on later hardforks
 			case "one-byte-calldata-7f":
 				succeeds = false
 			}

@@ -10,8 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// A block may include a transaction if its timestamp is before valid_before. Later
-// ones do not, and the position stays free.
+// A block may include a transaction only if its timestamp is before valid_before. After that the slot stays free.
 func TestValidBefore(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		limit := c.head().Time + 100
@@ -35,8 +34,7 @@ func TestValidBefore(t *testing.T) {
 	})
 }
 
-// A transaction waits in the pool until a block's timestamp reaches valid_after,
-// and those that may run overtake it.
+// A transaction stays pending until a block's timestamp reaches valid_after. Valid transactions overtake it.
 func TestValidAfter(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		start := c.head().Time + 50
@@ -53,7 +51,7 @@ func TestValidAfter(t *testing.T) {
 	})
 }
 
-// A transaction with the highest nonce key has no nonce: any number of them may run in any order, each once.
+// The highest nonce key selects expiring nonces: any number of such transactions may run in any order, each once.
 func TestExpiringNonce(t *testing.T) {
 	among(t, kindsWith(func(k kind) bool { return k.fork != "T0" }), func(t *testing.T, c *chain) {
 		var sent []*tx76.Transaction
@@ -68,7 +66,7 @@ func TestExpiringNonce(t *testing.T) {
 		for _, tx := range sent {
 			c.requireStatus(tx.Hash(), types.ReceiptStatusSuccessful)
 		}
-		_ = c.offer(sent[0]) // a node may take it
+		_ = c.offer(sent[0]) // a node may accept it
 		c.mine()
 		c.has(c.bob, dollars(7))
 

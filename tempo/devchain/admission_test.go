@@ -105,8 +105,7 @@ func TestAdmissionRefusesSignatures(t *testing.T) {
 	refusedWith(t, err, "type byte 0x02, want 0x76")
 }
 
-// v is written as 0 or 1 by some; the transaction is known by the other form, in
-// which a node encodes it.
+// Some wallets write v as 0 or 1. The transaction gets the hash of the normalized form, as on a node.
 func TestBothFormsOfVAreOneTransaction(t *testing.T) {
 	c := start(t)
 	tx := c.sign(draft(0, pay(c.bob, usd(1))), c.alice)
@@ -123,7 +122,7 @@ func TestBothFormsOfVAreOneTransaction(t *testing.T) {
 	c.missing(short.Hash())
 }
 
-// The same bytes again are an error while they wait and a hash afterwards.
+// Resubmitting returns an error while the transaction is pending, and its hash afterwards.
 func TestDuplicates(t *testing.T) {
 	c := start(t)
 	tx := c.sign(draft(0, pay(c.bob, usd(1))), c.alice)
@@ -136,8 +135,7 @@ func TestDuplicates(t *testing.T) {
 	c.holds(c.bob, usd(6))
 }
 
-// Another signature of the sponsor makes another transaction of the same
-// payment: the first in the block wins.
+// A different sponsor signature creates a second transaction for the same payment. The first in the block wins.
 func TestTwoSponsoringsOfOnePayment(t *testing.T) {
 	c := start(t)
 	first := c.sponsored(draft(0, pay(c.bob, usd(1))), c.alice)
@@ -168,10 +166,10 @@ func TestPoolLimit(t *testing.T) {
 	c.send(third)
 }
 
-// Signatures by browser keys are taken like any other.
+// P256 signatures are accepted.
 func TestP256Sender(t *testing.T) {
 	c := start(t)
-	// The vector's key and transaction: made by an independent implementation.
+	// An independent implementation created this key and transaction.
 	raw := vector(t, "p256-fee-payer")
 	tx, err := tx76.Decode(raw)
 	if err != nil {

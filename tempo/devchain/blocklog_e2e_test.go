@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// A crash can leave any part of the last record. What is left of it is cut off,
-// the chain goes on from the block before, and the next block takes its place.
+// A crash can leave any prefix of the last record. The chain truncates it, resumes from the previous block, and writes
+// the next block in its place.
 func TestTornBlockIsCutOff(t *testing.T) {
 	log := threePayments(t)
 	offsets := records(t, log)
@@ -33,8 +33,7 @@ func TestTornBlockIsCutOff(t *testing.T) {
 	}
 }
 
-// A crash before the first record is complete leaves no chain that anybody
-// heard of: another one may begin in its place.
+// A crash before the header record is complete has published nothing, so a new chain may start in the directory.
 func TestTornHeaderBeginsAnew(t *testing.T) {
 	log := threePayments(t)
 	for size := range records(t, log)[1] {
@@ -50,8 +49,8 @@ func TestTornHeaderBeginsAnew(t *testing.T) {
 	}
 }
 
-// Whatever byte changes, the chain says where and neither guesses nor cuts.
-// Every third byte is tried, so that each field of each record is.
+// For any corrupted byte the chain reports the position, and neither guesses nor truncates. Trying every third byte
+// covers each field of each record.
 func TestDamageIsNamed(t *testing.T) {
 	log := threePayments(t)
 	offsets := records(t, log)

@@ -17,13 +17,12 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// The form of a log, as blocklog.go describes it.
+// The log format, as blocklog.go defines it.
 const (
 	logMagic   = "allegro devchain blocks 1\n"
 	frameBytes = 16
 )
 
-// logFile is where a folder has its log.
 func logFile(dir string) string { return filepath.Join(dir, "blocks") }
 
 func readLog(t testing.TB, dir string) []byte {
@@ -35,7 +34,7 @@ func readLog(t testing.TB, dir string) []byte {
 	return data
 }
 
-// folderWith returns a new folder with a log.
+// dirWithLog returns a new directory that contains a log.
 func dirWithLog(t testing.TB, log []byte) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -45,7 +44,7 @@ func dirWithLog(t testing.TB, log []byte) string {
 	return dir
 }
 
-// records returns where each record of a log begins, and the log's length.
+// records returns the offset of each record of a log, followed by the log's length.
 func records(t testing.TB, log []byte) (offsets []int) {
 	t.Helper()
 	at := len(logMagic)
@@ -87,7 +86,7 @@ func threePayments(t testing.TB) []byte {
 	return readLog(t, dir)
 }
 
-// refuses checks that a folder's log is refused in words, and left as it is.
+// refuses checks that a log is rejected with the given texts and left unchanged.
 func refuses(t testing.TB, log []byte, says ...string) {
 	t.Helper()
 	dir := dirWithLog(t, log)
@@ -105,7 +104,7 @@ func refuses(t testing.TB, log []byte, says ...string) {
 	}
 }
 
-// A log whose bytes are sound but whose blocks are not is refused as well.
+// A log with valid checksums but invalid blocks is rejected too.
 func TestFalseBlocksAreRefused(t *testing.T) {
 	log := threePayments(t)
 	offsets := records(t, log)
@@ -145,7 +144,7 @@ func TestFalseBlocksAreRefused(t *testing.T) {
 	}
 }
 
-// What is not a log is not overwritten.
+// A file that is not a block log is not overwritten.
 func TestForeignFileIsRefused(t *testing.T) {
 	refuses(t, []byte("minutes of the meeting"), "use another directory")
 	file := logFile(dirWithLog(t, nil))
@@ -154,7 +153,7 @@ func TestForeignFileIsRefused(t *testing.T) {
 	}
 }
 
-// One folder has one chain, until it is closed or could not begin.
+// Only one chain can use a directory, until it is closed or fails to start.
 func TestFolderInUse(t *testing.T) {
 	dir := t.TempDir()
 	c := start(t, storedIn(dir))
@@ -163,7 +162,7 @@ func TestFolderInUse(t *testing.T) {
 	if !errors.Is(err, devchain.ErrInUse) || !strings.Contains(err.Error(), dir) {
 		t.Errorf("a second chain: %v", err)
 	}
-	c.mine() // the refused one took nothing away
+	c.mine() // the rejected chain did not release the lock
 	c.close()
 	if err := openError(t, storedIn(dir), withBaseFee(1)); err == nil || errors.Is(err, devchain.ErrInUse) {
 		t.Errorf("another base fee: %v", err)
@@ -173,8 +172,8 @@ func TestFolderInUse(t *testing.T) {
 	}
 }
 
-// A block that cannot be written is not spoken of, and none comes after it:
-// whoever opens the log next decides what is in it.
+// A block that cannot be written is not published, and no further block is produced. The next start determines the
+// log's content.
 func TestUnwritableBlockIsNotSpokenOf(t *testing.T) {
 	c := start(t, storedIn(t.TempDir()))
 	c.mine()

@@ -9,7 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// The filters are those of Ethereum, also where an address is both emitter and topic.
+// The filters equal Ethereum's, even if an address is both an emitter and a topic.
 func TestBloomOf(t *testing.T) {
 	blooms := make(bloomCache)
 	for i := range byte(100) {

@@ -13,12 +13,11 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// A chain with money for Alice: the tools of any Ethereum chain reach it over HTTP, and
-// blocks come when the program wants them.
+// This chain funds Alice. Any Ethereum tool can reach it over HTTP, and the program decides when blocks are produced.
 func ExampleNew() {
 	alice := common.HexToAddress("0xa11ce")
 	cfg := devchain.DefaultConfig()
-	cfg.Manual = true // Run, and blocks at their times, otherwise
+	cfg.Manual = true // without this, Run produces blocks at intervals
 	cfg.Alloc = map[common.Address]map[common.Address]*uint256.Int{tempo.PathUSD: {alice: uint256.NewInt(15_000_000)}}
 	chain, err := devchain.New(cfg)
 	if err != nil {

@@ -21,8 +21,7 @@ func (c *Chain) BreakLog() error {
 	return err
 }
 
-// StuffSubBlock makes n transactions wait at a validator that are none. No block can
-// be built any more.
+// StuffSubBlock adds n dummy transactions to a validator's lane. No block can be built afterwards.
 func (c *Chain) StuffSubBlock(validator [32]byte, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

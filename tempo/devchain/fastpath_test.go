@@ -19,7 +19,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// What is answered here is answered as by go-ethereum's server, which gets the rest.
+// The fast path gives the same responses as go-ethereum's server, and leaves all other requests to it.
 func TestServeOften(t *testing.T) {
 	key, err := crypto.HexToECDSA("ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80")
 	if err != nil {
@@ -54,7 +54,7 @@ func TestServeOften(t *testing.T) {
 		often bool
 	}{
 		{send("7", pay(0)), true},
-		{send(`"a"`, pay(0)), true}, // which has it
+		{send(`"a"`, pay(0)), true}, // already pending
 		{"[" + send("1", pay(1)) + "," + send("2", pay(2)) + "," + send("3", pay(2)) + "]", true},
 		{"[" + send("1", "0x76c0") + "," + send("2", "0x") + "]", true},
 		{send("1", "76"), false},
@@ -69,7 +69,7 @@ func TestServeOften(t *testing.T) {
 		{logs(`{"fromBlock":1}`), false},
 		{logs(`{},{}`), false},
 		{"mine 5 more", false},
-		{logs(`{"fromBlock":"0x0"}`), true}, // blocks that are not kept as text
+		{logs(`{"fromBlock":"0x0"}`), true}, // blocks without cached JSON
 		{"[" + call("1", "eth_getBlockByNumber", `["latest",false]`) + "," + call("2", "eth_getBlockByNumber", `["0x63",false]`) + "," + logs(`{}`) + "]", true},
 		{call("1", "eth_getTransactionReceipt", `["`+crypto.Keccak256Hash(common.FromHex(pay(1))).Hex()+`"]`), true},
 		{call("1", "eth_getTransactionReceipt", `["`+common.Hash{}.Hex()+`"]`), true},
@@ -112,7 +112,7 @@ func TestServeOften(t *testing.T) {
 	}
 }
 
-// decoded is the answer as a program sees it.
+// decoded returns the decoded JSON of a response.
 func decoded(t *testing.T, r *httptest.ResponseRecorder) (v any) {
 	t.Helper()
 	if length := r.Header().Get("Content-Length"); length != fmt.Sprint(r.Body.Len()) {

@@ -23,7 +23,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// account is somebody who signs.
+// account is an address with its key.
 type account struct {
 	key     *ecdsa.PrivateKey
 	address common.Address
@@ -40,14 +40,14 @@ func newAccount(t testing.TB, seed byte) account {
 	return account{key, crypto.PubkeyToAddress(key.PublicKey)}
 }
 
-// chain is a chain whose blocks the test makes, with its accounts.
+// chain is a manually mined chain with the test accounts.
 type chain struct {
 	*devchain.Chain
 	t      testing.TB
 	rpc    *rpc.Client
 	client *ethclient.Client
 	clock  time.Time // advances a second with every block
-	dir    string    // where it keeps its blocks, or empty
+	dir    string    // the block directory, or empty
 
 	alice, bob, carol, sponsor account
 }
@@ -80,7 +80,7 @@ func start(t testing.TB, change ...func(*devchain.Config)) *chain {
 	return c
 }
 
-// startConfig is what start starts, with a clock that stands still.
+// startConfig returns the configuration that start uses, with a fixed clock.
 func startConfig(t testing.TB, change ...func(*devchain.Config)) devchain.Config {
 	t.Helper()
 	cfg := devchain.DefaultConfig()
@@ -136,17 +136,17 @@ func (c *chain) sponsored(tx *tx76.Transaction, from account) *tx76.Transaction 
 	return tx
 }
 
-// submit sends a transaction and returns what the node says.
+// submit sends a transaction and returns the node's response.
 func (c *chain) submit(tx *tx76.Transaction) (common.Hash, error) { return submitTo(c.rpc, tx) }
 
-// submitTo sends a transaction to an endpoint and returns what that says.
+// submitTo is like submit, for the given endpoint.
 func submitTo(node *rpc.Client, tx *tx76.Transaction) (common.Hash, error) {
 	var hash common.Hash
 	err := node.CallContext(context.Background(), &hash, "eth_sendRawTransaction", hexutil.Bytes(tx.Encode()))
 	return hash, err
 }
 
-// send submits a transaction that must be taken.
+// send submits a transaction that must be accepted.
 func (c *chain) send(tx *tx76.Transaction) common.Hash {
 	c.t.Helper()
 	hash, err := c.submit(tx)
@@ -159,7 +159,7 @@ func (c *chain) send(tx *tx76.Transaction) common.Hash {
 	return hash
 }
 
-// mine makes the next block, a second later.
+// mine produces the next block, one second later.
 func (c *chain) mine() common.Hash {
 	c.t.Helper()
 	c.clock = c.clock.Add(time.Second)
@@ -180,7 +180,7 @@ func (c *chain) receipt(hash common.Hash) *types.Receipt {
 	return r
 }
 
-// missing tells that no block includes a transaction.
+// missing checks that no block includes a transaction.
 func (c *chain) missing(hash common.Hash) {
 	c.t.Helper()
 	if _, err := c.client.TransactionReceipt(context.Background(), hash); !errors.Is(err, ethereum.NotFound) {
@@ -206,7 +206,7 @@ func (c *chain) call(to common.Address, input []byte) []byte {
 	return out
 }
 
-// balance returns what an account holds at the latest block.
+// balance returns an account's balance at the latest block.
 func (c *chain) balance(token common.Address, of common.Address) *uint256.Int {
 	c.t.Helper()
 	x, err := tempo.DecodeUint256(c.call(token, tempo.EncodeBalanceOf(of)))
@@ -276,7 +276,7 @@ func vector(t testing.TB, name string) []byte {
 // crypto256 is keccak256 of a concatenation.
 func crypto256(parts ...[]byte) common.Hash { return crypto.Keccak256Hash(parts...) }
 
-// waitFor waits for something that happens in another goroutine.
+// waitFor polls until a condition is true.
 func waitFor(t testing.TB, what string, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); !done(); time.Sleep(time.Millisecond) {

@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Every signature kind is shown with its parts.
+// The JSON of every signature kind has its components.
 func TestSignaturesInJSON(t *testing.T) {
 	for name, fields := range map[string][]string{
 		"user-key-1-nonce-0": {"type", "r", "s", "yParity", "v"},
@@ -51,7 +51,7 @@ func TestSignaturesInJSON(t *testing.T) {
 	}
 }
 
-// A revert on the protocol nonce that costs nothing has no logs, as a list.
+// A free, reverted transaction on the protocol nonce has an empty array of logs, not null.
 func TestReceiptWithoutLogs(t *testing.T) {
 	c := start(t)
 	tx := draft(0, pay(c.bob, usd(1000)))

@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Our own text of a log is that of go-ethereum.
+// appendLog produces the same JSON as go-ethereum.
 func TestAppendLog(t *testing.T) {
 	for _, l := range []*types.Log{
 		{Topics: []common.Hash{}},
@@ -31,7 +31,7 @@ func TestAppendLog(t *testing.T) {
 	}
 }
 
-// receiptJSON is a receipt as package json writes it.
+// receiptJSON is the reference encoding of a receipt, through encoding/json.
 type receiptJSON struct {
 	Type              hexutil.Uint64  `json:"type"`
 	Status            hexutil.Uint64  `json:"status"`
@@ -72,8 +72,7 @@ func newReceiptJSON(tx *includedTx) *receiptJSON {
 	}
 }
 
-// Our own text of a receipt is that of package json, whether the block's logs are kept as text
-// or not.
+// appendReceipt produces the same JSON as encoding/json, with and without cached logs.
 func TestAppendReceipt(t *testing.T) {
 	b := &block{header: &types.Header{Number: big.NewInt(300)}, hash: common.Hash{7}}
 	index := uint(0)

@@ -31,7 +31,7 @@ func TestParentThenChildInOneBlock(t *testing.T) {
 	c.holds(c.carol, usd(15))
 }
 
-// A child that arrives first reverts and its nonce is gone.
+// A child that arrives first reverts and consumes its nonce.
 func TestChildThenParent(t *testing.T) {
 	c := start(t)
 	t2 := c.send(c.sign(draft(0, pay(c.carol, usd(15))), c.bob))
@@ -44,7 +44,7 @@ func TestChildThenParent(t *testing.T) {
 	if n := c.nonce(c.bob); n != 1 {
 		t.Fatalf("Bob's nonce is %d, want 1", n)
 	}
-	// The revert left the nonce's log and nothing else.
+	// The reverted transaction has only the nonce's log.
 	logs := c.receipt(t2).Logs
 	if len(logs) != 1 {
 		t.Fatalf("%d logs on a revert, want 1", len(logs))
@@ -53,7 +53,7 @@ func TestChildThenParent(t *testing.T) {
 	if want := (tempo.NonceIncremented{Account: c.bob.address, NonceKey: laneKey, NewNonce: 1}); !ok || got != want {
 		t.Fatalf("log %+v, want %+v", got, want)
 	}
-	// The same bytes again: a hash, and nothing happens.
+	// Resubmitting returns the hash and has no effect.
 	c.send(c.sign(draft(0, pay(c.carol, usd(15))), c.bob))
 	c.mine()
 	c.holds(c.carol, usd(0))
@@ -90,8 +90,7 @@ func priced(tx *tx76.Transaction) *tx76.Transaction {
 	return tx
 }
 
-// The sponsor pays, the sender's balance is exact, and the fee shows as the
-// last log.
+// The sponsor pays, the sender's balance is exact, and the fee is the last log.
 func TestSponsorPays(t *testing.T) {
 	c := start(t, withBaseFee(gwei20))
 	before := c.balance(tempo.AlphaUSD, c.sponsor.address)
@@ -119,8 +118,7 @@ func TestSponsorPays(t *testing.T) {
 	}
 }
 
-// Who pays for herself pays in the token she sends, and never with money that
-// the payment needs.
+// A sender without a sponsor pays the fee in the transferred token, and needs it in addition to the amount.
 func TestSelfPaidFees(t *testing.T) {
 	c := start(t, withBaseFee(gwei20))
 	hash := c.send(c.sign(priced(draft(0, pay(c.bob, usd(10)))), c.alice))
@@ -142,7 +140,7 @@ func TestSelfPaidFees(t *testing.T) {
 	}
 }
 
-// The measured costs of TEMPO: a used key, the protocol nonce, a new recipient.
+// Gas matches the measurements on Tempo for a used key, the protocol nonce and a new recipient.
 func TestGasOfPayments(t *testing.T) {
 	c := start(t)
 	protocol := func(nonce uint64) *tx76.Transaction {
@@ -181,7 +179,7 @@ func TestOutOfGas(t *testing.T) {
 	c.holds(c.carol, usd(0))
 }
 
-// With base fee 0 and no tip a self-paid payment of everything goes through.
+// With base fee 0 and no tip, an unsponsored payment of the entire balance succeeds.
 func TestFreeChain(t *testing.T) {
 	c := start(t)
 	hash := c.send(c.sign(draft(0, pay(c.carol, usd(5))), c.bob))
@@ -196,7 +194,7 @@ func TestFreeChain(t *testing.T) {
 	c.holds(c.alice, new(uint256.Int).SubUint64(usd(99), 550)) // 549,770 gas × 10^9 / 10^12, rounded up
 }
 
-// A batch is one thing: if one call reverts, none happened.
+// If one call of a batch reverts, none takes effect.
 func TestBatchIsAtomic(t *testing.T) {
 	c := start(t)
 	bad := c.send(c.sign(draft(0, pay(c.bob, usd(10)), pay(c.carol, usd(1000))), c.alice))
@@ -246,7 +244,7 @@ func TestNonceGapsAreDropped(t *testing.T) {
 	c.missing(gap)
 	c.holds(c.bob, usd(7))
 
-	// What was dropped may come again.
+	// A dropped transaction can be resubmitted.
 	c.send(c.sign(draft(1, pay(c.bob, usd(1))), c.alice))
 	c.mine()
 	c.status(gap, 1)
@@ -284,7 +282,7 @@ func TestTimeWindow(t *testing.T) {
 	}
 }
 
-// Blocks take what fits and leave the rest, in order, for the next.
+// A full block leaves the remaining transactions, in order, for the next block.
 func TestFullBlock(t *testing.T) {
 	c := start(t)
 	const limit = 9_300_000
@@ -292,7 +290,7 @@ func TestFullBlock(t *testing.T) {
 	for nonce := range uint64(60) {
 		tx := draft(nonce)
 		tx.Gas = limit
-		for i := range uint64(32) { // recipients without a balance are what takes gas
+		for i := range uint64(32) { // recipients without a balance use the most gas
 			stranger := account{address: common.BigToAddress(uint256.NewInt(1_000_000 + 32*nonce + i).ToBig())}
 			tx.Calls = append(tx.Calls, pay(stranger, uint256.NewInt(1)))
 		}
@@ -317,7 +315,7 @@ func TestFullBlock(t *testing.T) {
 	}
 }
 
-// A node ignores what follows the arguments, and what stands above an address.
+// Like a node, the chain ignores trailing calldata and the padding of an address.
 func TestCalldataIsReadLoosely(t *testing.T) {
 	c := start(t)
 	memo := common.Hash{7}

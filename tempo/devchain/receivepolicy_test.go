@@ -14,12 +14,12 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Lists that are always there.
+// The built-in policies.
 const rejectAll, allowAll = 0, 1
 
 func atT6(cfg *devchain.Config) { cfg.Fork = devchain.T6 }
 
-// input returns calldata of words.
+// input returns calldata whose arguments are words.
 func input(signature string, words ...common.Hash) []byte {
 	data := crypto.Keccak256([]byte(signature))[:4]
 	for _, w := range words {
@@ -39,7 +39,7 @@ func (c *chain) calls(from account, contract common.Address, data []byte) *types
 	return c.receipt(hash)
 }
 
-// refuses has a payee set its receive policy.
+// refuses sets a payee's receive policy.
 func (c *chain) refuses(payee account, payers, tokens uint64, recovery common.Address) {
 	c.t.Helper()
 	r := c.calls(payee, tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(payers, tokens, recovery))
@@ -47,7 +47,7 @@ func (c *chain) refuses(payee account, payers, tokens uint64, recovery common.Ad
 	require.Equal(c.t, []common.Hash{tempo.TopicReceivePolicyUpdated, addressWord(payee.address)}, r.Logs[1].Topics)
 }
 
-// refusal asks the registry about a payment of pathUSD.
+// refusal checks a payment of pathUSD with the registry.
 func (c *chain) refusal(from, to account) tempo.Refusal {
 	c.t.Helper()
 	why, err := tempo.DecodeValidateReceivePolicy(c.call(tempo.PolicyRegistry, tempo.EncodeValidateReceivePolicy(tempo.PathUSD, from.address, to.address)))
@@ -55,11 +55,11 @@ func (c *chain) refusal(from, to account) tempo.Refusal {
 	return why
 }
 
-// What a payee refuses is with the guard, and whom the policy names can claim it.
+// The guard holds a refused transfer, and the policy's recovery account can claim it.
 func TestRefusedTransferIsWithTheGuard(t *testing.T) {
 	for name, tt := range map[string]struct {
 		recovery, claimant func(*chain) account
-		resume             bool // the payee takes its own money although its policy refuses it
+		resume             bool // the payee claims the money for itself, although its policy refuses it
 	}{
 		"the payer claims":   {func(*chain) account { return account{} }, func(c *chain) account { return c.alice }, false},
 		"the payee claims":   {func(c *chain) account { return c.bob }, func(c *chain) account { return c.bob }, true},
@@ -67,7 +67,7 @@ func TestRefusedTransferIsWithTheGuard(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := start(t, atT6)
-			c.calls(c.alice, tempo.PathUSD, tempo.EncodeTransfer(c.bob.address, usd(1))) // a lane's first use is dear
+			c.calls(c.alice, tempo.PathUSD, tempo.EncodeTransfer(c.bob.address, usd(1))) // the first use of a lane costs extra gas
 			require.Equal(t, tempo.RefusesNothing, c.refusal(c.alice, c.bob))
 			c.refuses(c.bob, rejectAll, allowAll, tt.recovery(c).address)
 			require.Equal(t, tempo.RefusesPayer, c.refusal(c.alice, c.bob))
@@ -110,7 +110,7 @@ func TestRefusedTransferIsWithTheGuard(t *testing.T) {
 	}
 }
 
-// The lists that a policy names decide, and change with their members.
+// A receive policy follows its lists, including later changes to their members.
 func TestReceivePolicyNamesLists(t *testing.T) {
 	c := start(t, atT6)
 	create := func(kind uint64) uint64 {
@@ -137,8 +137,8 @@ func TestReceivePolicyNamesLists(t *testing.T) {
 	require.Zero(t, c.calls(c.alice, tempo.PathUSD, tempo.EncodeTransfer(tempo.ReceivePolicyGuard, usd(1))).Status, "nobody pays the guard")
 }
 
-// The first payment of a lane takes more gas than payments have if it is also the first that the
-// guard notes, as on a real node.
+// As on a real node, the first payment of a lane exceeds the gas limit of payments if it is also the first transfer
+// that the guard records.
 func TestFirstRefusedPaymentIsOutOfGas(t *testing.T) {
 	c := start(t, atT6)
 	c.refuses(c.bob, rejectAll, allowAll, common.Address{})
@@ -148,7 +148,7 @@ func TestFirstRefusedPaymentIsOutOfGas(t *testing.T) {
 	c.holds(c.alice, usd(100))
 }
 
-// Before T6 nobody refuses anything.
+// Before T6 there are no receive policies.
 func TestNoReceivePoliciesBeforeT6(t *testing.T) {
 	c := start(t)
 	require.Empty(t, c.call(tempo.PolicyRegistry, tempo.EncodeValidateReceivePolicy(tempo.PathUSD, c.alice.address, c.bob.address)))

@@ -26,7 +26,7 @@ func storedIn(dir string) func(*devchain.Config) {
 	return func(cfg *devchain.Config) { cfg.Dir = dir }
 }
 
-// close ends a chain before its test does.
+// close closes a chain before the end of its test.
 func (c *chain) close() {
 	c.t.Helper()
 	c.client.Close()
@@ -35,7 +35,7 @@ func (c *chain) close() {
 	}
 }
 
-// restart ends a chain and starts it again in its folder, a minute later.
+// restart closes a chain and resumes it from its directory, one minute later.
 func (c *chain) restart(change ...func(*devchain.Config)) *chain {
 	c.t.Helper()
 	c.close()
@@ -44,7 +44,7 @@ func (c *chain) restart(change ...func(*devchain.Config)) *chain {
 	return next
 }
 
-// opening returns the error of starting the tests' chain with changes.
+// openError returns the error of starting the test chain with a changed configuration.
 func openError(t testing.TB, change ...func(*devchain.Config)) error {
 	t.Helper()
 	cfg := startConfig(t, change...)
@@ -55,7 +55,6 @@ func openError(t testing.TB, change ...func(*devchain.Config)) error {
 	return c.Close()
 }
 
-// header returns a block's header.
 func (c *chain) header(number int64) *types.Header {
 	c.t.Helper()
 	h, err := c.client.HeaderByNumber(context.Background(), big.NewInt(number))
@@ -65,8 +64,7 @@ func (c *chain) header(number int64) *types.Header {
 	return h
 }
 
-// spoken returns all that the chain says about its blocks, their transactions,
-// receipts and logs, and about balances and nonces at each.
+// dump returns all blocks with their transactions, receipts and logs, and the balances and nonces at each block.
 func (c *chain) dump() string {
 	c.t.Helper()
 	ask := func(method string, args ...any) json.RawMessage {
@@ -93,7 +91,7 @@ func (c *chain) dump() string {
 	return string(append(all, ask("eth_getLogs", map[string]any{"fromBlock": "0x0"})...))
 }
 
-// A chain that is started again says the same about everything, and goes on.
+// A resumed chain returns the same data as before, and continues.
 func TestChainGoesOn(t *testing.T) {
 	live := []func(*devchain.Config){withBaseFee(20_000_000_000), func(cfg *devchain.Config) { cfg.DevRPC = true }}
 	dir := t.TempDir()
@@ -106,9 +104,9 @@ func TestChainGoesOn(t *testing.T) {
 		tx.MaxFeePerGas = *uint256.NewInt(30_000_000_000)
 		return c.send(c.sponsored(tx, c.alice))
 	}
-	c.mine() // an empty one
+	c.mine() // an empty block
 	priced(0, usd(10))
-	priced(1, usd(1000)) // reverts: she has less
+	priced(1, usd(1000)) // reverts: her balance is too low
 	priced(5, usd(1))    // is dropped: not her next nonce
 	c.mine()
 	var done bool
@@ -116,7 +114,7 @@ func TestChainGoesOn(t *testing.T) {
 	if err := c.rpc.Call(&done, "anvil_setStorageAt", tempo.PathUSD, slot, common.BigToHash(big.NewInt(77))); err != nil {
 		t.Fatal(err)
 	}
-	late := draft(2, pay(c.bob, usd(2))) // waits for a block that is not built
+	late := draft(2, pay(c.bob, usd(2))) // still pending at the restart
 	late.MaxFeePerGas = *uint256.NewInt(30_000_000_000)
 	late.ValidAfter = uint64(c.clock.Unix()) + 60
 	waiting := c.send(c.sponsored(late, c.alice))
@@ -145,8 +143,7 @@ func TestChainGoesOn(t *testing.T) {
 	c.holds(c.bob, usd(18))
 }
 
-// What a chain has said is on disk: a copy of its files in the middle of its
-// life, as after a power cut, has every block.
+// Every published block is on disk: a copy of the files of a running chain, as after a power failure, has all of them.
 func TestBlocksAreKeptBeforeTheyAreSpokenOf(t *testing.T) {
 	dir := t.TempDir()
 	c := start(t, storedIn(dir))
@@ -166,8 +163,7 @@ func TestBlocksAreKeptBeforeTheyAreSpokenOf(t *testing.T) {
 	}
 }
 
-// The blocks of a chain that was configured otherwise are not taken, and the
-// error says in what.
+// Blocks of a chain with a different configuration are rejected, and the error names the field.
 func TestOtherChainIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	c := start(t, storedIn(dir))
@@ -197,7 +193,7 @@ func TestOtherChainIsRefused(t *testing.T) {
 	}
 }
 
-// What changes no block may change, and what is left open is what it was.
+// Fields that do not affect blocks may change, and unset fields take their stored values.
 func TestWhatMayChange(t *testing.T) {
 	dir := t.TempDir()
 	c := start(t, storedIn(dir), func(cfg *devchain.Config) { cfg.GenesisTime = genesisTime.Add(time.Nanosecond) })
@@ -228,7 +224,7 @@ func TestWhatMayChange(t *testing.T) {
 	}
 }
 
-// Memory is bounded while blocks are read again, too.
+// Memory stays bounded during replay.
 func TestRetentionAfterRestart(t *testing.T) {
 	c := start(t, storedIn(t.TempDir()))
 	genesis := c.GenesisHash()
@@ -260,7 +256,7 @@ func TestRetentionAfterRestart(t *testing.T) {
 	}
 }
 
-// spokenLogs counts the logs from a block on.
+// countLogs counts the logs from a block on.
 func (c *chain) countLogs(from int64) int {
 	c.t.Helper()
 	var logs []types.Log
@@ -270,8 +266,7 @@ func (c *chain) countLogs(from int64) int {
 	return len(logs)
 }
 
-// The time that passes while nobody runs the chain has no blocks; the next one
-// comes at the next edge that its genesis gives.
+// No blocks are produced for the downtime. The next block comes at the next multiple of the block time after genesis.
 func TestNoBlocksWhileStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := devchain.DefaultConfig()
@@ -302,7 +297,7 @@ func TestNoBlocksWhileStopped(t *testing.T) {
 			}
 		}
 		run(12*time.Second, nil)
-		time.Sleep(time.Hour + 11*time.Second) // 23 s past an edge
+		time.Sleep(time.Hour + 11*time.Second) // 23 s after a block time
 		run(9*time.Second, func(c *devchain.Chain, client *ethclient.Client) {
 			if c.Height() != 2 {
 				t.Errorf("height %d", c.Height())
@@ -325,9 +320,8 @@ func TestNoBlocksWhileStopped(t *testing.T) {
 	})
 }
 
-// testdata/blocks is what the first release kept of a chain: transfers that succeed and fail
-// in all tokens, with and without sponsors, and storage written from outside. Every block has
-// to come out with the same hash.
+// testdata/blocks is a log that the first release wrote. It has successful and failed transfers in all tokens, with and
+// without sponsors, and direct storage writes. Every block must replay to the same hash.
 func TestBlocksOfTheFirstRelease(t *testing.T) {
 	kept, err := os.ReadFile("testdata/blocks")
 	if err != nil {

@@ -14,8 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
-// Old blocks are forgotten with their state and say so; what is retained keeps
-// working.
+// Old blocks and their state are pruned, and requests for them fail with that reason. Retained blocks still work.
 func TestRetainBlocks(t *testing.T) {
 	c := start(t, func(cfg *devchain.Config) { cfg.RetainBlocks = 4 })
 	ctx := t.Context()
@@ -50,7 +49,7 @@ func TestRetainBlocks(t *testing.T) {
 	}
 }
 
-// Many transactions shorten the history, but never below the finalized block.
+// Many transactions shorten the retained history, but the finalized block is never pruned.
 func TestRetainTransactions(t *testing.T) {
 	c := start(t, func(cfg *devchain.Config) { cfg.RetainTransactions = 3; cfg.FinalityLag = 1 })
 	var nonce uint64
@@ -69,7 +68,7 @@ func TestRetainTransactions(t *testing.T) {
 	}
 }
 
-// A chain that prunes its receipts keeps the headers, and answers as if nothing had been logged.
+// A chain that prunes receipts keeps the headers, and returns no logs for those blocks.
 func TestKeepReceipts(t *testing.T) {
 	c := start(t, func(cfg *devchain.Config) { cfg.KeepReceipts = 2 })
 	var sent []common.Hash

@@ -135,7 +135,7 @@ func TestHeadersAndBlocks(t *testing.T) {
 		if _, err := client.HeaderByHash(ctx, common.Hash{1}); !errors.Is(err, ethereum.NotFound) {
 			t.Errorf("an unknown block: %v", err)
 		}
-		// An empty block has a form that go-ethereum knows.
+		// go-ethereum's client can decode an empty block.
 		if b := must[*types.Block](t)(client.BlockByNumber(ctx, nil)); b.Hash() != hashes[2] {
 			t.Errorf("empty block %s", b.Hash())
 		}
@@ -259,8 +259,7 @@ func TestRevertData(t *testing.T) {
 	})
 }
 
-// Reads pinned to a block see that block, by number, tag, hash and EIP-1898
-// object, whatever came later.
+// A read by number, tag, hash or EIP-1898 object sees that block's state, regardless of later blocks.
 func TestPinnedReads(t *testing.T) {
 	eachTransport(t, func(t *testing.T, c *chain, client *ethclient.Client) {
 		before := c.mine()
@@ -361,7 +360,7 @@ func TestLogs(t *testing.T) {
 				t.Errorf("%s: %d logs, want an error", name, len(got))
 			}
 		}
-		// An address alone, and null for any topic, are as good as lists.
+		// A single address and a null topic work like lists.
 		var got []types.Log
 		filter := map[string]any{"fromBlock": "0x0", "address": tempo.PathUSD, "topics": []any{tempo.TopicTransfer, []any{nil}}}
 		if err := client.Client().CallContext(ctx, &got, "eth_getLogs", filter); err != nil || len(got) != 3 {
@@ -419,7 +418,7 @@ func TestSubscriptions(t *testing.T) {
 	})
 }
 
-// A closed chain refuses, disconnects and leaves nothing running.
+// A closed chain rejects requests, disconnects clients and leaves no goroutine running.
 func TestClose(t *testing.T) {
 	c := start(t)
 	_, overWS := overSockets(t, c)
@@ -485,8 +484,7 @@ func TestDevRPC(t *testing.T) {
 	}
 }
 
-// evm_mine takes the time of the block, as anvil's does: as digits of either kind,
-// as far ahead as one likes, but not in the past.
+// Like anvil's, evm_mine accepts a block time in decimal or hex, arbitrarily far in the future but not in the past.
 func TestMineAtATime(t *testing.T) {
 	c := start(t, func(cfg *devchain.Config) { cfg.DevRPC = true })
 	at := uint64(genesisTime.Unix()) + 1000

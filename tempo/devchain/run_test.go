@@ -78,8 +78,7 @@ func TestRunInVirtualTime(t *testing.T) {
 	})
 }
 
-// Blocks that are faster than timestamps can count share one, as on Tempo: a chain's
-// time is that of its clock, and never falls.
+// As on Tempo, blocks within one second share a timestamp. Chain time follows the clock and never decreases.
 func TestTimestampsDoNotOutrunTheClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := devchain.DefaultConfig()

@@ -36,7 +36,7 @@ func (c *stallingConn) Close() error {
 	return c.Conn.Close()
 }
 
-// stallingListener makes every connection one that can be stalled.
+// stallingListener wraps every connection in a stallingConn.
 type stallingListener struct {
 	net.Listener
 	stalled atomic.Bool
@@ -50,8 +50,7 @@ func (l *stallingListener) Accept() (net.Conn, error) {
 	return &stallingConn{Conn: conn, stalled: &l.stalled, closed: make(chan struct{})}, nil
 }
 
-// A subscriber who takes nothing is disconnected, so that it notices, and
-// neither the chain nor the other subscribers wait for it.
+// A subscriber that stops reading is disconnected, and delays neither the chain nor other subscribers.
 func TestSlowSubscriberIsDropped(t *testing.T) {
 	c := start(t)
 	server := httptest.NewUnstartedServer(c.Handler())
@@ -76,7 +75,7 @@ func TestSlowSubscriberIsDropped(t *testing.T) {
 		}
 	}
 
-	// Until the first head is sent the RPC server keeps all of them, without limit.
+	// Until the first head is sent, the RPC server buffers all heads without limit.
 	c.mine()
 	arrives("the slow", slowHeads)
 	arrives("the good", heads)

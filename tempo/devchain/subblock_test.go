@@ -24,12 +24,12 @@ var (
 	second = [32]byte{0x22, 31: 2}
 )
 
-// beforeT4 is a chain of two validators, named in another order than they run in.
+// beforeT4 configures two validators, listed in a different order than their sub-blocks.
 func beforeT4(cfg *devchain.Config) {
 	cfg.Fork, cfg.Validators = devchain.T3, [][32]byte{second, first}
 }
 
-// laneOf is a nonce key of a validator's sub-block lane.
+// laneOf returns a nonce key of a validator's sub-block lane.
 func laneOf(validator [32]byte) uint256.Int {
 	key := [32]byte{0: 0x5b, 31: 7}
 	copy(key[1:16], validator[:15])
@@ -54,7 +54,7 @@ func (c *chain) node(validator [32]byte) *rpc.Client {
 	return client
 }
 
-// sendTo submits a transaction that a validator's node must take.
+// sendTo submits a transaction that a validator's node must accept.
 func (c *chain) sendTo(validator [32]byte, tx *tx76.Transaction) common.Hash {
 	c.t.Helper()
 	hash, err := submitTo(c.node(validator), tx)
@@ -74,7 +74,7 @@ func (c *chain) transactions(block common.Hash) []common.Hash {
 	return b.Transactions
 }
 
-// sharedGas returns the gas that the latest block has for sub-blocks.
+// sharedGas returns the latest block's gas limit for sub-blocks.
 func (c *chain) sharedGas() string {
 	c.t.Helper()
 	var b struct{ SharedGasLimit string }
@@ -84,12 +84,12 @@ func (c *chain) sharedGas() string {
 	return b.SharedGasLimit
 }
 
-// A chain says what it is, and what it has for sub-blocks.
+// A chain reports its hardfork and its gas limit for sub-blocks.
 func TestForkSchedule(t *testing.T) {
 	for _, tc := range []struct {
 		fork   devchain.Fork
 		active string
-		ended  bool // the sub-block lanes
+		ended  bool // sub-block lanes no longer exist
 		shared string
 	}{
 		{devchain.T3, "T3", false, "0x2faf080"}, // a tenth of 500 million
@@ -116,8 +116,7 @@ func TestForksHaveGenesesOfTheirOwn(t *testing.T) {
 	}
 }
 
-// A transaction of a sub-block lane is taken by the node of the validator that it
-// names, and by nobody else.
+// Only the node of the addressed validator accepts a sub-block transaction.
 func TestSubBlockRouting(t *testing.T) {
 	c := start(t, beforeT4)
 	tx := c.sign(draftFor(first, 0, pay(c.bob, usd(1))), c.alice)
@@ -141,7 +140,7 @@ func TestSubBlockRouting(t *testing.T) {
 	if _, waits, err := c.pendingAt(tx.Hash()); err != nil || !waits {
 		t.Errorf("pending: %t, %v", waits, err)
 	}
-	// A validator's node takes ordinary transactions as every node does.
+	// A validator's node also accepts ordinary transactions.
 	ordinary := c.sendTo(second, c.sign(draft(0, pay(c.bob, usd(1))), c.alice))
 	c.mine()
 	c.status(tx.Hash(), 1)
@@ -153,14 +152,14 @@ func TestSubBlockRouting(t *testing.T) {
 	c.holds(c.bob, usd(7))
 }
 
-// pendingAt tells whether a node knows a transaction and no block has it.
+// pendingAt reports whether the node knows a transaction and whether it is still pending.
 func (c *chain) pendingAt(hash common.Hash) (known, pending bool, err error) {
 	var tx *struct{ BlockHash *common.Hash }
 	err = c.rpc.Call(&tx, "eth_getTransactionByHash", hash)
 	return tx != nil, tx != nil && tx.BlockHash == nil, err
 }
 
-// Over HTTP the path says whose node it is.
+// Over HTTP, the path selects the validator's node.
 func TestValidatorsHavePaths(t *testing.T) {
 	c := start(t, beforeT4)
 	server := httptest.NewServer(c.Handler())
@@ -210,8 +209,7 @@ func TestOrderInABlock(t *testing.T) {
 	}
 }
 
-// Money that arrives in a sub-block is spent further down in the same one, whatever
-// the payer had.
+// Money received in a sub-block can be spent later in the same sub-block, regardless of the payer's earlier balance.
 func TestChildInTheSubBlockOfItsParent(t *testing.T) {
 	c := start(t, beforeT4)
 	parent := c.sendTo(first, c.sign(draftFor(first, 0, pay(c.carol, usd(10))), c.alice))
@@ -222,8 +220,7 @@ func TestChildInTheSubBlockOfItsParent(t *testing.T) {
 	c.holds(c.bob, usd(15))
 }
 
-// The child of a parent in a later sub-block executes before it: it fails, and its
-// nonce is used.
+// A child whose parent is in a later sub-block is executed first. It reverts and consumes its nonce.
 func TestChildInAnEarlierSubBlockThanItsParent(t *testing.T) {
 	c := start(t, beforeT4)
 	parent := c.sendTo(second, c.sign(draftFor(second, 0, pay(c.carol, usd(10))), c.alice))
@@ -248,9 +245,8 @@ func (c *chain) nonceOf(validator [32]byte, who account) uint64 {
 	return n
 }
 
-// A sub-block has half of a tenth of the block's gas if there are two validators,
-// counted by gas limits. What does not fit is thrown away, what is smaller and
-// comes later still fits, and nothing waits for the next block.
+// With two validators, each sub-block gets a twentieth of the block's gas, counted by gas limits. A transaction that
+// does not fit is dropped rather than kept for the next block, and a smaller later one still fits.
 func TestSubBlockBudget(t *testing.T) {
 	c := start(t, beforeT4)
 	limited := func(nonce, gas uint64, from account) *tx76.Transaction {
@@ -275,7 +271,7 @@ func TestSubBlockBudget(t *testing.T) {
 	if known, _, err := c.pendingAt(over); err != nil || known {
 		t.Errorf("known: %t, %v", known, err)
 	}
-	// It is taken again, and comes into the next block.
+	// It can be resubmitted, and is included in the next block.
 	again := c.sendTo(first, limited(0, 1_000_001, c.bob))
 	if again != over {
 		t.Errorf("hash %s, want %s", again, over)
@@ -284,12 +280,12 @@ func TestSubBlockBudget(t *testing.T) {
 	c.status(over, 1)
 }
 
-// Ordinary transactions cannot take the gas of the sub-blocks.
+// Ordinary transactions cannot use the gas of the sub-blocks.
 func TestOrdinaryTransactionsLeaveTheSharedGas(t *testing.T) {
 	c := start(t, beforeT4)
 	const gas = 8_500_000
 	for i := range uint64(60) {
-		tx := draft(i) // runs out of gas on 32 new balances, and uses all it has
+		tx := draft(i) // 32 new balances exhaust its gas limit
 		tx.Gas = gas
 		for j := range byte(32) {
 			tx.Calls = append(tx.Calls, pay(newAccount(t, 100+j), uint256.NewInt(1)))
@@ -306,8 +302,8 @@ func TestOrdinaryTransactionsLeaveTheSharedGas(t *testing.T) {
 	}
 }
 
-// What cannot pay its fee is in the block: it has failed, its nonce is used and all
-// its gas, and nobody pays.
+// A transaction that cannot pay its fee is still included. It fails, consumes its nonce and all its gas, and no fee is
+// charged.
 func TestPoorInASubBlock(t *testing.T) {
 	c := start(t, beforeT4, withBaseFee(gwei20))
 	poor := priced(draftFor(first, 0, pay(c.bob, usd(1))))
@@ -332,7 +328,7 @@ func TestPoorInASubBlock(t *testing.T) {
 	c.holds(c.bob, usd(5))
 }
 
-// A validator leaves out what is not valid when the block is built, and forgets it.
+// A validator drops transactions that are invalid when the block is built.
 func TestInvalidInASubBlock(t *testing.T) {
 	c := start(t, beforeT4)
 	expires := draftFor(first, 0, pay(c.bob, usd(1)))
@@ -358,7 +354,7 @@ func TestInvalidInASubBlock(t *testing.T) {
 	}
 }
 
-// Access keys are no part of the lane.
+// Sub-block lanes do not support access keys.
 func TestSubBlockForms(t *testing.T) {
 	c := start(t, beforeT4)
 	authorized := draftFor(first, 0, pay(c.bob, usd(1)))
@@ -385,7 +381,7 @@ func TestSubBlockIsBounded(t *testing.T) {
 	refusedWith(t, err, "sub-block is full: 1 transactions are pending at this validator and 100001 at all")
 }
 
-// A chain that goes on has its sub-blocks as they were, and stays at its hardfork.
+// A resumed chain keeps its sub-blocks and its hardfork.
 func TestSubBlocksGoOn(t *testing.T) {
 	c := start(t, beforeT4, storedIn(t.TempDir()), withBaseFee(gwei20))
 	c.sendTo(second, c.sign(priced(draftFor(second, 0, pay(c.carol, usd(1)))), devAccount(t)))

@@ -7,7 +7,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 )
 
-// Subscriptions are bounded, and ended ones make room.
+// The number of subscriptions is limited, and closed ones no longer count.
 func TestSubscriberLimit(t *testing.T) {
 	c := start(t)
 	heads := make(chan *types.Header)

@@ -13,8 +13,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Whatever happens, no token unit appears or vanishes: the supply is the sum
-// of the balances, and every account's nonces count its executed transactions.
+// No token unit is ever created or destroyed: the supply equals the sum of the balances, and every account's nonces
+// count its executed transactions.
 func TestSupplyIsConserved(t *testing.T) {
 	for seed := range suite.Seeds(8) {
 		c := start(t, withBaseFee(gwei20))
@@ -35,14 +35,14 @@ func TestSupplyIsConserved(t *testing.T) {
 					tx.Calls = append(tx.Calls, randomCall(rng, people, tokens))
 				}
 				if rng.IntN(4) == 0 {
-					tx.Nonce += rng.Uint64N(2) // a gap now and then
+					tx.Nonce += rng.Uint64N(2) // an occasional nonce gap
 				}
 				if rng.IntN(2) == 0 {
 					c.sponsored(tx, from)
 				} else {
 					c.sign(tx, from)
 				}
-				if _, err := c.submit(tx); err == nil { // the poor are refused
+				if _, err := c.submit(tx); err == nil { // rejected if the fee is unaffordable
 					sent = append(sent, tx)
 				}
 			}

@@ -26,7 +26,7 @@ func offering(tx *tx76.Transaction, tip uint64) *tx76.Transaction {
 	return tx
 }
 
-// refused tells that a transaction was not taken, and why.
+// refused checks that a transaction is rejected for the given reason.
 func (c *chain) refused(tx *tx76.Transaction, why string) {
 	c.t.Helper()
 	if _, err := c.submit(tx); err == nil || !strings.Contains(err.Error(), why) {
@@ -62,8 +62,8 @@ func (c *chain) headerOf(hash common.Hash) *types.Header {
 	return h
 }
 
-// The base fee falls to a twentieth of its cap while little happens. A price below it is refused, one
-// above it pays no more than the base fee and the tip.
+// Under low load the base fee falls to a twentieth of its maximum. A lower price is rejected, and a higher one pays
+// only the base fee and the tip.
 func TestBaseFeeFollowsTheLoad(t *testing.T) {
 	c := start(t, today)
 	fees := []uint64{c.headerOf(c.mine()).BaseFee.Uint64(), c.headerOf(c.mine()).BaseFee.Uint64()}
@@ -89,7 +89,7 @@ func TestBaseFeeFollowsTheLoad(t *testing.T) {
 	}
 }
 
-// A node runs a lane in the order of its nonces, whatever came first, and keeps what lacks a nonce below.
+// A lane is executed in nonce order regardless of arrival, and transactions after a gap stay pending.
 func TestNonceGapsWait(t *testing.T) {
 	c := start(t, today)
 	var lane []*tx76.Transaction
@@ -117,7 +117,7 @@ func TestNonceGapsWait(t *testing.T) {
 	}
 }
 
-// A block has the highest tip first, and those that came first among equal ones.
+// A block orders transactions by highest tip, and then by arrival.
 func TestTipsDecideTheOrder(t *testing.T) {
 	c := start(t, today)
 	on := func(key, tip uint64) *tx76.Transaction {
@@ -129,7 +129,7 @@ func TestTipsDecideTheOrder(t *testing.T) {
 	c.ordered(c.mine(), two, one, other, none)
 }
 
-// Of two for one nonce the second needs to offer a tenth more.
+// A replacement for the same nonce must offer 10% more.
 func TestReplacement(t *testing.T) {
 	c := start(t, today)
 	first := c.send(c.sponsored(offering(draft(0, pay(c.bob, usd(1))), 1), c.alice))
@@ -140,8 +140,8 @@ func TestReplacement(t *testing.T) {
 	c.missing(first)
 }
 
-// A full pool lets go of what offers the least, be it what comes: the answer says so, and the same bytes are
-// taken later.
+// A full pool evicts the lowest-priced transaction. If that is the new one, the response says so, and it can be
+// resubmitted later.
 func TestFullPoolKeepsWhatOffersMost(t *testing.T) {
 	c := start(t, today, withPoolLimit(2))
 	on := func(key, tip uint64) *tx76.Transaction {
@@ -153,7 +153,7 @@ func TestFullPoolKeepsWhatOffersMost(t *testing.T) {
 	c.send(free)
 	kept := c.send(cheap)
 	c.refused(on(3, 0), "txpool is full")
-	best := c.send(on(4, 2)) // free has to go, without a word
+	best := c.send(on(4, 2)) // silently evicts the free transaction
 	node := c.Dial(tempo.Options{})
 	defer node.Close()
 	if _, err := node.Send(t.Context(), free.Encode()); !errors.Is(err, tempo.ErrOutbid) {
@@ -164,7 +164,7 @@ func TestFullPoolKeepsWhatOffersMost(t *testing.T) {
 	c.ordered(c.mine(), again)
 }
 
-// A chain that is started again comes out the same.
+// A chain at T12 replays to the same blocks.
 func TestTodaysChainGoesOn(t *testing.T) {
 	c := start(t, today, storedIn(t.TempDir()))
 	for i := range uint64(3) {
@@ -178,10 +178,10 @@ func TestTodaysChainGoesOn(t *testing.T) {
 	}
 }
 
-// A contract is there after a restart, with what it has stored.
+// A contract and its storage survive a restart.
 func TestContractsOutlastARestart(t *testing.T) {
 	c := start(t, storedIn(t.TempDir()), today)
-	// It stores the word that it is called with, and answers it when it is called without one.
+	// The contract stores the word in its input, and returns that word when it is called without input.
 	code := common.FromHex("36600f5760005460005260206000f35b60003560005500")
 	creation := append([]byte{0x60, byte(len(code)), 0x80, 0x60, 0x0b, 0x60, 0, 0x39, 0x60, 0, 0xf3}, code...)
 	run := func(call tx76.Call) *types.Receipt {

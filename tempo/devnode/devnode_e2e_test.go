@@ -14,7 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devnode/devnodetest"
 )
 
-// The real program answers with its chain, makes blocks, and goes on with a folder that it has filled.
+// The real node reports its chain id, produces blocks, and resumes from its data directory.
 func TestTempo(t *testing.T) {
 	opts := devnode.Options{Path: devnodetest.Path(t), BlockTime: 200 * time.Millisecond, Dir: t.TempDir()}
 	var before hexutil.Uint64

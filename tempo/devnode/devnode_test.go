@@ -36,7 +36,7 @@ func TestFind(t *testing.T) {
 	require.ErrorContains(t, err, "ALLEGRO_TEMPO")
 }
 
-// Nobody outside this machine is contacted, and nobody there can come in.
+// The node contacts no other host and accepts no connection from one.
 func TestTheNodeIsAlone(t *testing.T) {
 	var printed bytes.Buffer
 	_, err := devnode.Start(t.Context(), devnode.Options{Path: program(t, `echo "$*"; exit 3`), BlockTime: 500 * time.Millisecond, Output: &printed})

@@ -6,7 +6,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// BenchmarkSignHash is the hash that every peer computes for every payment.
+// BenchmarkSignHash measures the hash that every peer computes for every payment.
 func BenchmarkSignHash(b *testing.B) {
 	tx, _ := named(b, "fee-payer-signed-with-token")
 	b.ReportAllocs()
@@ -26,7 +26,7 @@ func BenchmarkSender(b *testing.B) {
 	}
 }
 
-// BenchmarkDecode is what a submitted transaction costs before its signature.
+// BenchmarkDecode measures the cost of a submitted transaction, excluding signature checks.
 func BenchmarkDecode(b *testing.B) {
 	tx, v := named(b, "fee-payer-signed-with-token")
 	b.SetBytes(int64(len(tx.Encode())))

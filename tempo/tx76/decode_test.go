@@ -14,11 +14,11 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// raw is a transaction as a tree: byte strings ([]byte), lists ([]any) and
-// finished encodings (rlp.RawValue), so that tests can spell faults.
+// raw is a transaction as a tree of byte strings ([]byte), lists ([]any) and raw encodings (rlp.RawValue), so that
+// tests can construct invalid ones.
 type raw []any
 
-// Places in the list.
+// Field indexes.
 const (
 	chainID = iota
 	priorityFee
@@ -36,7 +36,7 @@ const (
 	signature
 )
 
-// sound returns the tree of a transaction that decodes.
+// validTree returns the tree of a valid transaction.
 func validTree() raw {
 	none := []byte{}
 	return raw{
@@ -267,7 +267,7 @@ func TestWhatTheHashesCommitTo(t *testing.T) {
 	}
 }
 
-// A half-signed transaction keeps its fee token to itself until it is signed.
+// A half-signed transaction omits its fee token from the wire form until the sponsor signs.
 func TestHalfSigned(t *testing.T) {
 	tx, v := named(t, "fee-payer-signed-with-token")
 	tx.SponsorSignature = nil

@@ -10,7 +10,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// A transaction that viem signed: its fields, its hash, and who sent it.
+// This decodes a transaction that viem signed, and prints its fields, hash and sender.
 func ExampleDecode() {
 	wire, err := hex.DecodeString("76f8bd827a69843b9aca008509502f9000830f4240f85ef85c9420c000000000000000000000000000000000000080b844" +
 		"a9059cbb00000000000000000000000070997970c51812dc3a010c7d01b50e0d17dc79c80000000000000000000000000000000000000000000000000000000000989680" +
@@ -38,8 +38,8 @@ func ExampleDecode() {
 	// secp256k1 of 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
 }
 
-// A sponsor pays the fee of a transaction whose sender has left that open. Their two
-// hashes differ, and either signature stands for its own.
+// A sponsor pays the fee of a transaction that the sender signed in the sponsored form. The two sign different hashes,
+// and each signature is verified separately.
 func ExampleTransaction_SignSponsor() {
 	sender, err := crypto.ToECDSA(crypto.Keccak256([]byte("example sender")))
 	if err != nil {

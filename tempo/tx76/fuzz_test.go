@@ -8,8 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// FuzzDecode: whatever decodes is the one encoding of what it decodes to, and
-// nothing done with it panics.
+// FuzzDecode checks that any input that decodes is canonical, and that no method panics on it.
 func FuzzDecode(f *testing.F) {
 	for _, v := range vectors(f) {
 		f.Add([]byte(v.Signed))
@@ -38,8 +37,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzRecover: no bytes make the verifier panic, and what it accepts has s in
-// the lower half, so that no second signature can be made from it.
+// FuzzRecover checks that the verifier never panics and accepts only a low s, so that signatures are not malleable.
 func FuzzRecover(f *testing.F) {
 	for _, v := range vectors(f) {
 		f.Add(v.SignHash[:], []byte(v.Signature))

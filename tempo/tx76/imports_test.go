@@ -6,10 +6,8 @@ import (
 	"testing"
 )
 
-// The package is pure: of everything outside the standard library it may use
-// only go-ethereum's basic types, cryptography and RLP, and uint256. What those
-// need themselves counts as allowed only by name, so that an update which drags
-// in more shows here.
+// Outside the standard library, the package may import only uint256 and go-ethereum's basic types, cryptography and
+// RLP. Their own dependencies are listed by name, so that an update that adds more fails this test.
 func TestImports(t *testing.T) {
 	out, err := exec.Command("go", "list", "-f", "{{join .Imports \"\\n\"}}", ".").Output()
 	if err != nil {
@@ -20,7 +18,7 @@ func TestImports(t *testing.T) {
 		"github.com/ethereum/go-ethereum/crypto": true,
 		"github.com/ethereum/go-ethereum/rlp":    true,
 		"github.com/holiman/uint256":             true,
-		// Standard library, as far as a pure package needs it.
+		// The parts of the standard library that a package without I/O needs.
 		"bytes": true, "errors": true, "fmt": true, "sync": true, "unicode/utf8": true, "math/big": true,
 		"crypto/ecdsa": true, "crypto/elliptic": true, "crypto/sha256": true,
 		"encoding/base64": true, "encoding/json": true,

@@ -148,7 +148,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-// Signing is deterministic, so our signatures must be theirs.
+// Signing is deterministic, so our signatures must equal those in the vectors.
 func TestVectorsSignedAgain(t *testing.T) {
 	for _, v := range vectors(t) {
 		t.Run(v.Name, func(t *testing.T) {

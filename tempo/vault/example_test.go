@@ -10,7 +10,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Who pays 15 dollars into a vault approves exactly that, in the same transaction.
+// A deposit of 15 dollars approves exactly that amount, in the same transaction.
 func ExampleEncodeDeposit() {
 	contract := common.HexToAddress("0x9965507D1a55bcC2695C58ba16FB37d819B0A4dc")
 	approve := tempo.EncodeApprove(contract, uint256.NewInt(15_000_000))

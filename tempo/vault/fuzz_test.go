@@ -23,16 +23,17 @@ import (
 
 const (
 	people  = 3
-	stake   = 100 // what each of them has inside at first, and outside
+	stake   = 100 // each person's initial balance, both inside and outside the vault
 	genesis = 1_900_000_000
 )
 
-// scene is a vault on the embedded chain. Everybody has money inside and outside, has approved the latter, and has an exit due.
+// scene is a vault on the embedded chain. Each person has money inside and outside, has approved the latter, and has an
+// exit that is due.
 type scene struct {
 	version   Version
 	keys      [people]*ecdsa.PrivateKey
 	owners    [people]common.Address
-	members   [2]*ecdsa.PrivateKey // both are a quorum
+	members   [2]*ecdsa.PrivateKey // a quorum requires both
 	address   common.Address
 	committee Committee
 	id        common.Hash // of the committee
@@ -88,7 +89,7 @@ func (s *scene) close(t testing.TB) {
 	require.NoError(t, s.chain.Close())
 }
 
-// run makes a block of somebody's calls, and reports whether they went well.
+// run mines a block with one person's calls, and reports whether they succeeded.
 func (s *scene) run(t testing.TB, who int, calls ...tx76.Call) bool {
 	tx := &tx76.Transaction{
 		ChainID: devchain.DefaultConfig().ChainID, Gas: 15_000_000, MaxFeePerGas: *uint256.NewInt(devchain.MaxBaseFee),
@@ -116,7 +117,7 @@ func (s *scene) view(t testing.TB, contract common.Address, input []byte) []byte
 	return answer
 }
 
-// hashOf hashes values as words. A text stands for its hash.
+// hashOf hashes values as words. A string is replaced by its hash.
 func hashOf(values ...any) common.Hash {
 	var words []byte
 	for _, value := range values {
@@ -138,7 +139,7 @@ func hashOf(values ...any) common.Hash {
 	return crypto.Keccak256Hash(words)
 }
 
-// idOf is the id of any payment, also of one that no envelope stands behind.
+// idOf returns the id of any payment, even one without a valid envelope.
 func (s *scene) idOf(p Payment) common.Hash {
 	domain := hashOf("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)", "Allegro", strconv.Itoa(int(s.version)), devchain.DefaultConfig().ChainID, s.address)
 	body := hashOf("Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,bool payout,uint64 validBefore,Context context)"+
@@ -150,7 +151,7 @@ func (s *scene) idOf(p Payment) common.Hash {
 	return crypto.Keccak256Hash([]byte{0x19, 0x01}, domain[:], body[:])
 }
 
-// votes are those of all members for a digest.
+// votes returns the votes of all validators for a digest.
 func (s *scene) votes(t testing.TB, digest common.Hash) (votes []Vote) {
 	for i, key := range s.members {
 		signature, err := fastpay.SignForVault(digest, key)
@@ -160,7 +161,7 @@ func (s *scene) votes(t testing.TB, digest common.Hash) (votes []Vote) {
 	return votes
 }
 
-// certified is a call of settle in which every payment has the votes of all members, from a batch of two.
+// certified returns a call of settle in which every payment has the votes of all validators, from a batch of two.
 func (s *scene) certified(t testing.TB, list []Payment) []byte {
 	var proofs []Proof
 	for i, p := range list {
@@ -172,7 +173,7 @@ func (s *scene) certified(t testing.TB, list []Payment) []byte {
 	return s.version.EncodeSettle(s.committee, list, nil, proofs)
 }
 
-// listIn returns the payments of a call of settle, none if it is no such call.
+// listIn returns the payments in a call of settle, or nil for any other call.
 func (s *scene) listIn(input []byte) (list []Payment) {
 	settle := s.version.artifact().ABI.Methods["settle"]
 	arguments, is := bytes.CutPrefix(input, settle.ID)
@@ -192,8 +193,8 @@ func (s *scene) listIn(input []byte) (list []Payment) {
 	return list
 }
 
-// audit requires that the vault holds the sum of its accounts, and that money has moved by nothing but some of the payments
-// and the caller's own deposit or exit. It returns how many payments were settled.
+// audit requires that the vault holds the sum of its accounts, and that money has moved only through the given payments
+// and the caller's own deposit or exit. It returns the number of settled payments.
 func (s *scene) audit(t testing.TB, caller int, payments []Payment) (settled int) {
 	var accounts [people]Account
 	for i, owner := range s.owners {
@@ -236,8 +237,8 @@ func (s *scene) audit(t testing.TB, caller int, payments []Payment) (settled int
 	return settled
 }
 
-// FuzzCalldata sends the contract a call with some bytes changed, added or cut off. Bytes by chance alone would never get
-// past the votes, so members can collude: they vote for whatever has become of the payments.
+// FuzzCalldata sends the contract calls with changed, added or removed bytes. Random bytes would never pass the vote
+// check, so the validators can collude and vote for the mutated payments.
 func FuzzCalldata(f *testing.F) { fuzzCalldata(f, V2) }
 
 func FuzzCalldataV1(f *testing.F) { fuzzCalldata(f, V1) }
@@ -292,7 +293,7 @@ func fuzzCalldata(f *testing.F, version Version) {
 		intact := bytes.Equal(input, c.input) && caller == 0
 		if !s.run(t, caller, tx76.Call{To: &s.address, Input: input}) {
 			require.False(t, intact, "the call as it was reverts")
-			return // the scene is as it was
+			return // the state is unchanged
 		}
 		defer func() { s.close(t); s = newScene(t, version) }()
 		if settled := s.audit(t, caller, c.certified); intact {

@@ -15,17 +15,17 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// t4 is the newest chain that anvil makes.
+// t4 is the latest hardfork that anvil supports.
 var t4 = onAnvil(anvil.Options{Hardfork: "t4"})
 
-// swallow lets every validator's node swallow transactions, or not.
+// swallow sets whether every validator's node silently drops transactions.
 func (n *network) swallow(on bool) {
 	for _, node := range n.nodes {
 		node.swallow(on)
 	}
 }
 
-// above is a payment of a dollar in the slot above another one, on top of it.
+// nextPayment returns a one-dollar payment in the slot after another payment, on which it depends.
 func (n *network) nextPayment(id fastpay.ID, name, to string) fastpay.Envelope {
 	env := n.tx(id).Envelope()
 	env.Seq, env.Prev, env.Parents = env.Seq+1, id, nil
@@ -33,15 +33,14 @@ func (n *network) nextPayment(id fastpay.ID, name, to string) fastpay.Envelope {
 	return env
 }
 
-// TestPayeeSpendsBeforeItIsPaid lets Bob have T2 executed before T1, which it relies
-// on. T2 is burnt and FAILED, for everybody, by the transaction that reverted. Nothing
-// is certified on top of it, in its lane or by its payee, until the chain has shown
-// what is in its slot. T1 is executed all the same.
+// Bob gets T2 executed before T1, on which it depends. T2 reverts and consumes its nonce, and every peer shows it as
+// FAILED with that transaction as evidence. No payment that depends on T2, in its lane or from its payee, is certified
+// until the chain shows the outcome of its slot. T1 is still executed.
 func TestPayeeSpendsBeforeItIsPaid(t *testing.T) {
 	everywhere(t, func(t *testing.T, on chain) {
 		n := start(t, on, nil)
 		stranger := n.stranger()
-		n.swallow(true) // T1 is not on its way yet
+		n.swallow(true) // T1 does not reach the chain yet
 		t1, t2 := n.pay("alice", "bob", 10), n.pay("bob", "carol", 10)
 		require.Equal(t, []fastpay.ID{t1}, n.tx(t2).Envelope().Parents)
 		burnt := n.submit(stranger, t2)
@@ -63,15 +62,14 @@ func TestPayeeSpendsBeforeItIsPaid(t *testing.T) {
 		_, err := n.Peer("carol").Client.Pay(n.ctx, order)
 		require.ErrorIs(t, err, fastpay.InsufficientFunds, "Carol was not paid")
 
-		n.waitStage(n.pay("bob", "carol", 10), fastpay.StageFinalized) // the lane goes on from what the chain has
+		n.waitStage(n.pay("bob", "carol", 10), fastpay.StageFinalized) // the lane continues from the chain's state
 		n.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 	})
 }
 
-// TestPayerMovesTheMoneyAway lets payers spend what they have promised by transactions
-// of their own, outside their lanes, which are executed first. The payments
-// revert and are CONFLICTED, by the transaction that took the money; what was made of
-// them is void.
+// Payers spend the money of certified payments with transactions outside their lanes, which are executed first. The
+// payments revert and become CONFLICTED, with the draining transaction as evidence. Payments that depend on them become
+// void.
 func TestPayerMovesTheMoneyAway(t *testing.T) {
 	everywhere(t, func(t *testing.T, on chain) {
 		for name, nonceKey := range map[string]uint256.Int{"by another nonce key": *uint256.NewInt(77), "by the protocol nonce": {}} {
@@ -79,7 +77,7 @@ func TestPayerMovesTheMoneyAway(t *testing.T) {
 				t.Parallel()
 				n := start(t, on, nil)
 				stranger := n.stranger()
-				n.swallow(true) // T1 is not on its way yet
+				n.swallow(true) // T1 does not reach the chain yet
 				t1, t2 := n.pay("alice", "bob", 10), n.pay("bob", "carol", 10)
 				away := n.foreign(stranger, "alice", nonceKey, common.HexToAddress("0xacc"), 10)
 				n.waitBalance("alice", 5)
@@ -105,14 +103,13 @@ func TestPayerMovesTheMoneyAway(t *testing.T) {
 	})
 }
 
-// TestPayerTakesTheSlot lets Alice use her lane's next slot by a transaction of her own,
-// which is executed before the certified payment in it, and pays somebody else. The payment
-// is CONFLICTED, by that transaction.
+// Alice uses her lane's next slot for a transaction to another payee, which is executed before the certified payment.
+// The payment becomes CONFLICTED, with that transaction as evidence.
 func TestPayerTakesTheSlot(t *testing.T) {
 	everywhere(t, func(t *testing.T, on chain) {
 		n := start(t, on, nil)
 		stranger := n.stranger()
-		n.swallow(true) // T1 is not on its way yet
+		n.swallow(true) // T1 does not reach the chain yet
 		t1 := n.pay("alice", "bob", 10)
 		lane := n.tx(t1).Lane()
 		taken := n.foreign(stranger, "alice", lane.NonceKey(n.Committee()), n.address("carol"), 1)
@@ -125,16 +122,15 @@ func TestPayerTakesTheSlot(t *testing.T) {
 		n.waitFinal()
 
 		n.requireRefused(fastpay.Equivocation, n.sign("alice", n.nextPayment(t1, "alice", "bob")))
-		onward := n.pay("alice", "bob", 10) // on what the chain has
+		onward := n.pay("alice", "bob", 10) // continues from the chain's state
 		require.Equal(t, lane.Foreign(0, taken), n.tx(onward).Envelope().Prev)
 		n.waitStage(onward, fastpay.StageFinalized)
 		n.balances(map[string]uint64{"alice": 4, "bob": 15, "carol": 6})
 	})
 }
 
-// TestStrangerSettles lets somebody who is in no network sponsor and submit both
-// payments, in order. They are executed as what they are, once, although the validators
-// submit them too.
+// An account outside the network sponsors and submits both payments in order. Each is executed exactly once, although
+// the validators submit them too.
 func TestStrangerSettles(t *testing.T) {
 	t.Parallel()
 	n := start(t, t4, nil)
@@ -145,7 +141,7 @@ func TestStrangerSettles(t *testing.T) {
 	by := map[fastpay.ID]common.Hash{t1: n.submit(stranger, t1), t2: n.submit(stranger, t2)}
 	before := n.submissions()
 	n.swallow(false)
-	n.waitSubmissions(before + 2) // beside the stranger's, which wait for a block
+	n.waitSubmissions(before + 2) // in addition to the stranger's, which are still pending
 	n.resume()
 	for id, hash := range by {
 		require.Equal(t, hash, n.waitStage(id, fastpay.StageFinalized).ChainTx)

@@ -18,9 +18,8 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// TestValidatorsNodeDies kills the node of the member whose turn it is to submit T2,
-// between T1 and T2. Another member submits it; when the node is back, its validator
-// knows what the others know and settles again.
+// Between T1 and T2, the node of the validator that should submit T2 dies. Another validator submits it. When the node
+// returns, its validator catches up and settles payments again.
 func TestValidatorsNodeDies(t *testing.T) {
 	everywhere(t, func(t *testing.T, on chain) {
 		n := start(t, on, func(cfg *testnet.Config) { cfg.Validators = 4 })
@@ -42,14 +41,14 @@ func TestValidatorsNodeDies(t *testing.T) {
 	})
 }
 
-// queued reports whether a validator has handed a payment to its node.
+// queued reports whether a validator has submitted a payment to its node.
 func queued(p *testnet.Peer, id fastpay.ID) bool {
 	timeline, _ := p.Replica.Timeline(id)
 	return !timeline.Queued.IsZero()
 }
 
-// TestChainStandsStill stops the chain for the time of twelve blocks. Payments certify
-// meanwhile, nothing expires by anybody's clock, and all of it settles afterwards.
+// The chain halts for twelve block times. Payments are still certified, none expires by a local clock, and all settle
+// afterwards.
 func TestChainStandsStill(t *testing.T) {
 	t.Parallel()
 	n := start(t, t4, nil)
@@ -64,14 +63,14 @@ func TestChainStandsStill(t *testing.T) {
 	n.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
 
-// dry is whether a validator says that its sponsor's account has run dry.
+// sponsorEmpty reports whether a validator's health shows that its sponsor account has no fee tokens.
 func sponsorEmpty(t *testing.T, p *testnet.Peer) bool {
 	t.Helper()
 	return metric(t, p, "allegro_settle_sponsor_dry", "") == 1
 }
 
-// TestSponsorRunsDry takes the fee tokens from the member whose turn it is. It says so,
-// gives no vote, and the others certify and settle. With fee tokens it settles again.
+// The validator that should submit loses its fee tokens. It reports this and stops voting, and the others certify and
+// settle. It settles again once it is refunded.
 func TestSponsorRunsDry(t *testing.T) {
 	everywhere(t, func(t *testing.T, on chain) {
 		n := start(t, on, func(cfg *testnet.Config) { cfg.Validators = 4 })
@@ -98,16 +97,15 @@ func TestSponsorRunsDry(t *testing.T) {
 	})
 }
 
-// TestNobodyMaySubmit lets no block come in time. A certified payment then expires, by
-// the time of a finalized block and not by a clock: the chain stands still until the
-// clocks are past it. Its slot is free again then.
+// No block includes a certified payment in time. It expires by the time of a finalized block, not by a local clock: the
+// chain is halted until the clocks have passed the expiry. Its slot is then free again.
 func TestNobodyMaySubmit(t *testing.T) {
 	t.Parallel()
 	n := start(t, t4, func(cfg *testnet.Config) {
 		edit := cfg.EditFile
 		cfg.EditFile = func(f *netfile.File) {
 			edit(f)
-			f.Limits.DefaultLifeSeconds = f.Limits.MinSettleSeconds + 5 // the least that wallets give
+			f.Limits.DefaultLifeSeconds = f.Limits.MinSettleSeconds + 5 // the shortest lifetime that wallets use
 		}
 	})
 	n.halt()
@@ -120,12 +118,12 @@ func TestNobodyMaySubmit(t *testing.T) {
 	again := n.pay("alice", "bob", 10)
 	require.Zero(t, n.tx(again).Seq())
 	n.waitStage(again, fastpay.StageFinalized)
-	n.waitStage(id, fastpay.StageExpired) // still
+	n.waitStage(id, fastpay.StageExpired) // it remains expired
 	n.balances(map[string]uint64{"alice": 5, "bob": 15})
 }
 
-// TestNodesSwallowTransactions lets both nodes answer and forget, and anvil itself drop
-// what leaves a gap in the lane. Everything is submitted again until it is executed.
+// Both nodes acknowledge and drop transactions, and anvil itself drops those after a nonce gap. Every payment is
+// resubmitted until it is executed.
 func TestNodesSwallowTransactions(t *testing.T) {
 	everywhere(t, func(t *testing.T, on chain) {
 		n := start(t, on, nil)
@@ -141,7 +139,7 @@ func TestNodesSwallowTransactions(t *testing.T) {
 		})
 		n.requireCertifiedOnly(t1)
 		n.swallow(false)
-		t2 := n.pay("alice", "bob", 5) // the payment below it is not in the pool
+		t2 := n.pay("alice", "bob", 5) // the previous payment is not in the pool
 		require.Equal(t, t1, n.tx(t2).Envelope().Prev)
 		n.waitStage(t1, fastpay.StageFinalized)
 		n.waitStage(t2, fastpay.StageFinalized)
@@ -149,9 +147,8 @@ func TestNodesSwallowTransactions(t *testing.T) {
 	})
 }
 
-// TestChainWithoutFinality is an anvil as it starts by itself: its finalized block stays
-// the genesis block for a minute. Money that came later does not count, and whoever
-// refuses a payment for it names the block.
+// With anvil's default finality, the finalized block stays at genesis for a minute. Later deposits do not count, and
+// the refusal of a payment names the block.
 func TestChainWithoutFinality(t *testing.T) {
 	t.Parallel()
 	n := start(t, onAnvil(anvil.Options{Hardfork: "t4", OwnFinality: true}), func(cfg *testnet.Config) { cfg.Funded = true })

@@ -32,18 +32,17 @@ import (
 
 const (
 	blockTime = time.Second
-	// life is what wallets give a payment, in seconds: more than the longest halt of
-	// the chain that a payment must outlive, and a slow machine's share.
+	// life is the lifetime of a payment in seconds. It exceeds the longest chain halt that a payment must survive, with
+	// a margin for slow machines.
 	life = 60
-	// limit ends a test that waits for what never comes.
+	// limit is the timeout of a test.
 	limit = 5 * time.Minute
 )
 
-// chain starts a chain, which ends with the test. It returns its URL, and whether blocks have
-// transactions in order of arrival.
+// chain starts a chain for the duration of a test. It returns its URL, and whether blocks order transactions by
+// arrival.
 type chain func(t *testing.T) (url string, fifo bool)
 
-// onAnvil is an anvil.
 func onAnvil(opts anvil.Options) chain {
 	opts.BlockTime = blockTime
 	return func(t *testing.T) (string, bool) {
@@ -51,10 +50,10 @@ func onAnvil(opts anvil.Options) chain {
 	}
 }
 
-// onTempo is Tempo's own node.
+// onTempo starts Tempo's own node.
 func onTempo(t *testing.T) (string, bool) { return devnodetest.Start(t, blockTime), false }
 
-// everywhere runs a case on the newest anvil and, where there is one, on Tempo's own node.
+// everywhere runs a case on anvil's latest hardfork and, if it is installed, on Tempo's own node.
 func everywhere(t *testing.T, run func(t *testing.T, on chain)) {
 	t.Parallel()
 	chains := map[string]chain{"anvil": t4}
@@ -69,11 +68,10 @@ func everywhere(t *testing.T, run func(t *testing.T, on chain)) {
 	}
 }
 
-// TestTempo says once, for all cases, that there is no node of Tempo to run them on.
+// TestTempo reports a missing Tempo node once, as a skip, for all cases.
 func TestTempo(t *testing.T) { devnodetest.Path(t) }
 
-// network is a network that settles on a chain of its own, each validator through a
-// node of its own.
+// network is a test network with its own chain. Each validator reaches the chain through its own node.
 type network struct {
 	*testnet.Network
 	t     *testing.T
@@ -81,14 +79,13 @@ type network struct {
 	url   string // of the chain
 	chain *tempo.Chain
 	nodes map[string]*node
-	vault common.Address // that has the clients' money; zero: they have it themselves
+	vault common.Address // holds the clients' money; zero without a vault
 
 	accounts map[string]*ecdsa.PrivateKey
 	sponsors map[string]*ecdsa.PrivateKey
 }
 
-// TestMain runs more tests at a time than there are processors, unless -parallel says
-// otherwise: they wait for blocks.
+// TestMain raises the default parallelism above the number of processors, because the tests mostly wait for blocks.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "16"); err != nil {
 		panic(err)
@@ -96,8 +93,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// start starts a chain and a network on it, and waits until it is ready. Both end with
-// the test.
+// start starts a chain and a network for the duration of a test, and waits until the network is ready.
 func start(t *testing.T, on chain, change func(*testnet.Config)) *network {
 	t.Helper()
 	url, fifo := on(t)
@@ -112,7 +108,7 @@ func start(t *testing.T, on chain, change func(*testnet.Config)) *network {
 
 	cfg := testnet.DefaultConfig()
 	cfg.ChainURLs, cfg.BlockTime, cfg.Dir = []string{n.url}, blockTime, t.TempDir()
-	var file *netfile.File // names its vault only after it was edited
+	var file *netfile.File // its vault is set only after the edit
 	cfg.EditFile = func(f *netfile.File) {
 		file = f
 		f.Limits.MinSettleSeconds, f.Limits.DefaultLifeSeconds = f.Chain.LeastSettleSeconds(), life
@@ -147,7 +143,7 @@ func (n *network) dial(url string) *tempo.Chain {
 	return chain
 }
 
-// do makes a request of anvil's own.
+// do calls an anvil-specific method.
 func (n *network) do(method string, params ...any) {
 	n.t.Helper()
 	if params == nil {
@@ -168,17 +164,17 @@ func (n *network) do(method string, params ...any) {
 	require.Empty(n.t, answer.Error, "%s: %s", method, answer.Error)
 }
 
-// halt stops the making of blocks.
+// halt pauses block production.
 func (n *network) halt() { n.t.Helper(); n.do("evm_setIntervalMining", 0) }
 
-// resume lets blocks be made again.
+// resume restarts block production.
 func (n *network) resume() { n.t.Helper(); n.do("evm_setIntervalMining", int(blockTime/time.Second)) }
 
-// faucetKey is that of the first account to which development chains give money.
+// faucetKey is the key of the first account that development chains fund.
 const faucetKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 
-// hold has an account hold so much of a token, in token units: it gets what it lacks from the
-// development account, and gives it what it has above. Every peer has the block with that.
+// setBalance sets an account's balance, in token units, by a transfer from or to the development account. It waits
+// until every peer has that block.
 func (n *network) setBalance(token common.Address, owner *ecdsa.PrivateKey, units uint64) {
 	n.t.Helper()
 	faucet, err := crypto.HexToECDSA(faucetKey)
@@ -215,7 +211,6 @@ func (n *network) setBalance(token common.Address, owner *ecdsa.PrivateKey, unit
 	}
 }
 
-// validators are the members.
 func (n *network) validators() (out []*testnet.Peer) {
 	for _, p := range n.Peers {
 		if p.Validator != nil {
@@ -225,12 +220,12 @@ func (n *network) validators() (out []*testnet.Peer) {
 	return out
 }
 
-// address is a client's account.
+// address returns a client's account.
 func (n *network) address(name string) common.Address {
 	return crypto.PubkeyToAddress(n.accounts[name].PublicKey)
 }
 
-// order is a payment of whole dollars, from what is there and what comes in.
+// order returns a payment order in whole dollars that may also spend incoming payments.
 func (n *network) order(to string, dollars uint64) client.Order {
 	return client.Order{
 		To: n.address(to), Asset: testnet.Asset, Amount: *uint256.NewInt(dollars * testnet.Dollar), Parents: client.Parents{Auto: true},
@@ -262,8 +257,8 @@ func (n *network) waitFinal() {
 	}
 }
 
-// ends waits until every peer shows a payment in a stage, and returns the evidence for
-// it, which is the same everywhere. Wallets ask for it if nobody tells them.
+// waitStage waits until every peer shows a payment in a stage, and returns the evidence, which must be equal on all
+// peers. Wallets that receive no update request it.
 func (n *network) waitStage(id fastpay.ID, want fastpay.Stage) (evidence fastpay.StageEvidence) {
 	n.t.Helper()
 	for i, p := range n.Peers {
@@ -278,7 +273,7 @@ func (n *network) waitStage(id fastpay.ID, want fastpay.Stage) (evidence fastpay
 		p.Replica.Read(func(b *fastpay.Board) { here, _ = b.StageEvidence(id) })
 		if here.Cause == fastpay.CauseUnused {
 			require.GreaterOrEqual(n.t, here.Block.Time, n.tx(id).Envelope().ValidBefore)
-			here.Block = fastpay.Block{} // each peer looked when it came to it
+			here.Block = fastpay.Block{} // peers check at different blocks
 		}
 		if i == 0 {
 			evidence = here
@@ -288,7 +283,7 @@ func (n *network) waitStage(id fastpay.ID, want fastpay.Stage) (evidence fastpay
 	return evidence
 }
 
-// told are the peers that are told of a payment: all but the wallets of others.
+// subscribers returns the peers that receive a payment: all except the wallets of other accounts.
 func (n *network) subscribers(id fastpay.ID) (out []*testnet.Peer) {
 	n.t.Helper()
 	env := n.tx(id).Envelope()
@@ -300,19 +295,18 @@ func (n *network) subscribers(id fastpay.ID) (out []*testnet.Peer) {
 	return out
 }
 
-// waits requires that every peer that is told of a payment shows it as certified and nothing
-// more.
+// requireCertifiedOnly requires that every subscriber shows a payment as certified and in no later stage.
 func (n *network) requireCertifiedOnly(id fastpay.ID) {
 	n.t.Helper()
 	for _, p := range n.subscribers(id) {
-		n.wait(p, "the QC", func(b *fastpay.Board) bool { return b.Proved(id) }) // the payee can have it first
+		n.wait(p, "the QC", func(b *fastpay.Board) bool { return b.Proved(id) }) // the payee may receive it first
 		p.Replica.Read(func(b *fastpay.Board) {
 			require.Contains(n.t, []fastpay.Stage{fastpay.StageCertified, fastpay.StageQueuedOnchain}, b.Stage(id), p.Name)
 		})
 	}
 }
 
-// tx is a payment as its first client holds it.
+// tx returns a payment from the first client that holds it.
 func (n *network) tx(id fastpay.ID) (tx *fastpay.Tx) {
 	n.t.Helper()
 	for _, p := range n.Clients() {
@@ -324,8 +318,8 @@ func (n *network) tx(id fastpay.ID) (tx *fastpay.Tx) {
 	return tx
 }
 
-// refused hands a payment to every member and expects a refusal with a code from each.
-// It returns what they say.
+// requireRefused sends a payment to every validator, requires each to refuse it with the given code, and returns their
+// messages.
 func (n *network) requireRefused(want fastpay.Code, tx *fastpay.Tx) (texts []string) {
 	n.t.Helper()
 	for _, p := range n.validators() {
@@ -348,7 +342,7 @@ func (n *network) sign(name string, env fastpay.Envelope) *fastpay.Tx {
 	return tx
 }
 
-// stranger is somebody with fee tokens who is in no network.
+// stranger returns an account outside the network that has fee tokens.
 func (n *network) stranger() *ecdsa.PrivateKey {
 	n.t.Helper()
 	key, err := crypto.ToECDSA(crypto.Keccak256([]byte("stranger")))
@@ -357,7 +351,7 @@ func (n *network) stranger() *ecdsa.PrivateKey {
 	return key
 }
 
-// sponsor lets a stranger pay for a transaction of somebody's and submit it.
+// sponsor makes a stranger sponsor and submit another account's transaction.
 func (n *network) sponsor(by *ecdsa.PrivateKey, sender common.Address, tx *tx76.Transaction) common.Hash {
 	n.t.Helper()
 	tx.FeeToken = &testnet.FeeToken
@@ -367,14 +361,14 @@ func (n *network) sponsor(by *ecdsa.PrivateKey, sender common.Address, tx *tx76.
 	return hash
 }
 
-// submit lets a stranger submit a payment.
+// submit makes a stranger submit a payment.
 func (n *network) submit(by *ecdsa.PrivateKey, id fastpay.ID) common.Hash {
 	n.t.Helper()
 	tx := n.tx(id)
 	return n.sponsor(by, tx.Sender(), tx.Transaction(n.Committee()))
 }
 
-// transfer is a transfer past the protocol, still unsigned.
+// transfer returns an unsigned transfer that bypasses the protocol.
 func (n *network) transfer(token, to common.Address, units uint64) *tx76.Transaction {
 	return &tx76.Transaction{
 		ChainID: n.Committee().ChainID(), MaxFeePerGas: uint256.Int(n.File().Fees.MaxFeePerGas[0]), Gas: 1_000_000,
@@ -382,7 +376,7 @@ func (n *network) transfer(token, to common.Address, units uint64) *tx76.Transac
 	}
 }
 
-// foreign submits a transfer of a client's own.
+// foreign submits a client's transfer that bypasses the protocol.
 func (n *network) foreign(by *ecdsa.PrivateKey, name string, nonceKey uint256.Int, to common.Address, dollars uint64) common.Hash {
 	n.t.Helper()
 	tx := n.transfer(testnet.Asset, to, dollars*testnet.Dollar)
@@ -393,7 +387,7 @@ func (n *network) foreign(by *ecdsa.PrivateKey, name string, nonceKey uint256.In
 	return n.sponsor(by, n.address(name), tx)
 }
 
-// balances requires what clients hold, in dollars.
+// balances checks the clients' balances, in dollars.
 func (n *network) balances(want map[string]uint64) {
 	n.t.Helper()
 	for name, dollars := range want {
@@ -403,7 +397,7 @@ func (n *network) balances(want map[string]uint64) {
 	}
 }
 
-// waitBalance waits until the chain shows that a client holds so much, in dollars.
+// waitBalance waits until a client has the given on-chain balance, in dollars.
 func (n *network) waitBalance(name string, dollars uint64) {
 	n.t.Helper()
 	n.until("the balance of "+name, func() bool {
@@ -412,8 +406,7 @@ func (n *network) waitBalance(name string, dollars uint64) {
 	})
 }
 
-// metric is the sum of a peer's series of a name with a value of the label "result",
-// or of all if that is empty.
+// metric sums a peer's series of one metric with the given result label, or all of them if result is empty.
 func metric(t *testing.T, p *testnet.Peer, name, result string) (sum float64) {
 	t.Helper()
 	families, err := p.Registry.Gather()
@@ -431,7 +424,7 @@ func metric(t *testing.T, p *testnet.Peer, name, result string) (sum float64) {
 	return sum
 }
 
-// home is the validator that submits a client's payments at an attempt.
+// home returns the validator that submits a client's payments in the given attempt.
 func (n *network) home(name string, attempt uint64) *testnet.Peer {
 	n.t.Helper()
 	lane := fastpay.Lane{ChainID: n.Committee().ChainID(), Asset: testnet.Asset, Sender: n.address(name)}
@@ -440,7 +433,7 @@ func (n *network) home(name string, attempt uint64) *testnet.Peer {
 	return p
 }
 
-// submissions is how often validators handed payments to their nodes.
+// submissions returns the number of payments that all validators have submitted to their nodes.
 func (n *network) submissions() (sum float64) {
 	n.t.Helper()
 	for _, p := range n.validators() {
@@ -449,20 +442,20 @@ func (n *network) submissions() (sum float64) {
 	return sum
 }
 
-// submissions is how often a validator handed a payment to its node.
+// submissions returns the number of payments that one validator has submitted to its node.
 func submissions(t *testing.T, p *testnet.Peer) float64 {
 	t.Helper()
 	const name = "allegro_settle_submissions_total"
 	return metric(t, p, name, "ok") + metric(t, p, name, "known")
 }
 
-// waitSubmissions waits until there were so many.
+// waitSubmissions waits until there have been at least that many submissions.
 func (n *network) waitSubmissions(least float64) {
 	n.t.Helper()
 	n.until("submissions", func() bool { return n.submissions() >= least })
 }
 
-// until waits for a condition that no Board tells.
+// until polls a condition that no Board signals.
 func (n *network) until(what string, done func() bool) {
 	n.t.Helper()
 	require.Eventually(n.t, done, limit, 20*time.Millisecond, what)

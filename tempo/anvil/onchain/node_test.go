@@ -19,22 +19,22 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// node is a validator's own node: an address in front of the chain that can be killed
-// and come back, and that can swallow transactions.
+// node is a proxy between one validator and the chain. It can be killed and restarted, and can silently drop
+// transactions.
 type node struct {
 	t       *testing.T
 	address string
 	proxy   *httputil.ReverseProxy
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	server   *http.Server
-	done     chan error // of server
+	done     chan error // result of the server
 	sockets  map[net.Conn]bool
 	swallows bool
-	dropped  int // transactions swallowed
+	dropped  int // number of dropped transactions
 }
 
-// newNode starts a node of the chain at a URL; it ends with the test.
+// newNode starts a proxy to the chain at a URL for the duration of a test.
 func newNode(t *testing.T, chain string) *node {
 	t.Helper()
 	target, err := url.Parse(chain)
@@ -48,7 +48,7 @@ func newNode(t *testing.T, chain string) *node {
 
 func (n *node) url() string { return "http://" + n.address }
 
-// back listens, at the address where it did before.
+// listen starts listening, at the previous address if there is one.
 func (n *node) listen() {
 	n.t.Helper()
 	listener, err := net.Listen("tcp", n.address)
@@ -60,7 +60,7 @@ func (n *node) listen() {
 	go func(s *http.Server, done chan<- error) { done <- s.Serve(listener) }(n.server, n.done)
 }
 
-// track keeps the WebSocket connections, which the server lets go of.
+// track records WebSocket connections, which the server stops tracking.
 func (n *node) track(c net.Conn, state http.ConnState) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -69,7 +69,7 @@ func (n *node) track(c net.Conn, state http.ConnState) {
 	}
 }
 
-// kill closes every connection and takes no new one. One that is dead stays so.
+// kill closes all connections and stops listening. It does nothing if the node is already down.
 func (n *node) kill() {
 	n.mu.Lock()
 	server, sockets := n.server, n.sockets
@@ -87,14 +87,14 @@ func (n *node) kill() {
 	require.ErrorIs(n.t, <-n.done, http.ErrServerClosed)
 }
 
-// swallow makes the node answer transactions with their hash and forget them, or not.
+// swallow sets whether the node acknowledges transactions with their hash and drops them.
 func (n *node) swallow(on bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.swallows = on
 }
 
-// swallowed is how many transactions it has forgotten.
+// swallowed returns the number of dropped transactions.
 func (n *node) swallowed() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -114,14 +114,14 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if answer := n.swallowRequest(body); answer != nil {
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(answer) // the client has gone otherwise
+		_, _ = w.Write(answer) // fails only if the client has disconnected
 		return
 	}
 	r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	n.proxy.ServeHTTP(w, r)
 }
 
-// forget answers a transaction that is swallowed; nil is for everything else.
+// swallowRequest returns the response for a transaction that is dropped, and nil for any other request.
 func (n *node) swallowRequest(body []byte) []byte {
 	var request struct {
 		ID     json.RawMessage `json:"id"`
@@ -139,7 +139,7 @@ func (n *node) swallowRequest(body []byte) []byte {
 	n.dropped++
 	answer, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": request.ID, "result": crypto.Keccak256Hash(request.Params[0])})
 	if err != nil {
-		panic(err) // it is made of text
+		panic(err) // the value contains only strings
 	}
 	return answer
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// TestScene plays the demo's scene: Alice pays Bob, who pays Carol out of that, and
-// the chain has both, exactly.
+// TestScene plays the demo scene: Alice pays Bob, who pays Carol from that money, and both payments settle with exact
+// balances.
 func TestScene(t *testing.T) {
 	everywhere(t, playScene)
 	t.Run("anvil with its own fees and order", func(t *testing.T) {

@@ -22,8 +22,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// TestAnEthereumWalletPaysAShop sends a shop transfers with go-ethereum's client, which knows neither Tempo nor
-// the network.
+// A shop receives transfers from go-ethereum's client, which knows neither Tempo nor Allegro.
 func TestAnEthereumWalletPaysAShop(t *testing.T) {
 	everywhere(t, func(t *testing.T, on chain) {
 		n := start(t, on, nil)

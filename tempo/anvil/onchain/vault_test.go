@@ -27,23 +27,23 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 )
 
-// maxLife is how long a payment in a vault may live, and how long an exit takes. Wallets give payments almost all of it. Half
-// of it is more than any machine needs for a step of a test.
+// maxLife is both the longest lifetime of a payment in a vault and the exit delay. Wallets use almost all of it. Half
+// of it is more than any machine needs for one step of a test.
 const maxLife = 10 * time.Minute
 
-// safe is a network whose clients have their money in a vault.
+// vaultNetwork is a network whose clients keep their money in a vault.
 type vaultNetwork struct {
 	*network
 	eth   *ethclient.Client
-	payer *ecdsa.PrivateKey // pays the fees of what a test sends: a stranger
-	sent  uint64            // transactions of a test's own
-	tip   uint64            // that they offer, in attodollars per gas
-	fees  common.Address    // the token that they pay in
+	payer *ecdsa.PrivateKey // a stranger who pays the fees of the test's transactions
+	sent  uint64            // number of the test's transactions
+	tip   uint64            // their tip, in attodollars per gas
+	fees  common.Address    // their fee token
 
-	signers map[string]validator.VaultSigner // what members vote with, by name
+	signers map[string]validator.VaultSigner // the validators' signers, by name
 }
 
-// inVault starts a network on an anvil, whose clients have their money in a vault.
+// inVault starts a network with a vault on anvil.
 func inVault(t *testing.T, change func(*testnet.Config)) *vaultNetwork {
 	t.Helper()
 	return inVaultOn(t, t4, change)
@@ -86,7 +86,8 @@ func inVaultOn(t *testing.T, on chain, change func(*testnet.Config)) *vaultNetwo
 	return &vaultNetwork{network: n, eth: eth, payer: n.stranger(), fees: testnet.FeeToken, signers: signers}
 }
 
-// send sends calls of somebody's, for which the payer pays. Each has a nonce key of its own, so that none waits for another.
+// send sends calls from an account, sponsored by the payer. Each transaction has its own nonce key, so that none waits
+// for another.
 func (s *vaultNetwork) send(from *ecdsa.PrivateKey, gas uint64, calls ...tx76.Call) common.Hash {
 	s.t.Helper()
 	s.sent++
@@ -107,7 +108,7 @@ func (s *vaultNetwork) send(from *ecdsa.PrivateKey, gas uint64, calls ...tx76.Ca
 	return hash
 }
 
-// done waits until a block has a transaction, and reports whether it went well.
+// succeeded waits until a block includes a transaction, and reports whether it succeeded.
 func (s *vaultNetwork) succeeded(hash common.Hash) bool {
 	s.t.Helper()
 	var receipt *types.Receipt
@@ -119,7 +120,7 @@ func (s *vaultNetwork) succeeded(hash common.Hash) bool {
 	return receipt.Status == types.ReceiptStatusSuccessful
 }
 
-// version is that of the network's contract.
+// version returns the version of the network's contract.
 func (s *vaultNetwork) version() vault.Version { return vaultlist.VersionOf(s.Committee()) }
 
 // requestExit and completeExit send the two calls of a client's exit.
@@ -133,7 +134,7 @@ func (s *vaultNetwork) completeExit(name string) common.Hash {
 	return s.send(s.accounts[name], 2_000_000, tx76.Call{To: &s.vault, Input: s.version().EncodeCompleteExit(testnet.Asset, s.address(name))})
 }
 
-// envelope is the first payment of a client, with parents. It lives as long as members allow.
+// envelope returns a client's first payment, with the given parents and the longest lifetime that validators allow.
 func (s *vaultNetwork) envelope(from, to string, dollars uint64, parents ...fastpay.ID) fastpay.Envelope {
 	env := fastpay.Envelope{
 		ChainID: s.Committee().ChainID(), CommitteeID: s.Committee().ID(), Asset: testnet.Asset, Sender: s.address(from), Recipient: s.address(to),
@@ -143,7 +144,7 @@ func (s *vaultNetwork) envelope(from, to string, dollars uint64, parents ...fast
 	return env
 }
 
-// final is the newest block that every member has as final.
+// final returns the latest block that is final for every validator.
 func (s *vaultNetwork) final() (final fastpay.Block) {
 	for i, p := range s.validators() {
 		p.Replica.Read(func(b *fastpay.Board) {
@@ -155,8 +156,8 @@ func (s *vaultNetwork) final() (final fastpay.Block) {
 	return final
 }
 
-// collude has all members vote for a payment of a client, whatever their rules say of it, and settles it. It returns what
-// the contract makes of that.
+// collude makes all validators vote for a client's payment regardless of their rules, settles it, and returns the
+// contract's result.
 func (s *vaultNetwork) collude(name string, env fastpay.Envelope) vault.Result {
 	s.t.Helper()
 	signature, err := tx76.SignSecp256k1(s.Committee().TxID(&env), s.accounts[name])
@@ -186,7 +187,7 @@ func (s *vaultNetwork) colludeFor(env fastpay.Envelope, signature []byte) vault.
 	return results[0]
 }
 
-// results is what the contract would make of a call of settle now.
+// results simulates a call of settle and returns its results.
 func (s *vaultNetwork) results(input []byte) []vault.Result {
 	s.t.Helper()
 	answer, err := s.eth.CallContract(s.ctx, ethereum.CallMsg{To: &s.vault, Data: input}, nil)
@@ -196,7 +197,7 @@ func (s *vaultNetwork) results(input []byte) []vault.Result {
 	return results
 }
 
-// list has certified payments in it, with the votes of the QCs that a client holds or asks for.
+// list returns a settlement batch of certified payments, with the votes of the QCs that a client holds or fetches.
 func (s *vaultNetwork) list(holder string, ids ...fastpay.ID) *vaultlist.List {
 	s.t.Helper()
 	list := new(vaultlist.List)
@@ -210,13 +211,13 @@ func (s *vaultNetwork) list(holder string, ids ...fastpay.ID) *vaultlist.List {
 	return list
 }
 
-// settle has somebody settle a list.
+// settle makes an account submit a settlement batch.
 func (s *vaultNetwork) settle(by *ecdsa.PrivateKey, list *vaultlist.List) common.Hash {
 	s.t.Helper()
 	return s.send(by, list.Gas(), tx76.Call{To: &s.vault, Input: list.Input()})
 }
 
-// backing is that of a vault at the newest block.
+// backing returns the backing of a vault at the latest block.
 func (s *vaultNetwork) backing(of common.Address) tempo.Backing {
 	s.t.Helper()
 	chain, err := tempo.Dial(s.ctx, s.url, tempo.Options{Vault: of})
@@ -229,8 +230,8 @@ func (s *vaultNetwork) backing(of common.Address) tempo.Backing {
 	return backing
 }
 
-// waitDecided waits until every peer decides by what the chain has now. A Board can hear of a final block a moment before
-// those who decide do, so it waits for one more.
+// waitDecided waits until every peer bases its decisions on the chain's current state. A Board can receive a final
+// block slightly before the deciding components do, so it waits for one more block.
 func (s *vaultNetwork) waitDecided() {
 	s.t.Helper()
 	s.waitFinal()
@@ -243,7 +244,7 @@ func (s *vaultNetwork) waitDecided() {
 	}
 }
 
-// outside requires what clients have outside the vault, in dollars.
+// outside checks the clients' balances outside the vault, in dollars.
 func (s *vaultNetwork) outside(want map[string]uint64) {
 	s.t.Helper()
 	head, err := s.chain.Header(s.ctx, tempo.Latest)
@@ -255,7 +256,7 @@ func (s *vaultNetwork) outside(want map[string]uint64) {
 	}
 }
 
-// TestVaultScene plays the demo's scene with the money in a vault: Alice pays Bob, who pays Carol out of that at once.
+// TestVaultScene plays the demo scene in a vault: Alice pays Bob, who immediately pays Carol from that money.
 func TestVaultScene(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -271,12 +272,12 @@ func TestVaultScene(t *testing.T) {
 	s.outside(map[string]uint64{"alice": 0, "bob": 0, "carol": 0})
 }
 
-// TestVaultPayerCannotTakeItBack lets Alice do all that a payer can, before the validators hand over anything. None of it
-// keeps Bob, or Carol whom he has paid with it, from the money.
+// Before the validators submit anything, Alice tries everything that a payer can do to take a payment back. Bob, and
+// Carol whom he paid from it, still get the money.
 func TestVaultPayerCannotTakeItBack(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
-	s.swallow(true) // the validators' lists are not on their way yet
+	s.swallow(true) // the validators' batches do not reach the chain yet
 	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
 
 	away := s.foreign(s.payer, "alice", *uint256.NewInt(77), common.HexToAddress("0xacc"), 10)
@@ -286,7 +287,7 @@ func TestVaultPayerCannotTakeItBack(t *testing.T) {
 	require.False(t, s.succeeded(s.completeExit("alice")), "but not have it before the certificates have ended")
 
 	require.True(t, s.succeeded(s.settle(s.payer, s.list("carol", t2))), "the child alone")
-	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5}) // it was left out, and its slot is free still
+	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5}) // it was skipped, and its slot is still free
 
 	other := s.tx(t1).Envelope()
 	other.Recipient = s.address("carol")
@@ -297,7 +298,7 @@ func TestVaultPayerCannotTakeItBack(t *testing.T) {
 	require.False(t, s.succeeded(s.settle(s.payer, forged)), "the votes are for another payment")
 	forged.Proofs = nil
 	require.True(t, s.succeeded(s.settle(s.payer, forged)), "a list without votes")
-	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5}) // has moved nothing
+	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5}) // it moved no money
 
 	s.swallow(false)
 	s.waitStage(t1, fastpay.StageFinalized)

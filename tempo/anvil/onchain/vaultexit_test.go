@@ -17,7 +17,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// later moves the chain's clock on, for every peer.
+// advanceClock advances the chain's clock for every peer.
 func (s *vaultNetwork) advanceClock(by time.Duration) {
 	s.t.Helper()
 	s.do("evm_increaseTime", int(by/time.Second))
@@ -25,9 +25,8 @@ func (s *vaultNetwork) advanceClock(by time.Duration) {
 	s.waitFinal()
 }
 
-// TestVaultExitBeforeAPayment lets Alice and Carol ask for an exit, and then try to pay: Alice by her wallet, Carol past
-// hers. Nobody promises anything, and all say why. After the delay they have their money outside, where the vault cannot
-// take it for a payment.
+// Alice and Carol request an exit and then try to pay, Alice through her wallet and Carol bypassing hers. Every peer
+// refuses and gives the reason. After the delay their money is outside, where the vault cannot use it for a payment.
 func TestVaultExitBeforeAPayment(t *testing.T) {
 	t.Parallel()
 	inEachVersion(t, vaultExitBeforeAPayment)
@@ -56,8 +55,8 @@ func vaultExitBeforeAPayment(t *testing.T, s *vaultNetwork) {
 	s.balances(map[string]uint64{"alice": 0, "bob": 5, "carol": 0})
 }
 
-// TestVaultExitAfterAPayment lets Alice pay and then ask for an exit, before any block has the payment. Bob can spend the
-// money all the same, and both payments are settled in the last second of their lives, right after Alice has tried to leave.
+// Alice pays and requests an exit before any block includes the payment. Bob can still spend the money. Both payments
+// settle in the last second before they expire, right after Alice has tried to complete her exit.
 func TestVaultExitAfterAPayment(t *testing.T) {
 	t.Parallel()
 	inEachVersion(t, vaultExitAfterAPayment)
@@ -87,8 +86,8 @@ func vaultExitAfterAPayment(t *testing.T, s *vaultNetwork) {
 	s.outside(map[string]uint64{"alice": 5})
 }
 
-// TestVaultExitWithADeposit lets Alice ask for an exit and pay in a cent by one transaction. That she leaves is seen all the
-// same: nobody promises anything that she could take back.
+// Alice requests an exit and deposits a cent in one transaction. Peers still detect the exit, and certify no payment
+// that she could take back.
 func TestVaultExitWithADeposit(t *testing.T) {
 	t.Parallel()
 	inEachVersion(t, vaultExitWithADeposit)
@@ -96,7 +95,7 @@ func TestVaultExitWithADeposit(t *testing.T) {
 
 func vaultExitWithADeposit(t *testing.T, s *vaultNetwork) {
 	first := s.pay("alice", "bob", 1)
-	s.waitStage(first, fastpay.StageFinalized) // every member knows her account
+	s.waitStage(first, fastpay.StageFinalized) // every validator has cached her account
 	s.setBalance(testnet.Asset, s.accounts["alice"], testnet.Dollar)
 	cent := uint256.NewInt(testnet.Dollar / 100)
 	require.True(t, s.succeeded(s.send(s.accounts["alice"], 3_000_000,
@@ -112,14 +111,14 @@ func vaultExitWithADeposit(t *testing.T, s *vaultNetwork) {
 	s.requireRefused(fastpay.InsufficientFunds, s.sign("alice", late))
 }
 
-// TestVaultPaysAgainAfterAnExit lets Alice leave the vault and come back. She pays as before.
+// Alice exits the vault, deposits again, and can pay as before.
 func TestVaultPaysAgainAfterAnExit(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
 	require.True(t, s.succeeded(s.requestExit("alice")))
 	s.waitFinal()
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 10))
-	require.ErrorContains(t, err, "leaves the vault") // every wallet and member that asked knows it
+	require.ErrorContains(t, err, "leaves the vault") // every wallet and validator that read her account has cached the exit
 	s.advanceClock(maxLife)
 	require.True(t, s.succeeded(s.completeExit("alice")))
 	s.deposit("alice", 15)
@@ -128,7 +127,7 @@ func TestVaultPaysAgainAfterAnExit(t *testing.T) {
 	s.outside(map[string]uint64{"alice": 0})
 }
 
-// deposit has a client pay into the vault, in dollars.
+// deposit makes a client deposit an amount in dollars.
 func (s *vaultNetwork) deposit(name string, dollars uint64) {
 	s.t.Helper()
 	amount := uint256.NewInt(dollars * testnet.Dollar)

@@ -21,7 +21,7 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 )
 
-// issued is a network in a vault whose token has an issuer with a blacklist: the stranger who pays the test's fees.
+// issuerNetwork is a vault network whose token has a blacklist. The issuer is the stranger who pays the test's fees.
 type issuerNetwork struct {
 	*vaultNetwork
 	blacklist common.Hash // the policy's id
@@ -30,7 +30,7 @@ type issuerNetwork struct {
 func number(n uint64) common.Hash          { return uint256.NewInt(n).Bytes32() }
 func account(a common.Address) common.Hash { return common.BytesToHash(a[:]) }
 
-// invoke is a call of a function whose arguments are words.
+// invoke returns a call of a function whose arguments are words.
 func invoke(contract common.Address, function string, arguments ...common.Hash) tx76.Call {
 	input := crypto.Keccak256([]byte(function))[:4]
 	for _, a := range arguments {
@@ -39,8 +39,8 @@ func invoke(contract common.Address, function string, arguments ...common.Hash) 
 	return tx76.Call{To: &contract, Input: input}
 }
 
-// withIssuer starts such a network. Nobody has the key of the admin of anvil's tokens, so that one role is written into the
-// token's storage. All else is done by the token's own functions.
+// withIssuer starts an issuerNetwork. The admin key of anvil's tokens is unknown, so it writes that one role into the
+// token's storage, and uses the token's functions for everything else.
 func withIssuer(t *testing.T, change func(*testnet.Config)) *issuerNetwork {
 	t.Helper()
 	s := &issuerNetwork{vaultNetwork: inVault(t, change)}
@@ -61,7 +61,7 @@ func withIssuer(t *testing.T, change func(*testnet.Config)) *issuerNetwork {
 	return s
 }
 
-// issuer makes calls of the issuer's, and waits until every peer goes by them.
+// issuer sends calls as the issuer, and waits until every peer has applied them.
 func (s *issuerNetwork) issuer(calls ...tx76.Call) {
 	s.t.Helper()
 	require.True(s.t, s.succeeded(s.send(s.payer, 5_000_000, calls...)))
@@ -76,7 +76,7 @@ func (s *issuerNetwork) thaw(who common.Address) tx76.Call {
 	return invoke(tempo.PolicyRegistry, "modifyPolicyBlacklist(uint64,address,bool)", s.blacklist, account(who), number(0))
 }
 
-// payOut is pay to the payee's own account.
+// payOut is like pay, but to the payee's account outside the vault.
 func (s *vaultNetwork) payOut(from, to string, dollars uint64) fastpay.ID {
 	s.t.Helper()
 	order := s.order(to, dollars)
@@ -87,7 +87,8 @@ func (s *vaultNetwork) payOut(from, to string, dollars uint64) fastpay.ID {
 	return id
 }
 
-// stopped requires that Alice's wallet makes no payment and that no member votes for one of Carol's, and that they say why.
+// requireStopped requires that Alice's wallet refuses to pay and that no validator votes for a payment from Carol, with
+// the given reason.
 func (s *vaultNetwork) requireStopped(why string) {
 	s.t.Helper()
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 1))
@@ -98,7 +99,7 @@ func (s *vaultNetwork) requireStopped(why string) {
 	}
 }
 
-// backed waits until every peer's health says something of the vault's backing.
+// waitBacking waits until every peer's health reports the given text about the vault's backing.
 func (s *vaultNetwork) waitBacking(severity health.Severity, text string) {
 	s.t.Helper()
 	for _, p := range s.Peers {
@@ -110,8 +111,8 @@ func (s *vaultNetwork) waitBacking(severity health.Severity, text string) {
 	}
 }
 
-// The issuer freezes Alice between her certificate and its block. Bob gets nothing, the payment beside hers is settled, and
-// she can neither pay again nor leave.
+// The issuer freezes Alice after her payment is certified and before it settles. Bob gets nothing, the other payment in
+// the batch settles, and Alice can neither pay nor exit.
 func TestVaultIssuerFreezesThePayer(t *testing.T) {
 	t.Parallel()
 	s := withIssuer(t, nil)
@@ -132,8 +133,8 @@ func TestVaultIssuerFreezesThePayer(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 15, "bob": 6, "carol": 4})
 }
 
-// The issuer freezes Bob. He is paid inside all the same, also what was to be paid out, so Alice's lane goes on. He has no
-// way out until the issuer relents.
+// The issuer freezes Bob. He is still credited inside the vault, even for a payout, so Alice's lane continues. He
+// cannot withdraw until the issuer unfreezes him.
 func TestVaultIssuerFreezesThePayee(t *testing.T) {
 	t.Parallel()
 	s := withIssuer(t, nil)
@@ -151,8 +152,8 @@ func TestVaultIssuerFreezesThePayee(t *testing.T) {
 	s.outside(map[string]uint64{"bob": 8})
 }
 
-// The issuer freezes the vault, or pauses the token. What was certified is settled inside, nothing leaves, and nothing more
-// is certified until that is over.
+// The issuer freezes the vault or pauses the token. Certified payments settle inside the vault, but no money leaves and
+// no new payment is certified until the restriction ends.
 func TestVaultIssuerStopsTheVault(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"frozen", "paused"} {
@@ -162,7 +163,7 @@ func TestVaultIssuerStopsTheVault(t *testing.T) {
 			stop, resume := s.freeze(s.vault), s.thaw(s.vault)
 			if how == "paused" {
 				stop, resume = invoke(testnet.Asset, "pause()"), invoke(testnet.Asset, "unpause()")
-				s.fees = tempo.AlphaUSD // a paused token pays no fees
+				s.fees = tempo.AlphaUSD // a paused token cannot pay fees
 				s.setBalance(s.fees, s.payer, 100*testnet.Dollar)
 			}
 			require.True(t, s.succeeded(s.requestExit("bob")))
@@ -183,19 +184,19 @@ func TestVaultIssuerStopsTheVault(t *testing.T) {
 	}
 }
 
-// The issuer burns most of what the vault holds. Nobody votes, and everybody says why. Members who voted all the same would
-// give Bob money that he cannot take out. Payments go on when somebody has made up the loss.
+// The issuer burns most of the vault's balance. No validator votes, and every peer reports the reason. A vote would
+// give Bob money that he cannot withdraw. Payments resume once the loss is covered.
 func TestVaultIsShort(t *testing.T) {
 	t.Parallel()
 	s := withIssuer(t, func(cfg *testnet.Config) {
 		edit := cfg.EditValidator
-		cfg.EditValidator = func(name string, c *validator.Config) { // health is judged by the peer's own follower
+		cfg.EditValidator = func(name string, c *validator.Config) { // health comes from the peer's own follower
 			chain, follower := c.Chain, c.Follower
 			edit(name, c)
 			c.Chain, c.Follower = chain, follower
 		}
 	})
-	s.waitStage(s.pay("alice", "bob", 1), fastpay.StageFinalized) // everybody has read that she may pay him
+	s.waitStage(s.pay("alice", "bob", 1), fastpay.StageFinalized) // every peer has cached that she may pay him
 	s.waitBacking(health.OK, "")
 	burnt := number(20 * testnet.Dollar)
 	s.issuer(s.freeze(s.vault), invoke(testnet.Asset, "burnBlocked(address,uint256)", account(s.vault), burnt), s.thaw(s.vault))

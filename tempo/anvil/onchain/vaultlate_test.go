@@ -13,7 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// Nobody submits before the expiry. Both certificates are void, every peer shows that, and the money is where it was.
+// No peer submits before the expiry. Every peer shows both certificates as void, and no money moves.
 func TestVaultNobodySubmits(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -27,7 +27,7 @@ func TestVaultNobodySubmits(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 15, "bob": 5, "carol": 5})
 }
 
-// A child's list with a higher tip overtakes its parent's and is skipped. The child loses nothing but that block.
+// A child's batch with a higher tip overtakes its parent's and is skipped. The child is only delayed by a block.
 func TestVaultChildOvertakes(t *testing.T) {
 	t.Parallel()
 	s := inVaultOn(t, onAnvil(anvil.Options{Hardfork: "t4", OwnFees: true}), nil)
@@ -46,7 +46,7 @@ func TestVaultChildOvertakes(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
 
-// The chain stands still until the very second of the expiry. The list that waited all the time is executed, and too late.
+// The chain halts until the exact second of the expiry. The pending batch is then executed, but too late.
 func TestVaultChainStandsStill(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)

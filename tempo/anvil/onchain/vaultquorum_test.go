@@ -13,8 +13,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// A dishonest quorum certifies a second payment of Alice's for the slot of Bob's, and settles it first. Bob loses his
-// payment, and every peer shows that. The money is spent once.
+// A dishonest quorum certifies a second payment from Alice in the slot of her payment to Bob, and settles it first.
+// Every peer shows that Bob's payment is lost. The money is spent only once.
 func TestVaultQuorumCertifiesAConflict(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -27,7 +27,7 @@ func TestVaultQuorumCertifiesAConflict(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 10, "bob": 5, "carol": 10})
 }
 
-// All members together move nothing that its owner has not signed, and make no money.
+// Even all validators together can neither move money without its owner's signature nor create money.
 func TestVaultQuorumCannotTakeMoney(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -46,7 +46,7 @@ func TestVaultQuorumCannotTakeMoney(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 14, "bob": 6, "carol": 5})
 }
 
-// stopValidators ends the honest work of all members. A test can still vote with their keys.
+// stopValidators stops all validators. A test can still vote with their keys.
 func (s *vaultNetwork) stopValidators() {
 	s.t.Helper()
 	for _, p := range s.validators() {
@@ -54,7 +54,7 @@ func (s *vaultNetwork) stopValidators() {
 	}
 }
 
-// leave has clients go through an exit. They have nothing outside: the stranger pays their fees.
+// exitAll makes clients complete an exit. They have no money outside the vault, so the stranger pays their fees.
 func (s *vaultNetwork) exitAll(names ...string) {
 	s.t.Helper()
 	for _, name := range names {
@@ -67,7 +67,7 @@ func (s *vaultNetwork) exitAll(names ...string) {
 	}
 }
 
-// A dishonest quorum votes for Carol's payments and not for Alice's. Alice cannot pay, and leaves with all her money.
+// A dishonest quorum votes for Carol's payments but not for Alice's. Alice cannot pay, but can exit with all her money.
 func TestVaultQuorumCensors(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -81,7 +81,7 @@ func TestVaultQuorumCensors(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 0, "bob": 10, "carol": 0})
 }
 
-// Without a quorum what was certified is settled, everybody leaves, and nothing stays behind.
+// Without a quorum, certified payments still settle, all clients can exit, and no money remains in the vault.
 func TestVaultWithoutAQuorum(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)

@@ -17,11 +17,11 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// Section 11 of docs/spec.md has rules for networks whose money is in a vault, and names the test of each. The tests show
-// that peers keep to a rule, and what goes wrong where members collude against it.
+// Section 11 of docs/spec.md lists the rules for networks with a vault, and names the test of each. The tests show that
+// peers follow a rule, and what goes wrong if validators collude to break it.
 
-// A payment that stands on another one does not certify it: without votes of its own the contract refuses that, and then
-// all above it.
+// A child's certificate does not certify its parent. The contract refuses a parent without its own votes, and then
+// every payment that depends on it.
 func TestVaultWantsVotesForEachPayment(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -36,8 +36,8 @@ func TestVaultWantsVotesForEachPayment(t *testing.T) {
 	require.Equal(t, []vault.Result{vault.Settled, vault.Settled}, s.results(list.Input()))
 }
 
-// Members promise nothing that could outlive an exit which they have not seen. If they did, Alice could pay, leave, and have
-// her money back before the payment is settled.
+// Validators do not certify a payment that could outlive an exit that they have not seen yet. Otherwise Alice could pay
+// and then withdraw her money before the payment settles.
 func TestVaultPaymentThatOutlivesAnExit(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -53,8 +53,8 @@ func TestVaultPaymentThatOutlivesAnExit(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 0, "bob": 5})
 }
 
-// Nobody pays the vault itself, which is an account like any other to the contract. If members let that pass, the money
-// would be lost: nobody can pay with it, and an exit moves it from the vault to the vault.
+// Validators refuse payments to the vault itself, which the contract treats as an ordinary account. The money would be
+// lost: nobody can spend it, and an exit would move it from the vault to the vault.
 func TestVaultIsNoPayee(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -68,8 +68,8 @@ func TestVaultIsNoPayee(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 5})
 }
 
-// Nobody pays another vault either, not even at an address that was paid before the vault was made. What is paid out to it
-// is in none of its accounts.
+// Payments to another vault are refused too, even if its address was paid before that vault was created. A payout to it
+// would belong to none of its accounts.
 func TestVaultPaysNoOtherVault(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -94,7 +94,7 @@ func TestVaultPaysNoOtherVault(t *testing.T) {
 	require.True(t, backing.Owed.IsZero())
 }
 
-// Members take no signature by an access key. If they did, Bob would hold a certificate that the contract refuses.
+// Validators refuse signatures by access keys. Otherwise Bob would hold a certificate that the contract refuses.
 func TestVaultTakesNoAccessKey(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -111,8 +111,8 @@ func TestVaultTakesNoAccessKey(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 15, "bob": 5})
 }
 
-// A payment that no block took in time frees its slot, for one of another generation. The contract knows nothing of those:
-// it takes what the members have certified for the slot.
+// An expired payment frees its slot for a payment of the next generation. The contract does not know about generations:
+// it accepts any payment that is certified for the slot.
 func TestVaultSlotIsUsedAgain(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)

@@ -21,8 +21,8 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 )
 
-// TestVaultPayeeSettlesAlone stops every validator once Bob has the QC, before any of them has handed over a list. Bob
-// needs nothing but that QC, a node and fee tokens.
+// All validators stop after Bob has the QC and before any has submitted a batch. Bob needs only the QC, a node and fee
+// tokens to settle.
 func TestVaultPayeeSettlesAlone(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -43,8 +43,8 @@ func TestVaultPayeeSettlesAlone(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 5, "bob": 15, "carol": 5})
 }
 
-// TestVaultPayeeSettlesWhatItStandsOn is the same for Carol, whom Bob pays with the money that he has not got yet. She
-// accepts payments at their QC, and so her wallet has by then all that she needs to be paid.
+// Carol can also settle alone when Bob pays her with money that he has not received yet. She accepts payments at their
+// QC, so by then her wallet holds every payment that hers depends on.
 func TestVaultPayeeSettlesWhatItStandsOn(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, func(cfg *testnet.Config) {
@@ -73,7 +73,7 @@ func TestVaultPayeeSettlesWhatItStandsOn(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
 
-// shutNode refuses transactions until it is opened.
+// closedNode rejects transactions until it is opened.
 type closedNode struct {
 	*tempo.Chain
 	open *atomic.Bool
@@ -86,8 +86,7 @@ func (n closedNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
 	return common.Hash{}, tempo.ErrUnreachable
 }
 
-// TestVaultStrangerSettles lets a stranger settle both payments before the validators' own lists, which are in the same
-// block and find nothing left to do.
+// A stranger settles both payments first. The validators' batches are in the same block and have no effect.
 func TestVaultStrangerSettles(t *testing.T) {
 	t.Parallel()
 	var open atomic.Bool
@@ -103,7 +102,7 @@ func TestVaultStrangerSettles(t *testing.T) {
 	t1, t2 := s.pay("alice", "bob", 10), s.pay("bob", "carol", 10)
 	first := s.settle(s.payer, s.list("carol", t1, t2))
 	open.Store(true)
-	s.waitSubmissions(2) // beside the stranger's, which waits for a block
+	s.waitSubmissions(2) // in addition to the stranger's, which is still pending
 	s.resume()
 	for _, id := range []fastpay.ID{t1, t2} {
 		evidence := s.waitStage(id, fastpay.StageFinalized)
@@ -116,8 +115,8 @@ func TestVaultStrangerSettles(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
 
-// TestVaultPayout lets Alice pay Bob out of the vault. He has the money outside, once, and cannot spend it inside too: the
-// members refuse a payment that relies on it, and so would the contract if they did not.
+// Alice pays Bob with a payout. He receives the money outside the vault, once, and cannot also spend it inside: the
+// validators refuse a payment that relies on it, and so does the contract.
 func TestVaultPayout(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
@@ -147,7 +146,7 @@ func TestVaultPayout(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 5})
 }
 
-// TestVaultGasOfPayouts makes a list of payouts to people who have nothing outside yet: the gas that it names is enough.
+// The gas limit of a batch is enough for payouts to accounts that have no balance outside the vault yet.
 func TestVaultGasOfPayouts(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, func(cfg *testnet.Config) { cfg.Clients = testnet.SceneAccounts(12) })

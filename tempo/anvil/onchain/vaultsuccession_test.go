@@ -38,7 +38,7 @@ func eachValidator(change func(name string, c *validator.Config)) func(*testnet.
 	}
 }
 
-// choose has all operators choose a successor with these members.
+// choose makes all operators approve a next committee with the given members.
 func (s *vaultNetwork) choose(members []netfile.Member, proofs map[netfile.Key][]byte) *fastpay.Committee {
 	s.t.Helper()
 	dave, start := s.Peer("dave").Validator, s.final().Time+uint64(2*maxLife/time.Second)
@@ -54,7 +54,8 @@ func (s *vaultNetwork) choose(members []netfile.Member, proofs map[netfile.Key][
 	return p.Committee()
 }
 
-// takeOffice moves the clock to the office of what was chosen, and returns the rules that have the succession.
+// activate advances the clock to the start of the next committee's epoch, and returns the rules that include the
+// succession.
 func (s *vaultNetwork) activate(next *fastpay.Committee) *fastpay.Rules {
 	s.t.Helper()
 	s.advanceClock(2 * maxLife)
@@ -64,8 +65,8 @@ func (s *vaultNetwork) activate(next *fastpay.Committee) *fastpay.Rules {
 	return s.Peer("dave").Validator.Successions().Rules()
 }
 
-// TestVaultCommitteeIsFollowed replaces Edgar by Nora. The first calls of appoint get lost, and the new members refuse to vote
-// until a later one is final.
+// Nora replaces Edgar. The first calls of appoint are lost, and the new committee refuses to vote until a later call is
+// final.
 func TestVaultCommitteeIsFollowed(t *testing.T) {
 	t.Parallel()
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -105,7 +106,7 @@ func TestVaultCommitteeIsFollowed(t *testing.T) {
 	require.NoError(t, peer.CheckVault(s.ctx, s.chain, rules, next.Start()))
 }
 
-// credulous is a node by which every committee has the office of the first.
+// trustingNode is a node that returns the first committee's epoch record for every committee.
 type trustingNode struct {
 	*tempo.Chain
 	first common.Hash
@@ -118,8 +119,8 @@ func (c trustingNode) ViewAt(ctx context.Context, block tempo.Header, contract c
 	return c.Chain.ViewAt(ctx, block, contract, input)
 }
 
-// TestVaultLossIfTheSuccessorDoesNotWait lets members vote before the vault knows them. Bob cannot settle his certificate,
-// and when a stranger has made the appointment from the succession, it has expired.
+// Validators vote before the vault has registered their committee. Bob cannot settle his certificate, and it has
+// expired by the time a stranger registers the committee from the succession.
 func TestVaultLossIfTheSuccessorDoesNotWait(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, eachValidator(func(_ string, c *validator.Config) {
@@ -136,8 +137,8 @@ func TestVaultLossIfTheSuccessorDoesNotWait(t *testing.T) {
 	s.balances(map[string]uint64{"alice": 15, "bob": 5})
 }
 
-// TestVaultWithAnotherSuccessorIsRefused lets dishonest members tell the contract of another successor than their peers. No
-// certificate of the one that peers know could be settled, so nobody starts with it.
+// Dishonest validators register a different next committee with the contract than they announced to peers. No
+// certificate of the announced committee could be settled, so no peer starts with it.
 func TestVaultWithAnotherSuccessorIsRefused(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)

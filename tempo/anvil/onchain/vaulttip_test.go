@@ -16,7 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// waitLatest waits until every member has the chain's newest block.
+// waitLatest waits until every validator has the chain's latest block.
 func (s *vaultNetwork) waitLatest() {
 	s.t.Helper()
 	height, err := s.eth.BlockNumber(s.ctx)
@@ -26,7 +26,8 @@ func (s *vaultNetwork) waitLatest() {
 	}
 }
 
-// Alice's friend fills every block, with three times the tip of the members' first list. They outbid him.
+// An accomplice of Alice fills every block, with three times the tip of the validators' first batch. The validators
+// outbid him.
 func TestVaultListOutbidsFullBlocks(t *testing.T) {
 	t.Parallel()
 	const blockGas = 5_000_000
@@ -40,7 +41,7 @@ func TestVaultListOutbidsFullBlocks(t *testing.T) {
 
 	blocks := uint64(0)
 	for paid := false; !paid; blocks++ {
-		s.waitSubmissions(float64(1 + blocks/2)) // a turn takes two blocks
+		s.waitSubmissions(float64(1 + blocks/2)) // each attempt takes two blocks
 		filler := &tx76.Transaction{
 			ChainID: s.Committee().ChainID(), Gas: blockGas - 100_000, Calls: []tx76.Call{{To: &burner}}, FeeToken: &testnet.FeeToken,
 			NonceKey: *uint256.NewInt(500 + blocks), MaxPriorityFeePerGas: *uint256.NewInt(3_000_000_000),

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// startInSession starts a command in a session of its own: an interrupt of this terminal is not for it, and a
-// script that a package manager puts in front of the program is ended together with it.
+// startInSession starts a command in a new session. It therefore does not receive this terminal's interrupts, and
+// cancellation stops both the program and any wrapper script of a package manager.
 func startInSession(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }

@@ -6,7 +6,7 @@ import (
 	"os/exec"
 )
 
-// startInSession refuses, since Windows has no signal that asks a node to end.
+// startInSession always fails, because Windows has no signal to stop a node gracefully.
 func startInSession(*exec.Cmd) error {
 	return fmt.Errorf("%w: running a chain node requires Unix signals", errors.ErrUnsupported)
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestCodeIsThatOfTheSource: whoever audits Vault.sol has audited what networks deploy.
+// The embedded code is built from the sources, so an audit of the sources covers the deployed contract.
 func TestCodeIsThatOfTheSource(t *testing.T) {
 	t.Chdir("..")
 	const compiler = "solc/node_modules/.bin/solcjs"
