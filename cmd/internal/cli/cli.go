@@ -52,19 +52,27 @@ func setDefaults(cmd *Command) {
 	if cmd.OnUsageError == nil {
 		cmd.OnUsageError = usageError
 	}
-	if cmd.ArgsUsage != "" {
-		cmd.HideHelpCommand = true // an argument may be the word "help"
-	}
-	if cmd.Action == nil {
-		cmd.Action = needsCommand
-	} else {
-		// Subcommands inherit flags only from a command that merely groups them. Flag has no setter for Local.
-		for _, flag := range cmd.Flags {
-			reflect.ValueOf(flag).Elem().FieldByName("Local").SetBool(true)
-		}
-	}
 	for _, sub := range cmd.Commands {
 		setDefaults(sub)
+	}
+	action := cmd.Action
+	if action == nil {
+		cmd.Action = needsCommand
+		return
+	}
+	// Subcommands inherit flags only from a command that merely groups them. Flag has no setter for Local.
+	for _, flag := range cmd.Flags {
+		reflect.ValueOf(flag).Elem().FieldByName("Local").SetBool(true)
+	}
+	if cmd.ArgsUsage != "" {
+		cmd.HideHelpCommand = true // an argument may be the word "help"
+		return
+	}
+	cmd.Action = func(ctx context.Context, cmd *Command) error {
+		if err := NoArgs(cmd); err != nil {
+			return err
+		}
+		return action(ctx, cmd)
 	}
 }
 

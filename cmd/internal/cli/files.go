@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"strings"
 
 	"github.com/allegro-p2p/allegro/internal/home"
 )
@@ -40,4 +42,24 @@ func ReadInput(cmd *Command, name string, limit int64) (data []byte, called stri
 		return nil, "", fmt.Errorf("reading %s: %w", name, err)
 	}
 	return data, name, nil
+}
+
+// OutFile returns the value of --out, which is required.
+func OutFile(cmd *Command) (string, error) {
+	if cmd.String("out") == "" {
+		return "", Usagef("%s requires --out FILE", strings.Join(cmd.Path()[1:], " "))
+	}
+	return cmd.String("out"), nil
+}
+
+// SaveJSON writes doc to the file that --out names, replacing it if it exists.
+func SaveJSON(cmd *Command, doc any) error {
+	var data bytes.Buffer
+	if err := WriteJSON(&data, doc); err != nil {
+		return WithCode(ExitInternal, err)
+	}
+	if err := home.WriteFile(cmd.String("out"), data.Bytes(), 0o644); err != nil {
+		return Usagef("--out: %w", err)
+	}
+	return nil
 }

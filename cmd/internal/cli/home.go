@@ -69,6 +69,17 @@ func OpenHome(cmd *Command) (*home.Home, error) {
 	return h, HomeError(err)
 }
 
+// WithHome is [WithOutput] for an action that works on the home that --home names.
+func WithHome(run func(ctx context.Context, cmd *Command, h *home.Home, asJSON bool) error) ActionFunc {
+	return WithOutput(func(ctx context.Context, cmd *Command, asJSON bool) error {
+		h, err := OpenHome(cmd)
+		if err != nil {
+			return err
+		}
+		return run(ctx, cmd, h, asJSON)
+	})
+}
+
 // HomeError gives an error about a home its exit code: what the machine does is not the
 // user's fault, all else can be put right by a flag or in the home. nil and an
 // interrupt stay what they are.
@@ -78,9 +89,9 @@ func HomeError(err error) error {
 	case err == nil, HasCode(err), errors.Is(err, context.Canceled):
 		return err
 	case errors.Is(err, home.ErrWrongPassword):
-		return Fail(ExitVerify, "%w", err)
+		return WithCode(ExitVerify, err)
 	case slices.ContainsFunc(machineFaults, machine):
-		return Fail(ExitInternal, "%w", err)
+		return WithCode(ExitInternal, err)
 	}
 	hint := ""
 	if path, owner := home.Stranger(err); path != "" {
@@ -117,31 +128,6 @@ func LastArg(text string) string {
 // Note tells people what is no part of a command's result.
 func Note(cmd *Command, text string, args ...any) {
 	fmt.Fprintln(cmd.Root().ErrWriter, "note:", format.Printable(AddCommandHome(cmd, fmt.Sprintf(text, args...))))
-}
-
-// NoArgs refuses arguments.
-func NoArgs(cmd *Command) error {
-	if cmd.Args().Present() {
-		return Usagef("%s takes no arguments, it got %q", cmd.FullName(), cmd.Args().First())
-	}
-	return nil
-}
-
-// Args returns a command's arguments, of which there must be one for each name.
-func Args(cmd *Command, names ...string) ([]string, error) {
-	if n := cmd.Args().Len(); n != len(names) {
-		return nil, Usagef("%s wants %s: it got %s", cmd.FullName(), strings.Join(names, " "), format.Plural(n, "argument"))
-	}
-	return cmd.Args().Slice(), nil
-}
-
-// OneArg returns a command's only argument.
-func OneArg(cmd *Command, name string) (string, error) {
-	args, err := Args(cmd, name)
-	if err != nil {
-		return "", err
-	}
-	return args[0], nil
 }
 
 // SettingOf is a key of a home's config that exists.

@@ -171,6 +171,15 @@ func ErrorName(err error) string {
 	}
 }
 
+// Result prints a command's result: doc if asJSON is set, and otherwise the formatted text and a newline.
+func Result(cmd *Command, asJSON bool, doc any, text string, args ...any) error {
+	if asJSON {
+		return WriteJSON(cmd.Root().Writer, doc)
+	}
+	_, err := fmt.Fprintf(cmd.Root().Writer, text+"\n", args...)
+	return err
+}
+
 // WriteJSON writes one indented JSON document.
 func WriteJSON(w io.Writer, document any) error {
 	e := json.NewEncoder(w)

@@ -177,11 +177,11 @@ func DialRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 	for {
 		holder, running, err := h.Holder()
 		if err != nil {
-			return nil, Fail(ExitInternal, "%w", err)
+			return nil, WithCode(ExitInternal, err)
 		}
 		wanted, err := h.Wanted()
 		if err != nil {
-			return nil, Fail(ExitInternal, "%w", err)
+			return nil, WithCode(ExitInternal, err)
 		}
 		if !running && !wanted {
 			return nil, nil
@@ -258,7 +258,7 @@ func (s *Session) start(ctx context.Context) error {
 	case err := <-done:
 		cancel()
 		s.stop = nil
-		return Fail(ExitInternal, "%w", err)
+		return WithCode(ExitInternal, err)
 	case <-ctx.Done():
 		cancel()
 		s.stop = nil
@@ -266,7 +266,7 @@ func (s *Session) start(ctx context.Context) error {
 	}
 	path, err := s.Home.SocketPath()
 	if err != nil {
-		return errors.Join(Fail(ExitInternal, "%w", err), s.stop())
+		return errors.Join(WithCode(ExitInternal, err), s.stop())
 	}
 	s.Client = api.Dial(path)
 	err = s.Get(ctx, api.RouteWait, "", url.Values{"for": {"mesh"}, "timeout": {s.meshTimeout().String()}}, new(api.Self))

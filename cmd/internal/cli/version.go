@@ -14,9 +14,6 @@ func VersionCommand() *Command {
 		Usage: "print the version of this program",
 		Flags: []Flag{OutputFlag()},
 		Action: WithOutput(func(_ context.Context, cmd *Command, asJSON bool) error {
-			if cmd.Args().Present() {
-				return Usagef("version takes no arguments, it got %q", cmd.Args().First())
-			}
 			v := thisVersion()
 			if asJSON {
 				return WriteJSON(cmd.Root().Writer, v)

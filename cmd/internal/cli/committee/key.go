@@ -55,7 +55,7 @@ func KeyCommand() *cli.Command {
 				Name:   "show",
 				Usage:  "print the peer id, the public vote key and where the keys are",
 				Flags:  cli.HomeFlags(),
-				Action: cli.WithOutput(showKeys),
+				Action: cli.WithHome(showKeys),
 			},
 			{
 				Name:  "new",
@@ -67,12 +67,9 @@ func KeyCommand() *cli.Command {
 				Action: cli.WithOutput(newKey),
 			},
 			{
-				Name:  "export",
-				Usage: "copy a private key to a new file that only its owner can read",
-				Flags: cli.HomeFlags(
-					kind(),
-					&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist"},
-				),
+				Name:   "export",
+				Usage:  "copy a private key to a new file that only its owner can read",
+				Flags:  cli.HomeFlags(kind(), cli.NewFileFlag()),
 				Action: cli.WithOutput(exportKey),
 			},
 			{
@@ -107,14 +104,7 @@ type keyDocument struct {
 }
 
 // showKeys is the action of key show.
-func showKeys(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	h, err := cli.OpenHome(cmd)
-	if err != nil {
-		return err
-	}
+func showKeys(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	identity, err := h.Identity()
 	if err != nil {
 		return cli.HomeError(err)
@@ -137,9 +127,6 @@ func showKeys(_ context.Context, cmd *cli.Command, asJSON bool) error {
 
 // newKey is the action of key new.
 func newKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	return changeKey(cmd, asJSON, keyMade, func(h *home.Home, kind string) error {
 		if kind == kindValidator {
 			return h.NewVoteKey()
@@ -151,15 +138,15 @@ func newKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 
 // importKey is the action of key import.
 func importKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	args, err := cli.Args(cmd, "FILE")
+	path, err := cli.OneArg(cmd, "FILE")
 	if err != nil {
 		return err
 	}
 	return changeKey(cmd, asJSON, keyImported, func(h *home.Home, kind string) error {
 		if kind == kindValidator {
-			return h.ImportVoteKey(args[0])
+			return h.ImportVoteKey(path)
 		}
-		_, err := h.ImportIdentity(args[0])
+		_, err := h.ImportIdentity(path)
 		return err
 	})
 }
@@ -188,12 +175,9 @@ func changeKey(cmd *cli.Command, asJSON bool, done string, change func(h *home.H
 
 // exportKey is the action of key export.
 func exportKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
+	out, err := cli.OutFile(cmd)
+	if err != nil {
 		return err
-	}
-	out := cmd.String("out")
-	if out == "" {
-		return cli.Usagef("key export wants to know where to: name a new file with --out")
 	}
 	h, kind, err := openForKey(cmd)
 	if err != nil {

@@ -26,9 +26,6 @@ func rotateKeyCommand() *cli.Command {
 }
 
 func rotateKey(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
 		return err
@@ -76,7 +73,7 @@ func rotateKey(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if network.Chain.Lane == netfile.VaultLane {
 		voter, err := api.VaultKeyOf(key)
 		if err != nil {
-			return cli.Fail(cli.ExitInternal, "%w", err)
+			return cli.WithCode(cli.ExitInternal, err)
 		}
 		members[i].NodeKey = *voter
 	}

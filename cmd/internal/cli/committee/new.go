@@ -42,7 +42,7 @@ func newCommitteeCommand() *cli.Command {
 			"begins at once. Unless --chain-id is that of a development chain, 31337 or 1337, the defaults are safe for\n" +
 			"real money: payments carry a fee that covers their gas, and have at least ten minutes to settle.",
 		Flags: slices.Concat(createFlags(), memberFlags(), []cli.Flag{
-			&cli.StringFlag{Name: "network", Usage: "the network `FILE` to read", Value: "network.toml", Sources: cli.EnvVars("ALLEGRO_NETWORK")},
+			cli.NetworkFlag(),
 			&cli.StringFlag{Name: "start", Usage: "begin at `TIME`: RFC 3339, Unix seconds, now or now+DURATION", DefaultText: "the end of the last epoch"},
 			&cli.DurationFlag{Name: "length", Usage: "end after `DURATION`", Value: 30 * 24 * time.Hour},
 			&cli.StringFlag{Name: "chain", Usage: "have a node of the chain at `URL` say whether that has the network's tokens"},
@@ -56,9 +56,6 @@ func newCommitteeCommand() *cli.Command {
 
 // newCommittee is the action of committee new.
 func newCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	path := cmd.String("network")
 	network, err := networkToExtend(cmd, path)
 	if err != nil {

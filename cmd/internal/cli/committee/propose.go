@@ -84,9 +84,6 @@ func proposeCommitteeCommand() *cli.Command {
 }
 
 func proposeCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
 		return err
@@ -317,11 +314,7 @@ func approveCommitteeCommand() *cli.Command {
 			if err := client.Post(ctx, api.RouteApprove, hash, nil, &doc); err != nil {
 				return cli.APIError(err)
 			}
-			if asJSON {
-				return cli.WriteJSON(cmd.Root().Writer, &doc)
-			}
-			fmt.Fprintf(cmd.Root().Writer, "approved %s\n  by transaction %s, which counts once it is final: allegro committee show%s\n", doc.Proposal, doc.Transaction, cli.HomeArg(h.Dir()))
-			return nil
+			return cli.Result(cmd, asJSON, &doc, "approved %s\n  by transaction %s, which counts once it is final: allegro committee show%s", doc.Proposal, doc.Transaction, cli.HomeArg(h.Dir()))
 		}),
 	}
 }
@@ -333,13 +326,8 @@ func exportCommitteeCommand() *cli.Command {
 		Usage: "write the network file with all committees that have followed, for somebody who begins with it",
 		Description: "Peers learn by themselves who has followed. Who verifies without a peer, or begins years later, takes this\n" +
 			"file: it has the signatures that lead from one committee to the next.",
-		Flags: cli.HomeFlags(
-			&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist"},
-		),
+		Flags: cli.HomeFlags(cli.NewFileFlag()),
 		Action: cli.WithOutput(func(_ context.Context, cmd *cli.Command, asJSON bool) error {
-			if err := cli.NoArgs(cmd); err != nil {
-				return err
-			}
 			h, err := cli.OpenHome(cmd)
 			if err != nil {
 				return err
@@ -361,11 +349,7 @@ func exportCommitteeCommand() *cli.Command {
 			}
 			committees := network.AllCommittees()
 			last := strconv.FormatUint(committees[len(committees)-1].Epoch, 10)
-			if asJSON {
-				return cli.WriteJSON(cmd.Root().Writer, exportDocument{"allegro.committee_export/v1", out, network.Digest().Hex(), last})
-			}
-			fmt.Fprintf(cmd.Root().Writer, "wrote %s, with committees up to epoch %s\n", format.Printable(out), last)
-			return nil
+			return cli.Result(cmd, asJSON, exportDocument{"allegro.committee_export/v1", out, network.Digest().Hex(), last}, "wrote %s, with committees up to epoch %s", format.Printable(out), last)
 		}),
 	}
 }

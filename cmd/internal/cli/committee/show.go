@@ -19,18 +19,11 @@ func showCommitteeCommand() *cli.Command {
 		Name:   "show",
 		Usage:  "show the committee in office, and whom the running peer reaches",
 		Flags:  cli.HomeFlags(),
-		Action: cli.WithOutput(showCommittee),
+		Action: cli.WithHome(showCommittee),
 	}
 }
 
-func showCommittee(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	h, err := cli.OpenHome(cmd)
-	if err != nil {
-		return err
-	}
+func showCommittee(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	doc, err := committeeOf(ctx, h)
 	if err != nil {
 		return err

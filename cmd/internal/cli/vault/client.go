@@ -1,7 +1,6 @@
 package vault
 
 import (
-	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"errors"
@@ -38,9 +37,6 @@ func inVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, action 
 	}
 	if v.file, err = v.home.Network(); err != nil {
 		return cli.HomeError(err)
-	}
-	if v.file.Chain.Lane != netfile.VaultLane {
-		return cli.Usagef("the money of network %s is in ordinary accounts: %s has no vault", v.file.Name, v.home.NetworkPath())
 	}
 	if v.rules, err = v.file.Rules(); err != nil {
 		return cli.Usage(err)
@@ -99,10 +95,10 @@ func (v *vaultClient) exitError(err error) error {
 		return cli.Fail(cli.ExitDeadline, "the money can leave from %s on: call this again then", format.Time(e.ExitTime))
 	}
 	if e, ok := errors.AsType[*vault.QCError](err); ok {
-		return cli.WithHint(cli.Fail(cli.ExitVerify, "%w", err), cli.InvalidQCHint(e.Err))
+		return cli.WithHint(cli.WithCode(cli.ExitVerify, err), cli.InvalidQCHint(e.Err))
 	}
 	if _, ok := errors.AsType[*vault.UnreadError](err); ok {
-		return cli.Fail(cli.ExitOutcomeUnknown, "%w", err)
+		return cli.WithCode(cli.ExitOutcomeUnknown, err)
 	}
 	const renew = "its owner can write a new one"
 	for _, c := range []struct {
@@ -129,7 +125,7 @@ func (v *vaultClient) exitError(err error) error {
 	if errors.Is(err, tempo.ErrNotIncluded) {
 		return cli.Fail(cli.ExitDeadline, "%w: nothing has changed, try again", err)
 	}
-	return cli.Fail(cli.ExitOutcomeUnknown, "%w", err)
+	return cli.WithCode(cli.ExitOutcomeUnknown, err)
 }
 
 // vaultDocument describes the effect of a transaction on an account.
@@ -150,26 +146,13 @@ func (v *vaultClient) document(account common.Address, hash common.Hash) vaultDo
 	return vaultDocument{Schema: "allegro.vault/v1", Vault: netfile.Address(v.Address()), Account: netfile.Address(account), TxHash: format.OptionalHash(hash)}
 }
 
-// print writes doc as JSON, or else the formatted text.
-func (v *vaultClient) print(asJSON bool, doc vaultDocument, format string, args ...any) error {
-	if asJSON {
-		return cli.WriteJSON(v.cmd.Root().Writer, doc)
-	}
-	fmt.Fprintf(v.cmd.Root().Writer, format+"\n", args...)
-	return nil
-}
-
 // writeRequest writes the file that --out names. advice is appended to the text output.
 func (v *vaultClient) writeRequest(r *vault.Request, doc vaultDocument, advice string, asJSON bool) error {
-	var data bytes.Buffer
-	if err := cli.WriteJSON(&data, r); err != nil {
+	if err := cli.SaveJSON(v.cmd, r); err != nil {
 		return err
 	}
 	doc.File = v.cmd.String("out")
-	if err := home.WriteFile(doc.File, data.Bytes(), 0o644); err != nil {
-		return cli.Usagef("--out: %w", err)
-	}
-	return v.print(asJSON, doc, "%s has %s\nnothing was sent: before %s anybody can send it and pay its fee, with allegro vault sponsor%s", doc.File, r.Description, format.Time(r.Expiry), advice)
+	return cli.Result(v.cmd, asJSON, doc, "%s has %s\nnothing was sent: before %s anybody can send it and pay its fee, with allegro vault sponsor%s", doc.File, r.Description, format.Time(r.Expiry), advice)
 }
 
 // asset returns the asset that --asset names.

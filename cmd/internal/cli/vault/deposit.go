@@ -48,7 +48,7 @@ func depositVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 func (v *vaultClient) printDeposit(d vault.Deposit, asJSON bool) error {
 	doc, advice := v.describeDeposit(d)
 	doc.Amount = new(d.Amount.Dec())
-	return v.print(asJSON, doc, "%s %s are in the vault, by transaction %s%s", netfile.FormatAmount(d.Amount, d.Asset.Decimals), d.Asset.Symbol, d.TxHash, advice)
+	return cli.Result(v.cmd, asJSON, doc, "%s %s are in the vault, by transaction %s%s", netfile.FormatAmount(d.Amount, d.Asset.Decimals), d.Asset.Symbol, d.TxHash, advice)
 }
 
 // describeDeposit returns a deposit's document, and a line about its reserve if it has one.

@@ -12,9 +12,6 @@ import (
 )
 
 func exitVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	return inVault(ctx, cmd, nil, func(v *vaultClient) error {
 		asset, err := v.asset()
 		if err != nil {
@@ -49,8 +46,8 @@ func (v *vaultClient) printExit(e vault.Exit, asJSON bool) error {
 	doc := v.document(e.Owner, e.TxHash)
 	if e.ExitTime > 0 {
 		doc.Exit = new(fmt.Sprint(e.ExitTime))
-		return v.print(asJSON, doc, "the money can leave from %s on, by a second allegro vault exit; until then nobody certifies a payment of the account", format.Time(e.ExitTime))
+		return cli.Result(v.cmd, asJSON, doc, "the money can leave from %s on, by a second allegro vault exit; until then nobody certifies a payment of the account", format.Time(e.ExitTime))
 	}
 	doc.Amount = new(e.Amount.Dec())
-	return v.print(asJSON, doc, "%s %s have left the vault, by transaction %s", netfile.FormatAmount(e.Amount, e.Asset.Decimals), e.Asset.Symbol, e.TxHash)
+	return cli.Result(v.cmd, asJSON, doc, "%s %s have left the vault, by transaction %s", netfile.FormatAmount(e.Amount, e.Asset.Decimals), e.Asset.Symbol, e.TxHash)
 }

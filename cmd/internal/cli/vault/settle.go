@@ -81,7 +81,7 @@ func (v *vaultClient) printSettlement(s *vault.Settlement, stopped error, asJSON
 			stopped = cli.Fail(cli.ExitRejected, "%s", p)
 		}
 	}
-	if err := v.print(asJSON, doc, "%s", strings.Join(lines, "\n")); err != nil {
+	if err := cli.Result(v.cmd, asJSON, doc, "%s", strings.Join(lines, "\n")); err != nil {
 		return err
 	}
 	return stopped

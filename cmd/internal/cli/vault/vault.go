@@ -11,12 +11,6 @@ import (
 // Command works on the vault that a network's money is in. But for withdraw, its commands are transactions of the
 // home's account: they need its chain node, and no peer and no validator.
 func Command() *cli.Command {
-	password := func() cli.Flag {
-		return cli.PasswordFileFlag("`FILE` with the password of this home's accounts; without: the one that the config names, or the terminal")
-	}
-	asset := func() cli.Flag {
-		return &cli.StringFlag{Name: "asset", Usage: "in `ASSET`, a symbol or address; by default the network's first"}
-	}
 	out := func() cli.Flag {
 		return &cli.StringFlag{Name: "out", Usage: "send nothing, and write `FILE` for somebody who pays the fee with allegro vault sponsor"}
 	}
@@ -31,16 +25,16 @@ func Command() *cli.Command {
 				Name: "deposit", Usage: "put money of the home's account into the vault", ArgsUsage: "AMOUNT|all",
 				Description: "A cent stays outside for the fees of an exit, also with all. While gas is so dear that a cent would not do,\n" +
 					"more stays, and the command says how much.",
-				Flags:  cli.HomeFlags(asset(), out(), password()),
+				Flags:  cli.HomeFlags(cli.AssetFlag(), out(), cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(depositVault),
 			},
 			{
 				Name: "withdraw", Usage: "pay money of the home's account out of the vault, by the validators", ArgsUsage: "AMOUNT|all",
 				Description: "The network's fee is charged in addition to AMOUNT. With all, the amount is the spendable balance less that fee.",
 				Flags: cli.HomeFlags(
-					asset(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait for a block no longer than this `DURATION`"},
+					cli.AssetFlag(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait for a block no longer than this `DURATION`"},
 				),
-				Action: cli.WithOutput(wallet.Withdraw),
+				Action: cli.WithHome(wallet.Withdraw),
 			},
 			{
 				Name: "exit", Usage: "take all money of the home's account out, without the validators",
@@ -48,7 +42,7 @@ func Command() *cli.Command {
 					"account. The second call, from that time on, pays it out. Exit code 4: it is too early.",
 				Flags: cli.HomeFlags(
 					&cli.StringFlag{Name: "account", Usage: "do it for the contract `ACCOUNT`, which gets the money: anybody may"},
-					asset(), out(), password(),
+					cli.AssetFlag(), out(), cli.AccountPasswordFlag(),
 				),
 				Action: cli.WithOutput(exitVault),
 			},
@@ -59,7 +53,7 @@ func Command() *cli.Command {
 					"passed over. If no block takes a batch, the next one is half as large and has a higher tip. A running wallet does\n" +
 					"all this by itself for the payments that it has accepted. Exit code 0: the chain has the payments of all files,\n" +
 					"3: a file does not verify, 5: the vault refuses one.",
-				Flags:  cli.HomeFlags(out(), password()),
+				Flags:  cli.HomeFlags(out(), cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(settleVault),
 			},
 			{
@@ -69,7 +63,7 @@ func Command() *cli.Command {
 					"4: it has expired, 5: it was used, or can cost more than --at-most.",
 				Flags: cli.HomeFlags(
 					&cli.StringFlag{Name: "at-most", Value: "0.25", Usage: "pay no more than `AMOUNT` of the fee token in all"},
-					password(),
+					cli.AccountPasswordFlag(),
 				),
 				Action: cli.WithOutput(sponsorVault),
 			},
@@ -77,7 +71,7 @@ func Command() *cli.Command {
 				Name: "deploy", Usage: "make the vault that the home's network file names",
 				Description: "The home's account makes it, and nobody has rights in it afterwards. allegro committee new --vault ACCOUNT writes\n" +
 					"such a network file.",
-				Flags:  cli.HomeFlags(password()),
+				Flags:  cli.HomeFlags(cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(deployVault),
 			},
 		},

@@ -22,9 +22,6 @@ func AccountCommand() *cli.Command {
 	use := func() cli.Flag {
 		return &cli.BoolFlag{Name: "use", Usage: "let the peer use it: a client pays with it, a validator sponsors with it"}
 	}
-	password := func() cli.Flag {
-		return cli.PasswordFileFlag("`FILE` with the password of this home's accounts; without: the one that the config names, or the terminal")
-	}
 	return &cli.Command{
 		Name:  "account",
 		Usage: "make, show and move the accounts of a peer",
@@ -35,14 +32,14 @@ func AccountCommand() *cli.Command {
 			{
 				Name:   "new",
 				Usage:  "make an account",
-				Flags:  cli.HomeFlags(use(), password(), cli.LightKDFFlag()),
+				Flags:  cli.HomeFlags(use(), cli.AccountPasswordFlag(), cli.LightKDFFlag()),
 				Action: cli.WithOutput(newAccount),
 			},
 			{
 				Name:   "show",
 				Usage:  "list the accounts and which one the peer uses",
 				Flags:  cli.HomeFlags(),
-				Action: cli.WithOutput(showAccounts),
+				Action: cli.WithHome(showAccounts),
 			},
 			{
 				Name:      "import",
@@ -52,7 +49,7 @@ func AccountCommand() *cli.Command {
 					"password of its own. Nobody else may be able to read it.",
 				Flags: cli.HomeFlags(
 					&cli.StringFlag{Name: "keystore-password-file", Usage: "another `FILE` with the password of a keystore v3 file; without: the terminal"},
-					use(), password(), cli.LightKDFFlag(),
+					use(), cli.AccountPasswordFlag(), cli.LightKDFFlag(),
 				),
 				Action: cli.WithOutput(importAccount),
 			},
@@ -62,10 +59,7 @@ func AccountCommand() *cli.Command {
 				ArgsUsage: "ADDRESS",
 				Description: "The file stays encrypted and opens with the password of this home's accounts, which is checked\n" +
 					"before it is written. The private key is never shown.",
-				Flags: cli.HomeFlags(
-					&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which must not exist"},
-					password(),
-				),
+				Flags:  cli.HomeFlags(cli.NewFileFlag(), cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(exportAccount),
 			},
 			accountResumeCommand(),
@@ -96,20 +90,17 @@ type exportedDocument struct {
 
 // newAccount is the action of account new.
 func newAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	return addAccount(ctx, cmd, asJSON, "made", crypto.GenerateKey)
 }
 
 // importAccount is the action of account import.
 func importAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	args, err := cli.Args(cmd, "FILE")
+	path, err := cli.OneArg(cmd, "FILE")
 	if err != nil {
 		return err
 	}
 	return addAccount(ctx, cmd, asJSON, "imported", func() (*ecdsa.PrivateKey, error) {
-		return ReadAccount(ctx, cmd, args[0])
+		return ReadAccount(ctx, cmd, path)
 	})
 }
 
@@ -157,11 +148,7 @@ func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, done string,
 	} else if setting != "" {
 		cli.Note(cmd, "the peer does not use it: allegro config set%s %s %s", cli.HomeArg(h.Dir()), setting, address)
 	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, accountDocument{"allegro.account/v1", netfile.Address(address), use})
-	}
-	_, err = fmt.Fprintf(cmd.Root().Writer, "%s account %s\n", done, address)
-	return err
+	return cli.Result(cmd, asJSON, accountDocument{"allegro.account/v1", netfile.Address(address), use}, "%s account %s", done, address)
 }
 
 // checkPassword sees to it that the accounts of a home have one password: the config
@@ -226,14 +213,7 @@ func openKeystoreFile(ctx context.Context, cmd *cli.Command, path string, data [
 }
 
 // showAccounts is the action of account show.
-func showAccounts(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	h, err := cli.OpenHome(cmd)
-	if err != nil {
-		return err
-	}
+func showAccounts(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	accounts, err := h.Accounts()
 	if err != nil {
 		return cli.HomeError(err)
@@ -275,17 +255,17 @@ func showAccounts(_ context.Context, cmd *cli.Command, asJSON bool) error {
 
 // exportAccount is the action of account export.
 func exportAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	args, err := cli.Args(cmd, "ADDRESS")
+	arg, err := cli.OneArg(cmd, "ADDRESS")
 	if err != nil {
 		return err
 	}
 	var address netfile.Address
-	if err := address.UnmarshalText([]byte(args[0])); err != nil {
+	if err := address.UnmarshalText([]byte(arg)); err != nil {
 		return cli.Usage(err)
 	}
-	out := cmd.String("out")
-	if out == "" {
-		return cli.Usagef("account export wants to know where to: name a new file with --out")
+	out, err := cli.OutFile(cmd)
+	if err != nil {
+		return err
 	}
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
@@ -306,9 +286,5 @@ func exportAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	cli.Note(cmd, "%s opens with the password of this home's accounts: whoever has both can spend from the account", out)
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, exportedDocument{"allegro.account_export/v1", address, out})
-	}
-	_, err = fmt.Fprintf(cmd.Root().Writer, "exported account %s to %s\n", address, format.Printable(out))
-	return err
+	return cli.Result(cmd, asJSON, exportedDocument{"allegro.account_export/v1", address, out}, "exported account %s to %s", address, format.Printable(out))
 }

@@ -2,7 +2,6 @@ package wallet
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/api"
@@ -22,10 +21,11 @@ func accountResumeCommand() *cli.Command {
 
 // resumeAccount is the action of account resume.
 func resumeAccount(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if cmd.Args().Len() > 1 {
-		return cli.Usagef("account resume wants one ACCOUNT or none: it got %d arguments", cmd.Args().Len())
+	name, err := cli.OptionalArg(cmd, "ACCOUNT")
+	if err != nil {
+		return err
 	}
-	account, err := ownAccount(ctx, s, cmd.Args().First())
+	account, err := ownAccount(ctx, s, name)
 	if err != nil {
 		return err
 	}
@@ -33,13 +33,8 @@ func resumeAccount(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON
 	if err := s.Post(ctx, api.RouteResume, "", api.ResumeRequest{Account: account}, &doc); err != nil {
 		return err
 	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, doc)
+	if doc.TxID == nil {
+		return cli.Result(cmd, asJSON, doc, "this peer pays from %s", doc.Account)
 	}
-	text := fmt.Sprintf("this peer pays from %s\n", doc.Account)
-	if doc.TxID != nil {
-		text = fmt.Sprintf("this peer pays from %s again; %s was somebody else's\n", doc.Account, *doc.TxID)
-	}
-	_, err = fmt.Fprint(cmd.Root().Writer, text)
-	return err
+	return cli.Result(cmd, asJSON, doc, "this peer pays from %s again; payment %s was signed elsewhere", doc.Account, *doc.TxID)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/ethereum/go-ethereum/common"
 )
 
 func BalanceCommand() *cli.Command {
@@ -19,7 +20,7 @@ func BalanceCommand() *cli.Command {
 		Description: "ACCOUNT is an address or a name of contacts.toml, by default the home's own account. What is certified is\n" +
 			"conditional until the chain has it, so there are several numbers and never one.",
 		Flags: cli.HomeFlags(
-			&cli.StringFlag{Name: "asset", Usage: "in `ASSET`, a symbol or address; by default the network's first"},
+			cli.AssetFlag(),
 			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait for the chain no longer than this `DURATION`"},
 		),
 		Action: cli.WithSession(showBalance),
@@ -31,24 +32,22 @@ func showBalance(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 	if err != nil {
 		return err
 	}
-	account := s.Home.Config().Client.Account.String()
-	switch cmd.Args().Len() {
-	case 0:
-	case 1:
-		a, err := p.Contacts.Resolve(cmd.Args().First())
-		if err != nil {
+	name, err := cli.OptionalArg(cmd, "ACCOUNT")
+	if err != nil {
+		return err
+	}
+	account := common.Address(s.Home.Config().Client.Account)
+	if cmd.Args().Present() {
+		if account, err = p.Contacts.Resolve(name); err != nil {
 			return cli.Usage(err)
 		}
-		account = a.Hex()
-	default:
-		return cli.Usagef("balance wants one ACCOUNT or none: it got %d arguments", cmd.Args().Len())
 	}
 	query := url.Values{"timeout": {cmd.Duration("timeout").String()}}
 	if asset := cmd.String("asset"); asset != "" {
 		query.Set("asset", asset)
 	}
 	var doc document.Balance
-	if err := s.Get(ctx, api.RouteBalance, account, query, &doc); err != nil {
+	if err := s.Get(ctx, api.RouteBalance, account.Hex(), query, &doc); err != nil {
 		return err
 	}
 	if asJSON {
@@ -61,8 +60,10 @@ func showBalance(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 func PrintBalance(p cli.Printer, doc *document.Balance) error {
 	type row struct{ label, units, says string }
 	place, pending := "on the chain", "incoming, conditional until the chain has it"
+	var outside []row
 	if doc.Outside != "" {
 		place, pending = "in the vault", "incoming, no payer can take it back"
+		outside = []row{{"outside", doc.Outside, "of the vault: allegro vault deposit puts it in"}}
 	}
 	spendable := "by the next payment"
 	if doc.Exiting {
@@ -80,12 +81,9 @@ func PrintBalance(p cli.Printer, doc *document.Balance) error {
 	if doc.Fee != "" {
 		rows = append(rows, row{"fee", doc.Fee, "of each payment, in addition to its amount"}, row{"surcharge", doc.Surcharge, "more for a payment that creates an account on the chain"})
 	}
-	if doc.Outside != "" {
-		rows = append(rows, row{"outside", doc.Outside, "of the vault: allegro vault deposit puts it in"})
-	}
 	fmt.Fprintf(p.Out, "%s in finalized block %s\n", p.Name(doc.Account), doc.Height)
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	for _, r := range rows {
+	for _, r := range append(rows, outside...) {
 		fmt.Fprintf(t, "  %s\t%s\t  %s\n", r.label, cli.Amount(r.units, &doc.Decimals, &doc.Symbol), r.says)
 	}
 	return t.Flush()

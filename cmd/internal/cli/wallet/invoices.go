@@ -38,9 +38,6 @@ func earlierInvoiceFlag() cli.Flag {
 }
 
 func listInvoices(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	query, err := cli.ListQuery(cmd, "state")
 	if err != nil {
 		return err

@@ -41,9 +41,9 @@ func refundInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON
 	if err != nil {
 		return err
 	}
-	timeout := cmd.Duration("timeout")
-	if timeout <= 0 {
-		return cli.Usagef("--timeout %s is not positive", timeout)
+	timeout, err := cli.Timeout(cmd)
+	if err != nil {
+		return err
 	}
 	show, err := cli.NewPrinter(cmd, s)
 	if err != nil {

@@ -42,9 +42,6 @@ func OrdersCommand() *cli.Command {
 }
 
 func listOrders(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	query, err := cli.ListQuery(cmd, "state")
 	if err != nil {
 		return err

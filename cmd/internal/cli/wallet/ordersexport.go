@@ -26,9 +26,6 @@ func ordersExportCommand() *cli.Command {
 
 func exportOrders(ctx context.Context, cmd *cli.Command) error {
 	cli.KeepOutputOutOfErrors(cmd) // nor a shop's books
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	query, err := cli.FlagValues(cmd, "since", "until")
 	if err != nil {
 		return err

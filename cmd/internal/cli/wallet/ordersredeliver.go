@@ -2,7 +2,6 @@ package wallet
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/api"
@@ -48,9 +47,5 @@ func redeliverAll(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON 
 	if s.Temporary() && doc.Messages > 0 {
 		cli.Note(cmd, "no peer runs in this home: the messages wait for its next start")
 	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, &doc)
-	}
-	fmt.Fprintf(cmd.Root().Writer, "messages on their way: %d\n", doc.Messages)
-	return nil
+	return cli.Result(cmd, asJSON, &doc, "messages on their way: %d", doc.Messages)
 }

@@ -33,7 +33,7 @@ func PayCommand() *cli.Command {
 			&cli.StringFlag{Name: "to", Usage: "pay `ACCOUNT`: an address, or a name of contacts.toml"},
 			&cli.StringFlag{Name: "from", Usage: "pay from `ACCOUNT`, another one that the peer uses"},
 			&cli.StringFlag{Name: "amount", Usage: "pay `AMOUNT` tokens, such as 10 or 10.50"},
-			&cli.StringFlag{Name: "asset", Usage: "pay in `ASSET`, a symbol or address; by default the network's first"},
+			cli.AssetFlag(),
 			&cli.StringFlag{Name: "parents", Value: "auto", Usage: "cite incoming payments as funds: auto, none, or `TXID`s with commas between"},
 			&cli.StringFlag{Name: "note", Usage: "send `TEXT` to the payee, encrypted, if its key is known; all see its SHA-256, and can guess a short one"},
 			&cli.BoolFlag{Name: "payout", Usage: "where money is in a vault: pay it out to ACCOUNT itself, outside"},
@@ -51,8 +51,8 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	if cmd.Duration("timeout") <= 0 {
-		return cli.Usagef("--timeout %s is not positive", cmd.Duration("timeout"))
+	if _, err := cli.Timeout(cmd); err != nil {
+		return err
 	}
 	h, err := cli.OpenHome(cmd)
 	if err != nil {

@@ -19,15 +19,7 @@ func QCCommand() *cli.Command {
 					"code 0 only if all of that holds, and with 3 if any of it does not. A payment that is valid beyond\n" +
 					"the end of its committee's epoch does not verify. The result names what the two files cannot\n" +
 					"tell: earlier payments that expire sooner, and a later change of the committee.",
-				Flags: []cli.Flag{
-					&cli.StringFlag{
-						Name:    "network",
-						Usage:   "the network `FILE` that says who the validators are",
-						Value:   "network.toml",
-						Sources: cli.EnvVars("ALLEGRO_NETWORK"),
-					},
-					cli.OutputFlag(),
-				},
+				Flags:  []cli.Flag{cli.NetworkFlag(), cli.OutputFlag()},
 				Action: cli.WithOutput(verifyQC),
 			},
 			{

@@ -1,14 +1,12 @@
 package wallet
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
-	"github.com/allegro-p2p/allegro/internal/home"
 )
 
 func getQCCommand() *cli.Command {
@@ -43,12 +41,8 @@ func getQC(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) e
 	if out == "" {
 		return cli.WriteJSON(cmd.Root().Writer, file)
 	}
-	var data bytes.Buffer
-	if err := cli.WriteJSON(&data, file); err != nil {
-		return cli.Fail(cli.ExitInternal, "encoding the QC: %w", err)
-	}
-	if err := home.WriteFile(out, data.Bytes(), 0o644); err != nil {
-		return cli.Usagef("--out: %w", err)
+	if err := cli.SaveJSON(cmd, file); err != nil {
+		return err
 	}
 	if asJSON {
 		return cli.WriteJSON(cmd.Root().Writer, qcGetDocument{"allegro.qc_get/v1", file.TxID, out})

@@ -30,7 +30,7 @@ func RequestCommand() *cli.Command {
 		Flags: show(
 			&cli.StringFlag{Name: "amount", Usage: "ask for `AMOUNT` tokens, such as 10 or 10.50"},
 			&cli.StringFlag{Name: "note", Usage: "know the payment by `TEXT`, such as INV-7: up to 140 bytes, of one open request only"},
-			&cli.StringFlag{Name: "asset", Usage: "be paid in `ASSET`, a symbol or address; by default the network's first"},
+			cli.AssetFlag(),
 			&cli.StringFlag{Name: "to", Usage: "be paid on `ACCOUNT`, another one that the peer uses"},
 			&cli.DurationFlag{Name: "expires", Usage: "be void after `DURATION`, such as 10m", DefaultText: "never"},
 		),
@@ -75,9 +75,6 @@ func onRequest(run func(ctx context.Context, cmd *cli.Command, s *cli.Session, i
 
 // makeRequest checks what can be checked before a peer is asked or started.
 func makeRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	for _, name := range []string{"amount", "note"} {
 		if cmd.String(name) == "" {
 			return cli.Usagef("--%s is missing", name)
@@ -166,9 +163,6 @@ func untilOf(doc *api.PaymentRequest) string {
 }
 
 func listRequests(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	query, err := cli.ListQuery(cmd, "all")
 	if err != nil {
 		return err
@@ -194,9 +188,5 @@ func removeRequest(ctx context.Context, cmd *cli.Command, s *cli.Session, id str
 	if err := s.Delete(ctx, api.RouteRequest, id, &doc); err != nil {
 		return err
 	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, &doc)
-	}
-	fmt.Fprintf(cmd.Root().Writer, "removed the request for %s with note %s\n", cli.Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.Note)
-	return nil
+	return cli.Result(cmd, asJSON, &doc, "removed the request for %s with note %s", cli.Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.Note)
 }

@@ -6,15 +6,12 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-func Withdraw(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+func Withdraw(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	amount, err := cli.OneArg(cmd, "AMOUNT")
-	if err != nil {
-		return err
-	}
-	h, err := cli.OpenHome(cmd)
 	if err != nil {
 		return err
 	}
