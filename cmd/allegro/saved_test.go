@@ -5,15 +5,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"unicode/utf16"
 
 	"github.com/allegro-p2p/allegro/client/webhook"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/committee"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/draft"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
@@ -52,9 +53,10 @@ func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 	self, err := json.Marshal(api.Self{Schema: api.SelfSchema, Name: "dave", Role: p2p.RoleValidator, ValidatorKey: &key, Account: &sponsor})
 	require.NoError(t, err)
 	for how, data := range savedAs(self) {
-		m, err := committee.ReadMember(write(t, "dave.json", data), make(map[netfile.Key]string), netfile.PaymentLane)
-		require.NoError(t, err, how)
-		require.Equal(t, key, m.Key)
+		next, err := draft.ForProposal(&s.network, nil)
+		require.NoError(t, err)
+		require.NoError(t, next.Replace("dave", write(t, "dave.json", data)), how)
+		require.True(t, slices.ContainsFunc(next.Members, func(m netfile.Member) bool { return m.Key == key }), how)
 	}
 	for how, data := range savedAs(fmt.Appendf(nil, "{%q: {%q: \"5\"}}", tempo.PathUSD, aliceText)) {
 		alloc, err := dev.ReadAlloc(write(t, "alloc.json", data))

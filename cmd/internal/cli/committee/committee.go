@@ -3,11 +3,11 @@ package committee
 
 import "github.com/allegro-p2p/allegro/cmd/internal/cli"
 
-// Command works on the committees of a network.
+// Command returns the command group committee.
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:     "committee",
-		Usage:    "work on the committees of a network",
-		Commands: []*cli.Command{showCommitteeCommand(), proposeCommitteeCommand(), approveCommitteeCommand(), exportCommitteeCommand(), newCommitteeCommand()},
+		Usage:    "show and change a network's committee",
+		Commands: []*cli.Command{showCommand(), proposeCommand(), approveCommand(), exportCommand(), newCommand()},
 	}
 }

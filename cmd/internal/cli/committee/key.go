@@ -212,10 +212,18 @@ func openForKey(cmd *cli.Command) (*home.Home, string, error) {
 		}
 		return nil, "", cli.Usagef("%s works on one kind of key, not %q: add %s", cmd.FullName(), kind, kinds)
 	}
-	if kind == kindValidator && role != p2p.RoleValidator {
-		return nil, "", cli.Usagef("home %s is that of a peer with role %s: only a validator has a vote key", h.Dir(), role)
+	if kind == kindValidator {
+		return h, kind, requireVoteKey(h)
 	}
 	return h, kind, nil
+}
+
+// requireVoteKey returns an error unless the home is a validator's.
+func requireVoteKey(h *home.Home) error {
+	if role := h.Config().Node.Role; role != p2p.RoleValidator {
+		return cli.Usagef("home %s belongs to %s: only a validator has a vote key", h.Dir(), cli.WithArticle(role))
+	}
+	return nil
 }
 
 // newKeyDocument describes a key that a home has.

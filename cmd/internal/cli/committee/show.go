@@ -10,11 +10,12 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/draft"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-func showCommitteeCommand() *cli.Command {
+func showCommand() *cli.Command {
 	return &cli.Command{
 		Name:   "show",
 		Usage:  "show the committee in office, and whom the running peer reaches",
@@ -24,7 +25,7 @@ func showCommitteeCommand() *cli.Command {
 }
 
 func showCommittee(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
-	doc, err := committeeOf(ctx, h)
+	doc, err := activeCommittee(ctx, h)
 	if err != nil {
 		return err
 	}
@@ -52,19 +53,14 @@ func showCommittee(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON b
 	return showSuccession(ctx, w, h)
 }
 
-// showSuccession says who is to follow the newest committee, if the running peer knows.
+// showSuccession prints the proposals for the next committee, if the home's peer is running.
 func showSuccession(ctx context.Context, w io.Writer, h *home.Home) error {
-	client, err := cli.DialRunning(ctx, h)
-	if client == nil || err != nil {
+	var doc api.Succession
+	if _, err := getIfRunning(ctx, h, api.RouteSuccession, &doc); err != nil {
 		return err
 	}
-	defer client.Close()
-	var doc api.Succession
-	if err := client.Get(ctx, api.RouteSuccession, "", nil, &doc); err != nil {
-		return cli.APIError(err)
-	}
 	if doc.Start != nil {
-		fmt.Fprintf(w, "another committee takes office at %s\n", format.Date(*doc.Start))
+		fmt.Fprintf(w, "the next committee starts at %s\n", format.Date(*doc.Start))
 	}
 	if len(doc.Proposals) == 0 {
 		return nil
@@ -73,26 +69,17 @@ func showSuccession(ctx context.Context, w io.Writer, h *home.Home) error {
 	if err != nil {
 		return cli.Usage(err)
 	}
-	committees := network.AllCommittees()
 	for i := range doc.Proposals {
-		printProposal(w, &doc.Proposals[i], committees[len(committees)-1])
+		printProposal(w, &doc.Proposals[i], draft.Newest(network))
 	}
 	return nil
 }
 
-// committeeOf asks the running peer of a home, or reads its network file.
-func committeeOf(ctx context.Context, h *home.Home) (*document.Committee, error) {
-	client, err := cli.DialRunning(ctx, h)
-	if err != nil {
-		return nil, err
-	}
-	if client != nil {
-		defer client.Close()
-		var doc document.Committee
-		if err := client.Get(ctx, api.RouteCommittee, "", nil, &doc); err != nil {
-			return nil, cli.APIError(err)
-		}
-		return &doc, nil
+// activeCommittee returns the active committee from the home's peer, or from its network file if the peer is not running.
+func activeCommittee(ctx context.Context, h *home.Home) (*document.Committee, error) {
+	doc := new(document.Committee)
+	if running, err := getIfRunning(ctx, h, api.RouteCommittee, doc); running || err != nil {
+		return doc, err
 	}
 	file, err := h.Network()
 	if err != nil {
@@ -102,6 +89,15 @@ func committeeOf(ctx context.Context, h *home.Home) (*document.Committee, error)
 	if err != nil {
 		return nil, cli.Usage(err)
 	}
-	doc := document.CommitteeOf(file, rules.CommitteeAt(uint64(time.Now().Unix())))
-	return &doc, nil
+	return new(document.CommitteeOf(file, rules.CommitteeAt(uint64(time.Now().Unix())))), nil
+}
+
+// getIfRunning reads a route from the home's peer. It does not start a peer, and leaves doc unchanged if none is running.
+func getIfRunning(ctx context.Context, h *home.Home, route string, doc any) (running bool, err error) {
+	client, err := cli.DialRunning(ctx, h)
+	if client == nil || err != nil {
+		return false, err
+	}
+	defer client.Close()
+	return true, cli.APIError(client.Get(ctx, route, "", nil, doc))
 }

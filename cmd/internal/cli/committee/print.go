@@ -1,0 +1,178 @@
+package committee
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/draft"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+)
+
+// fileDocument says what the next committee is, and which one it follows.
+type fileDocument struct {
+	Schema   string         `json:"schema"`
+	Network  string         `json:"network"`
+	File     string         `json:"file"`
+	Digest   string         `json:"digest"` // of the network file as it is now
+	Epoch    epochDocument  `json:"epoch"`
+	Previous *epochDocument `json:"previous"` // null in a new network
+}
+
+// epochDocument describes the committee of one epoch.
+type epochDocument struct {
+	Epoch       string           `json:"epoch"`
+	CommitteeID string           `json:"committee_id"`
+	Start       string           `json:"start"` // Unix seconds
+	StartTime   string           `json:"start_time"`
+	End         string           `json:"end"`
+	EndTime     string           `json:"end_time"`
+	Threshold   uint64           `json:"threshold"` // weight that a QC needs
+	Total       uint64           `json:"total"`
+	MayMiss     int              `json:"may_miss"`      // how many members, whichever, can be missing without stopping payments
+	Members     []memberDocument `json:"members"`       // by signer index
+	Fee         string           `json:"fee,omitempty"` // in units; left out with Surcharge if both are zero
+	Surcharge   string           `json:"surcharge,omitempty"`
+}
+
+// memberDocument describes a member of a committee.
+type memberDocument struct {
+	Name      string          `json:"name"`
+	Key       netfile.Key     `json:"key"`
+	Weight    uint64          `json:"weight"`
+	Sponsor   netfile.Address `json:"sponsor"`
+	Addresses []string        `json:"addresses"`
+}
+
+// describeFile describes the last two committees of a network file.
+func describeFile(network *netfile.File, path string) (*fileDocument, error) {
+	rules, err := network.Rules()
+	if err != nil {
+		return nil, err
+	}
+	all := rules.Committees()
+	d := &fileDocument{Schema: "allegro.committee_new/v1", Network: network.Name, File: path, Digest: network.Digest().Hex()}
+	d.Epoch = describeEpoch(network, all[len(all)-1])
+	if len(all) > 1 {
+		d.Previous = new(describeEpoch(network, all[len(all)-2]))
+	}
+	return d, nil
+}
+
+func describeEpoch(network *netfile.File, c *fastpay.Committee) epochDocument {
+	e := epochDocument{
+		Epoch: strconv.FormatUint(c.Epoch(), 10), CommitteeID: c.ID().Hex(),
+		Start: strconv.FormatUint(c.Start(), 10), StartTime: format.RFC3339(c.Start()),
+		End: strconv.FormatUint(c.End(), 10), EndTime: format.RFC3339(c.End()),
+	}
+	if fees := c.Fees(); !fees.IsZero() {
+		e.Fee, e.Surcharge = fees.Base.Dec(), fees.Surcharge.Dec()
+	}
+	var weights []uint64
+	for _, m := range network.MembersOf(c.ID()) {
+		e.Members = append(e.Members, memberDocument{m.Name, m.Key, m.Weight, m.Sponsor, append([]string{}, m.Addresses...)})
+		weights = append(weights, m.Weight)
+	}
+	e.Total, e.Threshold, e.MayMiss = draft.Quorum(weights)
+	return e
+}
+
+func (d *fileDocument) print(w io.Writer) error {
+	err := format.PrintRows(w, fmt.Sprintf("epoch %s of network %s in %s", d.Epoch.Epoch, format.Printable(d.Network), format.Printable(d.File)), d.Epoch.rows())
+	if err != nil || d.Previous == nil {
+		return err
+	}
+	return format.PrintRows(w, "follows epoch "+d.Previous.Epoch, d.Previous.rows())
+}
+
+func (e *epochDocument) rows() []format.Row {
+	var members []string
+	for _, m := range e.Members {
+		members = append(members, fmt.Sprintf("%s (%d)", m.Name, m.Weight))
+	}
+	rows := []format.Row{
+		{"from", e.StartTime},
+		{"until", e.EndTime},
+		{"members", strings.Join(members, ", ")},
+		{"threshold", quorumText(e.Total, e.Threshold, e.MayMiss)},
+		{"committee", e.CommitteeID},
+	}
+	if e.Fee != "" {
+		rows = append(rows, format.Row{"fee", feeText(e.Fee, e.Surcharge)})
+	}
+	return rows
+}
+
+// quorumText formats the results of [draft.Quorum].
+func quorumText(total, quorum uint64, mayMiss int) string {
+	if mayMiss == 0 {
+		return fmt.Sprintf("%d of %d: all validators are needed", quorum, total)
+	}
+	return fmt.Sprintf("%d of %d: any %s may be missing", quorum, total, format.Plural(mayMiss, "validator"))
+}
+
+// feeText describes a fee and a surcharge, both in units.
+func feeText(fee, surcharge string) string {
+	return fmt.Sprintf("%s units for each payment, and %s units more for one that creates an account", fee, surcharge)
+}
+
+// printProposal prints a proposal's state and how it differs from the current committee.
+func printProposal(w io.Writer, p *api.Proposal, current netfile.Committee) {
+	state := fmt.Sprintf("approved by %s: weight %d of the %d needed", cmp.Or(strings.Join(p.ApprovedBy, ", "), "no validator yet"), p.Weight, p.Threshold)
+	if p.Chosen {
+		state = "chosen"
+	}
+	var weights []uint64
+	for _, m := range p.Members {
+		weights = append(weights, m.Weight)
+	}
+	fmt.Fprintf(w, "proposal %s\n  by %s: epoch %s, starts at %s\n", p.Hash, format.Printable(p.Proposer), p.Epoch, format.Date(p.Start))
+	for _, line := range append([]string{state}, changes(p, current)...) {
+		fmt.Fprintf(w, "  %s\n", format.Printable(line))
+	}
+	fmt.Fprintf(w, "  a payment will need %s\n", quorumText(draft.Quorum(weights)))
+}
+
+// changes lists the differences between a proposed committee and the current one.
+func changes(p *api.Proposal, current netfile.Committee) []string {
+	var out []string
+	leaving := make(map[string]netfile.Member)
+	for _, m := range current.Members {
+		leaving[m.Name] = m
+	}
+	for _, m := range p.Members {
+		old, known := leaving[m.Name]
+		delete(leaving, m.Name)
+		switch {
+		case !known:
+			out = append(out, fmt.Sprintf("new: %s, weight %d, vote key %s, sponsor %s, at %s", m.Name, m.Weight, m.Key, m.Sponsor, cmp.Or(strings.Join(m.Addresses, ", "), "no address")))
+		case old.Sponsor != m.Sponsor:
+			out = append(out, fmt.Sprintf("%s has a new sponsor, %s, and vote key %s", m.Name, m.Sponsor, m.Key))
+		case old.Key != m.Key:
+			out = append(out, fmt.Sprintf("%s has a new vote key, %s", m.Name, m.Key))
+		case old.Weight != m.Weight:
+			out = append(out, fmt.Sprintf("%s has weight %d instead of %d", m.Name, m.Weight, old.Weight))
+		}
+	}
+	for _, m := range current.Members {
+		if _, leaves := leaving[m.Name]; leaves {
+			out = append(out, m.Name+" leaves")
+		}
+	}
+	if len(out) == 0 {
+		out = append(out, "the members are unchanged")
+	}
+	gas := current.Gas()
+	if limit, tip := strconv.FormatUint(gas.Limit, 10), gas.Tip.Dec(); limit != p.GasLimit || tip != p.TipPerGas {
+		out = append(out, fmt.Sprintf("the gas limit becomes %s and the tip %s attodollars per gas; they were %s and %s", p.GasLimit, p.TipPerGas, limit, tip))
+	}
+	if p.Fee != current.Fee || p.Surcharge != current.Surcharge {
+		out = append(out, fmt.Sprintf("the fee becomes %s; it was %s and %s units", feeText(p.Fee.String(), p.Surcharge.String()), current.Fee, current.Surcharge))
+	}
+	return out
+}
