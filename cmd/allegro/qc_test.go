@@ -8,7 +8,7 @@ import (
 	"testing/iotest"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
+	"github.com/allegro-p2p/allegro/cmd/internal/qcfile"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
@@ -34,11 +34,11 @@ func TestQCVerify(t *testing.T) {
 
 	r := command(t, nil, "qc", "verify", "-o", "json", file)
 	r.expect(t, cli.ExitOK)
-	var d wallet.QCVerifyDocument
+	var d qcfile.Report
 	decodeOne(t, r.stdout, &d)
 	if d.Schema != "allegro.qc_verify/v1" || !d.Valid || d.Network != "demo" || d.TxID != s.tx.ID().Hex() ||
 		d.View.Amount != "10500000" || d.Tokens != "10.50" || d.Symbol != "pathUSD" || d.Guarantee != "conditional" ||
-		d.ValidBeforeTime != "2030-01-01T00:00:00Z" || d.Worth != wallet.QCWorth {
+		d.ValidBeforeTime != "2030-01-01T00:00:00Z" || !strings.HasPrefix(d.Worth, "This QC is conditional until the chain includes the payment") {
 		t.Errorf("document is %+v", d)
 	}
 	if len(d.Signers) != 3 {
@@ -76,7 +76,7 @@ func TestQCVerifyUnlisted(t *testing.T) {
 	command(t, nil, "qc", "verify", "--network", network, file).expect(t, cli.ExitOK,
 		"10500000 units of a token that the network file does not list", e.Note.Hex()+" (SHA-256 of the payer's text)", "4611686018427387904\n", "payment "+e.Parents[0].Hex())
 	r := command(t, nil, "qc", "verify", "-o", "json", "--network", network, file)
-	var d wallet.QCVerifyDocument
+	var d qcfile.Report
 	decodeOne(t, r.stdout, &d)
 	if d.Symbol != "" || d.Tokens != "" || d.ValidBeforeTime != "" {
 		t.Errorf("document is %+v", d)
@@ -95,7 +95,7 @@ func TestQCVerifyStatesTheDeadlineAndWhatItCannotKnow(t *testing.T) {
 		file := write(t, "qc.json", encodeQCFile(t, s.certify(t, s.rules.Committees()[0], tx).File()))
 		return append(append([]string{"qc", "verify"}, args...), "--network", s.networkPath(t), file)
 	}
-	var d wallet.QCVerifyDocument
+	var d qcfile.Report
 	decodeOne(t, command(t, nil, verify(func(e *fastpay.Envelope) { e.Parents = []fastpay.ID{{7}} }, "-o", "json")...).stdout, &d)
 	if d.Deadline != d.View.ValidBefore || d.DeadlineComplete || len(d.Caveats) != 2 ||
 		len(d.Unknown) != 2 || d.Unknown[0] != fastpay.CaveatClosure || d.Unknown[1] != fastpay.CaveatCommitteeChange {
@@ -112,8 +112,8 @@ func TestLargestQCFileFits(t *testing.T) {
 		f.View.Signers = append(f.View.Signers, fastpay.QCSigner{Index: i, Key: common.Hash{}.Hex(), Weight: fastpay.MaxWeight})
 	}
 	const rest = 4 << 10 // what does not grow with the committee
-	if n := len(encodeQCFile(t, f)) + rest; n > cli.MaxQCFile {
-		t.Errorf("the largest file has %d bytes, %d are read", n, cli.MaxQCFile)
+	if n := len(encodeQCFile(t, f)) + rest; n > qcfile.MaxSize {
+		t.Errorf("the largest file has %d bytes, %d are read", n, qcfile.MaxSize)
 	}
 }
 
@@ -137,7 +137,7 @@ func TestQCVerifyFailures(t *testing.T) {
 		{"empty", nil, "QC file is not the JSON"},
 		{"cut", valid[:len(valid)/2], "QC file is not the JSON"},
 		{"two documents", append(bytes.Clone(valid), valid...), "QC file is not the JSON"},
-		{"too large", bytes.Repeat([]byte(" "), cli.MaxQCFile+1), "so is no QC file"},
+		{"too large", bytes.Repeat([]byte(" "), qcfile.MaxSize+1), "so it is not a QC file"},
 		{"schema", replace("allegro.qc/v1", "allegro.qc/v2"), `QC file has schema "allegro.qc/v2"`},
 		{"hex", replace(`"qc": "0x`, `"qc": "0xg`), "qc is not lower-case 0x-hex"},
 		{"bytes", replace(`"qc": "0xf`, `"qc": "0xe`), "QC is not canonical rlp"},
@@ -220,9 +220,9 @@ func TestQCInspect(t *testing.T) {
 	command(t, nil, "qc", "inspect", forged).expect(t, cli.ExitOK, "NOT VERIFIED: ", `me\x1b[2J`, "the bytes of the QC cannot be decoded")
 	r := command(t, nil, "qc", "inspect", "-o", "json", forged)
 	r.expect(t, cli.ExitOK)
-	var d wallet.QCInspectDocument
+	var d qcfile.Claims
 	decodeOne(t, r.stdout, &d)
-	if d.Schema != "allegro.qc_inspect/v1" || d.Verified || d.Warning != wallet.InspectWarning || d.View.Payee != "me\x1b[2J" || d.Bytes != 1 || d.Fault == "" {
+	if d.Schema != "allegro.qc_inspect/v1" || d.Verified || d.Warning != qcfile.Warning || d.View.Payee != "me\x1b[2J" || d.Bytes != 1 || d.Fault == "" {
 		t.Errorf("document is %+v", d)
 	}
 

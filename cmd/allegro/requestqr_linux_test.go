@@ -8,13 +8,14 @@ import (
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
+	"github.com/allegro-p2p/allegro/cmd/internal/qr"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 )
 
 // TestAQRCodeFitsItsTerminal: it is drawn where it can be read, and where it is asked for.
 func TestAQRCodeFitsItsTerminal(t *testing.T) {
-	code, err := wallet.NewQRCode("allegro:")
+	code, err := qr.New("allegro:")
 	require.NoError(t, err)
 	for _, c := range []struct {
 		name    string
@@ -40,7 +41,7 @@ func TestAQRCodeFitsItsTerminal(t *testing.T) {
 			var said bytes.Buffer
 			cmd := &cli.Command{
 				Writer: tty, ErrWriter: &said, Flags: []cli.Flag{wallet.QRFlag()},
-				Action: func(_ context.Context, cmd *cli.Command) error { return code.Print(cmd) },
+				Action: func(_ context.Context, cmd *cli.Command) error { return wallet.PrintQR(cmd, code) },
 			}
 			require.NoError(t, cmd.Run(t.Context(), append([]string{"show"}, c.args...)))
 			require.NoError(t, tty.Close())

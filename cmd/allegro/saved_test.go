@@ -12,7 +12,6 @@ import (
 	"github.com/allegro-p2p/allegro/client/webhook"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/draft"
 	"github.com/allegro-p2p/allegro/internal/home"
@@ -69,7 +68,7 @@ func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 	const digits = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 	for _, prefix := range []string{"", "0x"} {
 		for how, data := range savedAs([]byte(prefix + digits + "\r\n")) {
-			key, err := wallet.ReadAccount(t.Context(), wallet.AccountCommand(), write(t, "key.txt", data))
+			key, err := home.ReadAccountFile(write(t, "key.txt", data), nil)
 			require.NoError(t, err, "%s%s", prefix, how)
 			require.Equal(t, digits, fmt.Sprintf("%x", crypto.FromECDSA(key)))
 		}

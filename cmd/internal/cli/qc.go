@@ -3,32 +3,21 @@ package cli
 import (
 	"errors"
 
+	"github.com/allegro-p2p/allegro/cmd/internal/qcfile"
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
-
-// MaxQCFile bounds what is read of a QC file, in bytes: the hex of the largest
-// QC takes 1 MiB and the view of 1,024 signers less than a fifth of that.
-const MaxQCFile = 2 << 20
 
 // ReadQC reads a QC file, or standard input for -, and returns it with a name for messages.
 func ReadQC(cmd *Command, name string) (data []byte, called string, err error) {
-	if data, called, err = ReadInput(cmd, name, MaxQCFile); err != nil {
+	if data, called, err = ReadInput(cmd, name, qcfile.MaxSize); err != nil {
 		return nil, "", Usagef("QC file: %w", err)
 	}
 	return data, called, nil
 }
 
-// VerifyQC verifies what a QC file has.
+// VerifyQC verifies the content of a QC file. name identifies the file in the error.
 func VerifyQC(rules *fastpay.Rules, data []byte, name string) (*fastpay.QC, error) {
-	if len(data) > MaxQCFile {
-		return nil, Fail(ExitVerify, "%s does not verify: it has more than %d bytes and so is no QC file", name, MaxQCFile)
-	}
-	data, err := strict.Text(data)
-	if err != nil {
-		return nil, Fail(ExitVerify, "%s does not verify: it %w", name, err)
-	}
-	qc, err := rules.ParseQCFile(data)
+	qc, err := qcfile.Verify(rules, data)
 	if err != nil {
 		return nil, WithHint(Fail(ExitVerify, "%s does not verify: %w", name, err), InvalidQCHint(err))
 	}

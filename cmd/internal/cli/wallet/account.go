@@ -1,10 +1,8 @@
 package wallet
 
 import (
-	"bytes"
 	"context"
 	"crypto/ecdsa"
-	"encoding/hex"
 	"fmt"
 	"slices"
 
@@ -12,7 +10,6 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 )
@@ -100,7 +97,7 @@ func importAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	return addAccount(ctx, cmd, asJSON, "imported", func() (*ecdsa.PrivateKey, error) {
-		return ReadAccount(ctx, cmd, path)
+		return readAccount(ctx, cmd, path)
 	})
 }
 
@@ -123,17 +120,7 @@ func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, done string,
 	if err != nil {
 		return err
 	}
-	if err := checkPassword(h, password); err != nil {
-		return err
-	}
-	cost, others, err := h.KDF()
-	if err != nil {
-		return cli.HomeError(err)
-	}
-	if !others || cmd.Bool("light-kdf") {
-		cost = cli.KDF(cmd)
-	}
-	address, err := h.ImportAccount(private, password, cost)
+	address, err := h.AddAccount(private, password, cmd.Bool("light-kdf"))
 	if err != nil {
 		return cli.HomeError(err)
 	}
@@ -151,65 +138,21 @@ func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, done string,
 	return cli.Result(cmd, asJSON, accountDocument{"allegro.account/v1", netfile.Address(address), use}, "%s account %s", done, address)
 }
 
-// checkPassword sees to it that the accounts of a home have one password: the config
-// names only one.
-func checkPassword(h *home.Home, password string) error {
-	accounts, err := h.Accounts()
-	if err != nil || len(accounts) == 0 {
-		return cli.HomeError(err)
-	}
-	if _, err := h.AccountKey(accounts[0], password); err != nil {
-		return cli.HomeError(fmt.Errorf("the accounts of a home have one password: %w", err))
-	}
-	return nil
-}
-
-// ReadAccount reads the key of an account from a file.
-func ReadAccount(ctx context.Context, cmd *cli.Command, path string) (*ecdsa.PrivateKey, error) {
-	data, err := home.ReadPrivate(path)
-	if err != nil {
-		return nil, fmt.Errorf("account file: %w", err)
-	}
-	if data, err = strict.Text(data); err != nil {
-		return nil, cli.Usagef("account file %s %w", path, err)
-	}
-	text := bytes.TrimSpace(data)
-	if bytes.HasPrefix(text, []byte("{")) {
-		return openKeystoreFile(ctx, cmd, path, text)
-	}
-	// What is wrong with it is not told further: that would tell the key.
-	raw, err := hex.DecodeString(string(bytes.TrimPrefix(text, []byte("0x"))))
-	if err != nil || len(raw) != 32 {
-		return nil, cli.Usagef("account file %s has neither a key, 64 hex digits, nor a keystore v3 document", path)
-	}
-	if cmd.IsSet("keystore-password-file") {
-		return nil, cli.Usagef("account file %s is not encrypted: leave out --keystore-password-file", path)
-	}
-	key, err := crypto.ToECDSA(raw)
-	if err != nil {
-		return nil, cli.Usagef("account file %s has a number that is no secp256k1 key", path)
-	}
-	return key, nil
-}
-
-// openKeystoreFile decrypts a keystore v3 file that comes from elsewhere.
-func openKeystoreFile(ctx context.Context, cmd *cli.Command, path string, data []byte) (*ecdsa.PrivateKey, error) {
+// readAccount reads the key to import, and asks for the password of a keystore file.
+func readAccount(ctx context.Context, cmd *cli.Command, path string) (*ecdsa.PrivateKey, error) {
 	const flag = "keystore-password-file"
-	var password string
-	var err error
-	if file := cmd.String(flag); file != "" {
-		password, err = home.ReadPassword(file)
-	} else {
-		password, err = cli.AskPassword(ctx, cmd, "password of "+path, "--"+flag)
+	encrypted := false
+	key, err := home.ReadAccountFile(path, func() (string, error) {
+		encrypted = true
+		if file := cmd.String(flag); file != "" {
+			return home.ReadPassword(file)
+		}
+		return cli.AskPassword(ctx, cmd, "password of "+path, "--"+flag)
+	})
+	if err == nil && !encrypted && cmd.IsSet(flag) {
+		return nil, cli.Usagef("account file %s is not encrypted: leave out --%s", path, flag)
 	}
-	if err != nil {
-		return nil, err
-	}
-	key, err := home.DecryptKey(data, password)
-	if err != nil {
-		return nil, fmt.Errorf("account file %s: %w", path, err)
-	}
-	return key, nil
+	return key, err
 }
 
 // showAccounts is the action of account show.

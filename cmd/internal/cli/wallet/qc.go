@@ -35,11 +35,11 @@ func QCCommand() *cli.Command {
 	}
 }
 
-// readQCFile reads the file that the command's only argument names and returns
-// it with a name for messages.
+// readQCFile reads the file that the command's only argument names, and returns it with a name for messages.
 func readQCFile(cmd *cli.Command) (data []byte, name string, err error) {
-	if n := cmd.Args().Len(); n != 1 {
-		return nil, "", cli.Usagef("qc %s wants one FILE, or - for standard input: it got %d arguments", cmd.Name, n)
+	path, err := cli.OneArg(cmd, "FILE")
+	if err != nil {
+		return nil, "", err
 	}
-	return cli.ReadQC(cmd, cmd.Args().First())
+	return cli.ReadQC(cmd, path)
 }

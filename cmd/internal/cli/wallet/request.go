@@ -10,6 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/cmd/internal/qr"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 )
@@ -106,7 +107,7 @@ func makeRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 
 // printRequest shows a request: what it asks for, the URI, the link, and a QR code of the link or else the URI.
 func printRequest(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, asJSON bool) error {
-	code, err := NewQRCode(*cmp.Or(doc.Link, &doc.URI))
+	code, err := qr.New(*cmp.Or(doc.Link, &doc.URI))
 	if err != nil {
 		return cli.Fail(cli.ExitInternal, "drawing the QR code: %w", err)
 	}
@@ -116,7 +117,7 @@ func printRequest(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, asJ
 		err = printRequestText(cmd, s, doc, code)
 	}
 	if path := cmd.String("png"); err == nil && path != "" {
-		if err := code.WritePNG(path); err != nil {
+		if err := savePNG(path, code); err != nil {
 			return cli.WithHint(cli.Usagef("the request is kept, but not as a picture: --png: %w", err),
 				"allegro request show --png FILE"+cli.HomeArg(s.Home.Dir())+" "+cli.LastArg(doc.Note)+" draws it again")
 		}
@@ -124,7 +125,7 @@ func printRequest(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, asJ
 	return err
 }
 
-func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, code QRCode) error {
+func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, code qr.Code) error {
 	p, err := cli.NewPrinter(cmd, s)
 	if err != nil {
 		return err
@@ -133,7 +134,7 @@ func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest,
 	if doc.Link != nil {
 		fmt.Fprintf(p.Out, "%s\n", *doc.Link)
 	}
-	return code.Print(cmd)
+	return PrintQR(cmd, code)
 }
 
 // stateOf says what was paid of a request, and how long it is good unless that is all.
