@@ -11,18 +11,16 @@ import (
 )
 
 const (
-	// votePace is the least time from one batch of votes to the next, for each vote of the
-	// first: a vote alone is never held up, and under load there is a sync and a signature
-	// for many.
+	// votePace is the minimum time between two batches of votes, per vote in the first batch. A single vote is never
+	// delayed, and under load many votes share one sync and one signature.
 	votePace = 350 * time.Microsecond
-	// maxGather is the longest that votes are held up for others.
+	// maxGather is the longest such delay.
 	maxGather = 16 * time.Millisecond
 )
 
-// runCommitter makes votes durable, one sync per batch, and hands them to the
-// signer. A sync that fails stops the signer for good: whether the votes are on
-// disk is unknown, so nothing may be said about their slots. So does a store that fails while
-// nobody pays: the others must not count on this validator.
+// runCommitter syncs votes to disk, one sync per batch, and passes them to the signer. A failed sync halts signing
+// permanently: the votes may or may not be on disk, so no vote for their slots is safe. A store failure while idle also
+// halts signing, so that other peers do not count on this validator.
 func (v *Validator) runCommitter(ctx context.Context) error {
 	failed := v.cfg.Store.Broken()
 	for {
@@ -65,7 +63,7 @@ func (v *Validator) runCommitter(ctx context.Context) error {
 	}
 }
 
-// runSigner signs durable votes, stores and publishes them. It runs beside the next sync.
+// runSigner signs, stores and publishes synced votes, concurrently with the next sync.
 func (v *Validator) runSigner(ctx context.Context) error {
 	for {
 		select {
@@ -82,7 +80,7 @@ func (v *Validator) runSigner(ctx context.Context) error {
 	}
 }
 
-// sign signs durable votes under one root and tells everybody.
+// sign signs synced votes under one root and distributes them.
 func (v *Validator) sign(ctx context.Context, b ballot) error {
 	start := v.cfg.Now()
 	batch, err := v.signBatch(ctx, b.committee, b.ids, b.root)
@@ -109,21 +107,20 @@ func (v *Validator) sign(ctx context.Context, b ballot) error {
 	}
 }
 
-// signBatch signs votes whose root is durable. It gives nothing if this validator has stopped
-// signing since they were decided.
+// signBatch signs votes whose root is on disk. It returns nil if the validator has stopped signing since it decided
+// them.
 func (v *Validator) signBatch(ctx context.Context, committee common.Hash, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error) {
 	if !v.maySign(committee, len(ids)) {
 		return nil, nil
 	}
 	batch, err := v.askSigner(ctx, v.engine.seats.of(committee).seat, ids, root)
 	if err != nil || !v.maySign(committee, len(ids)) {
-		return nil, err // it stopped while the signer thought, and nobody has seen the signature
+		return nil, err // signing stopped during the request, and the signature was never published
 	}
 	return batch, nil
 }
 
-// askSigner returns signed votes. What comes from elsewhere than the key in this process is
-// verified.
+// askSigner returns the signed votes. It verifies the signature unless the key is in this process.
 func (v *Validator) askSigner(ctx context.Context, seat seat, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error) {
 	if own := v.caps.localKey; own != nil {
 		return fastpay.SignBatch(seat.committee, seat.index, ids, own.key)
@@ -139,7 +136,7 @@ func (v *Validator) askSigner(ctx context.Context, seat seat, ids []fastpay.ID, 
 	return batch, nil
 }
 
-// maySign reports whether votes that were decided may still be signed.
+// maySign reports whether decided votes may still be signed, and logs if they may not.
 func (v *Validator) maySign(committee common.Hash, votes int) bool {
 	_, reason := v.MaySign(committee)
 	if reason != nil {

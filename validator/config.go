@@ -19,35 +19,36 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Config is what a validator needs.
+// Config holds a validator's dependencies and settings. Chain and Signer should also have the optional capabilities,
+// such as [MemoReader] and [SuccessionSigner].
 type Config struct {
 	Rules  *fastpay.Rules
 	Signer Signer
-	// Node says how the peer takes part in the network: identity, addresses,
-	// members, digest. Role, keys, sink and responder are filled in.
+	// Node configures the network node: identity, addresses, validators and network digest. [New] sets its role, keys,
+	// sink and responder.
 	Node  p2p.Config
 	Store *replica.Store
 
 	Chain    Chain
 	Follower Follower
 
-	// Successions are the committees that follow while this validator runs, in which it takes its seat; nil: it
-	// knows those of Rules alone.
+	// Successions tracks the committees that become active while the validator runs. If it is nil, the validator knows
+	// only the committees in Rules.
 	Successions *succession.Book
 
 	Settlement Settlement
 	Limits     Limits
-	// Now is the clock. Only differences matter.
+	// Now is the clock. Only differences between its readings matter.
 	Now        func() time.Time
 	Jitter     func() float64
-	Boot       [8]byte // tells this run from earlier ones
+	Boot       [8]byte // distinguishes this run from earlier ones
 	Registerer prometheus.Registerer
-	Tracer     *tracing.Tracer  // nil: nothing is traced
-	Health     *health.Registry // gets the validator's conditions; nil: it has one of its own
+	Tracer     *tracing.Tracer  // nil disables tracing
+	Health     *health.Registry // receives the validator's conditions; if nil, New creates a registry
 }
 
-// ConfigOn is the config of a validator that is made of a peer, with the usual limits. The signer and the
-// sponsor's key are to be added.
+// ConfigOn returns a validator's configuration for a peer, with the default limits. The caller must add the signer and
+// the sponsor's key.
 func ConfigOn(p *peer.Peer) Config {
 	f := p.File
 	return Config{
@@ -62,29 +63,27 @@ func ConfigOn(p *peer.Peer) Config {
 	}
 }
 
-// Limits bound what a validator holds. What does not fit is refused with
-// TEMPORARY_UNAVAILABLE and counted.
+// Limits bound a validator's queues. Requests beyond a limit are counted and refused with TEMPORARY_UNAVAILABLE.
 type Limits struct {
-	// Intake is the number of payments waiting for the engine: at 10,000 a second
-	// a tenth of a second's worth.
+	// Intake is the number of payments that may wait for the engine. The default holds 0.1 s of 10,000 payments a
+	// second.
 	Intake int
-	// Pool is the number of payments kept that may become valid: each is about
-	// 1 KB.
+	// Pool is the number of refused payments that are kept because they may become valid. Each takes about 1 KB.
 	Pool int
 	// Readers is the number of concurrent reads of chain state.
 	Readers int
-	// Waiting is the number of requests that wait for a read or a signature: while
-	// the node or the disk hangs, the same payments are submitted again and again.
-	// Sixteen full batches are a second's worth or two, of about 300 bytes each.
+	// Waiting is the number of requests that may wait for a read or a signature. They accumulate while the node or the
+	// disk hangs, because wallets resubmit. Each takes about 300 bytes, and the default holds one or two seconds of
+	// load.
 	Waiting int
 }
 
-// DefaultLimits are the limits of a validator on a small machine.
+// DefaultLimits returns limits for a validator on a small machine.
 func DefaultLimits() Limits {
 	return Limits{Intake: 1024, Pool: 4096, Readers: 4, Waiting: 16 * fastpay.MaxBatch}
 }
 
-// Chain is what a validator asks of its own node.
+// Chain is the validator's own chain node.
 type Chain interface {
 	// HeaderByNumber returns the header of a canonical block.
 	HeaderByNumber(ctx context.Context, number uint64) (tempo.Header, error)
@@ -101,7 +100,7 @@ type Chain interface {
 	forker
 }
 
-// Follower reports the chain step by step until ctx ends or handle fails.
+// Follower reports each change of the chain until ctx ends or handle fails.
 type Follower interface {
 	Run(ctx context.Context, handle func(tempo.Update) error) error
 }
@@ -117,21 +116,20 @@ var _ interface {
 } = (*tempo.Chain)(nil)
 var _ Follower = (*tempo.Follower)(nil)
 
-// Signer holds a member's vote key. It may live in another process or in
-// hardware, so it is given what is hashed, never a digest: it can refuse what is
-// none of these three. Implementations are safe for concurrent use.
+// Signer holds a validator's vote key, possibly in another process or in hardware. It receives the content to sign
+// instead of a digest, so that it can refuse other kinds of message. Implementations must be safe for concurrent use.
 type Signer interface {
-	// Key is the Ed25519 public key.
+	// Key returns the Ed25519 public key.
 	Key() [32]byte
 	// SignBatch signs a Merkle root over count tx ids for a committee.
 	SignBatch(ctx context.Context, committee common.Hash, count int, root common.Hash) ([]byte, error)
-	// SignHead signs a view of the member's node.
+	// SignHead signs the view of the validator's chain node.
 	SignHead(ctx context.Context, committee *fastpay.Committee, signer int, view fastpay.HeadView) ([]byte, error)
-	// SignHello signs the proof of this key to a peer; see [fastpay.HelloDigest].
+	// SignHello signs the proof to a peer that this validator holds the key; see [fastpay.HelloDigest].
 	SignHello(ctx context.Context, committee common.Hash, requester, responder []byte, nonce [32]byte) ([]byte, error)
 }
 
-// Validate reports the first thing in c that a validator cannot run with.
+// Validate returns an error for the first invalid or missing field.
 func (c *Config) Validate() error {
 	switch {
 	case c.Rules == nil:
@@ -160,13 +158,13 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-// seat is this member's place in one committee.
+// seat is this validator's position in one committee.
 type seat struct {
 	committee *fastpay.Committee
 	index     int
 }
 
-// seats returns the committees that the signer's key is a member of, by epoch.
+// seats returns the signer's seats, ordered by epoch.
 func (c *Config) seats() []seat {
 	key := c.Signer.Key()
 	var out []seat
@@ -178,7 +176,7 @@ func (c *Config) seats() []seat {
 	return out
 }
 
-// accountOf is the lane state that fastpay wants of what the chain says.
+// accountOf converts a lane's chain state to the form that fastpay uses.
 func accountOf(l fastpay.Lane, a tempo.Account) (fastpay.Account, error) {
 	account, err := fastpay.NewAccount(l, a.Balance, a.Nonce, a.Last)
 	account.Exiting = a.Exiting

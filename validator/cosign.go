@@ -11,8 +11,8 @@ import (
 	"github.com/allegro-p2p/allegro/validator/internal/settle"
 )
 
-// cosigner gives and collects the members' signatures of lists (section 11). It stores nothing: a signature only repeats
-// what is on disk already.
+// cosigner creates and collects the validators' signatures of a vault's settlement batches (section 11). It stores
+// nothing, because such a signature only repeats votes and QCs that are already on disk.
 type cosigner struct{ v *Validator }
 
 var _ p2p.Cosigner = cosigner{}
@@ -39,7 +39,7 @@ func (s cosigner) Cosign(ctx context.Context, c *fastpay.Committee, list []fastp
 	return s.v.caps.vaultSigner.SignList(ctx, c, list)
 }
 
-// collect asks all members to sign a list, and returns the first signatures that weigh a quorum.
+// collect asks all validators to sign a batch, and returns the first signatures that reach a quorum.
 func (s cosigner) collect(ctx context.Context, own settle.Seat, list []fastpay.ID) (vaultlist.Signatures, error) {
 	type answer struct {
 		signer    int

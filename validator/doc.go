@@ -1,15 +1,14 @@
-// Package validator is the sidecar that votes: it takes payments from gossip and
-// submits, decides on them with the pure rules of package fastpay, makes each
-// vote durable before anybody learns of it, signs, publishes, and puts certified
-// payments on the chain.
+// Package validator implements the validator role, which runs next to a Tempo node. It receives payments by gossip and
+// direct submission, and checks them with the rules of package fastpay. It syncs each vote to disk before it signs and
+// publishes it, and it puts certified payments on the chain.
 //
-// The way of a payment, one goroutine per stage:
+// Each stage of a payment has its own goroutine:
 //
-//	Submit, gossip ─► engine ─► committer ─► signer ─► gossip, answers
+//	Submit, gossip ─► engine ─► committer ─► signer ─► gossip, responses
 //	                    │ ▲        one sync per batch
 //	                    ▼ │
 //	                  readers (chain state at the pinned block)
 //
-// The engine owns the ledgers and the pinned snapshot. The settler watches the
-// Board beside it. The package must not know clients or aggregators.
+// The engine owns the ledgers and a snapshot of the pinned block, the finalized block on which votes are based. The
+// settler, in internal/settle, watches the Board concurrently. This package must not import clients or aggregators.
 package validator

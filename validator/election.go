@@ -17,30 +17,31 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// election reads in the chain which successor the operators of the last committee choose (section 4.8). The
-// goroutine that follows the chain owns it: no decision relies on a block whose approvals were not read.
+// election reads from the chain which committee the operators of the last committee choose as the next one (section
+// 4.8). The goroutine that follows the chain owns it, so no vote is based on a block whose approvals were not read.
 type election struct {
 	cfg   *Config
 	book  *succession.Book
 	caps  *capabilities
 	store *journal
 
-	committee common.Hash       // whose successor is elected; zeros: this member is not asked
-	election  *fastpay.Election // of that
+	committee common.Hash       // whose successor is elected; zero if this validator is not a member
+	election  *fastpay.Election // state of that election
 	read      uint64            // the last block whose approvals were read
-	saved     uint64            // what the store has of that
-	seen      uint64            // the final block of the last update
-	signed    common.Hash       // the proposal for which this member has given its word
+	saved     uint64            // the value of read in the store
+	seen      uint64            // the finalized block of the last update
+	signed    common.Hash       // the proposal for which this validator has signed a succession vote
 }
 
-// electionRecord is what is stored of an election.
+// electionRecord is the stored form of an election.
 type electionRecord struct {
 	Committee common.Hash
 	Read      uint64
 	State     fastpay.ElectionState
 }
 
-// newElection returns the election with what the store has of it; nil if this validator follows no successions.
+// newElection restores the election from the store. It returns nil if this validator takes no part in committee
+// changes.
 func newElection(cfg *Config, caps *capabilities, store *journal) (*election, error) {
 	if cfg.Successions == nil || caps.memos == nil {
 		return nil, nil
@@ -50,7 +51,7 @@ func newElection(cfg *Config, caps *capabilities, store *journal) (*election, er
 	return e, e.begin()
 }
 
-// begin turns to the successor of the last committee, if this member is in that.
+// begin starts or resumes the election of the last committee's successor, if this validator is a member.
 func (e *election) begin() error {
 	last := e.book.Last()
 	e.committee, e.election, e.read, e.saved, e.signed = common.Hash{}, nil, 0, 0, common.Hash{}
@@ -76,8 +77,8 @@ func (e *election) begin() error {
 	return nil
 }
 
-// follow reads the approvals up to a final block, and returns once they are read: until then this validator
-// decides by an older block. The error is the store's, or ctx's.
+// follow reads the approvals up to an update's finalized block. It retries until that succeeds, and meanwhile votes are
+// based on an older block. It fails only if the store fails or ctx ends.
 func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 	if e == nil {
 		return nil
@@ -99,7 +100,7 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 		case ctx.Err() != nil || errors.Is(err, errStore):
 			return errors.Join(err, ctx.Err())
 		case e.committee != e.book.Last().ID():
-			return e.follow(ctx, u) // the others have settled it meanwhile
+			return e.follow(ctx, u) // the other validators have completed the change
 		case e.read == 0 && attempt > maxHistory && !errors.Is(err, tempo.ErrUnreachable):
 			logger.Errorw("the chain node lacks the logs since the start of this epoch: earlier approvals are skipped, and this validator relies on the other validators' succession votes",
 				"block", u.Finalized.Number, "error", err)
@@ -114,13 +115,13 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 	}
 }
 
-// maxHistory is how often a node is asked for the logs of a committee's whole office.
+// maxHistory is the number of attempts to read the logs of a whole epoch.
 const maxHistory = 5
 
-// errStore marks what is no fault of the node.
+// errStore marks a failure of the store, as opposed to the node.
 var errStore = errors.New("the election could not be stored")
 
-// readTo takes in the approvals up to the final block of an update.
+// readTo applies the approvals up to an update's finalized block.
 func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 	followed := e.read == e.seen && e.read > 0
 	e.seen = u.Finalized.Number
@@ -149,7 +150,7 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 		block := memos[0].Block
 		var approvals []fastpay.Approval
 		for len(memos) > 0 && memos[0].Block == block {
-			if m := memos[0]; !m.Amount.IsZero() { // with nothing anybody can make one in another's name
+			if m := memos[0]; !m.Amount.IsZero() { // anyone can forge a transfer of zero from another account
 				approvals = append(approvals, fastpay.Approval{Sponsor: m.From, Proposal: m.Memo})
 			}
 			memos = memos[1:]
@@ -175,9 +176,9 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 	return nil
 }
 
-// save stores what was read. What is chosen is durable before anybody hears of it.
+// save stores the election. A choice must be synced before it is announced.
 func (e *election) save(sync bool) error {
-	if sync { // what members stand by must be known after a restart
+	if sync { // approved proposals must survive a restart
 		for _, p := range e.book.Proposals() {
 			if len(e.book.ApprovedBy(p.Hash())) == 0 {
 				continue
@@ -194,12 +195,12 @@ func (e *election) save(sync bool) error {
 	return nil
 }
 
-// maxUnsaved is how many blocks without approvals are read again after a restart at most.
+// maxUnsaved is the maximum number of blocks without approvals that are read again after a restart.
 const maxUnsaved = 1000
 
-// firstOf finds the first block whose time has reached a point, up to a final one.
+// firstBlockAt returns the number of the first block with at least the given time, or that of final if there is none.
 func (e *election) firstBlockAt(ctx context.Context, time uint64, final tempo.Header) (uint64, error) {
-	below, at := uint64(0), final.Number // at is one, or the newest
+	below, at := uint64(0), final.Number // at has reached the time, or is final
 	for below < at {
 		middle := below + (at-below)/2
 		h, err := e.cfg.Chain.HeaderByNumber(ctx, middle)
@@ -215,7 +216,7 @@ func (e *election) firstBlockAt(ctx context.Context, time uint64, final tempo.He
 	return at, nil
 }
 
-// giveWord signs for the committee whose office has begun.
+// signSuccession signs the succession vote for the chosen committee once its epoch has started.
 func (e *election) signSuccession(ctx context.Context, final tempo.Header) error {
 	p := e.election.Chosen()
 	if p == nil || e.caps.signSuccession == nil || final.Time < p.Committee().Start() || e.signed == p.Hash() {
@@ -232,11 +233,11 @@ func (e *election) signSuccession(ctx context.Context, final tempo.Header) error
 	return e.book.Say(p.Hash(), fastpay.Word{Signer: uint64(index), Signature: signature})
 }
 
-// Successions are the committees that follow while this validator runs.
+// Successions returns [Config.Successions].
 func (v *Validator) Successions() *succession.Book { return v.cfg.Successions }
 
-// Propose proposes a successor of the last committee, for its operators to approve: see [Validator.Approve].
-// proofs are the signatures of new vote keys for their seats: see [fastpay.Seat].
+// Propose proposes the next committee for the operators to approve with [Validator.Approve]. proofs holds the
+// signatures with which new vote keys accept their seats; see [fastpay.Seat].
 func (v *Validator) Propose(ctx context.Context, next netfile.Committee, proofs map[netfile.Key][]byte) (*fastpay.Proposal, error) {
 	if v.cfg.Successions == nil {
 		return nil, errNoSuccessions
@@ -264,13 +265,11 @@ func (v *Validator) Propose(ctx context.Context, next netfile.Committee, proofs 
 	return v.cfg.Successions.Proposal(fastpay.ProposalDigest(content)), nil
 }
 
-// errNoSuccessions says that a validator was made without [Config.Successions], or with a signer that cannot
-// sign for them.
 var errNoSuccessions = errors.New("this validator takes no part in committee changes: Config.Successions is nil")
 
-// Approve lets the operator of this validator stand by a proposal for the successor of the last committee: its
-// sponsor's account sends a unit of the fee token with the proposal's hash. The last approval counts. It returns
-// the transaction's hash once the node has it; members count it in the next final block.
+// Approve records the operator's approval of a proposed committee on the chain: the sponsor's account sends one unit of
+// the fee token with the proposal's hash as its memo. Only an operator's latest approval counts. Approve returns the
+// transaction's hash once the node has accepted it, and validators count it once it is final.
 func (v *Validator) Approve(ctx context.Context, hash common.Hash) (common.Hash, error) {
 	if v.cfg.Successions == nil {
 		return common.Hash{}, errNoSuccessions
@@ -295,7 +294,7 @@ func (v *Validator) Approve(ctx context.Context, hash common.Hash) (common.Hash,
 		ChainID: v.cfg.Rules.ChainID(), MaxPriorityFeePerGas: gas.Tip, MaxFeePerGas: v.cfg.Rules.MaxFee(), Gas: gas.Limit, FeeToken: &token,
 		Calls: []tx76.Call{{To: &token, Input: tempo.EncodeTransferWithMemo(to, uint256.NewInt(1), hash)}},
 	}
-	tx.NonceKey.SetBytes(to[1:]) // approvals of one committee have a lane of their own
+	tx.NonceKey.SetBytes(to[1:]) // the approvals of each committee use their own lane
 	at := v.latest()
 	var err error
 	if tx.Nonce, err = v.cfg.Chain.NonceAt(ctx, at.Number, at.Hash, sponsor, tx.NonceKey); err != nil {
@@ -307,13 +306,13 @@ func (v *Validator) Approve(ctx context.Context, hash common.Hash) (common.Hash,
 	return v.cfg.Chain.Send(ctx, tx.Encode())
 }
 
-// latest is the newest block that the node has shown.
+// latest returns the newest block that the node has reported.
 func (v *Validator) latest() (at fastpay.Block) {
 	v.replica.Read(func(b *fastpay.Board) { at = b.Latest() })
 	return at
 }
 
-// mayApprove says why an approval of this validator would be worth nothing, or harmful.
+// mayApprove returns an error if this validator's approval would be useless or harmful.
 func (v *Validator) mayApprove(p *fastpay.Proposal) error {
 	sponsor := crypto.PubkeyToAddress(v.cfg.Settlement.Sponsor.PublicKey)
 	now := v.latest().Time // the approval counts in a later block

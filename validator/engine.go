@@ -19,12 +19,12 @@ import (
 // request is a payment to decide on.
 type request struct {
 	tx       *fastpay.Tx
-	reply    chan<- p2p.SubmitResult // has room for the answer; nil if nobody waits
-	received time.Time               // zero if it is tried again
+	reply    chan<- p2p.SubmitResult // buffered for the result; nil if no caller waits
+	received time.Time               // zero for a retry
 }
 
-// engine decides. Its goroutine owns the ledgers, the pinned snapshot and the
-// pool; the Board is used under the replica's lock only.
+// engine decides on payments. Its goroutine owns the ledgers, the pinned snapshot and the pool. It uses the Board only
+// under the replica's lock.
 type engine struct {
 	cfg     *Config
 	replica *replica.Replica
@@ -34,30 +34,30 @@ type engine struct {
 	settler  *settle.Settler
 	accounts AccountsReader // nil if the chain lacks it
 
-	requests chan request            // from Submit and gossip; bounded, full = busy
+	requests chan request            // from Submit and gossip; a full channel means busy
 	updates  chan tempo.Update       // from the follower
 	commits  chan []*fastpay.Promise // to the committer
 	signed   chan []fastpay.ID       // from the signer
-	reads    chan readJob            // to the readers; bounded, full = busy
+	reads    chan readJob            // to the readers; a full channel means busy
 	results  chan []readResult       // from the readers
 	gates    chan gate               // from recovery
 	abstain  chan gate               // from gossip; holds one
-	missing  chan missing            // to the fetcher; bounded, full = later
-	views    chan fastpay.HeadView   // to the herald; holds the newest only
-	status   *gates                  // what setGate decided, for others to see
-	halted   func() error            // why this validator signs no more, or nil
+	missing  chan missing            // to the fetcher; if it is full, repair fetches later
+	views    chan fastpay.HeadView   // to publishHeads; holds only the newest view
+	status   *gates                  // publishes the decisions of setGate
+	halted   func() error            // why this validator has halted, or nil
 	stopped  <-chan struct{}         // closed when halted
 	seats    seats
-	snap     *fastpay.Snapshot // nil until the chain was seen
+	snap     *fastpay.Snapshot // nil until the first finalized block
 	header   tempo.Header      // of snap's block
 	seen     time.Time         // when this process first saw it
 	pool     *pool
 	parked   map[readKey][]request // waiting for a read of the pinned block
 	signing  map[fastpay.ID][]chan<- p2p.SubmitResult
-	waiting  int                // requests in parked and signing
-	outbox   []*fastpay.Promise // decided, not yet with the committer
-	cursor   uint64             // version of the Board up to which changes were seen
-	refusals []p2p.Refusal      // of the payments being decided, for their payers
+	waiting  int                // number of requests in parked and signing
+	outbox   []*fastpay.Promise // decided votes that the committer has not taken yet
+	cursor   uint64             // the version of the Board that has been applied
+	refusals []p2p.Refusal      // of the current batch of decisions, for the payers
 
 	sendRefusals func([]p2p.Refusal)
 }
@@ -66,7 +66,7 @@ type engine struct {
 type seatState struct {
 	seat
 	ledger *fastpay.Ledger
-	// closed says why nothing is signed for the committee; nil once recovered.
+	// closed is the reason why nothing is signed for the committee, or nil.
 	closed error
 }
 
@@ -76,8 +76,7 @@ type gate struct {
 	closed    error
 }
 
-// missing is a payment whose decision lacked evidence: of its lane from a slot on,
-// or of its parents.
+// missing is a payment whose decision lacked its parents, or the payments of its lane from a slot on.
 type missing struct {
 	tx   *fastpay.Tx
 	from uint64
@@ -90,8 +89,8 @@ func (e *engine) run(ctx context.Context) error {
 		changed := e.replica.Changed()
 		e.followBoard()
 
-		// The committer takes the next batch when its sync is done; what gathers
-		// meanwhile goes together. New requests wait while a full batch does.
+		// The committer takes the next batch when its sync is done, so the votes decided meanwhile share one sync. New
+		// requests wait while a full batch is pending.
 		var commits chan<- []*fastpay.Promise
 		requests := e.requests
 		batch := e.outbox[:min(len(e.outbox), fastpay.MaxBatch)]
@@ -126,7 +125,7 @@ func (e *engine) run(ctx context.Context) error {
 	}
 }
 
-// dismiss answers those who wait for votes that will not be signed any more.
+// failWaiting refuses all requests that wait for a signature, after a halt.
 func (e *engine) failWaiting() {
 	for id := range e.signing {
 		e.failWaitingFor(id, e.stoppedError())
@@ -141,7 +140,7 @@ func (e *engine) failWaitingFor(id fastpay.ID, reason error) {
 	delete(e.signing, id)
 }
 
-// drain takes what waits beside a first request, up to a batch.
+// drain returns the first request and the queued ones, up to a full batch.
 func (e *engine) drain(first request) []request {
 	reqs := []request{first}
 	for len(reqs) < fastpay.MaxBatch {
@@ -155,8 +154,8 @@ func (e *engine) drain(first request) []request {
 	return reqs
 }
 
-// decide decides on payments in order. A vote may make waiting payments of its
-// lane valid: those follow at once.
+// decide decides on payments in order. A vote can make pooled payments of its lane valid, and decide continues with
+// those.
 func (e *engine) decide(reqs []request) {
 	err := e.replica.Update(func(b *fastpay.Board) {
 		for len(reqs) > 0 {
@@ -179,7 +178,7 @@ func (e *engine) decide(reqs []request) {
 	}
 }
 
-// decideOne decides on one payment and reports whether it gave a new vote.
+// decideOne decides on one payment and reports whether it cast a new vote.
 func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 	id := req.tx.ID()
 	seat := e.seats.of(req.tx.CommitteeID())
@@ -235,7 +234,7 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 	return true
 }
 
-// awaitSignature notes who waits for a promised payment's signature.
+// awaitSignature registers a request to be answered when its vote is signed.
 func (e *engine) awaitSignature(req request) {
 	if req.reply != nil {
 		e.signing[req.tx.ID()] = append(e.signing[req.tx.ID()], req.reply)
@@ -243,7 +242,7 @@ func (e *engine) awaitSignature(req request) {
 	}
 }
 
-// full reports whether as many requests wait as may, and counts one more.
+// full reports whether the limit on waiting requests is reached, and counts a drop if it is.
 func (e *engine) full() bool {
 	if e.waiting < e.cfg.Limits.Waiting {
 		return false
@@ -252,8 +251,8 @@ func (e *engine) full() bool {
 	return true
 }
 
-// noteRefusal keeps a refusal for good beside its payment, for sync to tell. The
-// same one again is no news, although its text may name another block.
+// noteRefusal stores a permanent refusal with its payment, so that sync delivers it. A repeated code is not stored
+// again, although its text may name another block.
 func noteRefusal(b *fastpay.Board, id fastpay.ID, self int, r *fastpay.Reject) {
 	if previous, known := b.Rejects(id)[self]; r.Retryable || known && previous.Code == r.Code {
 		return
@@ -261,7 +260,7 @@ func noteRefusal(b *fastpay.Board, id fastpay.ID, self int, r *fastpay.Reject) {
 	b.NoteReject(id, self, *r)
 }
 
-// mayDecide returns why this validator gives no vote now, or nil.
+// mayDecide returns the reason why this validator cannot vote now, or nil.
 func (e *engine) mayDecide(s *seatState) error {
 	if e.halted() != nil {
 		return e.stoppedError()
@@ -275,17 +274,16 @@ func (e *engine) mayDecide(s *seatState) error {
 	return nil
 }
 
-// stoppedError says why this validator signs no more.
 func (e *engine) stoppedError() error {
 	return fmt.Errorf("%w: this validator has stopped signing: %w", fastpay.TemporaryUnavailable, e.halted())
 }
 
-// now is the validator's chain time (section 4).
+// now returns the validator's chain time (section 4).
 func (e *engine) now() uint64 {
 	return e.header.Time + uint64(max(e.cfg.Now().Sub(e.seen), 0)/time.Second)
 }
 
-// refuse answers a request, and keeps its payment if it may become valid.
+// refuse answers a request, and pools its payment if it may become valid.
 func (e *engine) refuse(req request, err error) {
 	reject := fastpay.RejectOf(err)
 	e.metrics.rejected.WithLabelValues(string(reject.Code)).Inc()
@@ -318,8 +316,8 @@ func (e *engine) refuse(req request, err error) {
 	}
 }
 
-// lasting reports whether the payer is told at once of a refusal. What it stands on may be
-// on its way, and a validator that is busy tells only who asks again.
+// reportAtOnce reports whether a refusal is pushed to the payer immediately. A missing dependency may still arrive, and
+// a busy validator reports that only in response to a direct submission.
 func reportAtOnce(r *fastpay.Reject) bool {
 	switch r.Code {
 	case fastpay.NonceSeqTooHigh, fastpay.MissingParentQC, fastpay.TemporaryUnavailable:
@@ -328,14 +326,14 @@ func reportAtOnce(r *fastpay.Reject) bool {
 	return true
 }
 
-// answer replies if somebody waits. The channel has room.
+// answer sends a result if a caller waits. It never blocks.
 func answer(reply chan<- p2p.SubmitResult, res p2p.SubmitResult) {
 	if reply != nil {
 		reply <- res
 	}
 }
 
-// answerSigned tells the submitters of signed votes.
+// answerSigned sends signed votes to the requests that wait for them.
 func (e *engine) answerSigned(ids []fastpay.ID) {
 	e.replica.Read(func(b *fastpay.Board) {
 		for _, id := range ids {
@@ -359,7 +357,7 @@ func (e *engine) answerSigned(ids []fastpay.ID) {
 	})
 }
 
-// pin moves decisions to a newer finalized block and tries again what waits.
+// pin bases further decisions on a newer finalized block, and retries the pooled payments.
 func (e *engine) pin(u tempo.Update) {
 	e.announce(u)
 	if e.snap != nil && u.Finalized.Number <= e.header.Number {
@@ -378,12 +376,12 @@ func (e *engine) pin(u tempo.Update) {
 	e.retry(e.pool.all())
 }
 
-// forget drops the promises whose slots finalized blocks have used.
+// forget drops the promises for slots that finalized blocks have used.
 func (e *engine) forget(used []tx76.Outcome) {
 	if len(used) == 0 {
 		return
 	}
-	e.replica.Read(func(*fastpay.Board) { // whose promises the ledgers forget
+	e.replica.Read(func(*fastpay.Board) { // the ledgers require the Board's lock
 		for i := range used {
 			if lane, ours := e.cfg.Rules.LaneOf(used[i].Sender, used[i].NonceKey); ours {
 				for _, seat := range e.seats.each() {
@@ -394,7 +392,7 @@ func (e *engine) forget(used []tx76.Outcome) {
 	})
 }
 
-// announce hands the herald the newest view of the node.
+// announce passes the node's newest view to publishHeads.
 func (e *engine) announce(u tempo.Update) {
 	now := u.Finalized.Time + uint64(max(e.cfg.Now().Sub(u.FinalizedSeen), 0)/time.Second)
 	view := fastpay.HeadView{
@@ -402,13 +400,13 @@ func (e *engine) announce(u tempo.Update) {
 		FinalizedHeight: u.Finalized.Number, FinalizedHash: u.Finalized.Hash, FinalizedTime: u.Finalized.Time,
 	}
 	select {
-	case <-e.views: // an older view that the herald has not taken
+	case <-e.views: // drop an older view that was not published
 	default:
 	}
 	e.views <- view
 }
 
-// retry decides again on payments nobody waits for.
+// retry decides again on pooled payments.
 func (e *engine) retry(txs []*fastpay.Tx) {
 	if len(txs) == 0 {
 		return
@@ -420,9 +418,8 @@ func (e *engine) retry(txs []*fastpay.Tx) {
 	e.decide(reqs)
 }
 
-// followBoard looks at what changed on the Board: a new QC may make waiting
-// payments valid, and a vote of ours that our store does not know ends our part
-// in its epoch.
+// followBoard processes the Board's changes. A new QC may make pooled payments valid, and an own vote that is not in
+// the store makes the validator abstain for the epoch.
 func (e *engine) followBoard() {
 	var waiting []*fastpay.Tx
 	var suspects []*fastpay.Certificate
@@ -446,23 +443,23 @@ func (e *engine) followBoard() {
 	e.retry(waiting)
 }
 
-// checkOwnVote is the roll-back guard of section 4.4: a verified vote of ours
-// that is not in our store means that the store was rolled back.
+// checkOwnVote is the rollback guard of section 4.4: a verified own vote that is not in the store means that the store
+// was rolled back.
 func (e *engine) checkOwnVote(cert *fastpay.Certificate) {
 	known, err := e.journal.has(cert.ID(), cert.Root())
 	if err != nil || known {
-		return // a failed store has stopped the signer already
+		return // a failed store has already halted signing
 	}
 	e.setGate(gate{cert.CommitteeID(), unknownVote(cert.ID())})
 }
 
-// unknownVote is why a validator abstains.
+// unknownVote returns the reason for abstaining after a rollback.
 func unknownVote(id fastpay.ID) error {
 	return fmt.Errorf("this validator voted for %s, but its store has no record of the vote: the store was rolled back; use a new key from the next committee on", id)
 }
 
-// open lets a recovered seat sign. What recovery brought comes first: it may hold
-// a vote of ours that the store has lost.
+// open enables signing for a recovered seat. It first processes the data that recovery fetched, which may contain an
+// own vote that the store has lost.
 func (e *engine) open(g gate) {
 	select {
 	case a := <-e.abstain:
@@ -473,7 +470,7 @@ func (e *engine) open(g gate) {
 	e.setGate(g)
 }
 
-// setGate opens or closes signing for a committee. An abstention stays.
+// setGate enables or disables signing for a committee. It never ends an abstention.
 func (e *engine) setGate(g gate) {
 	s := e.seats.of(g.committee)
 	if s == nil || errors.Is(s.closed, errAbstain) {
@@ -500,7 +497,7 @@ func (e *engine) setGate(g gate) {
 	e.retry(e.pool.all())
 }
 
-// withdraw drops the votes of a committee that were decided and not handed on.
+// withdraw drops a committee's decided votes that the committer has not taken yet.
 func (e *engine) withdraw(s *seatState) {
 	e.outbox = slices.DeleteFunc(e.outbox, func(p *fastpay.Promise) bool {
 		if p.Tx.CommitteeID() != s.committee.ID() {

@@ -10,14 +10,14 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// ErrNoSeat means that this validator is no member of a committee.
+// ErrNoSeat means that this validator is not a member of a committee.
 var ErrNoSeat = errors.New("this validator is not a member of the committee")
 
-// gates tell others for which committees this validator signs. The engine decides and
-// sets them. Safe for concurrent use.
+// gates publishes, for each committee, whether this validator signs. The engine sets them. It is safe for concurrent
+// use.
 type gates struct {
-	mu      sync.Mutex            // guards what follows
-	reasons map[common.Hash]error // why nothing is signed, by committee; nil: it is
+	mu      sync.Mutex            // guards reasons
+	reasons map[common.Hash]error // why nothing is signed, by committee; nil if signing is enabled
 	changed wake.Broadcast
 }
 
@@ -25,15 +25,15 @@ func newGates() *gates {
 	return &gates{reasons: make(map[common.Hash]error)}
 }
 
-// errAbstain marks a committee for which this validator must not sign any more.
+// errAbstain marks a committee for which this validator must never sign again.
 var errAbstain = errors.New("abstaining")
 
-// abstain says that nothing is ever signed again for a committee.
+// abstain permanently disables signing for a committee.
 func (g *gates) abstain(committee common.Hash, reason error) {
 	g.set(committee, fmt.Errorf("%w: %w", errAbstain, reason))
 }
 
-// set says why nothing is signed for a committee, nil that it is. An abstention stays.
+// set disables signing for a committee, or enables it if reason is nil. It never ends an abstention.
 func (g *gates) set(committee common.Hash, reason error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -44,9 +44,9 @@ func (g *gates) set(committee common.Hash, reason error) {
 	g.changed.Notify()
 }
 
-// MaySign returns nil if this validator signs for a committee, else why it does not: it
-// still recovers, waits for the vault, abstains, has stopped for good, or the error wraps
-// [ErrNoSeat]. changed is closed when that may be different.
+// MaySign returns a nil reason if this validator signs for a committee. Otherwise the validator is recovering, waits
+// for the vault to register the committee, abstains, has halted, or is not a member ([ErrNoSeat]). changed is closed
+// when the result may have changed.
 func (v *Validator) MaySign(committee common.Hash) (changed <-chan struct{}, reason error) {
 	v.gates.mu.Lock()
 	defer v.gates.mu.Unlock()
@@ -60,8 +60,8 @@ func (v *Validator) MaySign(committee common.Hash) (changed <-chan struct{}, rea
 	return v.gates.changed.Next(), reason
 }
 
-// AwaitSigning returns when this validator signs for a committee. The error says why it
-// does not: at once if that is for good, else when ctx ends.
+// AwaitSigning waits until this validator signs for a committee. If the validator does not sign, it returns the reason:
+// immediately if that is permanent, otherwise when ctx ends.
 func (v *Validator) AwaitSigning(ctx context.Context, committee common.Hash) error {
 	for {
 		changed, reason := v.MaySign(committee)

@@ -6,16 +6,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// halt is the switch that stops a validator from signing, for good. The process
-// stays answerable: it serves sync and says why it stopped. Safe for concurrent
-// use.
+// halt permanently stops a validator from signing. The process keeps running, so that it serves sync and reports the
+// reason. It is safe for concurrent use.
 type halt struct {
 	reason  atomic.Pointer[error]
 	signing prometheus.Gauge
 	stopped chan struct{} // closed when a reason is set
 }
 
-// set stops the signer. The first reason stays.
+// set stops signing. Only the first reason is kept.
 func (h *halt) set(reason error) {
 	if h.reason.CompareAndSwap(nil, &reason) {
 		h.signing.Set(0)
@@ -24,7 +23,6 @@ func (h *halt) set(reason error) {
 	}
 }
 
-// get returns the reason, or nil.
 func (h *halt) get() error {
 	if reason := h.reason.Load(); reason != nil {
 		return *reason

@@ -10,8 +10,7 @@ import (
 // headInterval is the longest time between two Heads (section 1, Head).
 const headInterval = 10 * time.Second
 
-// runHerald publishes this member's view of its node on each change and every
-// ten seconds.
+// publishHeads publishes the view of this validator's node after each change, and every ten seconds.
 func (v *Validator) publishHeads(ctx context.Context) error {
 	ticker := time.NewTicker(headInterval)
 	defer ticker.Stop()
@@ -51,7 +50,7 @@ func (v *Validator) publishHead(ctx context.Context, view fastpay.HeadView) erro
 		return err
 	}
 	if err := v.replica.GossipHead("", head); err != nil {
-		return nil // a newer one is out already
+		return nil // a newer head is already published
 	}
 	v.node.Lacks(v.shortages()...)
 	return v.node.PublishHead(ctx, head)

@@ -8,14 +8,12 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/health"
 )
 
-// longRecovery is how long a started validator may take to recover: usually it is a second.
+// longRecovery is the time after which recovery requires an operator. It usually takes a second.
 const longRecovery = 30 * time.Second
 
-// Health returns how the validator is: its own conditions and, if a [peer.Peer] runs it, those that
-// all peers have.
+// Health returns the validator's health conditions. If a [peer.Peer] runs it, they include those of every peer.
 func (v *Validator) Health() []health.Condition { return v.cfg.Health.Conditions() }
 
-// watch registers the conditions that a validator has.
 func (v *Validator) registerHealth() {
 	if v.cfg.Health == nil {
 		v.cfg.Health = health.New(v.cfg.Now, nil)
@@ -25,7 +23,6 @@ func (v *Validator) registerHealth() {
 	v.caps.report(v.cfg.Health)
 }
 
-// judgeSigning judges whether the validator signs.
 func (v *Validator) judgeSigning(health.Severity) health.Finding {
 	c := v.settler.ActiveCommittee()
 	_, reason := v.MaySign(c.ID())
@@ -46,8 +43,8 @@ func (v *Validator) judgeSigning(health.Severity) health.Finding {
 	return health.Bad(health.Down, "fix the reported cause, but never delete the data directory: a validator that loses its votes can vote twice", "this validator does not sign: %v", reason)
 }
 
-// lacks is what the others should know that this member cannot do. What passes by itself they
-// are not told.
+// shortages returns the duties that this validator announces as unavailable to its peers. Temporary problems are not
+// announced.
 func (v *Validator) shortages() (out []p2p.Lack) {
 	if v.judgeSigning(health.OK).Severity == health.Down {
 		out = append(out, p2p.LackVotes)

@@ -33,7 +33,7 @@ func (v *Validator) Submit(ctx context.Context, _ p2p.PeerID, items []fastpay.Pa
 	return results
 }
 
-// take stores a submitted payment and queues it for the engine.
+// enqueue stores a submitted payment and queues it for the engine.
 func (v *Validator) enqueue(p fastpay.Payment, reply *chan p2p.SubmitResult) error {
 	if err := v.replica.AddPayment(p); err != nil && !errors.Is(err, fastpay.ErrKnown) {
 		return err
@@ -49,7 +49,7 @@ func (v *Validator) enqueue(p fastpay.Payment, reply *chan p2p.SubmitResult) err
 	}
 }
 
-// GossipPayment implements [p2p.Sink]: payments come by gossip, a submit repairs what it
+// GossipPayment implements [p2p.Sink]. Payments normally arrive by gossip, and wallets use Submit for those that gossip
 // loses.
 func (v *Validator) GossipPayment(from p2p.PeerID, p fastpay.Payment) error {
 	return v.GossipPayments(from, []fastpay.Payment{p})[0]
@@ -65,16 +65,15 @@ func (v *Validator) GossipPayments(from p2p.PeerID, payments []fastpay.Payment) 
 		select {
 		case v.engine.requests <- request{tx: p.Tx, received: now}:
 		default:
-			// It is on the Board and forwarded; its payer submits it again.
+			// The payment is on the Board and is forwarded. Its payer will submit it again.
 			v.metrics.dropped.WithLabelValues("intake").Inc()
 		}
 	}
 	return errs
 }
 
-// GossipBatch implements [p2p.Sink]. A vote of ours that our store does not know
-// ends our part in its epoch (section 4.4), also if nobody has shown us its
-// payment yet.
+// GossipBatch implements [p2p.Sink]. An own vote that is not in the store makes the validator abstain for the epoch
+// (section 4.4), even if the payment itself has not arrived.
 func (v *Validator) GossipBatch(from p2p.PeerID, b *fastpay.Batch) error {
 	err := v.replica.GossipBatch(from, b)
 	s := v.engine.seats.of(b.CommitteeID())
@@ -95,8 +94,8 @@ func (v *Validator) GossipBatch(from p2p.PeerID, b *fastpay.Batch) error {
 	return nil
 }
 
-// abstain ends this validator's part in a committee, from this moment on: votes on their way
-// to the signer are not signed either.
+// abstain permanently stops signing for a committee. It takes effect immediately, also for votes that are already
+// queued for the signer.
 func (v *Validator) abstain(committee common.Hash, reason error) {
 	v.gates.abstain(committee, reason)
 	select {
@@ -115,8 +114,7 @@ func (v *Validator) GossipEvidence(from p2p.PeerID, e *fastpay.Evidence) error {
 	return v.replica.GossipEvidence(from, e)
 }
 
-// Sync implements [p2p.Responder]: answered from the start, also while this
-// validator may not sign yet.
+// Sync implements [p2p.Responder]. It works from startup, even while the validator may not sign.
 func (v *Validator) Sync(ctx context.Context, from p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	return v.replica.Sync(ctx, from, req)
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// ErrOtherChain means that the node follows another chain than the one this
-// store voted on: votes would be checked against the wrong balances.
+// ErrOtherChain means that the node follows a different chain than the one on which the store's votes are based.
+// Payments would be checked against the wrong balances.
 var ErrOtherChain = errors.New("the node follows a different chain than this validator's store: use the right node, or a new home directory with a new committee")
 
-// guardRecord ties a store to its chain (section 4.4, roll-back guard).
+// guardRecord ties a store to its chain (section 4.4, rollback guard).
 type guardRecord struct {
 	Genesis common.Hash
 	Number  uint64
@@ -26,31 +26,30 @@ type guardRecord struct {
 	Time    uint64
 }
 
-// journal is the durable record of a validator's votes. The roots that it has signed are
-// never deleted: votes of ours under another one show that the disk was rolled back. Safe
-// for concurrent use, but that votes are appended by one goroutine.
+// journal is the durable record of a validator's votes. Signed roots are never deleted, so an own vote under an unknown
+// root proves that the disk was rolled back. It is safe for concurrent use, but only one goroutine may call append.
 type journal struct {
 	store   *replica.Store
 	replica *replica.Replica
 	rules   *fastpay.Rules
-	rounds  map[common.Hash]round // the last by committee; owned by who appends
+	rounds  map[common.Hash]round // the last round of each committee; owned by the caller of append
 }
 
 func newJournal(store *replica.Store, r *replica.Replica, rules *fastpay.Rules) *journal {
 	return &journal{store: store, replica: r, rules: rules, rounds: make(map[common.Hash]round)}
 }
 
-// ballot is votes for payments of one committee under one root.
+// ballot holds votes for payments of one committee under one Merkle root.
 type ballot struct {
 	committee common.Hash
 	ids       []fastpay.ID // ascending
 	root      common.Hash
 	payments  []*fastpay.Tx
-	round     round // that they are gossiped in, as far as it has come
+	round     round // the gossip round, up to and including this ballot
 }
 
-// append makes recorded votes durable with one sync, and with them what they stand on. An error is
-// final: whether the votes are on disk is not known.
+// append makes recorded votes and their dependencies durable with one sync. After an error the votes may or may not be
+// on disk, so the caller must stop signing.
 func (j *journal) append(promises []*fastpay.Promise, now time.Time) ([]ballot, error) {
 	var ballots []ballot
 	for _, p := range promises {
@@ -87,7 +86,7 @@ func (j *journal) append(promises []*fastpay.Promise, now time.Time) ([]ballot, 
 	return ballots, j.replica.Commit(w)
 }
 
-// has reports whether the store knows of a vote of ours, given the root that it is under.
+// has reports whether the store contains an own vote under the given root.
 func (j *journal) has(id fastpay.ID, root common.Hash) (bool, error) {
 	for _, key := range [][]byte{append([]byte{storekey.ValidatorSigned}, root[:]...), append([]byte{storekey.ValidatorVote1}, id[:]...)} {
 		if value, err := j.store.Get(key); value != nil || err != nil {
@@ -111,7 +110,7 @@ func (j *journal) setGuard(rec guardRecord) error {
 	return j.setRecord(storekey.ValidatorGuard, &rec, false)
 }
 
-// getRecord reads a key space with one record.
+// getRecord reads the single record under a prefix.
 func (j *journal) getRecord(prefix byte, into any) (found bool, err error) {
 	value, err := j.store.Get([]byte{prefix})
 	if value == nil || err != nil {
@@ -123,7 +122,7 @@ func (j *journal) getRecord(prefix byte, into any) (found bool, err error) {
 	return true, nil
 }
 
-// setRecord writes it.
+// setRecord writes the single record under a prefix.
 func (j *journal) setRecord(prefix byte, record any, sync bool) error {
 	value, err := rlp.EncodeToBytes(record)
 	if err != nil {
@@ -136,7 +135,7 @@ func (j *journal) setRecord(prefix byte, record any, sync bool) error {
 	return j.store.Commit(w, sync)
 }
 
-// keepProposal makes a proposal durable.
+// keepProposal syncs a proposal to disk.
 func (j *journal) keepProposal(p *fastpay.Proposal) error {
 	committee, hash := p.Predecessor(), p.Hash()
 	key := slices.Concat([]byte{storekey.ValidatorProposal}, committee[:], hash[:])
@@ -150,7 +149,7 @@ func (j *journal) keepProposal(p *fastpay.Proposal) error {
 	return j.store.Commit(w, true)
 }
 
-// proposals visits the kept proposals for the successor of a committee.
+// proposals visits the stored proposals for a committee's successor.
 func (j *journal) proposals(committee common.Hash, visit func(raw []byte) error) error {
 	return j.store.Each(append([]byte{storekey.ValidatorProposal}, committee[:]...), func(_, value []byte) error { return visit(slices.Clone(value)) })
 }

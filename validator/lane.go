@@ -9,24 +9,21 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// ErrNoSubBlocks means that the node's chain has no sub-block lanes, which the network
-// file says all payments settle by, or cannot tell.
+// ErrNoSubBlocks means that the network file requires sub-block lanes, and the node's chain lacks them or cannot
+// confirm them.
 var ErrNoSubBlocks = errors.New(`the chain has no sub-block lanes, which hardfork T4 removed: use a network with lane "payment", or a chain before T4`)
 
-// forker is a node that tells what its chain is at.
+// forker is a node that reports its chain's hardforks.
 type forker interface {
-	// ForkSchedule returns the chain's hardforks; known is false if the node cannot
-	// tell.
+	// ForkSchedule returns the chain's hardforks. known is false if the node does not report them.
 	ForkSchedule(ctx context.Context) (schedule tempo.ForkSchedule, known bool, err error)
 }
 
-// firstWithout is the hardfork that ended sub-block lanes.
 const subBlocksRemovedAt = "T4"
 
-// CheckLane refuses a chain that contradicts a network's lanes: the error wraps
-// [ErrNoSubBlocks], or is that of a node which did not answer. That a node takes a
-// transaction of a sub-block lane is no evidence: development chains take it for an
-// ordinary one.
+// CheckLane checks that a chain supports a network's kind of lane. The error wraps [ErrNoSubBlocks], or is the node's
+// if the request failed. A test transaction would prove nothing, because development chains accept a sub-block
+// transaction as an ordinary one.
 func CheckLane(ctx context.Context, kind fastpay.LaneKind, chain forker) error {
 	if kind != fastpay.SubBlockLane {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// metrics are the series of a validator. No label has unbounded values.
+// metrics holds a validator's series. Every label has a bounded set of values.
 type metrics struct {
 	issued    prometheus.Counter
 	rejected  *prometheus.CounterVec

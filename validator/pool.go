@@ -7,13 +7,11 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxPoolLane is the number of payments of one lane in the pool: twice what may
-// be open in it at once.
+// maxPoolLane is the maximum number of pooled payments per lane: twice the number that a lane may have pending.
 const maxPoolLane = 2 * fastpay.MaxDepth
 
-// pool keeps payments that were refused for now, with what may change that. It
-// is bounded: the oldest goes first, and a lane that has its share gets no more.
-// One owner.
+// pool keeps temporarily refused payments, indexed by the events that may make them valid. When it is full, the oldest
+// payment is evicted. It is not safe for concurrent use.
 type pool struct {
 	limit    int
 	items    map[fastpay.ID]*list.Element // of *fastpay.Tx
@@ -32,7 +30,7 @@ func newPool(limit int) *pool {
 	}
 }
 
-// add keeps a payment and reports whether one, this or an older one, had to go.
+// add pools a payment, and reports whether it or an older payment was dropped.
 func (p *pool) add(tx *fastpay.Tx) (dropped bool) {
 	if _, ok := p.items[tx.ID()]; ok {
 		return false
@@ -52,7 +50,6 @@ func (p *pool) add(tx *fastpay.Tx) (dropped bool) {
 	return dropped
 }
 
-// remove drops a payment.
 func (p *pool) remove(tx *fastpay.Tx) {
 	e, ok := p.items[tx.ID()]
 	if !ok {
@@ -75,9 +72,8 @@ func (p *pool) all() []*fastpay.Tx {
 	return out
 }
 
-// waitingFor returns the payments that a QC or a vote for one may have made valid: those that
-// cite it, and those in the next slot above it in which any wait. What is higher up follows when
-// these have their votes.
+// waitingFor returns the payments that a QC or vote for tx may have made valid: those that cite it, and those in the
+// lowest occupied slot after it. Later slots follow once these have their votes.
 func (p *pool) waitingFor(tx *fastpay.Tx) []*fastpay.Tx {
 	var out []*fastpay.Tx
 	for id := range p.byParent[tx.ID()] {
@@ -97,7 +93,6 @@ func (p *pool) waitingFor(tx *fastpay.Tx) []*fastpay.Tx {
 	return append(out, above...)
 }
 
-// len is the number of payments kept.
 func (p *pool) len() int { return len(p.items) }
 
 func link(index map[common.Hash]map[fastpay.ID]struct{}, key common.Hash, id fastpay.ID) {

@@ -10,20 +10,18 @@ import (
 )
 
 const (
-	// roundPace is how long votes wait for others before they are gossiped, for each vote of
-	// the round before. The peers of payer and payee were told of them at once; all others
-	// verify one signature for a whole round, and what they compute holds up payments on their
-	// way: a payment alone has its QC by then.
+	// roundPace is how long votes wait to be gossiped together, per vote in the previous round. Payer and payee receive
+	// their votes immediately. All other peers verify one signature per round, and that work would delay payments in
+	// flight. A single payment has its QC before its round ends.
 	roundPace = 4 * time.Millisecond
-	// maxRound is the longest that they wait.
+	// maxRound is the longest such wait.
 	maxRound = 25 * time.Millisecond
-	// maxUntold bounds the batches that wait for the publisher.
+	// maxUnpublished bounds the batches that wait for the publisher.
 	maxUnpublished = 64
 )
 
-// round is votes that are gossiped together, under a root of their own. It is on disk before
-// they are, and since nobody knows which vote is the last one, each vote's sync has a root
-// of all up to it.
+// round holds votes that are gossiped together under their own root. The root must be on disk before it is published.
+// The last vote of a round is not known in advance, so each sync also stores the root of the round so far.
 type round struct {
 	number uint64 // counts the rounds of a committee
 	end    time.Time
@@ -31,7 +29,7 @@ type round struct {
 	root   common.Hash
 }
 
-// with returns the round with a ballot's votes in it, or a new one if it has ended or is full.
+// with adds a ballot's votes to the round, or starts a new round if this one has ended or is full.
 func (r round) with(b *ballot, c *fastpay.Committee, now time.Time) (round, error) {
 	if !now.Before(r.end) || len(r.ids)+len(b.ids) > fastpay.MaxBatch {
 		wait := min(time.Duration(max(len(r.ids), 1))*roundPace, maxRound)
@@ -42,12 +40,11 @@ func (r round) with(b *ballot, c *fastpay.Committee, now time.Time) (round, erro
 	return round{number: r.number, end: r.end, ids: ids, root: root}, err
 }
 
-// sameRound reports whether votes belong to the round of others.
 func (b *ballot) sameRound(other *ballot) bool {
 	return b.committee == other.committee && b.round.number == other.round.number
 }
 
-// told is votes that their followers were told of.
+// signedBatch is a ballot with its signature. Subscribed wallets have already received it.
 type signedBatch struct {
 	votes  *fastpay.Batch
 	ballot ballot
@@ -58,12 +55,12 @@ type publisher struct {
 	signed chan signedBatch // from the signer
 	now    func() time.Time
 	sign   func(ctx context.Context, committee common.Hash, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error)
-	failed func(error) // of the signer
+	failed func(error) // reports an error of the signer
 	gossip func(context.Context, *fastpay.Batch) error
 }
 
 func (p *publisher) run(ctx context.Context) error {
-	var last signedBatch // of a round that is not published yet
+	var last signedBatch // the newest batch of the unpublished round
 	var end <-chan time.Time
 	for {
 		select {
@@ -85,7 +82,7 @@ func (p *publisher) run(ctx context.Context) error {
 	}
 }
 
-// publish gossips the votes of a round up to those that were told last.
+// publish gossips a round's votes up to and including the last batch.
 func (p *publisher) publish(ctx context.Context, last signedBatch) {
 	votes, round := last.votes, last.ballot.round
 	if len(round.ids) > len(votes.IDs()) {

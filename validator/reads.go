@@ -11,8 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// readKey names a piece of chain state at a block: a lane, a token's policy
-// for a transfer, or the sponsor's balance.
+// readKey identifies chain state at a block: a lane, a token's policy for a transfer, or the sponsor's balance.
 type readKey struct {
 	block    tempo.Header
 	lane     fastpay.Lane     // zero for a policy
@@ -20,18 +19,16 @@ type readKey struct {
 	sponsor  bool
 }
 
-// readJob asks the readers for a piece of chain state.
 type readJob struct {
 	key       readKey
-	committee *fastpay.Committee // gives the lane's nonce key
+	committee *fastpay.Committee // determines the lane's nonce key
 }
 
-// readResult is what a reader found.
 type readResult struct {
 	key     readKey
 	account fastpay.Account
-	refusal error // the token's, for a policy
-	err     error // the node's
+	refusal error // from the token's policy
+	err     error // from the node
 }
 
 // keysOf returns the reads that a decision needs at the pinned block.
@@ -45,7 +42,7 @@ func (e *engine) keysOf(need *fastpay.NeedError) (keys []readKey) {
 	return keys
 }
 
-// park keeps a request until the chain state that its decision needs is read.
+// park holds a request until the chain state for its decision has been read.
 func (e *engine) park(req request, c *fastpay.Committee, keys []readKey) {
 	if e.full() {
 		e.refuse(req, fastpay.ErrBusy)
@@ -63,7 +60,7 @@ func (e *engine) park(req request, c *fastpay.Committee, keys []readKey) {
 					e.refuse(req, fastpay.ErrBusy)
 					return
 				}
-				continue // asked for when the first key is there
+				continue // requested again when the first key has been read
 			}
 		}
 		if i == 0 {
@@ -73,7 +70,7 @@ func (e *engine) park(req request, c *fastpay.Committee, keys []readKey) {
 	}
 }
 
-// takeReads stores what a reader found and decides on what waited for it.
+// takeReads stores the results of reads, and decides on the requests that waited for them.
 func (e *engine) takeReads(found []readResult) {
 	var ready []request
 	lanes := found[:0:0]
@@ -92,7 +89,7 @@ func (e *engine) takeReads(found []readResult) {
 			}
 			continue
 		}
-		ready = append(ready, waiting...) // after a newer block it asks again
+		ready = append(ready, waiting...) // if a newer block is pinned, the request is parked again
 		switch {
 		case res.key.block != e.header || res.key.sponsor:
 		case res.key.lane != (fastpay.Lane{}):
@@ -108,8 +105,7 @@ func (e *engine) takeReads(found []readResult) {
 	}
 }
 
-// noteLanes tells the Board what was read, which else asks for it too, and drops promises
-// that no rule asks for any more.
+// noteLanes passes lane nonces to the Board, which saves it a read, and drops the promises for used slots.
 func (e *engine) noteLanes(read []readResult) {
 	if len(read) == 0 {
 		return
@@ -127,7 +123,7 @@ func (e *engine) noteLanes(read []readResult) {
 	}
 }
 
-// maxReads is the number of lanes that are asked for at once.
+// maxReads is the maximum number of lanes in one request.
 const maxReads = 256
 
 // runReader reads chain state for the engine until ctx ends.
@@ -162,7 +158,7 @@ func (e *engine) runReader(ctx context.Context) error {
 	}
 }
 
-// alike is the number of jobs that are read together with the first one.
+// groupSize returns the number of leading jobs that can be read in one request.
 func (e *engine) groupSize(jobs []readJob) int {
 	first := jobs[0].key
 	if e.accounts == nil || first.lane == (fastpay.Lane{}) {
@@ -176,7 +172,7 @@ func (e *engine) groupSize(jobs []readJob) int {
 	return len(jobs)
 }
 
-// read answers a policy, the sponsor's balance, or lanes of one asset at one block.
+// read reads a policy, the sponsor's balance, or lanes of one asset at one block.
 func (e *engine) read(ctx context.Context, jobs ...readJob) []readResult {
 	found := make([]readResult, len(jobs))
 	for i := range jobs {

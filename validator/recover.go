@@ -16,34 +16,33 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// errRecovering is why a started validator does not sign yet.
+// errRecovering is the reason why a validator does not sign right after startup.
 var errRecovering = errors.New("recovering: waiting for a quorum of validators")
 
-// ErrTwin means that another peer votes with this validator's key. Two signers of one
-// key can contradict each other, which the network proves and punishes.
+// ErrTwin means that another peer votes with this validator's key. Two signers with one key can equivocate, which the
+// network proves and punishes.
 var ErrTwin = errors.New("another peer votes with this validator's key: stop it, or give this validator a different key")
 
-// chainRetry is the pause before a node that does not answer is asked again.
+// chainRetry is the pause before a failed request to the node is repeated.
 const chainRetry = time.Second
 
-// recoveryRetry is the pause before a member that did not answer is asked again.
+// recoveryRetry is the pause before a failed request to a validator is repeated.
 const recoveryRetry = time.Second
 
-// fetchDelay lets what a decision lacked arrive by itself first: payments of a
-// lane overtake each other all the time.
+// fetchDelay is the time for missing payments to arrive by gossip before they are fetched. Payments of a lane often
+// arrive out of order.
 const fetchDelay = 500 * time.Millisecond
 
-// fetchers is the number of searches for missing evidence at once: a member that
-// does not answer holds up one of them.
+// fetchers is the number of concurrent fetches. An unresponsive validator blocks only one of them.
 const fetchers = 4
 
-// fetchRate bounds the searches for missing evidence, which anybody can cause
-// with payments that stand on nothing: each asks every member, and members answer
-// a peer's 50 requests a second. What is turned away here comes by repair.
+// fetchRate and fetchBurst limit the fetches, which anyone can trigger with payments whose dependencies do not exist.
+// Each fetch queries every validator, and validators answer 50 requests a second per peer. The replica's repair makes
+// up for dropped fetches.
 const fetchRate, fetchBurst = 10, 32
 
-// awaitChain waits until the node answers, and refuses another chain than the
-// store's and one without the network's lanes. Until then this validator is a peer that votes on nothing.
+// awaitChain waits until the node responds. It returns an error if the chain is not the store's, or does not support
+// the network's lanes. Until it returns, the validator does not vote.
 func (v *Validator) awaitChain(ctx context.Context) error {
 	guard, err := v.journal.guard()
 	if err != nil {
@@ -67,7 +66,7 @@ func (v *Validator) awaitChain(ctx context.Context) error {
 	}
 }
 
-// checkChain refuses a store that voted on another chain.
+// checkChain returns an error if the store's votes are based on a different chain.
 func (v *Validator) checkChain(ctx context.Context, guard *guardRecord) error {
 	genesis, err := v.cfg.Chain.HeaderByNumber(ctx, 0)
 	if err != nil {
@@ -81,15 +80,14 @@ func (v *Validator) checkChain(ctx context.Context, guard *guardRecord) error {
 		if err == nil && pinned.Hash != guard.Hash {
 			return otherBlock(guard, pinned.Hash)
 		}
-		// A node that is behind shows the block later: see reached.
+		// A node that is behind is checked later, in reached.
 	}
 	v.genesis = genesis.Hash
 	return nil
 }
 
-// reached reports whether the node has come as far as an earlier run of this
-// validator: heights never go back (section 4). A node that was reset or is behind
-// is waited for.
+// reached reports whether the node has finalized the block that the previous run pinned. The pinned height must never
+// decrease (section 4), so the validator waits for a node that is behind or was reset.
 func (v *Validator) reached(ctx context.Context, final tempo.Header) (bool, error) {
 	if v.floor == nil {
 		return true, nil
@@ -109,23 +107,21 @@ func (v *Validator) reached(ctx context.Context, final tempo.Header) (bool, erro
 	return true, nil
 }
 
-// otherBlock says that the node has another block where the store pinned one.
+// otherBlock returns the error for a node whose block differs from the one that the store pinned.
 func otherBlock(guard *guardRecord, found common.Hash) error {
 	return fmt.Errorf("%w: finalized block %d is %s, the store has %s", ErrOtherChain, guard.Number, found, guard.Hash)
 }
 
-// runRecovery catches up with members until those that answered make a quorum
-// with this one; then the seat may sign (section 4.4), in a vault once its
-// committee is appointed. What they hold of our
-// votes is compared with our store on the way. Members are asked side by side: one
-// that never comes to an end keeps this one from nothing. A peer that votes with our
-// key already is an error, which wraps [ErrTwin].
+// runRecovery syncs from other validators until they and this one form a quorum, and then enables signing for the seat
+// (section 4.4). With a vault it also waits for the committee's registration. The engine compares the own votes that
+// arrive with the store. Validators are queried concurrently, so one that never finishes cannot block recovery. If
+// another peer already votes with this key, the error wraps [ErrTwin].
 func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 	asking, stop := context.WithCancel(ctx)
 	var g errgroup.Group
 	defer func() {
 		stop()
-		_ = g.Wait() // they tell on answers
+		_ = g.Wait() // they send their errors to answers
 	}()
 	type answer struct {
 		member int
@@ -154,7 +150,7 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 				continue
 			}
 			logger.Debugw("recovering", "member", a.member, "error", a.err)
-			// It is asked again after the pause.
+			// Query this validator again after the pause.
 			select {
 			case <-ticker.C:
 			case <-ctx.Done():
@@ -193,8 +189,8 @@ func weightOf(c *fastpay.Committee, members map[int]bool) uint64 {
 	return weight
 }
 
-// runFetcher asks members for evidence that decisions lacked, lane by lane. What
-// came meanwhile by itself is not asked for.
+// runFetcher fetches the payments and QCs that decisions lacked from other validators, lane by lane. It skips data that
+// has arrived in the meantime.
 func (v *Validator) runFetcher(ctx context.Context) error {
 	limit := rate.NewLimiter(fetchRate, fetchBurst)
 	waiting := make(map[common.Hash][]missing) // by lane
@@ -204,7 +200,7 @@ func (v *Validator) runFetcher(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			_ = g.Wait() // they return nothing
+			_ = g.Wait() // they return no errors
 			return ctx.Err()
 		case m := <-v.engine.missing:
 			if len(waiting) == 0 {
@@ -241,10 +237,9 @@ func (v *Validator) runFetcher(ctx context.Context) error {
 	}
 }
 
-// stillMissing returns what to ask for because of payments of one lane that have no vote and
-// no QC yet: the slot from which the lane is missing, and their parents without a QC. The slot is
-// nil if the payments right below them are held: those wait for their turn, as a rule, and repair
-// brings what is missing further down.
+// stillMissing returns the data to fetch for those payments of one lane that still have no vote and no QC: the first
+// missing slot, and the parents without a QC. The slot is nil if their direct predecessors are stored. Those usually
+// only wait for their own votes, and repair fetches any earlier gap.
 func (v *Validator) stillMissing(absent []missing) (from *uint64, parents []fastpay.ID) {
 	v.replica.Read(func(b *fastpay.Board) {
 		var first, last uint64

@@ -19,27 +19,27 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// A vault settles payments of those committees alone that were appointed in it. So validators hand it each succession, and
-// the successor votes once a final block has that (section 11, Committees).
+// A vault settles only the payments of committees that were registered with its function appoint. Validators therefore
+// send it each succession, and the next committee votes only once its registration is final (section 11, Committees).
 
 const (
-	// appointPatience is how many blocks may leave a call out before another one is made.
+	// registrationPatience is the number of blocks that may omit a call before it is sent again.
 	registrationPatience = 2
-	// longAppointment is how many block times an appointment may take before an operator has to look.
+	// longRegistration is the number of block times after which a missing registration requires an operator.
 	longRegistration = 30
 	// allAppointed is the value of appointments.final in a network without a vault, where no committee waits.
 	allRegistered = math.MaxInt
 )
 
-// errUnappointed is why a member of a successor does not sign yet.
+// errUnregistered is the reason why a validator of the next committee does not sign yet.
 var errUnregistered = errors.New("the registration of this committee in the vault is not final yet")
 
-// appointments tell how far the vault has followed the successions. The goroutine of runAppointer sets them. Nothing is
-// stored: the chain tells it again after a restart. Safe for concurrent use.
+// registrations tracks which successions the vault has registered. registerCommittees sets it. Nothing is stored,
+// because the chain provides the same state after a restart. It is safe for concurrent use.
 type registrations struct {
 	mu      sync.Mutex
-	final   int   // so many successions, from the first on, are in a final block
-	failure error // why this validator last failed to hand over the next one; nil if it did not
+	final   int   // number of successions, from the first, whose registration is final
+	failure error // why the last attempt to register the next one failed, or nil
 	changed wake.Broadcast
 }
 
@@ -56,9 +56,10 @@ func (a *registrations) set(final int, failure error) {
 	a.changed.Notify()
 }
 
-// awaitAppointment returns once the chain can settle what a committee certifies, and says until then why its seat is closed.
+// awaitRegistration waits until the chain can settle a committee's payments. Until then, the seat's gate reports
+// errUnregistered.
 func (v *Validator) awaitRegistration(ctx context.Context, c *fastpay.Committee) error {
-	// The committee of the network file has place -1: peers check at their start that the vault knows it.
+	// The committee of the network file has index -1. Peers check at startup that the vault knows it.
 	index := slices.IndexFunc(v.cfg.Rules.Successions(), func(s *fastpay.Succession) bool { return s.Proposal().Committee().ID() == c.ID() })
 	notify := v.engine.gates
 	for {
@@ -76,7 +77,7 @@ func (v *Validator) awaitRegistration(ctx context.Context, c *fastpay.Committee)
 	}
 }
 
-// judgeAppointment judges a validator that waits for the appointment of its committee.
+// judgeRegistration returns the health of a validator that waits for the registration of its committee.
 func (v *Validator) judgeRegistration(c *fastpay.Committee) health.Finding {
 	reason := errUnregistered
 	if _, _, failure := v.registrations.get(); failure != nil {
@@ -90,10 +91,10 @@ func (v *Validator) judgeRegistration(c *fastpay.Committee) health.Finding {
 		"this validator does not sign: %v", reason)
 }
 
-// runAppointer hands the vault each succession in turn, until ctx ends. It needs no seat and no vote key for that.
+// registerCommittees sends each succession to the vault, in order, until ctx ends. It requires no seat and no vote key.
 func (v *Validator) registerCommittees(ctx context.Context) error {
 	select {
-	case <-v.chainKnown: // nothing is sent to a chain that is not ours
+	case <-v.chainKnown: // nothing is sent to an unverified chain
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -116,18 +117,18 @@ func (v *Validator) registerCommittees(ctx context.Context) error {
 	}
 }
 
-// appointment is one succession on its way into the vault.
+// registration is the state of registering one succession with the vault.
 type registration struct {
 	v          *Validator
 	succession *fastpay.Succession
 	index      int // among all successions
 
-	due    uint64 // the block from which this validator calls next; 0 until it has seen that a call is needed
+	due    uint64 // the height of this validator's next call; 0 until a call is known to be necessary
 	calls  int
 	warned bool
 }
 
-// run looks at each new block until a final one has the successor. The error is ctx's.
+// run checks each new block until the registration is final. It fails only if ctx ends.
 func (a *registration) run(ctx context.Context) error {
 	var latest, final fastpay.Block
 	for {
@@ -162,7 +163,7 @@ func (a *registration) run(ctx context.Context) error {
 	}
 }
 
-// shownBy reports whether the vault knows the successor at a block.
+// registeredAt reports whether the vault knows the new committee at a block.
 func (a *registration) registeredAt(ctx context.Context, at fastpay.Block) (bool, error) {
 	c := a.succession.Proposal().Committee()
 	answer, err := a.v.caps.vault.ViewAt(ctx, tempo.Header(at), c.Vault(), vault.EncodeOffice(c.ID()))
@@ -173,7 +174,7 @@ func (a *registration) registeredAt(ctx context.Context, at fastpay.Block) (bool
 	return err == nil && end != 0, err
 }
 
-// offer calls appoint if the newest block lacks the successor and it is this validator's turn.
+// callIfDue calls appoint if the newest block lacks the registration and it is this validator's turn.
 func (a *registration) callIfDue(ctx context.Context, latest fastpay.Block) error {
 	if shown, err := a.registeredAt(ctx, latest); shown || err != nil {
 		return err
@@ -188,8 +189,9 @@ func (a *registration) callIfDue(ctx context.Context, latest fastpay.Block) erro
 	return a.call(ctx, latest)
 }
 
-// turn is how many rounds this validator leaves to others, since every call but the first is paid for in vain. The first
-// member of the newest committee begins, each round doubles those who call, and who is no member comes last.
+// turn returns the number of rounds that this validator leaves to others, because every call after the first wastes a
+// fee. The first member of the newest committee starts, each round doubles the number of callers, and non-members come
+// last.
 func (a *registration) turn() uint64 {
 	committees, key := a.v.cfg.Rules.Committees(), a.v.cfg.Signer.Key()
 	newest := committees[len(committees)-1]
@@ -200,17 +202,17 @@ func (a *registration) turn() uint64 {
 	return uint64(bits.Len(uint(index)))
 }
 
-// call sends appoint from the sponsor's account, unless the vault would refuse it: that would cost a fee each time.
+// call sends appoint from the sponsor's account. It simulates the call first, because each revert would cost a fee.
 func (a *registration) call(ctx context.Context, latest fastpay.Block) error {
 	cfg := &a.v.cfg
-	predecessor, _ := cfg.Rules.Committee(a.succession.Proposal().Predecessor()) // the rules have the succession from it
+	predecessor, _ := cfg.Rules.Committee(a.succession.Proposal().Predecessor()) // the rules accepted the succession from it
 	contract := predecessor.Vault()
 	input, gas := vaultlist.Appointment(predecessor, a.succession)
 	_, err := a.v.caps.vault.ViewAt(ctx, tempo.Header(latest), contract, input)
 	if err != nil {
 		return fmt.Errorf("simulating the call appoint at block %d: %w", latest.Number, err)
 	}
-	// The tip doubles with each call and then begins anew, since the sponsor may be unable to pay the highest.
+	// The tip doubles with each call and then starts over, because the sponsor may be unable to pay the highest one.
 	payer := a.v.settler.Payer(a.calls % (tempo.MaxRaise + 1))
 	a.calls++
 	tx, err := payer.Sign(cfg.Rules.ChainID(), latest.Time, gas, tx76.Call{To: &contract, Input: input})

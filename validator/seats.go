@@ -11,13 +11,13 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// seats are this member's places in committees, by committee id. There is another one when a committee with its
-// key takes office. Reads are safe at any time, and one goroutine adds.
+// seats holds this validator's seats by committee id. A seat is added when a committee that contains its key becomes
+// active. Any goroutine may read, but only one may add.
 type seats struct {
 	all atomic.Pointer[map[common.Hash]*seatState]
 }
 
-// of returns the seat in a committee, nil if there is none.
+// of returns the seat in a committee, or nil.
 func (s *seats) of(committee common.Hash) *seatState { return s.each()[committee] }
 
 // each returns all seats. Do not modify.
@@ -37,13 +37,13 @@ func (s *seats) add(state *seatState) {
 	s.all.Store(&next)
 }
 
-// newSeatState returns a seat in which nothing is signed yet. Its ledger reads the Board, always under the
-// replica's lock.
+// newSeatState returns a seat that may not sign yet. Its ledger reads the Board, and must be used under the replica's
+// lock.
 func newSeatState(b *fastpay.Board, s seat) *seatState {
 	return &seatState{seat: s, ledger: fastpay.NewLedger(b, s.committee), closed: errRecovering}
 }
 
-// runSeats recovers in each committee that this member is in, and takes its seat in those that follow.
+// runSeats runs recovery for each committee that includes this validator, also for those that are added later.
 func (v *Validator) runSeats(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	recovering := make(map[common.Hash]bool)

@@ -13,13 +13,12 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Settlement says how certified payments reach the chain (section 4.7).
+// Settlement configures how certified payments reach the chain (section 4.7).
 type Settlement struct {
-	Sponsor  *ecdsa.PrivateKey // pays the fees
-	FeeToken common.Address    // in which fees are paid
-	// InOrder says that the chain executes in the order of submission, so that a
-	// payment and its parents are handed over at once. Otherwise what needs
-	// the money of a payment in another lane waits for that one's receipt.
+	Sponsor  *ecdsa.PrivateKey // account that pays for gas
+	FeeToken common.Address    // token in which it pays
+	// InOrder means that the chain executes transactions in the order of submission, so a payment and its parents are
+	// sent together. Otherwise a payment waits for the receipts of its parents in other lanes.
 	InOrder   bool
 	BlockTime time.Duration
 	// PerPayer is how many payments of one payer the validator votes for within an hour.

@@ -19,7 +19,7 @@ var _ interface {
 	VaultSuccessionSigner
 } = (*KeySigner)(nil)
 
-// NewKeySigner returns a signer of a vote key.
+// NewKeySigner returns a signer for a vote key.
 func NewKeySigner(key ed25519.PrivateKey) *KeySigner { return &KeySigner{key} }
 
 // Key implements [Signer].
@@ -52,12 +52,12 @@ func (s *KeySigner) SignHello(_ context.Context, committee common.Hash, requeste
 	return s.sign(fastpay.HelloDigest(committee, requester, responder, nonce)), nil
 }
 
-// SignSuccession signs for the committee that has followed one of this key's; see [fastpay.SuccessionDigest].
+// SignSuccession implements [SuccessionSigner].
 func (s *KeySigner) SignSuccession(_ context.Context, committee, proposal common.Hash) ([]byte, error) {
 	return s.sign(fastpay.SuccessionDigest(committee, proposal)), nil
 }
 
-// SignVaultSuccessor signs the same for the contract of a vault; see [fastpay.VaultSuccessorDigest].
+// SignVaultSuccessor implements [VaultSuccessionSigner].
 func (s *KeySigner) SignVaultSuccessor(_ context.Context, committee, successor common.Hash) ([]byte, error) {
 	voter, err := fastpay.VaultKey(s.key)
 	if err != nil {
@@ -67,7 +67,7 @@ func (s *KeySigner) SignVaultSuccessor(_ context.Context, committee, successor c
 	return signature[:], err
 }
 
-// SignProposal signs what this member proposes; see [fastpay.ProposalContent].
+// SignProposal implements [SuccessionSigner].
 func (s *KeySigner) SignProposal(_ context.Context, content []byte) ([]byte, error) {
 	return s.sign(fastpay.ProposalDigest(content)), nil
 }

@@ -8,8 +8,8 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 )
 
-// traceDecision records how long a payment waited for its decision: code is of the
-// refusal, empty if it is a vote. One that is tried again and refused again is no news.
+// traceDecision records how long a payment waited for its decision. code is that of the refusal, or empty for a vote. A
+// retry that is refused again is not recorded.
 func (e *engine) traceDecision(req request, code fastpay.Code) {
 	if !e.cfg.Tracer.On() || code != "" && req.received.IsZero() {
 		return
@@ -24,7 +24,7 @@ func (e *engine) traceDecision(req request, code fastpay.Code) {
 	})
 }
 
-// traceBatch records what was done for each payment of a batch at once.
+// traceBatch records one span for each payment of a batch.
 func (v *Validator) traceBatch(name string, ids []fastpay.ID, start time.Time, err error) {
 	if !v.cfg.Tracer.On() {
 		return
@@ -38,7 +38,6 @@ func (v *Validator) traceBatch(name string, ids []fastpay.ID, start time.Time, e
 	}
 }
 
-// text is what an error says; nil says nothing.
 func errorText(err error) string {
 	if err == nil {
 		return ""

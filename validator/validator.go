@@ -19,8 +19,7 @@ import (
 
 var logger = log.Logger("allegro/validator")
 
-// Validator is one member of the committee as a peer. Make it with [New] and run
-// it once.
+// Validator is the peer of one committee member. Create it with [New] and run it once.
 type Validator struct {
 	cfg       Config
 	caps      capabilities
@@ -39,25 +38,23 @@ type Validator struct {
 
 	registrations registrations
 
-	election *election // nil: this validator follows no successions; owned by followChain
+	election *election // nil if this validator takes no part in committee changes; owned by followChain
 
 	genesis common.Hash
-	floor   *guardRecord // not reached again yet; owned by followChain
+	floor   *guardRecord // the earlier run's pinned block, until the node has reached it; owned by followChain
 
 	peerJoined wake.Signal
-	chainKnown chan struct{} // closed once the node's chain is known to be ours
+	chainKnown chan struct{} // closed once the node is known to follow the right chain
 	gates      *gates
 }
 
-// proven is evidence waiting to be published, each offence once: sync does not
-// carry it. Payers convict themselves for free, so members have a queue of their
-// own.
+// evidenceQueues hold proofs of equivocation until they are published, because sync does not carry them. Each offence
+// is queued once. A payer can produce such proofs for free, so proofs against validators have their own queue.
 type evidenceQueues struct{ members, payers chan *fastpay.Evidence }
 
-// maxProven bounds either queue.
+// maxEvidence bounds each queue.
 const maxEvidence = 64
 
-// queue is the one for e.
 func (p evidenceQueues) queue(e *fastpay.Evidence) chan *fastpay.Evidence {
 	if _, member := e.Signer(); member {
 		return p.members
@@ -65,7 +62,7 @@ func (p evidenceQueues) queue(e *fastpay.Evidence) chan *fastpay.Evidence {
 	return p.payers
 }
 
-// New returns a validator with what its store holds. Nothing runs yet.
+// New returns a validator with the state that its store holds. Nothing runs until [Validator.Run].
 func New(cfg Config) (*Validator, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -138,7 +135,7 @@ func New(cfg Config) (*Validator, error) {
 	return v, nil
 }
 
-// newEngine returns the engine with the votes on record.
+// newEngine returns an engine with the stored votes.
 func newEngine(v *Validator) (*engine, error) {
 	e := &engine{
 		cfg: &v.cfg, replica: v.replica, journal: v.journal, metrics: v.metrics, halted: v.halt.get, stopped: v.halt.stopped, status: v.gates,
@@ -169,7 +166,7 @@ func newEngine(v *Validator) (*engine, error) {
 				if p.Tx.CommitteeID() == s.committee.ID() {
 					state.ledger.Record(p)
 					v.settler.Restore(s.committee, p.Tx)
-					// A live vote that was never signed is signed when the seat opens.
+					// A stored vote that was never signed and has not expired is signed once the seat may sign.
 					signed := b.Voted(p.Tx.ID(), s.index)
 					if expiry := p.Tx.Envelope().ValidBefore; !signed && (guard == nil || expiry > guard.Time) {
 						e.pool.add(p.Tx)
@@ -183,17 +180,17 @@ func newEngine(v *Validator) (*engine, error) {
 	return e, err
 }
 
-// Node is the peer, for commands and tests that look at the network.
+// Node returns the validator's network node.
 func (v *Validator) Node() *p2p.Node { return v.node }
 
-// Replica is what the validator knows.
+// Replica returns the validator's store of verified payments and votes.
 func (v *Validator) Replica() *replica.Replica { return v.replica }
 
-// Halted returns why this validator has stopped signing for good, or nil.
+// Halted returns the reason why this validator has permanently stopped signing, or nil.
 func (v *Validator) Halted() error { return v.halt.get() }
 
-// Run takes part in the network until ctx ends, and returns why it ended. A
-// fault that only forbids signing does not end it: see [Validator.Halted].
+// Run runs the validator until ctx ends or a component fails. A fault that only prevents signing does not end it: see
+// [Validator.Halted].
 func (v *Validator) Run(ctx context.Context) error {
 	tasks := []func(context.Context) error{
 		v.engine.run, v.runCommitter, v.runSigner, v.publisher.run, v.publishHeads, v.runEvidence,
@@ -205,7 +202,7 @@ func (v *Validator) Run(ctx context.Context) error {
 	return v.assembly.Run(ctx, tasks...)
 }
 
-// runEvidence publishes what this peer proved.
+// runEvidence publishes the proofs of equivocation that this peer found.
 func (v *Validator) runEvidence(ctx context.Context) error {
 	for {
 		var e *fastpay.Evidence
@@ -221,7 +218,7 @@ func (v *Validator) runEvidence(ctx context.Context) error {
 	}
 }
 
-// followChain feeds what the node shows to the Board and the engine.
+// followChain passes chain updates to the Board, the election, the engine and the settler.
 func (v *Validator) followChain(ctx context.Context) error {
 	if err := v.awaitChain(ctx); err != nil {
 		return err

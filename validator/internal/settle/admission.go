@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// lease is how long a vote holds its reservation without a QC. Votes are public, so a payment that has no QC by then
-	// lacks a quorum. Its payer could otherwise tie up the sponsor for free until the payment expires.
+	// lease is how long a vote holds its reservation without a QC. Votes are public, so a payment that has no QC by
+	// then lacks a quorum. Its payer could otherwise tie up the sponsor's balance for free until the payment expires.
 	lease = 5 * time.Second
 	// sweepInterval is how often expired reservations are searched for, in seconds of chain time.
 	sweepInterval = 60
@@ -23,8 +23,8 @@ const (
 // ErrBalanceUnknown means that no read of the sponsor's balance has succeeded since the start.
 var ErrBalanceUnknown = errors.New("the sponsor's balance has not been read yet")
 
-// PaymentCost returns what a validator's sponsor must hold to vote for a typical payment of a committee, in units of the fee
-// token.
+// PaymentCost returns the balance that a sponsor needs before its validator votes for a typical payment of a committee,
+// in units of the fee token.
 func PaymentCost(rules *fastpay.Rules, c *fastpay.Committee) *uint256.Int {
 	return kindOf(c.LaneKind()).worstCost(rules, c, fastpay.Envelope{MaxFee: rules.MaxFee(), Fee: c.Fees().Base}, crypto.SignatureLength)
 }
@@ -54,7 +54,7 @@ type reservation struct {
 
 	certified bool
 	included  bool // by a block that is not final
-	waived    bool // it cannot be settled at present, and claims nothing
+	waived    bool // it cannot be settled at present, and reserves nothing
 }
 
 // leased is a reservation that ends at a time unless its payment is certified.
@@ -69,8 +69,6 @@ func newAdmission(s *Settler) (a *admission, err error) {
 	return a, err
 }
 
-// admit reserves what a payment needs, or returns a retryable refusal that names the cause, or
-// ErrBalanceUnknown. now is the chain time.
 func (a *admission) admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -91,7 +89,7 @@ func (a *admission) admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) erro
 		return fmt.Errorf("%w: %d units of this validator's hourly budget are left, and settling the payment may cost %d more than its fee",
 			fastpay.BudgetExhausted, max(left, 0), r.exposure)
 	}
-	// A long lifetime must not buy a backlog that excludes payments with the default one.
+	// A payment with a long lifetime must not build a backlog that excludes payments with the default lifetime.
 	life := time.Duration(min(r.validBefore-min(now, r.validBefore), a.s.cfg.Rules.DefaultLife())) * time.Second
 	if load := a.backlog.load(); !load.admits(life, a.s.cfg.urgency()) {
 		return fmt.Errorf("%w: the chain needs about %s for earlier payments, which is too long for a payment that expires in %s",
@@ -105,7 +103,6 @@ func (a *admission) admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) erro
 	return nil
 }
 
-// restore reserves for a vote of an earlier run.
 func (a *admission) restore(c *fastpay.Committee, tx *fastpay.Tx) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -173,7 +170,7 @@ func (a *admission) setWaived(id fastpay.ID, waived bool) {
 	}
 }
 
-// follow applies the Board's changes. The engine and the settler both call it, so neither acts on an older state.
+// follow applies the Board's changes. The engine and the settler both call it, so neither acts on stale state.
 func (a *admission) follow(b *fastpay.Board) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -196,8 +193,9 @@ func (a *admission) follow(b *fastpay.Board) {
 	a.s.metrics.backlog.Set(a.backlog.load().wait.Seconds())
 }
 
-// apply updates a payment's reservation, and returns its expected gas if a block has just executed it. A certified payment
-// gets a reservation even if nothing is left: it is sponsored in any case, and further votes must allow for that.
+// apply updates a payment's reservation, and returns its expected gas if a block has just executed it. A certified
+// payment gets a reservation even if no funds are left, because it is always sponsored and further votes must allow for
+// that.
 func (a *admission) apply(i fastpay.Item) (included uint64) {
 	stage, r := i.Stage(), a.reservations[i.ID()]
 	if stage == fastpay.StageUnknown || stage == fastpay.StageAccepted {

@@ -10,21 +10,20 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 )
 
-// handover is a payment on its way to the node, in a group of others.
+// attempt is one submission of a payment to the node.
 type attempt struct {
 	payment *unsettled
-	// wave is the place among the group's waves: a payment from another lane that this one
-	// may need the money of is with the node before this one goes there. What is below in
-	// its own lane need not be, since nonces keep the order.
+	// wave orders the requests of a group. A parent in another lane must reach the node in an earlier wave than this
+	// payment. A predecessor in the same lane need not, because nonces keep the order.
 	wave   int
-	after  []*attempt // what must not fail
+	after  []*attempt // attempts that must succeed for this one to count
 	raw    []byte
 	start  time.Time
 	result string // empty until it is known
 	err    error
 }
 
-// unpaid is the result of an attempt that the sponsor did not sign.
+// sponsorResult returns the result label for an attempt that the sponsor did not sign.
 func sponsorResult(err error) string {
 	switch {
 	case errors.Is(err, errSponsorEmpty):
@@ -35,13 +34,13 @@ func sponsorResult(err error) string {
 	return "error"
 }
 
-// answered takes over what the node said.
+// setResult records the node's response.
 func (h *attempt) setResult(err error) {
 	switch {
 	case err == nil:
 		h.result = "ok"
 	case errors.Is(err, tempo.ErrCheckNonce):
-		h.result = "known" // the node has it, or its slot is used: the lane's nonce tells
+		h.result = "known" // the node has it, or its slot is used; the lane's nonce will show which
 	case errors.Is(err, tempo.ErrOutbid):
 		h.result, h.err = outbid, err
 	default:
@@ -50,7 +49,7 @@ func (h *attempt) setResult(err error) {
 	h.raw = nil
 }
 
-// note counts an attempt and tells what came of it.
+// record reports an attempt to traces, metrics and the log, and marks an accepted payment as sent.
 func (s *Settler) record(h *attempt) {
 	now, id := s.cfg.Now(), h.payment.tx.ID()
 	s.trace(h, now)
@@ -66,7 +65,7 @@ func (s *Settler) record(h *attempt) {
 	h.payment.sent, h.payment.backoff, h.payment.failure = s.mark(), 0, nil
 }
 
-// markQueued tells the Board what the node has.
+// markQueued marks the payments that the node accepted on the Board.
 func (s *Settler) markQueued(group []*attempt) {
 	if len(group) == 0 {
 		return
@@ -83,12 +82,11 @@ func (s *Settler) markQueued(group []*attempt) {
 	}
 }
 
-// tell logs what keeps payments from the chain once while it lasts: they are tried
-// again every second.
+// logResult logs each kind of failure once until a submission succeeds, because payments are retried every second.
 func (s *Settler) logResult(u *unsettled, result string, err error) {
 	switch {
 	case result == "next_block":
-		// It is short, and ends by itself.
+		// This ends with the next block.
 	case err != nil:
 		if !s.loggedFailures[result] {
 			s.loggedFailures[result] = true

@@ -9,12 +9,12 @@ import (
 // minRate is the lowest estimate of the gas that a block gives to the network.
 const minRate = vaultlist.BlockGas / 32
 
-// backlog estimates how long the chain needs for the payments of a vault that no block has executed. Payments in ordinary
-// accounts use the payment lane, which is 14 times as large, and count nothing. The admission's lock guards it.
+// backlog estimates how long the chain needs for the payments that no block has executed. The admission's lock guards
+// it.
 type backlog struct {
 	blockTime time.Duration
 
-	gas      int64  // expected of all waiting payments
+	gas      int64  // expected gas of all waiting payments
 	rate     uint64 // the gas that a block is expected to give them
 	height   uint64 // of the newest block
 	included uint64 // the gas that this block gave them

@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	// window bounds the gas limits of all members' pending batches together: the next two blocks.
+	// window bounds the sum of the gas limits of all validators' pending batches to two blocks.
 	window = 2 * vaultlist.BlockGas
-	// maxPending bounds the number of one member's pending batches.
+	// maxPending bounds the number of one validator's pending batches.
 	maxPending = 32
-	// minBatchGas is where halving ends: a batch of one payment to a new payee.
+	// minBatchGas is the lower limit for halving. It covers one payment to a new payee.
 	minBatchGas = 500_000
 	// highRaise is the number of doublings from which the tip is reported as a problem.
 	highRaise = 3
 )
 
-// errReverted is the result of a payment whose batch the chain executed without effect.
+// errReverted is the result of a payment whose batch reverted.
 var errReverted = errors.New("the payment's batch reverted")
 
 // batch is a settlement transaction that the node has accepted.
@@ -34,8 +34,8 @@ type batch struct {
 	payments []*unsettled
 }
 
-// hasRoom reports whether another batch may be sent. Under congestion each member's share of the window is its share of
-// the open payments.
+// hasRoom reports whether another batch may be sent. Under congestion each validator's share of the window is its share
+// of the open payments.
 func (l *vaultBatcher) hasRoom() bool {
 	gas, own := uint64(0), l.urgent.Len()+l.normal.Len()
 	for _, b := range l.pending {
@@ -48,7 +48,7 @@ func (l *vaultBatcher) hasRoom() bool {
 	return len(l.pending) == 0 || len(l.pending) < maxPending && gas < share
 }
 
-// review ends the pending batches that a block has executed or that blocks have left out for a turn.
+// review ends the pending batches that a block has executed or that blocks have omitted for a turn.
 func (l *vaultBatcher) review(ctx context.Context) {
 	if l.head.Number != l.reviewed {
 		l.reviewed = l.head.Number
@@ -78,8 +78,8 @@ func (l *vaultBatcher) review(ctx context.Context) {
 
 func (l *vaultBatcher) isOpen(u *unsettled) bool { return l.open[u.tx.ID()] == u }
 
-// readReceipts ends the batches that were executed although payments of theirs are open: they reverted, or the vault
-// skipped those payments. Either way the payments are simulated before they are sent again.
+// readReceipts ends the batches that were executed but still have open payments: the batch reverted, or the vault
+// skipped those payments. In both cases the payments are simulated before they are sent again.
 func (l *vaultBatcher) readReceipts(ctx context.Context) {
 	if l.cfg.Blocks == nil || len(l.pending) == 0 {
 		return
@@ -110,7 +110,7 @@ func (l *vaultBatcher) readReceipts(ctx context.Context) {
 	l.pending = waiting
 }
 
-// reverted makes sure that a reverted batch is not sent again unchanged: it is split, or its only payment gets more gas.
+// reverted ensures that a reverted batch is not sent again unchanged: it is split, or its only payment gets more gas.
 func (l *vaultBatcher) reverted(b *batch) {
 	logger.Warnw("a settlement batch reverted", "hash", b.hash, "payments", len(b.payments), "gas", b.gas)
 	l.requeue(b)
@@ -122,8 +122,8 @@ func (l *vaultBatcher) reverted(b *batch) {
 	l.maxGas = min(l.maxGas, b.needs/2)
 }
 
-// excuse restarts the wait of pending batches if the network's own payments took much of the newest block. That is no
-// reason to outbid them, unless time runs out.
+// extendWait restarts the wait of pending batches if the network's own payments used much of the newest block. Those
+// payments are not outbid unless a deadline is near.
 func (l *vaultBatcher) extendWait() {
 	if l.load.included < vaultlist.BlockGas/3 {
 		return
@@ -159,17 +159,17 @@ func (l *vaultBatcher) requeue(b *batch) {
 	}
 }
 
-// raiseOf returns how often the tip is doubled for a payment that other transactions have displaced: once for each turn that
-// it has missed, and so that the tip is highest in the last turn before its deadline.
+// tipRaise returns the number of tip doublings for a payment that other transactions have displaced: one for each
+// missed turn, and enough to reach the highest tip in the last turn before the deadline.
 func tipRaise(missed, left uint64) int {
 	return int(max(min(missed, tempo.MaxRaise), tempo.MaxRaise-min(left, tempo.MaxRaise)))
 }
 
-// reprice sets the tip, at most once in a turn. It rises only if a batch was left out and other people's transactions
-// have taken its space, and falls when they no longer do. first is the payment at the front of the queue.
+// reprice sets the tip, at most once per turn. The tip rises only if a batch was omitted and unrelated transactions
+// took its space, and it falls when they no longer do. first is the payment at the front of the queue.
 func (l *vaultBatcher) reprice(ctx context.Context, first *unsettled) {
 	raise := int(l.raise.Load())
-	stalled := min(first.turns, l.turnsSince(l.lastBlock)) // turns in which other members had no success either
+	stalled := min(first.turns, l.turnsSince(l.lastBlock)) // turns in which other validators had no success either
 	leftOut := l.missed > 0 || l.outbid || stalled > 0
 	if !leftOut && raise == 0 || l.turnsSince(l.priced) == 0 {
 		return
@@ -188,8 +188,8 @@ func (l *vaultBatcher) reprice(ctx context.Context, first *unsettled) {
 	l.missed, l.outbid, l.priced = 0, false, l.mark()
 }
 
-// inspectBlock reports whether the newest block had no room for a gas limit, and whether most of its gas went to other
-// transactions than the network's payments. If the node does not tell, both are assumed: an expiry costs more than a tip.
+// inspectBlock reports whether the newest block had no room for a gas limit, and whether unrelated transactions used
+// most of its gas. If the block cannot be read, it assumes both, because an expired payment costs more than a tip.
 func (l *vaultBatcher) inspectBlock(ctx context.Context, gas uint64) (full, foreign bool) {
 	if l.cfg.Blocks == nil {
 		return true, true

@@ -15,8 +15,8 @@ const (
 	secondsPerHour = 3600
 	// periods is the number of parts in which the last hour's fees and gas are kept.
 	periods = 12
-	// maxUnbooked bounds the transactions that are remembered while the node serves no logs. The fees of further ones are
-	// not counted, which errs towards refusing.
+	// maxUnbooked bounds the transactions that are remembered while the node serves no logs. The fees of further ones
+	// are not counted, which can only make the validator refuse earlier.
 	maxUnbooked = 1 << 17
 )
 
@@ -26,14 +26,14 @@ type books struct {
 	s      *Settler
 	budget int64 // per hour; 0 if there is no limit
 
-	// The goroutine of followChain owns these.
+	// The caller of FollowChain owns these.
 	next     uint64               // the first block that is not booked; 0 before the first update
-	named    bool                 // a block from next on may name the sponsor
+	named    bool                 // a block from next on may have a log that mentions the sponsor
 	payments map[common.Hash]bool // the transactions of these blocks that executed payments
 
 	mu   sync.Mutex // guards the fields below
-	used float64    // of the budget; it shrinks by the budget each hour
-	time uint64     // up to which it has shrunk
+	used float64    // the used part of the budget, which shrinks by the budget each hour
+	time uint64     // the time up to which used has shrunk
 	hour [periods]period
 }
 

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// maxHandover is the number of payments that are handed to the node together, in addition to their closures.
+	// maxGroup is the number of payments that are sent together, not counting their closures.
 	maxGroup = 256
-	// maxProbe replaces maxHandover while the node accepts nothing.
+	// maxProbe replaces maxGroup while the node accepts nothing.
 	maxProbe = 8
 	// maxGatherTime is the longest pause after a submission. The pause is also at most a tenth of the block time.
 	maxGatherTime = 100 * time.Millisecond
@@ -95,13 +95,13 @@ func (d *direct) submitGroup(ctx context.Context, payments []*unsettled, group [
 	return accepted
 }
 
-// affectsAll reports whether the error of one submission would be that of any other payment too.
+// affectsAll reports whether any other payment would fail with the same error.
 func affectsAll(err error) bool {
 	return errors.Is(err, tempo.ErrOutbid) || errors.Is(err, tempo.ErrUnreachable) || errors.Is(err, errSponsorEmpty) || errors.Is(err, errAwaitBlock)
 }
 
-// gather collects payments and their closures, in an order in which each can execute. Where the chain keeps no order, it
-// leaves out payments that wait for one of another lane. With sub-block lanes it leaves out those of other members' nodes.
+// gather returns attempts for payments and their closures, in an order in which they can execute. If the chain does not
+// keep the order of submission, it omits payments that wait for a parent in another lane.
 func (d *direct) gather(payments []*unsettled) []*attempt {
 	var group []*attempt
 	held := make(map[fastpay.ID]*attempt)
@@ -156,8 +156,8 @@ func (d *direct) dependent(b *fastpay.Board, tx *fastpay.Tx, after []*attempt) *
 	return h
 }
 
-// handOver sends a group wave by wave, at a block, and reports whether the node has any of
-// it. What stands on a payment that the node did not take stays here.
+// sendWaves sends a group wave by wave, and reports whether the node accepted any of it. It does not send payments that
+// depend on a failed one. at is the block at which the sponsor's balance is checked.
 func (d *direct) sendWaves(ctx context.Context, group []*attempt, at fastpay.Block) (accepted bool) {
 	for wave := 0; len(group) > 0; wave++ {
 		var now, rest []*attempt
@@ -187,10 +187,10 @@ func (d *direct) sendWaves(ctx context.Context, group []*attempt, at fastpay.Blo
 	return accepted
 }
 
-// errAboveGap means that the node holds a payment which it may drop instead of executing it.
+// errAboveGap means that the node holds a payment that it may drop instead of executing it.
 var errAboveGap = errors.New("the node received the payment before its predecessor")
 
-// checkGap fails a submission that the node accepted although one below it failed. A node that executes in order of
+// checkGap fails an attempt that the node accepted although its predecessor failed. A node that executes in order of
 // arrival drops such a payment with the next block, so it counts as sent only once the node accepts it as new.
 func (h *attempt) checkGap() {
 	switch {
@@ -204,7 +204,7 @@ func (h *attempt) checkGap() {
 	}
 }
 
-// held reports whether what h stands on did not reach the node.
+// blocked reports whether an attempt that h depends on has failed, and copies that error to h.
 func (h *attempt) blocked() bool {
 	for _, below := range h.after {
 		if below.err != nil {
@@ -215,7 +215,7 @@ func (h *attempt) blocked() bool {
 	return false
 }
 
-// sign adds the sponsor's signature to a payment, and notes why it cannot.
+// sign adds the sponsor's signature to a payment, or records why it cannot.
 func (d *direct) sign(ctx context.Context, h *attempt, at fastpay.Block) bool {
 	h.start = d.cfg.Now()
 	h.result, h.err = d.prepare(ctx, h, at)
@@ -243,7 +243,7 @@ func (d *direct) prepare(ctx context.Context, h *attempt, at fastpay.Block) (res
 	return "", nil
 }
 
-// send submits signed payments, in order, and notes the node's answers.
+// send submits signed payments in order, and records the node's responses.
 func (d *direct) send(ctx context.Context, group []*attempt) {
 	if len(group) == 0 {
 		return

@@ -24,7 +24,7 @@ func (s *Settler) CannotPay() bool {
 	return s.judgeSponsor(health.OK).Severity == health.Down || s.judgeBudget(health.OK).Severity == health.Down
 }
 
-// office is the committee in office.
+// ActiveCommittee returns the committee of the current epoch.
 func (s *Settler) ActiveCommittee() *fastpay.Committee {
 	var now uint64
 	s.cfg.Replica.Read(func(b *fastpay.Board) { now = b.Finalized().Time })
@@ -34,7 +34,7 @@ func (s *Settler) ActiveCommittee() *fastpay.Committee {
 	return s.cfg.Rules.CommitteeAt(now)
 }
 
-// judgeSponsor judges for how many payments the sponsor can pay, by the fee that wallets name.
+// judgeSponsor reports how many payments the sponsor can pay for, at the maximum fee that wallets offer.
 func (s *Settler) judgeSponsor(was health.Severity) health.Finding {
 	if s.sponsor.tokenMissing.Load() {
 		return health.NoFeeToken(s.cfg.FeeToken.Hex())
@@ -95,7 +95,7 @@ func (s *Settler) judgeIncome(health.Severity) health.Finding {
 	return health.Good("the sponsor has earned %d units in fees and spent %d on gas in the last hour", earned, spent)
 }
 
-// judgePrice judges whether the node takes payments at the price that they offer.
+// judgePrice reports whether the node refuses payments for their price.
 func (s *Settler) judgePrice(health.Severity) health.Finding {
 	n := s.submissions.outbidCount()
 	if n == 0 {

@@ -11,13 +11,14 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
-// maxPayees bounds the memory of who has an account in the vault.
+// maxPayees bounds the number of remembered payees.
 const maxPayees = 65_536
 
-// payees finds out who has an account in the vault: paying somebody else takes ten times the gas. The settler owns it.
+// payees determines which payees have an account in the vault, because paying a new account takes ten times the gas.
+// The settler's goroutine owns it.
 type payees struct {
 	chain vaultChain
-	// lasting are accounts that were seen. The contract never frees their place in its storage.
+	// existing holds accounts that were seen. The contract never frees their storage.
 	existing *simplelru.LRU[fastpay.Lane, struct{}]
 }
 
@@ -38,7 +39,7 @@ func payeeOf(tx *fastpay.Tx) fastpay.Lane {
 // known reports whether a payment's payee is known to have an account.
 func (p *payees) known(tx *fastpay.Tx) bool { return p.existing.Contains(payeeOf(tx)) }
 
-// read asks about the payees of a group. One counts as new if the node tells nothing of it.
+// read looks up the payees of a group. A payee counts as new if the lookup fails.
 func (p *payees) read(ctx context.Context, group []*attempt, at fastpay.Block) (isNew func(*fastpay.Tx) bool) {
 	fresh := make(map[fastpay.Lane]bool)
 	unknown := make(map[common.Address][]fastpay.Lane) // by token

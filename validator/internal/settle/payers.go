@@ -9,7 +9,7 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// maxPayers bounds the memory of sponsored payers.
+// maxPayers bounds the number of remembered payers.
 const maxPayers = 16_384
 
 // payers counts the votes for each payer's payments within an hour.

@@ -12,11 +12,11 @@ import (
 const (
 	// maxBackoff is the longest time between two attempts at a payment that cannot be settled.
 	maxBackoff = 16 * time.Second
-	// waiveAfter is the backoff from which such a payment no longer holds a reservation.
+	// waiveAfter is the backoff at which such a payment stops holding a reservation.
 	waiveAfter = 4 * time.Second
 )
 
-// schedule queues a payment if this member is to submit it now, and sets its timer. Every open payment has a timer.
+// schedule queues a payment if this validator should submit it now, and sets its timer. Every open payment has a timer.
 func (s *Settler) schedule(u *unsettled) {
 	now, slack := s.cfg.Now(), s.slack(u)
 	if s.sendable(u) {
@@ -37,7 +37,7 @@ func (s *Settler) schedule(u *unsettled) {
 	s.setTimer(u, next)
 }
 
-// lookAgain sets a payment's timer, to a second from now at the earliest.
+// setTimer sets a payment's timer, at least one second ahead.
 func (s *Settler) setTimer(u *unsettled, at time.Time) {
 	if second := max(at.Unix(), s.cfg.Now().Add(settleInterval).Unix()); second != u.timer {
 		u.timer = second
@@ -62,7 +62,7 @@ func (s *Settler) due() (due []fastpay.ID) {
 	return due
 }
 
-// sendable reports whether this member is to submit a payment now.
+// sendable reports whether this validator should submit a payment now.
 func (s *Settler) sendable(u *unsettled) bool {
 	return s.isTurn(u) && !s.isInFlight(u) && !u.retry.After(s.cfg.Now())
 }
@@ -72,7 +72,6 @@ func (s *Settler) isInFlight(u *unsettled) bool {
 	return ok
 }
 
-// lately is inFlight by id.
 func (s *Settler) isInFlightID(id fastpay.ID) bool {
 	u := s.open[id]
 	return u != nil && s.isInFlight(u)
@@ -142,7 +141,7 @@ func (s *Settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID)
 		if blocker != nil || taken(id) {
 			return true
 		}
-		// Under congestion another member's payments may wait long in its queue, and both would send them.
+		// Under congestion a payment may wait long in another validator's queue, and both validators would send it.
 		if other := s.open[id]; other != nil && other != u && (other.retry.After(now) || s.load.congested() && s.slack(u) > 0 && !s.isTurn(other)) {
 			blocker = other
 		}
@@ -163,8 +162,8 @@ func (s *Settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID)
 	return nil
 }
 
-// backOff postpones a payment that cannot be settled, for twice as long as the last time. obstacle is the failed attempt,
-// or nil if the closure is incomplete.
+// backOff postpones a payment that cannot be settled, for twice as long as the last time. failure is the failed
+// attempt, or nil if the closure is incomplete.
 func (s *Settler) backOff(u *unsettled, failure *attempt) {
 	u.backoff = min(max(2*u.backoff, settleInterval), maxBackoff)
 	wait := u.backoff
@@ -174,7 +173,7 @@ func (s *Settler) backOff(u *unsettled, failure *attempt) {
 	s.postpone(u, s.cfg.Now().Add(wait), failure)
 }
 
-// waitFor postpones a payment for as long as one in its closure, with the same explanation.
+// waitFor postpones a payment until the next attempt at blocker, which is in its closure, and reports the same failure.
 func (s *Settler) waitFor(u, blocker *unsettled) {
 	now := s.cfg.Now()
 	if !blocker.retry.After(now) {

@@ -41,15 +41,15 @@ type Settler struct {
 	load     load
 
 	open           map[fastpay.ID]*unsettled
-	count          uint64                 // of the payments that were ever open
+	count          uint64                 // number of payments that were ever open
 	timers         map[int64][]fastpay.ID // timers, by second
 	urgent, normal list.List              // of *unsettled
-	resumeAt       time.Time              // nothing is submitted before
+	resumeAt       time.Time              // nothing is submitted before this time
 
-	roster     map[common.Hash][]int // the available members, by committee
+	roster     map[common.Hash][]int // signer indexes of the available validators, by committee
 	rosterRead time.Time
-	// sparing is set while the sponsor is low and has lost half of its balance. This member then leaves a payment's first
-	// turn unused: with an empty sponsor it could not vote, and one busy lane would stop a small committee.
+	// conserving is set while the sponsor's balance is low and has halved. The validator then skips each payment's
+	// first turn. With an empty sponsor it could not vote, so one busy lane could stop a small committee.
 	conserving bool
 	progress   []progress // of the newest blocks
 	lastBlock  mark       // the last block that executed a payment
@@ -59,22 +59,22 @@ type Settler struct {
 type unsettled struct {
 	tx       *fastpay.Tx
 	order    uint64 // in which this process saw the payments certified
-	home     int    // the signer index of its lane's home
+	home     int    // the signer index of its lane's home validator
 	deadline uint64 // see [fastpay.Board.Deadline]
 
 	turns   uint64 // the number of turns that have ended
 	turn    mark   // the start of the current turn
-	timer   int64  // its key in settler.later
+	timer   int64  // its key in Settler.timers
 	queue   *list.List
 	element *list.Element
 
-	tried    bool // this member has made an attempt
+	tried    bool // this validator has made an attempt
 	sent     mark // when the node accepted it; zero if it has not
-	aboveGap bool // see [handover.checkGap]
+	aboveGap bool // see [attempt.checkGap]
 	reverts  int  // of batches that held only this payment
 	retry    time.Time
 	backoff  time.Duration
-	failure  *attempt // the failed attempt that retry waits after
+	failure  *attempt // the failed attempt that caused the wait until retry
 }
 
 // New returns a Settler with the budget usage that the store holds. Nothing runs until [Settler.Run].
@@ -142,12 +142,11 @@ func (s *Settler) Run(ctx context.Context) error {
 	}
 }
 
-// sponsorLook is how often the sponsor's account is read while it holds enough and there is nothing
-// to pay for, in seconds of chain time.
+// sponsorRefresh is the interval at which an idle, well-funded sponsor's balance is read, in seconds of chain time.
 const sponsorRefresh = 600
 
-// watchSponsor keeps the balance current that votes are checked against. It reads the account at the newest block if a log
-// may have named it or if it is low.
+// watchSponsor refreshes the balance that votes are checked against. It reads the newest block if the balance is low,
+// may have changed, or is older than sponsorRefresh.
 func (s *Settler) watchSponsor(ctx context.Context) {
 	var at fastpay.Block
 	s.cfg.Replica.Read(func(b *fastpay.Board) { at = b.Latest() })
@@ -177,7 +176,7 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 					certified = append(certified, i.Tx())
 				}
 			case fastpay.StageUnknown, fastpay.StageAccepted:
-				// If it is open, a payment above it certifies it.
+				// If the payment is open, a later payment's QC certifies it.
 			default:
 				if u != nil {
 					s.dequeue(u)
@@ -206,7 +205,7 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 	return fresh
 }
 
-// noteProgress records that the newest block has executed payments, before the load is updated.
+// noteProgress records that the newest block has executed payments. Call it before updating the load.
 func (s *Settler) noteProgress(oldest uint64) {
 	s.lastBlock = s.mark()
 	if s.load.gas > vaultlist.DefaultMaxGas {
@@ -214,7 +213,7 @@ func (s *Settler) noteProgress(oldest uint64) {
 	}
 }
 
-// track returns the open payment, which it adds if necessary. A payment in a closure may have no QC of its own.
+// track returns the open payment, and adds it if necessary. A payment in a closure may have no QC.
 func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 	u := s.open[tx.ID()]
 	if u == nil {
@@ -228,11 +227,12 @@ func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 	return u
 }
 
-// settle schedules payments, submits the queue as far as the chain takes it, and reports whether the node accepted anything.
+// settle schedules payments, submits as much of the queue as the chain can take, and reports whether the node accepted
+// anything.
 func (s *Settler) settle(ctx context.Context, ids []fastpay.ID) (accepted bool) {
 	if s.head == (fastpay.Block{}) {
 		for _, id := range ids {
-			s.setTimer(s.open[id], time.Time{}) // the node has shown no block yet
+			s.setTimer(s.open[id], time.Time{}) // the node has not reported a block yet
 		}
 		return false
 	}
@@ -251,8 +251,8 @@ func (s *Settler) settle(ctx context.Context, ids []fastpay.ID) (accepted bool) 
 	return s.strategy.submit(ctx)
 }
 
-// refreshDeadlines updates the deadlines that make payments urgent and come from other payments, which a block may have
-// executed since.
+// refreshDeadlines updates the urgent deadlines that payments inherit from other payments, because a block may have
+// executed those since.
 func (s *Settler) refreshDeadlines(payments []*unsettled) {
 	inherited := func(u *unsettled) bool { return s.slack(u) <= 0 && u.deadline < u.tx.Envelope().ValidBefore }
 	if !slices.ContainsFunc(payments, inherited) {

@@ -13,33 +13,31 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// errDry tells that the sponsor's account cannot pay for a transaction.
+// errSponsorEmpty means that the sponsor's account cannot pay for a transaction.
 var errSponsorEmpty = errors.New("the sponsor's account is out of funds: send it fee tokens")
 
-// errNextBlock tells that what the sponsor's account holds is spoken for until a
-// block shows what is left.
+// errAwaitBlock means that the sponsor's balance is reserved until the next block shows the remainder.
 var errAwaitBlock = errors.New("the sponsor's balance is reserved for transactions submitted since the last block")
 
-// sponsor pays for the transactions that this member submits, and knows what its
-// account holds. A node that is given more than the account can pay drops the rest
-// without a word, so it is looked at first, once per block. The settler's goroutine
-// owns it, except for the atomic fields and readFirst.
+// sponsor pays for this validator's transactions and tracks the balance of its account. A node silently drops
+// transactions that the account cannot pay for, so the balance is checked first, with one read per block. The settler's
+// goroutine owns it, except for the atomic fields.
 type sponsor struct {
 	cfg     *Config
 	metrics *metrics
 	address common.Address
 
-	at          fastpay.Block               // at which the account was read; zero if never
-	left        uint256.Int                 // what it held there, without what was set aside since
-	peak        int64                       // the most that it has held in this run
-	needs       *uint256.Int                // what it lacked the last time; nil unless it is dry
-	lastBalance atomic.Pointer[uint256.Int] // what a block last showed; nil before that
+	at          fastpay.Block               // the block at which the balance was read; zero if never
+	left        uint256.Int                 // that balance, minus later reservations
+	peak        int64                       // the highest balance in this run
+	needs       *uint256.Int                // the last fee that it could not pay; nil once it can
+	lastBalance atomic.Pointer[uint256.Int] // nil until the first read
 
 	stale        atomic.Bool // a final block may have changed the balance since it was read
 	tokenMissing atomic.Bool // the chain does not have the fee token
 }
 
-// sign adds the sponsor's signature to somebody's transaction, whose fee the account pays; see reserve.
+// sign adds the sponsor's signature to a payer's transaction, after reserving its fee.
 func (s *sponsor) sign(ctx context.Context, tx *tx76.Transaction, sender common.Address, at fastpay.Block) error {
 	if err := s.reserve(ctx, tempo.Fee(tx.Gas, &tx.MaxFeePerGas), at); err != nil {
 		return err
@@ -51,7 +49,7 @@ func (s *sponsor) sign(ctx context.Context, tx *tx76.Transaction, sender common.
 	return nil
 }
 
-// payer is the sponsor's account as the sender of its own transactions, with a tip that is doubled so often.
+// Payer returns the sponsor's account as the sender of its own transactions, with the tip doubled raise times.
 func (s *Settler) Payer(raise int) tempo.Payer {
 	return tempo.Payer{Key: s.cfg.Sponsor, FeeToken: s.cfg.FeeToken, MaxFee: s.cfg.Rules.MaxFee(), Raised: uint(raise)}
 }
@@ -75,7 +73,8 @@ func units(amount *uint256.Int) int64 {
 	return int64(amount.Uint64())
 }
 
-// reserve sets a fee aside, if the account can pay it at a block. The error is errDry, errNextBlock, or the node's.
+// reserve sets a fee aside if the account can pay it at a block. The error is errSponsorEmpty, errAwaitBlock or the
+// node's.
 func (s *sponsor) reserve(ctx context.Context, need *uint256.Int, at fastpay.Block) error {
 	if err := s.refresh(ctx, at); err != nil {
 		return err
@@ -93,7 +92,7 @@ func (s *sponsor) reserve(ctx context.Context, need *uint256.Int, at fastpay.Blo
 	return nil
 }
 
-// look reads the account at a block, unless that was done.
+// refresh reads the balance at a block, unless it was already read there.
 func (s *sponsor) refresh(ctx context.Context, at fastpay.Block) error {
 	if s.at == at {
 		return nil
@@ -118,7 +117,7 @@ func (s *sponsor) refresh(ctx context.Context, at fastpay.Block) error {
 	return nil
 }
 
-// readFirst reads the balance for the first vote, which may come before the settler has read it.
+// ReadBalance reads the sponsor's balance for the first vote, which may come before [Settler.Run] has read it.
 func (s *Settler) ReadBalance(ctx context.Context, at fastpay.Block) error {
 	held, err := s.sponsor.read(ctx, at)
 	if err == nil {

@@ -6,35 +6,31 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// leastShare is how many payments are taken to fit into a sub-block before one is
-// seen: one, and one to learn from. Tempo's blocks have room for the sub-blocks of
-// fifty validators with one payment each.
+// minShare is the assumed capacity of a sub-block until one is observed: one payment, and one more to probe for room.
+// Tempo's blocks have room for the sub-blocks of fifty validators with one payment each.
 const minShare = 2
 
-// subBlock is what this member has in the sub-block lane of its node. The settler's
-// goroutine owns it.
+// subBlock is the strategy for sub-block lanes. It sends payments like direct, but limits how many wait at the node.
 //
-// A sub-block has a fixed share of a block's gas, and the node throws away what is
-// over it without a word. A payment that is handed over while what it stands on is
-// thrown away would execute alone. So never more wait than one above the most that a
-// block was seen to take: then only the last of them can be thrown away, and nothing
-// is behind it. All payments have the same gas limit. This holds while nobody else
-// hands transactions to the node's lane.
+// A sub-block has a fixed share of a block's gas, and the node silently discards the excess. If a payment's dependency
+// were discarded, the payment could execute without it. The number of waiting payments is therefore at most one more
+// than any block was seen to take. Only the last one can then be discarded, and no payment depends on it. This relies
+// on all payments having the same gas limit, and on no other sender using the node's lane.
 type subBlock struct {
 	*direct
-	waiting map[fastpay.ID]bool // handed over, not executed or expired so far
-	share   int                 // how many may wait
-	// emptied says that the node has shown a block since this run began: it has taken, or
-	// thrown away, what an earlier run had left in the lane.
+	waiting map[fastpay.ID]bool // sent, but neither executed nor expired
+	share   int                 // number of payments that may wait
+	// emptied means that the node has reported a new block since startup, so it has executed or discarded the payments
+	// that an earlier run left in the lane.
 	emptied bool
-	first   *fastpay.Block // the latest when this run began; nil until the node shows one
+	first   *fastpay.Block // the latest block at startup; nil until the node reports one
 }
 
 func newSubBlock(s *Settler) *subBlock {
 	return &subBlock{direct: newDirect(s), waiting: make(map[fastpay.ID]bool), share: minShare}
 }
 
-// follow takes off what the chain has executed, and learns from how much that was.
+// follow removes executed and expired payments, and raises share according to the number that a block took.
 func (q *subBlock) follow(b *fastpay.Board) {
 	q.direct.follow(b)
 	if latest := b.Latest(); q.first != nil {
@@ -90,10 +86,9 @@ func (q *subBlock) gatherAtHome(u *unsettled) (group []*attempt) {
 	return group
 }
 
-// next returns how much of a closure may be handed over now, from its start. All of it
-// goes again with what is new, in order: what the node has lost or thrown away must not
-// come behind what stands on it. lately tells what was handed over lately; nothing is
-// returned while that is all.
+// next returns the prefix of a closure that may be sent now. Waiting payments are sent again with the new ones, in
+// order, so that a payment that the node lost never arrives after one that depends on it. next returns nil if the whole
+// prefix is in flight.
 func (q *subBlock) next(order []*fastpay.Tx, inFlight func(fastpay.ID) bool) []*fastpay.Tx {
 	if !q.emptied {
 		return nil
@@ -104,7 +99,7 @@ func (q *subBlock) next(order []*fastpay.Tx, inFlight func(fastpay.ID) bool) []*
 		if !waits && len(q.waiting)+fresh >= q.share {
 			break
 		}
-		if waits && !recent { // it should be executed by now: less fits than was thought
+		if waits && !recent { // it is overdue, so share was too high
 			q.share = minShare
 		}
 		if !waits {

@@ -9,27 +9,26 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
-// maxUnsettled bounds what is remembered of payments that came to nothing.
+// maxFailed is the number of expired or conflicted payments whose attempts are remembered.
 const maxFailed = 1024
 
 // outbid is the result of an attempt that the node refused for its price.
 const outbid = "outbid"
 
-// Submission is what this member has done to put a payment on the chain.
+// Submission describes this validator's attempts to put a payment on the chain.
 type Submission struct {
 	Attempts uint64
 	Last     time.Time // of the last attempt
-	Result   string    // of the last attempt, one of those that the metrics count
+	Result   string    // of the last attempt, as labelled in the metrics
 	Err      error     // why the last attempt failed; nil if the node has the payment
 }
 
-// submissions tell others what the settler has done for payments that are not over, as
-// many as it has open, and for the last that came to nothing, which it explains. The
-// settler notes and ends. Safe for concurrent use.
+// submissions records the attempts for open payments and for recently failed ones, so that their state can be
+// explained. It is safe for concurrent use.
 type submissions struct {
-	mu     sync.Mutex // guards what is below
+	mu     sync.Mutex // guards the fields below
 	open   map[fastpay.ID]Submission
-	outbid int                                    // those in it that the node refused for their price
+	outbid int                                    // number of open payments that the node refused for their price
 	failed *simplelru.LRU[fastpay.ID, Submission] // expired or conflicted
 }
 
@@ -41,35 +40,35 @@ func newSubmissions() (*submissions, error) {
 	return &submissions{open: make(map[fastpay.ID]Submission), failed: unsettled}, nil
 }
 
-// note counts an attempt.
+// record counts an attempt.
 func (s *submissions) record(id fastpay.ID, now time.Time, result string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	done, open := s.open[id]
 	s.countOutbid(done, -1)
 	if !open {
-		done, _ = s.failed.Peek(id) // it had come to nothing in a block that was replaced
+		done, _ = s.failed.Peek(id) // it may have failed in a block that was replaced
 	}
 	done = Submission{Attempts: done.Attempts + 1, Last: now, Result: result, Err: err}
 	s.open[id] = done
 	s.countOutbid(done, +1)
 }
 
-// refused counts an open payment, or counts it no more, if the node refused it for its price.
+// countOutbid adds n to the outbid count if the node refused the submission for its price.
 func (s *submissions) countOutbid(done Submission, n int) {
 	if done.Result == outbid {
 		s.outbid += n
 	}
 }
 
-// waiting is how many open payments the node refused for their price when they were last submitted.
+// outbidCount returns the number of open payments whose last attempt was refused for its price.
 func (s *submissions) outbidCount() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.outbid
 }
 
-// end drops a payment that is over, or keeps it among the last that came to nothing.
+// end removes a payment that is in a terminal stage, and remembers it if it failed.
 func (s *submissions) end(id fastpay.ID, stage fastpay.Stage) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,15 +77,13 @@ func (s *submissions) end(id fastpay.ID, stage fastpay.Stage) {
 	s.countOutbid(done, -1)
 	switch {
 	case stage != fastpay.StageExpired && stage != fastpay.StageConflicted:
-		s.failed.Remove(id) // it may have come to nothing in a block that was replaced
+		s.failed.Remove(id) // it may have failed in a block that was replaced
 	case tried:
 		s.failed.Add(id, done)
 	}
 }
 
-// Submission returns what this member has done to put a payment on the chain; false if
-// it has made no attempt since it started, or does not remember: it forgets a payment
-// that was executed, and all that came to nothing but the last 1,024.
+// Submission returns the attempts for an open or recently failed payment, or false if there are none.
 func (s *Settler) Submission(id fastpay.ID) (Submission, bool) {
 	s.submissions.mu.Lock()
 	defer s.submissions.mu.Unlock()

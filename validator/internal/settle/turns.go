@@ -11,13 +11,13 @@ import (
 const (
 	// poolMargin is the remaining lifetime below which nodes refuse a transaction, rounded up.
 	poolMargin = 4 * time.Second
-	// rosterLife is how long the list of available members is used before it is computed again.
+	// rosterLife is how long the list of available validators is cached.
 	rosterLife = 100 * time.Millisecond
 	// maxProgress is the number of blocks whose progress is remembered.
 	maxProgress = 4
 )
 
-// mark is a moment on both clocks that turns are measured by.
+// mark is a moment in both measures of a turn: time and block height.
 type mark struct {
 	time   time.Time
 	height uint64
@@ -29,12 +29,12 @@ type progress struct {
 	at     mark
 }
 
-// urgency is the remaining lifetime at which every validator submits a payment, if there is no backlog.
+// urgency returns the remaining lifetime at which every validator submits a payment, if there is no backlog.
 func (c *Config) urgency() time.Duration {
 	return max(time.Duration(c.Rules.MinSettle())*time.Second/2, 2*c.BlockTime+poolMargin)
 }
 
-// patience is the length of a turn, and how long a submission is given before it is made again.
+// turnLength returns the length of a turn, which is also the time before a submission is repeated.
 func (s *Settler) turnLength() time.Duration { return 2 * s.cfg.BlockTime }
 
 func (s *Settler) mark() mark { return mark{s.cfg.Now(), s.head.Number} }
@@ -60,8 +60,8 @@ func (s *Settler) slack(u *unsettled) time.Duration {
 	return s.timeLeft(u) - s.cfg.urgency() - s.load.wait
 }
 
-// advanceTurn brings a payment's turn up to date. While blocks work through older payments, the member whose turn it is
-// is presumed to be waiting for space, and keeps the turn.
+// advanceTurn brings a payment's turn up to date. While blocks execute older payments, the validator whose turn it is
+// presumably waits for space, so it keeps the turn.
 func (s *Settler) advanceTurn(u *unsettled) {
 	for _, p := range s.progress {
 		if p.oldest < u.order && p.at.height >= u.turn.height {
@@ -93,7 +93,7 @@ func (s *Settler) hasRotatingTurn(u *unsettled, seat Seat) bool {
 	return available[(uint64(first)+u.turns)%uint64(len(available))] == seat.Index
 }
 
-// available returns the signer indexes of the members that take turns, in ascending order.
+// available returns the signer indexes of the validators that take turns, in ascending order.
 func (s *Settler) available(own Seat) []int {
 	members, known := s.roster[own.Committee.ID()]
 	if !known {
@@ -103,8 +103,8 @@ func (s *Settler) available(own Seat) []int {
 	return members
 }
 
-// readRoster returns the members that are connected and have not said that they cannot settle, or this member alone if
-// there are none.
+// readRoster returns the connected validators that have not announced that they cannot settle. If there are none, it
+// returns only this validator.
 func (s *Settler) readRoster(committee common.Hash, self int) (members []int) {
 	for _, m := range s.cfg.Members(committee) {
 		if m.Reached() && !slices.Contains(m.Lacks, p2p.LackFees) {
@@ -117,7 +117,7 @@ func (s *Settler) readRoster(committee common.Hash, self int) (members []int) {
 	return members
 }
 
-// refreshRoster updates the available members, and reports whether they have changed.
+// refreshRoster updates the available validators, and reports whether they have changed.
 func (s *Settler) refreshRoster() (changed bool) {
 	now := s.cfg.Now()
 	if len(s.open) == 0 || now.Sub(s.rosterRead) < rosterLife {

@@ -18,11 +18,11 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// errNoProof tells that a payment is certified only by one that stands on it.
+// errNoProof means that a payment is certified only by the QC of a payment that depends on it.
 var errNoProof = errors.New("the payment has no QC, and no quorum of validators signed a batch that contains it")
 
-// lister is the part of the settler for a vault, where payments reach the chain in batches: this member's own transactions,
-// which call the contract (section 11). This file builds and sends batches, and batches.go follows them.
+// vaultBatcher is the strategy for a vault. Payments reach the chain in batches, which are this validator's own calls
+// of the contract (section 11). This file builds and sends batches, and batches.go follows them.
 type vaultBatcher struct {
 	*Settler
 	payees *payees
@@ -32,7 +32,7 @@ type vaultBatcher struct {
 	pending  []*batch // in the order of submission
 	reviewed uint64   // the height at which their receipts were last read
 	maxGas   uint64   // of the next batch
-	missed   uint64   // the gas limit of a batch that blocks have left out since the tip was set; 0 if there is none
+	missed   uint64   // the gas limit of a batch that blocks have omitted since the tip was set, or 0
 	outbid   bool     // the node has refused a batch for its price since then
 	priced   mark     // when the tip was set
 }
@@ -87,7 +87,7 @@ type draft struct {
 	payments []*attempt // in an order in which they can execute
 	isNew    func(*fastpay.Tx) bool
 	maxGas   uint64
-	useQCs   bool // no quorum signs: each payment brings its QC
+	useQCs   bool // no quorum cosigned, so each payment carries its QC
 }
 
 // submit sends batches from the front of the queue while the next blocks have room for them, and reports whether the node
@@ -95,7 +95,7 @@ type draft struct {
 func (l *vaultBatcher) submit(ctx context.Context) (accepted bool) {
 	l.review(ctx)
 	useQCs := false
-	for range 2 * maxPending { // drafts may come to nothing, and the Board must be followed meanwhile
+	for range 2 * maxPending { // drafts may fail, and the settler must get back to the Board
 		first := l.front()
 		if first == nil || ctx.Err() != nil || l.paused() || !l.hasRoom() {
 			break
@@ -117,7 +117,8 @@ func (l *vaultBatcher) submit(ctx context.Context) (accepted bool) {
 	return accepted
 }
 
-// affordableGas returns the gas limit that the sponsor can pay for at the usual tip until the next block. It is at least 1.
+// affordableGas returns the gas limit that the sponsor can pay for at the usual tip until the next block. It is at
+// least 1.
 func (l *vaultBatcher) affordableGas() uint64 {
 	payer := l.Payer(0)
 	perBlock := max(units(payer.Fee(vaultlist.BlockGas)), 1)
@@ -161,7 +162,8 @@ func (l *vaultBatcher) build(ctx context.Context, d *draft) *vaultlist.List {
 			return nil
 		}
 		d.payments = d.payments[:len(list.Payments)]
-		// The home's first attempt is known to be good: the members have just checked it.
+		// The home validator's first attempt needs no simulation, because the validators have just checked the
+		// payments.
 		if !slices.ContainsFunc(d.payments, func(h *attempt) bool { return h.payment.tried || h.payment.turns > 0 || h.payment.home != d.seat.Index }) {
 			return list
 		}
@@ -180,7 +182,8 @@ func (l *vaultBatcher) build(ctx context.Context, d *draft) *vaultlist.List {
 	return nil
 }
 
-// prove returns a list of as many of a draft's first payments as fit, with the members' signatures or else with their QCs.
+// prove returns a list of as many of a draft's first payments as fit, with a quorum's signatures or else with their
+// QCs.
 func (l *vaultBatcher) prove(ctx context.Context, d *draft) *vaultlist.List {
 	if !d.useQCs {
 		list := &vaultlist.List{Committee: d.seat.Committee, MaxGas: d.maxGas}
@@ -208,8 +211,8 @@ func (l *vaultBatcher) prove(ctx context.Context, d *draft) *vaultlist.List {
 	return list
 }
 
-// try simulates a list, postpones the payments that the vault would skip, and reports whether there are any. It returns an
-// error if the call reverts.
+// simulate runs a list as a call, postpones the payments that the vault would skip, and reports whether there are any.
+// It returns an error if the call reverts.
 func (l *vaultBatcher) simulate(ctx context.Context, d *draft, list *vaultlist.List) (skipped bool, err error) {
 	answer, err := l.cfg.Vault.View(ctx, list.Committee.Vault(), list.Input())
 	if revert := new(tempo.RevertError); errors.As(err, &revert) {
@@ -288,9 +291,9 @@ func (l *vaultBatcher) send(ctx context.Context, d *draft, list *vaultlist.List)
 	return true
 }
 
-// gasLimit returns the gas limit for a list. It is no lower than that of any pending batch: a block that passes over an
-// earlier batch would otherwise take this one, and the vault would skip the payments that depend on the earlier one. A
-// payment that has reverted alone gets twice the gas each time.
+// gasLimit returns the gas limit for a list. It is at least that of every pending batch. Otherwise a block could omit
+// an earlier batch and include this one, and the vault would skip the payments that depend on the earlier one. The
+// limit doubles each time a payment reverts in a batch by itself.
 func (l *vaultBatcher) gasLimit(d *draft, list *vaultlist.List) uint64 {
 	gas := list.Gas() << min(d.payments[0].payment.reverts, 3)
 	for _, b := range l.pending {
@@ -299,7 +302,8 @@ func (l *vaultBatcher) gasLimit(d *draft, list *vaultlist.List) uint64 {
 	return max(list.Gas(), min(gas, vaultlist.DefaultMaxGas, l.affordableGas()))
 }
 
-// refused records that a batch did not reach the node's pool, and pauses. The next attempt differs if the batch was at fault.
+// refused records that a batch did not reach the node's pool, and pauses. If the batch caused the failure, the next one
+// is changed.
 func (l *vaultBatcher) refused(payments []*attempt, result string, err error) {
 	for _, h := range payments {
 		h.result, h.err = result, err

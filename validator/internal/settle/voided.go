@@ -10,14 +10,14 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// maxUnchecked is the number of payments of one lane that are submitted in a block without a look at the payer's balance.
-// It spares most payments a read, and lets the chain show everybody that the payer has voided them.
+// maxUnchecked is the number of payments per lane and block that are submitted without checking the payer's balance. It
+// saves a read for most payments, and their reverts show all peers that the payer has voided them.
 const maxUnchecked = 8
 
 // errVoided is the result of a payment that would revert.
 var errVoided = errors.New("the payer's balance no longer covers the payment")
 
-// outflow is what the payments of a lane that were submitted since the newest block take from its account.
+// outflow sums the debits of a lane's payments that were submitted since the newest block.
 type outflow struct {
 	count     int
 	next      uint64 // the slot after the last of them
@@ -26,15 +26,15 @@ type outflow struct {
 	available *uint256.Int // the balance, plus open credits if it is short; nil until it is read
 }
 
-// checkVoided returns errVoided if a payment in ordinary accounts is known to revert, because its payer has moved the money
-// away. A revert costs the sponsor gas and pays no fee. Without fees every payment is a loss, and nothing is checked.
+// checkVoided returns errVoided if a payment would revert because its payer has moved the money away. A revert costs
+// the sponsor gas and pays no fee. In a network without fees every payment is a loss, so nothing is checked.
 func (d *direct) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Committee) error {
 	if c.Fees().IsZero() {
 		return nil
 	}
 	tx, debit := u.tx, u.tx.Debit()
 	o := d.outflows[tx.LaneID()]
-	if o == nil || tx.Seq() < o.next { // or the lane is submitted again
+	if o == nil || tx.Seq() < o.next { // the lane is being submitted again
 		o = new(outflow)
 		d.outflows[tx.LaneID()] = o
 	}
