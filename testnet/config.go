@@ -117,16 +117,6 @@ var Asset = tempo.PathUSD
 // FeeToken is what sponsors pay fees in. Of Tempo's own tokens it is the only one on all of its networks.
 var FeeToken = tempo.PathUSD
 
-// What the payments of a new network offer for their place on the chain, in attodollars per gas. A payment
-// without a tip comes last under load, and is the first that nodes let go of. Most wallets give this one.
-const (
-	tip    = 1_000_000_000
-	maxFee = devchain.MaxBaseFee + tip // pays the tip whatever the base fee is
-	// gasLimit covers the first payment of a lane that the payee's receive policy refuses, where it is the first of
-	// its token to be refused: about 1,080,000.
-	gasLimit = 1_500_000
-)
-
 const (
 	// BaseFee is what Tempo charged from T1 to T6, in attodollars per gas, and with it the embedded chain
 	// that has sub-block lanes.
@@ -200,65 +190,32 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-// leastBlockTime is the shortest time between blocks that a network is made for. Tempo's is 550 ms.
-const leastBlockTime = 100 * time.Millisecond
-
 // CheckBlockTime reports why a network cannot have blocks of a time; nil if it can. Network files
 // count whole seconds, and say 1 where more than one block comes in a second.
-func CheckBlockTime(t time.Duration) error {
-	if t < leastBlockTime || t > time.Second && t%time.Second != 0 {
-		return fmt.Errorf("block time %s: use whole seconds, or a fraction of a second that is at least %s", t, leastBlockTime)
-	}
-	return nil
-}
+func CheckBlockTime(t time.Duration) error { return netfile.CheckBlockTime(t) }
 
 // NewCommittee returns the first committee of a new network, still without time and members.
 func NewCommittee(lane netfile.Lane) netfile.Committee {
-	if lane != netfile.PaymentLane {
-		return netfile.Committee{Epoch: 1}
-	}
-	return netfile.Committee{Epoch: 1, GasLimit: gasLimit, TipPerGas: netfile.Amount(*uint256.NewInt(tip))}
+	return netfile.Chain{ID: devchain.DefaultConfig().ChainID, Lane: lane}.FirstCommittee()
 }
 
 // NewFile returns the network file of a testnet with lanes of a kind and blocks of a
 // time that [CheckBlockTime] allows, still without a committee.
 func NewFile(lane netfile.Lane, blockTime time.Duration) *netfile.File {
-	seconds, fee := max(uint64(blockTime/time.Second), 1), uint64(maxFee)
+	f := netfile.New(netfile.Params{Name: "testnet", ChainID: devchain.DefaultConfig().ChainID, Lane: lane, BlockTime: blockTime})
+	f.Assets[0].Address, f.Fees.FeeToken = netfile.Address(Asset), netfile.Address(FeeToken)
 	if lane == netfile.SubBlockLane {
-		fee = 2 * BaseFee
+		f.Fees.MaxFeePerGas[0] = netfile.Amount(*uint256.NewInt(2 * BaseFee))
 	}
-	f := &netfile.File{
-		Version: netfile.Version,
-		Name:    "testnet",
-		Chain: netfile.Chain{
-			ID: devchain.DefaultConfig().ChainID, BlockTimeSeconds: seconds,
-			Finality: netfile.Finalized, Lane: lane, FIFO: true,
-		},
-		Assets: []netfile.Asset{{
-			Symbol: "pathUSD", Address: netfile.Address(Asset), Decimals: 6, MinAmount: netfile.Amount(*uint256.NewInt(1)),
-		}},
-		Fees: netfile.Fees{
-			MaxFeePerGas: []netfile.Amount{netfile.Amount(*uint256.NewInt(fee))}, FeeToken: netfile.Address(FeeToken),
-		},
-		Limits: netfile.Limits{
-			MinSettleSeconds: 10 * seconds, MaxLifeSeconds: 43_200, DefaultLifeSeconds: 3_600,
-			SponsoredPerPayerPerHour: 3_600,
-		},
-	}
-	f.Limits.MinSettleSeconds = max(f.Limits.MinSettleSeconds, f.Chain.LeastSettleSeconds())
 	return f
 }
 
 // SetMaxLife lets payments live for a time at most, and others of a network's times follow: another committee can
 // take over that long after it was chosen. It is in whole seconds; 0 changes nothing.
 func SetMaxLife(f *netfile.File, life time.Duration) {
-	l := &f.Limits
-	if life == 0 {
-		return
+	if life != 0 {
+		f.SetMaxLife(life)
 	}
-	l.MaxLifeSeconds = uint64(life / time.Second)
-	l.MinSettleSeconds = max(min(l.MinSettleSeconds, l.MaxLifeSeconds/3), f.Chain.LeastSettleSeconds())
-	l.DefaultLifeSeconds = max(min(l.DefaultLifeSeconds, l.MaxLifeSeconds*2/3), l.MinSettleSeconds)
 }
 
 // file returns the network file for a chain, without addresses and without the terms that setTerms adds.
