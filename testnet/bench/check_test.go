@@ -12,7 +12,7 @@ import (
 )
 
 // certified is a payment of the party's payer with the votes of all members.
-func (p *party) certified(t *testing.T, seq uint64, change func(*fastpay.Envelope)) *fastpay.QC {
+func (p *signers) certified(t *testing.T, seq uint64, change func(*fastpay.Envelope)) *fastpay.QC {
 	t.Helper()
 	env := p.envelope(seq)
 	if change != nil {
@@ -36,7 +36,7 @@ func (p *party) certified(t *testing.T, seq uint64, change func(*fastpay.Envelop
 
 // TestReplay executes what is certified, and finds what cannot have been.
 func TestReplay(t *testing.T) {
-	p, err := newParty(4)
+	p, err := newSigners(4)
 	require.NoError(t, err)
 	on := func(below *fastpay.QC) func(*fastpay.Envelope) {
 		return func(e *fastpay.Envelope) { e.Prev = below.Tx().ID() }
@@ -59,9 +59,9 @@ func TestReplay(t *testing.T) {
 		units     uint64
 		certified []*fastpay.QC
 	}{
-		"for one slot":           {9, []*fastpay.QC{first, p.certified(t, 3, nil)}},
-		"1 of 2":                 {1, []*fastpay.QC{first, second}},
-		"1 of 1":                 {9, []*fastpay.QC{second}},
+		"for one slot":                   {9, []*fastpay.QC{first, p.certified(t, 3, nil)}},
+		"1 of 2":                         {1, []*fastpay.QC{first, second}},
+		"1 of 1":                         {9, []*fastpay.QC{second}},
 		"previous payment is":            {9, []*fastpay.QC{first, p.certified(t, 4, nil)}},
 		"previous payment is 0x03000000": {9, []*fastpay.QC{p.certified(t, 3, nil)}},
 	} {
@@ -74,9 +74,9 @@ func TestReplay(t *testing.T) {
 
 // TestReplayWaitsForMoney: a payment is executed once somebody has paid its payer.
 func TestReplayWaitsForMoney(t *testing.T) {
-	rich, err := newParty(1)
+	rich, err := newSigners(1)
 	require.NoError(t, err)
-	poor, err := newParty(1)
+	poor, err := newSigners(1)
 	require.NoError(t, err)
 	gift := rich.certified(t, 0, func(e *fastpay.Envelope) { e.Recipient = poor.sender })
 	spent := poor.certified(t, 0, nil)
@@ -91,9 +91,9 @@ func TestReplayWaitsForMoney(t *testing.T) {
 
 // TestVerify refuses a certificate of another committee.
 func TestVerify(t *testing.T) {
-	p, err := newParty(4)
+	p, err := newSigners(4)
 	require.NoError(t, err)
-	other, err := newParty(4)
+	other, err := newSigners(4)
 	require.NoError(t, err)
 	all := []*fastpay.QC{p.certified(t, 0, nil), p.certified(t, 1, nil), p.certified(t, 2, nil)}
 	require.NoError(t, verify(t.Context(), p.rules, all))

@@ -63,7 +63,7 @@ func MeasureCrowd(ctx context.Context, cfg Config, wallets int, load Load) (out 
 		return nil, errors.New("bench: a crowd requires at least one wallet, and validators that run as processes")
 	}
 	cfg.Settle, cfg.blocks = true, crowdBlocks
-	err = within(ctx, cfg, func(n *Network) (err error) {
+	err = withNetwork(ctx, cfg, func(n *Network) (err error) {
 		out, err = n.measureCrowd(ctx, wallets, load)
 		return err
 	})
@@ -129,7 +129,7 @@ type crowd struct {
 	joins   atomic.Int64 // connections that were greeted
 
 	mu      sync.Mutex
-	members []*member
+	members []*wallet
 	stops   []func() error
 }
 
@@ -156,7 +156,7 @@ func (c *crowd) join(ctx context.Context, wallets int) error {
 				return err
 			}
 			id := identity.PeerID()
-			m := &member{account: common.BytesToAddress([]byte(id)), quorum: committee.Quorum(), told: make(chan struct{})} // its last 20 bytes
+			m := &wallet{account: common.BytesToAddress([]byte(id)), quorum: committee.Quorum(), certified: make(chan struct{})} // its last 20 bytes
 			cfg := p2p.DefaultConfig(p2p.RoleClient)
 			cfg.Identity = identity
 			cfg.Version, cfg.Rules, cfg.Committee, cfg.Members = c.network.cfg.Version, rules, committee.ID(), peer.Members(file)
@@ -224,7 +224,7 @@ func (c *crowd) pay(ctx context.Context, out *Crowd) error {
 		}
 		out.Paid++
 		select {
-		case <-m.told:
+		case <-m.certified:
 			took = append(took, time.Since(began))
 		case <-time.After(crowdPatience):
 		case <-ctx.Done():
@@ -239,19 +239,19 @@ func (c *crowd) pay(ctx context.Context, out *Crowd) error {
 }
 
 // member is one wallet of the crowd: it waits for the votes for its one payment.
-type member struct {
-	account common.Address
-	quorum  uint64
-	told    chan struct{} // closed once a quorum has voted
+type wallet struct {
+	account   common.Address
+	quorum    uint64
+	certified chan struct{} // closed once a quorum has voted
 
 	mu      sync.Mutex
 	signers []int
 }
 
-var _ p2p.NewsSink = (*member)(nil)
+var _ p2p.NewsSink = (*wallet)(nil)
 
 // News implements [p2p.NewsSink].
-func (m *member) News(_ p2p.PeerInfo, news p2p.News) {
+func (m *wallet) News(_ p2p.PeerInfo, news p2p.News) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, votes := range news.Votes {
@@ -259,20 +259,20 @@ func (m *member) News(_ p2p.PeerInfo, news p2p.News) {
 			continue
 		}
 		if m.signers = append(m.signers, votes.Signer()); uint64(len(m.signers)) == m.quorum { // each has a weight of 1
-			close(m.told)
+			close(m.certified)
 		}
 	}
 }
 
 // The rest of what a node asks of its role: a wallet hears heads, and has nothing to tell.
 
-func (*member) GossipPayment(p2p.PeerID, fastpay.Payment) error    { return nil }
-func (*member) GossipBatch(p2p.PeerID, *fastpay.Batch) error       { return nil }
-func (*member) GossipHead(p2p.PeerID, *fastpay.Head) error         { return nil }
-func (*member) GossipEvidence(p2p.PeerID, *fastpay.Evidence) error { return nil }
-func (*member) Submit(context.Context, p2p.PeerID, []fastpay.Payment) []p2p.SubmitResult {
+func (*wallet) GossipPayment(p2p.PeerID, fastpay.Payment) error    { return nil }
+func (*wallet) GossipBatch(p2p.PeerID, *fastpay.Batch) error       { return nil }
+func (*wallet) GossipHead(p2p.PeerID, *fastpay.Head) error         { return nil }
+func (*wallet) GossipEvidence(p2p.PeerID, *fastpay.Evidence) error { return nil }
+func (*wallet) Submit(context.Context, p2p.PeerID, []fastpay.Payment) []p2p.SubmitResult {
 	return nil
 }
-func (*member) Sync(context.Context, p2p.PeerID, p2p.SyncRequest) (p2p.SyncResponse, error) {
+func (*wallet) Sync(context.Context, p2p.PeerID, p2p.SyncRequest) (p2p.SyncResponse, error) {
 	return p2p.SyncResponse{}, nil
 }

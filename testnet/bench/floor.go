@@ -34,7 +34,7 @@ type FloorConfig struct {
 
 // MeasureFloor measures the floor with all cores of the machine.
 func MeasureFloor(ctx context.Context, cfg FloorConfig) (_ *Floor, err error) {
-	p, err := newParty(cfg.Validators)
+	p, err := newSigners(cfg.Validators)
 	if err != nil {
 		return nil, fmt.Errorf("floor: %w", err)
 	}
@@ -72,11 +72,11 @@ func MeasureFloor(ctx context.Context, cfg FloorConfig) (_ *Floor, err error) {
 }
 
 // and is the floor of what was measured between f and a later one.
-func (f *Floor) and(later *Floor) *Floor {
+func (f *Floor) merge(later *Floor) *Floor {
 	a, b := &f.Signatures, &later.Signatures
 	return &Floor{
 		Validators: f.Validators, RoundTrip: f.RoundTrip,
-		Signatures: Signatures{a.Sign.and(b.Sign), a.Recover.and(b.Recover), a.Vote.and(b.Vote), a.Check.and(b.Check)},
+		Signatures: Signatures{a.Sign.mean(b.Sign), a.Recover.mean(b.Recover), a.Vote.mean(b.Vote), a.Check.mean(b.Check)},
 		Alone:      newLatencies(slices.Concat(f.Alone, later.Alone)),
 		Steady:     newLatencies(slices.Concat(f.Steady, later.Steady)),
 	}

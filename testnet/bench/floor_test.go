@@ -50,9 +50,9 @@ func TestFloor(t *testing.T) {
 
 // TestSkeletonCountsGoodVotesAlone: a signature for another payment brings no quorum closer.
 func TestSkeletonCountsGoodVotesAlone(t *testing.T) {
-	p, err := newParty(4)
+	p, err := newSigners(4)
 	require.NoError(t, err)
-	q := &question{id: fastpay.ID{1}, done: make(chan struct{})}
+	q := &request{id: fastpay.ID{1}, done: make(chan struct{})}
 	vote := func(signer int, id fastpay.ID) {
 		root, err := fastpay.BatchRoot([]fastpay.ID{id})
 		require.NoError(t, err)

@@ -36,8 +36,8 @@ func Measure(ctx context.Context, cfg Config, load Load) (*Document, error) {
 		if err != nil {
 			return nil, err
 		}
-		doc.Runs = append(doc.Runs, all[0].document(before.and(after)))
-		whole, before = whole.and(after), after
+		doc.Runs = append(doc.Runs, all[0].document(before.merge(after)))
+		whole, before = whole.merge(after), after
 	}
 	doc.Floor = whole.document(doc.Runs[0].Batch)
 	return doc, nil
@@ -76,7 +76,7 @@ func measure(ctx context.Context, cfg Config, loads ...Load) (all []*measured, e
 		_, ramp := load.ramp()
 		cfg.longest = max(cfg.longest, ramp+load.For)
 	}
-	err = within(ctx, cfg, func(n *Network) error {
+	err = withNetwork(ctx, cfg, func(n *Network) error {
 		for _, load := range loads {
 			result, err := n.Run(ctx, load)
 			if err != nil {
@@ -95,7 +95,7 @@ func measure(ctx context.Context, cfg Config, loads ...Load) (all []*measured, e
 }
 
 // within does something with a network that exists for it alone.
-func within(ctx context.Context, cfg Config, do func(*Network) error) (err error) {
+func withNetwork(ctx context.Context, cfg Config, do func(*Network) error) (err error) {
 	dir, err := os.MkdirTemp(cfg.Dir, "allegro-bench-")
 	if err != nil {
 		return fmt.Errorf("bench: %w", err)

@@ -42,11 +42,11 @@ const (
 // Network is a running network, all accounts of which have paid once, so that nothing is
 // measured that comes but once. Its methods are called one after another.
 type Network struct {
-	cfg    Config
-	net    *testnet.Network
-	wire   link.Wire
-	payers []*payer
-	ears   map[string]*ear // of the clients, by name
+	cfg       Config
+	net       *testnet.Network
+	wire      link.Wire
+	payers    []*payer
+	listeners map[string]*listener // of the clients, by name
 
 	processes *processes.Net // validators and chain, if they are not in this one
 	remotes   []remote       // their metrics
@@ -60,7 +60,7 @@ type payer struct {
 	peer      string // that holds it
 	wallet    Wallet
 	address   common.Address
-	hears     bool   // it has a program, which is told when it is paid
+	notified  bool   // it has a program, which is told when it is paid
 	payee     *payer // nil in a network of others
 	order     client.Order
 	certified atomic.Uint64 // number of its payments that are
@@ -71,7 +71,7 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
 	}
-	n := &Network{cfg: cfg, wire: link.Wire{RoundTrip: cfg.RoundTrip}, ears: make(map[string]*ear)}
+	n := &Network{cfg: cfg, wire: link.Wire{RoundTrip: cfg.RoundTrip}, listeners: make(map[string]*listener)}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, n.Close())
@@ -102,7 +102,7 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	for i, p := range clients {
 		// Neighbours have different peers, so that each payment has a payee who checks it.
 		// A program is told of payments to the first account of its wallet.
-		n.payers[i] = &payer{peer: p.Name, wallet: p.Client, address: p.Client.Address(), hears: cfg.Tell}
+		n.payers[i] = &payer{peer: p.Name, wallet: p.Client, address: p.Client.Address(), notified: cfg.Tell}
 		for j, key := range network.MoreKeys(p.Name) {
 			n.payers[i+(j+1)*len(clients)] = &payer{peer: p.Name, wallet: p.Client, address: crypto.PubkeyToAddress(key.PublicKey)}
 		}
@@ -138,10 +138,10 @@ func (n *Network) config() testnet.Config {
 	cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = 1 << 30 }
 	if n.cfg.Tell {
 		cfg.EditClient = func(name string, c *client.Config) {
-			if n.ears[name] == nil { // else the peer was started again
-				n.ears[name] = new(ear)
+			if n.listeners[name] == nil { // else the peer was started again
+				n.listeners[name] = new(listener)
 			}
-			c.Policy, c.Deliverer = acceptance.Policy{{At: fastpay.StageCertified}}, n.ears[name]
+			c.Policy, c.Deliverer = acceptance.Policy{{At: fastpay.StageCertified}}, n.listeners[name]
 		}
 	}
 	return cfg

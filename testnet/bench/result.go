@@ -53,10 +53,10 @@ func (r *Result) curve() []float64 {
 func (r *Result) PerSecond() float64 { return float64(r.Certified) / r.For.Seconds() }
 
 // result puts the records of a run together, which was measured until a moment of it.
-func (r *run) result(end time.Duration, used Usage, told map[fastpay.ID]time.Duration) *Result {
+func (r *run) result(end time.Duration, used Usage, notifiedAt map[fastpay.ID]time.Duration) *Result {
 	out := &Result{Load: r.load, For: end - r.ramp, Usage: used, Paid: len(r.records), Refused: r.refused, Refusal: r.refusal}
 	out.Curve = make([]int, (end+curveStep-1)/curveStep)
-	var qc, standing, heard, after []time.Duration
+	var qc, dependent, notified, after []time.Duration
 	for _, rec := range r.records {
 		if rec.certified == 0 {
 			out.Lost++
@@ -73,58 +73,58 @@ func (r *run) result(end time.Duration, used Usage, told map[fastpay.ID]time.Dur
 			continue
 		}
 		out.Begun++
-		if rec.standing {
-			standing = append(standing, rec.certified-rec.begun)
+		if rec.dependent {
+			dependent = append(dependent, rec.certified-rec.begun)
 		} else {
 			qc = append(qc, rec.certified-rec.begun)
 		}
-		if at, ok := told[rec.id]; ok {
-			heard = append(heard, at-rec.begun)
+		if at, ok := notifiedAt[rec.id]; ok {
+			notified = append(notified, at-rec.begun)
 			after = append(after, max(at-rec.certified, 0))
 		}
 	}
-	out.QC, out.Standing, out.Told, out.After = newLatencies(qc), newLatencies(standing), newLatencies(heard), newLatencies(after)
+	out.QC, out.Standing, out.Told, out.After = newLatencies(qc), newLatencies(dependent), newLatencies(notified), newLatencies(after)
 	return out
 }
 
 // forgetHeard drops what programs were told of earlier runs.
-func (n *Network) forgetHeard() {
-	for _, e := range n.ears {
+func (n *Network) resetListeners() {
+	for _, e := range n.listeners {
 		e.take()
 	}
 }
 
 // awaitHeard returns when the payees' programs were told of the payments of a run: all that are
 // certified for accounts that have one, or those that they hear of within patience.
-func (n *Network) awaitHeard(ctx context.Context, r *run) map[fastpay.ID]time.Duration {
-	if len(n.ears) == 0 {
+func (n *Network) awaitNotifications(ctx context.Context, r *run) map[fastpay.ID]time.Duration {
+	if len(n.listeners) == 0 {
 		return nil
 	}
 	missing := make(map[fastpay.ID]bool)
 	for _, rec := range r.records {
-		if rec.hears && rec.certified > 0 {
+		if rec.notified && rec.certified > 0 {
 			missing[rec.id] = true
 		}
 	}
-	told := make(map[fastpay.ID]time.Duration, len(missing))
+	notifiedAt := make(map[fastpay.ID]time.Duration, len(missing))
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
 	for begin := time.Now(); ; {
-		for _, e := range n.ears {
+		for _, e := range n.listeners {
 			for _, h := range e.take() {
 				if missing[h.id] {
 					delete(missing, h.id)
-					told[h.id] = h.at.Sub(r.begin)
+					notifiedAt[h.id] = h.at.Sub(r.begin)
 				}
 			}
 		}
-		if len(missing) == 0 || time.Since(begin) > patience {
-			return told
+		if len(missing) == 0 || time.Since(begin) > drainTime {
+			return notifiedAt
 		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			return told
+			return notifiedAt
 		}
 	}
 }

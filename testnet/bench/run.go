@@ -73,7 +73,7 @@ const (
 	rampShare = 5
 	maxRamp   = time.Second
 	// patience is how long payments are waited for after a run. What has no QC then is lost.
-	patience = 30 * time.Second
+	drainTime = 30 * time.Second
 	// refusedPause keeps an account that cannot pay from trying all the time.
 	refusedPause = 10 * time.Millisecond
 )
@@ -81,8 +81,8 @@ const (
 // record is what became of one payment. Times are since the begin of the run.
 type record struct {
 	id        fastpay.ID
-	standing  bool // on one that was certified just before
-	hears     bool // the payee has a program, which is told
+	dependent bool // on one that was certified just before
+	notified  bool // the payee has a program, which is told
 	begun     time.Duration
 	certified time.Duration // 0: never
 }
@@ -110,13 +110,13 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 	if err := n.edge(ctx); err != nil {
 		return nil, err
 	}
-	n.forgetHeard()
+	n.resetListeners()
 	r := &run{load: load, payers: n.payers[:load.payers(len(n.payers))], begin: time.Now()}
 	least, most := load.ramp()
 	var failed error
 	done := make(chan struct{}) // closed when all is paid; failed is set then
 	defer func() { <-done }()
-	paying, cancel := context.WithDeadline(ctx, r.begin.Add(most+load.For+patience))
+	paying, cancel := context.WithDeadline(ctx, r.begin.Add(most+load.For+drainTime))
 	defer cancel()
 	go func() {
 		defer close(done)
@@ -126,7 +126,7 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 		if err := n.await(ctx, r, r.ramp, done); err != nil {
 			return nil, err
 		}
-		if r.ramp == most || r.turned() {
+		if r.ramp == most || r.warmedUp() {
 			break
 		}
 	}
@@ -155,7 +155,7 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 		}
 		late = settled.Sub(r.begin) - end
 	}
-	out := r.result(end, after.since(before), n.awaitHeard(ctx, r))
+	out := r.result(end, after.since(before), n.awaitNotifications(ctx, r))
 	out.Late, out.Heap = late, heap()
 	return out, nil
 }
@@ -222,16 +222,16 @@ func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) 
 		}
 		id, err := p.pay(ctx, parents)
 		if err != nil {
-			r.note(record{}, err)
+			r.record(record{}, err)
 			return false
 		}
-		rec := record{id: id, standing: i > 0, hears: p.payee != nil && p.payee.hears, begun: intended.Sub(r.begin)}
+		rec := record{id: id, dependent: i > 0, notified: p.payee != nil && p.payee.notified, begun: intended.Sub(r.begin)}
 		stage, err := p.wallet.Wait(ctx, id, fastpay.StageCertified)
 		if err == nil && stage.Rank() >= fastpay.StageCertified.Rank() {
 			rec.certified = time.Since(r.begin)
 			p.certified.Add(1)
 		}
-		r.note(rec, nil)
+		r.record(rec, nil)
 		if rec.certified == 0 {
 			return false
 		}
@@ -247,7 +247,7 @@ func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) 
 }
 
 // turned reports whether as many payments are certified as were on their way at first.
-func (r *run) turned() bool {
+func (r *run) warmedUp() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.records) >= r.load.InFlight*len(r.payers)
@@ -257,7 +257,7 @@ func (r *run) turned() bool {
 func (r *run) full() bool { return r.load.Most > 0 && r.made.Load() >= int64(r.load.Most) }
 
 // note keeps what became of a payment, or why none was made.
-func (r *run) note(rec record, refusal error) {
+func (r *run) record(rec record, refusal error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if refusal == nil {

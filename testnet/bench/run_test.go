@@ -13,12 +13,12 @@ import (
 func TestResult(t *testing.T) {
 	const s = time.Second
 	r := &run{load: Load{For: 2 * s}, ramp: s, refused: 2, refusal: errors.New("no money"), records: []record{
-		{id: fastpay.ID{1}, begun: 0, certified: s / 2},                   // before
-		{id: fastpay.ID{2}, begun: s / 2, certified: 3 * s / 2},           // begun before
-		{id: fastpay.ID{3}, begun: s, certified: 2 * s},                   // within
-		{id: fastpay.ID{4}, begun: s, certified: 3*s - 1, standing: true}, // within
-		{id: fastpay.ID{5}, begun: 2 * s, certified: 9 * s / 2},           // certified after it
-		{id: fastpay.ID{6}, begun: 2 * s},                                 // never
+		{id: fastpay.ID{1}, begun: 0, certified: s / 2},                    // before
+		{id: fastpay.ID{2}, begun: s / 2, certified: 3 * s / 2},            // begun before
+		{id: fastpay.ID{3}, begun: s, certified: 2 * s},                    // within
+		{id: fastpay.ID{4}, begun: s, certified: 3*s - 1, dependent: true}, // within
+		{id: fastpay.ID{5}, begun: 2 * s, certified: 9 * s / 2},            // certified after it
+		{id: fastpay.ID{6}, begun: 2 * s},                                  // never
 	}}
 	out := r.result(3*s, Usage{CPU: 1}, map[fastpay.ID]time.Duration{{3}: 3 * s, {4}: 2 * s})
 	require.Equal(t, 3, out.Certified)
@@ -36,11 +36,11 @@ func TestResult(t *testing.T) {
 
 func TestWhatCannotBeMeasured(t *testing.T) {
 	for want, change := range map[string]func(*Config){
-		"0 validators":               func(c *Config) { c.Validators = 0 },
-		"0 clients":                  func(c *Config) { c.Clients = 0 },
-		"a multiple of": func(c *Config) { c.Accounts = 6 },
-		"must be at least 2":    func(c *Config) { c.Clients, c.Accounts = 1, 1 },
-		"must not be negative":          func(c *Config) { c.RoundTrip = -1 },
+		"0 validators":         func(c *Config) { c.Validators = 0 },
+		"0 clients":            func(c *Config) { c.Clients = 0 },
+		"a multiple of":        func(c *Config) { c.Accounts = 6 },
+		"must be at least 2":   func(c *Config) { c.Clients, c.Accounts = 1, 1 },
+		"must not be negative": func(c *Config) { c.RoundTrip = -1 },
 	} {
 		cfg := DefaultConfig()
 		require.NoError(t, cfg.Validate())
@@ -50,10 +50,10 @@ func TestWhatCannotBeMeasured(t *testing.T) {
 	for want, load := range map[string]Load{
 		"a run of 0s":      {Rate: 1},
 		"-1 payments":      {Rate: 1, For: 1, Most: -1},
-		"positive rate":      {For: 1},
+		"positive rate":    {For: 1},
 		"a chain depth of": {For: 1, Rate: 1, Depth: 32},
 		"9 of 8 accounts":  {For: 1, Rate: 1, Payers: 9},
-		"at least 5":     {For: 1, Rate: 1, Payers: 4, Depth: 4},
+		"at least 5":       {For: 1, Rate: 1, Payers: 4, Depth: 4},
 	} {
 		require.ErrorContains(t, load.Validate(8), want)
 	}

@@ -24,7 +24,7 @@ func (c Cost) plus(n float64, other Cost) Cost {
 }
 
 // and is the mean of two costs.
-func (c Cost) and(other Cost) Cost { return Cost{(c.Wall + other.Wall) / 2, (c.CPU + other.CPU) / 2} }
+func (c Cost) mean(other Cost) Cost { return Cost{(c.Wall + other.Wall) / 2, (c.CPU + other.CPU) / 2} }
 
 // Signatures are the costs of what no payment can do without, by the product's own code.
 type Signatures struct {
@@ -72,7 +72,7 @@ func (s *Signatures) Ceiling(w Work) float64 {
 const slice = 20 * time.Millisecond
 
 // measureSignatures keeps all cores busy with signatures for about a duration.
-func measureSignatures(ctx context.Context, p *party, d time.Duration) (*Signatures, error) {
+func measureSignatures(ctx context.Context, p *signers, d time.Duration) (*Signatures, error) {
 	tx, err := p.rules.SignTx(p.envelope(0), p.payer)
 	if err != nil {
 		return nil, err

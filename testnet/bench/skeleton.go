@@ -21,7 +21,7 @@ import (
 // and sign their vote, and the payer checks votes until it has a quorum. There is no gossip,
 // no state, and no payee.
 type skeleton struct {
-	party    *party
+	party    *signers
 	journals []*journal   // the payer's, then the validators'
 	hosts    []*link.Host // the same
 	routes   []*route     // by signer index
@@ -33,12 +33,12 @@ type skeleton struct {
 
 // route is a stream to a validator.
 type route struct {
-	stream *link.Stream
-	asked  chan *question // in the order in which answers come
+	stream  *link.Stream
+	pending chan *request // in the order in which answers come
 }
 
 // question is a payment on its way.
-type question struct {
+type request struct {
 	id   fastpay.ID
 	done chan struct{} // closed when there is a quorum
 
@@ -47,9 +47,9 @@ type question struct {
 }
 
 // maxAsked bounds the payments on their way.
-const maxAsked = 1024
+const maxPending = 1024
 
-func newSkeleton(ctx context.Context, p *party, dir string, roundTrip time.Duration) (_ *skeleton, err error) {
+func newSkeleton(ctx context.Context, p *signers, dir string, roundTrip time.Duration) (_ *skeleton, err error) {
 	s := &skeleton{party: p}
 	defer func() {
 		if err != nil {
@@ -71,7 +71,7 @@ func newSkeleton(ctx context.Context, p *party, dir string, roundTrip time.Durat
 		if err != nil {
 			return nil, err
 		}
-		r := &route{stream, make(chan *question, maxAsked)}
+		r := &route{stream, make(chan *request, maxPending)}
 		s.routes = append(s.routes, r)
 		s.readers.Go(func() { s.read(i, r) })
 	}
@@ -95,7 +95,7 @@ func (s *skeleton) add(dir, name string, roundTrip time.Duration, answer func([]
 
 // skeletonMember is a validator.
 type skeletonMember struct {
-	party  *party
+	party  *signers
 	signer *validator.KeySigner
 	votes  *journal
 }
@@ -131,7 +131,7 @@ func (s *skeleton) pay(ctx context.Context) error {
 	}
 }
 
-func (s *skeleton) send() (*question, error) {
+func (s *skeleton) send() (*request, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	env := s.party.envelope(s.next)
@@ -144,12 +144,12 @@ func (s *skeleton) send() (*question, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := &question{id: env.ID(), done: make(chan struct{})}
+	q := &request{id: env.ID(), done: make(chan struct{})}
 	if err := s.journals[0].append(q.id[:], raw); err != nil {
 		return nil, err
 	}
 	for _, r := range s.routes {
-		r.asked <- q
+		r.pending <- q
 		if err := r.stream.Send(raw); err != nil {
 			return nil, err
 		}
@@ -164,12 +164,12 @@ func (s *skeleton) read(signer int, r *route) {
 		if err != nil {
 			return // closed, or the validator gave no vote: then there is no quorum with it
 		}
-		(<-r.asked).take(s.party.committee, signer, signature)
+		(<-r.pending).take(s.party.committee, signer, signature)
 	}
 }
 
 // take counts a vote that is needed, if it is good.
-func (q *question) take(c *fastpay.Committee, signer int, signature []byte) {
+func (q *request) take(c *fastpay.Committee, signer int, signature []byte) {
 	select {
 	case <-q.done:
 		return

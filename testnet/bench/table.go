@@ -44,33 +44,33 @@ func (t *target) text() string {
 
 // The rows. What is a ratio is taken within one run. A past is that of TableConfig.Payments.
 var (
-	ofCeiling        = &target{"Payments/s ÷ ceiling, many wallets, between two blocks", true, 0.8, ""}
-	ofCeilingSettled = &target{"Payments/s ÷ ceiling, every payment settles", true, 0.5, ""}
-	ofCeilingAlone   = &target{"Payments/s ÷ ceiling, each wallet sends one payment at a time", true, 0.5, ""}
-	ofFastPay        = &target{"Payments/s ÷ those of FastPay's own benchmark", true, 1.8, ""}
-	aloneOfSkeleton  = &target{"p50 ÷ skeleton, one in flight", false, 1.6, ""}
-	steadyOfSkeleton = &target{"p50 ÷ skeleton, 30 a second", false, 1.4, ""}
-	halfOfSteady     = &target{"p50 at half of the maximum ÷ p50 at 30 a second", false, 4, ""}
-	aloneOfTrip      = &target{"p50 ÷ round trip, peers 50 ms apart, a single payment", false, 1.1, ""}
-	standingOfTrip   = &target{"p50 ÷ round trip, a payment whose parent was just certified", false, 1.1, ""}
-	farOfNear        = &target{"Payments/s of many wallets, peers 50 ms apart ÷ on loopback", true, 0.9, ""}
-	toldAfter        = &target{"Payee notified after the QC, 15 payments/s, p99", false, 25, "ms"}
-	toldRestarted    = &target{"… right after the payee's peer was restarted, with history", false, 25, "ms"}
-	chainOfWallets   = &target{"Payments/s of one wallet, 32 in flight ÷ of 32 wallets", true, 0.7, ""}
-	manyOfFew        = &target{"Payments/s ÷ ceiling at 20 validators ÷ the same with fewer validators", true, 0.8, ""}
-	syncs            = &target{"Syncs per payment and validator at saturation", false, 1. / 64, ""}
-	idle             = &target{"CPU of an idle peer with history, one block a second", false, 0.6, "% of a core"}
-	idleOfEmpty      = &target{"CPU of an idle peer with history ÷ with an empty store", false, 1.2, ""}
-	restarted        = &target{"All validators restarted with history, until the first QC", false, 10, "s"}
-	disk             = &target{"Disk per finished payment and validator", false, 2, "KiB"}
-	heapEach         = &target{"Heap per payment at the peer that uses the most", false, 1.5, "KiB"}
-	lost             = &target{"Payments lost", false, 0, ""}
+	ofCeiling         = &target{"Payments/s ÷ ceiling, many wallets, between two blocks", true, 0.8, ""}
+	ofCeilingSettled  = &target{"Payments/s ÷ ceiling, every payment settles", true, 0.5, ""}
+	ofCeilingAlone    = &target{"Payments/s ÷ ceiling, each wallet sends one payment at a time", true, 0.5, ""}
+	ofFastPay         = &target{"Payments/s ÷ those of FastPay's own benchmark", true, 1.8, ""}
+	aloneOfSkeleton   = &target{"p50 ÷ skeleton, one in flight", false, 1.6, ""}
+	steadyOfSkeleton  = &target{"p50 ÷ skeleton, 30 a second", false, 1.4, ""}
+	halfOfSteady      = &target{"p50 at half of the maximum ÷ p50 at 30 a second", false, 4, ""}
+	aloneOfTrip       = &target{"p50 ÷ round trip, peers 50 ms apart, a single payment", false, 1.1, ""}
+	dependentOfTrip   = &target{"p50 ÷ round trip, a payment whose parent was just certified", false, 1.1, ""}
+	farOfNear         = &target{"Payments/s of many wallets, peers 50 ms apart ÷ on loopback", true, 0.9, ""}
+	notifiedAfter     = &target{"Payee notified after the QC, 15 payments/s, p99", false, 25, "ms"}
+	notifiedRestarted = &target{"… right after the payee's peer was restarted, with history", false, 25, "ms"}
+	chainOfWallets    = &target{"Payments/s of one wallet, 32 in flight ÷ of 32 wallets", true, 0.7, ""}
+	manyOfFew         = &target{"Payments/s ÷ ceiling at 20 validators ÷ the same with fewer validators", true, 0.8, ""}
+	syncs             = &target{"Syncs per payment and validator at saturation", false, 1. / 64, ""}
+	idle              = &target{"CPU of an idle peer with history, one block a second", false, 0.6, "% of a core"}
+	idleOfEmpty       = &target{"CPU of an idle peer with history ÷ with an empty store", false, 1.2, ""}
+	restarted         = &target{"All validators restarted with history, until the first QC", false, 10, "s"}
+	disk              = &target{"Disk per finished payment and validator", false, 2, "KiB"}
+	heapEach          = &target{"Heap per payment at the peer that uses the most", false, 1.5, "KiB"}
+	lost              = &target{"Payments lost", false, 0, ""}
 )
 
 // rows are all of them, as they are shown.
 var rows = []*target{
-	ofCeiling, ofCeilingSettled, ofCeilingAlone, ofFastPay, aloneOfSkeleton, steadyOfSkeleton, halfOfSteady, aloneOfTrip, standingOfTrip, farOfNear,
-	toldAfter, toldRestarted, chainOfWallets, manyOfFew, syncs, idle, idleOfEmpty, restarted, disk, heapEach, lost,
+	ofCeiling, ofCeilingSettled, ofCeilingAlone, ofFastPay, aloneOfSkeleton, steadyOfSkeleton, halfOfSteady, aloneOfTrip, dependentOfTrip, farOfNear,
+	notifiedAfter, notifiedRestarted, chainOfWallets, manyOfFew, syncs, idle, idleOfEmpty, restarted, disk, heapEach, lost,
 }
 
 // part measures some rows in one go.
@@ -85,10 +85,10 @@ var parts = []part{
 	{"settled", (*table).settled},
 	{"latency", (*table).latency},
 	{"distance", (*table).distance},
-	{"told", (*table).told},
+	{"told", (*table).notification},
 	{"chain", (*table).chain},
 	{"validators", (*table).validators},
-	{"past", (*table).past},
+	{"past", (*table).history},
 }
 
 // Parts are the names of the parts of the table, in their order.
@@ -202,7 +202,7 @@ func (t *table) runIn(ctx context.Context, cfg Config, loads ...Load) (all []*me
 	for _, m := range all {
 		t.noteLost(m.Result)
 	}
-	return all, before.and(after), nil
+	return all, before.merge(after), nil
 }
 
 // noteLost counts what was lost in any run.
@@ -293,24 +293,24 @@ func (t *table) distance(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	alone, standing := all[0].QC.At(0.5), all[1].Standing.At(0.5)
+	alone, dependent := all[0].QC.At(0.5), all[1].Standing.At(0.5)
 	t.add(aloneOfTrip, ratio(alone, farTrip), "%.1f ms; the skeleton takes %.1f ms", ms(alone), ms(floor.Alone.At(0.5)))
-	t.add(standingOfTrip, ratio(standing, farTrip), "%.1f ms", ms(standing))
+	t.add(dependentOfTrip, ratio(dependent, farTrip), "%.1f ms", ms(dependent))
 	t.add(farOfNear, all[2].perSecond()/t.most, "%.0f/s ÷ %.0f/s", all[2].perSecond(), t.most)
 	return nil
 }
 
 // toldRate is the rate at which it is measured when payees' programs are told.
-const toldRate = 15
+const notifyRate = 15
 
-func (t *table) told(ctx context.Context) error {
+func (t *table) notification(ctx context.Context) error {
 	cfg := t.Config
 	cfg.Settle, cfg.Tell, cfg.Accounts = true, true, cfg.Clients // each of which has a program
-	all, _, err := t.runIn(ctx, cfg, Load{Rate: toldRate, For: 2 * t.For})
+	all, _, err := t.runIn(ctx, cfg, Load{Rate: notifyRate, For: 2 * t.For})
 	if err != nil {
 		return err
 	}
-	t.add(toldAfter, ms(all[0].After.At(0.99)), "%s", all[0].After.figures())
+	t.add(notifiedAfter, ms(all[0].After.At(0.99)), "%s", all[0].After.figures())
 	return nil
 }
 

@@ -17,7 +17,7 @@ func processTime() time.Duration {
 }
 
 // roomOf is how much of the disk a file takes, in bytes.
-func roomOf(info fs.FileInfo) int64 {
+func diskUsage(info fs.FileInfo) int64 {
 	const blockSize = 512 // of st_blocks
 	return info.Sys().(*syscall.Stat_t).Blocks * blockSize
 }

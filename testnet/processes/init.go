@@ -74,11 +74,11 @@ func Init(ctx context.Context, dir, program string, spec Spec) (_ *Net, err erro
 	if err := home.MakeFolder(folder); err != nil {
 		return nil, fmt.Errorf("testnet directory: %w", err)
 	}
-	return n, n.make(ctx, chainID)
+	return n, n.populate(ctx, chainID)
 }
 
 // make fills an empty folder.
-func (n *Net) make(ctx context.Context, chainID uint64) error {
+func (n *Net) populate(ctx context.Context, chainID uint64) error {
 	peers := n.state.Spec.peers()
 	ports, err := freePorts(1 + portsPerPeer*len(peers))
 	if err != nil {
@@ -92,20 +92,20 @@ func (n *Net) make(ctx context.Context, chainID uint64) error {
 			return err
 		}
 	}
-	made := make([]identity, len(peers))
+	identities := make([]identity, len(peers))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, m := range peers {
 		g.Go(func() error {
-			return n.makeHome(ctx, m, n.nodeURL(i, m.Name), portsOf(ports, i), &made[i])
+			return n.makeHome(ctx, m, n.nodeURL(i, m.Name), portsOf(ports, i), &identities[i])
 		})
 	}
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	if err := n.writeNetwork(chainID, peers, made); err != nil {
+	if err := n.writeNetwork(chainID, peers, identities); err != nil {
 		return err
 	}
-	if err := n.writeAlloc(peers, made); err != nil {
+	if err := n.writeAlloc(peers, identities); err != nil {
 		return err
 	}
 	if err := n.setPage(peers, ports); err != nil {
@@ -142,7 +142,7 @@ func (n *Net) makeNodeKeys() error {
 
 // makeHome makes the home of one peer. Clients only dial: they are the wallets of
 // people behind routers.
-func (n *Net) makeHome(ctx context.Context, m member, nodeURL string, ports peerPorts, made *identity) error {
+func (n *Net) makeHome(ctx context.Context, m peerSpec, nodeURL string, ports peerPorts, id *identity) error {
 	// The version before takes a second for every password, even a random one.
 	args := []string{"init", "--role", string(m.Role), "--name", m.Name, "--light-kdf", "--chain", nodeURL, "--metrics", onLoopback(ports.metrics)}
 	if m.Role != p2p.RoleClient {
@@ -153,12 +153,12 @@ func (n *Net) makeHome(ctx context.Context, m member, nodeURL string, ports peer
 	if m.Role == p2p.RoleAggregator {
 		args = append(args, "--http", onLoopback(ports.http))
 	}
-	return n.ask(ctx, m.Name, made, args...)
+	return n.commandJSON(ctx, m.Name, id, args...)
 }
 
 // setPage lets the clients' payment requests link to the page of the first aggregator, if there is one.
-func (n *Net) setPage(peers []member, ports []int) error {
-	first := slices.IndexFunc(peers, func(m member) bool { return m.Role == p2p.RoleAggregator })
+func (n *Net) setPage(peers []peerSpec, ports []int) error {
+	first := slices.IndexFunc(peers, func(m peerSpec) bool { return m.Role == p2p.RoleAggregator })
 	if first < 0 {
 		return nil
 	}
@@ -175,7 +175,7 @@ func (n *Net) setPage(peers []member, ports []int) error {
 }
 
 // writeNetwork gives every home the network file, and names for the clients' accounts.
-func (n *Net) writeNetwork(chainID uint64, peers []member, made []identity) error {
+func (n *Net) writeNetwork(chainID uint64, peers []peerSpec, identities []identity) error {
 	file := testnet.NewFile(n.state.Spec.Lane, n.state.Spec.BlockTime)
 	testnet.ForChain(file, chainID, n.state.Spec.Finality)
 	testnet.SetMaxLife(file, n.state.Spec.MaxLife)
@@ -185,22 +185,22 @@ func (n *Net) writeNetwork(chainID uint64, peers []member, made []identity) erro
 	for i, m := range peers {
 		switch m.Role {
 		case p2p.RoleValidator:
-			entry := netfile.Member{Name: m.Name, Weight: 1, Addresses: made[i].Addresses}
-			if err := entry.Key.UnmarshalText([]byte(*made[i].ValidatorKey)); err != nil {
+			entry := netfile.Member{Name: m.Name, Weight: 1, Addresses: identities[i].Addresses}
+			if err := entry.Key.UnmarshalText([]byte(*identities[i].ValidatorKey)); err != nil {
 				return fmt.Errorf("vote key of %s: %w", m.Name, err)
 			}
-			entry.NodeKey = n.state.Spec.kind().NodeKey(n.state.NodeKeys[m.Name], made[i].VaultKey)
-			if err := entry.Sponsor.UnmarshalText([]byte(*made[i].Account)); err != nil {
+			entry.NodeKey = n.state.Spec.kind().NodeKey(n.state.NodeKeys[m.Name], identities[i].VaultKey)
+			if err := entry.Sponsor.UnmarshalText([]byte(*identities[i].Account)); err != nil {
 				return fmt.Errorf("sponsor of %s: %w", m.Name, err)
 			}
 			committee.Members = append(committee.Members, entry)
 		case p2p.RoleClient:
-			accounts[m.Name] = common.HexToAddress(*made[i].Account)
+			accounts[m.Name] = common.HexToAddress(*identities[i].Account)
 		}
 	}
 	committee.SetFees(n.state.Spec.Lane, n.state.Spec.Fees())
 	file.Committees = []netfile.Committee{committee}
-	if err := n.state.Spec.kind().Complete(file, lanes.Contract{Version: n.state.Spec.VaultVersion, Creator: n.makeVaultMaker}); err != nil {
+	if err := n.state.Spec.kind().Complete(file, lanes.Contract{Version: n.state.Spec.VaultVersion, Creator: n.newVaultCreator}); err != nil {
 		return err
 	}
 	data, err := file.Encode()
@@ -227,18 +227,18 @@ func (n *Net) writeNetwork(chainID uint64, peers []member, made []identity) erro
 
 // writeAlloc writes what accounts hold at genesis, or are given on another's chain:
 // clients money, sponsors fees.
-func (n *Net) writeAlloc(peers []member, made []identity) error {
+func (n *Net) writeAlloc(peers []peerSpec, identities []identity) error {
 	held := make(map[string]string)
 	for i, m := range peers {
 		switch m.Role {
 		case p2p.RoleClient:
 			for _, c := range n.state.Spec.Clients {
 				if c.Name == m.Name {
-					held[*made[i].Account] = fmt.Sprint(c.Balance)
+					held[*identities[i].Account] = fmt.Sprint(c.Balance)
 				}
 			}
 		case p2p.RoleValidator:
-			held[*made[i].Account] = fmt.Sprint(uint64(testnet.SponsorBalance))
+			held[*identities[i].Account] = fmt.Sprint(uint64(testnet.SponsorBalance))
 		}
 	}
 	data, err := json.MarshalIndent(map[string]map[string]string{testnet.Asset.Hex(): held}, "", "  ") // sponsors pay in it too

@@ -97,22 +97,22 @@ func (s *Spec) Validate() error {
 }
 
 // member is a peer of a network.
-type member struct {
+type peerSpec struct {
 	Name string
 	Role p2p.Role
 }
 
 // peers are the network's peers: validators, then clients, then aggregators.
-func (s *Spec) peers() []member {
-	var out []member
+func (s *Spec) peers() []peerSpec {
+	var out []peerSpec
 	for i := range s.Validators {
-		out = append(out, member{testnet.ValidatorName(i), p2p.RoleValidator})
+		out = append(out, peerSpec{testnet.ValidatorName(i), p2p.RoleValidator})
 	}
 	for _, c := range s.Clients {
-		out = append(out, member{c.Name, p2p.RoleClient})
+		out = append(out, peerSpec{c.Name, p2p.RoleClient})
 	}
 	for i := range s.Aggregators {
-		out = append(out, member{testnet.AggregatorName(i), p2p.RoleAggregator})
+		out = append(out, peerSpec{testnet.AggregatorName(i), p2p.RoleAggregator})
 	}
 	return out
 }
@@ -231,12 +231,12 @@ type CommandError struct {
 
 // Error names the command and says what it said.
 func (e *CommandError) Error() string {
-	return fmt.Sprintf("allegro %s ended with exit code %d: %s", shown(e.Args), e.Code, e.Stderr)
+	return fmt.Sprintf("allegro %s ended with exit code %d: %s", redact(e.Args), e.Code, e.Stderr)
 }
 
 // shown is a command as errors name it. The URL of a chain node, which may hold an access token, is
 // left out.
-func shown(args []string) string {
+func redact(args []string) string {
 	args = slices.Clone(args)
 	for i := 1; i < len(args); i++ {
 		if args[i-1] == "--chain" {
@@ -266,11 +266,11 @@ func run(ctx context.Context, program, home string, args ...string) ([]byte, err
 	var exit *exec.ExitError
 	switch {
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("allegro %s: %w", shown(args), ctx.Err())
+		return nil, fmt.Errorf("allegro %s: %w", redact(args), ctx.Err())
 	case errors.As(err, &exit):
 		return stdout.Bytes(), &CommandError{args, exit.ExitCode(), strings.TrimSpace(stderr.String())}
 	case err != nil:
-		return nil, fmt.Errorf("running allegro %s: %w", shown(args), err)
+		return nil, fmt.Errorf("running allegro %s: %w", redact(args), err)
 	}
 	return stdout.Bytes(), nil
 }
@@ -288,13 +288,13 @@ func homeEnv(home string) []string {
 }
 
 // ask runs a command that prints a JSON document.
-func (n *Net) ask(ctx context.Context, name string, into any, args ...string) error {
+func (n *Net) commandJSON(ctx context.Context, name string, into any, args ...string) error {
 	out, err := n.Command(ctx, name, append(args, "-o", "json")...)
 	if err != nil {
 		return err
 	}
 	if err := json.Unmarshal(out, into); err != nil {
-		return fmt.Errorf("reading the output of allegro %s: %w", shown(args), err)
+		return fmt.Errorf("reading the output of allegro %s: %w", redact(args), err)
 	}
 	return nil
 }

@@ -113,7 +113,7 @@ func (d *driver) AwaitEdge(ctx context.Context, name string) (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("waiting for a block: %w", err)
 	}
-	d.edge.Block.Number, d.edge.Seen = max(number(self.Running.Chain.Height), head.Number), moment(self.Running.Chain.HeadSeen)
+	d.edge.Block.Number, d.edge.Seen = max(parseUint(self.Running.Chain.Height), head.Number), parseMicros(self.Running.Chain.HeadSeen)
 	return d.edge.Block.Number, nil
 }
 
@@ -122,11 +122,11 @@ func (d *driver) Height(string) uint64 { return d.edge.Block.Number }
 
 func (d *driver) Pay(ctx context.Context, hop *testnet.Hop) error {
 	var doc Payment
-	err := d.ask(ctx, hop.From, &doc, "pay", "--to", hop.To, "--amount", "10", "--note", hop.Name, "--wait", "accepted", "--timeout", sceneWait.String())
+	err := d.commandJSON(ctx, hop.From, &doc, "pay", "--to", hop.To, "--amount", "10", "--note", hop.Name, "--wait", "accepted", "--timeout", sceneWait.String())
 	if err != nil {
 		return err
 	}
-	hop.ID, hop.Submitted = common.HexToHash(doc.TxID), moment(doc.FirstSeenMicros)
+	hop.ID, hop.Submitted = common.HexToHash(doc.TxID), parseMicros(doc.FirstSeenMicros)
 	for _, p := range doc.Parents {
 		hop.Parents = append(hop.Parents, common.HexToHash(p))
 	}
@@ -142,7 +142,7 @@ func (d *driver) Await(ctx context.Context, name string, hop *testnet.Hop, stage
 		return nil
 	}
 	var doc Payment
-	err := d.ask(ctx, name, &doc, "tx", "show", hop.ID.Hex(), "--wait", string(stage), "--timeout", cmp.Or(timeout, sceneWait).String())
+	err := d.commandJSON(ctx, name, &doc, "tx", "show", hop.ID.Hex(), "--wait", string(stage), "--timeout", cmp.Or(timeout, sceneWait).String())
 	if err != nil || name != hop.To {
 		return err
 	}
@@ -154,11 +154,11 @@ func (p *Payment) copyTo(hop *testnet.Hop) error {
 		hop.Stage = fastpay.Stage(*p.Stage)
 	}
 	for _, v := range p.Votes {
-		if at := moment(v.SeenMicros); hop.Accepted.IsZero() || at.Before(hop.Accepted) {
+		if at := parseMicros(v.SeenMicros); hop.Accepted.IsZero() || at.Before(hop.Accepted) {
 			hop.Accepted = at
 		}
 	}
-	hop.Certified, hop.HeightAtQC, hop.Signers = moment(p.CertifiedMicros), number(p.HeightAtQC), p.Signers
+	hop.Certified, hop.HeightAtQC, hop.Signers = parseMicros(p.CertifiedMicros), parseUint(p.HeightAtQC), p.Signers
 	if p.LeadMicros != nil {
 		lead, err := strconv.ParseInt(*p.LeadMicros, 10, 64)
 		if err != nil {
@@ -167,7 +167,7 @@ func (p *Payment) copyTo(hop *testnet.Hop) error {
 		hop.NextBlock = hop.Certified.Add(time.Duration(lead) * time.Microsecond)
 	}
 	if hop.Stage.Rank() >= fastpay.StageIncluded.Rank() {
-		hop.Included = number(p.IncludedHeight)
+		hop.Included = parseUint(p.IncludedHeight)
 		if p.ChainTxHash != nil {
 			hop.ChainTx = common.HexToHash(*p.ChainTxHash)
 		}
@@ -195,7 +195,7 @@ func (d *driver) VerifyQC(ctx context.Context, name string, hop *testnet.Hop) (*
 }
 
 func (d *driver) Balance(ctx context.Context, name string) (uint256.Int, error) {
-	self, err := d.await(ctx, name, "api", answerWait)
+	self, err := d.await(ctx, name, "api", apiWait)
 	if err != nil {
 		return uint256.Int{}, err
 	}
@@ -221,7 +221,7 @@ func (d *driver) Blocks(_ string, res *testnet.Result) []replica.BlockSeen {
 }
 
 // number reads a decimal text; 0 if it is missing.
-func number(text *string) uint64 {
+func parseUint(text *string) uint64 {
 	if text == nil {
 		return 0
 	}
@@ -233,8 +233,8 @@ func number(text *string) uint64 {
 }
 
 // moment reads Unix microseconds; the zero time if they are missing.
-func moment(micros *string) time.Time {
-	n := number(micros)
+func parseMicros(micros *string) time.Time {
+	n := parseUint(micros)
 	if n == 0 {
 		return time.Time{}
 	}

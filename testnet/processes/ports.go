@@ -35,13 +35,13 @@ const firstPort, lastPort = 10_000, 30_000
 const portBlock = 32
 
 // chosen counts how often this process has chosen ports.
-var chosen atomic.Int32
+var portChoices atomic.Int32
 
 // freePorts returns ports in a row that are free for TCP and UDP now. Networks that are
 // made at the same time, when none of them runs yet, are not told apart by that, so each claims its blocks.
 func freePorts(count int) ([]int, error) {
 	const blocks, apart = (lastPort - firstPort) / portBlock, 97 // without a common divisor
-	begin := (os.Getpid() + int(chosen.Add(1))) * apart
+	begin := (os.Getpid() + int(portChoices.Add(1))) * apart
 	for i := range blocks {
 		first := firstPort + (begin+i)%blocks*portBlock
 		size := (count + portBlock - 1) / portBlock * portBlock

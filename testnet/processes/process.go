@@ -69,7 +69,7 @@ func (n *Net) chainProcess() *process {
 }
 
 // peerProcess is a peer.
-func (n *Net) peerProcess(m member) *process {
+func (n *Net) peerProcess(m peerSpec) *process {
 	home := filepath.Join(n.dir, m.Name)
 	p := &process{
 		name: m.Name, home: home, lock: filepath.Join(home, "run", "node.lock"), log: filepath.Join(home, "run", "allegro.log"),
@@ -146,7 +146,7 @@ func (p *process) start(ctx context.Context, program string) error {
 		}
 		cmd.Stdout = out
 	}
-	if err := startApart(cmd); err != nil {
+	if err := startDetached(cmd); err != nil {
 		return fmt.Errorf("starting %s: %w", p.name, err)
 	}
 	ended := make(chan error, 1)

@@ -8,7 +8,7 @@ import (
 )
 
 // startApart starts a command in a session of its own: an interrupt of this terminal is not for it.
-func startApart(cmd *exec.Cmd) error {
+func startDetached(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	return cmd.Start()
 }

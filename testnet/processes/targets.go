@@ -15,7 +15,7 @@ type target struct {
 
 // writeTargets tells Prometheus where the peers serve their metrics. The instance is
 // the peer's name, so that series go on when a network is made anew on other ports.
-func (n *Net) writeTargets(peers []member, ports []int) error {
+func (n *Net) writeTargets(peers []peerSpec, ports []int) error {
 	targets := make([]target, len(peers))
 	for i, m := range peers {
 		targets[i] = target{

@@ -140,7 +140,7 @@ func (n *Net) process(name string) (*process, error) {
 		return n.chainProcess(), nil
 	}
 	peers := n.state.Spec.peers()
-	at := slices.IndexFunc(peers, func(m member) bool { return m.Name == name })
+	at := slices.IndexFunc(peers, func(m peerSpec) bool { return m.Name == name })
 	if at < 0 {
 		_, err := n.Home(name)
 		return nil, err
@@ -266,7 +266,7 @@ func (n *Net) statusOfChain() (Row, error) {
 	return row, nil
 }
 
-func (n *Net) statusOf(ctx context.Context, m member) (Row, error) {
+func (n *Net) statusOf(ctx context.Context, m peerSpec) (Row, error) {
 	p := n.peerProcess(m)
 	row := Row{Name: m.Name, Role: string(m.Role), Log: p.log, Problem: []string{}}
 	running, err := p.running()
@@ -275,12 +275,12 @@ func (n *Net) statusOf(ctx context.Context, m member) (Row, error) {
 	}
 	var self api.Self
 	if running {
-		if _, err := n.answered(ctx, m.Name, "api", answerWait, &self); err != nil {
+		if _, err := n.awaitAPI(ctx, m.Name, "api", apiWait, &self); err != nil {
 			return row, err
 		}
 	}
 	if self.PeerID == "" {
-		if err := n.ask(ctx, m.Name, &self, "id"); err != nil {
+		if err := n.commandJSON(ctx, m.Name, &self, "id"); err != nil {
 			return row, err
 		}
 	}

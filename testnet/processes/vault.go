@@ -12,7 +12,7 @@ import (
 )
 
 // makeVaultMaker generates the account that creates the network's vault and does nothing else.
-func (n *Net) makeVaultMaker() (*ecdsa.PrivateKey, error) {
+func (n *Net) newVaultCreator() (*ecdsa.PrivateKey, error) {
 	key, err := crypto.GenerateKey()
 	if err != nil {
 		return nil, fmt.Errorf("generating an account: %w", err)

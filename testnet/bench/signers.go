@@ -18,7 +18,7 @@ import (
 )
 
 // party is a committee and a payer with their keys, and no network: who signs for the floor.
-type party struct {
+type signers struct {
 	rules     *fastpay.Rules
 	committee *fastpay.Committee
 	members   []*validator.KeySigner // by signer index
@@ -27,8 +27,8 @@ type party struct {
 	payee     common.Address
 }
 
-func newParty(validators int) (*party, error) {
-	p := &party{payee: common.Address{19: 1}}
+func newSigners(validators int) (*signers, error) {
+	p := &signers{payee: common.Address{19: 1}}
 	keys := make([]ed25519.PrivateKey, validators)
 	for i := range keys {
 		var err error
@@ -66,7 +66,7 @@ func newParty(validators int) (*party, error) {
 }
 
 // envelope is a payment of the payer.
-func (p *party) envelope(seq uint64) fastpay.Envelope {
+func (p *signers) envelope(seq uint64) fastpay.Envelope {
 	lane := fastpay.Lane{ChainID: p.committee.ChainID(), Asset: testnet.Asset, Sender: p.sender}
 	return fastpay.Envelope{
 		ChainID: p.committee.ChainID(), CommitteeID: p.committee.ID(), Asset: testnet.Asset, Sender: p.sender,

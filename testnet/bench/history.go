@@ -26,10 +26,10 @@ const (
 )
 
 // past measures what peers are like that hold many payments, all of them final.
-func (t *table) past(ctx context.Context) error {
+func (t *table) history(ctx context.Context) error {
 	cfg := t.Config
 	cfg.Settle, cfg.Tell, cfg.Aggregators = true, true, 1
-	return within(ctx, cfg, func(n *Network) error {
+	return withNetwork(ctx, cfg, func(n *Network) error {
 		if err := n.net.Add(ctx, bystander, p2p.RoleClient); err != nil {
 			return err
 		}
@@ -54,10 +54,10 @@ func (t *table) past(ctx context.Context) error {
 		t.add(idle, each(full.cpu), "%d peers and their chain in one process, after %d payments", peers, filled.Paid)
 		t.add(idleOfEmpty, ratio(full.cpu, empty.cpu), "%.2f %% ÷ %.2f %%", each(full.cpu), each(empty.cpu))
 		t.add(disk, float64(full.disk-empty.disk)/1024/float64(max(filled.Paid, 1)), "%.1f MiB for %d payments", float64(full.disk-empty.disk)/(1<<20), filled.Paid)
-		if err := t.payeeAgain(ctx, n); err != nil {
+		if err := t.restartPayee(ctx, n); err != nil {
 			return err
 		}
-		if err := t.validatorsAgain(ctx, n); err != nil {
+		if err := t.restartValidators(ctx, n); err != nil {
 			return err
 		}
 		if _, err := n.Check(ctx); err != nil {
@@ -99,7 +99,7 @@ func diskOf(dir string) (bytes int64, err error) {
 			return nil // the peer has removed it meanwhile
 		}
 		if err == nil && d.Type().IsRegular() {
-			bytes += roomOf(info)
+			bytes += diskUsage(info)
 		}
 		return err
 	})
@@ -118,7 +118,7 @@ func (n *Network) final(ctx context.Context) error {
 }
 
 // again starts stopped peers again, and pays from the new ones.
-func (n *Network) again(ctx context.Context, names ...string) error {
+func (n *Network) restart(ctx context.Context, names ...string) error {
 	if err := n.net.RestartAll(ctx, names...); err != nil {
 		return err
 	}
@@ -129,25 +129,25 @@ func (n *Network) again(ctx context.Context, names ...string) error {
 }
 
 // payeeAgain restarts the peer of an account that is then paid at once.
-func (t *table) payeeAgain(ctx context.Context, n *Network) error {
+func (t *table) restartPayee(ctx context.Context, n *Network) error {
 	payee := n.payers[0].payee.peer
-	if err := n.again(ctx, payee); err != nil {
+	if err := n.restart(ctx, payee); err != nil {
 		return err
 	}
 	if err := n.net.WaitReady(ctx); err != nil {
 		return err
 	}
-	r, err := n.Run(ctx, Load{Rate: toldRate, Payers: 1, For: t.For, Cold: true})
+	r, err := n.Run(ctx, Load{Rate: notifyRate, Payers: 1, For: t.For, Cold: true})
 	if err != nil {
 		return err
 	}
 	t.noteLost(r)
-	t.add(toldRestarted, ms(r.After.At(0.99)), "%s, after %d payments", r.After.figures(), t.Payments)
+	t.add(notifiedRestarted, ms(r.After.At(0.99)), "%s, after %d payments", r.After.figures(), t.Payments)
 	return nil
 }
 
 // validatorsAgain restarts all validators at once and pays until there is a QC.
-func (t *table) validatorsAgain(ctx context.Context, n *Network) error {
+func (t *table) restartValidators(ctx context.Context, n *Network) error {
 	var names []string
 	var stopping, starting errgroup.Group
 	for i := range n.cfg.Validators {

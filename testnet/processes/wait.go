@@ -12,7 +12,7 @@ import (
 )
 
 // answerWait is how long a peer that has just been started may take to answer at all.
-const answerWait = 10 * time.Second
+const apiWait = 10 * time.Second
 
 // Wait returns when a peer is ready for something: see allegro wait.
 func (n *Net) Wait(ctx context.Context, name, what string, timeout time.Duration) error {
@@ -24,16 +24,16 @@ func (n *Net) Wait(ctx context.Context, name, what string, timeout time.Duration
 func (n *Net) await(ctx context.Context, name, what string, timeout time.Duration) (*api.Self, error) {
 	deadline := time.Now().Add(timeout)
 	self := new(api.Self)
-	if done, err := n.answered(ctx, name, what, timeout, self); done || err != nil {
+	if done, err := n.awaitAPI(ctx, name, what, timeout, self); done || err != nil {
 		return self, err
 	}
 	// The command knows how to say what is missing.
-	return self, n.ask(ctx, name, self, "wait", "--for", what, "--timeout", max(time.Until(deadline), time.Second).String())
+	return self, n.commandJSON(ctx, name, self, "wait", "--for", what, "--timeout", max(time.Until(deadline), time.Second).String())
 }
 
 // answered asks the process of a peer itself, without a program for each question, which would be most of
 // what a small network costs at its start. It reports false if the peer did not come so far in time.
-func (n *Net) answered(ctx context.Context, name, what string, timeout time.Duration, into *api.Self) (bool, error) {
+func (n *Net) awaitAPI(ctx context.Context, name, what string, timeout time.Duration, into *api.Self) (bool, error) {
 	h, err := n.openHome(name)
 	if err != nil {
 		return false, err

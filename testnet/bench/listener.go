@@ -11,32 +11,32 @@ import (
 )
 
 // ear is a payee's program: it notes when it is told of a payment.
-type ear struct {
-	mu    sync.Mutex // guards heard
-	heard []heard
+type listener struct {
+	mu       sync.Mutex // guards heard
+	received []notification
 }
 
-type heard struct {
+type notification struct {
 	id fastpay.ID
 	at time.Time
 }
 
 // Deliver implements [orders.Deliverer].
-func (e *ear) Deliver(_ context.Context, id fastpay.ID, m orders.Message) error {
+func (e *listener) Deliver(_ context.Context, id fastpay.ID, m orders.Message) error {
 	if m.Kind == orders.KindAccepted {
 		now := time.Now()
 		e.mu.Lock()
-		e.heard = append(e.heard, heard{id, now})
+		e.received = append(e.received, notification{id, now})
 		e.mu.Unlock()
 	}
 	return nil
 }
 
 // take returns what was heard since the last call.
-func (e *ear) take() []heard {
+func (e *listener) take() []notification {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	out := slices.Clone(e.heard)
-	e.heard = e.heard[:0]
+	out := slices.Clone(e.received)
+	e.received = e.received[:0]
 	return out
 }
