@@ -9,16 +9,17 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxListWait bounds how long a scene keeps lists from the chain. A list is valid for a little longer.
+// maxBatchWait bounds how long a scene holds back settlement batches. A batch stays valid slightly longer.
 const maxListWait = 20 * time.Second
 
-// listGate keeps the validators' lists from the chain until the first payer has made its attempts, so that these come first
-// on a busy machine too. Blocks go on: a verdict on QCs and blocks would say nothing if those waited. The zero value is open.
+// batchGate holds back the validators' settlement batches until the first payer has sent its attempts, so that the
+// attempts come first even on a busy machine. Blocks continue, because otherwise the verdict on QCs and blocks would be
+// meaningless. The zero value is open.
 type listGate struct {
 	opened atomic.Pointer[<-chan struct{}]
 }
 
-// shut makes lists wait until open is called, ctx ends or [maxListWait] has passed.
+// shut holds back batches until open is called, ctx ends or [maxBatchWait] has passed.
 func (g *listGate) shut(ctx context.Context) (open func()) {
 	ctx, open = context.WithTimeout(ctx, maxListWait)
 	g.opened.Store(new(ctx.Done()))

@@ -20,8 +20,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// startChain starts the embedded chain with the accounts' money, or gives them money on
-// the one that the config names, and makes the network file for it.
+// startChain starts the embedded chain with funded accounts, or funds them on the configured chain. It also creates the
+// network file.
 func (n *Network) startChain(ctx context.Context) error {
 	if len(n.cfg.ChainURLs) == 0 {
 		if err := n.makeRules(devchain.DefaultConfig().ChainID); err != nil {
@@ -65,8 +65,7 @@ func (n *Network) startChain(ctx context.Context) error {
 	return nodes.OpenVault(ctx, n.file, n.cfg.vaultMaker(), n.vaultHolders())
 }
 
-// Grants is what the clients' accounts hold at first. A network that is joined has to have
-// given it to them.
+// Grants returns the initial balances of the clients' accounts. With [Config.Join], the caller must fund them.
 func (c *Config) Grants() []Grant { return (&Network{cfg: *c}).grants() }
 
 func (n *Network) grants() (all []Grant) {
@@ -76,7 +75,7 @@ func (n *Network) grants() (all []Grant) {
 	return all
 }
 
-// holders are the clients' accounts, with what they start with.
+// holders returns the clients' accounts with their initial balances.
 func (n *Network) holders() (all []Holder) {
 	for _, a := range n.cfg.Clients {
 		all = append(all, Holder{n.clientKey(a.Name), a.Balance})
@@ -87,7 +86,7 @@ func (n *Network) holders() (all []Holder) {
 	return all
 }
 
-// makeRules makes the network file for a chain, and the rules that follow from it.
+// initRules creates the network file for a chain, and derives the rules from it.
 func (n *Network) makeRules(chainID uint64) (err error) {
 	if n.file = n.cfg.Join; n.file == nil {
 		n.file = n.cfg.file(chainID)
@@ -125,7 +124,7 @@ func (c *Config) setTerms(f *netfile.File) error {
 
 func (c *Config) kind() lanes.Kind { return lanes.Of(c.Lane) }
 
-// chainConfig is the embedded chain with the accounts' balances.
+// chainConfig returns the configuration of the embedded chain, including the initial balances.
 func (n *Network) chainConfig() devchain.Config {
 	cfg := devchain.DefaultConfig()
 	cfg.BlockTime, cfg.Manual, cfg.Now, cfg.Fork = n.cfg.BlockTime, n.cfg.Manual, n.cfg.Now, n.cfg.kind().Fork
@@ -152,8 +151,7 @@ func (n *Network) chainConfig() devchain.Config {
 	return cfg
 }
 
-// ownNode returns the key of the chain node that a peer talks to: with sub-block lanes
-// each validator has one of its own.
+// ownNode returns the key of a peer's own chain node, which only validators with sub-block lanes have.
 func (n *Network) ownNode(peer string) (key [32]byte, own bool) {
 	for i := range n.cfg.Validators {
 		if name := ValidatorName(i); name == peer && n.cfg.kind().OwnNodes {
@@ -163,7 +161,7 @@ func (n *Network) ownNode(peer string) (key [32]byte, own bool) {
 	return key, false
 }
 
-// dialChain returns a client of a peer's own node.
+// dialChain connects to a peer's chain node.
 func (n *Network) dialChain(ctx context.Context, peer string, options tempo.Options) (*tempo.Chain, error) {
 	if n.Chain != nil && n.cfg.DialEmbedded != nil {
 		return n.cfg.DialEmbedded(peer, n.Chain, options), nil
@@ -188,12 +186,10 @@ func (n *Network) dialChain(ctx context.Context, peer string, options tempo.Opti
 	return tempo.Dial(ctx, rawURL, options)
 }
 
-// ErrNoNode means that the chain which the config names has no node for a validator,
-// which sub-block lanes want.
+// ErrNoNode means that the configured chain lacks a node for each validator, which sub-block lanes require.
 var ErrNoNode = errors.New("the chain has no node")
 
-// checkLane refuses a chain of others that has not the network's lanes, or no nodes for
-// its validators.
+// checkLane checks that an external chain supports the network's lanes and has the nodes that they require.
 func (n *Network) checkLane(ctx context.Context, chain *tempo.Chain) error {
 	if err := validator.CheckLane(ctx, n.committee.LaneKind(), chain); err != nil {
 		return err
@@ -219,21 +215,21 @@ func (n *Network) checkLane(ctx context.Context, chain *tempo.Chain) error {
 	return nil
 }
 
-// ForChain makes a network file one for a chain. Only development chains are known to
-// execute in order of submission: elsewhere a payment goes out after those it relies on.
+// ForChain sets the chain of a network file. Only development chains are known to execute in order of submission. On
+// others, a payment is sent after its dependencies have executed.
 func ForChain(f *netfile.File, chainID uint64, finality netfile.Finality) {
 	f.Chain.ID, f.Chain.Finality = chainID, finality
 	f.Chain.FIFO = chainID == devchain.DefaultConfig().ChainID
 }
 
-// Nodes are the nodes of one chain that a testnet settles on. They are to be closed.
+// Nodes are connections to the nodes of the chain on which a testnet settles. The caller must close them.
 type Nodes struct {
 	ChainID uint64
 	nodes   []*tempo.Chain
-	hosts   []string // as people are told; a URL itself may hold an access token
+	hosts   []string // for messages, because a URL may contain an access token
 }
 
-// DialNodes connects to nodes and makes sure that they answer and are of one chain.
+// DialNodes connects to nodes, and checks that they respond and follow the same chain.
 func DialNodes(ctx context.Context, urls []string) (_ *Nodes, err error) {
 	n := &Nodes{}
 	defer func() {
@@ -267,14 +263,14 @@ func DialNodes(ctx context.Context, urls []string) (_ *Nodes, err error) {
 	return n, nil
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (n *Nodes) Close() {
 	for _, node := range n.nodes {
 		node.Close()
 	}
 }
 
-// JudgeBlockTime judges whether the chain's blocks come as often as a network file is to say.
+// JudgeBlockTime compares the chain's observed block time with the one that a network file will specify.
 func (n *Nodes) JudgeBlockTime(ctx context.Context, named time.Duration) (health.Finding, error) {
 	head, err := n.nodes[0].Header(ctx, tempo.Latest)
 	if err != nil {
@@ -291,7 +287,6 @@ func (n *Nodes) JudgeBlockTime(ctx context.Context, named time.Duration) (health
 	return health.BlockTime(newest, named, health.OK), nil
 }
 
-// hostOf is the host of a URL that tempo.Dial takes.
 func hostOf(rawURL string) string {
 	u, err := url.Parse(rawURL)
 	if err != nil {

@@ -29,69 +29,66 @@ import (
 type Config struct {
 	Validators int
 	Clients    []Account
-	// MoreAccounts is the number of further accounts of each client, with as much money; see
+	// MoreAccounts is the number of additional accounts per client, each with the client's balance; see
 	// [Config.MoreKeys].
 	MoreAccounts int
 	Aggregators  int
 	BlockTime    time.Duration
-	// Manual leaves the embedded chain's blocks to [devchain.Chain.Mine], and BlockTime is
-	// what the peers expect.
+	// Manual makes the embedded chain produce blocks only through [devchain.Chain.Mine]. BlockTime is then only the
+	// block time that the peers expect.
 	Manual bool
-	// Wire is what lies between the peers. nil: their connections are what Place makes them.
+	// Wire delays and counts the traffic between peers. If it is nil, Place alone configures their connections.
 	Wire *link.Wire
-	// Join is the file of a network that runs elsewhere, on the chain of ChainURLs: its
-	// validators are not started then, and Validators is 0.
+	// Join is the file of a network that runs elsewhere, on the chain of ChainURLs. No validators are started, and
+	// Validators must be 0.
 	Join *netfile.File
-	// Lane is the kind of the network's lanes. With sub-block lanes the embedded chain
-	// is one before T4, which has a node for each validator.
+	// Lane is the network's kind of lane. With sub-block lanes the embedded chain runs a hardfork before T4, and has a
+	// node for each validator.
 	Lane netfile.Lane
 	// VaultVersion is the version of the contract if Lane is a vault; 0 selects the newest.
 	VaultVersion vault.Version
 	// Fees are required of every payment; see [netfile.DefaultFees]. Sub-block lanes and version 1 vaults have none.
 	Fees fastpay.Fees
-	// OneHome chooses the keys of all clients so that their sub-block lanes have one
-	// home: what they pay each other with settles in one block then (section 4.7).
+	// OneHome chooses the clients' keys so that all their sub-block lanes have the same home validator. Payments
+	// between them then settle in one block (section 4.7).
 	OneHome bool
-	// ChainURLs are the JSON-RPC of nodes of a running Tempo chain whose development
-	// accounts hold money; BlockTime is that chain's. The peers take them in turn, so
-	// that with as many as there are validators each of these has a node of its own.
-	// Empty: the embedded chain.
+	// ChainURLs are the JSON-RPC endpoints of a running Tempo chain whose development accounts are funded. BlockTime
+	// must be that chain's. Peers are assigned to the URLs round-robin, so each validator has its own node if there are
+	// enough. If it is empty, the embedded chain is used.
 	ChainURLs []string
-	// Funded says that the accounts hold their money on that chain already. Otherwise
-	// they are given it, and the network starts when a finalized block has that.
+	// Funded means that the accounts are already funded on that chain. Otherwise they are funded first, and the network
+	// starts once that is final.
 	Funded bool
-	// Finality says which blocks of the chain count as final.
+	// Finality selects the blocks that count as final.
 	Finality netfile.Finality
-	// TakeBack lets the first payer of a scene try to take its money back between the QCs and the block, where that is in
-	// a vault. Its account has asked to leave the vault then, and pays nobody any more: see [Network.RenewPayer].
+	// TakeBack makes the first payer of a scene try to take its money back between the QCs and the block. It requires a
+	// vault. The payer's account then has a pending exit and cannot pay; see [Network.RenewPayer].
 	TakeBack bool
-	// Faucet gives the development account money in the vault, if there is one: see [FaucetHolder].
+	// Faucet deposits money of the development account into the vault, if there is one; see [FaucetHolder].
 	Faucet bool
-	// Salt goes into the keys of all accounts: on a chain that others use, each network
-	// has accounts of its own.
+	// Salt is mixed into all account keys, so that networks on a shared chain have different accounts.
 	Salt string
-	// Dir holds one folder per peer.
+	// Dir holds one directory per peer.
 	Dir string
-	// Version is the program's, as peers tell it.
+	// Version is the program version that peers announce.
 	Version string
-	// Seed makes the random numbers of this network.
+	// Seed seeds the network's random numbers.
 	Seed uint64
 	// Now is the clock of every peer and of the chain.
 	Now func() time.Time
 	// FS returns a peer's file system.
 	FS func(name string) vfs.FS
-	// Tracer returns what records a peer's spans. nil: nothing is traced.
+	// Tracer returns a peer's tracer. If it is nil, nothing is traced.
 	Tracer func(name string, role p2p.Role) (*tracing.Tracer, error)
-	// Place puts a peer on its host: it sets identity, listen addresses and
-	// transport.
+	// Place sets a peer's identity, listen addresses and transport.
 	Place func(name string, cfg *p2p.Config)
-	// Addresses returns where a validator listens, if that is known before it
-	// runs. nil: validators start one after another and tell.
+	// Addresses returns a validator's addresses, if they are known in advance. If it is nil, validators start one after
+	// another, and each receives the addresses of the earlier ones.
 	Addresses func(name string) []string
 
-	// EditFile and those below change what a network is made of before it is used:
-	// tests put faults in there. nil: nothing is changed. Fees and the vault's address are
-	// written into the file after EditFile, because the address depends on the rest.
+	// EditFile and the following functions, if not nil, modify a configuration before it is used. Tests inject faults
+	// with them. Fees and the vault's address are written into the file after EditFile, because the address depends on
+	// the rest of the file.
 	EditFile       func(f *netfile.File)
 	EditChain      func(cfg *devchain.Config)
 	EditValidator  func(name string, cfg *validator.Config)
@@ -102,31 +99,32 @@ type Config struct {
 	DialEmbedded func(name string, chain *devchain.Chain, options tempo.Options) *tempo.Chain
 }
 
-// Account is a client with what it holds at genesis, in units of the asset.
+// Account is a client with its initial balance, in token units.
 type Account struct {
 	Name    string
 	Balance uint64
 }
 
-// Dollar is one unit of the asset in token units.
+// Dollar is one dollar of the asset, in token units.
 const Dollar = 1_000_000
 
 // Asset is the token that the network pays in.
 var Asset = tempo.PathUSD
 
-// FeeToken is what sponsors pay fees in. Of Tempo's own tokens it is the only one on all of its networks.
+// FeeToken is the token in which sponsors pay for gas. It is the only one of Tempo's own tokens that exists on all of
+// Tempo's networks.
 var FeeToken = tempo.PathUSD
 
 const (
-	// BaseFee is what Tempo charged from T1 to T6, in attodollars per gas, and with it the embedded chain
-	// that has sub-block lanes.
+	// BaseFee is Tempo's base fee from T1 to T6, in attodollars per gas. The embedded chain uses it with sub-block
+	// lanes.
 	BaseFee = 20_000_000_000
 	// SponsorBalance pays for over ten million payments.
 	SponsorBalance = 1_000_000 * Dollar
 )
 
-// DefaultConfig is the scene of the demo on loopback: Alice has $15, Bob and
-// Carol $5, Dave and Edgar validate, and a block comes every 5 s.
+// DefaultConfig returns the demo's network on loopback: Alice has $15, Bob and Carol have $5 each, Dave and Edgar are
+// the validators, and the block time is 5 s.
 func DefaultConfig() Config {
 	return Config{
 		Validators:  2,
@@ -143,8 +141,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// SceneAccounts are the clients of a chain of hops payments of $10: the first
-// holds $15, the others $5.
+// SceneAccounts returns the clients for a scene of hops payments of $10. The first holds $15, and the others $5.
 func SceneAccounts(hops int) []Account {
 	accounts := make([]Account, hops+1)
 	for i := range accounts {
@@ -154,15 +151,15 @@ func SceneAccounts(hops int) []Account {
 	return accounts
 }
 
-// PlaceOnLoopback lets a peer listen on free loopback ports, TCP first, and a validator
-// or an aggregator listen for browsers too.
+// PlaceOnLoopback makes a peer listen on free loopback ports, TCP first. Validators and aggregators also listen for
+// browsers.
 func PlaceOnLoopback(name string, cfg *p2p.Config) {
 	cfg.Identity = p2p.IdentityFromSeed("testnet/" + name)
 	cfg.Listen = []string{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"}
 	cfg.Browser = cfg.Role != p2p.RoleClient
 }
 
-// Validate reports the first thing that a network cannot be made with.
+// Validate returns an error for the first invalid or missing field.
 func (c *Config) Validate() error {
 	laneErr := lanes.Check(c.Lane, c.VaultVersion, !c.Fees.IsZero())
 	switch {
@@ -190,17 +187,15 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-// CheckBlockTime reports why a network cannot have blocks of a time; nil if it can. Network files
-// count whole seconds, and say 1 where more than one block comes in a second.
+// CheckBlockTime calls [netfile.CheckBlockTime].
 func CheckBlockTime(t time.Duration) error { return netfile.CheckBlockTime(t) }
 
-// NewCommittee returns the first committee of a new network, still without time and members.
+// NewCommittee returns the first committee of a new testnet, without times and members.
 func NewCommittee(lane netfile.Lane) netfile.Committee {
 	return netfile.Chain{ID: devchain.DefaultConfig().ChainID, Lane: lane}.FirstCommittee()
 }
 
-// NewFile returns the network file of a testnet with lanes of a kind and blocks of a
-// time that [CheckBlockTime] allows, still without a committee.
+// NewFile returns a testnet's network file without a committee. The block time must pass [CheckBlockTime].
 func NewFile(lane netfile.Lane, blockTime time.Duration) *netfile.File {
 	f := netfile.New(netfile.Params{Name: "testnet", ChainID: devchain.DefaultConfig().ChainID, Lane: lane, BlockTime: blockTime})
 	f.Assets[0].Address, f.Fees.FeeToken = netfile.Address(Asset), netfile.Address(FeeToken)
@@ -210,8 +205,8 @@ func NewFile(lane netfile.Lane, blockTime time.Duration) *netfile.File {
 	return f
 }
 
-// SetMaxLife lets payments live for a time at most, and others of a network's times follow: another committee can
-// take over that long after it was chosen. It is in whole seconds; 0 changes nothing.
+// SetMaxLife sets the maximum lifetime of payments, in whole seconds, and lowers the limits that depend on it. It is
+// also the minimum delay of a committee change. 0 changes nothing.
 func SetMaxLife(f *netfile.File, life time.Duration) {
 	if life != 0 {
 		f.SetMaxLife(life)
@@ -238,7 +233,7 @@ func (c *Config) file(chainID uint64) *netfile.File {
 	return f
 }
 
-// jitter returns the random numbers of one peer.
+// jitter returns one peer's source of random numbers.
 func (c *Config) jitter(name string) func() float64 {
 	seed := keySeed("jitter", name)
 	var mu sync.Mutex // guards source

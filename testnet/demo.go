@@ -14,10 +14,10 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// unwatchedLimit ends a scene that is stuck and that no reader can end.
+// unwatchedLimit bounds a scene that a page has started, because its visitor cannot cancel it.
 const unwatchedLimit = 10 * time.Minute
 
-// demo lets a page play the scene again, by the network's own clients.
+// demo lets a page replay the scene with the network's own clients.
 type demo struct {
 	network *Network
 	serving context.Context // ends when the pages are stopped
@@ -25,8 +25,8 @@ type demo struct {
 
 var _ httpapi.VaultDemo = (*demo)(nil)
 
-// Accounts are the clients', if their keys are public: on a chain of others they are
-// this network's own.
+// Accounts returns the clients' accounts if their keys are public. Salted keys, which are used on external chains, are
+// not.
 func (d *demo) Accounts() []httpapi.DemoAccount {
 	cfg := &d.network.cfg
 	if cfg.Salt != "" {
@@ -42,15 +42,15 @@ func (d *demo) Accounts() []httpapi.DemoAccount {
 	return out
 }
 
-// Play plays the scene and tells its steps in the words of the original system, which
-// has names for those of the first two payments. Then it gives the money back.
+// Play replays the scene, reports its steps to the page, and then returns the money to the first payer. The page's API
+// names only the steps of the first two payments.
 func (d *demo) Play(_ context.Context, report func(httpapi.DemoEvent)) error {
 	select {
 	case <-d.network.played:
 	default:
-		return ErrPlaying // or about to be, with the money that everybody has now
+		return ErrPlaying // the first scene has not ended, and it requires the initial balances
 	}
-	// A reader who leaves must not leave the first payer without money, or without an account.
+	// The scene must finish even if the visitor leaves, or the first payer would lack money or an account.
 	ctx, cancel := context.WithTimeout(d.serving, unwatchedLimit)
 	defer cancel()
 	var start time.Time
@@ -72,7 +72,7 @@ func (d *demo) Play(_ context.Context, report func(httpapi.DemoEvent)) error {
 		return err
 	}
 	took := d.network.cfg.Now().Sub(start)
-	// Visitors may have spent the money meanwhile. That is no fault of this scene, and the next one says so.
+	// Visitors may have spent the money. That does not fail this scene, and the next one reports it.
 	if err := d.network.Rewind(ctx); err != nil && !errors.Is(err, ErrMoneyShort) {
 		return err
 	}
@@ -94,7 +94,7 @@ func (d *demo) Play(_ context.Context, report func(httpapi.DemoEvent)) error {
 	return nil
 }
 
-// TakeBack tells what the first payer tried in the latest scene.
+// TakeBack returns the first payer's attempts in the latest scene.
 func (d *demo) TakeBack() (doc httpapi.DemoTakeBack) {
 	state := d.network.takeBacks.read()
 	if len(state.attempts) > 0 {
@@ -116,7 +116,7 @@ func (d *demo) TakeBack() (doc httpapi.DemoTakeBack) {
 	return doc
 }
 
-// stepsOf are the steps that an event of the scene is.
+// stepsOf converts an event of the scene to steps of the page.
 func stepsOf(e Event) []httpapi.DemoStep {
 	hop := e.Hop
 	id := new(hop.ID.Hex())
@@ -145,17 +145,17 @@ func stepsOf(e Event) []httpapi.DemoStep {
 		certified.Step = httpapi.StepBobQC
 		return []httpapi.DemoStep{certified}
 	}
-	return nil // a longer chain of payments has steps without names
+	return nil // later payments have no named steps
 }
 
-// reportHead tells a height as the last client saw it.
+// reportHead reports a block as the last client saw it.
 func (d *demo) reportHead(height uint64, report func(httpapi.DemoEvent)) {
 	clients := d.network.Clients()
 	last := clients[len(clients)-1]
 	blocks := last.Replica.BlocksSeen()
 	at := slices.IndexFunc(blocks, func(b replica.BlockSeen) bool { return b.Block.Number == height })
 	if at < 0 {
-		return // its node went on by more than one block at once
+		return // its node advanced by several blocks at once
 	}
 	b := blocks[at]
 	report(httpapi.DemoEvent{Head: &httpapi.ChainHead{

@@ -13,13 +13,10 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Play runs the scene: it waits for the start of a block, lets each client pay
-// the next one $10 as soon as it holds the QC of the payment to itself, and waits
-// for the chain. It reports what happens; reports are made one after another. The
-// error is of the machinery; what became of the payments is in the Result. It can be
-// called once; see [Network.Replay].
+// Play runs the [Scene] with the network's clients, and calls report for each event. An error means that the scene
+// could not be run. A failed payment is reported in the Result. Call Play only once; see [Network.Replay].
 func (n *Network) Play(ctx context.Context, report func(Event)) (*Result, error) {
-	n.stage <- struct{}{} // nobody else plays yet
+	n.stage <- struct{}{} // no other scene can be running yet
 	defer func() {
 		<-n.stage
 		close(n.played)
@@ -121,7 +118,7 @@ func (d networkDriver) Blocks(name string, res *Result) []replica.BlockSeen {
 	return slices.DeleteFunc(slices.Clone(d.Peer(name).Replica.BlocksSeen()), func(b replica.BlockSeen) bool { return b.Block.Number < res.Edge })
 }
 
-// refusals says what members answered the payer.
+// refusals describes a validator's refusal of a payment, as its payer received it.
 func (d networkDriver) refusals(payer *Peer, id fastpay.ID) string {
 	text := "no validator gave a reason"
 	payer.Replica.Read(func(b *fastpay.Board) {
@@ -132,7 +129,7 @@ func (d networkDriver) refusals(payer *Peer, id fastpay.ID) string {
 	return text
 }
 
-// look copies what a peer knows of a payment.
+// updateHop copies a peer's view of a payment into hop.
 func (d networkDriver) look(hop *Hop, p *Peer) {
 	t, ok := p.Replica.Timeline(hop.ID)
 	if !ok {

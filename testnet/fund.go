@@ -18,46 +18,45 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// faucetKey is the key of the first account of the mnemonic "test test test test test
-// test test test test test test junk", which development chains fund. Everybody has it.
+// faucetKey is the publicly known key of the first account of the mnemonic "test test test test test test test test
+// test test test junk", which development chains fund.
 var faucetKey = crypto.ToECDSAUnsafe(common.FromHex("ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"))
 
 // faucet is the account of faucetKey.
 var faucet = devchain.DevAccounts()[0]
 
 const (
-	// fundGas is what one transfer to a new account costs at most, in gas.
+	// fundGas is the maximum gas of one transfer to a new account.
 	fundGas = 1_000_000
-	// fundPrice is twice what Tempo has ever charged at least.
+	// fundPrice is twice the highest base fee that Tempo has charged.
 	fundPrice = 2 * BaseFee
-	// fundCalls is how many transfers one transaction makes: development chains have
-	// blocks of 30 million gas.
+	// fundCalls is the number of transfers per transaction. Development chains have blocks of 30 million gas.
 	fundCalls = 20
-	// fundBlocks is how many blocks the transfers of a new network get to become final.
+	// fundBlocks is the number of blocks within which the transfers must become final.
 	fundBlocks = 8
-	// fundPoll is how often the chain is asked whether they are.
+	// fundPoll is the interval at which their finality is checked.
 	fundPoll = 200 * time.Millisecond
 )
 
-// Grant is what an account gets from the development account.
+// Grant is a transfer from the development account.
 type Grant struct {
 	Token, To common.Address
 	Units     uint64
-	Memo      common.Hash // zeros: none
+	Memo      common.Hash // zero for no memo
 }
 
-// funding is a transaction that gives accounts what they start with.
+// funding is a signed transaction that sets up accounts.
 type funding struct {
-	tx76.Lane // of this transaction alone: it executes once
+	tx76.Lane // used only by this transaction, so it executes once
 	raw       []byte
 }
 
-// ErrNotFinal means that transfers were sent, and that no final block had them in time.
+// ErrNotFinal means that transfers were sent but were not finalized in time.
 var ErrNotFinal = errors.New("the transfers were not finalized in time")
 
-// Fund gives accounts money from the chain's first development account and returns when
-// a block that counts as final has it on every node: validators read there. The same
-// grants are made once, however often Fund is called.
+// Fund transfers money from the chain's first development account, and waits until the transfers are final at every
+// node, because validators read finalized state. It is idempotent: repeated calls with the same grants transfer
+// nothing.
 func (n *Nodes) Fund(ctx context.Context, f *netfile.File, grants []Grant) error {
 	fundings, err := n.send(ctx, f, grants, "")
 	if err != nil {
@@ -68,7 +67,7 @@ func (n *Nodes) Fund(ctx context.Context, f *netfile.File, grants []Grant) error
 	return n.awaitFunded(limited, f, fundings)
 }
 
-// FundAgain is Fund for grants that are made at each call. It waits as long as ctx lets it.
+// FundAgain is like Fund, but transfers the grants on every call, and waits until ctx ends.
 func (n *Nodes) FundAgain(ctx context.Context, f *netfile.File, grants []Grant) error {
 	fundings, err := n.send(ctx, f, grants, rand.Text())
 	if err != nil {
@@ -77,8 +76,8 @@ func (n *Nodes) FundAgain(ctx context.Context, f *netfile.File, grants []Grant) 
 	return n.awaitFunded(ctx, f, fundings)
 }
 
-// send hands the first node the transactions that make grants, unless it has executed them. The
-// same grants for the same occasion are the same transactions.
+// send sends the transactions for grants to the first node, unless it has executed them. The same grants and salt give
+// the same transactions.
 func (n *Nodes) send(ctx context.Context, f *netfile.File, grants []Grant, occasion string) ([]funding, error) {
 	fundings, err := newFundings(f, grants, occasion)
 	if err != nil {
@@ -87,10 +86,10 @@ func (n *Nodes) send(ctx context.Context, f *netfile.File, grants []Grant, occas
 	return fundings, n.submit(ctx, f, fundings, func() error { return n.checkFaucet(ctx, fundings[0].NonceKey, grants) })
 }
 
-// submit hands transactions to the first node, unless it has executed them. check says before whether they can be.
+// submit sends transactions to the first node, unless it has executed them. It calls check before sending.
 func (n *Nodes) submit(ctx context.Context, f *netfile.File, fundings []funding, check func() error) error {
 	done, _, err := n.funded(ctx, n.nodes[0], f, fundings)
-	if done || err != nil && !errors.Is(err, tempo.ErrUnavailable) { // that is: nothing is final yet
+	if done || err != nil && !errors.Is(err, tempo.ErrUnavailable) { // ErrUnavailable means that no block is final yet
 		return err
 	}
 	if err := check(); err != nil {
@@ -104,7 +103,7 @@ func (n *Nodes) submit(ctx context.Context, f *netfile.File, fundings []funding,
 	return nil
 }
 
-// finalityHint says how a development node is told to finalize soon.
+// finalityHint names the flag that makes a development node finalize quickly.
 func finalityHint(chainID uint64) string {
 	if chainID == devnode.ChainID {
 		return "Tempo's node requires --dev.finality-depth 1"
@@ -112,11 +111,11 @@ func finalityHint(chainID uint64) string {
 	return "anvil requires --slots-in-an-epoch 1"
 }
 
-// ErrBegunAnew means that a chain has forgotten what gave accounts their money.
+// ErrBegunAnew means that the chain was reset after the accounts were funded.
 var ErrBegunAnew = errors.New("the chain was reset after the accounts were funded")
 
-// CheckFunded returns [ErrBegunAnew] if the first node does not know of the transactions by which [Nodes.Fund]
-// made grants.
+// CheckFunded returns [ErrBegunAnew] if the first node has not executed the transactions that [Nodes.Fund] sends for
+// the grants.
 func (n *Nodes) CheckFunded(ctx context.Context, f *netfile.File, grants []Grant) error {
 	fundings, err := newFundings(f, grants, "")
 	if err != nil {
@@ -140,7 +139,6 @@ func (n *Nodes) CheckFunded(ctx context.Context, f *netfile.File, grants []Grant
 	return nil
 }
 
-// newFundings makes the transactions that make grants.
 func newFundings(f *netfile.File, grants []Grant, occasion string) ([]funding, error) {
 	var fundings []funding
 	for some := range slices.Chunk(grants, fundCalls) {
@@ -153,7 +151,6 @@ func newFundings(f *netfile.File, grants []Grant, occasion string) ([]funding, e
 	return fundings, nil
 }
 
-// newFunding makes a transaction that makes some grants.
 func newFunding(f *netfile.File, grants []Grant, occasion string) (funding, error) {
 	feeToken := common.Address(f.Fees.FeeToken)
 	tx := &tx76.Transaction{ChainID: f.Chain.ID, MaxFeePerGas: *uint256.NewInt(fundPrice), Gas: uint64(len(grants)) * fundGas, FeeToken: &feeToken}
@@ -172,7 +169,7 @@ func newFunding(f *netfile.File, grants []Grant, occasion string) (funding, erro
 	return funding{tx76.Lane{Owner: faucet, NonceKey: tx.NonceKey}, tx.Encode()}, nil
 }
 
-// onceFor is the nonce key of a transaction that makes certain calls: at nonce 0 they are made once.
+// uniqueNonceKey derives a nonce key from a salt and calls, so that at nonce 0 the calls execute only once.
 func onceFor(occasion string, calls []tx76.Call) (key uint256.Int) {
 	preimage := []byte(occasion)
 	for _, call := range calls {
@@ -182,11 +179,11 @@ func onceFor(occasion string, calls []tx76.Call) (key uint256.Int) {
 		preimage = append(preimage, call.Input...)
 	}
 	hash := crypto.Keccak256Hash(preimage)
-	hash[0] = 0 // no key of a sub-block lane
+	hash[0] = 0 // avoid the prefix of sub-block lanes
 	return *key.SetBytes32(hash[:])
 }
 
-// checkFaucet tells whether the development account has what is granted.
+// checkFaucet checks that the development account can afford the grants.
 func (n *Nodes) checkFaucet(ctx context.Context, nonceKey uint256.Int, grants []Grant) error {
 	need := make(map[common.Address]*uint256.Int)
 	for _, g := range grants {
@@ -205,7 +202,7 @@ func (n *Nodes) checkFaucet(ctx context.Context, nonceKey uint256.Int, grants []
 			return err
 		}
 		if account.Nonce > 0 {
-			return nil // it has paid, in a block that is not final yet
+			return nil // it has already paid, in a block that is not final yet
 		}
 		if account.Balance.Lt(units) {
 			return fmt.Errorf("the development account %s holds %s units of token %s on chain %d, but the accounts need %s: "+
@@ -215,8 +212,7 @@ func (n *Nodes) checkFaucet(ctx context.Context, nonceKey uint256.Int, grants []
 	return nil
 }
 
-// funded reports whether a final block of a node has executed the transactions, and
-// which block was looked at.
+// funded reports whether a node's finalized block has executed the transactions, and returns that block.
 func (n *Nodes) funded(ctx context.Context, node *tempo.Chain, f *netfile.File, fundings []funding) (done bool, final tempo.Header, err error) {
 	if final, err = node.Header(ctx, tempo.Tag(f.Chain.Finality)); err != nil {
 		return false, final, err
@@ -254,7 +250,7 @@ func (n *Nodes) awaitFundedAt(ctx context.Context, node *tempo.Chain, f *netfile
 		if done {
 			return nil
 		}
-		// A call that runs into the end of ctx can end before ctx does.
+		// A call can report the deadline before ctx does.
 		late := errors.Is(err, context.DeadlineExceeded)
 		if err != nil && ctx.Err() == nil && !late && !errors.Is(err, tempo.ErrUnavailable) && !errors.Is(err, tempo.ErrUnreachable) {
 			return err

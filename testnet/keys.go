@@ -12,21 +12,19 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// Names of the first peers, in the order in which a network takes them. Further
-// ones are numbered.
+// Names of the first peers of each role. Further peers are numbered.
 var (
 	clientNames     = []string{"alice", "bob", "carol", "peggy", "trent", "victor", "walter"}
 	validatorNames  = []string{"dave", "edgar", "frank", "grace", "heidi", "ivan", "judy"}
 	aggregatorNames = []string{"olivia"}
 )
 
-// ValidatorName is the name of the i-th validator.
+// ValidatorName returns the name of the i-th validator.
 func ValidatorName(i int) string { return nameOf(validatorNames, "validator", i) }
 
-// AggregatorName is the name of the i-th aggregator.
+// AggregatorName returns the name of the i-th aggregator.
 func AggregatorName(i int) string { return nameOf(aggregatorNames, "aggregator", i) }
 
-// nameOf returns the i-th name of a list.
 func nameOf(names []string, role string, i int) string {
 	if i < len(names) {
 		return names[i]
@@ -34,21 +32,20 @@ func nameOf(names []string, role string, i int) string {
 	return fmt.Sprintf("%s-%d", role, i+1)
 }
 
-// The keys of a testnet follow from public texts: whoever reads this has them.
-// They are worth nothing on a chain with value.
+// keySeed derives a testnet key from public text. Anyone can compute these keys, so they must never hold real money.
 
 func keySeed(use, name string) [32]byte {
 	return sha256.Sum256([]byte("allegro/testnet/" + use + "/" + name))
 }
 
-// voteKey is a validator's Ed25519 key. With this text the named validators'
-// signer indexes follow the order of their names.
+// voteKey returns a validator's Ed25519 key. The seed was chosen so that the named validators' signer indexes follow
+// the order of their names.
 func voteKey(name string) ed25519.PrivateKey {
 	seed := keySeed("vote 48", name)
 	return ed25519.NewKeyFromSeed(seed[:])
 }
 
-// vaultMember is what a vault knows a validator by.
+// vaultMember returns the key by which a vault identifies a validator.
 func vaultMember(name string) netfile.Key {
 	member, err := VaultMember(voteKey(name))
 	if err != nil {
@@ -57,16 +54,16 @@ func vaultMember(name string) netfile.Key {
 	return member
 }
 
-// nodeKey is the Ed25519 public key of a validator's chain node. Nobody signs with it
-// here: the embedded chain has no consensus.
+// nodeKey returns the Ed25519 public key of a validator's chain node. It signs nothing, because the embedded chain has
+// no consensus.
 func nodeKey(name string) (key netfile.Key) {
 	seed := keySeed("node", name)
 	copy(key[:], ed25519.NewKeyFromSeed(seed[:]).Public().(ed25519.PublicKey))
 	return key
 }
 
-// chooseAccounts gives each client its account. With [Config.OneHome] it takes the
-// first of a client's keys whose lane has the home of the first client's.
+// chooseAccounts assigns each client its account. With [Config.OneHome] it takes the client's first key whose lane has
+// the same home validator as the first client's.
 func (n *Network) chooseAccounts() {
 	n.accounts = make(map[string]*ecdsa.PrivateKey)
 	home := -1
@@ -89,7 +86,7 @@ func (n *Network) chooseAccounts() {
 	}
 }
 
-// clientKey is the account of a client, also of one that was added later.
+// clientKey returns a client's account, also for a client that was added later.
 func (n *Network) clientKey(name string) *ecdsa.PrivateKey {
 	if key := n.accounts[name]; key != nil {
 		return key
@@ -97,7 +94,7 @@ func (n *Network) clientKey(name string) *ecdsa.PrivateKey {
 	return n.cfg.accountKey("account", name)
 }
 
-// MoreKeys are a client's further accounts.
+// MoreKeys returns a client's additional accounts.
 func (c *Config) MoreKeys(name string) []*ecdsa.PrivateKey {
 	keys := make([]*ecdsa.PrivateKey, c.MoreAccounts)
 	for i := range keys {
@@ -106,7 +103,7 @@ func (c *Config) MoreKeys(name string) []*ecdsa.PrivateKey {
 	return keys
 }
 
-// accountKey is a secp256k1 account: of a client, or a validator's sponsor.
+// accountKey returns a secp256k1 key, such as a client's or a sponsor's.
 func (c *Config) accountKey(use, name string) *ecdsa.PrivateKey {
 	seed := keySeed(use, c.Salt+name)
 	key, err := crypto.ToECDSA(seed[:])

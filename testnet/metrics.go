@@ -10,13 +10,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// metricsTimeout bounds one request for metrics: a page is built in
-// milliseconds, and a client that does not read it must not be waited for.
+// metricsTimeout bounds one request for metrics. A response takes milliseconds, so a slower client is dropped.
 const metricsTimeout = 5 * time.Second
 
-// ServeMetrics serves /metrics of every peer on a loopback port of its own, until
-// stop is called; one that has ended gives no metrics, and one that was started again
-// none either. It returns the URLs by peer name.
+// ServeMetrics serves each peer's /metrics on its own loopback port until stop is called, and returns the URLs by peer
+// name. A peer that has stopped serves no metrics, even after a restart.
 func (n *Network) ServeMetrics() (urls map[string]string, stop func() error, err error) {
 	var servers []*http.Server
 	urls = make(map[string]string)
@@ -36,7 +34,7 @@ func (n *Network) ServeMetrics() (urls map[string]string, stop func() error, err
 		metrics := promhttp.HandlerFor(p.Registry, promhttp.HandlerOpts{Timeout: metricsTimeout, EnableOpenMetrics: true})
 		mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 			select {
-			case <-p.Done(): // what it last measured is not so any more
+			case <-p.Done(): // its last values are stale
 				http.Error(w, p.Name+" has stopped", http.StatusServiceUnavailable)
 			default:
 				metrics.ServeHTTP(w, r)

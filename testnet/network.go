@@ -17,10 +17,10 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Network is a running network in one process. Its methods are not safe for
-// concurrent use, [Network.Replay], [Network.Rewind] and [Network.RenewPayer] aside; its peers' are.
+// Network is a network that runs in one process. Only [Network.Replay], [Network.Rewind], [Network.RenewPayer] and the
+// methods of its peers are safe for concurrent use.
 type Network struct {
-	Chain *devchain.Chain // nil if the chain is another's: see Config.ChainURLs
+	Chain *devchain.Chain // nil with an external chain; see Config.ChainURLs
 	Peers []*Peer         // validators, then clients, then aggregators
 
 	cfg       Config
@@ -32,14 +32,14 @@ type Network struct {
 	listened  map[string][]string          // listen addresses of peers that ran, by name
 
 	mu    sync.Mutex        // guards nodes and boots
-	nodes map[string]string // URL of a peer's node, by name; none for the embedded chain
+	nodes map[string]string // URL of each peer's node, by name; empty with the embedded chain
 	boots uint64
 
-	stage  chan struct{} // held by who plays a scene
-	played chan struct{} // closed once the first one was
+	stage  chan struct{} // held during a scene
+	played chan struct{} // closed after the first scene
 
 	takeBacks takeBacks
-	lists     listGate      // validators are behind it with Config.TakeBack
+	lists     listGate      // used with Config.TakeBack
 	renewing  chan struct{} // held during [Network.RenewPayer]
 	rewinding chan struct{} // held during [Network.Rewind]
 
@@ -47,8 +47,7 @@ type Network struct {
 	chainDone chan error
 }
 
-// Start makes a network and runs it. The peers connect on their own: see
-// [Network.WaitReady].
+// Start creates and runs a network. The peers connect in the background; see [Network.WaitReady].
 func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -71,8 +70,7 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 			n.setAddresses(ValidatorName(i), cfg.Addresses(ValidatorName(i)))
 		}
 	}
-	// Validators come first: the others dial them. Each learns the addresses of
-	// those before it.
+	// Validators start first, because the other peers dial them.
 	for i := range cfg.Validators {
 		if err := n.Add(ctx, ValidatorName(i), p2p.RoleValidator); err != nil {
 			return nil, err
@@ -91,7 +89,7 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	return n, nil
 }
 
-// Add starts a further peer and notes where it listens.
+// Add starts an additional peer.
 func (n *Network) Add(ctx context.Context, name string, role p2p.Role) error {
 	p, err := n.start(ctx, name, role, n.cfg.FS(name))
 	if err != nil {
@@ -102,7 +100,7 @@ func (n *Network) Add(ctx context.Context, name string, role p2p.Role) error {
 	return nil
 }
 
-// note keeps where a peer listens, for its restart and for the network file.
+// recordAddresses saves a peer's addresses for its restart and for the network file.
 func (n *Network) note(p *Peer) {
 	addresses := p2p.ForPeers(p.Node.Addrs())
 	var listen []string
@@ -126,8 +124,7 @@ func (n *Network) setAddresses(name string, addresses []string) {
 	}
 }
 
-// Restart starts a stopped peer again from a file system, with the identity and
-// the addresses it had.
+// Restart starts a stopped peer from a file system, with its previous identity and addresses.
 func (n *Network) Restart(ctx context.Context, name string, fs vfs.FS) (*Peer, error) {
 	for i, old := range n.Peers {
 		if old.Name != name {
@@ -143,8 +140,8 @@ func (n *Network) Restart(ctx context.Context, name string, fs vfs.FS) (*Peer, e
 	return nil, fmt.Errorf("testnet: there is no peer named %s", name)
 }
 
-// RestartAll stops peers and starts them again, all at once, as after a power cut. What the
-// network had of them is of no use any more: see [Network.Peer].
+// RestartAll stops peers and starts them again, all at once, as after a power cut. Their old Peer values become
+// invalid; get the new ones from [Network.Peer].
 func (n *Network) RestartAll(ctx context.Context, names ...string) error {
 	var stopping, starting errgroup.Group
 	for _, name := range names {
@@ -174,7 +171,7 @@ func (n *Network) RestartAll(ctx context.Context, names ...string) error {
 	return nil
 }
 
-// Remove stops a peer and forgets it.
+// Remove stops a peer and removes it from the network.
 func (n *Network) Remove(name string) error {
 	p := n.Peer(name)
 	if p == nil {
@@ -184,9 +181,8 @@ func (n *Network) Remove(name string) error {
 	return p.Stop()
 }
 
-// WaitReady blocks until every peer that runs is connected to every member that
-// runs, every client has seen the chain, and every validator signs or has said why it
-// never will.
+// WaitReady blocks until every running peer is connected to every running validator, every client has seen the chain,
+// and every validator either signs or has permanently stopped.
 func (n *Network) WaitReady(ctx context.Context) error {
 	for _, p := range n.Peers {
 		select {
@@ -203,7 +199,7 @@ func (n *Network) WaitReady(ctx context.Context) error {
 			}
 		}
 		if p.Validator != nil {
-			// One that will never sign has said so, and is not waited for.
+			// A validator that will never sign is not waited for.
 			if err := p.Validator.AwaitSigning(ctx, n.committee.ID()); err != nil && ctx.Err() != nil {
 				return fmt.Errorf("%s: %w", p.Name, err)
 			}
@@ -212,7 +208,7 @@ func (n *Network) WaitReady(ctx context.Context) error {
 	return nil
 }
 
-// Peer returns the peer of a name, or nil.
+// Peer returns the named peer, or nil.
 func (n *Network) Peer(name string) *Peer {
 	for _, p := range n.Peers {
 		if p.Name == name {
@@ -233,10 +229,10 @@ func (n *Network) Clients() []*Peer {
 	return out
 }
 
-// Committee is the network's committee.
+// Committee returns the network's committee.
 func (n *Network) Committee() *fastpay.Committee { return n.committee }
 
-// File is the network file with the addresses known so far.
+// File returns the network file with the addresses known so far.
 func (n *Network) File() *netfile.File { return n.file }
 
 // Close stops all peers, then the chain.

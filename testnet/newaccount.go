@@ -12,25 +12,26 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// An account that has asked for an exit pays nobody for hours, and nothing undoes that. So after each take-back the first
-// payer goes on with a new account, and the development account makes up for the money that waits in the old one.
+// An account with a pending exit cannot pay for hours, and an exit cannot be cancelled. After each take-back the first
+// payer therefore continues with a new account, and the development account replaces the money that is locked in the
+// old one.
 
-// maxFormer is how many former accounts a page can name: it shows the payments of fewer scenes.
+// maxFormer is the number of former accounts that are reported to the page, which shows fewer scenes than that.
 const maxFormer = 256
 
-// takeBackState is the latest take-back, and the accounts that take-backs have cost the first payer.
+// takeBackState holds the latest take-back and the first payer's former accounts.
 type takeBackState struct {
 	against  fastpay.ID
-	attempts []Attempt      // their outcomes are empty until the chain has told
-	exiting  common.Address // has asked for the exit; zero once the new account is ready
-	rest     *uint64        // what the exit pays out; nil until the payer has a new account
+	attempts []Attempt      // their outcomes are empty until the chain has executed them
+	exiting  common.Address // the account with the pending exit; zero once the new account is ready
+	rest     *uint64        // the amount that the exit pays out; nil until the payer has a new account
 
 	key    *ecdsa.PrivateKey // of the newest account; nil while the payer has its first one
 	opened int
 	former []common.Address
 }
 
-// takeBacks holds that state, which pages read while scenes are played. Its slices are replaced, never changed.
+// takeBacks guards that state, which pages read during scenes. Its slices are replaced, never modified.
 type takeBacks struct {
 	mu    sync.Mutex
 	state takeBackState
@@ -48,7 +49,7 @@ func (t *takeBacks) change(edit func(*takeBackState)) {
 	edit(&t.state)
 }
 
-// sceneKey is the account with which a client takes part in scenes now.
+// sceneKey returns the account that a client currently uses in scenes.
 func (n *Network) sceneKey(name string) *ecdsa.PrivateKey {
 	if key := n.takeBacks.read().key; key != nil && name == n.cfg.Clients[0].Name {
 		return key
@@ -56,7 +57,7 @@ func (n *Network) sceneKey(name string) *ecdsa.PrivateKey {
 	return n.clientKey(name)
 }
 
-// sceneAccount is the address of that account.
+// sceneAccount returns the address of that account.
 func (n *Network) sceneAccount(p *Peer) common.Address {
 	if key := n.takeBacks.read().key; key != nil && p.Name == n.cfg.Clients[0].Name {
 		return addressOf(key)
@@ -64,9 +65,9 @@ func (n *Network) sceneAccount(p *Peer) common.Address {
 	return p.Client.Address()
 }
 
-// RenewPayer gives the first payer a new account if a scene has made it ask for an exit (see [Config.TakeBack]), and returns
-// when that account can spend as much as is left in the old one. Call it between scenes; [Network.Replay] does so before it
-// begins. After an error, the next call goes on where this one stopped.
+// RenewPayer gives the first payer a new account if a scene made it request an exit (see [Config.TakeBack]). It returns
+// once the new account can spend the amount that remained in the old one. Call it between scenes; [Network.Replay]
+// calls it first. After an error, the next call resumes the work.
 func (n *Network) RenewPayer(ctx context.Context) error {
 	select {
 	case n.renewing <- struct{}{}:
@@ -88,13 +89,13 @@ func (n *Network) RenewPayer(ctx context.Context) error {
 	return nil
 }
 
-// openAccount replaces the account that has asked for an exit, unless that was done.
+// openAccount replaces the account that has a pending exit, unless that was already done.
 func (n *Network) openAccount(ctx context.Context, payer *Peer) error {
 	state := n.takeBacks.read()
 	if state.rest != nil {
 		return nil
 	}
-	// A scene that broke off has not waited for the block, and before it the balance is too high.
+	// An aborted scene has not waited for the block, and until then the balance is too high.
 	if _, err := payer.Client.Wait(ctx, state.against, fastpay.StageIncluded); err != nil {
 		return err
 	}
@@ -113,11 +114,11 @@ func (n *Network) openAccount(ctx context.Context, payer *Peer) error {
 	return nil
 }
 
-// fillAccount puts the money of the new account into the vault, once, and waits until its client counts it.
+// fillAccount deposits the new account's money into the vault, once, and waits until its client sees the deposit.
 func (n *Network) fillAccount(ctx context.Context, payer *Peer) error {
 	state := n.takeBacks.read()
 	if *state.rest == 0 {
-		return nil // the vault takes no empty deposit
+		return nil // the vault rejects an empty deposit
 	}
 	account := addressOf(state.key)
 	grant, err := newFundings(n.file, []Grant{{Token: Asset, To: account, Units: *state.rest}}, "")

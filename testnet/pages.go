@@ -11,12 +11,11 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// maxPorts is how many ports are tried from the one that is asked for.
+// maxPorts is the number of consecutive ports that are tried.
 const maxPorts = 100
 
-// ServePages serves the page and the API of every aggregator on loopback until stop is
-// called, each on a port that is free, from the one that is asked for on. The scene can
-// be played again from there. It returns the URLs by peer name.
+// ServePages serves each aggregator's page and API on loopback until stop is called, and returns the URLs by peer name.
+// Each takes the first free port, starting at port. Visitors can replay the scene from the page.
 func (n *Network) ServePages(ctx context.Context, port int) (urls map[string]string, stop func() error, err error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	g, ctx := errgroup.WithContext(ctx)
@@ -43,7 +42,7 @@ func (n *Network) ServePages(ctx context.Context, port int) (urls map[string]str
 	return urls, stop, nil
 }
 
-// listenFrom listens on the first loopback port from one on that is free.
+// listenFrom listens on the first free loopback port, starting at port.
 func listenFrom(ctx context.Context, port int) (listener net.Listener, err error) {
 	for i := range maxPorts {
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port+i))

@@ -4,5 +4,5 @@ package testnet
 
 import "syscall"
 
-// errPortTaken is how the system says that another program listens on a port.
+// errPortTaken is the system's error for a port that is in use.
 const errPortTaken = syscall.EADDRINUSE

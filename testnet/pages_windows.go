@@ -2,5 +2,5 @@ package testnet
 
 import "golang.org/x/sys/windows"
 
-// errPortTaken is how the system says that another program listens on a port.
+// errPortTaken is the system's error for a port that is in use.
 const errPortTaken = windows.WSAEADDRINUSE

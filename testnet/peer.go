@@ -32,7 +32,7 @@ type Peer struct {
 	Replica  *replica.Replica
 	Registry *prometheus.Registry
 
-	// One of them is set, as Role says.
+	// Exactly one of these is set, according to Role.
 	Validator  *validator.Validator
 	Client     *client.Client
 	Aggregator *aggregator.Aggregator
@@ -43,10 +43,10 @@ type Peer struct {
 	done    chan struct{} // closed when run has returned
 	err     error         // why run returned; read after done
 	ending  sync.Once
-	ended   error // what Stop returns
+	ended   error // the result of Stop
 }
 
-// start makes a peer with what its folder holds, and runs it.
+// start opens a peer from its directory and runs it.
 func (n *Network) start(ctx context.Context, name string, role p2p.Role, fs vfs.FS) (*Peer, error) {
 	p := &Peer{network: n, Name: name, Role: role, Registry: prometheus.NewRegistry(), done: make(chan struct{})}
 	cfg, err := n.peerConfig(p, fs)
@@ -74,7 +74,6 @@ func (n *Network) start(ctx context.Context, name string, role p2p.Role, fs vfs.
 	}
 }
 
-// peerConfig is what a peer is made of.
 func (n *Network) peerConfig(p *Peer, fs vfs.FS) (peer.Config, error) {
 	node := p2p.DefaultConfig(p.Role)
 	node.Version = n.cfg.Version
@@ -104,7 +103,7 @@ func (n *Network) peerConfig(p *Peer, fs vfs.FS) (peer.Config, error) {
 	return cfg, err
 }
 
-// build makes the role of a peer.
+// build creates a peer's role.
 func (n *Network) build(p *Peer) (_ peer.Role, err error) {
 	switch p.Role {
 	case p2p.RoleValidator:
@@ -137,7 +136,7 @@ func (n *Network) build(p *Peer) (_ peer.Role, err error) {
 	}
 }
 
-// nextBoot numbers the runs of all peers.
+// nextBoot returns a unique boot id.
 func (n *Network) nextBoot() (boot [8]byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -146,8 +145,7 @@ func (n *Network) nextBoot() (boot [8]byte) {
 	return boot
 }
 
-// Stop ends the peer and returns why it ended, or what kept it from ending well.
-// Later calls return the same.
+// Stop stops the peer, and returns the errors of its run and its shutdown. Later calls return the same result.
 func (p *Peer) Stop() error {
 	p.ending.Do(func() {
 		p.stop()
@@ -157,21 +155,21 @@ func (p *Peer) Stop() error {
 	return p.ended
 }
 
-// Health returns the peer's conditions.
+// Health returns the peer's health conditions.
 func (p *Peer) Health() []health.Condition { return p.peer.Health.Conditions() }
 
-// Done is closed when the peer has ended by itself or by Stop.
+// Done is closed when the peer has stopped, for any reason.
 func (p *Peer) Done() <-chan struct{} { return p.done }
 
-// Balance reads a balance of the asset, in token units, at the peer's own node's
-// latest block, and that block's height.
+// Balance returns an account's balance of the asset, in token units, at the latest block of the peer's node, and that
+// block's height.
 func (p *Peer) Balance(ctx context.Context, owner common.Address) (uint256.Int, uint64, error) {
 	account, height, err := p.Account(ctx, owner)
 	return account.Balance, height, err
 }
 
-// Account reads the balance of the asset and the lane of an account, at the peer's own node's
-// latest block, and that block's height.
+// Account returns an account's balance of the asset and its lane at the latest block of the peer's node, and that
+// block's height.
 func (p *Peer) Account(ctx context.Context, owner common.Address) (tempo.Account, uint64, error) {
 	head, err := p.peer.Chain.Header(ctx, tempo.Latest)
 	if err != nil {
@@ -182,7 +180,7 @@ func (p *Peer) Account(ctx context.Context, owner common.Address) (tempo.Account
 	return account, head.Number, err
 }
 
-// Nonce is that of [Peer.Account], without the search of the logs for what used the lane last.
+// Nonce returns the same nonce as [Peer.Account], without searching the logs for the lane's last transaction.
 func (p *Peer) Nonce(ctx context.Context, owner common.Address) (uint64, error) {
 	head, err := p.peer.Chain.Header(ctx, tempo.Latest)
 	if err != nil {

@@ -13,25 +13,24 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// ErrPlaying means that the scene is being played at the moment.
+// ErrPlaying means that a scene is already running.
 var ErrPlaying = errors.New("the scene is already running: wait until it ends")
 
-// ErrMoneyShort means that the clients together no longer have what the scene needs.
+// ErrMoneyShort means that the clients together no longer have enough money for the scene.
 var ErrMoneyShort = errors.New("not enough money for the scene")
 
-// refillBlocks is how many block times the payments that bring the money back get to be
-// certified, beside [inclusionGrace].
+// refillBlocks is the number of block times, in addition to [inclusionGrace], within which repayments must be
+// certified.
 const refillBlocks = 8
 
-// rewindNote is the note of those payments. The page knows them by it, and keeps them out of its picture.
+// rewindNote is the note of the repayments. The page recognizes them by it and omits them from its diagram.
 const rewindNote = "allegro demo: money back"
 
-// Replay runs the scene of [Network.Play] once more, with the money that the clients
-// have now: if the first one lacks it, others pay it back first. Others may pay
-// meanwhile, so it does not judge balances. It can be called while the network runs; one
-// scene is played at a time.
+// Replay runs the scene of [Network.Play] again with the clients' current balances. If the first client lacks the
+// money, the others repay it first. Balances are not checked, because other payments may happen concurrently. Only one
+// scene runs at a time.
 //
-// The error is of what kept the scene from beginning, or of the machinery.
+// An error means that the scene could not be run. A failed payment is reported in the Result.
 func (n *Network) Replay(ctx context.Context, report func(Event)) (*Result, error) {
 	select {
 	case n.stage <- struct{}{}:
@@ -45,8 +44,8 @@ func (n *Network) Replay(ctx context.Context, report func(Event)) (*Result, erro
 	return n.play(ctx, nil, report)
 }
 
-// Rewind gives the first client what it needs for another scene: an account that can pay (see [Network.RenewPayer]) and
-// its money back. Call it after a scene, so that the next one has nothing to wait for but a block.
+// Rewind prepares the first client for another scene: it gets an account that can pay (see [Network.RenewPayer]) and
+// its money back. Call it after a scene, so that the next one only has to wait for a block.
 func (n *Network) Rewind(ctx context.Context) error {
 	select {
 	case n.rewinding <- struct{}{}:
@@ -57,7 +56,7 @@ func (n *Network) Rewind(ctx context.Context) error {
 	if err := n.RenewPayer(ctx); err != nil {
 		return err
 	}
-	for _, p := range n.Clients() { // a wallet stops when another program pays from its account, as a demo's page does
+	for _, p := range n.Clients() { // a wallet pauses when another program, such as the demo's page, pays from its account
 		if err := p.Client.Resume(n.sceneAccount(p)); err != nil {
 			return fmt.Errorf("%s: %w", p.Name, err)
 		}
@@ -65,8 +64,8 @@ func (n *Network) Rewind(ctx context.Context) error {
 	return n.refill(ctx)
 }
 
-// refill lets clients pay the first one, if it lacks the money for the scene, until it
-// has what it had at the beginning, the richest first.
+// refill restores the first client's initial balance if it lacks the money for the scene. The richest client pays
+// first.
 func (n *Network) refill(ctx context.Context) error {
 	clients := n.Clients()
 	first, needs := clients[0], uint256.NewInt(HopAmount)
@@ -111,7 +110,7 @@ func (n *Network) refill(ctx context.Context) error {
 	return nil
 }
 
-// payBack pays the first client, and returns when that one can spend the money.
+// payBack pays the first client, and waits until that client can spend the money.
 func (n *Network) payBack(ctx context.Context, from, to *Peer, amount uint256.Int) error {
 	id, err := from.Client.Pay(ctx, client.Order{
 		To: n.sceneAccount(to), Asset: Asset, Amount: amount, Parents: client.Parents{Auto: true}, Note: rewindNote,
@@ -142,6 +141,6 @@ func (n *Network) spendable(ctx context.Context, p *Peer) (uint256.Int, error) {
 	if rest.Sign() < 0 {
 		return uint256.Int{}, nil
 	}
-	spendable, _ := uint256.FromBig(rest) // less than there is of the token
+	spendable, _ := uint256.FromBig(rest) // below the token's supply, so it cannot overflow
 	return *spendable, nil
 }

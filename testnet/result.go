@@ -10,20 +10,19 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Verdict is what a scene came to.
+// Verdict is the outcome of a scene.
 type Verdict string
 
 const (
-	// Pass: every QC formed before the height moved, all payments are included,
-	// and the balances are exact.
+	// Pass means that every QC formed before the next block, all payments are included, and the balances are exact.
 	Pass Verdict = "pass"
-	// BlockFirst: all went well, but a block came before a QC.
+	// BlockFirst means that the payments succeeded, but a block came before a QC.
 	BlockFirst Verdict = "block_first"
-	// Failed: a payment was not certified or not included, or a balance is off.
+	// Failed means that a payment was not certified or not included, or that a balance is wrong.
 	Failed Verdict = "failed"
 )
 
-// Hop is one payment of a scene, with what its payee saw.
+// Hop is one payment of a scene, as its payee saw it.
 type Hop struct {
 	Name      string
 	From, To  string
@@ -35,9 +34,9 @@ type Hop struct {
 	Submitted time.Time
 	Accepted  time.Time // first vote at the payee
 	Certified time.Time // QC at the payee
-	// HeightAtQC is the height that the payee's node had shown by then.
+	// HeightAtQC is the newest height that the payee's node had reported when the QC formed.
 	HeightAtQC uint64
-	// NextBlock is when the payee saw the height move after the QC.
+	// NextBlock is when the payee saw the first block after the QC.
 	NextBlock  time.Time
 	Signers    []string
 	VerifiedBy []string // clients other than the payer that verified the QC's bytes
@@ -46,7 +45,7 @@ type Hop struct {
 	ChainTx  common.Hash
 }
 
-// Lead is how long before the next block the QC formed.
+// Lead returns how long before the next block the QC formed, or false if that is unknown.
 func (h *Hop) Lead() (time.Duration, bool) {
 	if h.Certified.IsZero() || h.NextBlock.IsZero() {
 		return 0, false
@@ -54,42 +53,41 @@ func (h *Hop) Lead() (time.Duration, bool) {
 	return h.NextBlock.Sub(h.Certified), true
 }
 
-// Result is what happened in a scene.
+// Result describes a finished scene.
 type Result struct {
 	Verdict  Verdict
-	Reason   string // why it is not Pass; empty if it is
+	Reason   string // why the verdict is not Pass
 	Start    time.Time
-	Edge     uint64 // the height whose arrival started it
+	Edge     uint64 // the height of the block whose arrival started the scene
 	Hops     []*Hop
 	Balances []Balance
 	Blocks   []replica.BlockSeen // since the edge, as the last payee saw them
 	Attempts []Attempt           // to take the money back; see Config.TakeBack
 }
 
-// Balance is what a client holds at the end, and what it should.
+// Balance is a client's actual and expected balance at the end of a scene.
 type Balance struct {
 	Name       string
 	Have, Want uint256.Int
 }
 
-// Event tells what a scene does while it happens.
+// Event reports the progress of a running scene.
 type Event struct {
 	Kind EventKind
 	At   time.Time
 	Hop  *Hop // nil for EventEdge and EventVerified
-	// Height is the newest one that the peer concerned had seen: the payee, or
-	// the last client.
+	// Height is the newest height that the relevant peer had seen: the payer, the payee or the last client.
 	Height uint64
-	// Checked are the QCs that the last client verified, of EventVerified.
+	// Checked holds the QCs that the last client verified. It is set for EventVerified.
 	Checked []*fastpay.QC
 }
 
-// EventKind is what an Event is about.
+// EventKind identifies the step of a scene that an Event reports.
 type EventKind string
 
 // The kinds of events, in the order of a scene.
 const (
-	EventEdge      EventKind = "edge"      // the height moved: the scene starts
+	EventEdge      EventKind = "edge"      // a new block starts the scene
 	EventSubmitted EventKind = "submitted" // the payer has signed
 	EventAccepted  EventKind = "accepted"
 	EventCertified EventKind = "certified"
@@ -108,8 +106,8 @@ func (r *Result) ExpectedBalance(clients []Account, i int) uint256.Int {
 	return want
 }
 
-// ExpectedBalance is what the i-th of the clients of a scene without fees should hold at its end: the
-// first has paid, the last has been paid, and what came to the others went on.
+// ExpectedBalance returns the final balance of the i-th client of a scene without fees. The first client has paid, the
+// last has been paid, and the others have passed the money on.
 func ExpectedBalance(clients []Account, i int) uint256.Int {
 	want := clients[i].Balance
 	if i > 0 {
@@ -121,7 +119,7 @@ func ExpectedBalance(clients []Account, i int) uint256.Int {
 	return *uint256.NewInt(want)
 }
 
-// Judge comes to the verdict on what the result holds. A Reason that is set stands.
+// Judge sets the verdict from the result's contents. If Reason is already set, the verdict is Failed.
 func (r *Result) Judge() {
 	r.Verdict = Failed
 	if r.Reason != "" {
@@ -134,7 +132,7 @@ func (r *Result) Judge() {
 		}
 	}
 	for _, hop := range r.Hops {
-		// The payee's node may show the edge later than the one by which the scene began.
+		// The payee's node may report the edge later than the node at which the scene started.
 		if lead, known := hop.Lead(); hop.HeightAtQC > r.Edge || !known || lead <= 0 {
 			r.Verdict = BlockFirst
 			r.Reason = fmt.Sprintf("block %d came before the QC of %s", r.Edge+1, hop.Name)

@@ -14,19 +14,18 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// HopAmount is what each payment of a chain moves, in token units.
+// HopAmount is the amount of each payment of a scene, in token units.
 const HopAmount = 10 * Dollar
 
 const (
-	// inclusionBlocks is how many blocks a scene gives certified payments to be included, beside
-	// one for each of them, before it reports what is missing.
+	// inclusionBlocks is the number of blocks that a scene waits for inclusion, in addition to one block per payment.
 	inclusionBlocks = 4
-	// inclusionGrace is what a busy machine may take beside the blocks.
+	// inclusionGrace is additional time for a busy machine.
 	inclusionGrace = 10 * time.Second
 )
 
-// InclusionLimit is how long a scene waits until its payments are in blocks. Where a chain does not
-// keep the order of submission, each goes out after the block of the one before.
+// InclusionLimit returns how long a scene waits for its payments to be included. It grows with their number, because on
+// a chain that does not keep the order of submission each payment needs its own block.
 func InclusionLimit(payments int, blockTime time.Duration) time.Duration {
 	return time.Duration(inclusionBlocks+payments)*blockTime + inclusionGrace
 }

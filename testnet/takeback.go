@@ -19,45 +19,46 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Attempt is a way in which the first payer of a scene tries to take back what was certified.
+// Attempt is one way in which the first payer of a scene tries to take back a certified payment.
 type Attempt struct {
-	How    string // for people
-	Became string // what came of it
-	Ahead  bool   // the chain executed it before the payment that it is against
+	How    string // description for display
+	Became string // description of the outcome
+	Ahead  bool   // the chain executed it before the scene's first payment
 
 	ChainTx  common.Hash
 	Included uint64 // the height that executed it; 0 if none has
 }
 
-// takeBackTip puts the payer's transactions before the lists of validators: it is ten times what these offer.
+// takeBackTip orders the payer's transactions before the validators' batches, which offer a tenth of it.
 const takeBackTip = 10_000_000_000
 
-// attempt is one on its way, as a transaction of the payer's.
+// attempt is an Attempt with its transaction.
 type attempt struct {
 	Attempt
 	made       funding
-	expected   bool          // whether the chain executes it with effect
-	handsChild bool          // it hands the scene's last payment to the vault
-	outcome    *tx76.Outcome // nil until a block has it
+	expected   bool          // whether the transaction should succeed
+	handsChild bool          // it submits the scene's last payment to the vault
+	outcome    *tx76.Outcome // nil until a block includes it
 }
 
-// TakeBack lets the first payer of one scene try everything that a payer can do between the QCs and the block. The development
-// account pays the fees, for the payer has nothing outside the vault. Call Try, wait for the payments' blocks, and call End.
+// TakeBack makes the first payer of a scene try everything that a payer can do between the QCs and the block. The
+// development account pays for the gas, because the payer has no money outside the vault. Call Try, wait until the
+// payments are in blocks, and call End.
 type TakeBack struct {
 	File *netfile.File
 	Key  *ecdsa.PrivateKey // of the payer
 	Node *p2p.Node         // connected to all validators
 	Dial func(context.Context, tempo.Options) (*tempo.Chain, error)
-	// Signed is told of the payer's second payment before any peer is. It may be nil.
+	// Signed, if it is not nil, receives the id of the payer's conflicting payment before any peer does.
 	Signed func(fastpay.ID)
 
 	committee    *fastpay.Committee
 	first, child *fastpay.Tx // the scene's first and last payment
 	sent         []attempt
-	exiting      bool // the chain may have got the exit, also after an error
+	exiting      bool // the exit may have reached the chain, even after an error
 }
 
-// Try hands the attempts to the chain. qcs are those of the hops, of which there is one at least.
+// Try sends the attempts to the chain. qcs holds the QC of each hop, and there must be at least one.
 func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) error {
 	rules, err := t.File.Rules()
 	if err != nil {
@@ -118,7 +119,7 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 	return nil
 }
 
-// inWords writes whole hours as people say them, and any other number of seconds as Go does.
+// formatSeconds formats several whole hours as "N hours", and any other time as a [time.Duration].
 func inWords(seconds uint64) string {
 	d := time.Duration(seconds) * time.Second
 	if d > time.Hour && d%time.Hour == 0 {
@@ -127,7 +128,7 @@ func inWords(seconds uint64) string {
 	return d.String()
 }
 
-// askAll asks every validator to vote for a payment, and says what they answer.
+// askAll submits a payment to every validator, and describes their refusal. It fails if one of them votes.
 func (t *TakeBack) askAll(ctx context.Context, tx *fastpay.Tx) (string, error) {
 	code := fastpay.Code("")
 	for _, m := range t.Node.Members(t.committee.ID()) {
@@ -143,7 +144,7 @@ func (t *TakeBack) askAll(ctx context.Context, tx *fastpay.Tx) (string, error) {
 	return fmt.Sprintf("all validators refused it (%s)", code), nil
 }
 
-// await waits until blocks have the attempts, and notes their outcomes.
+// await waits until blocks include the attempts, and records their outcomes.
 func (t *TakeBack) await(ctx context.Context) (failed error) {
 	chain, err := t.Dial(ctx, tempo.Options{})
 	if err != nil {
@@ -160,7 +161,7 @@ func (t *TakeBack) await(ctx context.Context) (failed error) {
 	return failed
 }
 
-// End writes into a result what came of the attempts. The scene's payments must be in blocks.
+// End adds the outcomes of the attempts to a result. The scene's payments must be in blocks.
 func (t *TakeBack) End(ctx context.Context, res *Result) error {
 	failed := t.await(ctx)
 	first, err := t.settled(ctx, t.first)
@@ -178,7 +179,7 @@ func (t *TakeBack) End(ctx context.Context, res *Result) error {
 		case a.outcome.Success != a.expected:
 			a.Became = "its outcome was unexpected"
 			failed = errors.Join(failed, fmt.Errorf("%s, transaction %s, had an unexpected outcome", a.How, a.ChainTx))
-		case !a.handsChild: // its success or failure says it all
+		case !a.handsChild: // the prepared description applies
 		case child.TxHash == a.outcome.TxHash:
 			a.Became = "the vault settled it as certified: its payer had the money"
 		case isAhead(a.outcome, child):
@@ -194,7 +195,7 @@ func (t *TakeBack) End(ctx context.Context, res *Result) error {
 	return failed
 }
 
-// settled reads where the vault has settled a payment.
+// settled returns the outcome of the transaction that settled a payment in the vault.
 func (t *TakeBack) settled(ctx context.Context, tx *fastpay.Tx) (*tx76.Outcome, error) {
 	chain, err := t.Dial(ctx, tempo.Options{Vault: t.committee.Vault()})
 	if err != nil {
@@ -203,7 +204,7 @@ func (t *TakeBack) settled(ctx context.Context, tx *fastpay.Tx) (*tx76.Outcome, 
 	defer chain.Close()
 	ctx, cancel := context.WithTimeout(ctx, inclusionGrace)
 	defer cancel()
-	// The payer's node may show the block later than the payee's.
+	// The payer's node may report the block later than the payee's.
 	outcome, err := awaitOutcome(ctx, chain, tx76.Lane{Owner: tx.Sender(), NonceKey: tx.Lane().NonceKey(t.committee)}, tx.Seq())
 	if err != nil {
 		return nil, fmt.Errorf("reading where payment %s was settled: %w", tx.ID(), err)
@@ -216,7 +217,7 @@ func isAhead(tx, of *tx76.Outcome) bool {
 	return tx.BlockNumber < of.BlockNumber || tx.BlockNumber == of.BlockNumber && tx.TxIndex < of.TxIndex
 }
 
-// awaitOutcome waits until a block has used a position of a lane.
+// awaitOutcome waits until a block has used a lane's nonce.
 func awaitOutcome(ctx context.Context, chain *tempo.Chain, lane tx76.Lane, nonce uint64) (*tx76.Outcome, error) {
 	for {
 		head, err := chain.Header(ctx, tempo.Latest)

@@ -19,12 +19,12 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// A testnet whose money is in a vault (section 11) has a contract of its own, and its clients' money is inside before
-// the first payment. The development account pays the fees of all that, so that balances are exact.
+// A testnet with a vault (section 11) has its own contract, which holds the clients' money before the first payment.
+// The development account pays for the gas of this setup, so that balances are exact.
 
 const (
 	depositGas = 2_000_000
-	// vaultGrace is what a busy machine may take beside the blocks: the contract is most of one.
+	// vaultGrace is additional time for a busy machine. Deploying the contract takes most of a block's gas.
 	vaultGrace = 30 * time.Second
 )
 
@@ -34,16 +34,15 @@ type Holder struct {
 	Units uint64
 }
 
-// faucetDeposit is what the development account puts into a vault to give away.
+// faucetDeposit is the amount that the development account deposits to give away.
 const faucetDeposit = 10_000 * Dollar
 
-// FaucetHolder is the development account as a holder. The page gives new wallets money from that account, which in a
-// vault can only pay what it has put in.
+// FaucetHolder returns the development account as a holder. The page funds new wallets from that account, and in a
+// vault it can only spend its deposit.
 func FaucetHolder() Holder {
 	return Holder{faucetKey, faucetDeposit}
 }
 
-// vaultHolders are all who start with money in this network's vault.
 func (n *Network) vaultHolders() []Holder {
 	if n.cfg.Faucet {
 		return append(n.holders(), FaucetHolder())
@@ -51,14 +50,14 @@ func (n *Network) vaultHolders() []Holder {
 	return n.holders()
 }
 
-// VaultAt is the address of the version 1 vault that an account makes with its first transaction.
+// VaultAt returns the address of the version 1 vault that an account deploys with its first transaction.
 func VaultAt(maker *ecdsa.PrivateKey) netfile.Address { return lanes.VaultV1(maker) }
 
 // NameVault sets the vault of a new network to the version 2 contract that follows from its first committee and its
 // max_life. Call it when the rest of the file is complete.
 func NameVault(f *netfile.File) error { return lanes.SetVaultV2(f) }
 
-// VaultMember is what a vault knows a member by, made of its vote key.
+// VaultMember derives the key by which a vault identifies a validator from its vote key.
 func VaultMember(vote ed25519.PrivateKey) (netfile.Key, error) {
 	key, err := fastpay.VaultKey(vote)
 	if err != nil {
@@ -67,8 +66,9 @@ func VaultMember(vote ed25519.PrivateKey) (netfile.Key, error) {
 	return fastpay.VaultVoter(key), nil
 }
 
-// OpenVault creates the vault of a network, deposits the holders' money, and returns when that is final at every node. It
-// does so once, however often it is called. maker sends the creation; for version 1 it must not have created a contract.
+// OpenVault deploys a network's vault, deposits the holders' money, and waits until that is final at every node. It is
+// idempotent, and does nothing if the network has no vault. creator deploys the contract; for version 1 it must not
+// have deployed one before.
 func (n *Nodes) OpenVault(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) error {
 	steps, err := n.vaultSteps(ctx, f, maker, holders)
 	if err != nil || len(steps) == 0 {
@@ -80,9 +80,9 @@ func (n *Nodes) OpenVault(ctx context.Context, f *netfile.File, maker *ecdsa.Pri
 	return nil
 }
 
-// execute has the chain execute transactions step after step, and returns when all are final at every node.
+// execute sends transactions step by step, and waits until all are final at every node.
 func (n *Nodes) execute(ctx context.Context, f *netfile.File, steps [][]funding) error {
-	if f.Chain.FIFO { // the chain keeps their order by itself
+	if f.Chain.FIFO { // the chain keeps their order
 		steps = [][]funding{slices.Concat(steps...)}
 	}
 	for _, step := range steps {
@@ -99,7 +99,8 @@ func (n *Nodes) execute(ctx context.Context, f *netfile.File, steps [][]funding)
 	return nil
 }
 
-// vaultSteps are the transactions that open a vault: those of a step want the blocks of the one before.
+// vaultSteps returns the transactions that open a network's vault, if it has one. Each step depends on the previous
+// one.
 func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][]funding, error) {
 	if f.Chain.Lane != netfile.VaultLane {
 		return nil, nil
@@ -128,7 +129,7 @@ func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, maker *ecdsa.Pr
 	return [][]funding{{made}, deposits}, nil
 }
 
-// depositOf makes the transaction that puts a holder's money into the vault.
+// depositOf returns the transaction that deposits a holder's money.
 func depositOf(f *netfile.File, h Holder) (funding, error) {
 	contract, asset := common.Address(f.Chain.Vault), Asset
 	return sponsoredByFaucet(f, h.Key, 0, depositGas,
@@ -136,7 +137,7 @@ func depositOf(f *netfile.File, h Holder) (funding, error) {
 		tx76.Call{To: &contract, Input: vault.EncodeDeposit(asset, uint256.NewInt(h.Units).ToBig())})
 }
 
-// sponsoredByFaucet makes a transaction of an account whose fee the development account pays.
+// sponsoredByFaucet returns a signed transaction whose gas the development account pays.
 func sponsoredByFaucet(f *netfile.File, from *ecdsa.PrivateKey, tip, gas uint64, calls ...tx76.Call) (made funding, err error) {
 	feeToken := common.Address(f.Fees.FeeToken)
 	tx := &tx76.Transaction{
@@ -155,10 +156,10 @@ func sponsoredByFaucet(f *netfile.File, from *ecdsa.PrivateKey, tip, gas uint64,
 	return funding{tx76.Lane{Owner: addressOf(from), NonceKey: tx.NonceKey}, tx.Encode()}, nil
 }
 
-// vaultMaker makes this network's vault.
+// vaultCreator returns the account that deploys the network's vault.
 func (c *Config) vaultMaker() *ecdsa.PrivateKey { return c.accountKey("vault", "") }
 
-// openVault opens the network's vault on the embedded chain, whose first blocks are made for that.
+// openVault opens the network's vault, if it has one, by mining the first blocks of the embedded chain.
 func (n *Network) openVault(ctx context.Context, finalityLag uint64) error {
 	node := n.Chain.Dial(tempo.Options{Now: n.cfg.Now})
 	nodes := &Nodes{ChainID: n.file.Chain.ID, nodes: []*tempo.Chain{node}, hosts: []string{"the embedded chain"}}

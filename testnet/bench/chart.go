@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// chart is a drawing of lines in a frame. Coordinates are those of its SVG.
+// chart is a line chart in SVG coordinates.
 type chart struct {
 	Label                    string
 	Width, Height            int
 	Left, Right, Top, Bottom float64
-	Margin, Foot             float64 // where the texts of the axes are
+	Margin, Foot             float64 // positions of the axis labels
 	Down, Across             []tick
 	Lines                    []line
 }
@@ -27,7 +27,7 @@ type line struct {
 	Marks       []mark
 }
 
-// mark is a point with its value beside it.
+// mark is a labelled point.
 type mark struct {
 	X, Y, Dy    float64
 	Text, Title string
@@ -37,7 +37,7 @@ func newChart(label string) chart {
 	return chart{Label: label, Width: 540, Height: 250, Left: 58, Right: 512, Top: 12, Bottom: 220, Margin: 52, Foot: 238}
 }
 
-// path joins points, of which x and y are shares of the frame.
+// path joins points whose coordinates are fractions of the frame.
 func (c *chart) path(points [][2]float64) string {
 	var d strings.Builder
 	for i, p := range points {
@@ -54,17 +54,16 @@ func (c *chart) x(share float64) float64 { return c.Left + share*(c.Right-c.Left
 
 func (c *chart) y(share float64) float64 { return c.Bottom - share*(c.Bottom-c.Top) }
 
-// series is a distribution with its name.
+// series is a named distribution.
 type series struct {
 	name, class string
-	points      [][2]float64 // share of the payments, ms
+	points      [][2]float64 // fraction of the payments, ms
 }
 
-// nines is how far to the right a distribution is drawn: 99.99 %.
+// nines is the highest percentile that is drawn: 99.99 %.
 const nines = 4
 
-// latencyChart draws the times within which shares of the payments were done, both on a
-// logarithmic scale: what is rare and slow is to be seen too.
+// latencyChart draws latency by percentile. Both axes are logarithmic, so that rare slow payments are visible.
 func latencyChart(all []series) chart {
 	c := newChart("Latency by percentile")
 	low, high := math.Inf(1), 0.0
@@ -112,7 +111,7 @@ func latencyChart(all []series) chart {
 	return c
 }
 
-// throughputChart draws payments a second over time, and the ceiling.
+// throughputChart draws payments per second over time, and the ceiling.
 func throughputChart(curve []float64, ceiling float64) chart {
 	c := newChart("Payments a second over time")
 	top := ceiling
@@ -144,7 +143,7 @@ func throughputChart(curve []float64, ceiling float64) chart {
 	return c
 }
 
-// niceStep is the least of 1, 2, 5, 10, 20, … and their tenths that is not below v.
+// niceStep rounds v up to 1, 2 or 5 times a power of ten.
 func niceStep(v float64) float64 {
 	decade := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, digit := range []float64{1, 2, 5} {

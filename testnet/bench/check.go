@@ -15,16 +15,15 @@ import (
 )
 
 const (
-	// settlePoll is how often the chain is asked whether payments have settled.
+	// settlePoll is how often the chain is polled for settlement.
 	settlePoll = 200 * time.Millisecond
-	// settlePatience bounds how long they are waited for.
+	// settlePatience bounds the wait for settlement.
 	settlePatience = 10 * time.Minute
 )
 
-// Check goes through all that the peers hold: nobody is convicted of anything, each
-// certificate verifies with nothing but the network file, and the payments that they certify can
-// be executed one after another, from what the accounts have on the chain. It returns how
-// many certificates there were. Where payments settle, all of them are on the chain by then.
+// Check audits the peers' data, and returns the number of QCs. No peer may hold evidence of equivocation, each QC must
+// verify against the network file alone, and the certified payments must be executable from the accounts' chain state.
+// With [Config.Settle], all of them must already be on the chain.
 func (n *Network) Check(ctx context.Context) (certificates int, err error) {
 	accounts := make(map[common.Address]*tempo.Account, len(n.payers))
 	for i, p := range n.payers {
@@ -62,7 +61,7 @@ func (n *Network) Check(ctx context.Context) (certificates int, err error) {
 	return len(held), nil
 }
 
-// certificates returns the QCs that any peer holds, one of each payment.
+// certificates returns one QC for each payment that any peer holds a QC for.
 func (n *Network) certificates() ([]*fastpay.QC, error) {
 	seen := make(map[fastpay.ID]bool)
 	var all []*fastpay.QC
@@ -84,7 +83,7 @@ func (n *Network) certificates() ([]*fastpay.QC, error) {
 	return all, nil
 }
 
-// verify verifies the bytes of QCs, on all cores, by one who holds nothing else.
+// verify verifies encoded QCs on all cores, with a verifier that has no other state.
 func verify(ctx context.Context, rules *fastpay.Rules, all []*fastpay.QC) error {
 	verifier := fastpay.NewVerifier(rules, nil)
 	g, ctx := errgroup.WithContext(ctx)
@@ -102,8 +101,8 @@ func verify(ctx context.Context, rules *fastpay.Rules, all []*fastpay.QC) error 
 	return g.Wait()
 }
 
-// replay executes the payments that accounts have not executed yet, each once those before
-// it in its lane and the money are there, and returns how many that were.
+// replay applies the payments that the chain has not executed to accounts, and returns their number. A payment is
+// applied once its predecessor and its funds are available.
 func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account) (int, error) {
 	lanes := make(map[common.Address]map[uint64]*fastpay.Tx)
 	pending := 0
@@ -114,7 +113,7 @@ func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account)
 			return 0, fmt.Errorf("payment %s is from %s, which is not a benchmark account", tx.ID(), tx.Sender())
 		}
 		if tx.Seq() < account.Nonce {
-			continue // executed
+			continue // already executed
 		}
 		if lanes[tx.Sender()] == nil {
 			lanes[tx.Sender()] = make(map[uint64]*fastpay.Tx)
@@ -125,13 +124,13 @@ func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account)
 		lanes[tx.Sender()][tx.Seq()] = tx
 		pending++
 	}
-	last := make(map[common.Address]fastpay.ID) // what the next payment of a lane has to stand on
+	last := make(map[common.Address]fastpay.ID) // the predecessor that each lane's next payment must name
 	for owner, account := range accounts {
 		if account.Last != nil && len(account.Last.Transfers) == 1 {
 			last[owner] = account.Last.Transfers[0].Memo
 		}
 	}
-	var ready []common.Address // whose lanes may go on
+	var ready []common.Address // senders whose lanes may be able to continue
 	for sender := range lanes {
 		ready = append(ready, sender)
 	}
@@ -143,7 +142,7 @@ func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account)
 		for tx := lanes[sender][account.Nonce]; tx != nil; tx = lanes[sender][account.Nonce] {
 			amount := tx.Amount()
 			if account.Balance.Lt(&amount) {
-				break // until somebody pays it
+				break // until it receives a payment
 			}
 			if below, known := last[sender]; known && tx.Envelope().Prev != below {
 				return 0, fmt.Errorf("payment %s names %s as its predecessor, but the previous payment is %s", tx.ID(), tx.Envelope().Prev, below)
@@ -164,8 +163,7 @@ func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account)
 	return pending, nil
 }
 
-// settle waits until a block has every payment that is certified, and returns when that was
-// seen.
+// settle waits until every certified payment is in a block, and returns the time at which it saw that.
 func (n *Network) settle(ctx context.Context) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, settlePatience)
 	defer cancel()

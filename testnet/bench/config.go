@@ -8,49 +8,49 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// Config says which network is measured. Start from [DefaultConfig].
+// Config describes the network to measure. Start from [DefaultConfig].
 type Config struct {
 	Validators  int
 	Clients     int // peers that hold the accounts
 	Accounts    int // of all clients together
 	Aggregators int
-	// RoundTrip is the distance between any two peers.
+	// RoundTrip is the simulated round-trip time between any two peers.
 	RoundTrip time.Duration
-	// Settle lets a block come each second, which has every payment. Otherwise no block comes once
-	// the first payment of each account is final, and validators stop submitting when the node's
-	// pool is full: only certification is measured.
+	// Settle produces a block each second, so that every payment settles. Otherwise only certification is measured:
+	// blocks stop once each account's first payment is final, and validators stop submitting when the node's pool is
+	// full.
 	Settle bool
-	// Vault has the money in a vault.
+	// Vault keeps the money in a vault.
 	Vault bool
-	// Tell lets the payees' programs be told of payments once they are certified.
+	// Tell notifies the payees' applications of certified payments.
 	Tell bool
-	// Dir is the folder in which the peers have theirs, on the disk that is measured. Nothing
-	// stays there. Empty: the system's folder for such things.
+	// Dir is the directory, on the disk to measure, in which the peers store their data. Everything is removed
+	// afterwards. If it is empty, the system's temporary directory is used.
 	Dir string
-	// Program is the allegro binary that validators and the chain run as, each a process of
-	// its own; the wallets stay in this one. Empty: all of them are in one process.
+	// Program is the allegro binary that runs each validator and the chain as a separate process. The wallets stay in
+	// this process. If it is empty, everything runs in this process.
 	Program string
-	// Version is the program's, as peers tell it.
+	// Version is the program version that peers announce.
 	Version string
-	// Report is called as the benchmark goes on. nil: nobody is told.
+	// Report, if it is not nil, receives the benchmark's progress.
 	Report func(Progress)
 
-	longest time.Duration // that a run takes, between two blocks
-	blocks  time.Duration // with Settle: between two of them; 0: settleTime
+	longest time.Duration // duration of the longest run, which must fit between two blocks
+	blocks  time.Duration // block time with Settle; 0 selects settleTime
 }
 
-// Progress is how far a part of the benchmark has come.
+// Progress is the progress of one step of the benchmark.
 type Progress struct {
 	What string
 	Done float64 // from 0 to 1
 }
 
-// DefaultConfig is four validators, and payers enough to keep them busy.
+// DefaultConfig returns four validators and enough payers to saturate them.
 func DefaultConfig() Config {
 	return Config{Validators: 4, Clients: 4, Accounts: 256, Tell: true, Version: "dev"}
 }
 
-// Validate reports the first thing that cannot be measured.
+// Validate returns an error for the first invalid field.
 func (c *Config) Validate() error {
 	switch {
 	case c.Validators < 1 || c.Validators > 100:
@@ -69,7 +69,6 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-// report tells how far a part has come.
 func (c *Config) report(what string, done float64) {
 	if c.Report != nil {
 		c.Report(Progress{what, min(done, 1)})

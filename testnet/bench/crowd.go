@@ -19,22 +19,22 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Crowd is what becomes of many wallets that are connected to every validator at once.
+// Crowd holds the measurements of many wallets that are all connected to every validator.
 type Crowd struct {
 	Wallets    int           `json:"wallets"`
 	Validators int           `json:"validators"`
-	Joined     time.Duration `json:"joined_nanos"` // until each validator told each wallet of its account
-	// Memory is what a wallet takes at a validator, in bytes of its process.
+	Joined     time.Duration `json:"joined_nanos"` // until each wallet had its account's state from each validator
+	// Memory is a validator's resident memory per wallet, in bytes.
 	Memory int64 `json:"memory_bytes"`
-	// Reconnects are those of all wallets together, a minute.
+	// Reconnects is the number of reconnections per minute of all wallets together.
 	Reconnects float64 `json:"reconnects_per_minute"`
-	// Idle and Busy are what a wallet sends and gets that neither pays nor is paid, in bytes a
-	// second: while nobody pays, and while others make Others payments a second.
+	// Idle and Busy are the traffic of a wallet that neither pays nor is paid, in bytes per second. Idle is measured
+	// without payments, and Busy while other wallets make Others payments per second.
 	Idle   float64 `json:"idle_bytes_per_second"`
 	Busy   float64 `json:"busy_bytes_per_second"`
 	Others float64 `json:"payments_per_second"`
-	// Paid wallets got one payment each, and Told of them the votes of a quorum; Median and P99
-	// are how long after the order.
+	// Paid is the number of wallets that were paid once, and Told the number of those that received a quorum's votes.
+	// Median and P99 are the times from the payment order to those votes.
 	Paid   int           `json:"paid"`
 	Told   int           `json:"told"`
 	Median time.Duration `json:"told_median_nanos"`
@@ -42,22 +42,22 @@ type Crowd struct {
 }
 
 const (
-	// joinAtOnce is how many wallets connect at a time, as after a restart of the validators.
+	// joinAtOnce is the number of wallets that connect concurrently, as after a restart of the validators.
 	joinAtOnce = 64
-	// joinTimeout bounds the time until a wallet is told of its account.
+	// joinTimeout bounds the time until a wallet has received its account's state.
 	joinTimeout = 5 * time.Minute
-	// crowdPaid is how many of the wallets are paid, and crowdPatience how long they are waited for.
+	// crowdPaid is the number of wallets that are paid, and crowdPatience bounds the wait for each.
 	crowdPaid     = 200
 	crowdPatience = 30 * time.Second
-	// crowdBlocks is between two blocks: at each one, every wallet verifies what every validator tells
-	// of it, and all of them share this machine.
+	// crowdBlocks is the block time. At each block every wallet verifies a head from every validator, and all of them
+	// share this machine.
 	crowdBlocks = 5 * time.Second
-	// memorySeries is the memory of a process, as it tells itself.
+	// memorySeries is the metric for a process's resident memory.
 	memorySeries = "process_resident_memory_bytes"
 )
 
-// MeasureCrowd connects so many wallets to a network of processes, each with an account of its own, and
-// measures for twice as long as load says: the first time nobody pays, the second time load does.
+// MeasureCrowd connects wallets, each with its own account, to a network of processes. It measures twice for the load's
+// duration: first without payments, then under the load.
 func MeasureCrowd(ctx context.Context, cfg Config, wallets int, load Load) (out *Crowd, err error) {
 	if wallets < 1 || cfg.Program == "" {
 		return nil, errors.New("bench: a crowd requires at least one wallet, and validators that run as processes")
@@ -105,7 +105,7 @@ func (n *Network) measureCrowd(ctx context.Context, wallets int, load Load) (_ *
 	return out, c.pay(ctx, out)
 }
 
-// memory is that of all processes together.
+// memory returns the resident memory of all processes together.
 func (n *Network) memory() (int64, error) {
 	sum := 0.0
 	for _, r := range n.remotes {
@@ -122,18 +122,18 @@ func (n *Network) memory() (int64, error) {
 	return int64(sum), nil
 }
 
-// crowd is many wallets without a store.
+// crowd is a set of wallets without a store.
 type crowd struct {
 	network *Network
 	wire    link.Wire
-	joins   atomic.Int64 // connections that were greeted
+	joins   atomic.Int64 // connections that completed the handshake
 
 	mu      sync.Mutex
 	members []*wallet
 	stops   []func() error
 }
 
-// join makes the wallets and returns when each is told of its account by each validator.
+// join starts the wallets, and waits until each has its account's state from each validator.
 func (c *crowd) join(ctx context.Context, wallets int) error {
 	file, err := c.network.processes.File()
 	if err != nil {
@@ -148,7 +148,7 @@ func (c *crowd) join(ctx context.Context, wallets int) error {
 	g.SetLimit(joinAtOnce)
 	for i := range wallets {
 		if ctx.Err() != nil {
-			break // one has failed, or nobody waits any more
+			break // a wallet has failed, or the caller has cancelled
 		}
 		g.Go(func() error {
 			identity, err := p2p.NewIdentity()
@@ -192,7 +192,6 @@ func (c *crowd) join(ctx context.Context, wallets int) error {
 	return g.Wait()
 }
 
-// close ends the wallets.
 func (c *crowd) close() error {
 	var g errgroup.Group
 	for _, stop := range c.stops {
@@ -201,7 +200,7 @@ func (c *crowd) close() error {
 	return g.Wait()
 }
 
-// traffic is what a wallet sends and gets while f runs, in bytes a second.
+// traffic returns a wallet's mean traffic while f runs, in bytes per second.
 func (c *crowd) traffic(f func() error) (float64, error) {
 	began := time.Now()
 	before, _ := c.wire.Sent()
@@ -210,7 +209,7 @@ func (c *crowd) traffic(f func() error) (float64, error) {
 	return float64(after-before) / time.Since(began).Seconds() / float64(len(c.members)), err
 }
 
-// pay pays some of the wallets, one after another, and notes when they are told.
+// pay pays some of the wallets, one after another, and measures when they receive the votes.
 func (c *crowd) pay(ctx context.Context, out *Crowd) error {
 	payer := c.network.payers[0]
 	var took []time.Duration
@@ -238,7 +237,7 @@ func (c *crowd) pay(ctx context.Context, out *Crowd) error {
 	return nil
 }
 
-// member is one wallet of the crowd: it waits for the votes for its one payment.
+// wallet is one wallet of the crowd. It waits for the votes for its only payment.
 type wallet struct {
 	account   common.Address
 	quorum    uint64
@@ -264,7 +263,7 @@ func (m *wallet) News(_ p2p.PeerInfo, news p2p.News) {
 	}
 }
 
-// The rest of what a node asks of its role: a wallet hears heads, and has nothing to tell.
+// The remaining methods of a node's role do nothing, because this wallet only receives.
 
 func (*wallet) GossipPayment(p2p.PeerID, fastpay.Payment) error    { return nil }
 func (*wallet) GossipBatch(p2p.PeerID, *fastpay.Batch) error       { return nil }

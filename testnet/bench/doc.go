@@ -1,4 +1,3 @@
-// Package bench measures what a network of package testnet certifies, and beside it, in the
-// same process and on the same disk, the least that the machine would need for it: the
-// [Floor].
+// Package bench measures the throughput and latency of a testnet. For comparison it measures the [Floor], the minimum
+// cost of the same payments, in the same process and on the same disk.
 package bench

@@ -10,8 +10,8 @@ import (
 // Schema names the format of [Document].
 const Schema = "allegro.bench/v1"
 
-// Document is a benchmark in JSON. Times are in the unit that their names end in; what a
-// benchmark has not measured is left out.
+// Document is the JSON form of a benchmark. The name of each time ends in its unit. Parts that were not measured are
+// omitted.
 type Document struct {
 	Schema  string           `json:"schema"`
 	Version string           `json:"version"`
@@ -22,7 +22,7 @@ type Document struct {
 	Rows    []RowDocument    `json:"rows,omitempty"`
 }
 
-// MachineDocument is what was measured on.
+// MachineDocument describes the machine that ran the benchmark.
 type MachineDocument struct {
 	System    string `json:"system"`
 	Processor string `json:"processor"`
@@ -31,13 +31,13 @@ type MachineDocument struct {
 	At        string `json:"at"` // RFC 3339
 }
 
-// NetworkDocument is the network and its load.
+// NetworkDocument describes the network and its load.
 type NetworkDocument struct {
 	Validators  int     `json:"validators"`
 	Clients     int     `json:"clients"`
 	Accounts    int     `json:"accounts"`
 	RoundTripMs float64 `json:"round_trip_ms"`
-	Rate        float64 `json:"rate"` // 0: as many as there is room for
+	Rate        float64 `json:"rate"` // 0 if only InFlight limits the load
 	InFlight    int     `json:"in_flight"`
 	ChainDepth  int     `json:"chain_depth"`
 	Seconds     float64 `json:"seconds"`
@@ -64,7 +64,7 @@ type FloorDocument struct {
 	Steady      LatencyDocument    `json:"skeleton_steady"`
 }
 
-// SignaturesDocument is the CPU time of one operation each.
+// SignaturesDocument holds the CPU time of each operation.
 type SignaturesDocument struct {
 	Sign    float64 `json:"sign_us"`
 	Recover float64 `json:"recover_us"`
@@ -72,8 +72,7 @@ type SignaturesDocument struct {
 	Check   float64 `json:"check_us"`
 }
 
-// CeilingDocument is how many payments a second signatures alone would let through, and the
-// CPU time that they take for one.
+// CeilingDocument holds the throughput that signatures alone would allow, and their CPU time per payment.
 type CeilingDocument struct {
 	Batch        float64 `json:"votes_per_signature"`
 	Certified    float64 `json:"certified_per_second"`
@@ -82,9 +81,9 @@ type CeilingDocument struct {
 	SettledCPU   float64 `json:"settled_us"`
 }
 
-// RunDocument is a [Result] in JSON, beside what the floor allows.
+// RunDocument is the JSON form of a [Result], with the ceiling for comparison.
 type RunDocument struct {
-	Kind           string          `json:"kind"` // between_blocks, settled, or running: a network of others
+	Kind           string          `json:"kind"` // between_blocks, settled, or running for an existing network
 	PerSecond      float64         `json:"payments_per_second"`
 	Ceiling        float64         `json:"ceiling_per_second,omitempty"`
 	OfCeiling      float64         `json:"of_ceiling,omitempty"`
@@ -124,7 +123,7 @@ type LatencyDocument struct {
 	P99          float64      `json:"p99_ms"`
 	P999         float64      `json:"p99_9_ms"`
 	Max          float64      `json:"max_ms"`
-	Distribution [][2]float64 `json:"distribution,omitempty"` // share of the payments, ms
+	Distribution [][2]float64 `json:"distribution,omitempty"` // fraction of the payments, ms
 }
 
 // RowDocument is one row of the table of targets.
@@ -135,15 +134,14 @@ type RowDocument struct {
 	Unit    string    `json:"unit,omitempty"`
 	Target  string    `json:"target"`
 	Met     bool      `json:"met"`
-	Figures string    `json:"figures"` // of the run that the value is of
+	Figures string    `json:"figures"` // of the median run
 }
 
-// document is a network and its load in JSON.
 func (c *Config) document(l Load) *NetworkDocument {
 	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), c.kind().ceiling}
 }
 
-// newDocument is a document of this machine and moment.
+// newDocument returns a document for this machine and the current time.
 func newDocument(version string) *Document {
 	return &Document{Schema: Schema, Version: version, Machine: MachineDocument{
 		System: runtime.GOOS + "/" + runtime.GOARCH, Processor: processorName(), Cores: runtime.NumCPU(), Go: runtime.Version(),
@@ -151,7 +149,7 @@ func newDocument(version string) *Document {
 	}}
 }
 
-// document is a floor in JSON, with the ceilings at some numbers of votes under one signature.
+// document returns the floor's JSON form, with a ceiling for each number of votes per signature.
 func (f *Floor) document(batches ...float64) *FloorDocument {
 	s := &f.Signatures
 	d := &FloorDocument{
@@ -167,10 +165,10 @@ func (f *Floor) document(batches ...float64) *FloorDocument {
 	return d
 }
 
-// quorumOf is how many of some equal validators a QC needs.
+// quorumOf returns the number of votes that a QC needs among validators of equal weight.
 func quorumOf(validators int) int { return int(fastpay.QuorumOf(uint64(validators))) }
 
-// shares are where a distribution is drawn.
+// shares are the quantiles at which a distribution is sampled.
 var shares = []float64{0, .01, .05, .1, .2, .3, .4, .5, .6, .7, .75, .8, .85, .9, .925, .95, .97, .98, .99, .995, .998, .999, .9995, .9999}
 
 func (l Latencies) document() LatencyDocument {
@@ -178,7 +176,7 @@ func (l Latencies) document() LatencyDocument {
 	if len(l) == 0 {
 		return d
 	}
-	last := 1 - 1/float64(len(l)) // beyond it there are no payments
+	last := 1 - 1/float64(len(l)) // the highest quantile that the sample can resolve
 	for _, share := range shares {
 		if share < last {
 			d.Distribution = append(d.Distribution, [2]float64{share, ms(l.At(share))})

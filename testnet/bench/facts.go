@@ -2,10 +2,10 @@ package bench
 
 import "fmt"
 
-// Fact is a figure with its name, for people.
+// Fact is a named figure for display.
 type Fact struct{ Name, Value string }
 
-// Name is the run for people.
+// Name returns the run's title for display.
 func (r *RunDocument) Name() string {
 	switch r.Kind {
 	case kindSettled:
@@ -16,7 +16,7 @@ func (r *RunDocument) Name() string {
 	return "Between two blocks"
 }
 
-// Facts are what a run has measured. Runs of one document have the same ones.
+// Facts returns a run's measurements. All runs of one document have the same facts.
 func (r *RunDocument) Facts() []Fact {
 	if r.Kind == kindRunning {
 		return []Fact{
@@ -45,7 +45,7 @@ func (r *RunDocument) Facts() []Fact {
 	}
 }
 
-// refused is how many payments were not made, and why the first one was not.
+// refused formats the number of refused payments, and the reason for the first.
 func (r *RunDocument) refused() string {
 	if r.Refusal == "" {
 		return fmt.Sprint(r.Refused)
@@ -53,7 +53,7 @@ func (r *RunDocument) refused() string {
 	return fmt.Sprintf("%d: %s", r.Refused, r.Refusal)
 }
 
-// Facts are what the floor is made of.
+// Facts returns the floor's measurements.
 func (f *FloorDocument) Facts() []Fact {
 	s := &f.Signatures
 	facts := []Fact{
@@ -68,7 +68,7 @@ func (f *FloorDocument) Facts() []Fact {
 	return append(facts, Fact{"Skeleton, one payment in flight", f.Alone.text()}, Fact{fmt.Sprintf("Skeleton, %d payments a second", SteadyRate), f.Steady.text()})
 }
 
-// Text is the value for people.
+// Text formats the value with its unit.
 func (r *RowDocument) Text() string {
 	if r.Unit == "" {
 		return digits(r.Value)
@@ -76,7 +76,7 @@ func (r *RowDocument) Text() string {
 	return digits(r.Value) + " " + r.Unit
 }
 
-// text is p50, p90, p99 and p99.9 for people.
+// text formats p50, p90, p99 and p99.9.
 func (l *LatencyDocument) text() string {
 	if l.Payments == 0 {
 		return "–"
@@ -84,7 +84,7 @@ func (l *LatencyDocument) text() string {
 	return fmt.Sprintf("%s / %s / %s / %s ms", digits(l.P50), digits(l.P90), digits(l.P99), digits(l.P999))
 }
 
-// digits writes a number with three digits, and all of those before the point.
+// digits formats a number with three significant digits, or as a whole number from 100 on.
 func digits(v float64) string {
 	if v >= 100 {
 		return grouped(v)
@@ -92,7 +92,7 @@ func digits(v float64) string {
 	return fmt.Sprintf("%.3g", v)
 }
 
-// grouped writes a whole number with commas.
+// grouped formats a whole number with thousands separators.
 func grouped(v float64) string {
 	text := fmt.Sprintf("%.0f", v)
 	for i := len(text) - 3; i > 0; i -= 3 {

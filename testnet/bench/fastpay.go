@@ -18,7 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
-// fastPayAuthorities is the committee of FastPay's benchmark.
+// fastPayAuthorities is the committee size in FastPay's benchmark.
 const fastPayAuthorities = 4
 
 // fastPay holds the paths of the programs of FastPay, github.com/novifinancial/fastpay.
@@ -41,8 +41,8 @@ func findFastPay(dir string) (*fastPay, error) {
 	return nil, fmt.Errorf("FastPay's programs server and client are not both in %s or in %s: build them with cargo build --release", dir, release)
 }
 
-// run runs FastPay's own benchmark, four authorities and a client over TCP, nothing on disk,
-// and returns how many payments a second were certified: until the client held the votes.
+// run runs FastPay's own benchmark: four authorities and a client over TCP, without a disk. It returns the payments
+// per second for which the client received the votes.
 func (f *fastPay) run(ctx context.Context, dir string, payments int) (perSecond float64, err error) {
 	if dir, err = os.MkdirTemp(dir, "fastpay-"); err != nil {
 		return 0, fmt.Errorf("FastPay: %w", err)
@@ -72,7 +72,7 @@ func (f *fastPay) run(ctx context.Context, dir string, payments int) (perSecond 
 		if err != nil {
 			return 0, fmt.Errorf("FastPay: %w", err)
 		}
-		defer l.Close() // taken until all have one
+		defer l.Close() // in case of an early return
 		addresses = append(addresses, l.Addr().String())
 		_, port, _ := net.SplitHostPort(l.Addr().String())
 		err = output("committee.json", f.server, "--server", fmt.Sprintf("server-%d.json", i), "generate", "--host", "127.0.0.1", "--port", port, "--shards", "1", "--protocol", "Tcp")
@@ -111,7 +111,7 @@ func (f *fastPay) run(ctx context.Context, dir string, payments int) (perSecond 
 	return perSecond, nil
 }
 
-// awaitListener returns once somebody listens at an address.
+// awaitListener waits until an address accepts connections.
 func awaitListener(ctx context.Context, address string) error {
 	for {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
@@ -126,8 +126,8 @@ func awaitListener(ctx context.Context, address string) error {
 
 var broadcasting = regexp.MustCompile(`Broadcasting (\d+) (transfer|confirmation) orders`)
 
-// certifiedByFastPay reads the benchmark's log as it is written: it orders payments first,
-// and sends their certificates back when it has the votes for them.
+// certifiedByFastPay measures throughput from the benchmark's log as it is written. The benchmark first sends all
+// payment orders, and broadcasts their certificates once it has the votes.
 func certifiedByFastPay(log io.Reader, now func() time.Time) (perSecond float64, err error) {
 	var start time.Time
 	lines := bufio.NewScanner(log)

@@ -10,25 +10,25 @@ import (
 	"time"
 )
 
-// Floor is the least that a machine needs for payments, measured with no network.
+// Floor is the minimum cost of payments on a machine, measured without a real network of peers.
 type Floor struct {
 	Validators int
 	RoundTrip  time.Duration
 	Signatures Signatures
-	// Alone and Steady are the latencies of the skeleton: one payment after another, and
-	// SteadyRate a second.
+	// Alone and Steady are the latencies of the skeleton, a minimal implementation of certification: with one payment
+	// in flight, and at SteadyRate payments per second.
 	Alone, Steady Latencies
 }
 
 // SteadyRate is the number of payments a second at which latencies are compared.
 const SteadyRate = 30
 
-// FloorConfig says what the floor is of.
+// FloorConfig describes the network whose floor is measured.
 type FloorConfig struct {
 	Validators int
 	RoundTrip  time.Duration // between the payer and the validators
 	Dir        string        // see [Config]
-	// For is how long each of its parts is measured.
+	// For is the duration of each measurement.
 	For time.Duration
 }
 
@@ -71,7 +71,7 @@ func MeasureFloor(ctx context.Context, cfg FloorConfig) (_ *Floor, err error) {
 	return f, err
 }
 
-// and is the floor of what was measured between f and a later one.
+// merge combines the floors that were measured before and after a run.
 func (f *Floor) merge(later *Floor) *Floor {
 	a, b := &f.Signatures, &later.Signatures
 	return &Floor{
@@ -82,7 +82,7 @@ func (f *Floor) merge(later *Floor) *Floor {
 	}
 }
 
-// warmUp is how many payments of the skeleton are not counted: buffers and windows grow.
+// warmUp is the number of initial payments that are not counted, while buffers and windows grow.
 const warmUp = 32
 
 // steady makes payments at the steady rate.

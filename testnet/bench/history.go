@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	// fillTime bounds how long payments are made until a network has its past.
+	// fillTime bounds the time for building up a network's history.
 	fillTime = time.Hour
-	// idleTime is how long idle peers are watched.
+	// idleTime is how long idle peers are measured.
 	idleTime = 20 * time.Second
 	// bystander is a client that neither pays nor is paid.
 	bystander = "bystander"
 )
 
-// past measures what peers are like that hold many payments, all of them final.
+// history measures peers that hold many finalized payments.
 func (t *table) history(ctx context.Context) error {
 	cfg := t.Config
 	cfg.Settle, cfg.Tell, cfg.Aggregators = true, true, 1
@@ -67,7 +67,7 @@ func (t *table) history(ctx context.Context) error {
 	})
 }
 
-// state is what idle peers need.
+// state is the resource usage of idle peers.
 type state struct {
 	cpu  time.Duration // within idleTime
 	heap uint64
@@ -88,7 +88,7 @@ func (n *Network) state(ctx context.Context) (s state, err error) {
 	return s, err
 }
 
-// diskOf is how much room the files below a folder take.
+// diskOf returns the disk usage of the files under a directory.
 func diskOf(dir string) (bytes int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -96,7 +96,7 @@ func diskOf(dir string) (bytes int64, err error) {
 		}
 		info, err := d.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil // the peer has removed it meanwhile
+			return nil // the peer has just removed it
 		}
 		if err == nil && d.Type().IsRegular() {
 			bytes += diskUsage(info)
@@ -106,7 +106,7 @@ func diskOf(dir string) (bytes int64, err error) {
 	return bytes, err
 }
 
-// final waits until all that the chain has now is final at every peer.
+// final waits until the chain's current height is final at every peer.
 func (n *Network) final(ctx context.Context) error {
 	last := n.net.Chain.Height()
 	for _, p := range n.net.Peers {
@@ -117,7 +117,7 @@ func (n *Network) final(ctx context.Context) error {
 	return nil
 }
 
-// again starts stopped peers again, and pays from the new ones.
+// restart restarts peers, and points the payers to the new instances.
 func (n *Network) restart(ctx context.Context, names ...string) error {
 	if err := n.net.RestartAll(ctx, names...); err != nil {
 		return err
@@ -128,7 +128,7 @@ func (n *Network) restart(ctx context.Context, names ...string) error {
 	return nil
 }
 
-// payeeAgain restarts the peer of an account that is then paid at once.
+// restartPayee restarts a payee's peer and pays it immediately.
 func (t *table) restartPayee(ctx context.Context, n *Network) error {
 	payee := n.payers[0].payee.peer
 	if err := n.restart(ctx, payee); err != nil {
@@ -146,7 +146,7 @@ func (t *table) restartPayee(ctx context.Context, n *Network) error {
 	return nil
 }
 
-// validatorsAgain restarts all validators at once and pays until there is a QC.
+// restartValidators restarts all validators at once, and measures the time until the first QC.
 func (t *table) restartValidators(ctx context.Context, n *Network) error {
 	var names []string
 	var stopping, starting errgroup.Group
@@ -178,9 +178,9 @@ func (t *table) restartValidators(ctx context.Context, n *Network) error {
 	return err
 }
 
-// heapOfEach ends one peer of each kind after another: what it held is free then. A peer
-// without payments holds base. A validator and a wallet are judged by the payments that they
-// hold, the others by all that there were: theirs must not grow with them.
+// heapOfEach measures the heap of one peer of each kind by stopping it. base is the heap of a peer without payments.
+// The result is divided by the stored payments for a validator and a wallet, and by all payments for the other peers,
+// whose heap must not grow with them.
 func (t *table) heapOfEach(n *Network, base uint64, payments int) error {
 	worst, figures := 0.0, ""
 	for _, kind := range []struct {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Latencies are the times that payments took, ascending.
+// Latencies holds the durations of payments in ascending order.
 type Latencies []time.Duration
 
 func newLatencies(took []time.Duration) Latencies {
@@ -14,8 +14,7 @@ func newLatencies(took []time.Duration) Latencies {
 	return took
 }
 
-// At is the time within which a share of the payments was done: 0.5 is the median. It is 0
-// if there were none.
+// At returns a quantile, such as the median for 0.5. It returns 0 if there are no payments.
 func (l Latencies) At(share float64) time.Duration {
 	if len(l) == 0 {
 		return 0

@@ -10,9 +10,9 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// ear is a payee's program: it notes when it is told of a payment.
+// listener stands in for a payee's application, and records when it is notified of each payment.
 type listener struct {
-	mu       sync.Mutex // guards heard
+	mu       sync.Mutex // guards received
 	received []notification
 }
 
@@ -32,7 +32,7 @@ func (e *listener) Deliver(_ context.Context, id fastpay.ID, m orders.Message) e
 	return nil
 }
 
-// take returns what was heard since the last call.
+// take returns the notifications since the last call.
 func (e *listener) take() []notification {
 	e.mu.Lock()
 	defer e.mu.Unlock()

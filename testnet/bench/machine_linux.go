@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// processorName is what the kernel calls the processor; empty if it does not tell.
+// processorName returns the processor's model name, or "" if it is unknown.
 func processorName() string {
 	data, err := os.ReadFile("/proc/cpuinfo")
 	if err != nil {

@@ -2,5 +2,5 @@
 
 package bench
 
-// processorName is empty: there is no file that tells it.
+// processorName returns "", because the name is only read on Linux.
 func processorName() string { return "" }

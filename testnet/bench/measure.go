@@ -9,16 +9,16 @@ import (
 )
 
 const (
-	// floorShare of a run is what each part of the floor is measured for, within bounds.
+	// Each part of the floor is measured for 1/floorShare of a run, within leastFloor and mostFloor.
 	floorShare            = 4
 	leastFloor, mostFloor = 50 * time.Millisecond, 5 * time.Second
-	// settleGrace is how long the chain has after a run before its payments count as late:
-	// the last ones wait for the next block, which is seen a moment later.
+	// settleGrace is the time after a run that does not count against settlement, because the last payments must wait
+	// for the next block.
 	settleGrace = 2 * settleTime
 )
 
-// Measure measures a network twice, certification alone between two blocks, and with a block
-// each second that has every payment, and the floor before, between and after.
+// Measure measures a network twice: certification alone between two blocks, and with every payment settling in
+// one-second blocks. It measures the floor before, between and after the runs.
 func Measure(ctx context.Context, cfg Config, load Load) (*Document, error) {
 	doc := newDocument(cfg.Version)
 	doc.Network = cfg.document(load)
@@ -43,7 +43,7 @@ func Measure(ctx context.Context, cfg Config, load Load) (*Document, error) {
 	return doc, nil
 }
 
-// floor measures the floor beside a run.
+// floor measures the floor for a run of the given duration.
 func (c *Config) floor(ctx context.Context, run time.Duration) (*Floor, error) {
 	c.report("the floor", 0)
 	return MeasureFloor(ctx, FloorConfig{
@@ -51,7 +51,7 @@ func (c *Config) floor(ctx context.Context, run time.Duration) (*Floor, error) {
 	})
 }
 
-// DocumentFloor measures the floor alone.
+// DocumentFloor measures only the floor.
 func DocumentFloor(ctx context.Context, cfg FloorConfig, version string, batches ...float64) (*Document, error) {
 	f, err := MeasureFloor(ctx, cfg)
 	if err != nil {
@@ -62,15 +62,14 @@ func DocumentFloor(ctx context.Context, cfg FloorConfig, version string, batches
 	return doc, nil
 }
 
-// measured is one run in a network of its own.
+// measured is one run in a dedicated network.
 type measured struct {
 	*Result
 	cfg          Config
 	certificates int
 }
 
-// measure starts a network, runs loads one after another, checks what came of it and ends the
-// network.
+// measure starts a network, runs and checks each load in turn, and stops the network.
 func measure(ctx context.Context, cfg Config, loads ...Load) (all []*measured, err error) {
 	for _, load := range loads {
 		_, ramp := load.ramp()
@@ -94,7 +93,7 @@ func measure(ctx context.Context, cfg Config, loads ...Load) (all []*measured, e
 	return all, err
 }
 
-// within does something with a network that exists for it alone.
+// withNetwork calls do with a temporary network.
 func withNetwork(ctx context.Context, cfg Config, do func(*Network) error) (err error) {
 	dir, err := os.MkdirTemp(cfg.Dir, "allegro-bench-")
 	if err != nil {
@@ -110,21 +109,19 @@ func withNetwork(ctx context.Context, cfg Config, do func(*Network) error) (err 
 	return do(n)
 }
 
-// perSecond is how many payments were certified a second. Where they settle, and the chain
-// needed longer than the run, that time counts too.
+// perSecond returns the certified payments per second. If settlement took longer than the run, that time counts too.
 func (m *measured) perSecond() float64 {
 	run := m.For.Seconds()
 	return m.PerSecond() * run / (run + max(m.Late-settleGrace, 0).Seconds())
 }
 
-// work is what the network did for a payment.
+// work describes the signatures that each payment required.
 func (m *measured) work() Work {
 	return Work{
 		Validators: m.cfg.Validators, Quorum: quorumOf(m.cfg.Validators), Batch: m.Usage.batch(), Apart: m.cfg.Clients > 1, Settled: m.cfg.Settle,
 	}
 }
 
-// document is a run in JSON beside its floor.
 func (m *measured) document(f *Floor) RunDocument {
 	w, u := m.work(), &m.Usage
 	each := func(total float64) float64 { return total / float64(max(m.Certified, 1)) }

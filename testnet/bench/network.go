@@ -23,24 +23,23 @@ import (
 )
 
 const (
-	// settleTime is between blocks where payments settle, or while accounts pay for the
-	// first time.
+	// settleTime is the block time when payments settle, and during the accounts' first payments.
 	settleTime = time.Second
-	// quietTime is what validators take for the time between blocks where none comes: none
-	// of them takes a payment for overlooked, and submits it once more, during a run.
+	// quietTime is the block time that validators assume when no blocks come. It is long enough that none of them
+	// resubmits a payment during a run.
 	quietTime = time.Minute
-	// quietVault is the most that a network with a vault takes for it.
+	// quietVault is the upper limit of quietTime with a vault.
 	quietVault = 12 * time.Second
-	// balance is what an account holds at first: enough for everything that is paid here.
+	// balance is each account's initial balance, which is enough for any run.
 	balance = 1_000_000_000 * testnet.Dollar
-	// readyTimeout bounds the time until the peers have met.
+	// readyTimeout bounds the time until the peers are connected.
 	readyTimeout = time.Minute
-	// firstAtOnce is how many first payments are on their way at once: what a block takes.
+	// firstAtOnce is the number of first payments in flight, which fills one block.
 	firstAtOnce = 1024
 )
 
-// Network is a running network, all accounts of which have paid once, so that nothing is
-// measured that comes but once. Its methods are called one after another.
+// Network is a running network in which every account has already paid once, so that one-time costs are not measured.
+// Its methods are not safe for concurrent use.
 type Network struct {
 	cfg       Config
 	net       *testnet.Network
@@ -48,11 +47,11 @@ type Network struct {
 	payers    []*payer
 	listeners map[string]*listener // of the clients, by name
 
-	processes *processes.Net // validators and chain, if they are not in this one
+	processes *processes.Net // validators and chain, if they run as processes
 	remotes   []remote       // their metrics
 
 	stopBlocks context.CancelFunc
-	blocks     chan error // why the blocks ended; nil if the chain makes them by itself
+	blocks     chan error // receives the result of makeBlocks; nil if the chain produces its own blocks
 }
 
 // payer is an account that pays the next one.
@@ -60,13 +59,13 @@ type payer struct {
 	peer      string // that holds it
 	wallet    Wallet
 	address   common.Address
-	notified  bool   // it has a program, which is told when it is paid
-	payee     *payer // nil in a network of others
+	notified  bool   // a listener is notified when it is paid
+	payee     *payer // nil in an existing network
 	order     client.Order
-	certified atomic.Uint64 // number of its payments that are
+	certified atomic.Uint64 // number of its certified payments
 }
 
-// Start starts a network and lets every account pay once.
+// Start starts a network and makes every account pay once.
 func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
@@ -100,8 +99,8 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	clients := n.net.Clients()
 	n.payers = make([]*payer, cfg.Accounts)
 	for i, p := range clients {
-		// Neighbours have different peers, so that each payment has a payee who checks it.
-		// A program is told of payments to the first account of its wallet.
+		// Consecutive accounts belong to different peers, so that the payee's peer has to verify each payment. A
+		// listener is notified only of payments to its wallet's first account.
 		n.payers[i] = &payer{peer: p.Name, wallet: p.Client, address: p.Client.Address(), notified: cfg.Tell}
 		for j, key := range network.MoreKeys(p.Name) {
 			n.payers[i+(j+1)*len(clients)] = &payer{peer: p.Name, wallet: p.Client, address: crypto.PubkeyToAddress(key.PublicKey)}
@@ -117,7 +116,6 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	return n, n.quiet(ctx)
 }
 
-// config is the network as package testnet makes it.
 func (n *Network) config() testnet.Config {
 	cfg := testnet.DefaultConfig()
 	cfg.Validators, cfg.Aggregators, cfg.Wire = n.cfg.Validators, n.cfg.Aggregators, &n.wire
@@ -138,7 +136,7 @@ func (n *Network) config() testnet.Config {
 	cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = 1 << 30 }
 	if n.cfg.Tell {
 		cfg.EditClient = func(name string, c *client.Config) {
-			if n.listeners[name] == nil { // else the peer was started again
+			if n.listeners[name] == nil { // a restarted peer keeps its listener
 				n.listeners[name] = new(listener)
 			}
 			c.Policy, c.Deliverer = acceptance.Policy{{At: fastpay.StageCertified}}, n.listeners[name]
@@ -147,7 +145,7 @@ func (n *Network) config() testnet.Config {
 	return cfg
 }
 
-// makeBlocks lets the chain have a block each second, until stopBlocks.
+// makeBlocks mines a block each second until stopBlocks is called.
 func (n *Network) makeBlocks(ctx context.Context) {
 	ctx, n.stopBlocks = context.WithCancel(context.WithoutCancel(ctx))
 	n.blocks = make(chan error, 1)
@@ -169,7 +167,7 @@ func (n *Network) makeBlocks(ctx context.Context) {
 	}()
 }
 
-// payFirst lets each account pay once, and returns when all of that is final.
+// payFirst makes each account pay once, and waits until all these payments are final.
 func (n *Network) payFirst(ctx context.Context) error {
 	var done atomic.Int64
 	g, ctx := errgroup.WithContext(ctx)
@@ -191,8 +189,7 @@ func (n *Network) payFirst(ctx context.Context) error {
 	return g.Wait()
 }
 
-// quiet ends the blocks, unless payments are to settle, and waits until every peer has seen
-// the last one.
+// quiet stops the blocks, unless payments should settle, and waits until every peer has seen the last one.
 func (n *Network) quiet(ctx context.Context) error {
 	if n.blocks == nil {
 		return nil
@@ -209,8 +206,7 @@ func (n *Network) quiet(ctx context.Context) error {
 	return nil
 }
 
-// edge waits for the next block, if the chain makes them by itself and none is to come during
-// a run.
+// edge waits for the next block if the chain is a process and the run must fit between two blocks.
 func (n *Network) edge(ctx context.Context) error {
 	if n.cfg.Settle || n.processes == nil {
 		return nil
@@ -231,21 +227,20 @@ func (n *Network) endBlocks() error {
 	return err
 }
 
-// pay pays the payee once more.
 func (p *payer) pay(ctx context.Context, parents client.Parents) (fastpay.ID, error) {
 	order := p.order
 	order.Parents = parents
 	return p.wallet.Pay(ctx, order)
 }
 
-// Close ends the network.
+// Close stops the network.
 func (n *Network) Close() error {
 	err := n.endBlocks()
 	if n.net != nil {
 		err = errors.Join(err, n.net.Close())
 	}
 	if n.processes != nil {
-		// Also when this was interrupted: nothing may stay behind.
+		// Stop the processes even after an interrupt.
 		err = errors.Join(err, n.processes.Down(context.Background()))
 	}
 	return err

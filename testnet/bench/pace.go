@@ -8,9 +8,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/link"
 )
 
-// pace calls start for each payment of an open loop, at its moment and never before,
-// whatever became of those before it, until a duration is over or start wants no more. start
-// must not block.
+// pace drives an open-loop load: it calls start at each payment's scheduled time, never earlier, regardless of earlier
+// payments. It stops after d or when start returns false. start must not block.
 func pace(ctx context.Context, rate float64, d time.Duration, start func(i int, intended time.Time) (more bool)) (err error) {
 	alarm, err := link.NewAlarm()
 	if err != nil {

@@ -14,7 +14,7 @@ var pageText string
 
 var pageTemplate = template.Must(template.New("page").Parse(pageText))
 
-// page is what the template shows.
+// page is the template's data.
 type page struct {
 	Headline, Lead string
 	Runs           []pageRun
@@ -29,7 +29,7 @@ type pageRun struct {
 	Facts                      []Fact
 }
 
-// WritePage writes a benchmark as one HTML page that needs nothing else.
+// WritePage writes a benchmark as a self-contained HTML page.
 func (d *Document) WritePage(w io.Writer) error {
 	p := page{Headline: "The cost of signatures on this machine", Lead: d.lead(), Rows: d.Rows}
 	if d.Floor != nil {
@@ -47,7 +47,7 @@ func (d *Document) WritePage(w io.Writer) error {
 	return pageTemplate.Execute(w, p)
 }
 
-// lead says what was measured, where and when.
+// lead describes the network, the machine and the date.
 func (d *Document) lead() string {
 	parts := []string{}
 	if n := d.Network; n != nil {
@@ -70,7 +70,7 @@ func (d *Document) lead() string {
 }
 
 func (d *Document) pageRun(r *RunDocument) pageRun {
-	p := pageRun{Name: r.Name(), PerSecond: grouped(r.PerSecond), Facts: r.Facts()[1:]} // the first one is said in large
+	p := pageRun{Name: r.Name(), PerSecond: grouped(r.PerSecond), Facts: r.Facts()[1:]} // the first fact is the headline figure
 	if r.Ceiling > 0 {
 		p.Percent = min(100*r.OfCeiling, 100)
 		p.OfCeiling = fmt.Sprintf("%.0f %% of the %s that the cores could sign and check", 100*r.OfCeiling, grouped(r.Ceiling))

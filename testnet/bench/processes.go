@@ -20,12 +20,10 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// quietMargin is how much longer than a run the time between two blocks is, if the chain is a
-// process and makes them by itself.
+// quietMargin is the time by which the block time exceeds a run, if the chain is a process.
 const quietMargin = 3 * time.Second
 
-// startProcesses starts the validators and the chain as processes, and lets a network join
-// them that has the wallets.
+// startProcesses starts the validators and the chain as processes, and configures the wallets' network to join them.
 func (n *Network) startProcesses(ctx context.Context, cfg *testnet.Config) (err error) {
 	if !n.cfg.Settle {
 		cfg.BlockTime = (n.cfg.longest + quietMargin).Truncate(time.Second)
@@ -58,7 +56,7 @@ func (n *Network) startProcesses(ctx context.Context, cfg *testnet.Config) (err 
 	return nil
 }
 
-// writeToHomes gives every process a changed network file.
+// writeToHomes replaces the network file of every process.
 func (n *Network) writeToHomes(file *netfile.File) error {
 	data, err := file.Encode()
 	if err != nil {
@@ -80,7 +78,7 @@ func (n *Network) writeToHomes(file *netfile.File) error {
 	return nil
 }
 
-// fundWallets adds accounts to what the chain begins with.
+// fundWallets adds accounts to the chain's genesis allocation.
 func (n *Network) fundWallets(grants []testnet.Grant) error {
 	path := filepath.Join(n.processes.Dir(), "alloc.json")
 	data, err := os.ReadFile(path)
@@ -103,7 +101,7 @@ func (n *Network) fundWallets(grants []testnet.Grant) error {
 	return nil
 }
 
-// remote is the metrics of a process.
+// remote is the metrics endpoint of a process.
 type remote struct {
 	ctx context.Context
 	url string

@@ -7,40 +7,38 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// Result is what came of a run.
+// Result holds the measurements of a run.
 type Result struct {
 	Load Load
-	// For is how long it was measured.
+	// For is the measured period.
 	For time.Duration
-	// Certified is how many payments got their QC meanwhile.
+	// Certified is the number of payments that got their QC in that period.
 	Certified int
-	// Begun is how many began meanwhile, which the latencies are of.
+	// Begun is the number of payments that started in that period. The latencies are theirs.
 	Begun int
-	// Paid is how many payments were made in all, and Lost how many of them never got a QC.
+	// Paid is the total number of payments, and Lost the number that never got a QC.
 	Paid, Lost int
-	// Refused is how many were not made, and Refusal why the first one was not.
+	// Refused is the number of payments that the wallet refused, and Refusal is the first reason.
 	Refused int
 	Refusal error
-	// QC is the time until a payer held the QC, and Standing the same of payments that stand
-	// on one that was certified just before.
+	// QC is the time until the payer held the QC. Standing is the same for payments whose parent was just certified.
 	QC, Standing Latencies
-	// Told is the time until a payee's program was told, and After how long that was after
-	// the payer's QC, which may come later.
+	// Told is the time until the payee's application was notified. After is the time from the payer's QC to that
+	// notification, or 0 if the notification came first.
 	Told, After Latencies
-	// Curve is how many payments were certified in each tenth of a second, from the begin of
-	// the load on.
+	// Curve is the number of payments certified in each tenth of a second since the load started.
 	Curve     []int
-	Usage     Usage  // while the run was measured
+	Usage     Usage  // in the measured period
 	Heap      uint64 // bytes in use after it
 	certified []fastpay.ID
-	// Late is how long after the run a block had the last payment, where payments settle.
+	// Late is the time from the end of the run until the last payment was in a block, if payments settle.
 	Late time.Duration
 }
 
-// curveStep is what one number of a curve is of.
+// curveStep is the interval of one point of a curve.
 const curveStep = 100 * time.Millisecond
 
-// curve is Curve as payments a second.
+// curve returns Curve in payments per second.
 func (r *Result) curve() []float64 {
 	out := make([]float64, len(r.Curve))
 	for i, payments := range r.Curve {
@@ -49,10 +47,10 @@ func (r *Result) curve() []float64 {
 	return out
 }
 
-// PerSecond is how many payments were certified a second.
+// PerSecond returns the certified payments per second.
 func (r *Result) PerSecond() float64 { return float64(r.Certified) / r.For.Seconds() }
 
-// result puts the records of a run together, which was measured until a moment of it.
+// result summarizes the records of a run whose measurement stopped at end.
 func (r *run) result(end time.Duration, used Usage, notifiedAt map[fastpay.ID]time.Duration) *Result {
 	out := &Result{Load: r.load, For: end - r.ramp, Usage: used, Paid: len(r.records), Refused: r.refused, Refusal: r.refusal}
 	out.Curve = make([]int, (end+curveStep-1)/curveStep)
@@ -87,15 +85,15 @@ func (r *run) result(end time.Duration, used Usage, notifiedAt map[fastpay.ID]ti
 	return out
 }
 
-// forgetHeard drops what programs were told of earlier runs.
+// resetListeners drops the notifications of earlier runs.
 func (n *Network) resetListeners() {
 	for _, e := range n.listeners {
 		e.take()
 	}
 }
 
-// awaitHeard returns when the payees' programs were told of the payments of a run: all that are
-// certified for accounts that have one, or those that they hear of within patience.
+// awaitNotifications waits up to drainTime for the notifications of a run's certified payments, and returns their
+// times.
 func (n *Network) awaitNotifications(ctx context.Context, r *run) map[fastpay.ID]time.Duration {
 	if len(n.listeners) == 0 {
 		return nil

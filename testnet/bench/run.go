@@ -12,26 +12,26 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// Load says how a network is paid in.
+// Load describes the payments of a run.
 type Load struct {
-	// Rate is how many payments are begun each second, whatever becomes of them. 0: as many
-	// as there is room for by InFlight.
+	// Rate is the number of payments started per second, regardless of their outcome. If it is 0, InFlight limits the
+	// load.
 	Rate float64
-	// InFlight is how many payments each account has on their way, if Rate is 0.
+	// InFlight is the number of concurrent payments per account, if Rate is 0.
 	InFlight int
-	// Payers is how many of the accounts pay; 0: all.
+	// Payers is the number of accounts that pay; 0 means all.
 	Payers int
-	// Depth is how many payments follow each payment, every one by the payee of the one
-	// before, on the strength of that, as soon as it is certified.
+	// Depth is the number of dependent payments that follow each payment. Each is made by the previous payee, citing
+	// the previous payment, as soon as that is certified.
 	Depth int
 	For   time.Duration
-	// Most is how many payments are made at most; 0: any number.
+	// Most is the maximum number of payments; 0 means no limit.
 	Most int
-	// Cold measures from the first payment on. Otherwise queues may fill before.
+	// Cold measures from the first payment on. Otherwise a ramp-up fills the queues first.
 	Cold bool
 }
 
-// Validate reports the first thing in a load that makes no sense for a number of accounts.
+// Validate returns an error if the load is invalid for a number of accounts.
 func (l *Load) Validate(accounts int) error {
 	payers := l.payers(accounts)
 	switch {
@@ -54,8 +54,7 @@ func (l *Load) payers(accounts int) int {
 	return accounts
 }
 
-// ramp is how long a load goes on before it is measured, at the least and at the most: queues
-// fill, and the first payments of all accounts are on their way together.
+// ramp returns the bounds of the ramp-up, during which queues fill and the initial burst of payments drains.
 func (l *Load) ramp() (least, most time.Duration) {
 	least = min(l.For/rampShare, maxRamp)
 	switch {
@@ -68,41 +67,40 @@ func (l *Load) ramp() (least, most time.Duration) {
 }
 
 const (
-	// rampShare of a run, and at most maxRamp, comes before what is measured even if it is in
-	// full swing earlier.
+	// The ramp-up lasts at least 1/rampShare of a run, or maxRamp if that is shorter.
 	rampShare = 5
 	maxRamp   = time.Second
-	// patience is how long payments are waited for after a run. What has no QC then is lost.
+	// drainTime is the wait for payments after a run. A payment without a QC by then counts as lost.
 	drainTime = 30 * time.Second
-	// refusedPause keeps an account that cannot pay from trying all the time.
+	// refusedPause keeps an account that cannot pay from spinning.
 	refusedPause = 10 * time.Millisecond
 )
 
-// record is what became of one payment. Times are since the begin of the run.
+// record is the outcome of one payment. Times are relative to the start of the run.
 type record struct {
 	id        fastpay.ID
-	dependent bool // on one that was certified just before
-	notified  bool // the payee has a program, which is told
+	dependent bool // its parent was just certified
+	notified  bool // the payee has a listener
 	begun     time.Duration
-	certified time.Duration // 0: never
+	certified time.Duration // 0 if never
 }
 
-// run is one run of a load.
+// run is one execution of a load.
 type run struct {
 	load   Load
 	payers []*payer
 	begin  time.Time
-	ramp   time.Duration // known once it is over
-	made   atomic.Int64  // payments that were begun
-	over   atomic.Bool   // no payment begins any more
+	ramp   time.Duration // known once the ramp-up has ended
+	made   atomic.Int64  // number of payments started
+	over   atomic.Bool   // no further payment starts
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	records []record
 	refused int
 	refusal error // the first one
 }
 
-// Run pays, and measures what comes of it.
+// Run applies a load and measures it.
 func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 	if err := load.Validate(len(n.payers)); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
@@ -114,7 +112,7 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 	r := &run{load: load, payers: n.payers[:load.payers(len(n.payers))], begin: time.Now()}
 	least, most := load.ramp()
 	var failed error
-	done := make(chan struct{}) // closed when all is paid; failed is set then
+	done := make(chan struct{}) // closed after the last payment, when failed is set
 	defer func() { <-done }()
 	paying, cancel := context.WithDeadline(ctx, r.begin.Add(most+load.For+drainTime))
 	defer cancel()
@@ -160,8 +158,7 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 	return out, nil
 }
 
-// await waits until a moment of the run, or until nothing is left to be paid, and tells how
-// far that is.
+// await waits until a time of the run or until all payments are done, and reports the progress.
 func (n *Network) await(ctx context.Context, r *run, until time.Duration, done chan struct{}) error {
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
@@ -185,7 +182,7 @@ func (n *Network) await(ctx context.Context, r *run, until time.Duration, done c
 	}
 }
 
-// start makes all payments and returns when the last of them is certified, or is given up.
+// start makes all payments, and returns when each is certified or abandoned.
 func (r *run) start(ctx context.Context) error {
 	groups := len(r.payers) / (r.load.Depth + 1)
 	var paying sync.WaitGroup
@@ -212,8 +209,8 @@ func (r *run) start(ctx context.Context) error {
 	return nil
 }
 
-// pay makes one payment, and those that stand on it. Each group of accounts has one payer
-// for each of them, so that no chain grows from run to run.
+// pay makes one payment and its dependent payments. A group has a separate payer for each of them, so that dependency
+// chains do not grow from run to run.
 func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) {
 	parents := client.Parents{Auto: true}
 	for i, p := range r.payers[group*(r.load.Depth+1):][:r.load.Depth+1] {
@@ -246,17 +243,17 @@ func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) 
 	return true
 }
 
-// turned reports whether as many payments are certified as were on their way at first.
+// warmedUp reports whether as many payments have finished as were initially in flight.
 func (r *run) warmedUp() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.records) >= r.load.InFlight*len(r.payers)
 }
 
-// full reports whether no further payment is to be made.
+// full reports whether the limit on payments is reached.
 func (r *run) full() bool { return r.load.Most > 0 && r.made.Load() >= int64(r.load.Most) }
 
-// note keeps what became of a payment, or why none was made.
+// record stores the outcome of a payment, or its refusal.
 func (r *run) record(rec record, refusal error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

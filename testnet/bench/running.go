@@ -10,19 +10,18 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// Wallet pays, and knows what became of it. [client.Client] is one. Its methods are called by
-// many at a time.
+// Wallet makes payments and reports their progress, like [client.Client]. It must be safe for concurrent use.
 type Wallet interface {
 	Pay(ctx context.Context, o client.Order) (fastpay.ID, error)
 	Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (fastpay.Stage, error)
-	// QC returns the QC of a payment, once it has verified.
+	// QC returns a payment's verified QC.
 	QC(id fastpay.ID) (*fastpay.QC, error)
 }
 
 var _ Wallet = (*client.Client)(nil)
 
-// MeasureRunning pays in a network that runs already: the same order again and again, from one
-// wallet. The money is gone, and load.Most says how many times at most.
+// MeasureRunning measures an existing network by paying the same order repeatedly from one wallet. This spends real
+// money, so load.Most must limit the number of payments.
 func MeasureRunning(ctx context.Context, w Wallet, order client.Order, load Load, cfg Config) (*Document, error) {
 	if load.Most < 1 {
 		return nil, errors.New("bench: a running network requires a limit on the number of payments")
@@ -45,8 +44,7 @@ func MeasureRunning(ctx context.Context, w Wallet, order client.Order, load Load
 	return doc, err
 }
 
-// checkLane verifies the certificates of payments of one account, and that each stands on the
-// one below.
+// checkLane verifies the QCs of one account's payments, and checks that each payment names its predecessor.
 func checkLane(w Wallet, ids []fastpay.ID) (int, error) {
 	var lane []*fastpay.Tx
 	for _, id := range ids {

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Cost is what one operation takes while every core does nothing else.
+// Cost is the time per operation while all cores run only that operation.
 type Cost struct {
-	Wall time.Duration // of the whole machine: with two cores, half of what one needs
+	Wall time.Duration // for the whole machine: with two cores, half the time of one operation
 	CPU  time.Duration // of this process
 }
 
@@ -23,32 +23,30 @@ func (c Cost) plus(n float64, other Cost) Cost {
 	return Cost{c.Wall + time.Duration(n*float64(other.Wall)), c.CPU + time.Duration(n*float64(other.CPU))}
 }
 
-// and is the mean of two costs.
 func (c Cost) mean(other Cost) Cost { return Cost{(c.Wall + other.Wall) / 2, (c.CPU + other.CPU) / 2} }
 
-// Signatures are the costs of what no payment can do without, by the product's own code.
+// Signatures holds the costs of the signature operations that every payment needs, measured with the product's code.
 type Signatures struct {
 	Sign    Cost // a payer's or a sponsor's signature
-	Recover Cost // who made one
-	Vote    Cost // a member's signature over the root of a batch
-	Check   Cost // the check of one
+	Recover Cost // recovering the signer of such a signature
+	Vote    Cost // a validator's signature over the root of a batch
+	Check   Cost // verifying a vote
 }
 
-// Work is what the network has to do for a payment.
+// Work describes the signature operations of one payment.
 type Work struct {
 	Validators int
 	Quorum     int     // number of votes that are needed
-	Batch      float64 // votes under one signature
-	// Apart says that payer and payee have a peer each. Otherwise the payee's need not check
-	// what the payer's has made.
+	Batch      float64 // votes per signature
+	// Apart means that payer and payee use different peers, so the payee's peer must verify the payment too.
 	Apart bool
-	// Settled adds the sponsor's signature, and that the chain recovers both.
+	// Settled adds the sponsor's signature, and the chain's recovery of both signatures.
 	Settled bool
 }
 
-// Payment is the least that a payment costs: the payer's signature, which each member and
-// the payee recover once, and of each batch the members' signatures, which the payer, the
-// payee and the other members check until they have a quorum.
+// Payment returns the minimum cost of a payment. The payer signs once, and each validator and the payee recover that
+// signature. Each validator signs once per batch, and the payer, the payee and the other validators verify votes until
+// they have a quorum.
 func (s *Signatures) Payment(w Work) Cost {
 	parties, payees := float64(w.Validators), 0.0
 	if w.Apart {
@@ -62,13 +60,13 @@ func (s *Signatures) Payment(w Work) Cost {
 	return c.plus(parties/w.Batch, s.Vote).plus((parties*(quorum-1)+(1+payees)*quorum)/w.Batch, s.Check)
 }
 
-// Ceiling is how many payments a second the signatures alone would let through.
+// Ceiling returns the payments per second that signatures alone would allow.
 func (s *Signatures) Ceiling(w Work) float64 {
 	return float64(time.Second) / float64(s.Payment(w).Wall)
 }
 
-// slice is how long one kind of signature is made before the next one has its turn: what
-// others do on the machine meets all of them alike.
+// slice is how long one operation runs before the next has its turn, so that other load on the machine affects all
+// operations equally.
 const slice = 20 * time.Millisecond
 
 // measureSignatures keeps all cores busy with signatures for about a duration.
@@ -123,14 +121,14 @@ func measureSignatures(ctx context.Context, p *signers, d time.Duration) (*Signa
 	return s, nil
 }
 
-// spent is what an operation has taken so far.
+// spent accumulates the time of an operation.
 type spent struct {
 	times     int64
 	wall, cpu time.Duration
 }
 
-// busy does something on every core for a slice, and at least once: a machine may be busy with
-// other things for longer than that.
+// busy repeats an operation on every core for a slice. It runs at least once, because a busy machine may not schedule
+// it within the slice.
 func (s *spent) busy(ctx context.Context, do func() error) error {
 	wall, cpu := time.Now(), processTime()
 	var times atomic.Int64

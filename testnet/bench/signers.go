@@ -17,7 +17,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// party is a committee and a payer with their keys, and no network: who signs for the floor.
+// signers holds the keys of a committee and a payer, for measuring the floor.
 type signers struct {
 	rules     *fastpay.Rules
 	committee *fastpay.Committee
@@ -65,7 +65,6 @@ func newSigners(validators int) (*signers, error) {
 	return p, nil
 }
 
-// envelope is a payment of the payer.
 func (p *signers) envelope(seq uint64) fastpay.Envelope {
 	lane := fastpay.Lane{ChainID: p.committee.ChainID(), Asset: testnet.Asset, Sender: p.sender}
 	return fastpay.Envelope{

@@ -16,28 +16,27 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// skeleton is the least that certifies a payment on disk: the payer signs, journals and
-// sends it over one stream to each validator. These check the signature, journal the payment
-// and sign their vote, and the payer checks votes until it has a quorum. There is no gossip,
-// no state, and no payee.
+// skeleton is the minimal implementation of durable certification. The payer signs a payment, journals it and sends it
+// over one stream to each validator. A validator checks the signature, journals the payment and signs a vote. The payer
+// verifies votes until it has a quorum. There is no gossip, state or payee.
 type skeleton struct {
 	party    *signers
 	journals []*journal   // the payer's, then the validators'
-	hosts    []*link.Host // the same
+	hosts    []*link.Host // in the same order
 	routes   []*route     // by signer index
 	readers  sync.WaitGroup
 
-	mu   sync.Mutex // guards what is sent: all routes have the same order
+	mu   sync.Mutex // keeps the order of requests the same on all routes
 	next uint64
 }
 
 // route is a stream to a validator.
 type route struct {
 	stream  *link.Stream
-	pending chan *request // in the order in which answers come
+	pending chan *request // in the order of the responses
 }
 
-// question is a payment on its way.
+// request is a payment in flight.
 type request struct {
 	id   fastpay.ID
 	done chan struct{} // closed when there is a quorum
@@ -46,7 +45,7 @@ type request struct {
 	weight uint64
 }
 
-// maxAsked bounds the payments on their way.
+// maxPending bounds the payments in flight.
 const maxPending = 1024
 
 func newSkeleton(ctx context.Context, p *signers, dir string, roundTrip time.Duration) (_ *skeleton, err error) {
@@ -78,7 +77,7 @@ func newSkeleton(ctx context.Context, p *signers, dir string, roundTrip time.Dur
 	return s, nil
 }
 
-// add makes a host with its journal.
+// add creates a host with its journal.
 func (s *skeleton) add(dir, name string, roundTrip time.Duration, answer func([]byte) ([]byte, error)) (*link.Host, error) {
 	j, err := newJournal(filepath.Join(dir, name))
 	if err != nil {
@@ -162,13 +161,13 @@ func (s *skeleton) read(signer int, r *route) {
 	for {
 		signature, err := r.stream.Receive()
 		if err != nil {
-			return // closed, or the validator gave no vote: then there is no quorum with it
+			return // the stream is closed, or the validator did not vote
 		}
 		(<-r.pending).take(s.party.committee, signer, signature)
 	}
 }
 
-// take counts a vote that is needed, if it is good.
+// take counts a valid vote, unless there is a quorum already.
 func (q *request) take(c *fastpay.Committee, signer int, signature []byte) {
 	select {
 	case <-q.done:
@@ -199,7 +198,7 @@ func (s *skeleton) close() error {
 	return errors.Join(errs...)
 }
 
-// journal is a file that grows by one synced record after another.
+// journal is an append-only file that syncs each record.
 type journal struct{ vfs.File }
 
 func newJournal(path string) (*journal, error) {

@@ -9,27 +9,27 @@ import (
 	"time"
 )
 
-// TableConfig says how the table of targets is measured.
+// TableConfig configures the measurement of the table of targets.
 type TableConfig struct {
-	// Config is the network of its rows, which say of themselves what differs.
+	// Config is the base network. Each row's name states how it differs.
 	Config
-	For  time.Duration // how long a load is measured
-	Runs int           // of each row, whose median counts
+	For  time.Duration // duration of each load
+	Runs int           // per row; the median counts
 	// Payments is how many have settled where a row is about a network with history.
 	Payments int
-	// FastPay is a checkout of FastPay's sources; empty: the row about its benchmark is left
-	// out.
+	// FastPay is the directory that holds FastPay's programs server and client, directly or in target/release. If it is
+	// empty, the comparison with FastPay is omitted.
 	FastPay string
-	// Parts are those to be measured; none: all. See [Parts].
+	// Parts selects the parts to measure; empty means all. See [Parts].
 	Parts []string
-	// Sample is called with what each run adds to a row. nil: nobody is told.
+	// Sample, if it is not nil, receives each run's value of each row.
 	Sample func(run int, row string, value float64, figures string)
 }
 
-// target is what a row has to reach.
+// target is the bound that a row must meet.
 type target struct {
 	name  string
-	least bool // the bound is the least; else the most
+	least bool // the bound is a minimum, not a maximum
 	bound float64
 	unit  string
 }
@@ -42,7 +42,7 @@ func (t *target) text() string {
 	return strings.TrimSpace(fmt.Sprintf("%s %.4g %s", sign, t.bound, t.unit))
 }
 
-// The rows. What is a ratio is taken within one run. A past is that of TableConfig.Payments.
+// The rows. Both sides of a ratio come from the same run. A history has TableConfig.Payments payments.
 var (
 	ofCeiling         = &target{"Payments/s ÷ ceiling, many wallets, between two blocks", true, 0.8, ""}
 	ofCeilingSettled  = &target{"Payments/s ÷ ceiling, every payment settles", true, 0.5, ""}
@@ -67,19 +67,19 @@ var (
 	lost              = &target{"Payments lost", false, 0, ""}
 )
 
-// rows are all of them, as they are shown.
+// rows lists all rows in display order.
 var rows = []*target{
 	ofCeiling, ofCeilingSettled, ofCeilingAlone, ofFastPay, aloneOfSkeleton, steadyOfSkeleton, halfOfSteady, aloneOfTrip, dependentOfTrip, farOfNear,
 	notifiedAfter, notifiedRestarted, chainOfWallets, manyOfFew, syncs, idle, idleOfEmpty, restarted, disk, heapEach, lost,
 }
 
-// part measures some rows in one go.
+// part measures a group of rows.
 type part struct {
 	name    string
 	measure func(t *table, ctx context.Context) error
 }
 
-// parts are in the order in which they are measured: some compare with those before.
+// parts lists the parts in the order of measurement, because some compare with earlier ones.
 var parts = []part{
 	{"throughput", (*table).throughput},
 	{"settled", (*table).settled},
@@ -91,7 +91,7 @@ var parts = []part{
 	{"past", (*table).history},
 }
 
-// Parts are the names of the parts of the table, in their order.
+// Parts returns the names of the table's parts, in order.
 func Parts() (names []string) {
 	for _, p := range parts {
 		names = append(names, p.name)
@@ -99,7 +99,7 @@ func Parts() (names []string) {
 	return names
 }
 
-// table is what was measured so far.
+// table holds the measurements so far.
 type table struct {
 	TableConfig
 	fastPay *fastPay
@@ -107,13 +107,13 @@ type table struct {
 	run     int // from 1
 	part    string
 
-	// Of the first part of this run, which others compare with.
+	// Results of this run's first part, with which other parts compare.
 	most, share float64
 
 	lost, paid int // in all runs
 }
 
-// sample is a row's value in one run, with what it is made of.
+// sample is a row's value in one run, with the underlying figures.
 type sample struct {
 	value   float64
 	figures string
@@ -139,7 +139,7 @@ func Table(ctx context.Context, cfg TableConfig) (*Document, error) {
 	doc := newDocument(cfg.Version)
 	for t.run = 1; t.run <= t.Runs; t.run++ {
 		for _, p := range parts {
-			// The others compare with the first.
+			// The first part always runs, because the others compare with it.
 			if t.part = p.name; len(t.Parts) > 0 && !slices.Contains(t.Parts, p.name) && p.name != parts[0].name {
 				continue
 			}
@@ -154,7 +154,7 @@ func Table(ctx context.Context, cfg TableConfig) (*Document, error) {
 	return doc, nil
 }
 
-// add notes a row's value in this run.
+// add records a row's value in this run.
 func (t *table) add(row *target, value float64, format string, args ...any) {
 	s := sample{value, fmt.Sprintf(format, args...)}
 	t.samples[row] = append(t.samples[row], s)
@@ -163,7 +163,7 @@ func (t *table) add(row *target, value float64, format string, args ...any) {
 	}
 }
 
-// document returns the rows in JSON. One without a value was left out.
+// document returns the rows that were measured.
 func (t *table) document() (out []RowDocument) {
 	for _, row := range rows {
 		samples := slices.SortedFunc(slices.Values(t.samples[row]), func(a, b sample) int { return cmp.Compare(a.value, b.value) })
@@ -171,7 +171,7 @@ func (t *table) document() (out []RowDocument) {
 			continue
 		}
 		median := samples[(len(samples)-1)/2]
-		if !row.least { // of an even number the worse one
+		if !row.least { // with an even number of samples, take the worse one
 			median = samples[len(samples)/2]
 		}
 		d := RowDocument{Name: row.name, Value: median.value, Unit: row.unit, Target: row.text(), Figures: median.figures}
@@ -184,8 +184,7 @@ func (t *table) document() (out []RowDocument) {
 	return out
 }
 
-// runIn starts a network, lets loads go through it one after another, with the floor before
-// and after, and returns what came of each.
+// runIn runs loads in a new network, and measures the floor before and after.
 func (t *table) runIn(ctx context.Context, cfg Config, loads ...Load) (all []*measured, f *Floor, err error) {
 	before, err := cfg.floor(ctx, t.For)
 	if err != nil {
@@ -205,19 +204,19 @@ func (t *table) runIn(ctx context.Context, cfg Config, loads ...Load) (all []*me
 	return all, before.merge(after), nil
 }
 
-// noteLost counts what was lost in any run.
+// noteLost adds a run's payments to the totals.
 func (t *table) noteLost(r *Result) { t.lost, t.paid = t.lost+r.Lost, t.paid+r.Paid }
 
-// busy is the load of many wallets that pay all the time.
+// busy returns the load of many wallets that pay continuously.
 func (t *table) busy() Load { return Load{InFlight: busyInFlight, For: t.For} }
 
-// busyInFlight is how many payments each of many wallets has on its way.
+// busyInFlight is the number of concurrent payments per wallet under that load.
 const busyInFlight = 4
 
 func (t *table) throughput(ctx context.Context) error {
 	cfg := t.Config
 	cfg.Settle, cfg.Tell = false, false
-	// Each in a network of its own: what waits for a block is on nobody's way.
+	// Each load gets a new network, so that unsettled payments of one do not slow the next.
 	all, floor, err := t.runIn(ctx, cfg, Load{InFlight: 1, For: t.For})
 	if err != nil {
 		return err
@@ -246,10 +245,10 @@ func (t *table) throughput(ctx context.Context) error {
 // fastPayPayments is how many payments FastPay's benchmark makes.
 const fastPayPayments = 20_000
 
-// share is what the payments a second are of the ceiling.
+// share returns the throughput as a fraction of the ceiling.
 func (m *measured) share(f *Floor) float64 { return m.perSecond() / f.Signatures.Ceiling(m.work()) }
 
-// figures say what a share of the ceiling is made of.
+// figures formats the measurements behind share.
 func (m *measured) figures(f *Floor) string {
 	w := m.work()
 	cpu := us(m.Usage.CPU) / float64(max(m.Certified, 1))
@@ -283,7 +282,7 @@ func (t *table) latency(ctx context.Context) error {
 	return nil
 }
 
-// farTrip is the round trip between peers that are far from each other.
+// farTrip is the round trip between distant peers.
 const farTrip = 50 * time.Millisecond
 
 func (t *table) distance(ctx context.Context) error {
@@ -300,12 +299,12 @@ func (t *table) distance(ctx context.Context) error {
 	return nil
 }
 
-// toldRate is the rate at which it is measured when payees' programs are told.
+// notifyRate is the payment rate at which notifications are measured.
 const notifyRate = 15
 
 func (t *table) notification(ctx context.Context) error {
 	cfg := t.Config
-	cfg.Settle, cfg.Tell, cfg.Accounts = true, true, cfg.Clients // each of which has a program
+	cfg.Settle, cfg.Tell, cfg.Accounts = true, true, cfg.Clients // so that every account has a listener
 	all, _, err := t.runIn(ctx, cfg, Load{Rate: notifyRate, For: 2 * t.For})
 	if err != nil {
 		return err
@@ -314,7 +313,7 @@ func (t *table) notification(ctx context.Context) error {
 	return nil
 }
 
-// figures are the quantiles.
+// figures formats the quantiles.
 func (l Latencies) figures() string {
 	return fmt.Sprintf("p50 %.1f, p90 %.1f, max %.1f ms of %d payments", ms(l.At(0.5)), ms(l.At(0.9)), ms(l.At(1)), len(l))
 }
@@ -333,7 +332,7 @@ func (t *table) chain(ctx context.Context) error {
 	return nil
 }
 
-// manyValidators is the committee of the row about many.
+// manyValidators is the size of the large committee.
 const manyValidators = 20
 
 func (t *table) validators(ctx context.Context) error {

@@ -9,18 +9,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Usage is what peers have used.
+// Usage is the peers' resource usage.
 type Usage struct {
 	CPU       time.Duration
-	Allocated uint64 // bytes, freed ones included
-	Sent      uint64 // bytes between peers, as far as this process sees them
-	Messages  uint64 // that these bytes came in
+	Allocated uint64 // bytes, including freed ones
+	Sent      uint64 // bytes between peers that this process can observe
+	Messages  uint64 // that carried these bytes
 	Syncs     uint64 // of the validators' journals
 	Votes     uint64
 	Batches   uint64 // of votes, each with one signature
 }
 
-// since is what was used after an earlier reading.
+// since returns the usage since an earlier reading.
 func (u Usage) since(before Usage) Usage {
 	return Usage{
 		u.CPU - before.CPU, u.Allocated - before.Allocated, u.Sent - before.Sent, u.Messages - before.Messages, u.Syncs - before.Syncs,
@@ -28,10 +28,10 @@ func (u Usage) since(before Usage) Usage {
 	}
 }
 
-// batch is the mean number of votes under one signature, at least 1.
+// batch returns the mean number of votes per signature, at least 1.
 func (u *Usage) batch() float64 { return max(float64(u.Votes)/float64(max(u.Batches, 1)), 1) }
 
-// The series that figures are the sum of. Only peers that are processes tell of the first two.
+// The metrics that Usage sums. Only peers that run as processes export the first two.
 const (
 	cpuSeries   = "process_cpu_seconds_total"
 	allocSeries = "go_memstats_alloc_bytes_total"
@@ -39,14 +39,14 @@ const (
 	batchSeries = "allegro_validator_batch_votes"
 )
 
-// usage reads what this process has used, and what the peers say of themselves.
+// usage reads this process's usage and the peers' metrics.
 func (n *Network) usage() (Usage, error) {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
 	u := Usage{CPU: processTime(), Allocated: memory.TotalAlloc}
 	u.Sent, u.Messages = n.wire.Sent()
 	if n.net == nil {
-		return u, nil // the peers are others'
+		return u, nil // an existing network, whose metrics are not available
 	}
 	for _, p := range n.net.Peers {
 		if err := u.add(p.Registry); err != nil {
@@ -61,16 +61,16 @@ func (n *Network) usage() (Usage, error) {
 	return u, nil
 }
 
-// heap is how many bytes are in use once nothing waits for the collector.
+// heap returns the bytes in use after a garbage collection.
 func heap() uint64 {
 	var memory runtime.MemStats
 	runtime.GC()
-	debug.FreeOSMemory() // and what finalizers held; an idle peer does not go on giving back memory
+	debug.FreeOSMemory() // also frees finalized objects, and leaves an idle peer no memory to return later
 	runtime.ReadMemStats(&memory)
 	return memory.HeapAlloc
 }
 
-// add counts what one peer says.
+// add adds one peer's metrics.
 func (u *Usage) add(peer prometheus.Gatherer) error {
 	families, err := peer.Gather()
 	if err != nil {

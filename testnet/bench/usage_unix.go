@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// processTime is the CPU time that this process has used.
+// processTime returns the CPU time that this process has used.
 func processTime() time.Duration {
 	var usage syscall.Rusage
-	// It fails for a wrong argument alone.
+	// It fails only for an invalid argument.
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// roomOf is how much of the disk a file takes, in bytes.
+// diskUsage returns the disk space that a file occupies, in bytes.
 func diskUsage(info fs.FileInfo) int64 {
 	const blockSize = 512 // of st_blocks
 	return info.Sys().(*syscall.Stat_t).Blocks * blockSize

@@ -7,13 +7,13 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// processTime is the CPU time that this process has used.
+// processTime returns the CPU time that this process has used.
 func processTime() time.Duration {
 	var began, ended, kernel, own, zero windows.Filetime
-	// It fails for a wrong argument alone.
+	// It fails only for an invalid argument.
 	_ = windows.GetProcessTimes(windows.CurrentProcess(), &began, &ended, &kernel, &own)
-	return time.Duration(kernel.Nanoseconds() + own.Nanoseconds() - 2*zero.Nanoseconds()) // which count from 1970
+	return time.Duration(kernel.Nanoseconds() + own.Nanoseconds() - 2*zero.Nanoseconds()) // Nanoseconds counts from 1970
 }
 
-// roomOf is how much of the disk a file takes, in bytes. The store reserves no room ahead on Windows.
-func roomOf(info fs.FileInfo) int64 { return info.Size() }
+// diskUsage returns a file's size, because the store does not preallocate space on Windows.
+func diskUsage(info fs.FileInfo) int64 { return info.Size() }

@@ -1,14 +1,14 @@
-// Package processes runs a testnet as processes of this machine: a development chain,
-// validators, clients and aggregators, each in a home of its own, all of them started
-// by the allegro program as its user would. The network is a folder:
+// Package processes runs a testnet as local processes: a development chain, validators, clients and aggregators. Each
+// peer has its own home directory and is started with the allegro program, as a user would start it. The network is a
+// directory:
 //
-//	testnet.json     what the network was made of
-//	network.toml     the network file that every home has a copy of
-//	alloc.json       what accounts hold at genesis, or are given on another's chain
-//	prometheus.json  where the peers serve metrics, as Prometheus's file_sd_configs reads it
-//	chain/           the chain's blocks, and the log of its process, if it is its own
-//	NAME/            the home of a peer
+//	testnet.json     the Spec and the state of the setup
+//	network.toml     the network file, of which every home has a copy
+//	alloc.json       the initial balances, at genesis or as transfers on an external chain
+//	prometheus.json  the peers' metrics addresses, for Prometheus's file_sd_configs
+//	chain/           the blocks and log of the network's own chain, if it has one
+//	NAME/            a peer's home directory
 //
-// Processes outlive the command that started them. They are found again by the locks
-// that they hold in their folders, so nothing else is ever stopped.
+// The processes outlive the command that started them. They are identified by the locks that they hold in their
+// directories, so no unrelated process is ever stopped.
 package processes

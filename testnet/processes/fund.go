@@ -14,8 +14,8 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// fund gives the accounts their money from the chain's development account, unless its first block did. That
-// happens once: a chain that has forgotten it is no longer the one that the peers know.
+// fund funds the accounts from the chain's development account, unless the genesis block did. It does so only once, and
+// afterwards checks that the chain was not reset.
 func (n *Net) fund(ctx context.Context) error {
 	if n.allocated() {
 		return nil
@@ -49,7 +49,7 @@ func (n *Net) fund(ctx context.Context) error {
 	return n.save()
 }
 
-// grants reads what writeAlloc wrote, always in the same order.
+// grants reads the file of writeAlloc, in a deterministic order.
 func (n *Net) grants() ([]testnet.Grant, error) {
 	path := filepath.Join(n.dir, allocName)
 	data, err := os.ReadFile(path)

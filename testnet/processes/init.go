@@ -23,7 +23,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// identity is what `allegro init` tells of a home it made.
+// identity is the JSON output of allegro init.
 type identity struct {
 	Name         string      `json:"name"`
 	PeerID       string      `json:"peer_id"`
@@ -33,9 +33,8 @@ type identity struct {
 	Addresses    []string    `json:"addresses"`
 }
 
-// Init makes a testnet in a folder that does not exist or is empty: homes with keys of
-// their own on ports that are free now, one network file, one genesis. Nothing runs
-// yet. What was made is removed if it fails.
+// Init creates a testnet in a new or empty directory: home directories with their own keys and currently free ports,
+// one network file and one genesis allocation. It starts nothing. If it fails, it removes the files that it created.
 func Init(ctx context.Context, dir, program string, spec Spec) (_ *Net, err error) {
 	if err := spec.Validate(); err != nil {
 		return nil, err
@@ -77,7 +76,7 @@ func Init(ctx context.Context, dir, program string, spec Spec) (_ *Net, err erro
 	return n, n.populate(ctx, chainID)
 }
 
-// make fills an empty folder.
+// populate fills an empty directory.
 func (n *Net) populate(ctx context.Context, chainID uint64) error {
 	peers := n.state.Spec.peers()
 	ports, err := freePorts(1 + portsPerPeer*len(peers))
@@ -117,7 +116,7 @@ func (n *Net) populate(ctx context.Context, chainID uint64) error {
 	return n.save()
 }
 
-// save writes what the network was made of.
+// save writes testnet.json.
 func (n *Net) save() error {
 	data, err := json.MarshalIndent(n.state, "", "  ")
 	if err != nil {
@@ -126,8 +125,8 @@ func (n *Net) save() error {
 	return n.write(filepath.Join(n.dir, stateName), data)
 }
 
-// makeNodeKeys gives each validator the public key of a chain node. The chain plays the
-// nodes and signs nothing.
+// makeNodeKeys generates the public key of each validator's chain node. The development chain simulates the nodes and
+// signs nothing.
 func (n *Net) makeNodeKeys() error {
 	n.state.NodeKeys = make(map[string]netfile.Key)
 	for i := range n.state.Spec.Validators {
@@ -140,10 +139,9 @@ func (n *Net) makeNodeKeys() error {
 	return nil
 }
 
-// makeHome makes the home of one peer. Clients only dial: they are the wallets of
-// people behind routers.
+// makeHome creates one peer's home directory. Clients do not listen, like wallets behind NAT.
 func (n *Net) makeHome(ctx context.Context, m peerSpec, nodeURL string, ports peerPorts, id *identity) error {
-	// The version before takes a second for every password, even a random one.
+	// Without --light-kdf, the previous release takes a second for every password, even a random one.
 	args := []string{"init", "--role", string(m.Role), "--name", m.Name, "--light-kdf", "--chain", nodeURL, "--metrics", onLoopback(ports.metrics)}
 	if m.Role != p2p.RoleClient {
 		args = append(args,
@@ -156,7 +154,7 @@ func (n *Net) makeHome(ctx context.Context, m peerSpec, nodeURL string, ports pe
 	return n.commandJSON(ctx, m.Name, id, args...)
 }
 
-// setPage lets the clients' payment requests link to the page of the first aggregator, if there is one.
+// setPage makes the clients' payment requests link to the first aggregator's page, if there is one.
 func (n *Net) setPage(peers []peerSpec, ports []int) error {
 	first := slices.IndexFunc(peers, func(m peerSpec) bool { return m.Role == p2p.RoleAggregator })
 	if first < 0 {
@@ -174,7 +172,7 @@ func (n *Net) setPage(peers []peerSpec, ports []int) error {
 	return nil
 }
 
-// writeNetwork gives every home the network file, and names for the clients' accounts.
+// writeNetwork writes the network file and the clients' contacts into every home directory.
 func (n *Net) writeNetwork(chainID uint64, peers []peerSpec, identities []identity) error {
 	file := testnet.NewFile(n.state.Spec.Lane, n.state.Spec.BlockTime)
 	testnet.ForChain(file, chainID, n.state.Spec.Finality)
@@ -225,8 +223,7 @@ func (n *Net) writeNetwork(chainID uint64, peers []peerSpec, identities []identi
 	return nil
 }
 
-// writeAlloc writes what accounts hold at genesis, or are given on another's chain:
-// clients money, sponsors fees.
+// writeAlloc writes the initial balances of clients and sponsors.
 func (n *Net) writeAlloc(peers []peerSpec, identities []identity) error {
 	held := make(map[string]string)
 	for i, m := range peers {
@@ -241,7 +238,7 @@ func (n *Net) writeAlloc(peers []peerSpec, identities []identity) error {
 			held[*identities[i].Account] = fmt.Sprint(uint64(testnet.SponsorBalance))
 		}
 	}
-	data, err := json.MarshalIndent(map[string]map[string]string{testnet.Asset.Hex(): held}, "", "  ") // sponsors pay in it too
+	data, err := json.MarshalIndent(map[string]map[string]string{testnet.Asset.Hex(): held}, "", "  ") // the asset is also the fee token
 	if err != nil {
 		return fmt.Errorf("encoding %s: %w", allocName, err)
 	}
@@ -255,7 +252,7 @@ func (n *Net) write(path string, data []byte) error {
 	return nil
 }
 
-// Reset starts over: the same peers with new keys, a new committee and a fresh chain.
+// Reset recreates the testnet with the same peers, new keys, a new committee and a new chain.
 func (n *Net) Reset(ctx context.Context) error {
 	if err := n.Down(ctx); err != nil {
 		return err
@@ -271,7 +268,7 @@ func (n *Net) Reset(ctx context.Context) error {
 	return nil
 }
 
-// remove deletes what a testnet is made of, and the folder if nothing else is in it.
+// remove deletes the testnet's files, and its directory if that is then empty.
 func (n *Net) remove() error {
 	var errs []error
 	for _, name := range append(n.Names(), chainName, networkName, allocName, targetsName, stateName) {

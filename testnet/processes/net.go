@@ -24,24 +24,25 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/internal/lanes"
 )
 
-// Spec says what a network is made of.
+// Spec describes a network.
 type Spec struct {
 	Validators  int               `json:"validators"`
 	Clients     []testnet.Account `json:"clients"`
 	Aggregators int               `json:"aggregators"`
 	BlockTime   time.Duration     `json:"block_time_nanos"`
 	Lane        netfile.Lane      `json:"lane"`
-	// ChainURLs are nodes of another's chain, which the peers take in turn; BlockTime is
-	// that chain's then. Empty: a development chain of the network's own.
+	// ChainURLs are the nodes of an external chain, to which peers are assigned round-robin. BlockTime must be that
+	// chain's. If it is empty, the network runs its own development chain.
 	ChainURLs []string `json:"chain_urls,omitempty"`
-	// Tempo is the program of Tempo's own node, which is the network's chain then. Empty: the embedded one is.
+	// Tempo is the path of Tempo's node program, which then runs the network's own chain. If it is empty, the embedded
+	// chain is used.
 	Tempo string `json:"tempo,omitempty"`
-	// Finality says which blocks of the chain count as final.
+	// Finality selects the blocks that count as final.
 	Finality netfile.Finality `json:"finality"`
-	// EpochLength is how long the first committee is in office, unless its operators choose another one before.
+	// EpochLength is the length of the first epoch, unless the operators choose another committee earlier.
 	EpochLength time.Duration `json:"epoch_length_nanos"`
-	// MaxLife is the longest that a payment may wait for its block, and so the least time from the choice of a
-	// committee to its office; 0: as [testnet.NewFile] has it.
+	// MaxLife is the maximum lifetime of a payment, and therefore the minimum delay of a committee change. 0 selects
+	// the default of [testnet.NewFile].
 	MaxLife time.Duration `json:"max_life_nanos,omitempty"`
 	// VaultVersion is the version of the contract that [Init] chooses if Lane is a vault; 0 selects the newest.
 	VaultVersion vault.Version `json:"vault_version,omitempty"`
@@ -59,10 +60,10 @@ func (s *Spec) Fees() fastpay.Fees {
 
 func (s *Spec) kind() lanes.Kind { return lanes.Of(s.Lane) }
 
-// maxPeers bounds each kind of peer: each is a process of its own.
+// maxPeers bounds the peers of each role, because each is a process.
 const maxPeers = 20
 
-// Validate reports the first thing that a network cannot be made of.
+// Validate returns an error for the first invalid field.
 func (s *Spec) Validate() error {
 	laneErr := lanes.Check(s.Lane, s.VaultVersion, s.Fee)
 	switch {
@@ -96,13 +97,12 @@ func (s *Spec) Validate() error {
 	return nil
 }
 
-// member is a peer of a network.
 type peerSpec struct {
 	Name string
 	Role p2p.Role
 }
 
-// peers are the network's peers: validators, then clients, then aggregators.
+// peers returns the validators, then the clients, then the aggregators.
 func (s *Spec) peers() []peerSpec {
 	var out []peerSpec
 	for i := range s.Validators {
@@ -117,7 +117,7 @@ func (s *Spec) peers() []peerSpec {
 	return out
 }
 
-// Net is a testnet in a folder. Its methods are not safe for concurrent use.
+// Net is a testnet in a directory. Its methods are not safe for concurrent use.
 type Net struct {
 	dir     string // absolute
 	program string // the allegro binary
@@ -129,14 +129,14 @@ type state struct {
 	Version   int    `json:"version"`
 	Spec      Spec   `json:"spec"`
 	ChainAddr string `json:"chain_address,omitempty"` // HOST:PORT of the JSON-RPC of the network's own chain
-	Funded    bool   `json:"funded,omitempty"`        // the accounts have got their money from a development account
-	// Fork is the hardfork of the network's own chain. Empty: T4, or T3 with sub-block lanes, as earlier versions
-	// made it.
+	Funded    bool   `json:"funded,omitempty"`        // the development account has funded the accounts
+	// Fork is the hardfork of the network's own chain. Files of earlier versions omit it, which means T4, or T3 with
+	// sub-block lanes.
 	Fork devchain.Fork `json:"fork,omitempty"`
 	// NodeKeys are the keys of the validators' chain nodes by name, with sub-block lanes.
 	NodeKeys map[string]netfile.Key `json:"node_keys,omitempty"`
-	// VaultMaker is the key of the account that makes the vault, if the money is in one; VaultOpen: it has, and the
-	// clients' money is inside.
+	// VaultMaker is the key of the account that deploys the vault, if there is one. VaultOpen means that the vault is
+	// deployed and holds the clients' money.
 	VaultMaker string `json:"vault_maker_key,omitempty"`
 	VaultOpen  bool   `json:"vault_open,omitempty"`
 }
@@ -150,10 +150,10 @@ const (
 	chainName    = "chain"
 )
 
-// ErrNoNet means that a folder holds no testnet.
+// ErrNoNet means that a directory contains no testnet.
 var ErrNoNet = errors.New("contains no testnet: create one with allegro testnet init")
 
-// Open returns the testnet in a folder. program is the allegro binary to run.
+// Open returns the testnet in a directory. program is the allegro binary to run.
 func Open(dir, program string) (*Net, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -173,10 +173,10 @@ func Open(dir, program string) (*Net, error) {
 	return n, nil
 }
 
-// Dir is the testnet's folder.
+// Dir returns the testnet's directory.
 func (n *Net) Dir() string { return n.dir }
 
-// Names are the names of the peers: validators, then clients, then aggregators.
+// Names returns the names of the validators, then the clients, then the aggregators.
 func (n *Net) Names() []string {
 	var out []string
 	for _, m := range n.state.Spec.peers() {
@@ -185,7 +185,7 @@ func (n *Net) Names() []string {
 	return out
 }
 
-// Home is the home of a peer. The error lists the names.
+// Home returns a peer's home directory. For an unknown peer, the error lists the valid names.
 func (n *Net) Home(name string) (string, error) {
 	if !slices.Contains(n.Names(), name) {
 		return "", fmt.Errorf("there is no peer %q: this testnet has %s", name, strings.Join(n.Names(), ", "))
@@ -193,10 +193,10 @@ func (n *Net) Home(name string) (string, error) {
 	return filepath.Join(n.dir, name), nil
 }
 
-// NetworkPath is the network file.
+// NetworkPath returns the path of the network file.
 func (n *Net) NetworkPath() string { return filepath.Join(n.dir, networkName) }
 
-// ChainURL is the JSON-RPC of the network's own chain, or of the first node of another's.
+// ChainURL returns the JSON-RPC URL of the network's own chain, or of the first node of an external chain.
 func (n *Net) ChainURL() string {
 	if !n.ownChain() {
 		return n.state.Spec.ChainURLs[0]
@@ -204,8 +204,8 @@ func (n *Net) ChainURL() string {
 	return "http://" + n.state.ChainAddr
 }
 
-// nodeURL is the JSON-RPC of the node that the i-th peer uses. The network's own chain
-// has one for each validator with sub-block lanes.
+// nodeURL returns the JSON-RPC URL of the i-th peer's node. With sub-block lanes, the network's own chain has a node
+// for each validator.
 func (n *Net) nodeURL(i int, name string) string {
 	if urls := n.state.Spec.ChainURLs; len(urls) > 0 {
 		return urls[i%len(urls)]
@@ -216,26 +216,25 @@ func (n *Net) nodeURL(i int, name string) string {
 	return n.ChainURL()
 }
 
-// ownChain reports whether a process of the network is the chain.
+// ownChain reports whether the network runs its own chain.
 func (n *Net) ownChain() bool { return len(n.state.Spec.ChainURLs) == 0 }
 
-// allocated reports whether the accounts have their money from the chain's first block on.
+// allocated reports whether the genesis block funds the accounts.
 func (n *Net) allocated() bool { return n.ownChain() && n.state.Spec.Tempo == "" }
 
-// CommandError is a command of the program that failed.
+// CommandError describes a failed allegro command.
 type CommandError struct {
 	Args   []string
-	Code   int    // exit code, -1 if it did not exit by itself
+	Code   int    // exit code, or -1 if a signal ended it
 	Stderr string // trimmed
 }
 
-// Error names the command and says what it said.
+// Error returns the command, its exit code and its standard error.
 func (e *CommandError) Error() string {
 	return fmt.Sprintf("allegro %s ended with exit code %d: %s", redact(e.Args), e.Code, e.Stderr)
 }
 
-// shown is a command as errors name it. The URL of a chain node, which may hold an access token, is
-// left out.
+// redact formats a command for an error. It omits the chain node's URL, which may contain an access token.
 func redact(args []string) string {
 	args = slices.Clone(args)
 	for i := 1; i < len(args); i++ {
@@ -246,8 +245,8 @@ func redact(args []string) string {
 	return strings.Join(args, " ")
 }
 
-// Command runs a command of the program in the home of a peer and returns what it
-// printed. The error is a [*CommandError] if the command failed.
+// Command runs an allegro command in a peer's home directory and returns its standard output. The error is a
+// [*CommandError] if the command failed.
 func (n *Net) Command(ctx context.Context, name string, args ...string) ([]byte, error) {
 	home, err := n.Home(name)
 	if err != nil {
@@ -256,7 +255,6 @@ func (n *Net) Command(ctx context.Context, name string, args ...string) ([]byte,
 	return run(ctx, n.program, home, args...)
 }
 
-// run runs a command of the program with a home.
 func run(ctx context.Context, program, home string, args ...string) ([]byte, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
@@ -275,8 +273,8 @@ func run(ctx context.Context, program, home string, args ...string) ([]byte, err
 	return stdout.Bytes(), nil
 }
 
-// homeEnv is this process's environment with a home, and without settings that would
-// go over every home's config.
+// homeEnv returns this process's environment with ALLEGRO_HOME set, and without the settings that would override every
+// peer's configuration.
 func homeEnv(home string) []string {
 	var env []string
 	for _, v := range os.Environ() {
@@ -287,7 +285,7 @@ func homeEnv(home string) []string {
 	return append(env, "ALLEGRO_HOME="+home)
 }
 
-// ask runs a command that prints a JSON document.
+// commandJSON runs a command and decodes its JSON output.
 func (n *Net) commandJSON(ctx context.Context, name string, into any, args ...string) error {
 	out, err := n.Command(ctx, name, append(args, "-o", "json")...)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Payment is what a scene needs of allegro.tx/v1.
+// Payment holds the fields of allegro.tx/v1 that a scene uses.
 type Payment struct {
 	TxID            string   `json:"tx_id"`
 	Parents         []string `json:"parents"`
@@ -37,17 +37,15 @@ type Payment struct {
 	} `json:"votes"`
 }
 
-// sceneWait bounds each step of a scene beside the blocks it waits for.
+// sceneWait bounds each step of a scene, in addition to the blocks that the step waits for.
 const sceneWait = 30 * time.Second
 
 // File reads the network file.
 func (n *Net) File() (*netfile.File, error) { return netfile.Load(n.NetworkPath()) }
 
-// Play runs the scene of [testnet.Network.Play] with the commands that people use: it
-// waits for the start of a block, lets each client pay the next one $10 as soon as that
-// one holds the QC of the payment to itself, and waits for the chain. The files of the
-// QCs are written into dir. In a vault the first client tries to take its money back, and cannot pay
-// afterwards: see [testnet.TakeBack].
+// Play runs the [testnet.Scene] with the commands that users run, and writes the QC files into dir. It reports no
+// [testnet.EventSubmitted]. In a vault the first client tries to take its money back, and cannot pay afterwards; see
+// [testnet.TakeBack].
 func (n *Net) Play(ctx context.Context, dir string, report func(testnet.Event)) (_ *testnet.Result, err error) {
 	file, err := n.File()
 	if err != nil {
@@ -220,7 +218,7 @@ func (d *driver) Blocks(_ string, res *testnet.Result) []replica.BlockSeen {
 	return blocks
 }
 
-// number reads a decimal text; 0 if it is missing.
+// parseUint parses a decimal number. It returns 0 if the text is missing or invalid.
 func parseUint(text *string) uint64 {
 	if text == nil {
 		return 0
@@ -232,7 +230,7 @@ func parseUint(text *string) uint64 {
 	return n
 }
 
-// moment reads Unix microseconds; the zero time if they are missing.
+// parseMicros parses Unix microseconds. It returns the zero time if the text is missing.
 func parseMicros(micros *string) time.Time {
 	n := parseUint(micros)
 	if n == 0 {

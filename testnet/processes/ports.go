@@ -8,44 +8,38 @@ import (
 	"sync/atomic"
 )
 
-// peerPorts are the ports of one peer. They are chosen once: whoever has noted one
-// finds the peer there after its restart too.
+// peerPorts holds one peer's ports. They are chosen once, so they stay the same across restarts.
 type peerPorts struct{ p2p, http, metrics int }
 
-// portsPerPeer is how many ports peerPorts has.
 const portsPerPeer = 3
 
-// portsOf are the ports of the i-th peer among those of a network, of which the first
-// is the chain's.
+// portsOf returns the i-th peer's ports. The first of a network's ports belongs to the chain.
 func portsOf(ports []int, i int) peerPorts {
 	own := ports[1+portsPerPeer*i:]
 	return peerPorts{own[0], own[1], own[2]}
 }
 
-// onLoopback is the HOST:PORT of a port of this machine.
 func onLoopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 
-// Ports are taken from below the ones that systems give to outgoing connections, which
-// could take a port between init and up.
+// The range lies below the ephemeral ports, because an outgoing connection could take one of those between init and up.
 const firstPort, lastPort = 10_000, 30_000
 
-// portBlock is how many ports lie in a block: a network of ten peers needs one. A block
-// goes to one network as a whole, so that the ports of a peer that is stopped are not
-// taken by the next network as long as any other of its peers runs.
+// portBlock is the number of ports in a block, which is enough for ten peers. A network takes whole blocks, so another
+// network cannot take a stopped peer's ports while any other peer of the block runs.
 const portBlock = 32
 
-// chosen counts how often this process has chosen ports.
+// portChoices counts the calls of freePorts in this process.
 var portChoices atomic.Int32
 
-// freePorts returns ports in a row that are free for TCP and UDP now. Networks that are
-// made at the same time, when none of them runs yet, are not told apart by that, so each claims its blocks.
+// freePorts returns consecutive ports that are currently free for TCP and UDP. Networks that are created at the same
+// time would find the same ports free, so each claims its blocks.
 func freePorts(count int) ([]int, error) {
-	const blocks, apart = (lastPort - firstPort) / portBlock, 97 // without a common divisor
+	const blocks, apart = (lastPort - firstPort) / portBlock, 97 // coprime
 	begin := (os.Getpid() + int(portChoices.Add(1))) * apart
 	for i := range blocks {
 		first := firstPort + (begin+i)%blocks*portBlock
 		size := (count + portBlock - 1) / portBlock * portBlock
-		if !claim(first, size) { // before the ports are tried, which takes each for a moment
+		if !claim(first, size) { // claim first, because testing a port briefly occupies it
 			continue
 		}
 		if ports := portsFrom(first, size); ports != nil {
@@ -55,9 +49,9 @@ func freePorts(count int) ([]int, error) {
 	return nil, fmt.Errorf("no %d consecutive free ports between %d and %d", count, firstPort, lastPort)
 }
 
-// claim keeps other networks on this machine away from blocks of ports for about a minute, and reports false if one was
-// faster. It closes a connection from a port that stands for the block. The system gives that port to nobody for so
-// long (TIME_WAIT), also after this process has ended, and no file is left behind.
+// claim reserves blocks of ports against other networks on this machine for about a minute, and returns false if
+// another network has reserved one. It closes a connection from a port that represents the block. The system keeps that
+// port in TIME_WAIT even after this process exits, and no file is left behind.
 func claim(first, count int) bool {
 	other, err := net.Listen("tcp", onLoopback(0))
 	if err != nil {
@@ -71,14 +65,14 @@ func claim(first, count int) bool {
 			return false
 		}
 		in, err := other.Accept()
-		if errors.Join(err, out.Close()) != nil || in.Close() != nil { // the side that closes first waits
+		if errors.Join(err, out.Close()) != nil || in.Close() != nil { // the side that closes first enters TIME_WAIT
 			return false
 		}
 	}
 	return true
 }
 
-// portsFrom returns the ports from the first on if all of them may be taken.
+// portsFrom returns count ports starting at first, or nil if one of them is unavailable.
 func portsFrom(first, count int) []int {
 	if first+count > lastPort {
 		return nil

@@ -20,12 +20,11 @@ import (
 )
 
 const (
-	// pollInterval is how often another process's files are looked at: nothing tells
-	// when they change.
+	// pollInterval is how often another process's files are polled.
 	pollInterval = 20 * time.Millisecond
-	// stopGrace is how long a process may take to end well.
+	// stopGrace is the time for a graceful shutdown.
 	stopGrace = 15 * time.Second
-	// maxTail is how much of a log an error quotes, in bytes.
+	// maxTail is the number of log bytes that an error quotes.
 	maxTail = 2 << 10
 )
 
@@ -34,15 +33,15 @@ type process struct {
 	name string
 	args []string // of the program
 	home string   // ALLEGRO_HOME
-	lock string   // the file that it holds a lock on while it runs
+	lock string   // the file that it locks while it runs
 	log  string   // its standard error
-	out  string   // its standard output; empty: thrown away
+	out  string   // its standard output; empty to discard it
 	pid  func() (int, error)
 
-	begin int64 // where in its log this start of it began
+	begin int64 // offset in the log at which the current run began
 }
 
-// chainProcess is the development chain of a network that has one of its own.
+// chainProcess returns the process of the network's own chain.
 func (n *Net) chainProcess() *process {
 	dir := filepath.Join(n.dir, chainName)
 	p := &process{
@@ -68,7 +67,6 @@ func (n *Net) chainProcess() *process {
 	return p
 }
 
-// peerProcess is a peer.
 func (n *Net) peerProcess(m peerSpec) *process {
 	home := filepath.Join(n.dir, m.Name)
 	p := &process{
@@ -79,7 +77,7 @@ func (n *Net) peerProcess(m peerSpec) *process {
 	return p
 }
 
-// processes are all of them in the order in which they start.
+// processes returns all processes in the order in which they start.
 func (n *Net) processes() []*process {
 	var all []*process
 	if n.ownChain() {
@@ -88,7 +86,6 @@ func (n *Net) processes() []*process {
 	return append(all, n.peerProcesses()...)
 }
 
-// peerProcesses are those of the peers.
 func (n *Net) peerProcesses() []*process {
 	var all []*process
 	for _, m := range n.state.Spec.peers() {
@@ -97,7 +94,7 @@ func (n *Net) peerProcesses() []*process {
 	return all
 }
 
-// pidIn reads the pid that a JSON file names.
+// pidIn reads the pid from a JSON file.
 func pidIn(path string) (int, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -112,13 +109,13 @@ func pidIn(path string) (int, error) {
 	return holder.PID, nil
 }
 
-// running reports whether the process runs: whether its lock is held.
+// running reports whether the process holds its lock.
 func (p *process) running() (bool, error) { return home.Held(p.lock) }
 
-// start starts the process, which outlives this one, and returns when it holds its
-// lock. The error quotes the end of its log if it ended instead.
+// start starts the process detached, and waits until it holds its lock. If it exits instead, the error quotes the end
+// of its log.
 func (p *process) start(ctx context.Context, program string) error {
-	if err := home.MakeFolder(filepath.Dir(p.log)); err != nil { // backups leave it out
+	if err := home.MakeFolder(filepath.Dir(p.log)); err != nil { // backups omit this directory
 		return fmt.Errorf("starting %s: %w", p.name, err)
 	}
 	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -165,7 +162,7 @@ func (p *process) start(ctx context.Context, program string) error {
 	}
 }
 
-// tail is the end of what this start of the process has logged.
+// tail returns the end of the current run's log.
 func (p *process) tail() string {
 	data, err := os.ReadFile(p.log)
 	if err != nil {
@@ -178,8 +175,7 @@ func (p *process) tail() string {
 	return strings.TrimPrefix(string(data), "allegro: ")
 }
 
-// stop ends the process if it runs, well if it can be, and returns when its lock is
-// free.
+// stop stops the process, gracefully if possible, and waits until its lock is free.
 func (p *process) stop(ctx context.Context) error {
 	asked := time.Time{}
 	for {

@@ -9,6 +9,6 @@ import (
 
 var errNeedsUnix = fmt.Errorf("%w: a testnet of processes requires Unix signals", errors.ErrUnsupported)
 
-func startApart(*exec.Cmd) error { return errNeedsUnix }
+func startDetached(*exec.Cmd) error { return errNeedsUnix }
 
 func kill(int, syscall.Signal) error { return errNeedsUnix }

@@ -11,8 +11,8 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// prepareTakeBack gives the first payer what it needs for its attempts, until end is called. No command signs a second
-// payment for one slot, so the payer gets a peer in this process that hands one to the validators.
+// prepareTakeBack prepares the first payer's attempts, and returns a function that releases their resources. No command
+// signs a second payment for a slot, so a temporary peer in this process submits it to the validators.
 func (d *driver) prepareTakeBack(ctx context.Context, file *netfile.File, payer string) (_ *testnet.TakeBack, end func() error, err error) {
 	key, err := d.accountKey(payer)
 	if err != nil {

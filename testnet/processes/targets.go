@@ -6,15 +6,15 @@ import (
 	"path/filepath"
 )
 
-// target is one entry of a file that Prometheus finds targets in:
+// target is one entry of a file for Prometheus's file-based service discovery:
 // https://prometheus.io/docs/prometheus/latest/configuration/configuration/#file_sd_config
 type target struct {
 	Targets []string          `json:"targets"`
 	Labels  map[string]string `json:"labels"`
 }
 
-// writeTargets tells Prometheus where the peers serve their metrics. The instance is
-// the peer's name, so that series go on when a network is made anew on other ports.
+// writeTargets writes the peers' metrics addresses for Prometheus. The instance label is the peer's name, so that
+// series continue when the network is recreated on other ports.
 func (n *Net) writeTargets(peers []peerSpec, ports []int) error {
 	targets := make([]target, len(peers))
 	for i, m := range peers {

@@ -12,16 +12,14 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Up starts what does not run and returns when every peer reaches a quorum and gossip
-// flows. The error says of each peer what it lacks, or at once which process has ended
-// and why.
+// Up starts the processes that are not running, and waits until every peer reaches a quorum and has joined the gossip
+// mesh. The error explains why each peer is not ready, or immediately reports a process that has exited.
 //
-// Where the chain's first block does not have the accounts' money, they get it before the peers start, which is
-// waited for until it is final.
+// If the genesis block does not fund the accounts, Up funds them and waits for finality before it starts the peers.
 func (n *Net) Up(ctx context.Context, timeout time.Duration) error {
 	processes := n.processes()
 	for i, p := range processes {
-		if first := i == len(processes)-len(n.state.Spec.peers()); first { // the chain runs, if it is the network's own
+		if first := i == len(processes)-len(n.state.Spec.peers()); first { // the network's own chain is running by now
 			if err := n.fund(ctx); err != nil {
 				return err
 			}
@@ -47,7 +45,7 @@ func (n *Net) Up(ctx context.Context, timeout time.Duration) error {
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() {
-		defer cancel() // the others would wait for it in vain
+		defer cancel() // do not wait for a process that has exited
 		ended <- watch(waiting, processes)
 	}()
 	errs := n.awaitAll(waiting, timeout)
@@ -61,8 +59,7 @@ func (n *Net) Up(ctx context.Context, timeout time.Duration) error {
 	return errors.Join(errs...)
 }
 
-// watch returns an error about the first of some processes that has ended, or nil after
-// the end of ctx if none has.
+// watch returns an error for the first process that exits, or nil when ctx ends.
 func watch(ctx context.Context, processes []*process) error {
 	for {
 		for _, p := range processes {
@@ -79,12 +76,12 @@ func watch(ctx context.Context, processes []*process) error {
 		}
 		select {
 		case <-time.After(pollInterval):
-		case <-ctx.Done(): // look once more
+		case <-ctx.Done(): // check once more
 		}
 	}
 }
 
-// awaitAll waits until every peer is ready, and returns what each lacks then.
+// awaitAll waits until every peer is ready, and returns an error for each one that is not.
 func (n *Net) awaitAll(ctx context.Context, timeout time.Duration) []error {
 	deadline := time.Now().Add(timeout)
 	names := n.Names()
@@ -92,7 +89,7 @@ func (n *Net) awaitAll(ctx context.Context, timeout time.Duration) []error {
 	var g errgroup.Group
 	for i, name := range names {
 		g.Go(func() error {
-			// First who is needed, so that the error names them; then gossip.
+			// Wait for the quorum first, so that the error names the missing validators.
 			for _, what := range []string{"quorum", "mesh"} {
 				if errs[i] = n.Wait(ctx, name, what, max(time.Until(deadline), time.Second)); errs[i] != nil {
 					break
@@ -101,7 +98,7 @@ func (n *Net) awaitAll(ctx context.Context, timeout time.Duration) []error {
 			return nil
 		})
 	}
-	_ = g.Wait() // each has told in its place
+	_ = g.Wait() // the errors are in errs
 	for i, err := range errs {
 		if err != nil {
 			errs[i] = fmt.Errorf("%s: %w", names[i], err)
@@ -110,7 +107,7 @@ func (n *Net) awaitAll(ctx context.Context, timeout time.Duration) []error {
 	return errs
 }
 
-// Start starts one peer that does not run.
+// Start starts one peer, unless it is running.
 func (n *Net) Start(ctx context.Context, name string) error {
 	p, err := n.process(name)
 	if err != nil {
@@ -122,7 +119,7 @@ func (n *Net) Start(ctx context.Context, name string) error {
 	return p.start(ctx, n.program)
 }
 
-// Stop ends one peer if it runs.
+// Stop stops one peer if it is running.
 func (n *Net) Stop(ctx context.Context, name string) error {
 	p, err := n.process(name)
 	if err != nil {
@@ -131,7 +128,7 @@ func (n *Net) Stop(ctx context.Context, name string) error {
 	return p.stop(ctx)
 }
 
-// process is the process of a peer, or of the chain.
+// process returns the process of a peer or of the chain.
 func (n *Net) process(name string) (*process, error) {
 	if name == chainName {
 		if !n.ownChain() {
@@ -148,7 +145,7 @@ func (n *Net) process(name string) (*process, error) {
 	return n.peerProcess(peers[at]), nil
 }
 
-// Stopped reports whether the testnet has a chain of its own that does not run, so that no peer gets far.
+// Stopped reports whether the testnet has its own chain and that chain is not running.
 func (n *Net) Stopped() bool {
 	if !n.ownChain() {
 		return false
@@ -157,8 +154,7 @@ func (n *Net) Stopped() bool {
 	return err == nil && !running
 }
 
-// PID returns the process id of a peer or of the chain; it is an error if that does
-// not run.
+// PID returns the process id of a peer or of the chain, or an error if it is not running.
 func (n *Net) PID(name string) (int, error) {
 	p, err := n.process(name)
 	if err != nil {
@@ -173,7 +169,7 @@ func (n *Net) PID(name string) (int, error) {
 	return p.pid()
 }
 
-// Log is the log of a peer, or of the chain.
+// Log returns the path of the log of a peer or of the chain.
 func (n *Net) Log(name string) (string, error) {
 	p, err := n.process(name)
 	if err != nil {
@@ -182,8 +178,7 @@ func (n *Net) Log(name string) (string, error) {
 	return p.log, nil
 }
 
-// Down ends everything that runs of the testnet, peers before the chain. It is no error
-// if nothing runs.
+// Down stops the peers and then the chain. It succeeds if nothing is running.
 func (n *Net) Down(ctx context.Context) error {
 	peers := n.peerProcesses()
 	errs := make([]error, len(peers))
@@ -194,14 +189,14 @@ func (n *Net) Down(ctx context.Context) error {
 			return nil
 		})
 	}
-	_ = g.Wait() // each has told in its place
+	_ = g.Wait() // the errors are in errs
 	if n.ownChain() {
 		errs = append(errs, n.chainProcess().stop(ctx))
 	}
 	return errors.Join(errs...)
 }
 
-// Remove ends the testnet and deletes it.
+// Remove stops the testnet and deletes it.
 func (n *Net) Remove(ctx context.Context) error {
 	if err := n.Down(ctx); err != nil {
 		return err
@@ -209,7 +204,7 @@ func (n *Net) Remove(ctx context.Context) error {
 	return n.remove()
 }
 
-// Row is what the table of a testnet says of one process.
+// Row describes one process in the testnet's status table.
 type Row struct {
 	Name    string   `json:"name"`
 	Role    string   `json:"role"` // "chain" for the chain
@@ -222,7 +217,7 @@ type Row struct {
 	HTTP    *string  `json:"http"`    // URL of an aggregator's page and API
 	Log     string   `json:"log"`
 	Height  *string  `json:"height"`
-	Quorum  *string  `json:"quorum"` // "2 of 2, 2 needed"
+	Quorum  *string  `json:"quorum"` // such as "reaches 2 of 2, 2 needed"
 	Problem []string `json:"problems"`
 }
 
@@ -299,7 +294,7 @@ func (n *Net) statusOf(ctx context.Context, m peerSpec) (Row, error) {
 	return row, nil
 }
 
-// Pages returns where the aggregators that run serve their pages, by name.
+// Pages returns the page URLs of the running aggregators, by name.
 func (n *Net) Pages(ctx context.Context) (map[string]string, error) {
 	rows, err := n.Status(ctx)
 	if err != nil {

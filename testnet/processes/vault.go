@@ -11,7 +11,7 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// makeVaultMaker generates the account that creates the network's vault and does nothing else.
+// newVaultCreator generates the account that deploys the network's vault and does nothing else.
 func (n *Net) newVaultCreator() (*ecdsa.PrivateKey, error) {
 	key, err := crypto.GenerateKey()
 	if err != nil {
@@ -21,7 +21,7 @@ func (n *Net) newVaultCreator() (*ecdsa.PrivateKey, error) {
 	return key, nil
 }
 
-// accountKey reads the key of a client's account from its home.
+// accountKey reads the key of a client's account from its home directory.
 func (n *Net) accountKey(name string) (*ecdsa.PrivateKey, error) {
 	h, err := n.openHome(name)
 	if err != nil {
@@ -34,7 +34,7 @@ func (n *Net) accountKey(name string) (*ecdsa.PrivateKey, error) {
 	return h.AccountKey(common.Address(h.Config().Client.Account), password)
 }
 
-// openVault makes the vault and puts the clients' money into it, when the network is first up.
+// openVault deploys the vault and deposits the clients' money when the network first starts.
 func (n *Net) openVault(ctx context.Context) error {
 	if n.state.VaultMaker == "" || n.state.VaultOpen {
 		return nil

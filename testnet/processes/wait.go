@@ -11,28 +11,28 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
-// answerWait is how long a peer that has just been started may take to answer at all.
+// apiWait is the time within which a newly started peer must respond.
 const apiWait = 10 * time.Second
 
-// Wait returns when a peer is ready for something: see allegro wait.
+// Wait waits until a peer meets a condition of allegro wait --for.
 func (n *Net) Wait(ctx context.Context, name, what string, timeout time.Duration) error {
 	_, err := n.await(ctx, name, what, timeout)
 	return err
 }
 
-// await is [Net.Wait], and returns what the peer is then.
+// await is like [Net.Wait], and also returns the peer's state.
 func (n *Net) await(ctx context.Context, name, what string, timeout time.Duration) (*api.Self, error) {
 	deadline := time.Now().Add(timeout)
 	self := new(api.Self)
 	if done, err := n.awaitAPI(ctx, name, what, timeout, self); done || err != nil {
 		return self, err
 	}
-	// The command knows how to say what is missing.
+	// The command's error explains why the peer is not ready.
 	return self, n.commandJSON(ctx, name, self, "wait", "--for", what, "--timeout", max(time.Until(deadline), time.Second).String())
 }
 
-// answered asks the process of a peer itself, without a program for each question, which would be most of
-// what a small network costs at its start. It reports false if the peer did not come so far in time.
+// awaitAPI waits through the peer's control socket, because starting a program for each request would dominate the
+// startup of a small network. It returns false if the peer did not meet the condition in time.
 func (n *Net) awaitAPI(ctx context.Context, name, what string, timeout time.Duration, into *api.Self) (bool, error) {
 	h, err := n.openHome(name)
 	if err != nil {
@@ -55,7 +55,7 @@ func (n *Net) awaitAPI(ctx context.Context, name, what string, timeout time.Dura
 	}
 }
 
-// openHome opens the home of a peer as its files have it, whatever the environment sets.
+// openHome opens a peer's home directory, ignoring settings in the environment.
 func (n *Net) openHome(name string) (*home.Home, error) {
 	dir, err := n.Home(name)
 	if err != nil {
