@@ -5,21 +5,22 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/demo"
 )
 
 // The system's program gets the URL; without one, or if it fails, that is told.
 func TestOpenBrowser(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
-	require.ErrorContains(t, dev.OpenBrowser(t.Context(), "http://127.0.0.1:8080"), "xdg-open")
+	require.ErrorContains(t, demo.OpenBrowser(t.Context(), "http://127.0.0.1:8080"), "xdg-open")
 	program := filepath.Join(dir, "xdg-open")
 	require.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\necho \"$@\" >\""+dir+"/opened\"\n"), 0o700))
-	require.NoError(t, dev.OpenBrowser(t.Context(), "http://127.0.0.1:8080"))
+	require.NoError(t, demo.OpenBrowser(t.Context(), "http://127.0.0.1:8080"))
 	opened, err := os.ReadFile(filepath.Join(dir, "opened"))
 	require.NoError(t, err)
 	require.Equal(t, "http://127.0.0.1:8080\n", string(opened))
 	require.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\nexit 3\n"), 0o700))
-	require.ErrorContains(t, dev.OpenBrowser(t.Context(), "http://127.0.0.1:8080"), "exit status 3")
+	require.ErrorContains(t, demo.OpenBrowser(t.Context(), "http://127.0.0.1:8080"), "exit status 3")
 }

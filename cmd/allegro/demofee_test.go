@@ -7,9 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/demo"
 )
 
 // With --fee the demo shows the fees, and its balances account for them exactly.
@@ -26,7 +27,7 @@ func TestDemoWithFees(t *testing.T) {
 		out, err := cmd.Output()
 		// On a busy machine a block comes before a QC, which is no failure.
 		require.Contains(t, []int{cli.ExitOK, cli.ExitDeadline}, cmd.ProcessState.ExitCode(), "%s: %v\n%s", flags, err, &prose)
-		var doc dev.DemoDocument
+		var doc demo.Document
 		decodeOne(t, string(out), &doc)
 		require.Equal(t, map[string]string{"alice": want.balance, "bob": want.balance, "carol": "15000000"}, doc.Balances, flags)
 		require.Equal(t, []string{want.fee, want.fee}, []string{doc.Payments[0].Fee, doc.Payments[1].Fee}, flags)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
+	"github.com/allegro-p2p/allegro/cmd/internal/demo"
 )
 
 // The demo plays its scene in sub-block lanes on a chain of its own, says what they are,
@@ -16,7 +16,7 @@ func TestDemoInSubBlocks(t *testing.T) {
 	t.Parallel()
 	r := command(t, nil, "demo", "--once", "--lane", "subblock", "--block-time", "4s", "-o", "json")
 	r.expect(t, cli.ExitOK)
-	var doc dev.DemoDocument
+	var doc demo.Document
 	decodeOne(t, r.stdout, &doc)
 	if doc.Lane != "subblock" || !strings.Contains(r.stderr, "historical: Tempo removed it") {
 		t.Errorf("lane %q, and it says\n%s", doc.Lane, r.stderr)

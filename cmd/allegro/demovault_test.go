@@ -7,9 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/demo"
 )
 
 // Alice makes her four attempts in one process and among processes. None moves money.
@@ -26,7 +27,7 @@ func TestDemoInAVault(t *testing.T) {
 		told := prose.String()
 		// On a busy machine a block comes before a QC, which is no failure.
 		require.Contains(t, []int{cli.ExitOK, cli.ExitDeadline}, cmd.ProcessState.ExitCode(), "%v\n%s", err, told)
-		var doc dev.DemoDocument
+		var doc demo.Document
 		decodeOne(t, string(out), &doc)
 		require.Equal(t, map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"}, doc.Balances, told)
 		require.Contains(t, told, "Alice tries to take back the money")

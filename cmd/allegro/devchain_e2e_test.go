@@ -8,9 +8,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
-	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/localchain"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
 // What root keeps of a chain in the folder of another user belongs to that user.
@@ -23,7 +24,7 @@ func TestRootLeavesAChainToTheOwnerOfItsFolder(t *testing.T) {
 	require.NoError(t, os.Chown(users, another, another))
 	cfg := devchain.DefaultConfig()
 	cfg.Dir = filepath.Join(users, "chain")
-	chain, err := dev.NewDevchain(cfg)
+	chain, err := localchain.New(cfg)
 	require.NoError(t, err)
 	require.NoError(t, chain.Close())
 	for _, path := range append(devchain.Files(cfg.Dir), cfg.Dir) {

@@ -13,11 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
-	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/devchain"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -25,6 +20,13 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/ethclient"
 	"github.com/holiman/uint256"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
+	"github.com/allegro-p2p/allegro/cmd/internal/localchain"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
 // The command serves what its flags say, produces blocks and ends cleanly,
@@ -134,7 +136,7 @@ func (w written) Write(p []byte) (int, error) {
 
 // runningDevchain is a devchain command that runs.
 type runningDevchain struct {
-	dev.DevchainDocument
+	localchain.Document
 	*ethclient.Client
 	t      *testing.T
 	stdout written
@@ -153,7 +155,7 @@ func startDevchain(t *testing.T, stderr io.Writer, args ...string) *runningDevch
 	}()
 	select {
 	case document := <-d.stdout:
-		decodeOne(t, document, &d.DevchainDocument)
+		decodeOne(t, document, &d.Document)
 	case r := <-d.ended:
 		t.Fatalf("devchain ends with exit code %d: %s", r.exit, r.errors)
 	}
@@ -235,12 +237,12 @@ func TestDevchainData(t *testing.T) {
 		t.Fatal(err)
 	}
 	first.end()
-	if want := (dev.DevchainDocument{
+	if want := (localchain.Document{
 		Schema: "allegro.devchain/v1", ChainID: "31337", HTTP: first.HTTP, WS: "ws" + strings.TrimPrefix(first.HTTP, "http"),
 		GenesisHash: genesis.Hash(), Height: "0", BlockTimeSeconds: 7200, FinalityLag: 0, Fork: "t4", PID: os.Getpid(),
-		Validators: []dev.DevchainValidator{},
-	}); !reflect.DeepEqual(first.DevchainDocument, want) {
-		t.Errorf("document %+v, want %+v", first.DevchainDocument, want)
+		Validators: []localchain.Validator{},
+	}); !reflect.DeepEqual(first.Document, want) {
+		t.Errorf("document %+v, want %+v", first.Document, want)
 	}
 	for _, says := range []string{"keeps its blocks in " + dir, genesis.Hash().Hex(), "height        0"} {
 		if !strings.Contains(banner.String(), says) {
@@ -250,7 +252,7 @@ func TestDevchainData(t *testing.T) {
 
 	second := startDevchain(t, io.Discard, args...)
 	if second.Height != "1" || second.GenesisHash != first.GenesisHash {
-		t.Errorf("document %+v", second.DevchainDocument)
+		t.Errorf("document %+v", second.Document)
 	}
 	again, err := second.HeaderByHash(t.Context(), mined.Hash())
 	if err != nil || again.Number.Uint64() != 1 || again.Hash() != mined.Hash() {
@@ -304,7 +306,7 @@ func TestDevchainBeforeT4(t *testing.T) {
 	var banner bytes.Buffer
 	d := startDevchain(t, &banner, append(args, "--validator", key("22"), "--validator", key("11"))...)
 	if d.Fork != "t3" || len(d.Validators) != 2 {
-		t.Fatalf("document %+v", d.DevchainDocument)
+		t.Fatalf("document %+v", d.Document)
 	}
 	for i, digits := range []string{"22", "11"} {
 		v := d.Validators[i]

@@ -6,11 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/common"
+
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
+	"github.com/allegro-p2p/allegro/cmd/internal/localchain"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
-	"github.com/ethereum/go-ethereum/common"
 )
 
 // Accounts as an alloc writes them.
@@ -24,7 +26,7 @@ func TestReadAlloc(t *testing.T) {
   %q: {%q: "15000000", %q: "340282366920938463463374607431768211455"},
   %q: {}
 }`, tempo.PathUSD.Hex(), aliceText, strings.ToLower(bobText), strings.ToLower(tempo.AlphaUSD.Hex()))
-	alloc, err := dev.ReadAlloc(write(t, "alloc.json", []byte(text)))
+	alloc, err := localchain.ReadAlloc(write(t, "alloc.json", []byte(text)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +37,7 @@ func TestReadAlloc(t *testing.T) {
 	if a, b := pathUSD[common.HexToAddress(aliceText)], pathUSD[common.HexToAddress(bobText)]; a.Dec() != "15000000" || b.BitLen() != 128 {
 		t.Errorf("balances %s and %s", a, b)
 	}
-	if alloc, err := dev.ReadAlloc(write(t, "none.json", []byte(" {}\n"))); err != nil || alloc == nil || len(alloc) != 0 {
+	if alloc, err := localchain.ReadAlloc(write(t, "none.json", []byte(" {}\n"))); err != nil || alloc == nil || len(alloc) != 0 {
 		t.Errorf("no balances: %v, %v", alloc, err)
 	}
 }
@@ -76,8 +78,8 @@ func TestAllocRefused(t *testing.T) {
 
 func TestFund(t *testing.T) {
 	account := devchain.DevAccounts()[1]
-	alloc := make(dev.Allocation)
-	if err := dev.Fund(alloc, account.Hex()+"=10.50"); err != nil {
+	alloc := make(localchain.Allocation)
+	if err := localchain.Fund(alloc, account.Hex()+"=10.50"); err != nil {
 		t.Fatal(err)
 	}
 	for _, token := range devchain.Tokens() {
@@ -92,7 +94,7 @@ func TestFund(t *testing.T) {
 		account.Hex() + "=1":               "specify it only once",
 		strings.ToUpper("0x12") + "=12345": "is not an address",
 	} {
-		if err := dev.Fund(alloc, text); err == nil || !strings.Contains(err.Error(), want) {
+		if err := localchain.Fund(alloc, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}

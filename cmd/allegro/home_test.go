@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/node"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -90,7 +89,7 @@ func TestIDDocument(t *testing.T) {
 	for _, role := range []p2p.Role{p2p.RoleValidator, p2p.RoleClient, p2p.RoleAggregator} {
 		h := newHome(t, role)
 		h.Config().P2P.Listen = []string{"/ip4/127.0.0.1/tcp/7101", "/ip4/127.0.0.1/tcp/0", "/ip4/0.0.0.0/tcp/7102"}
-		d, err := node.NewSelf(h)
+		d, err := h.Describe(cli.BuildVersion())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -149,7 +148,7 @@ func TestIDDocument(t *testing.T) {
 	// Without addresses the list is empty, not null; without an account it is null.
 	h := newHome(t, p2p.RoleClient)
 	h.Config().Client.Account = netfile.Address{}
-	d, err := node.NewSelf(h)
+	d, err := h.Describe(cli.BuildVersion())
 	if err != nil || d.Addresses == nil || d.Account != nil {
 		t.Errorf("document is %+v, %v", d, err)
 	}

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/inspect"
-	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
 )
 
 // metricsServer serves the metrics of a peer that has worked a little.
@@ -137,7 +137,7 @@ func TestMetricsUnreachable(t *testing.T) {
 		{"a page", answer(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("<html>hello</html>")) }), "not in Prometheus' text format"},
 		{"a flood", answer(func(w http.ResponseWriter, _ *http.Request) {
 			line := []byte("# " + strings.Repeat("x", 1<<16) + "\n")
-			for range inspect.MaxMetricsPage>>16 + 1 {
+			for range vitals.MaxPage>>16 + 1 {
 				if _, err := w.Write(line); err != nil {
 					return
 				}
@@ -209,7 +209,7 @@ func TestMetricsURL(t *testing.T) {
 		"https://peer.example.org":         "https://peer.example.org/metrics",
 		"http://127.0.0.1:1/peers/metrics": "http://127.0.0.1:1/peers/metrics",
 	} {
-		if got, err := inspect.MetricsURL(address); err != nil || got != want {
+		if got, err := vitals.ParseURL(address); err != nil || got != want {
 			t.Errorf("%s: %s, %v, want %s", address, got, err, want)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/webhook"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
+	"github.com/allegro-p2p/allegro/cmd/internal/localchain"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/draft"
 	"github.com/allegro-p2p/allegro/internal/home"
@@ -58,7 +58,7 @@ func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 		require.True(t, slices.ContainsFunc(next.Members, func(m netfile.Member) bool { return m.Key == key }), how)
 	}
 	for how, data := range savedAs(fmt.Appendf(nil, "{%q: {%q: \"5\"}}", tempo.PathUSD, aliceText)) {
-		alloc, err := dev.ReadAlloc(write(t, "alloc.json", data))
+		alloc, err := localchain.ReadAlloc(write(t, "alloc.json", data))
 		require.NoError(t, err, how)
 		require.Len(t, alloc[tempo.PathUSD], 1)
 	}

@@ -1,9 +1,12 @@
 package doctor
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/health"
 )
@@ -50,4 +53,18 @@ func Conditions(h *document.Health) []Finding {
 		out = append(out, fromHealth(c.Name, f))
 	}
 	return out
+}
+
+// Query fetches the status of a running peer.
+func Query(ctx context.Context, client *api.Client) (*Peer, error) {
+	var p Peer
+	err := errors.Join(client.Get(ctx, api.RouteSelf, "", nil, &p.Self), client.Get(ctx, api.RoutePeers, "", nil, &p.Peers),
+		client.Get(ctx, api.RouteHealth, "", nil, &p.Health))
+	if err == nil && p.Self.Running == nil {
+		err = errors.New("the peer did not report its status: its version may differ from this command's")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &p, nil
 }

@@ -6,19 +6,14 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/cmd/internal/localchain"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
-	"github.com/ethereum/go-ethereum/common"
-	"golang.org/x/sync/errgroup"
 )
 
 // DevchainCommand runs the development chain alone.
@@ -103,9 +98,6 @@ func DevchainCommand() *cli.Command {
 // runDevchain is the action of devchain. It ends without an error when ctx
 // does.
 func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if cmd.Args().Present() {
-		return cli.Usagef("devchain takes no arguments, it got %q", cmd.Args().First())
-	}
 	if cmd.IsSet("tempo") {
 		return runTempo(ctx, cmd, asJSON)
 	}
@@ -126,15 +118,15 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	cfg.Dir = cmd.String("data")
 	if path := cmd.String("alloc"); path != "" {
 		var err error
-		if cfg.Alloc, err = ReadAlloc(path); err != nil {
+		if cfg.Alloc, err = localchain.ReadAlloc(path); err != nil {
 			return cli.Usagef("--alloc: %w", err)
 		}
 	}
 	for _, text := range cmd.StringSlice("fund") {
 		if cfg.Alloc == nil {
-			cfg.Alloc = make(Allocation)
+			cfg.Alloc = make(localchain.Allocation)
 		}
-		if err := Fund(cfg.Alloc, text); err != nil {
+		if err := localchain.Fund(cfg.Alloc, text); err != nil {
 			return cli.Usagef("--fund: %w", err)
 		}
 	}
@@ -162,40 +154,22 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return cli.Usagef("devchain cannot listen on %s, choose another address with --listen: %w", address, err)
 	}
-	chain, err := NewDevchain(cfg)
+	chain, err := localchain.New(cfg)
 	if err != nil {
 		listener.Close()
 		return devchainRefused(cfg, err)
 	}
 	devchainBanner(cmd.Root().ErrWriter, cfg, chain, listener.Addr())
 	if asJSON {
-		if err := cli.WriteJSON(cmd.Root().Writer, newDevchainDocument(cfg, chain, listener.Addr())); err != nil {
+		if err := cli.WriteJSON(cmd.Root().Writer, localchain.Describe(cfg, chain, listener.Addr())); err != nil {
 			listener.Close()
 			return cli.Fail(cli.ExitInternal, "writing the chain's address: %w", errors.Join(err, chain.Close()))
 		}
 	}
-	return serveDevchain(ctx, chain, listener)
-}
-
-// NewDevchain makes a chain. What root makes for it in the folder of another user belongs to that
-// user, as it does in homes.
-func NewDevchain(cfg devchain.Config) (*devchain.Chain, error) {
-	if cfg.Dir == "" {
-		return devchain.New(cfg)
+	if err := localchain.Serve(ctx, chain, listener); err != nil {
+		return cli.WithCode(cli.ExitInternal, err)
 	}
-	if err := home.MakeFolder(cfg.Dir); err != nil {
-		return nil, fmt.Errorf("devchain: creating the data directory: %w", err)
-	}
-	chain, err := devchain.New(cfg)
-	if err != nil {
-		return nil, err
-	}
-	for _, path := range devchain.Files(cfg.Dir) {
-		if err := home.Inherit(path); err != nil {
-			return nil, errors.Join(err, chain.Close())
-		}
-	}
-	return chain, nil
+	return nil
 }
 
 // devchainRefused is the command's error for one of devchain.New.
@@ -225,86 +199,6 @@ func devchainRefused(cfg devchain.Config, err error) error {
 	return cli.Usagef("the chain in %s runs with %s %s, not %s: use the same value, or a new --data directory", cfg.Dir, flag, kept, given)
 }
 
-// Time limits of the server: a development machine is never that slow.
-const (
-	devchainHeaderTimeout = 10 * time.Second
-	devchainStopTimeout   = 5 * time.Second
-)
-
-// serveDevchain runs the chain and its server until ctx ends or one of them
-// fails, and closes both.
-func serveDevchain(ctx context.Context, chain *devchain.Chain, listener net.Listener) error {
-	server := &http.Server{Handler: chain.Handler(), ReadHeaderTimeout: devchainHeaderTimeout}
-	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return chain.Run(ctx) })
-	group.Go(func() error {
-		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			return fmt.Errorf("devchain: serving: %w", err)
-		}
-		return nil
-	})
-	group.Go(func() error {
-		<-ctx.Done()
-		// WebSockets first: the server does not know about them any more.
-		closed := chain.Close()
-		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), devchainStopTimeout)
-		defer cancel()
-		if err := server.Shutdown(limited); err != nil {
-			return errors.Join(closed, fmt.Errorf("devchain: stopping the server: %w", err))
-		}
-		return closed
-	})
-	if err := group.Wait(); err != nil {
-		return cli.Fail(cli.ExitInternal, "%w", err)
-	}
-	return nil
-}
-
-// DevchainDocument says where a chain listens and which one it is.
-type DevchainDocument struct {
-	Schema           string      `json:"schema"`
-	ChainID          string      `json:"chain_id"`
-	HTTP             string      `json:"http"`
-	WS               string      `json:"ws"`
-	GenesisHash      common.Hash `json:"genesis_hash"`
-	Height           string      `json:"height"` // of the latest block when it began to listen
-	BlockTimeSeconds float64     `json:"block_time_seconds"`
-	FinalityLag      uint64      `json:"finality_lag"` // blocks
-	Fork             string      `json:"fork"`
-	PID              int         `json:"pid"`
-
-	// Validators are those with a sub-block lane, which no chain since T4 has.
-	Validators []DevchainValidator `json:"validators"`
-}
-
-// DevchainValidator says where the node of a validator is.
-type DevchainValidator struct {
-	Key  netfile.Key `json:"key"`
-	HTTP string      `json:"http"`
-	WS   string      `json:"ws"`
-}
-
-func newDevchainDocument(cfg devchain.Config, chain *devchain.Chain, addr net.Addr) DevchainDocument {
-	d := DevchainDocument{
-		Schema:           "allegro.devchain/v1",
-		ChainID:          strconv.FormatUint(cfg.ChainID, 10),
-		HTTP:             "http://" + addr.String(),
-		WS:               "ws://" + addr.String(),
-		GenesisHash:      chain.GenesisHash(),
-		Height:           strconv.FormatUint(chain.Height(), 10),
-		BlockTimeSeconds: cfg.BlockTime.Seconds(),
-		FinalityLag:      cfg.FinalityLag,
-		Fork:             string(cfg.Fork),
-		PID:              os.Getpid(),
-		Validators:       []DevchainValidator{},
-	}
-	for _, key := range cfg.Validators {
-		path := devchain.ValidatorPath(key)
-		d.Validators = append(d.Validators, DevchainValidator{key, d.HTTP + path, d.WS + path})
-	}
-	return d
-}
-
 // devchainBanner says what is running and where.
 func devchainBanner(w io.Writer, cfg devchain.Config, chain *devchain.Chain, addr net.Addr) {
 	memory := "loses its state on exit (--data DIR keeps it)"
@@ -316,11 +210,7 @@ func devchainBanner(w io.Writer, cfg devchain.Config, chain *devchain.Chain, add
 	fmt.Fprintf(w, "  genesis       %s\n", chain.GenesisHash())
 	fmt.Fprintf(w, "  height        %d\n", chain.Height())
 	fmt.Fprintf(w, "  block time    %s\n", cfg.BlockTime)
-	blocks := "blocks"
-	if cfg.FinalityLag == 1 {
-		blocks = "block"
-	}
-	fmt.Fprintf(w, "  finalized     %d %s behind the latest\n", cfg.FinalityLag, blocks)
+	fmt.Fprintf(w, "  finalized     %s behind the latest\n", format.Plural(int(cfg.FinalityLag), "block"))
 	if cfg.Fork == devchain.T12 {
 		fmt.Fprintf(w, "  base fee      %d to %d\n", devchain.MinBaseFee, devchain.MaxBaseFee)
 	} else {

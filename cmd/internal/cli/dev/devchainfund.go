@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,13 +9,13 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client/request"
+	"github.com/holiman/uint256"
+
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/localchain"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
-	"github.com/holiman/uint256"
 )
 
 // fundCommand gives accounts tokens of a development chain that runs.
@@ -37,15 +38,9 @@ func fundCommand() *cli.Command {
 
 // fundDocument says who was given how much of each token.
 type fundDocument struct {
-	Schema   string          `json:"schema"`
-	ChainID  string          `json:"chain_id"`
-	Accounts []fundedAccount `json:"accounts"`
-}
-
-// fundedAccount is an account with what it was given of each token, in token units.
-type fundedAccount struct {
-	Account netfile.Address `json:"account"`
-	Units   netfile.Amount  `json:"units"`
+	Schema   string               `json:"schema"`
+	ChainID  string               `json:"chain_id"`
+	Accounts []localchain.Funding `json:"accounts"`
 }
 
 func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
@@ -53,19 +48,15 @@ func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return cli.Usagef("%s requires ACCOUNT=TOKENS, such as 0x7099…79C8=15", cmd.FullName())
 	}
 	doc := fundDocument{Schema: "allegro.devchain_fund/v1"}
-	var grants []testnet.Grant
 	for _, text := range cmd.Args().Slice() {
-		account, units, err := parseFunding(text)
+		funding, err := localchain.ParseFunding(text)
 		if err != nil {
 			return cli.Usage(err)
 		}
-		if units.IsZero() || !units.IsUint64() {
+		if units := uint256.Int(funding.Units); units.IsZero() || !units.IsUint64() {
 			return cli.Usagef("%q: must be more than 0 and at most %s tokens", text, netfile.FormatAmount(*uint256.NewInt(math.MaxUint64), tempo.Decimals))
 		}
-		doc.Accounts = append(doc.Accounts, fundedAccount{netfile.Address(account), netfile.Amount(units)})
-		for _, token := range devchain.Tokens() {
-			grants = append(grants, testnet.Grant{Token: token, To: account, Units: units.Uint64(), Memo: request.Memo(cmd.String("note"))})
-		}
+		doc.Accounts = append(doc.Accounts, funding)
 	}
 	url := cmd.String("chain")
 	if url == "" {
@@ -77,20 +68,11 @@ func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, cmd.Duration("timeout"))
 	defer cancel()
-	nodes, err := testnet.DialNodes(limited, []string{url})
+	chainID, err := localchain.Send(limited, url, doc.Accounts, cmd.String("note"))
 	if err != nil {
-		return fundError(err)
+		return fundError(cmp.Or(ctx.Err(), err))
 	}
-	defer nodes.Close()
-	file := testnet.NewFile(netfile.PaymentLane, devchain.DefaultConfig().BlockTime)
-	testnet.ForChain(file, nodes.ChainID, netfile.Finalized)
-	if err := nodes.FundAgain(limited, file, grants); err != nil {
-		if ctx.Err() != nil {
-			err = ctx.Err()
-		}
-		return fundError(err)
-	}
-	doc.ChainID = strconv.FormatUint(nodes.ChainID, 10)
+	doc.ChainID = strconv.FormatUint(chainID, 10)
 	if asJSON {
 		return cli.WriteJSON(cmd.Root().Writer, doc)
 	}

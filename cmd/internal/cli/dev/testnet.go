@@ -92,10 +92,6 @@ func TestnetCommand() *cli.Command {
 	}
 }
 
-func timeoutFlag(value time.Duration) cli.Flag {
-	return &cli.DurationFlag{Name: "timeout", Value: value, Usage: "give up after `DURATION`"}
-}
-
 // testnetProgram is the program that a testnet runs: this one.
 func testnetProgram() (string, error) {
 	program, err := os.Executable()

@@ -5,19 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
-	"strings"
-	"sync"
+	"os"
+	"path/filepath"
 	"time"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
-	"github.com/allegro-p2p/allegro/p2p/document"
-)
+	"github.com/prometheus/common/expfmt"
 
-// MetricsPrefix is what the names of Allegro's own metrics start with. A peer
-// also serves those of libp2p and of the Go runtime.
-const MetricsPrefix = "allegro_"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/home"
+)
 
 // MetricsCommand shows the metrics of running peers. It needs no Prometheus.
 func MetricsCommand() *cli.Command {
@@ -54,175 +53,100 @@ func showMetrics(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			return cli.Usagef("%s %s is not positive", flag, d)
 		}
 	}
-	wanted, err := SeriesFilter(cmd.Bool("all"), cmd.String("filter"))
+	filter, err := vitals.Filter(cmd.Bool("all"), cmd.String("filter"))
 	if err != nil {
-		return err
+		return cli.Usage(err)
 	}
 	sources, err := metricsSources(cmd, cmd.Duration("timeout"))
 	if err != nil {
 		return err
 	}
-	if raw {
-		page, err := sources[0].fetch(ctx)
+	out, notes := cmd.Root().Writer, cmd.Root().ErrWriter
+	switch {
+	case raw:
+		page, err := sources[0].Fetch(ctx)
 		if err != nil {
-			return err
+			return metricsError(err)
 		}
-		_, err = cmd.Root().Writer.Write(page.body)
+		_, err = out.Write(page.Body)
 		return err
-	}
-	m := &metricsReader{sources: sources, wanted: wanted, looks: make([]look, len(sources))}
-	if watch {
-		return m.watch(ctx, cmd, asJSON)
-	}
-	doc, err := m.once(ctx, cmd.Duration("interval"))
-	if len(sources) == 1 && err != nil {
-		return err // there is nothing to show
-	}
-	return errors.Join(printOrEncode(cmd, &doc, asJSON), err)
-}
-
-// printOrEncode writes one look at peers.
-func printOrEncode(cmd *cli.Command, doc *vitals.Document, asJSON bool) error {
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, doc)
-	}
-	return vitals.Print(cmd.Root().Writer, cmd.Root().ErrWriter, doc)
-}
-
-// metricsReader looks at peers again and again.
-type metricsReader struct {
-	sources []metricsSource
-	wanted  func(vitals.Series) bool // nil for the vitals
-	looks   []look                   // the last one at each source
-}
-
-// look is what a peer told at a moment; families is nil before the first answer.
-type look struct {
-	at       time.Time
-	families vitals.Families
-}
-
-// once looks twice, or once if series are wanted. The error is the first of those that
-// the document has, too.
-func (m *metricsReader) once(ctx context.Context, interval time.Duration) (vitals.Document, error) {
-	if m.wanted == nil {
-		if _, err := m.look(ctx); err != nil && len(m.sources) == 1 {
-			return vitals.Document{}, err
-		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
-			return vitals.Document{}, ctx.Err()
-		}
-	}
-	return m.look(ctx)
-}
-
-// watch looks until ctx ends, which is no error. A peer that no longer answers may come
-// back; one that does not answer at first is wrong.
-func (m *metricsReader) watch(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	ticks := time.NewTicker(cmd.Duration("watch"))
-	defer ticks.Stop()
-	doc, err := m.look(ctx)
-	if err != nil {
-		return err
-	}
-	for first := m.wanted == nil; ; first = false {
-		if !first { // the first look has nothing to compare with
-			if err := m.tell(cmd, &doc, asJSON); err != nil {
-				return err
+	case watch:
+		return metricsError(vitals.NewReader(sources, filter).Watch(ctx, cmd.Duration("watch"), func(doc *vitals.Document) error {
+			if asJSON {
+				return json.NewEncoder(out).Encode(doc)
 			}
-		}
-		select {
-		case <-ticks.C:
-		case <-ctx.Done():
-			return nil
-		}
-		if doc, _ = m.look(ctx); ctx.Err() != nil { // what went wrong is in it
-			return nil
-		}
+			fmt.Fprintf(out, "--- %s\n", cli.Clock(&doc.Micros))
+			return vitals.Print(out, notes, doc)
+		}))
 	}
+	doc, err := vitals.NewReader(sources, filter).Once(ctx, cmd.Duration("interval"))
+	switch err = metricsError(err); {
+	case err != nil && len(sources) == 1:
+		return err // there is nothing to print
+	case asJSON:
+		return errors.Join(cli.WriteJSON(out, &doc), err)
+	}
+	return errors.Join(vitals.Print(out, notes, &doc), err)
 }
 
-// tell writes one look of many.
-func (m *metricsReader) tell(cmd *cli.Command, doc *vitals.Document, asJSON bool) error {
-	if asJSON {
-		return json.NewEncoder(cmd.Root().Writer).Encode(doc)
+// metricsError adds the exit code and the hint to a [vitals.FetchError].
+func metricsError(err error) error {
+	if failed, ok := errors.AsType[vitals.FetchError](err); ok {
+		return cli.WithHint(cli.WithCode(cli.ExitUnreachable, err), failed.Hint)
 	}
-	fmt.Fprintf(cmd.Root().Writer, "--- %s\n", cli.Clock(&doc.Micros))
-	return vitals.Print(cmd.Root().Writer, cmd.Root().ErrWriter, doc)
+	return err
 }
 
-// look reads every peer once, all at the same time. The error is the first of those
-// that the document has, too.
-func (m *metricsReader) look(ctx context.Context) (vitals.Document, error) {
-	doc := vitals.Document{Schema: vitals.Schema, Micros: document.Micros(time.Now()), Peers: make([]vitals.Peer, len(m.sources))}
-	errs := make([]error, len(m.sources))
-	var wg sync.WaitGroup
-	for i := range m.sources {
-		wg.Go(func() { doc.Peers[i], errs[i] = m.lookAt(ctx, i) })
-	}
-	wg.Wait()
-	for i, err := range errs {
+// metricsSources are the peers that the command names: by their metrics address or by
+// their home; without a name it is the peer that runs in --home.
+func metricsSources(cmd *cli.Command, timeout time.Duration) ([]vitals.Source, error) {
+	if !cmd.Args().Present() {
+		h, err := cli.OpenHome(cmd)
 		if err != nil {
-			doc.Peers[i].Error = new(err.Error())
+			return nil, err
 		}
+		return []vitals.Source{homeSource(h, timeout)}, nil
 	}
-	for _, err := range errs {
-		if err != nil {
-			return doc, err
-		}
-	}
-	return doc, nil
-}
-
-// lookAt reads a peer, and compares it with the last look.
-func (m *metricsReader) lookAt(ctx context.Context, i int) (p vitals.Peer, err error) {
-	p.Source = m.sources[i].name
-	page, err := m.sources[i].fetch(ctx)
-	if err != nil {
-		return p, err
-	}
-	told, err := page.families()
-	if err != nil {
-		return p, err
-	}
-	if m.wanted != nil {
-		all := vitals.SeriesIn(told)
-		p.Series, p.SeriesCount = []vitals.Series{}, len(all)
-		for _, s := range all {
-			if m.wanted(s) {
-				p.Series = append(p.Series, s)
+	var sources []vitals.Source
+	for _, peer := range cmd.Args().Slice() {
+		if info, err := os.Stat(peer); err == nil && info.IsDir() {
+			h, err := home.Open(filepath.Clean(peer), os.LookupEnv)
+			if errors.Is(err, home.ErrNoHome) && cmd.Args().Len() > 1 {
+				continue // of a testnet's folder, all that are homes are meant
 			}
+			if err != nil {
+				return nil, cli.HomeError(err)
+			}
+			sources = append(sources, homeSource(h, timeout))
+			continue
 		}
-		return p, nil
+		address, err := vitals.ParseURL(peer)
+		if err != nil {
+			return nil, cli.Usage(err)
+		}
+		sources = append(sources, vitals.HTTPSource(address, timeout))
 	}
-	before, now := m.looks[i], look{time.Now(), vitals.FamiliesOf(told)}
-	m.looks[i] = now
-	var passed time.Duration
-	if before.families != nil {
-		passed = now.at.Sub(before.at)
+	if len(sources) == 0 {
+		return nil, cli.Usagef("none of the %s is a peer's home directory", format.Plural(cmd.Args().Len(), "argument"))
 	}
-	p.Seconds = passed.Seconds()
-	p.Vitals, p.Conditions = vitals.Read(before.families, now.families, passed), vitals.Failing(now.families)
-	return p, nil
+	return sources, nil
 }
 
-// SeriesFilter returns which series to list: Allegro's own, or those that a regular
-// expression matches; nil for none, but the vitals.
-func SeriesFilter(all bool, expression string) (func(vitals.Series) bool, error) {
-	if expression == "" {
-		if !all {
-			return nil, nil
+// homeSource is the peer that runs in a home. Its API tells the metrics also where no
+// address serves them.
+func homeSource(h *home.Home, timeout time.Duration) vitals.Source {
+	return vitals.Source{Name: h.Dir(), Fetch: func(ctx context.Context) (*vitals.Page, error) {
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		client, err := awaitPeer(ctx, h, timeout)
+		if err != nil {
+			return nil, err
 		}
-		return func(s vitals.Series) bool { return strings.HasPrefix(s.Name, MetricsPrefix) }, nil
-	}
-	if all {
-		return nil, cli.Usagef("--all and --filter cannot be combined: --filter %s lists all", MetricsPrefix)
-	}
-	re, err := regexp.Compile(expression)
-	if err != nil {
-		return nil, cli.Usagef("filter %q is not a regular expression: %w", expression, err)
-	}
-	return func(s vitals.Series) bool { return re.MatchString(s.Name + s.LabelText()) }, nil
+		defer client.Close()
+		body, err := client.Raw(limited, api.RouteMetrics, "", nil)
+		if err != nil {
+			return nil, cli.APIError(err)
+		}
+		return &vitals.Page{Body: body, Format: expfmt.NewFormat(expfmt.TypeTextPlain)}, nil
+	}}
 }

@@ -4,10 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/url"
 	"time"
 
-	tea "charm.land/bubbletea/v2"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/top"
 	"github.com/allegro-p2p/allegro/internal/api"
@@ -32,10 +30,6 @@ func TopCommand() *cli.Command {
 	}
 }
 
-// measureEvery is how often top has round trips measured: a peer that this one has not
-// dialed has none else.
-const measureEvery = 10 * time.Second
-
 // runTop watches the peer that runs in the home. One that was started for the moment
 // would show its own start only.
 func runTop(ctx context.Context, cmd *cli.Command) error {
@@ -54,104 +48,32 @@ func runTop(ctx context.Context, cmd *cli.Command) error {
 	if err != nil {
 		return cli.Usage(err)
 	}
-	waiting, cancel := context.WithTimeout(ctx, timeout)
-	client, err := cli.AwaitRunning(waiting, h)
-	cancel()
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
+	client, err := awaitPeer(ctx, h, timeout)
 	if err != nil {
-		return cli.NotRunningError(h, timeout)
+		return err
 	}
 	defer client.Close()
-	snapshots := &snapshotReader{client: client, interval: interval, timeout: timeout}
+	snapshots := &top.Poller{Client: client, Interval: interval, Timeout: timeout}
 	if _, terminal := cli.Terminal(cmd.Root().Writer); cmd.Bool("plain") || !terminal {
 		return printSnapshots(ctx, cmd, snapshots)
 	}
-	return showSnapshots(ctx, cmd, snapshots, top.New(cmd.Root(), contacts))
-}
-
-// snapshotReader asks a peer for its snapshot again and again.
-type snapshotReader struct {
-	client            *api.Client
-	interval, timeout time.Duration
-}
-
-// each calls tell with every snapshot, or why there is none, until ctx ends or tell
-// fails, whose error it returns.
-func (r *snapshotReader) each(ctx context.Context, tell func(*api.Snapshot, error) error) error {
-	ticks := time.NewTicker(r.interval)
-	defer ticks.Stop()
-	var measured time.Time
-	for {
-		query := url.Values{}
-		if time.Since(measured) >= measureEvery {
-			measured = time.Now()
-			query.Set("measure", "true")
-		}
-		s, err := r.one(ctx, query)
-		if ctx.Err() != nil {
-			return nil // watching ends when it is interrupted
-		}
-		if err := tell(s, err); err != nil {
-			return err
-		}
-		select {
-		case <-ticks.C:
-		case <-ctx.Done():
-			return nil
-		}
+	if err := top.Run(ctx, snapshots, top.New(cmd.Root(), contacts), cmd.Root().Reader, cmd.Root().Writer); err != nil {
+		return cli.Fail(cli.ExitInternal, "the display failed: %w", err)
 	}
-}
-
-func (r *snapshotReader) one(ctx context.Context, query url.Values) (*api.Snapshot, error) {
-	limited, cancel := context.WithTimeout(ctx, r.timeout)
-	defer cancel()
-	s := new(api.Snapshot)
-	if err := r.client.Get(limited, api.RouteSnapshot, "", query, s); err != nil {
-		return nil, err
-	}
-	return s, nil
+	return nil
 }
 
 // printSnapshots writes one document a line.
-func printSnapshots(ctx context.Context, cmd *cli.Command, r *snapshotReader) error {
+func printSnapshots(ctx context.Context, cmd *cli.Command, r *top.Poller) error {
 	out := json.NewEncoder(cmd.Root().Writer)
 	out.SetEscapeHTML(false)
-	return r.each(ctx, func(s *api.Snapshot, err error) error {
+	return r.Each(ctx, func(s *api.Snapshot, err error) error {
 		if errors.Is(err, context.DeadlineExceeded) {
-			return cli.Fail(cli.ExitUnreachable, "the peer did not respond within %s", r.timeout)
+			return cli.Fail(cli.ExitUnreachable, "the peer did not respond within %s", r.Timeout)
 		}
 		if err != nil {
 			return cli.APIError(err)
 		}
 		return out.Encode(s)
 	})
-}
-
-// showSnapshots runs the display until a key or an interrupt ends it.
-func showSnapshots(ctx context.Context, cmd *cli.Command, r *snapshotReader, m top.Model) error {
-	reading, stop := context.WithCancel(ctx)
-	p := tea.NewProgram(m, tea.WithContext(ctx), tea.WithInput(cmd.Root().Reader), tea.WithOutput(cmd.Root().Writer), tea.WithoutSignalHandler())
-	read := make(chan error, 1)
-	go func() {
-		read <- r.each(reading, func(s *api.Snapshot, err error) error {
-			if err != nil {
-				p.Send(top.Failed{Err: err})
-			} else {
-				p.Send(top.Snapshot{Snapshot: s})
-			}
-			return nil
-		})
-	}()
-	_, err := p.Run()
-	stop()
-	err = errors.Join(err, <-read)
-	if ctx.Err() != nil {
-		return nil // watching ends when it is interrupted
-	}
-	if err != nil {
-		return cli.Fail(cli.ExitInternal, "the display failed: %w", err)
-	}
-	return nil
 }

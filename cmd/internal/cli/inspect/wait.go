@@ -44,14 +44,9 @@ func waitFor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	deadline := time.Now().Add(timeout)
-	waiting, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	client, err := cli.AwaitRunning(waiting, h)
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
+	client, err := awaitPeer(ctx, h, timeout)
 	if err != nil {
-		return cli.NotRunningError(h, timeout)
+		return err
 	}
 	defer client.Close()
 	var self api.Self

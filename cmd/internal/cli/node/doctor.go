@@ -11,7 +11,6 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/doctor"
 	"github.com/allegro-p2p/allegro/cmd/internal/format"
-	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
@@ -92,16 +91,7 @@ func runningPeer(ctx context.Context, h *home.Home) (*doctor.Peer, error) {
 		return nil, err
 	}
 	defer client.Close()
-	var p doctor.Peer
-	err = errors.Join(client.Get(ctx, api.RouteSelf, "", nil, &p.Self), client.Get(ctx, api.RoutePeers, "", nil, &p.Peers),
-		client.Get(ctx, api.RouteHealth, "", nil, &p.Health))
-	if err == nil && p.Self.Running == nil {
-		err = errors.New("the peer did not report its status: its version may differ from this command's")
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &p, nil
+	return doctor.Query(ctx, client)
 }
 
 // print writes the findings for people, each with its remedy.

@@ -47,7 +47,8 @@ func selfOf(ctx context.Context, h *home.Home) (*api.Self, error) {
 		return nil, err
 	}
 	if client == nil {
-		return NewSelf(h)
+		self, err := h.Describe(cli.BuildVersion())
+		return self, cli.HomeError(err)
 	}
 	defer client.Close()
 	var self api.Self

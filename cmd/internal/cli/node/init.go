@@ -74,9 +74,9 @@ func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := h.Furnish(network, password, cli.KDF(cmd)); err != nil {
 		return errors.Join(cli.HomeError(err), h.Discard())
 	}
-	d, err := NewSelf(h)
+	d, err := h.Describe(cli.BuildVersion())
 	if err != nil {
-		return errors.Join(err, h.Discard())
+		return errors.Join(cli.HomeError(err), h.Discard())
 	}
 	if asJSON {
 		if d.Account != nil {

@@ -1,7 +1,6 @@
-package inspect
+package vitals
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,26 +11,40 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
-	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
-	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
+
+	"github.com/allegro-p2p/allegro/cmd/internal/format"
 )
 
-// MaxMetricsPage bounds what is read of a peer's answer, in bytes. A peer with
+// MaxPage bounds what is read of a peer's answer, in bytes. A peer with
 // libp2p's metrics serves less than 1 MiB.
-const MaxMetricsPage = 16 << 20
+const MaxPage = 16 << 20
 
-// metricsPage is what a peer answered.
-type metricsPage struct {
-	source string // a URL, or the home of a peer
-	body   []byte
-	format expfmt.Format
+// Source is a peer whose metrics can be read.
+type Source struct {
+	Name  string // a URL or a home directory
+	Fetch func(ctx context.Context) (*Page, error)
 }
 
-// MetricsURL completes the address of a peer's metrics.
-func MetricsURL(address string) (string, error) {
+// Page is a peer's metrics in one of Prometheus's exposition formats.
+type Page struct {
+	Body   []byte
+	Format expfmt.Format
+}
+
+// FetchError means that a source did not respond, or responded with something other than metrics.
+type FetchError struct {
+	error
+	Hint string
+}
+
+// HTTPSource returns the source at a URL from [ParseURL].
+func HTTPSource(address string, timeout time.Duration) Source {
+	return Source{address, func(ctx context.Context) (*Page, error) { return fetch(ctx, address, timeout) }}
+}
+
+// ParseURL completes the address of a peer's metrics.
+func ParseURL(address string) (string, error) {
 	text := address
 	if !strings.Contains(text, "://") {
 		host, port, err := net.SplitHostPort(strings.TrimSuffix(strings.TrimSuffix(text, "/"), "/metrics"))
@@ -53,14 +66,14 @@ func MetricsURL(address string) (string, error) {
 	return u.String(), nil
 }
 
-// fetchMetrics asks a peer for its metrics. Its error ends the program with
+// fetch asks a peer for its metrics. Its error ends the program with
 // exitUnreachable unless ctx was cancelled.
-func fetchMetrics(ctx context.Context, address string, timeout time.Duration) (*metricsPage, error) {
+func fetch(ctx context.Context, address string, timeout time.Duration) (*Page, error) {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(within, http.MethodGet, address, nil)
 	if err != nil {
-		return nil, cli.Usagef("address %q: %w", address, err)
+		return nil, fmt.Errorf("address %q: %w", address, err)
 	}
 	request.Header.Set("Accept", string(expfmt.NewFormat(expfmt.TypeTextPlain)))
 	response, err := http.DefaultClient.Do(request)
@@ -71,14 +84,14 @@ func fetchMetrics(ctx context.Context, address string, timeout time.Duration) (*
 	if response.StatusCode != http.StatusOK {
 		return nil, noMetrics(address, "the response is %s", format.Printable(response.Status))
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, MaxMetricsPage+1))
+	body, err := io.ReadAll(io.LimitReader(response.Body, MaxPage+1))
 	if err != nil {
 		return nil, unanswered(ctx, address, timeout, err)
 	}
-	if len(body) > MaxMetricsPage {
-		return nil, noMetrics(address, "the response has more than %d bytes", MaxMetricsPage)
+	if len(body) > MaxPage {
+		return nil, noMetrics(address, "the response has more than %d bytes", MaxPage)
 	}
-	return &metricsPage{address, body, expfmt.ResponseFormat(response.Header)}, nil
+	return &Page{body, expfmt.ResponseFormat(response.Header)}, nil
 }
 
 // unanswered is the error about a request that got no whole answer.
@@ -93,21 +106,12 @@ func unanswered(ctx context.Context, address string, timeout time.Duration, err 
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("timed out after %s", timeout)
 	}
-	return cli.WithHint(cli.Fail(cli.ExitUnreachable, "no response from %s: %w", address, err),
-		"is the peer running, and is this the address under [metrics] in its config.toml?")
+	return FetchError{fmt.Errorf("no response from %s: %w", address, err),
+		"is the peer running, and is this the address under [metrics] in its config.toml?"}
 }
 
 // noMetrics is the error about something that answers but is no peer.
 func noMetrics(address, format string, args ...any) error {
-	return cli.WithHint(cli.Fail(cli.ExitUnreachable, "no metrics at %s: %s", address, fmt.Sprintf(format, args...)),
-		"another program listens there: the peer's address is under [metrics] in its config.toml")
-}
-
-// families decodes the page.
-func (p *metricsPage) families() ([]*dto.MetricFamily, error) {
-	told, err := vitals.DecodeFamilies(expfmt.NewDecoder(bytes.NewReader(p.body), p.format))
-	if err != nil {
-		return nil, noMetrics(p.source, "the response is not in Prometheus' text format: %v", err)
-	}
-	return told, nil
+	return FetchError{fmt.Errorf("no metrics at %s: %s", address, fmt.Sprintf(format, args...)),
+		"another program listens there: the peer's address is under [metrics] in its config.toml"}
 }

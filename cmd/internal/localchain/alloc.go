@@ -1,4 +1,4 @@
-package dev
+package localchain
 
 import (
 	"bytes"
@@ -10,12 +10,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
-	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
+
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
 // Allocation is the balances that a chain begins with, in token units: token →
@@ -41,37 +41,6 @@ func ReadAlloc(path string) (Allocation, error) {
 		return nil, fmt.Errorf("%s:%d: %w", path, line, err)
 	}
 	return alloc, nil
-}
-
-// parseFunding reads ACCOUNT=TOKENS.
-func parseFunding(text string) (account common.Address, units uint256.Int, err error) {
-	who, tokens, ok := strings.Cut(text, "=")
-	if !ok {
-		return account, units, fmt.Errorf("%q: expected ACCOUNT=TOKENS, such as 0x7099…79C8=15", text)
-	}
-	if account, err = parseAddress(who); err != nil {
-		return account, units, fmt.Errorf("account %w", err)
-	}
-	units, err = netfile.ParseAmount(tokens, tempo.Decimals)
-	return account, units, err
-}
-
-// Fund adds what ACCOUNT=TOKENS says to an allocation: so many of each token.
-func Fund(alloc Allocation, text string) error {
-	account, units, err := parseFunding(text)
-	if err != nil {
-		return err
-	}
-	for _, token := range devchain.Tokens() {
-		if alloc[token] == nil {
-			alloc[token] = make(map[common.Address]*uint256.Int)
-		}
-		if alloc[token][account] != nil {
-			return fmt.Errorf("account %s already has a balance of token %s: specify it only once", account, token)
-		}
-		alloc[token][account] = units.Clone()
-	}
-	return nil
 }
 
 // allocReader reads an allocation token by token: a map that encoding/json

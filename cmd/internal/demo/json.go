@@ -1,4 +1,4 @@
-package dev
+package demo
 
 import (
 	"fmt"
@@ -10,44 +10,41 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// demoSchema names the format of demoDocument.
-const demoSchema = "allegro.demo/v1"
-
-// DemoDocument is the result of the demo. Amounts, heights and micros are decimal
+// Document is the result of the demo. Amounts, heights and micros are decimal
 // strings; what is not known is null.
-type DemoDocument struct {
+type Document struct {
 	Schema           string            `json:"schema"`
 	Verdict          testnet.Verdict   `json:"verdict"`
 	BlockTimeSeconds uint64            `json:"block_time_seconds"`
 	Lane             netfile.Lane      `json:"lane"`
-	Committee        demoCommittee     `json:"committee"`
-	Payments         []demoPayment     `json:"payments"`
+	Committee        committeeJSON     `json:"committee"`
+	Payments         []paymentJSON     `json:"payments"`
 	Balances         map[string]string `json:"balances"`
-	Blocks           []demoBlock       `json:"blocks"`
+	Blocks           []blockJSON       `json:"blocks"`
 	// Attempts are what the first payer has tried to take back its money from a vault.
-	Attempts []demoAttempt `json:"attempts,omitempty"`
+	Attempts []attemptJSON `json:"attempts,omitempty"`
 }
 
-type demoAttempt struct {
+type attemptJSON struct {
 	How    string `json:"how"`
 	Became string `json:"became"`
 	Ahead  bool   `json:"ahead"` // the chain executed it before the payment
 }
 
-type demoCommittee struct {
+type committeeJSON struct {
 	ID        string       `json:"id"`
-	Members   []demoMember `json:"members"`
+	Members   []memberJSON `json:"members"`
 	Threshold uint64       `json:"threshold"`
 	Total     uint64       `json:"total"`
 }
 
-type demoMember struct {
+type memberJSON struct {
 	Name   string `json:"name"`
 	Key    string `json:"key"`
 	Weight uint64 `json:"weight"`
 }
 
-type demoPayment struct {
+type paymentJSON struct {
 	Name                string   `json:"name"`
 	TxID                *string  `json:"tx_id"`
 	From                string   `json:"from"`
@@ -67,37 +64,37 @@ type demoPayment struct {
 	ChainTxHash         *string  `json:"chain_tx_hash"`
 }
 
-type demoBlock struct {
+type blockJSON struct {
 	Height         string `json:"height"`
 	SeenUnixMicros string `json:"seen_unix_micros"`
 }
 
-func newDemoDocument(file *netfile.File, c *fastpay.Committee, r *testnet.Result) *DemoDocument {
-	doc := &DemoDocument{
-		Schema: demoSchema, Verdict: r.Verdict, BlockTimeSeconds: file.Chain.BlockTimeSeconds, Lane: file.Chain.Lane,
-		Committee: demoCommittee{ID: c.ID().Hex(), Threshold: c.Quorum(), Total: c.Total()},
-		Payments:  []demoPayment{}, Balances: make(map[string]string), Blocks: []demoBlock{},
+func newDocument(file *netfile.File, c *fastpay.Committee, r *testnet.Result) *Document {
+	doc := &Document{
+		Schema: "allegro.demo/v1", Verdict: r.Verdict, BlockTimeSeconds: file.Chain.BlockTimeSeconds, Lane: file.Chain.Lane,
+		Committee: committeeJSON{ID: c.ID().Hex(), Threshold: c.Quorum(), Total: c.Total()},
+		Payments:  []paymentJSON{}, Balances: make(map[string]string), Blocks: []blockJSON{},
 	}
 	for i, m := range file.MembersOf(c.ID()) {
-		doc.Committee.Members = append(doc.Committee.Members, demoMember{m.Name, fmt.Sprintf("0x%x", m.Key[:]), c.Weight(i)})
+		doc.Committee.Members = append(doc.Committee.Members, memberJSON{m.Name, fmt.Sprintf("0x%x", m.Key[:]), c.Weight(i)})
 	}
 	for _, hop := range r.Hops {
-		doc.Payments = append(doc.Payments, newDemoPayment(hop))
+		doc.Payments = append(doc.Payments, newPayment(hop))
 	}
 	for _, b := range r.Balances {
 		doc.Balances[b.Name] = b.Have.Dec()
 	}
 	for _, b := range r.Blocks {
-		doc.Blocks = append(doc.Blocks, demoBlock{fmt.Sprint(b.Block.Number), fmt.Sprint(b.Seen.UnixMicro())})
+		doc.Blocks = append(doc.Blocks, blockJSON{fmt.Sprint(b.Block.Number), fmt.Sprint(b.Seen.UnixMicro())})
 	}
 	for _, a := range r.Attempts {
-		doc.Attempts = append(doc.Attempts, demoAttempt{How: a.How, Became: a.Became, Ahead: a.Ahead})
+		doc.Attempts = append(doc.Attempts, attemptJSON{How: a.How, Became: a.Became, Ahead: a.Ahead})
 	}
 	return doc
 }
 
-func newDemoPayment(hop *testnet.Hop) demoPayment {
-	p := demoPayment{
+func newPayment(hop *testnet.Hop) paymentJSON {
+	p := paymentJSON{
 		Name: hop.Name, From: hop.From, To: hop.To, Amount: hop.Amount.Dec(), Fee: hop.Fee.Dec(), Parents: []string{},
 		TxID: format.OptionalHash(hop.ID), ChainTxHash: format.OptionalHash(hop.ChainTx),
 		SubmittedUnixMicros: microsText(hop.Submitted), CertifiedUnixMicros: microsText(hop.Certified),
@@ -107,26 +104,19 @@ func newDemoPayment(hop *testnet.Hop) demoPayment {
 		p.Parents = append(p.Parents, id.Hex())
 	}
 	if hop.Stage != "" {
-		stage := string(hop.Stage)
-		p.Stage = &stage
+		p.Stage = new(string(hop.Stage))
 	}
 	if !hop.Certified.IsZero() {
-		p.LatencyMicros = text(hop.Certified.Sub(hop.Submitted).Microseconds())
-		p.HeightAtQC = text(hop.HeightAtQC)
+		p.LatencyMicros = new(fmt.Sprint(hop.Certified.Sub(hop.Submitted).Microseconds()))
+		p.HeightAtQC = new(fmt.Sprint(hop.HeightAtQC))
 	}
 	if hop.Included > 0 {
-		p.IncludedHeight = text(hop.Included)
+		p.IncludedHeight = new(fmt.Sprint(hop.Included))
 	}
 	if lead, known := hop.Lead(); known {
-		p.LeadMicros = text(lead.Microseconds())
+		p.LeadMicros = new(fmt.Sprint(lead.Microseconds()))
 	}
 	return p
-}
-
-// text is a number as a JSON string.
-func text(v any) *string {
-	s := fmt.Sprint(v)
-	return &s
 }
 
 // microsText is a moment as a JSON string, null for the zero time.
@@ -134,5 +124,5 @@ func microsText(t time.Time) *string {
 	if t.IsZero() {
 		return nil
 	}
-	return text(t.UnixMicro())
+	return new(fmt.Sprint(t.UnixMicro()))
 }
