@@ -24,14 +24,14 @@ func TestDemoInAVault(t *testing.T) {
 		var prose strings.Builder
 		cmd.Stderr = &prose
 		out, err := cmd.Output()
-		told := prose.String()
+		text := prose.String()
 		// On a busy machine a block comes before a QC, which is no failure.
-		require.Contains(t, []int{cli.ExitOK, cli.ExitDeadline}, cmd.ProcessState.ExitCode(), "%v\n%s", err, told)
+		require.Contains(t, []int{cli.ExitOK, cli.ExitDeadline}, cmd.ProcessState.ExitCode(), "%v\n%s", err, text)
 		var doc demo.Document
 		decodeOne(t, string(out), &doc)
-		require.Equal(t, map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"}, doc.Balances, told)
-		require.Contains(t, told, "Alice tries to take back the money")
-		require.Len(t, doc.Attempts, 4, told)
+		require.Equal(t, map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"}, doc.Balances, text)
+		require.Contains(t, text, "Alice tries to take back the money")
+		require.Len(t, doc.Attempts, 4, text)
 		for i, want := range []struct{ always, ahead string }{
 			{"an ordinary transfer: it reverted", ": the money is not in that account"},
 			{"an exit: it pays out", " what is left in 12 hours, long after the payment"},
@@ -39,11 +39,11 @@ func TestDemoInAVault(t *testing.T) {
 			{"a second payment in its place: all validators refused it", " (EQUIVOCATION), and the vault wants their votes"},
 		} {
 			if doc.Attempts[i].Ahead {
-				require.Contains(t, told, want.always+want.ahead+"\n")
+				require.Contains(t, text, want.always+want.ahead+"\n")
 				continue
 			}
-			require.True(t, ofProcesses, "validators in the demo's own process wait for her:\n%s", told)
-			require.Regexp(t, want.always+`.* \(not ahead of the payment\)\n`, told)
+			require.True(t, ofProcesses, "validators in the demo's own process wait for her:\n%s", text)
+			require.Regexp(t, want.always+`.* \(not ahead of the payment\)\n`, text)
 		}
 	}
 }

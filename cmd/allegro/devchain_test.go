@@ -49,9 +49,9 @@ func TestDevchain(t *testing.T) {
 			address, _, _ = strings.Cut(rest, " ")
 		}
 	}
-	for _, says := range []string{"no real money and loses its state", "4242", "50ms", "3 blocks behind", "mint tokens", devchain.DevAccounts()[9].Hex(), devchain.Tokens()[3].Hex()} {
-		if !strings.Contains(printed.String(), says) {
-			t.Errorf("the banner does not say %q:\n%s", says, &printed)
+	for _, want := range []string{"no real money and loses its state", "4242", "50ms", "3 blocks behind", "mint tokens", devchain.DevAccounts()[9].Hex(), devchain.Tokens()[3].Hex()} {
+		if !strings.Contains(printed.String(), want) {
+			t.Errorf("the banner does not say %q:\n%s", want, &printed)
 		}
 	}
 
@@ -244,9 +244,9 @@ func TestDevchainData(t *testing.T) {
 	}); !reflect.DeepEqual(first.Document, want) {
 		t.Errorf("document %+v, want %+v", first.Document, want)
 	}
-	for _, says := range []string{"keeps its blocks in " + dir, genesis.Hash().Hex(), "height        0"} {
-		if !strings.Contains(banner.String(), says) {
-			t.Errorf("the banner does not say %q:\n%s", says, &banner)
+	for _, want := range []string{"keeps its blocks in " + dir, genesis.Hash().Hex(), "height        0"} {
+		if !strings.Contains(banner.String(), want) {
+			t.Errorf("the banner does not say %q:\n%s", want, &banner)
 		}
 	}
 

@@ -80,7 +80,7 @@ func newLabIn(t *testing.T, n *processes.Net, limit time.Duration) *lab {
 	t.Cleanup(func() {
 		defer cancel()
 		if t.Failed() {
-			l.quoteLogs()
+			l.dumpLogs()
 		}
 		assert.NoError(t, n.Remove(ctx))
 	})
@@ -88,7 +88,7 @@ func newLabIn(t *testing.T, n *processes.Net, limit time.Duration) *lab {
 }
 
 // quoteLogs shows the ends of all logs.
-func (l *lab) quoteLogs() {
+func (l *lab) dumpLogs() {
 	for _, name := range append(l.Names(), "chain") {
 		path, err := l.Log(name)
 		if err != nil {
@@ -248,9 +248,9 @@ func (l *lab) submitTo(name, raw string) []byte {
 	cfg := p2p.DefaultConfig(p2p.RoleClient)
 	cfg.Identity, err = p2p.NewIdentity()
 	require.NoError(l.t, err)
-	heard := &p2ptest.Recorder{}
+	recorder := &p2ptest.Recorder{}
 	cfg.Version, cfg.Rules, cfg.NetworkDigest, cfg.Committee = "test", rules, file.Digest(), tx.CommitteeID()
-	cfg.Sink, cfg.Responder = heard, heard
+	cfg.Sink, cfg.Responder = recorder, recorder
 	node, err := p2p.New(cfg)
 	require.NoError(l.t, err)
 	stop := p2ptest.Run(node)
@@ -336,9 +336,9 @@ func TestAggregatorKilledShowsWhatItShowed(t *testing.T) {
 
 	l.start("olivia")
 	for id, before := range shown {
-		told := l.reach("olivia", id, "finalized")
+		fromCommand := l.reach("olivia", id, "finalized")
 		after := l.paymentOnPage(id)
-		require.Equal(t, told.Timeline, after.Timeline, "commands and programs are told the same")
+		require.Equal(t, fromCommand.Timeline, after.Timeline, "commands and programs are told the same")
 		require.Subset(t, after.Timeline, before.Timeline)
 		require.Equal(t, before.FirstSeenMicros, after.FirstSeenMicros)
 		require.Equal(t, before.CertifiedMicros, after.CertifiedMicros)
@@ -403,7 +403,7 @@ func (g *gate) serve() {
 
 func (g *gate) relay(in net.Conn) {
 	defer in.Close()
-	if !g.note(in) {
+	if !g.track(in) {
 		return
 	}
 	out, err := net.Dial("tcp", g.target)
@@ -411,7 +411,7 @@ func (g *gate) relay(in net.Conn) {
 		return
 	}
 	defer out.Close()
-	if !g.note(out) {
+	if !g.track(out) {
 		return
 	}
 	go func() {
@@ -422,7 +422,7 @@ func (g *gate) relay(in net.Conn) {
 }
 
 // note remembers a connection, and reports false if the gate is shut.
-func (g *gate) note(c net.Conn) bool {
+func (g *gate) track(c net.Conn) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.conns[c] = struct{}{}
@@ -525,10 +525,10 @@ func TestFullDiskStopsTheSigner(t *testing.T) {
 		require.NoError(t, full.Process.Signal(syscall.SIGTERM))
 		require.Error(t, full.Wait())
 		require.Equal(t, cli.ExitInternal, full.ProcessState.ExitCode())
-		said, err := os.ReadFile(log.Name())
+		output, err := os.ReadFile(log.Name())
 		require.NoError(t, err)
-		require.Contains(t, string(said), "this validator has stopped signing")
-		require.Contains(t, string(said), "file too large")
+		require.Contains(t, string(output), "this validator has stopped signing")
+		require.Contains(t, string(output), "file too large")
 	}()
 	l.wait("dave", "quorum")
 

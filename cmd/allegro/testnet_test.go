@@ -42,8 +42,8 @@ func TestTestnetComparesBlockTimes(t *testing.T) {
 		out, err := exec.CommandContext(t.Context(), program, "testnet", "--dir", dir, "init", "--chain", server.URL, "--block-time", blockTime,
 			"--validators", "1", "--clients", "alice", "--aggregators", "0").CombinedOutput()
 		require.NoError(t, err, "%s", out)
-		said, _, made := strings.Cut(string(out), "testnet in "+dir)
+		notes, _, made := strings.Cut(string(out), "testnet in "+dir)
 		require.True(t, made, "%s", out)
-		require.Equal(t, want, said)
+		require.Equal(t, want, notes)
 	}
 }

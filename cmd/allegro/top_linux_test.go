@@ -51,7 +51,7 @@ func peerWithSnapshots(t *testing.T, snapshot http.HandlerFunc) *home.Home {
 }
 
 // topScreenshots reads what is written to a terminal.
-type topScreenshots struct {
+type terminalReader struct {
 	t        *testing.T
 	keyboard *os.File
 	seen     strings.Builder
@@ -59,7 +59,7 @@ type topScreenshots struct {
 
 // until reads until the terminal has been told a word since the last call. What a
 // screen has already is not told again, so that the word must be new in its place.
-func (s *topScreenshots) until(word string) string {
+func (s *terminalReader) until(word string) string {
 	s.t.Helper()
 	buffer := make([]byte, 4096)
 	for !strings.Contains(ansi.Strip(s.seen.String()), word) {
@@ -108,30 +108,30 @@ func TestTopOnATerminal(t *testing.T) {
 			go func() {
 				done <- root.Run(t.Context(), []string{"allegro", "top", "--home", h.Dir(), "--interval", "20ms"})
 			}()
-			screen := &topScreenshots{t: t, keyboard: keyboard}
+			screen := &terminalReader{t: t, keyboard: keyboard}
 			typed := func(keys string) {
 				t.Helper()
 				if _, err := keyboard.WriteString(keys); err != nil {
 					t.Fatal(err)
 				}
 			}
-			told := screen.until("FINALIZED")
+			output := screen.until("FINALIZED")
 			if echoes(t, tty) {
 				t.Error("the terminal shows the keys that are typed")
 			}
 			typed("p")
-			told += screen.until("DIRECTION")
+			output += screen.until("DIRECTION")
 			size(30, 120) // no other process has this terminal, so that nobody tells of it
 			if err := unix.Kill(os.Getpid(), unix.SIGWINCH); err != nil {
 				t.Fatal(err)
 			}
-			told += screen.until("12D3KooWSomebodyElse3") // had no room before
+			output += screen.until("12D3KooWSomebodyElse3") // had no room before
 			typed("\x1b")
-			told += screen.until("PAYMENTS")
+			output += screen.until("PAYMENTS")
 			typed("\r")
-			told += screen.until("waiting")
+			output += screen.until("waiting")
 			away.Store(true)
-			told += screen.until("retrying")
+			output += screen.until("retrying")
 			typed("q")
 			if err := <-done; err != nil {
 				t.Errorf("it ended with %v", err)
@@ -139,7 +139,7 @@ func TestTopOnATerminal(t *testing.T) {
 			if !echoes(t, tty) {
 				t.Error("the terminal hides what is typed next")
 			}
-			if coloured := regexp.MustCompile(`\x1b\[[0-9;]*3[0-7]m`).MatchString(told); coloured != c.colour {
+			if coloured := regexp.MustCompile(`\x1b\[[0-9;]*3[0-7]m`).MatchString(output); coloured != c.colour {
 				t.Errorf("it is coloured: %v", coloured)
 			}
 		})

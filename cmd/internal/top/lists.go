@@ -17,15 +17,15 @@ import (
 // overviewLines are peers and topics side by side, and the payments.
 func (m *Model) overviewLines() []string {
 	half := m.width / 2
-	left := []string{topHeading.Render("PEERS")}
+	left := []string{headingStyle.Render("PEERS")}
 	for _, p := range m.sortedPeers() {
-		left = append(left, columned(half, []int{12, 11, 9, 8}, peerName(&p), format.Or(p.Role, p.State), roundTrip(&p), format.Number(p.Score)))
+		left = append(left, formatColumns(half, []int{12, 11, 9, 8}, peerName(&p), format.Or(p.Role, p.State), roundTrip(&p), format.Number(p.Score)))
 	}
-	right := []string{topHeading.Render("TOPICS")}
+	right := []string{headingStyle.Render("TOPICS")}
 	for _, t := range m.snapshot.Topics {
-		right = append(right, columned(m.width-half, []int{9, 13, m.width}, t.Kind, fmt.Sprintf("mesh %d of %d", len(t.Mesh), len(t.Peers)), meshNames(&t)))
+		right = append(right, formatColumns(m.width-half, []int{9, 13, m.width}, t.Kind, fmt.Sprintf("mesh %d of %d", len(t.Mesh), len(t.Peers)), meshNames(&t)))
 	}
-	side := min(max(len(left), len(right)), topSideLines, max(m.middleHeight()/2, 2))
+	side := min(max(len(left), len(right)), maxSideLines, max(m.middleHeight()/2, 2))
 	if len(left) > side {
 		left = append(left[:side-1], fmt.Sprintf("and %d more: p", len(left)-side+1))
 	}
@@ -51,14 +51,14 @@ func (m *Model) paymentHeading() string {
 	for _, p := range m.snapshot.Payments {
 		stages[format.Or(p.Stage, unvoted)]++
 	}
-	text := topHeading.Render("PAYMENTS") + fmt.Sprintf("  %d", len(m.snapshot.Payments))
+	text := headingStyle.Render("PAYMENTS") + fmt.Sprintf("  %d", len(m.snapshot.Payments))
 	for _, s := range append([]fastpay.Stage{unvoted}, fastpay.Stages()...) {
 		if stage := string(s); stages[stage] > 0 {
 			text += fmt.Sprintf("  %s %d", stageStyle(stage).Render(stage), stages[stage])
 		}
 	}
 	if f := m.filter.Value(); f != "" {
-		text += "  " + topWarn.Render("filter "+strconv.Quote(f))
+		text += "  " + warnStyle.Render("filter "+strconv.Quote(f))
 	}
 	return text
 }
@@ -66,16 +66,16 @@ func (m *Model) paymentHeading() string {
 func stageStyle(stage string) lipgloss.Style {
 	switch s := fastpay.Stage(stage); {
 	case s.BadEnd():
-		return topBad
+		return badStyle
 	case s.Rank() >= fastpay.StageCertified.Rank():
-		return topGood
+		return goodStyle
 	default:
-		return topWarn
+		return warnStyle
 	}
 }
 
 // today writes a moment without its date: a screen shows what happens now.
-func today(micros *string) string {
+func timeOfDay(micros *string) string {
 	text := cli.Clock(micros)
 	return text[strings.Index(text, "T")+1:]
 }
@@ -91,7 +91,7 @@ func (m *Model) paymentCells(p *document.Payment) []string {
 		lead = "lead " + format.MicrosAsMillis(p.LeadMicros)
 	}
 	return []string{
-		today(p.FirstSeenMicros), names.Name(p.From) + " → " + names.Name(p.To), cli.Amount(p.Amount, p.Decimals, p.Symbol),
+		timeOfDay(p.FirstSeenMicros), names.Name(p.From) + " → " + names.Name(p.To), cli.Amount(p.Amount, p.Decimals, p.Symbol),
 		format.Or(p.Stage, "NEW"), fmt.Sprintf("%d/%d", p.Weight, p.Threshold), latency, lead, p.TxID,
 	}
 }
@@ -100,21 +100,21 @@ var paymentWidths = []int{14, 18, 15, 15, 5, 9, 15, 67}
 
 // paymentLines are n lines of payments around the cursor.
 func (m *Model) paymentLines(n int) []string {
-	shown := m.shownPayments()
-	if len(shown) == 0 {
+	visible := m.visiblePayments()
+	if len(visible) == 0 {
 		return []string{"  none yet"}
 	}
-	at := m.cursor(shown)
-	first := min(max(at-n+1, 0), max(len(shown)-n, 0))
+	at := m.cursor(visible)
+	first := min(max(at-n+1, 0), max(len(visible)-n, 0))
 	var lines []string
-	for i := first; i < min(first+n, len(shown)); i++ {
-		cells := m.paymentCells(&shown[i])
+	for i := first; i < min(first+n, len(visible)); i++ {
+		cells := m.paymentCells(&visible[i])
 		if i == at {
-			lines = append(lines, topCursor.Render(pad("▸ "+columned(m.width-2, paymentWidths, cells...), m.width)))
+			lines = append(lines, cursorStyle.Render(pad("▸ "+formatColumns(m.width-2, paymentWidths, cells...), m.width)))
 			continue
 		}
 		cells[3] = stageStyle(cells[3]).Render(cells[3])
-		lines = append(lines, "  "+columned(m.width-2, paymentWidths, cells...))
+		lines = append(lines, "  "+formatColumns(m.width-2, paymentWidths, cells...))
 	}
 	return lines
 }
@@ -127,8 +127,8 @@ func (m *Model) topicLines() []string {
 	at := m.topic % len(m.snapshot.Topics)
 	t := m.snapshot.Topics[at]
 	lines := []string{
-		topHeading.Render("TOPIC "+t.Name) + fmt.Sprintf("  %d of %d  mesh %d of %d", at+1, len(m.snapshot.Topics), len(t.Mesh), len(t.Peers)),
-		columned(m.width, topicWidths, "NAME", "MESH", "ROUND TRIP", "SCORE", "PEER ID"),
+		headingStyle.Render("TOPIC "+t.Name) + fmt.Sprintf("  %d of %d  mesh %d of %d", at+1, len(m.snapshot.Topics), len(t.Mesh), len(t.Peers)),
+		formatColumns(m.width, topicWidths, "NAME", "MESH", "ROUND TRIP", "SCORE", "PEER ID"),
 	}
 	var list []string
 	for _, name := range t.Peers {
@@ -136,7 +136,7 @@ func (m *Model) topicLines() []string {
 		inMesh := slices.ContainsFunc(t.Mesh, func(other document.PeerName) bool { return other.PeerID == name.PeerID })
 		cells := []string{peerName(&p), map[bool]string{true: "mesh", false: "no"}[inMesh], roundTrip(&p), format.Number(p.Score), p.PeerID}
 		if m.matches(cells...) {
-			list = append(list, columned(m.width, topicWidths, cells...))
+			list = append(list, formatColumns(m.width, topicWidths, cells...))
 		}
 	}
 	return m.scrolled(lines, list)
@@ -160,15 +160,15 @@ func (m *Model) peer(id string) document.Peer {
 // peerLines are all peers.
 func (m *Model) peerLines() []string {
 	lines := []string{
-		topHeading.Render("ALL PEERS") + fmt.Sprintf("  %d", len(m.snapshot.Peers)),
-		columned(m.width, peerWidths, "NAME", "ROLE", "STATE", "DIRECTION", "TRANSPORT", "ROUND TRIP", "SCORE", "PROBLEM OR PEER ID"),
+		headingStyle.Render("ALL PEERS") + fmt.Sprintf("  %d", len(m.snapshot.Peers)),
+		formatColumns(m.width, peerWidths, "NAME", "ROLE", "STATE", "DIRECTION", "TRANSPORT", "ROUND TRIP", "SCORE", "PROBLEM OR PEER ID"),
 	}
 	var list []string
 	for _, p := range m.sortedPeers() {
 		cells := []string{peerName(&p), format.Or(p.Role, "–"), p.State, format.Or(p.Direction, "–"), format.Or(p.Transport, "–"), roundTrip(&p),
 			format.Number(p.Score), format.Printable(format.Or(p.Problem, p.PeerID))}
 		if m.matches(append(cells, p.PeerID)...) {
-			list = append(list, columned(m.width, peerWidths, cells...))
+			list = append(list, formatColumns(m.width, peerWidths, cells...))
 		}
 	}
 	return m.scrolled(lines, list)

@@ -26,7 +26,7 @@ type Model struct {
 	failed   error         // why there is no newer one; nil if there is
 	frozen   bool          // newer ones are not taken
 
-	screen topScreen
+	screen screen
 	topic  int // index of the topic of topicScreen
 	offset int // first line of the lists of topicScreen and peersScreen
 
@@ -39,10 +39,10 @@ type Model struct {
 }
 
 // topScreen is what fills the middle.
-type topScreen int
+type screen int
 
 const (
-	overviewScreen topScreen = iota
+	overviewScreen screen = iota
 	topicScreen
 	peersScreen
 	paymentScreen
@@ -55,7 +55,7 @@ type (
 )
 
 // topKeys are the keys, for the help line too.
-var topKeys = struct {
+var keyMap = struct {
 	quit, topics, peers, freeze, filter, inspect, back, up, down key.Binding
 }{
 	quit:    key.NewBinding(key.WithKeys("q", "ctrl+c"), key.WithHelp("q", "quit")),
@@ -90,59 +90,59 @@ func (m Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		m.detail.SetWidth(m.width)
 		m.detail.SetHeight(m.middleHeight())
 		m.filter.SetWidth(max(m.width/2, 1))
-		m.describeInspected()
+		m.renderInspected()
 	case Snapshot:
 		m.failed = nil
 		if !m.frozen {
 			m.snapshot = msg.Snapshot
-			m.followInspected()
+			m.refreshInspected()
 		}
 	case Failed:
 		m.failed = msg.Err
 	case tea.KeyPressMsg:
-		return m.pressed(msg)
+		return m.handleKey(msg)
 	}
 	return m, nil
 }
 
 // pressed takes in a key.
-func (m Model) pressed(msg tea.KeyPressMsg) (tea.Model, tea.Cmd) {
+func (m Model) handleKey(msg tea.KeyPressMsg) (tea.Model, tea.Cmd) {
 	if m.filtering {
-		return m.typed(msg)
+		return m.handleFilterKey(msg)
 	}
 	switch {
-	case key.Matches(msg, topKeys.quit):
+	case key.Matches(msg, keyMap.quit):
 		return m, tea.Quit
-	case key.Matches(msg, topKeys.topics):
+	case key.Matches(msg, keyMap.topics):
 		if m.screen == topicScreen && m.snapshot != nil && len(m.snapshot.Topics) > 0 {
 			m.topic = (m.topic + 1) % len(m.snapshot.Topics)
 		}
 		m.screen, m.offset = topicScreen, 0
-	case key.Matches(msg, topKeys.peers):
+	case key.Matches(msg, keyMap.peers):
 		m.screen, m.offset = peersScreen, 0
-	case key.Matches(msg, topKeys.freeze):
+	case key.Matches(msg, keyMap.freeze):
 		m.frozen = !m.frozen
-	case key.Matches(msg, topKeys.filter):
+	case key.Matches(msg, keyMap.filter):
 		m.filtering = true
 		return m, m.filter.Focus()
-	case key.Matches(msg, topKeys.back):
+	case key.Matches(msg, keyMap.back):
 		m = m.back()
-	case key.Matches(msg, topKeys.inspect):
+	case key.Matches(msg, keyMap.inspect):
 		m.inspect()
 	case m.screen == paymentScreen:
 		var cmd tea.Cmd
 		m.detail, cmd = m.detail.Update(msg)
 		return m, cmd
-	case key.Matches(msg, topKeys.up):
+	case key.Matches(msg, keyMap.up):
 		m.move(-1)
-	case key.Matches(msg, topKeys.down):
+	case key.Matches(msg, keyMap.down):
 		m.move(1)
 	}
 	return m, nil
 }
 
 // typed takes in a key that is typed into the filter: enter keeps it, esc drops it.
-func (m Model) typed(msg tea.KeyPressMsg) (tea.Model, tea.Cmd) {
+func (m Model) handleFilterKey(msg tea.KeyPressMsg) (tea.Model, tea.Cmd) {
 	switch msg.String() {
 	case "ctrl+c":
 		return m, tea.Quit
@@ -175,44 +175,44 @@ func (m *Model) move(by int) {
 		m.offset = max(m.offset+by, 0)
 		return
 	}
-	shown := m.shownPayments()
-	if len(shown) == 0 {
+	visible := m.visiblePayments()
+	if len(visible) == 0 {
 		return
 	}
-	at := min(max(m.cursor(shown)+by, 0), len(shown)-1)
-	m.selected = shown[at].TxID
+	at := min(max(m.cursor(visible)+by, 0), len(visible)-1)
+	m.selected = visible[at].TxID
 }
 
 // cursor is the index of the selected payment, or of the first if it is not shown.
-func (m *Model) cursor(shown []document.Payment) int {
-	return max(slices.IndexFunc(shown, func(p document.Payment) bool { return p.TxID == m.selected }), 0)
+func (m *Model) cursor(visible []document.Payment) int {
+	return max(slices.IndexFunc(visible, func(p document.Payment) bool { return p.TxID == m.selected }), 0)
 }
 
 // inspect opens the payment under the cursor.
 func (m *Model) inspect() {
-	shown := m.shownPayments()
-	if m.screen != overviewScreen || len(shown) == 0 {
+	visible := m.visiblePayments()
+	if m.screen != overviewScreen || len(visible) == 0 {
 		return
 	}
-	m.inspected = shown[m.cursor(shown)]
+	m.inspected = visible[m.cursor(visible)]
 	m.selected, m.screen = m.inspected.TxID, paymentScreen
-	m.describeInspected()
+	m.renderInspected()
 	m.detail.GotoTop()
 }
 
 // followInspected takes what a new snapshot says of the inspected payment. One that is
 // no more among the latest stays as it was.
-func (m *Model) followInspected() {
+func (m *Model) refreshInspected() {
 	for _, p := range m.snapshot.Payments {
 		if p.TxID == m.inspected.TxID {
 			m.inspected = p
-			m.describeInspected()
+			m.renderInspected()
 		}
 	}
 }
 
 // describeInspected writes the inspected payment as tx show does.
-func (m *Model) describeInspected() {
+func (m *Model) renderInspected() {
 	if m.inspected.TxID == "" {
 		return
 	}
@@ -224,17 +224,17 @@ func (m *Model) describeInspected() {
 }
 
 // shownPayments are the payments that the filter lets through.
-func (m *Model) shownPayments() []document.Payment {
+func (m *Model) visiblePayments() []document.Payment {
 	if m.snapshot == nil {
 		return nil
 	}
-	var shown []document.Payment
+	var visible []document.Payment
 	for i := range m.snapshot.Payments {
 		if p := &m.snapshot.Payments[i]; m.matches(m.paymentCells(p)...) {
-			shown = append(shown, *p)
+			visible = append(visible, *p)
 		}
 	}
-	return shown
+	return visible
 }
 
 // matches reports whether a line has the filter's text in it, in whatever case.

@@ -23,14 +23,14 @@ import (
 var update = flag.Bool("update", false, "write testdata anew")
 
 // shownTop is a model of a size that has got a snapshot and keys.
-func shownTop(t *testing.T, width, height int, s *api.Snapshot, keys ...string) Model {
+func newModel(t *testing.T, width, height int, s *api.Snapshot, keys ...string) Model {
 	t.Helper()
-	m := topAfter(t, New(new(cli.Command), contacts.New(map[string]common.Address{"alice": toptest.Alice, "bob": toptest.Bob})), tea.WindowSizeMsg{Width: width, Height: height}, Snapshot{s})
-	return pressTop(t, m, keys...)
+	m := after(t, New(new(cli.Command), contacts.New(map[string]common.Address{"alice": toptest.Alice, "bob": toptest.Bob})), tea.WindowSizeMsg{Width: width, Height: height}, Snapshot{s})
+	return press(t, m, keys...)
 }
 
 // topAfter is a model after events.
-func topAfter(t *testing.T, m Model, events ...tea.Msg) Model {
+func after(t *testing.T, m Model, events ...tea.Msg) Model {
 	t.Helper()
 	for _, e := range events {
 		next, _ := m.Update(e)
@@ -40,15 +40,15 @@ func topAfter(t *testing.T, m Model, events ...tea.Msg) Model {
 }
 
 // pressTop is a model after keys, as [tea.KeyPressMsg.String] names them.
-func pressTop(t *testing.T, m Model, keys ...string) Model {
+func press(t *testing.T, m Model, keys ...string) Model {
 	t.Helper()
 	for _, k := range keys {
-		m = topAfter(t, m, topKey(k))
+		m = after(t, m, keyPress(k))
 	}
 	return m
 }
 
-func topKey(name string) tea.KeyPressMsg {
+func keyPress(name string) tea.KeyPressMsg {
 	switch name {
 	case "enter":
 		return tea.KeyPressMsg{Code: tea.KeyEnter}
@@ -94,7 +94,7 @@ func TestTopViews(t *testing.T) {
 	} {
 		for _, size := range []struct{ width, height int }{{80, 24}, {120, 40}} {
 			t.Run(fmt.Sprintf("%s at %dx%d", c.name, size.width, size.height), func(t *testing.T) {
-				got := drawn(topAfter(t, shownTop(t, size.width, size.height, c.snapshot, c.keys...), c.events...)) + "\n"
+				got := drawn(after(t, newModel(t, size.width, size.height, c.snapshot, c.keys...), c.events...)) + "\n"
 				path := filepath.Join("testdata", fmt.Sprintf("%s_%dx%d.txt", c.name, size.width, size.height))
 				if *update {
 					if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
@@ -122,7 +122,7 @@ func TestTopFitsTheTerminal(t *testing.T) {
 	}
 	for _, keys := range [][]string{nil, {"t"}, {"p"}, {"enter"}, {"/", "x"}} {
 		for _, size := range []struct{ width, height int }{{1, 1}, {3, 2}, {20, 5}, {39, 8}, {80, 24}, {81, 25}, {200, 60}} {
-			m := shownTop(t, size.width, size.height, crowd, keys...)
+			m := newModel(t, size.width, size.height, crowd, keys...)
 			lines := strings.Split(drawn(m), "\n")
 			if len(lines) != size.height {
 				t.Errorf("%v at %dx%d has %d lines", keys, size.width, size.height, len(lines))
@@ -134,25 +134,25 @@ func TestTopFitsTheTerminal(t *testing.T) {
 			}
 		}
 	}
-	if got := drawn(topAfter(t, New(new(cli.Command), contacts.Book{}), Snapshot{toptest.Snapshot()})); got != "" {
+	if got := drawn(after(t, New(new(cli.Command), contacts.Book{}), Snapshot{toptest.Snapshot()})); got != "" {
 		t.Errorf("before its size is known it shows %q", got)
 	}
-	m := topAfter(t, New(new(cli.Command), contacts.Book{}), tea.WindowSizeMsg{Width: 80, Height: 24})
+	m := after(t, New(new(cli.Command), contacts.Book{}), tea.WindowSizeMsg{Width: 80, Height: 24})
 	if got := drawn(m); !strings.Contains(got, "waiting for the peer's response") {
 		t.Errorf("before the first snapshot it shows %q", got)
 	}
-	if got := drawn(topAfter(t, m, Failed{Err: errors.New("gone")})); !strings.Contains(got, "no response, retrying: gone") {
+	if got := drawn(after(t, m, Failed{Err: errors.New("gone")})); !strings.Contains(got, "no response, retrying: gone") {
 		t.Errorf("without a snapshot it shows %q", got)
 	}
 	// Resizing keeps what is shown.
-	m = topAfter(t, shownTop(t, 80, 24, crowd, "enter"), tea.WindowSizeMsg{Width: 100, Height: 30})
+	m = after(t, newModel(t, 80, 24, crowd, "enter"), tea.WindowSizeMsg{Width: 100, Height: 30})
 	if got := drawn(m); !strings.Contains(got, "payment 0x") || strings.Count(got, "\n") != 29 {
 		t.Errorf("after a resize it shows\n%s", got)
 	}
 }
 
 func TestTopKeys(t *testing.T) {
-	says := func(m Model, what string, texts ...string) {
+	shows := func(m Model, what string, texts ...string) {
 		t.Helper()
 		got := drawn(m)
 		for _, text := range texts {
@@ -167,67 +167,67 @@ func TestTopKeys(t *testing.T) {
 			t.Errorf("%s shows %q:\n%s", what, text, got)
 		}
 	}
-	show := func(keys ...string) Model { return shownTop(t, 100, 30, toptest.Snapshot(), keys...) }
+	show := func(keys ...string) Model { return newModel(t, 100, 30, toptest.Snapshot(), keys...) }
 	for _, k := range []string{"q", "ctrl+c"} {
-		if _, cmd := show().Update(topKey(k)); cmd == nil || cmd() != tea.Quit() {
+		if _, cmd := show().Update(keyPress(k)); cmd == nil || cmd() != tea.Quit() {
 			t.Errorf("%s does not end it", k)
 		}
 	}
-	says(show("t"), "t", "TOPIC /allegro/2/0011aabb/tx", "1 of 4")
-	says(show("t", "t", "t"), "t t t", "TOPIC /allegro/2/0011aabb/head", "3 of 4")
-	says(show("t", "t", "t", "t", "t"), "t five times", "1 of 4")
-	says(show("p"), "p", "ALL PEERS  3", "connection refused")
-	says(show("p", "t"), "p t", "TOPIC ", "1 of 4")
-	says(show("p", "esc"), "p esc", "PAYMENTS  5")
-	says(show("enter"), "enter", "payment "+toptest.Payment(5, "").TxID, "waiting for   edgar: too late to settle")
-	says(show("j", "j", "k", "enter"), "j j k enter", "payment "+toptest.Payment(4, "").TxID)
-	says(show("up", "enter"), "up above the first", "payment "+toptest.Payment(5, "").TxID)
-	says(show("down", "down", "down", "down", "down", "down", "enter"), "down below the last", "payment "+toptest.Payment(1, "").TxID, "vote          2027-01-15T08:00:01.006Z  edgar (weight 1)")
-	says(show("enter", "esc"), "enter esc", "PAYMENTS  5")
+	shows(show("t"), "t", "TOPIC /allegro/2/0011aabb/tx", "1 of 4")
+	shows(show("t", "t", "t"), "t t t", "TOPIC /allegro/2/0011aabb/head", "3 of 4")
+	shows(show("t", "t", "t", "t", "t"), "t five times", "1 of 4")
+	shows(show("p"), "p", "ALL PEERS  3", "connection refused")
+	shows(show("p", "t"), "p t", "TOPIC ", "1 of 4")
+	shows(show("p", "esc"), "p esc", "PAYMENTS  5")
+	shows(show("enter"), "enter", "payment "+toptest.Payment(5, "").TxID, "waiting for   edgar: too late to settle")
+	shows(show("j", "j", "k", "enter"), "j j k enter", "payment "+toptest.Payment(4, "").TxID)
+	shows(show("up", "enter"), "up above the first", "payment "+toptest.Payment(5, "").TxID)
+	shows(show("down", "down", "down", "down", "down", "down", "enter"), "down below the last", "payment "+toptest.Payment(1, "").TxID, "vote          2027-01-15T08:00:01.006Z  edgar (weight 1)")
+	shows(show("enter", "esc"), "enter esc", "PAYMENTS  5")
 	hides(show("p", "enter"), "enter among the peers", "payment 0x")
-	hides(shownTop(t, 80, 24, toptest.Snapshot(), "enter"), "the top of a payment", "head")
+	hides(newModel(t, 80, 24, toptest.Snapshot(), "enter"), "the top of a payment", "head")
 
 	// A filter holds for payments and peers until it is dropped.
 	filtered := show("/", "F", "i", "n", "a")
-	says(filtered, "a filter", `filter "Fina"`, "/Fina", "08:00:02.000")
+	shows(filtered, "a filter", `filter "Fina"`, "/Fina", "08:00:02.000")
 	hides(filtered, "a filter", "08:00:03.000")
-	says(pressTop(t, filtered, "q"), "q in a filter", "/Finaq")
-	kept := pressTop(t, filtered, "enter")
-	says(kept, "a kept filter", `filter "Fina"`, "q quit")
-	says(pressTop(t, kept, "enter"), "enter behind a filter", "payment "+toptest.Payment(2, "").TxID)
-	hides(pressTop(t, kept, "esc"), "esc in the overview", `filter "Fina"`)
-	hides(pressTop(t, filtered, "esc"), "esc in a filter", `filter "Fina"`)
-	if _, cmd := filtered.Update(topKey("ctrl+c")); cmd == nil || cmd() != tea.Quit() {
+	shows(press(t, filtered, "q"), "q in a filter", "/Finaq")
+	kept := press(t, filtered, "enter")
+	shows(kept, "a kept filter", `filter "Fina"`, "q quit")
+	shows(press(t, kept, "enter"), "enter behind a filter", "payment "+toptest.Payment(2, "").TxID)
+	hides(press(t, kept, "esc"), "esc in the overview", `filter "Fina"`)
+	hides(press(t, filtered, "esc"), "esc in a filter", `filter "Fina"`)
+	if _, cmd := filtered.Update(keyPress("ctrl+c")); cmd == nil || cmd() != tea.Quit() {
 		t.Error("ctrl+c in a filter does not end it")
 	}
 	hides(show("/", "n", "o", "b", "o", "d", "y", "enter", "enter"), "enter without a payment", "payment 0x")
-	says(show("/", "n", "o", "b", "o", "d", "y", "enter", "down"), "down without a payment", "none")
+	shows(show("/", "n", "o", "b", "o", "d", "y", "enter", "down"), "down without a payment", "none")
 	hides(show("/", "e", "d", "g", "a", "r", "enter", "p"), "filtered peers", "dave")
-	says(show("/", "e", "d", "g", "a", "r", "enter", "p"), "filtered peers", "edgar")
-	says(show("/", "e", "d", "g", "a", "r", "enter", "t"), "filtered subscribers", "edgar")
+	shows(show("/", "e", "d", "g", "a", "r", "enter", "p"), "filtered peers", "edgar")
+	shows(show("/", "e", "d", "g", "a", "r", "enter", "t"), "filtered subscribers", "edgar")
 	hides(show("/", "e", "d", "g", "a", "r", "enter", "t"), "filtered subscribers", "dave")
 
 	// What is frozen stays, and a payment that is looked at follows the peer.
 	next := toptest.Snapshot()
 	next.Self.Running.Chain.Height = new("43")
 	next.Payments[0] = toptest.Payment(5, "CERTIFIED")
-	frozen := topAfter(t, show("f"), Snapshot{next})
-	says(frozen, "f", "height 42", "FROZEN at 08:00:10.000Z")
-	says(topAfter(t, pressTop(t, frozen, "f"), Snapshot{next}), "f f", "height 43")
-	says(topAfter(t, show("enter"), Snapshot{next}), "a payment that moves on", "stage         CERTIFIED")
+	frozen := after(t, show("f"), Snapshot{next})
+	shows(frozen, "f", "height 42", "FROZEN at 08:00:10.000Z")
+	shows(after(t, press(t, frozen, "f"), Snapshot{next}), "f f", "height 43")
+	shows(after(t, show("enter"), Snapshot{next}), "a payment that moves on", "stage         CERTIFIED")
 	next.Payments = next.Payments[1:]
-	says(topAfter(t, show("enter"), Snapshot{next}), "a payment that is no more among the latest", "payment "+toptest.Payment(5, "").TxID)
-	says(topAfter(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "height 43")
-	hides(topAfter(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "no response")
+	shows(after(t, show("enter"), Snapshot{next}), "a payment that is no more among the latest", "payment "+toptest.Payment(5, "").TxID)
+	shows(after(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "height 43")
+	hides(after(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "no response")
 
 	// Lists that are longer than the screen move.
 	crowd := toptest.Snapshot()
 	for i := range 60 {
 		crowd.Peers = append(crowd.Peers, document.Peer{PeerID: fmt.Sprintf("12D3KooWCrowd%04d", i), State: "ready"})
 	}
-	hides(shownTop(t, 100, 30, crowd, "p", "down", "down"), "down among the peers", "dave")
-	says(shownTop(t, 100, 30, crowd, "p", "down", "up"), "down up among the peers", "dave")
-	long := pressTop(t, shownTop(t, 100, 12, toptest.Snapshot(), "enter"), "down", "down", "down")
+	hides(newModel(t, 100, 30, crowd, "p", "down", "down"), "down among the peers", "dave")
+	shows(newModel(t, 100, 30, crowd, "p", "down", "up"), "down up among the peers", "dave")
+	long := press(t, newModel(t, 100, 12, toptest.Snapshot(), "enter"), "down", "down", "down")
 	hides(long, "down in a payment", "payment 0x")
 }
 

@@ -25,7 +25,7 @@ type Poller struct {
 
 // each calls tell with every snapshot, or why there is none, until ctx ends or tell
 // fails, whose error it returns.
-func (r *Poller) Each(ctx context.Context, tell func(*api.Snapshot, error) error) error {
+func (r *Poller) Each(ctx context.Context, handle func(*api.Snapshot, error) error) error {
 	ticks := time.NewTicker(r.Interval)
 	defer ticks.Stop()
 	var measured time.Time
@@ -35,11 +35,11 @@ func (r *Poller) Each(ctx context.Context, tell func(*api.Snapshot, error) error
 			measured = time.Now()
 			query.Set("measure", "true")
 		}
-		s, err := r.one(ctx, query)
+		s, err := r.fetch(ctx, query)
 		if ctx.Err() != nil {
 			return nil // watching ends when it is interrupted
 		}
-		if err := tell(s, err); err != nil {
+		if err := handle(s, err); err != nil {
 			return err
 		}
 		select {
@@ -50,7 +50,7 @@ func (r *Poller) Each(ctx context.Context, tell func(*api.Snapshot, error) error
 	}
 }
 
-func (r *Poller) one(ctx context.Context, query url.Values) (*api.Snapshot, error) {
+func (r *Poller) fetch(ctx context.Context, query url.Values) (*api.Snapshot, error) {
 	limited, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 	s := new(api.Snapshot)

@@ -9,15 +9,15 @@ import (
 )
 
 // leastCut is the narrowest that a column is cut to; one with less room is left out.
-const leastCut = 10
+const minColumn = 10
 
 // columned puts cells into columns as far as the width has room for them, each cut to
 // its column's width.
-func columned(width int, widths []int, cells ...string) string {
+func formatColumns(width int, widths []int, cells ...string) string {
 	var b strings.Builder
 	for i, cell := range cells {
 		room := min(widths[i], width)
-		if room < widths[i] && room < leastCut {
+		if room < widths[i] && room < minColumn {
 			break
 		}
 		b.WriteString(pad(ansi.Truncate(cell, max(room-1, 0), "…"), room))

@@ -21,23 +21,23 @@ import (
 // Styles. The sixteen colours are those of the user's terminal; each says what a word
 // says too.
 var (
-	topTitle   = lipgloss.NewStyle().Bold(true)
-	topHeading = lipgloss.NewStyle().Bold(true).Foreground(lipgloss.Cyan)
-	topCursor  = lipgloss.NewStyle().Reverse(true)
-	topGood    = lipgloss.NewStyle().Foreground(lipgloss.Green)
-	topWarn    = lipgloss.NewStyle().Foreground(lipgloss.Yellow)
-	topBad     = lipgloss.NewStyle().Foreground(lipgloss.Red)
+	titleStyle   = lipgloss.NewStyle().Bold(true)
+	headingStyle = lipgloss.NewStyle().Bold(true).Foreground(lipgloss.Cyan)
+	cursorStyle  = lipgloss.NewStyle().Reverse(true)
+	goodStyle    = lipgloss.NewStyle().Foreground(lipgloss.Green)
+	warnStyle    = lipgloss.NewStyle().Foreground(lipgloss.Yellow)
+	badStyle     = lipgloss.NewStyle().Foreground(lipgloss.Red)
 )
 
 const (
-	topHeader = 4 // lines above the middle; the last one is empty unless something is wrong
-	topFooter = 2 // lines below it
+	headerHeight = 4 // lines above the middle; the last one is empty unless something is wrong
+	footerHeight = 2 // lines below it
 	// topSideLines bounds the peers and topics of the overview; their screens have all.
-	topSideLines = 8
+	maxSideLines = 8
 )
 
 // middleHeight is the number of lines between header and footer.
-func (m *Model) middleHeight() int { return max(m.height-topHeader-topFooter, 1) }
+func (m *Model) middleHeight() int { return max(m.height-headerHeight-footerHeight, 1) }
 
 // View draws the screen.
 func (m Model) View() tea.View {
@@ -53,7 +53,7 @@ func (m *Model) draw() string {
 	}
 	var lines []string
 	if m.snapshot == nil {
-		lines = []string{topTitle.Render("allegro top"), "waiting for the peer's response …"}
+		lines = []string{titleStyle.Render("allegro top"), "waiting for the peer's response …"}
 		if m.failed != nil {
 			lines[1] = m.failure()
 		}
@@ -70,7 +70,7 @@ func (m *Model) draw() string {
 			lines = append(lines, m.overviewLines()...)
 		}
 	}
-	end := max(m.height-topFooter, 0)
+	end := max(m.height-footerHeight, 0)
 	lines = slices.Grow(lines, end)[:max(min(len(lines), end), 0)]
 	for len(lines) < end {
 		lines = append(lines, "")
@@ -86,24 +86,24 @@ func (m *Model) draw() string {
 func (m *Model) header() []string {
 	s := m.snapshot
 	r := s.Self.Running
-	title := topTitle.Render(fmt.Sprintf("allegro top  %s", s.Self.Name)) + fmt.Sprintf(" (%s)  %s", s.Self.Role, m.blockText())
+	title := titleStyle.Render(fmt.Sprintf("allegro top  %s", s.Self.Name)) + fmt.Sprintf(" (%s)  %s", s.Self.Role, m.blockText())
 	if m.frozen {
-		title += "  " + topWarn.Render("FROZEN at "+today(&s.Micros))
+		title += "  " + warnStyle.Render("FROZEN at "+timeOfDay(&s.Micros))
 	}
 	quorum := fmt.Sprintf("%d of %d reachable, %d required", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
 	if r.Ready.Quorum {
-		quorum = topGood.Render("quorum: " + quorum)
+		quorum = goodStyle.Render("quorum: " + quorum)
 	} else {
-		quorum = topBad.Render("NO QUORUM: " + quorum)
+		quorum = badStyle.Render("NO QUORUM: " + quorum)
 	}
 	lines := []string{title, quorum + "   lead p50 " + m.leadText(), m.countsText(), ""}
-	switch wrong := cli.Problems(m.root, &s.Self); {
+	switch problems := cli.Problems(m.root, &s.Self); {
 	case m.failed != nil:
 		lines[3] = m.failure()
-	case len(wrong) > 0:
-		lines[3] = topWarn.Render(format.Printable(wrong[0]))
-		if len(wrong) > 1 {
-			lines[3] = topWarn.Render(fmt.Sprintf("%s (and %d more: allegro id)", format.Printable(wrong[0]), len(wrong)-1))
+	case len(problems) > 0:
+		lines[3] = warnStyle.Render(format.Printable(problems[0]))
+		if len(problems) > 1 {
+			lines[3] = warnStyle.Render(fmt.Sprintf("%s (and %d more: allegro id)", format.Printable(problems[0]), len(problems)-1))
 		}
 	}
 	return lines
@@ -111,7 +111,7 @@ func (m *Model) header() []string {
 
 // failure says why there is no newer snapshot.
 func (m *Model) failure() string {
-	return topBad.Render("no response, retrying: " + format.Printable(m.failed.Error()))
+	return badStyle.Render("no response, retrying: " + format.Printable(m.failed.Error()))
 }
 
 // blockText is the height and how long the next block takes.
@@ -161,7 +161,7 @@ func (m *Model) countsText() string {
 	refused := "refused " + countsText(s.RefusedPayments) + " payments, " + countsText(s.RefusedMessages) + " messages"
 	dropped := "dropped " + countsText(s.Dropped)
 	if len(s.Dropped) > 0 {
-		dropped = topBad.Render(dropped)
+		dropped = badStyle.Render(dropped)
 	}
 	return dropped + "   " + refused
 }
@@ -202,11 +202,11 @@ func (m *Model) helpLine() string {
 	if m.filtering {
 		return m.filter.View() + "  enter applies, esc cancels"
 	}
-	keys := []key.Binding{topKeys.quit, topKeys.topics, topKeys.peers, topKeys.freeze, topKeys.filter}
+	keys := []key.Binding{keyMap.quit, keyMap.topics, keyMap.peers, keyMap.freeze, keyMap.filter}
 	if m.screen == overviewScreen {
-		keys = append(keys, topKeys.up, topKeys.inspect)
+		keys = append(keys, keyMap.up, keyMap.inspect)
 	} else {
-		keys = append(keys, topKeys.up, topKeys.back)
+		keys = append(keys, keyMap.up, keyMap.back)
 	}
 	h := help.New()
 	h.SetWidth(m.width)

@@ -12,7 +12,7 @@ type expression interface {
 	// series names what it reads.
 	series() []string
 	// read returns nil if the peer does not have the series.
-	read(before, now Families, passed time.Duration) *reading
+	read(before, now Families, elapsed time.Duration) *reading
 	// tail names the quantile of the end that may be bad; empty if there is none.
 	tail() string
 }
@@ -39,12 +39,12 @@ func (c counter) series() []string { return c.names }
 
 func (c counter) tail() string { return "" }
 
-func (c counter) read(before, now Families, passed time.Duration) *reading {
+func (c counter) read(before, now Families, elapsed time.Duration) *reading {
 	v, ok := c.sum(now)
 	if !ok {
 		return nil
 	}
-	return &reading{Value: &v, Rate: perSecond(c.grown(before, v), passed)}
+	return &reading{Value: &v, Rate: perSecond(c.increase(before, v), elapsed)}
 }
 
 // sum is its value at one look; ok is false if the peer has none of the series.
@@ -59,7 +59,7 @@ func (c counter) sum(at Families) (sum float64, ok bool) {
 
 // grown is what a counter that is at v now grew by. One that is below what it was began
 // anew with the peer.
-func (c counter) grown(before Families, v float64) float64 {
+func (c counter) increase(before Families, v float64) float64 {
 	if old, ok := c.sum(before); ok && old <= v {
 		return v - old
 	}
@@ -67,11 +67,11 @@ func (c counter) grown(before Families, v float64) float64 {
 }
 
 // perSecond is a rate; nil if no time has passed.
-func perSecond(n float64, passed time.Duration) *float64 {
-	if passed <= 0 {
+func perSecond(n float64, elapsed time.Duration) *float64 {
+	if elapsed <= 0 {
 		return nil
 	}
-	return number(n / passed.Seconds())
+	return number(n / elapsed.Seconds())
 }
 
 // gauge is the sum of a gauge's series.
@@ -122,8 +122,8 @@ func (r ratio) read(before, now Families, _ time.Duration) *reading {
 	if !ok || !also {
 		return nil
 	}
-	if lately := r.over.grown(before, over); lately > 0 {
-		return &reading{Value: number(r.of.grown(before, of) / lately), Over: overInterval}
+	if recent := r.over.increase(before, over); recent > 0 {
+		return &reading{Value: number(r.of.increase(before, of) / recent), Over: overInterval}
 	}
 	return &reading{Value: number(of / over), Over: overLife}
 }
@@ -168,27 +168,27 @@ func (h histogram) tail() string {
 	return "p99"
 }
 
-func (h histogram) read(before, now Families, passed time.Duration) *reading {
-	all, lately, ok := h.look(before, now)
+func (h histogram) read(before, now Families, elapsed time.Duration) *reading {
+	all, recent, ok := h.observations(before, now)
 	if !ok {
 		return nil
 	}
-	r := &reading{Value: number(all.count), Rate: perSecond(lately.count, passed)}
-	lately, r.Over = lately.or(all)
+	r := &reading{Value: number(all.count), Rate: perSecond(recent.count, elapsed)}
+	recent, r.Over = recent.or(all)
 	q := 0.99
 	if h.low {
 		q = 0.01
 	}
-	r.P50, r.Tail = quantile(0.5, lately.buckets, lately.count), quantile(q, lately.buckets, lately.count)
-	if n := len(lately.buckets); n > 0 && lately.count > 0 {
-		r.highest = number(lately.buckets[n-1].upper)
+	r.P50, r.Tail = quantile(0.5, recent.buckets, recent.count), quantile(q, recent.buckets, recent.count)
+	if n := len(recent.buckets); n > 0 && recent.count > 0 {
+		r.highest = number(recent.buckets[n-1].upper)
 	}
 	return r
 }
 
 // look returns what the histograms observed since the start, and between two looks; ok is
 // false if the peer has none.
-func (h histogram) look(before, now Families) (all, lately cumulated, ok bool) {
+func (h histogram) observations(before, now Families) (all, recent histogramSum, ok bool) {
 	if all, ok = now.histogram(h.name); !ok {
 		return all, all, false
 	}
@@ -207,15 +207,15 @@ func (s share) series() []string { return s.of.series() }
 func (s share) tail() string { return "" }
 
 func (s share) read(before, now Families, _ time.Duration) *reading {
-	all, lately, ok := s.of.look(before, now)
+	all, recent, ok := s.of.observations(before, now)
 	if !ok {
 		return nil
 	}
 	r := &reading{}
-	lately, r.Over = lately.or(all)
-	for _, b := range lately.buckets {
-		if b.upper == 0 && lately.count > 0 {
-			r.Value = number(1 - b.cumulative/lately.count)
+	recent, r.Over = recent.or(all)
+	for _, b := range recent.buckets {
+		if b.upper == 0 && recent.count > 0 {
+			r.Value = number(1 - b.cumulative/recent.count)
 		}
 	}
 	return r
@@ -235,18 +235,18 @@ func (f Families) sum(name string, want labels) (sum float64, ok bool) {
 }
 
 // cumulated is the sum of histograms with the same buckets.
-type cumulated struct {
+type histogramSum struct {
 	buckets []bucket // finite, ascending
 	count   float64
 }
 
 // histogram adds up the histograms of a name.
-func (f Families) histogram(name string) (sum cumulated, ok bool) {
+func (f Families) histogram(name string) (sum histogramSum, ok bool) {
 	for _, m := range f[name] {
 		if m.Histogram == nil {
 			continue
 		}
-		one := cumulated{finiteBuckets(m.Histogram), countOf(m.Histogram)}
+		one := histogramSum{finiteBuckets(m.Histogram), countOf(m.Histogram)}
 		if !ok {
 			sum, ok = one, true
 			continue
@@ -260,8 +260,8 @@ func (f Families) histogram(name string) (sum cumulated, ok bool) {
 }
 
 // minus is what was observed after an earlier look.
-func (c cumulated) minus(old cumulated) cumulated {
-	out := cumulated{slices.Clone(c.buckets), c.count - old.count}
+func (c histogramSum) minus(old histogramSum) histogramSum {
+	out := histogramSum{slices.Clone(c.buckets), c.count - old.count}
 	for i := range min(len(out.buckets), len(old.buckets)) {
 		out.buckets[i].cumulative -= old.buckets[i].cumulative
 	}
@@ -269,7 +269,7 @@ func (c cumulated) minus(old cumulated) cumulated {
 }
 
 // or returns c, or all if nothing was observed, and which of them it is.
-func (c cumulated) or(all cumulated) (cumulated, string) {
+func (c histogramSum) or(all histogramSum) (histogramSum, string) {
 	if c.count == 0 {
 		return all, overLife
 	}

@@ -78,7 +78,7 @@ func fetch(ctx context.Context, address string, timeout time.Duration) (*Page, e
 	request.Header.Set("Accept", string(expfmt.NewFormat(expfmt.TypeTextPlain)))
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return nil, unanswered(ctx, address, timeout, err)
+		return nil, noResponse(ctx, address, timeout, err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
@@ -86,7 +86,7 @@ func fetch(ctx context.Context, address string, timeout time.Duration) (*Page, e
 	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, MaxPage+1))
 	if err != nil {
-		return nil, unanswered(ctx, address, timeout, err)
+		return nil, noResponse(ctx, address, timeout, err)
 	}
 	if len(body) > MaxPage {
 		return nil, noMetrics(address, "the response has more than %d bytes", MaxPage)
@@ -95,7 +95,7 @@ func fetch(ctx context.Context, address string, timeout time.Duration) (*Page, e
 }
 
 // unanswered is the error about a request that got no whole answer.
-func unanswered(ctx context.Context, address string, timeout time.Duration, err error) error {
+func noResponse(ctx context.Context, address string, timeout time.Duration, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -35,7 +35,7 @@ type Peer struct {
 }
 
 // Print writes what peers told, one after the other.
-func Print(out, prose io.Writer, doc *Document) error {
+func Print(out, notes io.Writer, doc *Document) error {
 	for i := range doc.Peers {
 		p := &doc.Peers[i]
 		if len(doc.Peers) > 1 || p.Vitals != nil {
@@ -60,7 +60,7 @@ func Print(out, prose io.Writer, doc *Document) error {
 			}
 		default:
 			if len(p.Series) == 0 {
-				fmt.Fprintf(prose, "none of the %d series at %s matches: --filter . shows all\n", p.SeriesCount, p.Source)
+				fmt.Fprintf(notes, "none of the %d series at %s matches: --filter . shows all\n", p.SeriesCount, p.Source)
 			}
 			if err := printSeries(out, p.Series); err != nil {
 				return err

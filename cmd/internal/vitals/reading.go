@@ -57,18 +57,18 @@ type Line struct {
 }
 
 // Read reads all vitals from two looks at a peer.
-func Read(before, now Families, passed time.Duration) []Line {
+func Read(before, now Families, elapsed time.Duration) []Line {
 	lines, health := []Line{}, conditionsIn(now)
 	for i := range All {
 		v := &All[i]
 		line := Line{Name: v.name, Series: v.of.series(), Unit: v.unit, TailQuantile: v.of.tail(), Threshold: v.threshold()}
-		if r := v.of.read(before, now, passed); r != nil {
+		if r := v.of.read(before, now, elapsed); r != nil {
 			line.Present, line.reading = true, *r
-			if judged := v.judge(r); judged != "" {
-				line.Verdict = &judged
+			if verdict := v.judge(r); verdict != "" {
+				line.Verdict = &verdict
 			}
-			if said, known := health[judges[v.name]]; known {
-				line.Verdict, line.Threshold = &said, "condition "+judges[v.name]
+			if reported, known := health[healthConditions[v.name]]; known {
+				line.Verdict, line.Threshold = &reported, "condition "+healthConditions[v.name]
 			}
 		}
 		lines = append(lines, line)
@@ -77,9 +77,9 @@ func Read(before, now Families, passed time.Duration) []Line {
 }
 
 // FamiliesOf sorts what a peer told by name.
-func FamiliesOf(told []*dto.MetricFamily) Families {
-	f := make(Families, len(told))
-	for _, family := range told {
+func FamiliesOf(families []*dto.MetricFamily) Families {
+	f := make(Families, len(families))
+	for _, family := range families {
 		f[family.GetName()] = family.GetMetric()
 	}
 	return f

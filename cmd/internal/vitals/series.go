@@ -52,9 +52,9 @@ func DecodeFamilies(d expfmt.Decoder) (all []*dto.MetricFamily, err error) {
 }
 
 // SeriesIn returns all series, sorted by name and then labels.
-func SeriesIn(told []*dto.MetricFamily) []Series {
+func SeriesIn(families []*dto.MetricFamily) []Series {
 	var all []Series
-	for _, family := range told {
+	for _, family := range families {
 		for _, m := range family.GetMetric() {
 			all = append(all, seriesOf(family, m))
 		}

@@ -91,7 +91,7 @@ func (c *condition) holds(r *reading) bool {
 }
 
 // canTell reports whether a reading has the number that the condition is about.
-func (c *condition) canTell(r *reading) bool {
+func (c *condition) applies(r *reading) bool {
 	return c != nil && (r.quantity(c.of) != nil || r.highest != nil)
 }
 
@@ -103,7 +103,7 @@ func (v *vital) judge(r *reading) Verdict {
 		return verdictBad
 	case v.warn.holds(r):
 		return verdictWarn
-	case v.bad.canTell(r) || v.warn.canTell(r):
+	case v.bad.applies(r) || v.warn.applies(r):
 		return verdictOK
 	}
 	return ""

@@ -48,7 +48,7 @@ var All = []vital{
 }
 
 // judges are the vitals that the peer judges itself, each with the name of its condition.
-var judges = map[string]string{
+var healthConditions = map[string]string{
 	"quorum margin": "quorum", "peers": "quorum", "validator signs": "signing", "sponsor cannot pay": "sponsor",
 	"chain head age": "chain", "backup chain node in use": "backup",
 }

@@ -16,13 +16,13 @@ import (
 // Two consecutive scrapes of one peer.
 var (
 	//go:embed testdata/first.txt
-	firstLook string
+	firstScrape string
 	//go:embed testdata/second.txt
-	secondLook string
+	secondScrape string
 )
 
 // told decodes metrics as a peer tells them.
-func told(t *testing.T, text string) Families {
+func parse(t *testing.T, text string) Families {
 	t.Helper()
 	all, err := DecodeFamilies(expfmt.NewDecoder(strings.NewReader(text), expfmt.NewFormat(expfmt.TypeTextPlain)))
 	if err != nil {
@@ -81,11 +81,11 @@ func TestVitalsReadSeriesThatExist(t *testing.T) {
 		}
 		if s, ok := v.of.(share); ok {
 			for _, p := range n.Peers {
-				told, err := p.Registry.Gather()
+				families, err := p.Registry.Gather()
 				if err != nil {
 					t.Fatal(err)
 				}
-				all, _ := FamiliesOf(told).histogram(s.of.name)
+				all, _ := FamiliesOf(families).histogram(s.of.name)
 				if !slices.ContainsFunc(all.buckets, func(b bucket) bool { return b.upper == 0 }) {
 					t.Errorf("%s reads %s, of which no bucket ends at 0", v.name, s.of.name)
 				}
@@ -100,8 +100,8 @@ func TestVitalsReadSeriesThatExist(t *testing.T) {
 }
 
 func TestVitals(t *testing.T) {
-	once := Read(nil, told(t, firstLook), 0)
-	twice := Read(told(t, firstLook), told(t, secondLook), 2*time.Second)
+	once := Read(nil, parse(t, firstScrape), 0)
+	twice := Read(parse(t, firstScrape), parse(t, secondScrape), 2*time.Second)
 	text := func(v *float64) string { return unitCount.text(v) }
 	for _, c := range []struct {
 		lines   []Line
@@ -150,7 +150,7 @@ func TestVitals(t *testing.T) {
 		t.Errorf("QC latency is %s and %s over %s", text(l.P50), text(l.Tail), l.Over)
 	}
 	// Nothing was observed in between: what was before counts.
-	quiet := vitalIn(t, Read(told(t, firstLook), told(t, firstLook), time.Second), "QC latency")
+	quiet := vitalIn(t, Read(parse(t, firstScrape), parse(t, firstScrape), time.Second), "QC latency")
 	if quiet.Over != overLife || quiet.P50 == nil || text(quiet.Rate) != "0" {
 		t.Errorf("QC latency without observations is %+v", quiet)
 	}
@@ -158,10 +158,10 @@ func TestVitals(t *testing.T) {
 
 // What a peer says of its health is told as it is, the worst first.
 func TestConditionsAreThePeersOwn(t *testing.T) {
-	if got := strings.Join(Failing(told(t, firstLook)), " "); got != "chain quorum" {
+	if got := strings.Join(Failing(parse(t, firstScrape)), " "); got != "chain quorum" {
 		t.Errorf("conditions are %q", got)
 	}
-	if got := vitalIn(t, Read(nil, told(t, firstLook), 0), "chain head age").Threshold; got != "condition chain" {
+	if got := vitalIn(t, Read(nil, parse(t, firstScrape), 0), "chain head age").Threshold; got != "condition chain" {
 		t.Errorf("the chain is judged by %q", got)
 	}
 }
@@ -169,7 +169,7 @@ func TestConditionsAreThePeersOwn(t *testing.T) {
 // People see a line for each vital that the peer has, and the names of the others.
 func TestVitalsInATable(t *testing.T) {
 	var out strings.Builder
-	all := Read(nil, told(t, secondLook), 0)
+	all := Read(nil, parse(t, secondScrape), 0)
 	if err := printVitals(&out, all); err != nil {
 		t.Fatal(err)
 	}
@@ -196,7 +196,7 @@ func TestVitalsInATable(t *testing.T) {
 // Little is bad of a lead: the first percentile is judged, and its median.
 func TestVitalsOfALead(t *testing.T) {
 	lead := func(short, all int) Line {
-		return vitalIn(t, Read(nil, told(t, fmt.Sprintf(`# TYPE allegro_qc_lead_seconds histogram
+		return vitalIn(t, Read(nil, parse(t, fmt.Sprintf(`# TYPE allegro_qc_lead_seconds histogram
 allegro_qc_lead_seconds_bucket{le="0.1"} %d
 allegro_qc_lead_seconds_bucket{le="1"} %d
 allegro_qc_lead_seconds_bucket{le="+Inf"} %d
@@ -221,7 +221,7 @@ allegro_qc_lead_seconds_count %d
 // peer's life if none came; without any there is nothing to judge.
 func TestVitalsOfAShare(t *testing.T) {
 	leads := func(late, all int) Families {
-		return told(t, fmt.Sprintf(`# TYPE allegro_qc_lead_seconds histogram
+		return parse(t, fmt.Sprintf(`# TYPE allegro_qc_lead_seconds histogram
 allegro_qc_lead_seconds_bucket{le="-0.1"} %d
 allegro_qc_lead_seconds_bucket{le="0"} %d
 allegro_qc_lead_seconds_bucket{le="1"} %d

@@ -87,7 +87,7 @@ func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document,
 	if cmd.IsSet("wallets") {
 		return benchCrowd(ctx, cmd, cfg, load)
 	}
-	bar := newBenchBar(cmd.Root().ErrWriter)
+	bar := newProgressBar(cmd.Root().ErrWriter)
 	defer bar.clear()
 	cfg.Report = bar.show
 	var doc *bench.Document
@@ -136,7 +136,7 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 	}
 	if cmd.Bool("processes") {
 		var err error
-		if cfg.Program, err = testnetProgram(); err != nil {
+		if cfg.Program, err = executable(); err != nil {
 			return cfg, load, err
 		}
 	}

@@ -12,15 +12,15 @@ import (
 )
 
 // benchBar tells on a terminal how far a benchmark has come, in a line that disappears.
-type benchBar struct {
+type progressBar struct {
 	out io.Writer // nil: nobody looks
 
-	mu   sync.Mutex // guards said: reports come from everywhere
-	said string
+	mu    sync.Mutex // guards said: reports come from everywhere
+	shown string
 }
 
-func newBenchBar(out io.Writer) *benchBar {
-	b := new(benchBar)
+func newProgressBar(out io.Writer) *progressBar {
+	b := new(progressBar)
 	if f, ok := out.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		b.out = out
 	}
@@ -32,23 +32,23 @@ const barWidth = 40 // characters
 // eraseLine goes to the begin of the line and empties it.
 const eraseLine = "\r\x1b[K"
 
-func (b *benchBar) show(p bench.Progress) {
+func (b *progressBar) show(p bench.Progress) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	done := int(p.Done * barWidth)
 	line := strings.Repeat("█", done) + strings.Repeat("░", barWidth-done) + "  " + p.What
-	if b.out != nil && line != b.said {
-		b.said = line
+	if b.out != nil && line != b.shown {
+		b.shown = line
 		fmt.Fprintf(b.out, "%s%s", eraseLine, line)
 	}
 }
 
 // clear leaves nothing of it.
-func (b *benchBar) clear() {
+func (b *progressBar) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.said != "" {
-		b.said = ""
+	if b.shown != "" {
+		b.shown = ""
 		fmt.Fprintf(b.out, eraseLine)
 	}
 }

@@ -19,10 +19,10 @@ func benchCrowd(ctx context.Context, cmd *cli.Command, cfg bench.Config, load be
 		return cli.Usagef("--wallets does not support html: use -o text or json")
 	}
 	var err error
-	if cfg.Program, err = testnetProgram(); err != nil {
+	if cfg.Program, err = executable(); err != nil {
 		return err
 	}
-	bar := newBenchBar(cmd.Root().ErrWriter)
+	bar := newProgressBar(cmd.Root().ErrWriter)
 	defer bar.clear()
 	cfg.Report = bar.show
 	c, err := bench.MeasureCrowd(ctx, cfg, wallets, load)

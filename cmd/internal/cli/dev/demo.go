@@ -25,7 +25,7 @@ func DemoCommand() *cli.Command {
 			&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks"},
 			&cli.IntFlag{Name: "validators", Value: 2, Usage: "number of validators"},
 			&cli.IntFlag{Name: "hops", Value: 2, Usage: "number of chained payments; the demo has one client more than that"},
-			laneFlag(), vaultFlag(), feeSwitch(),
+			laneFlag(), vaultFlag(), feeFlag(),
 			&cli.StringFlag{Name: "home", Usage: "keep the network file, the QC files and the peers' data in `DIR`"},
 			&cli.BoolFlag{Name: "once", Usage: "exit after the verdict, without serving the page"},
 			&cli.BoolFlag{Name: "open", Usage: "open the page in a browser"},
@@ -78,7 +78,7 @@ func demoOptions(cmd *cli.Command, asJSON bool) (o demo.Options, err error) {
 		if err := cli.NeedsUnix("--processes"); err != nil {
 			return o, err
 		}
-		if o.Program, err = testnetProgram(); err != nil {
+		if o.Program, err = executable(); err != nil {
 			return o, err
 		}
 	}

@@ -157,7 +157,7 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	chain, err := localchain.New(cfg)
 	if err != nil {
 		listener.Close()
-		return devchainRefused(cfg, err)
+		return devchainError(cfg, err)
 	}
 	devchainBanner(cmd.Root().ErrWriter, cfg, chain, listener.Addr())
 	if asJSON {
@@ -173,7 +173,7 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 }
 
 // devchainRefused is the command's error for one of devchain.New.
-func devchainRefused(cfg devchain.Config, err error) error {
+func devchainError(cfg devchain.Config, err error) error {
 	if cfg.Dir == "" {
 		return cli.Fail(cli.ExitInternal, "%w", err)
 	}

@@ -80,7 +80,7 @@ func laneOf(cmd *cli.Command) (netfile.Lane, error) {
 }
 
 // feeSwitch turns on the default fees in a demo or a testnet.
-func feeSwitch() cli.Flag {
+func feeFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "fee", Usage: "require the default fee of a real network for each payment"}
 }
 

@@ -42,7 +42,7 @@ func TestnetCommand() *cli.Command {
 					&cli.StringFlag{Name: "clients", Value: "alice,bob,carol", Usage: "comma-separated client `NAMES`; the first gets $15, the others $5"},
 					&cli.IntFlag{Name: "aggregators", Value: 1, Usage: "`N` aggregators"},
 					&cli.DurationFlag{Name: "block-time", Value: 5 * time.Second, Usage: "time between blocks"},
-					laneFlag(), vaultFlag(), feeSwitch(),
+					laneFlag(), vaultFlag(), feeFlag(),
 					&cli.StringSliceFlag{Name: "chain", Usage: "settle on `CHAIN` instead of the embedded chain: tempo for a Tempo node that up starts, or the URL of a Tempo node with funded development accounts and the same --block-time; repeat it to spread the peers over several nodes"},
 					tempoFlag(),
 					finalityFlag(),
@@ -93,7 +93,7 @@ func TestnetCommand() *cli.Command {
 }
 
 // testnetProgram is the program that a testnet runs: this one.
-func testnetProgram() (string, error) {
+func executable() (string, error) {
 	program, err := os.Executable()
 	if err != nil {
 		return "", cli.Fail(cli.ExitInternal, "finding this program: %w", err)
@@ -103,7 +103,7 @@ func testnetProgram() (string, error) {
 
 // openTestnet opens the testnet that --dir names.
 func openTestnet(cmd *cli.Command) (*processes.Net, error) {
-	program, err := testnetProgram()
+	program, err := executable()
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
 	}
-	program, err := testnetProgram()
+	program, err := executable()
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if asJSON {
 		return printTestnet(ctx, cmd, n, true)
 	}
-	fmt.Fprintf(cmd.Root().Writer, "testnet in %s: %s\n  next  allegro testnet%s up\n", n.Dir(), strings.Join(n.Names(), ", "), dirFlagText(cmd))
+	fmt.Fprintf(cmd.Root().Writer, "testnet in %s: %s\n  next  allegro testnet%s up\n", n.Dir(), strings.Join(n.Names(), ", "), dirArg(cmd))
 	return nil
 }
 
@@ -203,7 +203,7 @@ func compareBlockTime(ctx context.Context, cmd *cli.Command, spec *processes.Spe
 }
 
 // dirFlagText is the --dir flag that a next command needs.
-func dirFlagText(cmd *cli.Command) string {
+func dirArg(cmd *cli.Command) string {
 	if !cmd.IsSet("dir") {
 		return ""
 	}
@@ -219,7 +219,7 @@ func upTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return err
 	}
 	if err := n.Up(ctx, cmd.Duration("timeout")); err != nil {
-		return cli.WithHint(testnetError(err), fmt.Sprintf("allegro testnet%s status shows each peer's problems, and allegro testnet logs NAME shows its log", dirFlagText(cmd)))
+		return cli.WithHint(testnetError(err), fmt.Sprintf("allegro testnet%s status shows each peer's problems, and allegro testnet logs NAME shows its log", dirArg(cmd)))
 	}
 	return printTestnet(ctx, cmd, n, asJSON)
 }
@@ -302,7 +302,7 @@ func execUsage(_ context.Context, cmd *cli.Command, err error, _ bool) error {
 }
 
 // wantBlocks are the commands for which a peer that has seen no block would wait in vain.
-var wantBlocks = []string{"pay", "balance", "bench"}
+var needBlocks = []string{"pay", "balance", "bench"}
 
 func execTestnet(ctx context.Context, cmd *cli.Command) error {
 	args := cmd.Args().Slice()
@@ -321,13 +321,13 @@ func execTestnet(ctx context.Context, cmd *cli.Command) error {
 	if err != nil {
 		return cli.Usage(err)
 	}
-	program, err := testnetProgram()
+	program, err := executable()
 	if err != nil {
 		return err
 	}
 	if n.Stopped() {
-		up := fmt.Sprintf("allegro testnet%s up starts it", dirFlagText(cmd))
-		if _, down := n.PID(name); down != nil && slices.Contains(wantBlocks, words[0]) {
+		up := fmt.Sprintf("allegro testnet%s up starts it", dirArg(cmd))
+		if _, down := n.PID(name); down != nil && slices.Contains(needBlocks, words[0]) {
 			return cli.WithHint(cli.Fail(cli.ExitUnreachable, "this testnet is not running"), up)
 		}
 		cli.Note(cmd, "this testnet is not running: %s", up)

@@ -25,7 +25,7 @@ func connectPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 }
 
 func disconnectPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	peer, err := askedPeer(ctx, cmd, s)
+	peer, err := findPeer(ctx, cmd, s)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func disconnectPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSO
 }
 
 func pingPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	peer, err := askedPeer(ctx, cmd, s)
+	peer, err := findPeer(ctx, cmd, s)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func pingPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 
 // showPeer shows one peer. For programs it is a list of one, in the form of peers ls.
 func showPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	peer, err := askedPeer(ctx, cmd, s)
+	peer, err := findPeer(ctx, cmd, s)
 	if err != nil {
 		return err
 	}
@@ -70,8 +70,8 @@ func showPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 }
 
 // askedPeer is the peer that a command's only argument means, by its id or its name.
-func askedPeer(ctx context.Context, cmd *cli.Command, s *cli.Session) (document.Peer, error) {
-	asked, err := cli.OneArg(cmd, "PEER")
+func findPeer(ctx context.Context, cmd *cli.Command, s *cli.Session) (document.Peer, error) {
+	name, err := cli.OneArg(cmd, "PEER")
 	if err != nil {
 		return document.Peer{}, err
 	}
@@ -79,9 +79,9 @@ func askedPeer(ctx context.Context, cmd *cli.Command, s *cli.Session) (document.
 	if err := s.Get(ctx, api.RoutePeers, "", nil, &doc); err != nil {
 		return document.Peer{}, err
 	}
-	at := slices.IndexFunc(doc.Peers, func(p document.Peer) bool { return p.PeerID == asked || format.Or(p.Name, "") == asked })
+	at := slices.IndexFunc(doc.Peers, func(p document.Peer) bool { return p.PeerID == name || format.Or(p.Name, "") == name })
 	if at < 0 {
-		return document.Peer{}, cli.WithHint(cli.Usagef("no known peer has the id or name %q", asked),
+		return document.Peer{}, cli.WithHint(cli.Usagef("no known peer has the id or name %q", name),
 			"allegro peers ls"+cli.HomeArg(s.Home.Dir())+" lists the known peers")
 	}
 	return doc.Peers[at], nil

@@ -23,7 +23,7 @@ func PrintWhy(p cli.Printer, doc *WhyDocument) error {
 			return err
 		}
 	}
-	if err := printSurroundings(p, &doc.Why); err != nil {
+	if err := printContext(p, &doc.Why); err != nil {
 		return err
 	}
 	fmt.Fprintf(p.Out, "\nbecause  %s\nnext     %s\n", doc.Because, doc.Next)
@@ -57,7 +57,7 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 	fmt.Fprintf(t, "  VALIDATOR\tWEIGHT\tVOTE\tCONNECTED\tITS NODE\tLAST RESPONSE\n")
 	for i := range s.Validators {
 		v := &s.Validators[i]
-		fmt.Fprintf(t, "  %s\t%d\t%s\t%s\t%s\t%s\n", v.Validator, v.Weight, voteText(v), reachedText(v), headText(v), answerText(v))
+		fmt.Fprintf(t, "  %s\t%d\t%s\t%s\t%s\t%s\n", v.Validator, v.Weight, voteText(v), reachedText(v), headText(v), responseText(v))
 	}
 	return t.Flush()
 }
@@ -112,7 +112,7 @@ func headText(v *document.Part) string {
 }
 
 // answerText is what is known of why a validator has not voted.
-func answerText(v *document.Part) string {
+func responseText(v *document.Part) string {
 	switch {
 	case v.Voted:
 		return "its vote"
@@ -140,7 +140,7 @@ func listOr(names []string, none string) string {
 }
 
 // printSurroundings writes what bears on the last payment beside its votes.
-func printSurroundings(p cli.Printer, doc *document.Why) error {
+func printContext(p cli.Printer, doc *document.Why) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	row := func(label, format string, args ...any) {
 		fmt.Fprintf(t, "%s\t%s\n", label, fmt.Sprintf(format, args...))

@@ -25,7 +25,7 @@ func clientAPICommand() *cli.Command {
 			&cli.StringFlag{Name: "listen", Usage: "serve the API on `HOST:PORT`", DefaultText: "api.listen, or " + defaultAPIAddress},
 			&cli.StringFlag{Name: "daily-limit", Usage: "pay and refund at most `AMOUNT` of each asset in any 24 hours"},
 		),
-		Action: cli.WithOutput(switchOnAPI),
+		Action: cli.WithOutput(enableAPI),
 	}
 }
 
@@ -38,7 +38,7 @@ type clientAPIDocument struct {
 	PayToken     string `json:"pay_token"`
 }
 
-func switchOnAPI(_ context.Context, cmd *cli.Command, asJSON bool) error {
+func enableAPI(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
 	}

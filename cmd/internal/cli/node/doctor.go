@@ -28,7 +28,7 @@ func DoctorCommand() *cli.Command {
 			"red: the peer is not working, or will soon stop working.\n" +
 			"The exit code is 1 if any finding is red.",
 		Flags:  cli.HomeFlags(),
-		Action: cli.WithOutput(examine),
+		Action: cli.WithOutput(runDoctor),
 	}
 }
 
@@ -42,7 +42,7 @@ type doctorDocument struct {
 }
 
 // examine is the action of doctor.
-func examine(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+func runDoctor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
 	}

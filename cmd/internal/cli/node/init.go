@@ -80,7 +80,7 @@ func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	if asJSON {
 		if d.Account != nil {
-			cli.Note(cmd, "%s", passwordMeaning(h))
+			cli.Note(cmd, "%s", passwordNote(h))
 		}
 		return cli.WriteJSON(cmd.Root().Writer, d)
 	}
@@ -147,7 +147,7 @@ func initPassword(cmd *cli.Command) (string, error) {
 }
 
 // passwordMeaning says what the password of a new home is worth.
-func passwordMeaning(h *home.Home) string {
+func passwordNote(h *home.Home) string {
 	if filepath.Dir(h.PasswordPath()) == filepath.Dir(h.IdentityPath()) {
 		return fmt.Sprintf("the account's password is random and stored in %s: anyone who can read this home can spend from the account, "+
 			"and losing that file loses the account", h.PasswordPath())
@@ -172,15 +172,15 @@ func printNewHome(w io.Writer, h *home.Home, d *api.Self, network *netfile.File)
 	if network != nil {
 		rows = append(rows, format.Row{"network", network.String()})
 	}
-	whose := fmt.Sprintf("%s %s", d.Role, d.Name)
+	subject := fmt.Sprintf("%s %s", d.Role, d.Name)
 	if d.Name == string(d.Role) {
-		whose = cli.WithArticle(d.Role)
+		subject = cli.WithArticle(d.Role)
 	}
-	if err := format.PrintRows(w, "created the home of "+whose, rows); err != nil {
+	if err := format.PrintRows(w, "created the home of "+subject, rows); err != nil {
 		return err
 	}
 	if d.Account != nil {
-		fmt.Fprintln(w, passwordMeaning(h))
+		fmt.Fprintln(w, passwordNote(h))
 	}
 	if network == nil {
 		fmt.Fprintf(w, "first  copy the network file to %s\n", shell.Word(h.NetworkPath()))

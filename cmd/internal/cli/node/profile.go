@@ -17,9 +17,9 @@ import (
 
 // Kinds of profiles.
 var (
-	timedProfiles  = []string{"cpu", "trace"} // of a while
-	momentProfiles = []string{"heap", "allocs", "goroutine"}
-	profileKinds   = strings.Join(slices.Concat(timedProfiles, momentProfiles), ", ")
+	timedProfiles    = []string{"cpu", "trace"} // of a while
+	snapshotProfiles = []string{"heap", "allocs", "goroutine"}
+	profileKinds     = strings.Join(slices.Concat(timedProfiles, snapshotProfiles), ", ")
 )
 
 // maxProfile bounds how long a running peer is slowed down.
@@ -50,11 +50,11 @@ func runProfile(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	wait, timed, moment := cmd.Duration("for"), slices.Contains(timedProfiles, kind), slices.Contains(momentProfiles, kind)
+	wait, timed, snapshot := cmd.Duration("for"), slices.Contains(timedProfiles, kind), slices.Contains(snapshotProfiles, kind)
 	switch {
-	case !timed && !moment:
+	case !timed && !snapshot:
 		return cli.Usagef("unknown profile %q: must be one of %s", kind, profileKinds)
-	case moment && cmd.IsSet("for"):
+	case snapshot && cmd.IsSet("for"):
 		return cli.Usagef("a %s profile is a snapshot: omit --for", kind)
 	case wait < time.Second || wait > maxProfile || wait%time.Second != 0:
 		return cli.Usagef("--for %s: must be whole seconds, at least 1s and at most %s", wait, maxProfile)

@@ -145,10 +145,10 @@ func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) e
 	}
 	started := time.Now()
 	ctx, stop := context.WithCancel(ctx)
-	told := make(chan struct{})
+	announced := make(chan struct{})
 	go func() {
-		defer close(told)
-		if err := tellRunning(ctx, cmd, d, h, asJSON, started); err != nil && ctx.Err() == nil {
+		defer close(announced)
+		if err := announce(ctx, cmd, d, h, asJSON, started); err != nil && ctx.Err() == nil {
 			fmt.Fprintf(cmd.Root().ErrWriter, "allegro: %s\n", format.Printable(err.Error()))
 		}
 	}()
@@ -159,7 +159,7 @@ func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) e
 	})
 	err = d.Run(ctx)
 	stop()
-	<-told
+	<-announced
 	if err != nil {
 		return cli.Fail(cli.ExitInternal, "%w", err)
 	}
@@ -172,7 +172,7 @@ const bannerWait = 5 * time.Second
 
 // tellRunning says who the peer is once it has met the others: one JSON document, or
 // the banner.
-func tellRunning(ctx context.Context, cmd *cli.Command, d *daemon.Daemon, h *home.Home, asJSON bool, started time.Time) error {
+func announce(ctx context.Context, cmd *cli.Command, d *daemon.Daemon, h *home.Home, asJSON bool, started time.Time) error {
 	select {
 	case <-d.Serving():
 	case <-ctx.Done():
