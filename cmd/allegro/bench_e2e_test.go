@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestBench measures a small network for a moment.
+// TestBench runs a short benchmark of a small network.
 func TestBench(t *testing.T) {
 	t.Parallel()
 	r := command(t, nil, "bench", "--validators", "1", "--clients", "2", "--accounts", "2", "--for", "200ms", "--dir", t.TempDir(), "-o", "json")
@@ -29,7 +29,7 @@ func TestBench(t *testing.T) {
 	require.NoError(t, dev.PrintBench(t.Output(), &doc))
 }
 
-// TestBenchFloor measures the floor for a moment.
+// TestBenchFloor runs a short measurement of the floor.
 func TestBenchFloor(t *testing.T) {
 	command(t, nil, "bench", "--floor", "--for", "40ms").expect(t, cli.ExitOK, "4 validators", "Ceiling", "Skeleton")
 }

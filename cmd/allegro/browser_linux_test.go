@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/demo"
 )
 
-// The system's program gets the URL; without one, or if it fails, that is told.
+// The system's launcher receives the URL. A missing or failing launcher is an error.
 func TestOpenBrowser(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)

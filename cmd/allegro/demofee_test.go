@@ -25,7 +25,7 @@ func TestDemoWithFees(t *testing.T) {
 		var prose strings.Builder
 		cmd.Stderr = &prose
 		out, err := cmd.Output()
-		// On a busy machine a block comes before a QC, which is no failure.
+		// On a busy machine a block may come before a QC, which is not a failure.
 		require.Contains(t, []int{cli.ExitOK, cli.ExitDeadline}, cmd.ProcessState.ExitCode(), "%s: %v\n%s", flags, err, &prose)
 		var doc demo.Document
 		decodeOne(t, string(out), &doc)

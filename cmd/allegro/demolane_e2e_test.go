@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/demo"
 )
 
-// The demo plays its scene in sub-block lanes on a chain of its own, says what they are,
-// and has both payments in one block.
+// The demo runs with sub-block lanes on the embedded chain, labels them as historical, and settles the payments in
+// order.
 func TestDemoInSubBlocks(t *testing.T) {
 	t.Parallel()
 	r := command(t, nil, "demo", "--once", "--lane", "subblock", "--block-time", "4s", "-o", "json")

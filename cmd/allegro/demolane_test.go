@@ -7,7 +7,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
-// Others' chains must have the lane, and a node for each validator.
+// An external chain must support sub-block lanes and have a node for each validator.
 func TestDemoRefusesChainsWithoutSubBlocks(t *testing.T) {
 	command(t, nil, "demo", "--lane", "sideways").expect(t, cli.ExitUsage, `lane "sideways" is unknown`)
 	for want, args := range map[string][]string{

@@ -13,7 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/demo"
 )
 
-// Alice makes her four attempts in one process and among processes. None moves money.
+// Alice makes her four attempts to take back the money, in one process and with separate processes. None succeeds.
 func TestDemoInAVault(t *testing.T) {
 	t.Parallel()
 	for _, ofProcesses := range []bool{false, true} {
@@ -25,7 +25,7 @@ func TestDemoInAVault(t *testing.T) {
 		cmd.Stderr = &prose
 		out, err := cmd.Output()
 		text := prose.String()
-		// On a busy machine a block comes before a QC, which is no failure.
+		// On a busy machine a block may come before a QC, which is not a failure.
 		require.Contains(t, []int{cli.ExitOK, cli.ExitDeadline}, cmd.ProcessState.ExitCode(), "%v\n%s", err, text)
 		var doc demo.Document
 		decodeOne(t, string(out), &doc)

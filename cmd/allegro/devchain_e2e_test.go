@@ -14,7 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
-// What root keeps of a chain in the folder of another user belongs to that user.
+// Chain files that root creates in another user's directory belong to that user.
 func TestRootLeavesAChainToTheOwnerOfItsFolder(t *testing.T) {
 	const another = 65534
 	if os.Geteuid() != 0 {

@@ -29,8 +29,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// The command serves what its flags say, produces blocks and ends cleanly,
-// with a subscriber connected.
+// The command applies its flags, produces blocks, and exits cleanly while a subscriber is connected.
 func TestDevchain(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -125,7 +124,7 @@ func TestDevchainRefuses(t *testing.T) {
 	}
 }
 
-// written is a writer that hands over what each call of Write gives it.
+// written is a writer that sends each write to a channel.
 type written chan string
 
 // Write implements [io.Writer].
@@ -134,7 +133,7 @@ func (w written) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// runningDevchain is a devchain command that runs.
+// runningDevchain is a running devchain command.
 type runningDevchain struct {
 	localchain.Document
 	*ethclient.Client
@@ -144,7 +143,7 @@ type runningDevchain struct {
 	ended  chan result
 }
 
-// startDevchain runs the command on a free port until it listens.
+// startDevchain starts the command on a free port and waits until it listens.
 func startDevchain(t *testing.T, stderr io.Writer, args ...string) *runningDevchain {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -166,7 +165,7 @@ func startDevchain(t *testing.T, stderr io.Writer, args ...string) *runningDevch
 	return d
 }
 
-// end stops the command, which must end well and have printed one document.
+// end stops the command, and checks that it succeeded and printed only one JSON object.
 func (d *runningDevchain) end() {
 	d.t.Helper()
 	d.Close()
@@ -214,8 +213,7 @@ func (d *runningDevchain) units(token, account common.Address) uint64 {
 	return amount.Uint64()
 }
 
-// A chain with a folder is stopped and started again: it is the same chain,
-// with the block that was mined, and it goes on.
+// A chain with a data directory resumes after a restart, with the blocks that it had mined.
 func TestDevchainData(t *testing.T) {
 	payee, funded := common.Address{0xbb}, common.HexToAddress("0xB0b0000000000000000000000000000000000000")
 	alloc := write(t, "alloc.json", []byte(`{"`+tempo.BetaUSD.Hex()+`": {"`+funded.Hex()+`": "12345"}}`))
@@ -275,7 +273,7 @@ func TestDevchainData(t *testing.T) {
 	}
 	second.end()
 
-	third := startDevchain(t, io.Discard, append(args, "--alloc", alloc)...) // the alloc that it began with
+	third := startDevchain(t, io.Discard, append(args, "--alloc", alloc)...) // the original alloc is accepted
 	if third.Height != "2" {
 		t.Errorf("height %s", third.Height)
 	}
@@ -297,8 +295,8 @@ func TestDevchainData(t *testing.T) {
 	}
 }
 
-// A chain before T4 serves the node of each validator under a path, says so, and goes
-// on with the same ones only.
+// A chain before T4 serves each validator's node under its own path and prints the URLs. It resumes only with the same
+// validators.
 func TestDevchainBeforeT4(t *testing.T) {
 	key := func(digits string) string { return "0x" + strings.Repeat(digits, 32) }
 	dir := filepath.Join(t.TempDir(), "chain")
@@ -332,7 +330,7 @@ func TestDevchainBeforeT4(t *testing.T) {
 		expect(t, cli.ExitUsage, "the chain in "+dir+" runs with the validators ["+key("11")+" "+key("22")+"], not ["+key("11")+"]: ")
 }
 
-// A standard output that takes nothing ends the command.
+// The command fails if standard output is closed.
 func TestDevchainOutputClosed(t *testing.T) {
 	closed, w := io.Pipe()
 	closed.Close()
@@ -340,7 +338,7 @@ func TestDevchainOutputClosed(t *testing.T) {
 		expect(t, cli.ExitInternal, "closed pipe")
 }
 
-// Every flag has its environment variable.
+// The flags can be set through environment variables.
 func TestDevchainEnvironment(t *testing.T) {
 	none := filepath.Join(t.TempDir(), "none")
 	t.Setenv("ALLEGRO_DEVCHAIN_ALLOC", none)

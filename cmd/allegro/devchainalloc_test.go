@@ -15,7 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
-// Accounts as an alloc writes them.
+// Addresses as they appear in an alloc file.
 const (
 	aliceText = "0xa1f30c5e401c2e48ad6022eB617d8e43eD0AD5bc"
 	bobText   = "0x17605184E34932aCeB2f404573FDFe7B831C54A9"
@@ -42,7 +42,7 @@ func TestReadAlloc(t *testing.T) {
 	}
 }
 
-// Whatever is not exactly an alloc is refused, with the place and the reason.
+// An invalid alloc file is rejected with the line and the reason.
 func TestAllocRefused(t *testing.T) {
 	token := fmt.Sprintf("{\n%q: ", tempo.PathUSD.Hex())
 	account := token + fmt.Sprintf("{\n%q: ", aliceText)

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Accounts get tokens of a chain that runs, each time that somebody asks for them.
+// Each call of devchain fund sends more tokens.
 func TestDevchainFund(t *testing.T) {
 	chain := startDevchain(t, io.Discard, "--block-time", "20ms", "--base-fee", "20000000000")
 	dave, edgar := common.Address{0xd}, common.Address{0xe}

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A disk that fills up is found: data/ is put on one of that size, which only the command
-// sees. The test requires mount namespaces.
+// doctor reports low disk space. The test mounts a small file system on data/ that only the command sees, so it
+// requires mount namespaces.
 func TestDoctorFindsLittleSpace(t *testing.T) {
 	unshare := debianTool(t, "unshare", "util-linux")
 	spaces := []string{"--map-root-user", "--mount"}

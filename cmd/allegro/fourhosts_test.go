@@ -14,17 +14,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// playedByNetns marks the blocks of docs/operators.md and docs/runbook.md that show what
-// testnet/netns.sh prints.
+// playedByNetns marks the blocks in docs/operators.md and docs/runbook.md that show output of testnet/netns.sh.
 const playedByNetns = "played by testnet/netns.sh"
 
-// TestFourHosts plays testnet/netns.sh, four hosts with a network between them. What
-// docs/operators.md and then docs/runbook.md show of them is what it types, in its order, and
-// has the shape of what it prints. It requires network namespaces.
+// TestFourHosts runs testnet/netns.sh, which simulates four networked hosts. The marked commands in docs/operators.md
+// and docs/runbook.md must appear in its transcript in the same order, with matching output. The test requires network
+// namespaces.
 func TestFourHosts(t *testing.T) {
-	t.Parallel() // it waits, most of the time
+	t.Parallel() // mostly waits
 
-	program, err := exec.LookPath("allegro") // of TestMain
+	program, err := exec.LookPath("allegro") // installed by TestMain
 	require.NoError(t, err)
 	cmd := exec.CommandContext(t.Context(), "bash", "../../testnet/netns.sh")
 	cmd.Env = append(os.Environ(), "ALLEGRO="+program)
@@ -35,7 +34,7 @@ func TestFourHosts(t *testing.T) {
 		t.Fatal(reason)
 	}
 	played := transcript(string(out))
-	printedAs, shownAs := make(map[string]string), make(map[string]string) // hashes of the document, and of the script
+	printedAs, shownAs := make(map[string]string), make(map[string]string) // maps hashes between the document and the script
 	shown := 0
 	for _, b := range slices.Concat(consoleBlocks(t, "../../docs/operators.md"), consoleBlocks(t, "../../docs/runbook.md")) {
 		if b.marker != playedByNetns {
@@ -47,7 +46,7 @@ func TestFourHosts(t *testing.T) {
 			for len(played) > 0 && (played[0].host != c.host || !typed.MatchString(played[0].text)) {
 				played = played[1:]
 			}
-			require.NotEmpty(t, played, "%s, line %d: testnet/netns.sh does not type, or not after what is above: %s$ %s", b.heading, c.line, c.host, c.text)
+			require.NotEmpty(t, played, "%s, line %d: testnet/netns.sh does not run this command, or not in this order: %s$ %s", b.heading, c.line, c.host, c.text)
 			p := played[0]
 			played = played[1:]
 			text, printed := c.text, p.text
@@ -56,7 +55,7 @@ func TestFourHosts(t *testing.T) {
 				printed += "\n" + strings.Join(p.output, "\n")
 			}
 			shape := shapeOf(text, false)
-			require.Regexp(t, shape, printed, "%s, line %d: what %s prints has not the shape that the document shows", b.heading, c.line, c.text)
+			require.Regexp(t, shape, printed, "%s, line %d: the output of %s does not match the document", b.heading, c.line, c.text)
 			hashes := shape.FindStringSubmatch(printed)[1:]
 			for i, hash := range fullHash.FindAllString(text, -1) {
 				if printedAs[hash] == "" && shownAs[hashes[i]] == "" {
@@ -69,9 +68,8 @@ func TestFourHosts(t *testing.T) {
 	require.Greater(t, shown, 10)
 }
 
-// TestFourHostsInEitherWay: without user namespaces root still plays testnet/netns.sh, and
-// where that is refused too the skip names both reasons. The programs are stand-ins: no
-// machine refuses one way alone for a test.
+// Without user namespaces, root can still run testnet/netns.sh. If both ways are refused, the skip message gives both
+// reasons. The test uses stub programs, because it cannot make a machine refuse only one way.
 func TestFourHostsInEitherWay(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ name, unshare, want string }{
@@ -96,8 +94,8 @@ func TestFourHostsInEitherWay(t *testing.T) {
 	}
 }
 
-// transcript are the commands that testnet/netns.sh shows, with what they print. Its
-// headings begin with #, and what goes on in the background ends with &.
+// transcript parses the output of testnet/netns.sh into commands and their output. Headings start with #, and
+// background commands end with &.
 func transcript(out string) []shownCommand {
 	var b docBlock
 	for _, line := range strings.Split(out, "\n") {
@@ -108,10 +106,10 @@ func transcript(out string) []shownCommand {
 	return b.commands()
 }
 
-// hexNumber is an address or a hash.
+// hexNumber matches an address or a hash.
 var hexNumber = regexp.MustCompile(`0x[0-9a-fA-F]+`)
 
-// commandShape matches a command with other addresses and hashes.
+// commandShape returns a pattern that matches a command with any addresses and hashes.
 func commandShape(text string) *regexp.Regexp {
 	var literal []string
 	for _, part := range hexNumber.Split(text, -1) {

@@ -18,7 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// newHome makes a home of a role with an account whose password is "secret".
+// newHome creates a home for a role, with an account whose password is "secret".
 func newHome(t *testing.T, role p2p.Role) *home.Home {
 	t.Helper()
 	h, err := home.Create(filepath.Join(t.TempDir(), "home"), home.DefaultConfig(role))
@@ -79,12 +79,12 @@ func TestOpenHome(t *testing.T) {
 	t.Setenv("ALLEGRO_HOME", h.Dir())
 	command(t, nil, "config", "get", "node.role").expect(t, cli.ExitOK, "client")
 	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, cli.ExitUsage, missing)
-	// A relative path is shown as what it is from everywhere.
+	// A relative path is reported as an absolute one.
 	t.Chdir(h.Dir())
 	command(t, nil, "config", "get", "node.role", "--home", "none").expect(t, cli.ExitUsage, filepath.Join(h.Dir(), "none"))
 }
 
-// The document's fields and their order are what other programs read.
+// Other programs depend on the fields of the JSON output and on their order.
 func TestIDDocument(t *testing.T) {
 	for _, role := range []p2p.Role{p2p.RoleValidator, p2p.RoleClient, p2p.RoleAggregator} {
 		h := newHome(t, role)
@@ -154,7 +154,7 @@ func TestIDDocument(t *testing.T) {
 	}
 }
 
-// A home in which a process runs keeps its keys.
+// Keys cannot be created or imported while a process has locked the home.
 func TestKeysOfARunningPeer(t *testing.T) {
 	h := newHome(t, p2p.RoleValidator)
 	lock, err := h.Lock("allegro validator run")
@@ -182,8 +182,8 @@ func TestKeysOfARunningPeer(t *testing.T) {
 	command(t, nil, "key", "show", "--home", h.Dir()).expect(t, cli.ExitOK, "vote key")
 }
 
-// A peer in whose home another one runs has an exit code of its own, by which a service knows
-// that it may come later; a vote key that is in use stays a fault of the configuration.
+// A home that is in use has its own exit code, so that a service manager knows to retry. A vote key that is in use
+// remains a configuration error.
 func TestHomeOfARunningPeer(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	lock, err := h.LockToStay(t.Context(), "allegro client run", nil)
@@ -197,7 +197,7 @@ func TestHomeOfARunningPeer(t *testing.T) {
 	}
 }
 
-// What goes wrong in the middle of init leaves nothing.
+// A failure in the middle of init leaves nothing behind.
 func TestInitLeavesNoHalfHome(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "home")
 	h, err := home.Create(dir, home.DefaultConfig(p2p.RoleClient))

@@ -16,7 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
 )
 
-// metricsServer serves the metrics of a peer that has worked a little.
+// metricsServer serves sample metrics of a peer.
 func metricsServer(t *testing.T) *httptest.Server {
 	t.Helper()
 	registry := prometheus.NewRegistry()
@@ -103,7 +103,7 @@ func TestMetricsJSON(t *testing.T) {
 	r.expect(t, cli.ExitOK, `"series": []`)
 }
 
-// Whatever does not answer with metrics is reported with what was tried.
+// Any response other than metrics is reported with the URL that was tried.
 func TestMetricsUnreachable(t *testing.T) {
 	closed := httptest.NewServer(http.NotFoundHandler())
 	closed.Close()
@@ -215,7 +215,7 @@ func TestMetricsURL(t *testing.T) {
 	}
 }
 
-// A peer's labels cannot move the cursor.
+// Escape sequences in a peer's labels do not reach the terminal.
 func TestMetricsEscapes(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
 )
 
-// pages serves one page after the other, and the last again and again.
+// pages serves the texts in order, and then repeats the last one.
 func pages(t *testing.T, texts ...string) string {
 	t.Helper()
 	var served atomic.Int64
@@ -37,7 +37,7 @@ func TestMetricsOfManyPeers(t *testing.T) {
 			t.Errorf("%q ends in spaces", line)
 		}
 	}
-	// Those that answer are shown, and the program says by its code that one did not.
+	// Peers that respond are shown, and the exit code reports that one did not.
 	r = command(t, nil, "metrics", "--interval", "10ms", "-o", "json", closed.URL, second)
 	if r.exit != cli.ExitUnreachable || !strings.Contains(r.errors, closed.URL) {
 		t.Errorf("exit code %d, %s", r.exit, r.errors)
@@ -53,8 +53,7 @@ func TestMetricsOfManyPeers(t *testing.T) {
 	}
 }
 
-// Watching writes one document a line until it is interrupted, and goes on while a peer
-// is away.
+// --watch prints one JSON object per line until interrupted, and continues while a peer is down.
 func TestMetricsWatch(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var interrupt atomic.Pointer[context.CancelFunc]
@@ -86,7 +85,7 @@ func TestMetricsWatch(t *testing.T) {
 			t.Errorf("line %d is %s", i, line)
 		}
 	}
-	// In text each look has its time.
+	// In text output each report has a timestamp.
 	again, cancelAgain := context.WithCancel(t.Context())
 	defer cancelAgain()
 	interrupt.Store(&cancelAgain)
@@ -95,7 +94,7 @@ func TestMetricsWatch(t *testing.T) {
 	r.expect(t, cli.ExitOK, "--- ", `allegro_tx_stage_total`)
 }
 
-// scrape returns one of the metrics pages with which package vitals is tested.
+// scrape returns a metrics page from the test data of package vitals.
 func scrape(t *testing.T, name string) string {
 	t.Helper()
 	data, err := os.ReadFile("../internal/vitals/testdata/" + name + ".txt")

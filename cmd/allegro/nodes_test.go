@@ -21,10 +21,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// newTestAnvil starts anvil with a block a second.
+// newTestAnvil starts anvil with one block per second.
 func newTestAnvil(t *testing.T) (host string) {
 	t.Helper()
-	process, err := anvil.Start(context.WithoutCancel(t.Context()), anvil.Options{Hardfork: "t4", BlockTime: time.Second}) // it ends by Stop
+	process, err := anvil.Start(context.WithoutCancel(t.Context()), anvil.Options{Hardfork: "t4", BlockTime: time.Second}) // Stop ends it
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, process.Stop()) })
 	u, err := url.Parse(process.URL())
@@ -34,10 +34,9 @@ func newTestAnvil(t *testing.T) (host string) {
 
 func (g *gate) url() string { return "http://" + g.listen.Addr().String() }
 
-// Two validators settle on another's chain, anvil, with a node each. The first one's
-// node dies between a payment and the one that spends it: that validator goes on with
-// its backup, both payments are settled, and it is told which node is used. When the own
-// node is back, it is used again.
+// Two validators settle on anvil, each through its own node. The first node fails between a payment and the payment
+// that spends it. Its validator switches to a backup and reports that, and both payments settle. When the node
+// recovers, the validator switches back.
 func TestNodeOfAValidatorDiesBetweenPayments(t *testing.T) {
 	t.Parallel()
 	host := newTestAnvil(t)
@@ -47,7 +46,7 @@ func TestNodeOfAValidatorDiesBetweenPayments(t *testing.T) {
 		out, _ := l.command(0, name, "config", "get", "chain.rpc")
 		require.Equal(t, want.url()+"\n", out)
 	}
-	for _, name := range l.Names() { // half of the peers have the first node
+	for _, name := range l.Names() { // half of the peers use the first node
 		l.command(0, name, "config", "set", "chain.backups", backup.url())
 	}
 	l.up()
@@ -59,7 +58,7 @@ func TestNodeOfAValidatorDiesBetweenPayments(t *testing.T) {
 	l.pay("alice", "bob", "10", "certified")
 	first.set(true)
 	t2 := l.pay("bob", "carol", "10", "finalized")
-	for _, name := range []string{"dave", "alice", "carol"} { // those with the first node
+	for _, name := range []string{"dave", "alice", "carol"} { // the peers that use the first node
 		require.Eventually(t, func() bool {
 			l.read(name, &self, "id")
 			return self.Running.Chain.Backup
@@ -67,7 +66,7 @@ func TestNodeOfAValidatorDiesBetweenPayments(t *testing.T) {
 	}
 	l.requireBalances(map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"})
 
-	// Dave's vote and dave's node are needed for one more.
+	// Another payment needs dave's vote, and therefore his backup node.
 	t3 := l.pay("carol", "alice", "1", "finalized")
 	for _, id := range []string{t2.TxID, t3.TxID} {
 		l.reach("dave", id, "finalized")
@@ -86,15 +85,15 @@ func TestNodeOfAValidatorDiesBetweenPayments(t *testing.T) {
 	}, patience, 200*time.Millisecond)
 }
 
-// tempoOrAnvil is Tempo's own node where there is one, and else anvil behind its flags: what the commands do
-// with the program is the same.
+// tempoOrAnvil returns the Tempo node program if it is installed, and otherwise a wrapper that runs anvil with the same
+// flags. The commands treat both alike.
 func tempoOrAnvil(t *testing.T) string {
 	t.Helper()
 	if path, err := devnode.Find(); !errors.Is(err, devnode.ErrNotFound) {
 		require.NoError(t, err)
 		return path
 	}
-	t.Log("Tempo's own node is not there: anvil takes its place")
+	t.Log("the Tempo node is not installed: using anvil instead")
 	path := filepath.Join(t.TempDir(), "tempo")
 	require.NoError(t, os.WriteFile(path, []byte(`#!/bin/sh
 while [ $# -gt 0 ]; do
@@ -111,8 +110,8 @@ exec '`+anviltest.Path(t)+`' --network tempo --hardfork t4 --chain-id 1337 --hos
 	return path
 }
 
-// A testnet whose chain is Tempo's own node gives its accounts their money from a development account. When the
-// chain has begun anew, nobody has any, and that is said.
+// A testnet on a Tempo node funds its accounts from a development account. If the chain's data is lost, up reports that
+// the balances are gone.
 func TestTestnetOnTempo(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, func(s *processes.Spec) { s.Tempo, s.Clients = tempoOrAnvil(t), s.Clients[:2] })

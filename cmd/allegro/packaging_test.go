@@ -17,8 +17,7 @@ import (
 
 var execStart = regexp.MustCompile(`(?m)^ExecStart=(/usr/local/bin/allegro) (.*)$`)
 
-// The systemd unit is one that systemd takes, and for each role it calls the program with
-// flags that there are.
+// systemd accepts the unit, and its command line is valid for every role.
 func TestSystemdUnit(t *testing.T) {
 	const unit = "allegro@.service"
 	data, err := os.ReadFile(filepath.Join("..", "packaging", "systemd", unit))
@@ -33,7 +32,7 @@ func TestSystemdUnit(t *testing.T) {
 		command(t, nil, args...).expect(t, cli.ExitUsage, home+" is not a peer's home directory")
 	}
 
-	// A peer that finds another one in its home is started again until that is gone.
+	// A peer whose home is in use is restarted until the other process has exited.
 	require.Contains(t, string(data), fmt.Sprintf("\nRestartPreventExitStatus=%d\n", cli.ExitUsage))
 	require.NotEqual(t, cli.ExitUsage, cli.ExitInUse)
 

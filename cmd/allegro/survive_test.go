@@ -36,20 +36,20 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// These tests break networks of real processes: kill -9, stopped and cut off processes,
-// a chain that is not reached, a disk that is full.
+// These tests inject faults into networks of real processes: kill -9, stopped and partitioned processes, an unreachable
+// chain, a full disk.
 
-// patience bounds each step; a machine that is busy is slow.
+// patience limits each step, with room for a busy machine.
 const patience = time.Minute
 
-// lab is a testnet of processes with blocks of one second.
+// lab is a multi-process testnet with one block per second.
 type lab struct {
 	*processes.Net
 	t   *testing.T
 	ctx context.Context
 }
 
-// newLab makes a testnet that is stopped and deleted when the test ends.
+// newLab creates a testnet that is stopped and deleted when the test ends.
 func newLab(t *testing.T, validators int, change func(*processes.Spec)) *lab {
 	t.Helper()
 	program, err := exec.LookPath("allegro")
@@ -57,7 +57,7 @@ func newLab(t *testing.T, validators int, change func(*processes.Spec)) *lab {
 	return newLabOf(t, program, 3*time.Minute, validators, change)
 }
 
-// newLabOf makes one of a program that has some time for all.
+// newLabOf is like newLab, with a given program and an overall time limit.
 func newLabOf(t *testing.T, program string, limit time.Duration, validators int, change func(*processes.Spec)) *lab {
 	t.Helper()
 	spec := processes.Spec{
@@ -72,7 +72,7 @@ func newLabOf(t *testing.T, program string, limit time.Duration, validators int,
 	return newLabIn(t, n, limit)
 }
 
-// newLabIn makes one of a testnet that has some time for all.
+// newLabIn wraps an existing testnet, with an overall time limit.
 func newLabIn(t *testing.T, n *processes.Net, limit time.Duration) *lab {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
@@ -87,7 +87,7 @@ func newLabIn(t *testing.T, n *processes.Net, limit time.Duration) *lab {
 	return l
 }
 
-// quoteLogs shows the ends of all logs.
+// dumpLogs logs the end of every process's log.
 func (l *lab) dumpLogs() {
 	for _, name := range append(l.Names(), "chain") {
 		path, err := l.Log(name)
@@ -106,7 +106,7 @@ func (l *lab) up() {
 	require.NoError(l.t, l.Up(l.ctx, patience))
 }
 
-// kill ends a peer as a power cut would, and waits until it is gone.
+// kill kills a peer with SIGKILL and waits until it has exited.
 func (l *lab) kill(name string) {
 	l.t.Helper()
 	pid, err := l.PID(name)
@@ -120,7 +120,6 @@ func (l *lab) start(name string) {
 	require.NoError(l.t, l.Start(l.ctx, name))
 }
 
-// signal sends a signal to a peer.
 func (l *lab) signal(name string, s syscall.Signal) {
 	l.t.Helper()
 	pid, err := l.PID(name)
@@ -128,7 +127,7 @@ func (l *lab) signal(name string, s syscall.Signal) {
 	require.NoError(l.t, syscall.Kill(pid, s))
 }
 
-// command runs a command in a peer's home, which must end with an exit code.
+// command runs a command in a peer's home and checks its exit code.
 func (l *lab) command(code int, name string, args ...string) (stdout string, failure *processes.CommandError) {
 	l.t.Helper()
 	out, err := l.Command(l.ctx, name, args...)
@@ -143,7 +142,7 @@ func (l *lab) command(code int, name string, args ...string) (stdout string, fai
 	return string(out), failure
 }
 
-// read runs a command that prints a JSON document and must succeed.
+// read runs a command that must succeed, and decodes its JSON output.
 func (l *lab) read(name string, into any, args ...string) {
 	l.t.Helper()
 	out, _ := l.command(0, name, append(args, "-o", "json")...)
@@ -155,22 +154,21 @@ func (l *lab) wait(name, what string) {
 	require.NoError(l.t, l.Wait(l.ctx, name, what, patience))
 }
 
-// pay makes a payment and waits for a stage of it.
+// pay makes a payment and waits until it reaches a stage.
 func (l *lab) pay(from, to, amount, stage string) (p document.Payment) {
 	l.t.Helper()
 	l.read(from, &p, "pay", "--to", to, "--amount", amount, "--wait", stage, "--timeout", patience.String())
 	return p
 }
 
-// reach waits until a peer sees a stage of a payment.
+// reach waits until a peer sees a payment reach a stage.
 func (l *lab) reach(name, id, stage string) (p document.Payment) {
 	l.t.Helper()
 	l.read(name, &p, "tx", "show", id, "--wait", stage, "--timeout", patience.String())
 	return p
 }
 
-// requireBalances checks what accounts hold on the chain, once their peers have seen the
-// blocks that others have.
+// requireBalances waits until the accounts have the given on-chain balances and no unsettled payments.
 func (l *lab) requireBalances(want map[string]string) {
 	l.t.Helper()
 	for name, units := range want {
@@ -186,8 +184,8 @@ func (l *lab) requireBalances(want map[string]string) {
 	}
 }
 
-// A client is killed after it has journaled a payment that nobody has seen. Started
-// again it goes on with the same bytes.
+// A client is killed after it has journaled a payment that no validator has received. After a restart it sends the same
+// bytes.
 func TestClientKilledBeforeAnybodySawItsPayment(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
@@ -210,8 +208,8 @@ func TestClientKilledBeforeAnybodySawItsPayment(t *testing.T) {
 	l.requireBalances(map[string]string{"alice": "5000000", "bob": "15000000"})
 }
 
-// A validator is killed between two payments. It comes back as the same peer at the same
-// address, votes as it has voted, and the second payment certifies on the first.
+// A validator is killed between two payments. It restarts with the same identity and address and repeats the same vote,
+// and the second payment is certified on top of the first.
 func TestValidatorKilledBetweenPayments(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
@@ -228,13 +226,13 @@ func TestValidatorKilledBetweenPayments(t *testing.T) {
 	require.Equal(t, was.PeerID, is.PeerID)
 	require.Equal(t, was.Addresses, is.Addresses)
 	require.NotEqual(t, was.Running.PID, is.Running.PID)
-	require.Equal(t, vote, l.submitTo("dave", t1.Raw), "the vote is another one")
+	require.Equal(t, vote, l.submitTo("dave", t1.Raw), "the vote has changed")
 
 	l.pay("bob", "carol", "10", "finalized")
 	l.requireBalances(map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"})
 }
 
-// submitTo hands a payment to a validator as a stranger and returns its vote.
+// submitTo submits a payment to a validator from a new peer, and returns the vote.
 func (l *lab) submitTo(name, raw string) []byte {
 	l.t.Helper()
 	file, err := l.File()
@@ -267,7 +265,7 @@ func (l *lab) submitTo(name, raw string) []byte {
 	return results[0].Certificate.Encode()
 }
 
-// Three of four validators are enough, and the fourth is named.
+// Three of four validators form a quorum, and the missing one is reported.
 func TestOneOfFourIsDownThroughout(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 4, nil)
@@ -275,9 +273,9 @@ func TestOneOfFourIsDownThroughout(t *testing.T) {
 	l.kill("frank")
 	result, err := l.Play(l.ctx, t.TempDir(), func(testnet.Event) {})
 	require.NoError(t, err)
-	// On a busy machine blocks of a second may come before a QC.
+	// On a busy machine a one-second block may come before a QC.
 	require.NotEqual(t, testnet.Failed, result.Verdict, result.Reason)
-	for { // a connection over QUIC shows only by pings that the other end is gone
+	for { // over QUIC, only failed pings reveal that the other end is gone
 		var c document.Committee
 		l.read("carol", &c, "committee", "show")
 		missing := 0
@@ -295,7 +293,7 @@ func TestOneOfFourIsDownThroughout(t *testing.T) {
 	}
 }
 
-// An aggregator with an empty disk that comes late shows what everybody shows.
+// An aggregator that starts late with an empty database shows the same payments as the other peers.
 func TestAggregatorJoinsLate(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, func(s *processes.Spec) { s.Aggregators = 1 })
@@ -306,7 +304,7 @@ func TestAggregatorJoinsLate(t *testing.T) {
 	require.NoError(t, os.RemoveAll(filepath.Join(home, "data")))
 	t1 := l.pay("alice", "bob", "10", "finalized")
 	var asked document.Payment
-	l.read("carol", &asked, "tx", "show", t1.TxID) // it is none of hers: she asks for it
+	l.read("carol", &asked, "tx", "show", t1.TxID) // not her payment, so she requests it
 	require.Equal(t, string(fastpay.StageFinalized), *asked.Stage)
 	t2 := l.pay("bob", "carol", "10", "certified")
 
@@ -319,8 +317,8 @@ func TestAggregatorJoinsLate(t *testing.T) {
 	}
 }
 
-// An aggregator is killed after it has shown payments. It shows them again with the same
-// times, at the same heights, and catches up with what it has missed.
+// An aggregator is killed after it has shown payments. After a restart it shows the same times and heights, and catches
+// up on the payments that it missed.
 func TestAggregatorKilledShowsWhatItShowed(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, func(s *processes.Spec) { s.Aggregators = 1 })
@@ -338,7 +336,7 @@ func TestAggregatorKilledShowsWhatItShowed(t *testing.T) {
 	for id, before := range shown {
 		fromCommand := l.reach("olivia", id, "finalized")
 		after := l.paymentOnPage(id)
-		require.Equal(t, fromCommand.Timeline, after.Timeline, "commands and programs are told the same")
+		require.Equal(t, fromCommand.Timeline, after.Timeline, "the command and the HTTP API must agree")
 		require.Subset(t, after.Timeline, before.Timeline)
 		require.Equal(t, before.FirstSeenMicros, after.FirstSeenMicros)
 		require.Equal(t, before.CertifiedMicros, after.CertifiedMicros)
@@ -353,7 +351,7 @@ func TestAggregatorKilledShowsWhatItShowed(t *testing.T) {
 	require.Equal(t, missed.Raw, late.Raw)
 }
 
-// paymentOnPage is a payment as Olivia's HTTP API has it.
+// paymentOnPage fetches a payment from the HTTP API of the aggregator olivia.
 func (l *lab) paymentOnPage(id string) (p document.Payment) {
 	l.t.Helper()
 	pages, err := l.Pages(l.ctx)
@@ -368,7 +366,7 @@ func (l *lab) paymentOnPage(id string) (p document.Payment) {
 	return p
 }
 
-// gate is a TCP relay that can be shut: the network between peers and a server.
+// gate is a TCP relay between peers and a server that can be shut to simulate an outage.
 type gate struct {
 	target string
 	listen net.Listener
@@ -421,7 +419,7 @@ func (g *gate) relay(in net.Conn) {
 	_, _ = io.Copy(in, out)
 }
 
-// note remembers a connection, and reports false if the gate is shut.
+// track records a connection, and returns false if the gate is shut.
 func (g *gate) track(c net.Conn) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -429,7 +427,7 @@ func (g *gate) track(c net.Conn) bool {
 	return !g.shut
 }
 
-// set shuts or opens the gate; shutting ends every connection.
+// set shuts or opens the gate. Shutting it closes every connection.
 func (g *gate) set(shut bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -442,9 +440,8 @@ func (g *gate) set(shut bool) {
 	}
 }
 
-// Nobody reaches the chain node for twelve blocks. What was certified before reaches the
-// chain when it is back; what needs the node meanwhile is refused with the cause, and
-// nothing is lost by that.
+// The chain node is unreachable for twelve blocks. A payment certified earlier settles once the node is back. A payment
+// that needs the node meanwhile is rejected with the cause, and no money is lost.
 func TestChainNodeIsAwayForTwelveBlocks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
@@ -475,7 +472,7 @@ func TestChainNodeIsAwayForTwelveBlocks(t *testing.T) {
 	l.requireBalances(map[string]string{"alice": "5000000", "bob": "5000000", "carol": "15000000"})
 }
 
-// chainHeight asks the chain itself.
+// chainHeight queries the chain directly.
 func (l *lab) chainHeight() uint64 {
 	chain, err := tempo.Dial(l.ctx, l.ChainURL(), tempo.Options{})
 	require.NoError(l.t, err)
@@ -485,8 +482,8 @@ func (l *lab) chainHeight() uint64 {
 	return head.Number
 }
 
-// A validator is cut off: it hangs as if packets were lost. The payment waits, since two
-// of two are needed, the command says who is missing, and it certifies when the cut heals.
+// One of two validators hangs, as if its packets were lost. The payment waits, the command names the missing validator,
+// and the payment is certified when the validator resumes.
 func TestCutOffValidatorComesBack(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
@@ -503,7 +500,7 @@ func TestCutOffValidatorComesBack(t *testing.T) {
 	l.requireBalances(map[string]string{"alice": "5000000", "bob": "15000000"})
 }
 
-// A validator's disk is full: it never signs again, says so, and still answers.
+// A validator with a full disk stops signing permanently, reports that, and keeps responding.
 func TestFullDiskStopsTheSigner(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 4, nil)
@@ -511,7 +508,7 @@ func TestFullDiskStopsTheSigner(t *testing.T) {
 	require.NoError(t, l.Stop(l.ctx, "dave"))
 	home, err := l.Home("dave")
 	require.NoError(t, err)
-	// No file of this process may grow beyond 64 KiB: what a full disk says, this says.
+	// A file size limit of 64 KiB makes writes fail as on a full disk.
 	program, err := exec.LookPath("allegro")
 	require.NoError(t, err)
 	full := exec.CommandContext(l.ctx, "sh", "-c", `ulimit -f 128; exec "$0" validator run --quiet`, program)
@@ -532,7 +529,7 @@ func TestFullDiskStopsTheSigner(t *testing.T) {
 	}()
 	l.wait("dave", "quorum")
 
-	// Pay until dave's log is full; the other three go on.
+	// Pay until dave's journal hits the limit. The other three validators continue.
 	var self api.Self
 	paid := 0
 	for ; ; paid++ {
@@ -554,8 +551,7 @@ func TestFullDiskStopsTheSigner(t *testing.T) {
 	l.reach("dave", last.TxID, "certified")
 }
 
-// Two processes with one home, or with one vote key: the second refuses, and says who the
-// first is.
+// A second process with the same home or vote key refuses to start, and names the first.
 func TestSecondProcessRefuses(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
@@ -569,13 +565,12 @@ func TestSecondProcessRefuses(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, failure.Stderr, fmt.Sprintf("is in use by pid %d (allegro validator run, since", pid))
 
-	// A copy of the home, as somebody makes it who moves a validator and forgets to
-	// stop the old one.
+	// Use a copy of the home, like an operator who moves a validator and forgets to stop the old one.
 	for _, pattern := range []string{"keys/*", "keystore/*"} {
 		private, err := filepath.Glob(filepath.Join(copied, pattern))
 		require.NoError(t, err)
 		for _, path := range private {
-			require.NoError(t, os.Chmod(path, 0o600)) // CopyFS opens them to all
+			require.NoError(t, os.Chmod(path, 0o600)) // CopyFS makes them world-readable
 		}
 	}
 	program, err := exec.LookPath("allegro")
@@ -590,13 +585,13 @@ func TestSecondProcessRefuses(t *testing.T) {
 	l.pay("alice", "bob", "10", "certified")
 }
 
-// One signal lets a peer end well; the second ends it at once.
+// The first signal shuts a peer down gracefully; the second kills it.
 func TestSignalsStopAPeer(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
 	require.NoError(t, l.Start(l.ctx, "chain"))
 	require.NoError(t, l.signalled("dave", 1), "a single signal")
-	for range 10 { // the peer may be quicker than the second signal
+	for range 10 { // the peer may exit before the second signal
 		err := l.signalled("dave", 2)
 		if err == nil {
 			continue
@@ -609,8 +604,8 @@ func TestSignalsStopAPeer(t *testing.T) {
 	t.Fatal("the second signal never ended it")
 }
 
-// signalled runs a validator, sends it a number of signals once it is up, each when the
-// one before has been taken, and returns how it ended.
+// signalled starts a validator, sends it the given number of signals, each after the previous one was handled, and
+// returns the result of waiting for it.
 func (l *lab) signalled(name string, signals int) error {
 	l.t.Helper()
 	home, err := l.Home(name)
@@ -626,14 +621,14 @@ func (l *lab) signalled(name string, signals int) error {
 	lines := bufio.NewScanner(stderr)
 	for lines.Scan() {
 		if signals > 1 && strings.Contains(lines.Text(), "interrupt again to exit immediately") {
-			_ = cmd.Process.Signal(syscall.SIGTERM) // it may have ended
+			_ = cmd.Process.Signal(syscall.SIGTERM) // it may have exited
 		}
 	}
 	return cmd.Wait()
 }
 
-// Commands that come at once in a home where no peer runs use the peer that one of them
-// has started, and none of them suffers from its end.
+// Concurrent commands in a home without a running peer share the temporary peer that one of them starts. None of them
+// fails when that peer stops.
 func TestCommandsAtOnceInAHomeAtRest(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)

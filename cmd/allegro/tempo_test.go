@@ -133,8 +133,7 @@ func sameDecimal(t *testing.T, field string, got *string, want *json.Number) {
 	}
 }
 
-// Scripts read the document's text: null where nothing is known, hex in lower
-// case.
+// Scripts depend on the JSON text: null for unknown values, and lower-case hex.
 func TestTempoDecodeText(t *testing.T) {
 	for _, v := range tempoVectors(t) {
 		if v.Name != "fee-payer-placeholder" {
@@ -157,7 +156,7 @@ func TestTempoDecodeRefuses(t *testing.T) {
 			sponsored = hexutil.Encode(v.Signed)
 		}
 	}
-	broken := func(s string, at int) string { // another digit near the end
+	broken := func(s string, at int) string { // changes one digit
 		b := []byte(s)
 		b[at] = map[bool]byte{true: '1', false: '0'}[b[at] == '0']
 		return string(b)

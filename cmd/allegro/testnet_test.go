@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever makes a testnet on a chain is told if its blocks come at another pace.
+// testnet init prints a note if an external chain has a different block time.
 func TestTestnetComparesBlockTimes(t *testing.T) {
 	cfg := devchain.DefaultConfig()
 	now := time.Unix(1_900_000_000, 0)

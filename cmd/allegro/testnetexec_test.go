@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A command in the home of a testnet ends as it does by itself, also by a signal: here its
-// output is closed, as head closes it.
+// testnet exec exits with its command's exit code, even if a signal killed the command. Here standard output is closed,
+// as head would close it.
 func TestTestnetExecEndsAsItsCommand(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "net")
 	program, err := exec.LookPath("allegro")

@@ -23,7 +23,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// peerWithSnapshots is the home of a peer whose API tells nothing but snapshots.
+// peerWithSnapshots returns the home of a fake peer whose API serves only snapshots.
 func peerWithSnapshots(t *testing.T, snapshot http.HandlerFunc) *home.Home {
 	t.Helper()
 	h, err := home.Create(filepath.Join(t.TempDir(), "carol"), home.DefaultConfig(p2p.RoleClient))
@@ -50,15 +50,15 @@ func peerWithSnapshots(t *testing.T, snapshot http.HandlerFunc) *home.Home {
 	return h
 }
 
-// topScreenshots reads what is written to a terminal.
+// terminalReader reads the output sent to a terminal.
 type terminalReader struct {
 	t        *testing.T
 	keyboard *os.File
 	seen     strings.Builder
 }
 
-// until reads until the terminal has been told a word since the last call. What a
-// screen has already is not told again, so that the word must be new in its place.
+// until reads until word appears in the output since the last call. The display sends only changes, so word must be new
+// at its position.
 func (s *terminalReader) until(word string) string {
 	s.t.Helper()
 	buffer := make([]byte, 4096)
@@ -74,9 +74,8 @@ func (s *terminalReader) until(word string) string {
 	return got
 }
 
-// TestTopOnATerminal plays with a real terminal: it shows the peer, takes keys, follows
-// the terminal's size, goes on when the peer does not answer, and leaves the terminal
-// as it was.
+// On a real terminal, top shows the peer, handles keys and resizes, keeps running when the peer stops responding, and
+// restores the terminal on exit.
 func TestTopOnATerminal(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -121,11 +120,11 @@ func TestTopOnATerminal(t *testing.T) {
 			}
 			typed("p")
 			output += screen.until("DIRECTION")
-			size(30, 120) // no other process has this terminal, so that nobody tells of it
+			size(30, 120) // this is not the controlling terminal, so the test sends SIGWINCH itself
 			if err := unix.Kill(os.Getpid(), unix.SIGWINCH); err != nil {
 				t.Fatal(err)
 			}
-			output += screen.until("12D3KooWSomebodyElse3") // had no room before
+			output += screen.until("12D3KooWSomebodyElse3") // did not fit before
 			typed("\x1b")
 			output += screen.until("PAYMENTS")
 			typed("\r")
@@ -146,8 +145,7 @@ func TestTopOnATerminal(t *testing.T) {
 	}
 }
 
-// Where no terminal is, each line is one document; an interrupt ends it, and so does a
-// peer that goes.
+// Without a terminal, top prints one JSON object per line. It exits on an interrupt or when the peer stops responding.
 func TestTopPlain(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()

@@ -11,8 +11,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// All evidence of an explanation is printed, and nothing that a peer made up can move the
-// cursor.
+// All evidence is printed, and escape sequences from a peer do not reach the terminal.
 func TestWhyPrintsTheEvidence(t *testing.T) {
 	first := stepOf(fastpay.ReasonParent, fastpay.StageUnknown, func(s *document.WhyStep) {
 		s.Payment.Parents = []string{"0x2e"}
@@ -73,6 +72,6 @@ func TestWhyPrintsTheEvidence(t *testing.T) {
 	}
 	doc.FinalizedTime = new("1900003600")
 	if shown := printed(); !strings.Contains(shown, "18:46:40Z, which block 8 has reached") {
-		t.Errorf("that the time is over is missing in\n%s", shown)
+		t.Errorf("the expiry is missing in\n%s", shown)
 	}
 }

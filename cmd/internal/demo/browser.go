@@ -7,12 +7,10 @@ import (
 	"time"
 )
 
-// browserWait is how long a program that opens a browser may take to fail. Some go on as
-// long as the browser does.
+// browserWait is how long to wait for the browser launcher to fail. Some launchers run as long as the browser does.
 const browserWait = 3 * time.Second
 
-// OpenBrowser opens a URL in the browser of this machine's user. An error says that no
-// browser was opened.
+// OpenBrowser opens a URL in the user's browser.
 func OpenBrowser(ctx context.Context, url string) error {
 	words := []string{"xdg-open"}
 	switch runtime.GOOS {

@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// Document is the result of the demo. Amounts, heights and micros are decimal
-// strings; what is not known is null.
+// Document is the result of the demo in JSON. Amounts, heights and microseconds are decimal strings. Unknown values are
+// null.
 type Document struct {
 	Schema           string            `json:"schema"`
 	Verdict          testnet.Verdict   `json:"verdict"`
@@ -21,7 +21,7 @@ type Document struct {
 	Payments         []paymentJSON     `json:"payments"`
 	Balances         map[string]string `json:"balances"`
 	Blocks           []blockJSON       `json:"blocks"`
-	// Attempts are what the first payer has tried to take back its money from a vault.
+	// Attempts lists the first payer's attempts to take back its money from a vault.
 	Attempts []attemptJSON `json:"attempts,omitempty"`
 }
 
@@ -119,7 +119,7 @@ func newPayment(hop *testnet.Hop) paymentJSON {
 	return p
 }
 
-// microsText is a moment as a JSON string, null for the zero time.
+// microsText formats a time in Unix microseconds, or returns nil for the zero time.
 func microsText(t time.Time) *string {
 	if t.IsZero() {
 		return nil

@@ -100,12 +100,11 @@ func (r *run) printEvent(e testnet.Event) {
 	}
 }
 
-// line writes an event behind its moment in the scene.
+// line prints an event with its time since the start of the scene.
 func (r *run) line(e testnet.Event, text string, args ...any) {
 	fmt.Fprintf(r.Out, "  %11s  %s\n", "+"+format.Millis(e.At.Sub(r.sceneAt))+" ms", fmt.Sprintf(text, args...))
 }
 
-// hopText names a payment.
 func hopText(h *testnet.Hop) string {
 	return fmt.Sprintf("%s  %s → %s  %s", h.Name, title(h.From), title(h.To), dollars(h.Amount))
 }
@@ -140,7 +139,7 @@ func (r *run) printVerdict(result *testnet.Result) {
 		}
 		fmt.Fprintf(table, "  %s\t%s → %s\t%s\t%s\t%s\t%s\t%s\t%s\n", hop.Name, title(hop.From), title(hop.To), dollars(hop.Amount), hop.Stage, after, lead, at, included)
 	}
-	_ = table.Flush() // prose, as what say prints
+	_ = table.Flush() // write errors are ignored, as for the rest of the narration
 	if len(result.Attempts) > 0 {
 		fmt.Fprintf(r.Out, "\n  %s tried to take it back:\n", title(result.Hops[0].From))
 	}
@@ -183,5 +182,5 @@ func (r *run) printChecks(result *testnet.Result) {
 // dollars formats an amount of the demo's asset.
 func dollars(units uint256.Int) string { return "$" + netfile.FormatAmount(units, tempo.Decimals) }
 
-// title writes a name as people do.
+// title capitalizes a name.
 func title(name string) string { return strings.ToUpper(name[:1]) + name[1:] }

@@ -18,13 +18,11 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
-// Allocation is the balances that a chain begins with, in token units: token →
-// account → balance.
+// Allocation holds the initial balances of a chain in token units, by token and then by account.
 type Allocation = map[common.Address]map[common.Address]*uint256.Int
 
-// ReadAlloc reads an allocation from a JSON file, whose balances are decimal
-// strings. It is strict, for a balance that is silently another is found late:
-// the error names the file, the line and what is wrong there.
+// ReadAlloc reads an allocation from a JSON file with balances as decimal strings. It is strict, because a wrong
+// balance would be noticed only much later. An error includes the file name and the line.
 func ReadAlloc(path string) (Allocation, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -43,13 +41,12 @@ func ReadAlloc(path string) (Allocation, error) {
 	return alloc, nil
 }
 
-// allocReader reads an allocation token by token: a map that encoding/json
-// fills has one of two entries for the same account.
+// allocReader parses an allocation as a stream of JSON tokens. Decoding into a map would hide duplicate keys.
 type allocReader struct {
 	json *json.Decoder
 }
 
-// read reads the whole file. After an error the decoder is where it occurred.
+// read parses the whole file. After an error, the decoder's offset is the error's position.
 func (r *allocReader) read() (Allocation, error) {
 	alloc := make(Allocation)
 	err := r.object("tokens", func(key string) error {
@@ -77,7 +74,7 @@ func (r *allocReader) read() (Allocation, error) {
 	return alloc, nil
 }
 
-// balance reads the balance of the account that key names.
+// balance parses the balance of the account key.
 func (r *allocReader) balance(balances map[common.Address]*uint256.Int, key string) error {
 	account, err := parseAddress(key)
 	if err != nil {
@@ -102,7 +99,7 @@ func (r *allocReader) balance(balances map[common.Address]*uint256.Int, key stri
 	return nil
 }
 
-// object reads a JSON object and calls member after each key, to read its value.
+// object parses a JSON object. It calls member after each key to parse the value.
 func (r *allocReader) object(what string, member func(key string) error) error {
 	begin, err := r.token()
 	if err != nil {
@@ -116,7 +113,7 @@ func (r *allocReader) object(what string, member func(key string) error) error {
 		if err != nil {
 			return err
 		}
-		if err := member(key.(string)); err != nil { // the decoder takes no other keys
+		if err := member(key.(string)); err != nil { // the decoder returns only string keys
 			return err
 		}
 	}
@@ -124,7 +121,7 @@ func (r *allocReader) object(what string, member func(key string) error) error {
 	return err
 }
 
-// token returns the next token of the file, which must have one.
+// token returns the next token. The end of the file is an error.
 func (r *allocReader) token() (json.Token, error) {
 	token, err := r.json.Token()
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {

@@ -27,8 +27,8 @@ const (
 	stopTimeout   = 5 * time.Second
 )
 
-// New makes a chain. What root makes for it in the folder of another user belongs to that
-// user, as it does in homes.
+// New creates or resumes a chain. As in a home directory, files that root creates in another user's directory are
+// assigned to that user.
 func New(cfg devchain.Config) (*devchain.Chain, error) {
 	if cfg.Dir == "" {
 		return devchain.New(cfg)
@@ -48,8 +48,7 @@ func New(cfg devchain.Config) (*devchain.Chain, error) {
 	return chain, nil
 }
 
-// Serve runs the chain and its server until ctx ends or one of them
-// fails, and closes both.
+// Serve runs the chain and its HTTP server until ctx ends or either fails, and then closes both.
 func Serve(ctx context.Context, chain *devchain.Chain, listener net.Listener) error {
 	server := &http.Server{Handler: chain.Handler(), ReadHeaderTimeout: headerTimeout}
 	group, ctx := errgroup.WithContext(ctx)
@@ -62,7 +61,7 @@ func Serve(ctx context.Context, chain *devchain.Chain, listener net.Listener) er
 	})
 	group.Go(func() error {
 		<-ctx.Done()
-		// WebSockets first: the server does not know about them any more.
+		// Close the chain first: it owns the WebSocket connections, which the server no longer tracks.
 		closed := chain.Close()
 		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 		defer cancel()
@@ -74,24 +73,24 @@ func Serve(ctx context.Context, chain *devchain.Chain, listener net.Listener) er
 	return group.Wait()
 }
 
-// Document says where a chain listens and which one it is.
+// Document describes a running chain and its addresses in JSON.
 type Document struct {
 	Schema           string      `json:"schema"`
 	ChainID          string      `json:"chain_id"`
 	HTTP             string      `json:"http"`
 	WS               string      `json:"ws"`
 	GenesisHash      common.Hash `json:"genesis_hash"`
-	Height           string      `json:"height"` // of the latest block when it began to listen
+	Height           string      `json:"height"` // at startup
 	BlockTimeSeconds float64     `json:"block_time_seconds"`
 	FinalityLag      uint64      `json:"finality_lag"` // blocks
 	Fork             string      `json:"fork"`
 	PID              int         `json:"pid"`
 
-	// Validators are those with a sub-block lane, which no chain since T4 has.
+	// Validators lists the validators with a sub-block lane. It is empty from hardfork T4 on.
 	Validators []Validator `json:"validators"`
 }
 
-// Validator says where the node of a validator is.
+// Validator holds the URLs of one validator's node.
 type Validator struct {
 	Key  netfile.Key `json:"key"`
 	HTTP string      `json:"http"`
@@ -120,7 +119,7 @@ func Describe(cfg devchain.Config, chain *devchain.Chain, addr net.Addr) Documen
 	return d
 }
 
-// tempoDocument says where a node listens and which chain it is on.
+// DescribeNode describes the Tempo node at url, which this process has started with the given block time.
 func DescribeNode(ctx context.Context, url string, blockTime time.Duration) (*Document, error) {
 	chain, err := tempo.Dial(ctx, url, tempo.Options{})
 	if err != nil {

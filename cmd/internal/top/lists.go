@@ -14,7 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// overviewLines are peers and topics side by side, and the payments.
+// overviewLines renders peers and topics side by side, with the payments below.
 func (m *Model) overviewLines() []string {
 	half := m.width / 2
 	left := []string{headingStyle.Render("PEERS")}
@@ -74,13 +74,13 @@ func stageStyle(stage string) lipgloss.Style {
 	}
 }
 
-// today writes a moment without its date: a screen shows what happens now.
+// timeOfDay formats a timestamp without its date.
 func timeOfDay(micros *string) string {
 	text := cli.Clock(micros)
 	return text[strings.Index(text, "T")+1:]
 }
 
-// paymentCells are what the line of a payment says.
+// paymentCells returns the columns of a payment's row.
 func (m *Model) paymentCells(p *document.Payment) []string {
 	names := cli.Printer{Contacts: m.contacts}
 	latency, lead := "–", "–"
@@ -98,7 +98,7 @@ func (m *Model) paymentCells(p *document.Payment) []string {
 
 var paymentWidths = []int{14, 18, 15, 15, 5, 9, 15, 67}
 
-// paymentLines are n lines of payments around the cursor.
+// paymentLines renders up to n payments around the cursor.
 func (m *Model) paymentLines(n int) []string {
 	visible := m.visiblePayments()
 	if len(visible) == 0 {
@@ -119,7 +119,7 @@ func (m *Model) paymentLines(n int) []string {
 	return lines
 }
 
-// topicLines are the peers of one topic.
+// topicLines renders the peers of the selected topic.
 func (m *Model) topicLines() []string {
 	if len(m.snapshot.Topics) == 0 {
 		return []string{"no topics joined"}
@@ -147,7 +147,7 @@ var (
 	peerWidths  = []int{14, 11, 10, 10, 15, 11, 8, 54}
 )
 
-// peer is what is known of a peer; little if it has just gone.
+// peer returns the peer with an id. Only the id is set if the peer has just disconnected.
 func (m *Model) peer(id string) document.Peer {
 	for _, p := range m.snapshot.Peers {
 		if p.PeerID == id {
@@ -157,7 +157,7 @@ func (m *Model) peer(id string) document.Peer {
 	return document.Peer{PeerID: id}
 }
 
-// peerLines are all peers.
+// peerLines renders all peers.
 func (m *Model) peerLines() []string {
 	lines := []string{
 		headingStyle.Render("ALL PEERS") + fmt.Sprintf("  %d", len(m.snapshot.Peers)),
@@ -174,21 +174,21 @@ func (m *Model) peerLines() []string {
 	return m.scrolled(lines, list)
 }
 
-// scrolled are the lines of a list from the offset on, under a heading.
+// scrolled returns the heading, followed by the list from the scroll offset on.
 func (m *Model) scrolled(heading, list []string) []string {
 	room := max(m.middleHeight()-len(heading), 1)
 	first := min(m.offset, max(len(list)-room, 0))
 	return append(heading, list[first:]...)
 }
 
-// sortedPeers are the peers with those that are ready first, then by name.
+// sortedPeers returns the peers, ready ones first and then by name.
 func (m *Model) sortedPeers() []document.Peer {
 	peers := slices.Clone(m.snapshot.Peers)
 	slices.SortStableFunc(peers, func(a, b document.Peer) int {
 		ready := func(p document.Peer) string {
 			return map[bool]string{true: "0", false: "1"}[p.State == string(p2p.PeerReady)]
 		}
-		named := func(p document.Peer) string { return format.Or(p.Name, "~"+format.Or(p.Role, "")) } // those without a name are the last
+		named := func(p document.Peer) string { return format.Or(p.Name, "~"+format.Or(p.Role, "")) } // unnamed peers sort last
 		return strings.Compare(ready(a)+named(a), ready(b)+named(b))
 	})
 	return peers
@@ -203,7 +203,7 @@ func roundTrip(p *document.Peer) string {
 	return format.MicrosAsMillis(p.LatencyMicros)
 }
 
-// meshNames are the peers in a topic's mesh.
+// meshNames lists the peers in a topic's mesh.
 func meshNames(t *document.Topic) string {
 	var names []string
 	for _, p := range t.Mesh {

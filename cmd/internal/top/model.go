@@ -15,30 +15,30 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// Model is what top shows: it changes with keys, with the size of the terminal and
-// with what the peer tells. It has no clock; times are those of the snapshot.
+// Model is the state of the display. It is updated by key presses, terminal resizes and snapshots. It has no clock: all
+// times come from the snapshot.
 type Model struct {
-	root          *cli.Command // the command tree, for the commands that problems suggest
+	root          *cli.Command // the command tree, to add --home to suggested commands
 	contacts      contacts.Book
-	width, height int // of the terminal, in cells; 0 before it is known
+	width, height int // of the terminal, in cells; 0 until known
 
-	snapshot *api.Snapshot // the one shown; nil before the first
-	failed   error         // why there is no newer one; nil if there is
-	frozen   bool          // newer ones are not taken
+	snapshot *api.Snapshot // nil until the first one arrives
+	failed   error         // error of the last request
+	frozen   bool          // ignore new snapshots
 
 	screen screen
-	topic  int // index of the topic of topicScreen
-	offset int // first line of the lists of topicScreen and peersScreen
+	topic  int // index of the topic on topicScreen
+	offset int // scroll position on topicScreen and peersScreen
 
-	selected  string           // tx id of the payment under the cursor; empty: the first
-	inspected document.Payment // of paymentScreen
-	detail    viewport.Model   // its lines
+	selected  string           // tx id of the payment under the cursor; empty selects the first
+	inspected document.Payment // shown on paymentScreen
+	detail    viewport.Model   // scrolls its details
 
 	filter    textinput.Model
 	filtering bool // keys go to the filter
 }
 
-// topScreen is what fills the middle.
+// screen selects the content between the header and the footer.
 type screen int
 
 const (
@@ -48,13 +48,13 @@ const (
 	paymentScreen
 )
 
-// Snapshot and topFailed are what the peer told, or that it did not.
+// Snapshot and Failed are the messages for a successful and a failed request.
 type (
 	Snapshot struct{ *api.Snapshot }
 	Failed   struct{ Err error }
 )
 
-// topKeys are the keys, for the help line too.
+// keyMap holds the key bindings and their help text.
 var keyMap = struct {
 	quit, topics, peers, freeze, filter, inspect, back, up, down key.Binding
 }{
@@ -79,10 +79,10 @@ func New(root *cli.Command, contacts contacts.Book) Model {
 	return Model{root: root, contacts: contacts, filter: filter, detail: detail}
 }
 
-// Init starts nothing: snapshots are sent.
+// Init implements [tea.Model]. It starts nothing, because [Run] sends the snapshots.
 func (m Model) Init() tea.Cmd { return nil }
 
-// Update takes in one event.
+// Update implements [tea.Model].
 func (m Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
@@ -105,7 +105,6 @@ func (m Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	return m, nil
 }
 
-// pressed takes in a key.
 func (m Model) handleKey(msg tea.KeyPressMsg) (tea.Model, tea.Cmd) {
 	if m.filtering {
 		return m.handleFilterKey(msg)
@@ -141,7 +140,7 @@ func (m Model) handleKey(msg tea.KeyPressMsg) (tea.Model, tea.Cmd) {
 	return m, nil
 }
 
-// typed takes in a key that is typed into the filter: enter keeps it, esc drops it.
+// handleFilterKey handles a key while the filter is being edited. Enter applies the filter and esc clears it.
 func (m Model) handleFilterKey(msg tea.KeyPressMsg) (tea.Model, tea.Cmd) {
 	switch msg.String() {
 	case "ctrl+c":
@@ -160,7 +159,7 @@ func (m Model) handleFilterKey(msg tea.KeyPressMsg) (tea.Model, tea.Cmd) {
 	return m, cmd
 }
 
-// back leaves the screen for the overview, or there drops the filter.
+// back returns to the overview, or clears the filter if the overview is already shown.
 func (m Model) back() Model {
 	if m.screen == overviewScreen {
 		m.filter.Reset()
@@ -169,7 +168,7 @@ func (m Model) back() Model {
 	return m
 }
 
-// move moves the cursor of the overview, or the list of another screen.
+// move moves the cursor on the overview, and scrolls the list on other screens.
 func (m *Model) move(by int) {
 	if m.screen != overviewScreen {
 		m.offset = max(m.offset+by, 0)
@@ -183,7 +182,7 @@ func (m *Model) move(by int) {
 	m.selected = visible[at].TxID
 }
 
-// cursor is the index of the selected payment, or of the first if it is not shown.
+// cursor returns the index of the selected payment, or 0 if it is not visible.
 func (m *Model) cursor(visible []document.Payment) int {
 	return max(slices.IndexFunc(visible, func(p document.Payment) bool { return p.TxID == m.selected }), 0)
 }
@@ -200,8 +199,8 @@ func (m *Model) inspect() {
 	m.detail.GotoTop()
 }
 
-// followInspected takes what a new snapshot says of the inspected payment. One that is
-// no more among the latest stays as it was.
+// refreshInspected updates the inspected payment from a new snapshot. A payment that has left the snapshot keeps its
+// last state.
 func (m *Model) refreshInspected() {
 	for _, p := range m.snapshot.Payments {
 		if p.TxID == m.inspected.TxID {
@@ -211,19 +210,19 @@ func (m *Model) refreshInspected() {
 	}
 }
 
-// describeInspected writes the inspected payment as tx show does.
+// renderInspected formats the inspected payment like allegro tx show.
 func (m *Model) renderInspected() {
 	if m.inspected.TxID == "" {
 		return
 	}
 	var text bytes.Buffer
 	if err := (cli.Printer{Out: &text, Contacts: m.contacts}).Details(&m.inspected); err != nil {
-		text.WriteString(err.Error()) // a buffer takes everything
+		text.WriteString(err.Error()) // unreachable: writing to a buffer cannot fail
 	}
 	m.detail.SetContent(strings.TrimRight(text.String(), "\n"))
 }
 
-// shownPayments are the payments that the filter lets through.
+// visiblePayments returns the payments that match the filter.
 func (m *Model) visiblePayments() []document.Payment {
 	if m.snapshot == nil {
 		return nil
@@ -237,7 +236,7 @@ func (m *Model) visiblePayments() []document.Payment {
 	return visible
 }
 
-// matches reports whether a line has the filter's text in it, in whatever case.
+// matches reports whether a row contains the filter text, ignoring case.
 func (m *Model) matches(cells ...string) bool {
 	return strings.Contains(strings.ToLower(strings.Join(cells, " ")), strings.ToLower(m.filter.Value()))
 }

@@ -20,16 +20,16 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-var update = flag.Bool("update", false, "write testdata anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
-// shownTop is a model of a size that has got a snapshot and keys.
+// newModel returns a model of the given size that has received a snapshot and key presses.
 func newModel(t *testing.T, width, height int, s *api.Snapshot, keys ...string) Model {
 	t.Helper()
 	m := after(t, New(new(cli.Command), contacts.New(map[string]common.Address{"alice": toptest.Alice, "bob": toptest.Bob})), tea.WindowSizeMsg{Width: width, Height: height}, Snapshot{s})
 	return press(t, m, keys...)
 }
 
-// topAfter is a model after events.
+// after applies events to a model.
 func after(t *testing.T, m Model, events ...tea.Msg) Model {
 	t.Helper()
 	for _, e := range events {
@@ -39,7 +39,7 @@ func after(t *testing.T, m Model, events ...tea.Msg) Model {
 	return m
 }
 
-// pressTop is a model after keys, as [tea.KeyPressMsg.String] names them.
+// press applies keys, named as by [tea.KeyPressMsg.String].
 func press(t *testing.T, m Model, keys ...string) Model {
 	t.Helper()
 	for _, k := range keys {
@@ -64,10 +64,10 @@ func keyPress(name string) tea.KeyPressMsg {
 	return tea.KeyPressMsg{Code: []rune(name)[0], Text: name}
 }
 
-// drawn is what a person sees, without colours.
+// drawn returns the screen without colours.
 func drawn(m Model) string { return ansi.Strip(m.View().Content) }
 
-// TestTopViews compares what each screen shows with a file.
+// TestTopViews compares each screen with a golden file.
 func TestTopViews(t *testing.T) {
 	stuck := toptest.Snapshot()
 	stuck.Self.Running.Ready = document.Readiness{Weight: 1, Threshold: 2, Total: 2, Missing: []string{"edgar is not reached: connection refused"}}
@@ -113,7 +113,7 @@ func TestTopViews(t *testing.T) {
 	}
 }
 
-// Whatever the size, each screen has exactly the terminal's lines and none is too wide.
+// At any size, each screen has exactly the terminal's height and at most its width.
 func TestTopFitsTheTerminal(t *testing.T) {
 	crowd := toptest.Snapshot()
 	for i := range 60 {
@@ -144,7 +144,7 @@ func TestTopFitsTheTerminal(t *testing.T) {
 	if got := drawn(after(t, m, Failed{Err: errors.New("gone")})); !strings.Contains(got, "no response, retrying: gone") {
 		t.Errorf("without a snapshot it shows %q", got)
 	}
-	// Resizing keeps what is shown.
+	// Resizing keeps the current screen.
 	m = after(t, newModel(t, 80, 24, crowd, "enter"), tea.WindowSizeMsg{Width: 100, Height: 30})
 	if got := drawn(m); !strings.Contains(got, "payment 0x") || strings.Count(got, "\n") != 29 {
 		t.Errorf("after a resize it shows\n%s", got)
@@ -187,7 +187,7 @@ func TestTopKeys(t *testing.T) {
 	hides(show("p", "enter"), "enter among the peers", "payment 0x")
 	hides(newModel(t, 80, 24, toptest.Snapshot(), "enter"), "the top of a payment", "head")
 
-	// A filter holds for payments and peers until it is dropped.
+	// A filter applies to payments and peers until it is cleared.
 	filtered := show("/", "F", "i", "n", "a")
 	shows(filtered, "a filter", `filter "Fina"`, "/Fina", "08:00:02.000")
 	hides(filtered, "a filter", "08:00:03.000")
@@ -207,7 +207,7 @@ func TestTopKeys(t *testing.T) {
 	shows(show("/", "e", "d", "g", "a", "r", "enter", "t"), "filtered subscribers", "edgar")
 	hides(show("/", "e", "d", "g", "a", "r", "enter", "t"), "filtered subscribers", "dave")
 
-	// What is frozen stays, and a payment that is looked at follows the peer.
+	// A frozen display ignores snapshots, and an inspected payment is updated by them.
 	next := toptest.Snapshot()
 	next.Self.Running.Chain.Height = new("43")
 	next.Payments[0] = toptest.Payment(5, "CERTIFIED")
@@ -220,7 +220,7 @@ func TestTopKeys(t *testing.T) {
 	shows(after(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "height 43")
 	hides(after(t, show(), Failed{Err: errors.New("gone")}, Snapshot{next}), "a peer that is back", "no response")
 
-	// Lists that are longer than the screen move.
+	// Lists that are longer than the screen scroll.
 	crowd := toptest.Snapshot()
 	for i := range 60 {
 		crowd.Peers = append(crowd.Peers, document.Peer{PeerID: fmt.Sprintf("12D3KooWCrowd%04d", i), State: "ready"})

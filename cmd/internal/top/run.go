@@ -12,8 +12,8 @@ import (
 	"github.com/allegro-p2p/allegro/internal/api"
 )
 
-// measureEvery is how often top has round trips measured: a peer that this one has not
-// dialed has none else.
+// measureEvery is how often the peer is asked to measure round-trip times. Without that it has none for inbound
+// connections.
 const measureEvery = 10 * time.Second
 
 // Poller fetches snapshots from a running peer.
@@ -23,8 +23,7 @@ type Poller struct {
 	Timeout  time.Duration // for each request
 }
 
-// each calls tell with every snapshot, or why there is none, until ctx ends or tell
-// fails, whose error it returns.
+// Each calls handle with every snapshot or request error, until ctx ends or handle returns an error.
 func (r *Poller) Each(ctx context.Context, handle func(*api.Snapshot, error) error) error {
 	ticks := time.NewTicker(r.Interval)
 	defer ticks.Stop()
@@ -37,7 +36,7 @@ func (r *Poller) Each(ctx context.Context, handle func(*api.Snapshot, error) err
 		}
 		s, err := r.fetch(ctx, query)
 		if ctx.Err() != nil {
-			return nil // watching ends when it is interrupted
+			return nil // an interrupt is the normal way to stop
 		}
 		if err := handle(s, err); err != nil {
 			return err
@@ -60,7 +59,7 @@ func (r *Poller) fetch(ctx context.Context, query url.Values) (*api.Snapshot, er
 	return s, nil
 }
 
-// showSnapshots runs the display until a key or an interrupt ends it.
+// Run shows the model on a terminal, and updates it from the poller until the user quits or ctx ends.
 func Run(ctx context.Context, r *Poller, m Model, in io.Reader, out io.Writer) error {
 	reading, stop := context.WithCancel(ctx)
 	p := tea.NewProgram(m, tea.WithContext(ctx), tea.WithInput(in), tea.WithOutput(out), tea.WithoutSignalHandler())
@@ -79,7 +78,7 @@ func Run(ctx context.Context, r *Poller, m Model, in io.Reader, out io.Writer) e
 	stop()
 	err = errors.Join(err, <-read)
 	if ctx.Err() != nil {
-		return nil // watching ends when it is interrupted
+		return nil // an interrupt is the normal way to stop
 	}
 	return err
 }

@@ -8,11 +8,10 @@ import (
 	"github.com/charmbracelet/x/ansi"
 )
 
-// leastCut is the narrowest that a column is cut to; one with less room is left out.
+// minColumn is the smallest width of a truncated column. A column with less room is omitted.
 const minColumn = 10
 
-// columned puts cells into columns as far as the width has room for them, each cut to
-// its column's width.
+// formatColumns lays out as many cells as fit in width, each truncated to its column.
 func formatColumns(width int, widths []int, cells ...string) string {
 	var b strings.Builder
 	for i, cell := range cells {
@@ -26,13 +25,13 @@ func formatColumns(width int, widths []int, cells ...string) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// pad fills a text up to a width, or cuts it.
+// pad pads or truncates text to width.
 func pad(text string, width int) string {
 	text = ansi.Truncate(text, max(width, 0), "…")
 	return text + strings.Repeat(" ", max(width-ansi.StringWidth(text), 0))
 }
 
-// sparkline draws durations as columns, the longest the highest.
+// sparkline draws durations as bars, scaled to the longest.
 func sparkline(times []time.Duration) string {
 	columns := []rune("▁▂▃▄▅▆▇█")
 	var b strings.Builder

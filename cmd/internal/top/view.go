@@ -18,8 +18,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 )
 
-// Styles. The sixteen colours are those of the user's terminal; each says what a word
-// says too.
+// The styles use the terminal's own sixteen colours. Colour only repeats information that is also in the text.
 var (
 	titleStyle   = lipgloss.NewStyle().Bold(true)
 	headingStyle = lipgloss.NewStyle().Bold(true).Foreground(lipgloss.Cyan)
@@ -30,23 +29,23 @@ var (
 )
 
 const (
-	headerHeight = 4 // lines above the middle; the last one is empty unless something is wrong
-	footerHeight = 2 // lines below it
-	// topSideLines bounds the peers and topics of the overview; their screens have all.
+	headerHeight = 4 // lines; the last is empty unless there is a problem
+	footerHeight = 2 // lines
+	// maxSideLines limits the peers and topics on the overview. Their own screens show all of them.
 	maxSideLines = 8
 )
 
-// middleHeight is the number of lines between header and footer.
+// middleHeight returns the number of lines between header and footer.
 func (m *Model) middleHeight() int { return max(m.height-headerHeight-footerHeight, 1) }
 
-// View draws the screen.
+// View implements [tea.Model].
 func (m Model) View() tea.View {
 	view := tea.NewView(m.draw())
 	view.AltScreen, view.WindowTitle = true, "allegro top"
 	return view
 }
 
-// draw writes exactly the terminal's lines, none wider than it.
+// draw renders exactly as many lines as the terminal has, truncated to its width.
 func (m *Model) draw() string {
 	if m.width == 0 {
 		return ""
@@ -82,7 +81,7 @@ func (m *Model) draw() string {
 	return strings.Join(lines[max(len(lines)-m.height, 0):], "\n")
 }
 
-// header says who the peer is, where the chain is and what is wrong.
+// header renders the peer's name, the chain height and any problem.
 func (m *Model) header() []string {
 	s := m.snapshot
 	r := s.Self.Running
@@ -109,12 +108,12 @@ func (m *Model) header() []string {
 	return lines
 }
 
-// failure says why there is no newer snapshot.
+// failure renders the error of the last request.
 func (m *Model) failure() string {
 	return badStyle.Render("no response, retrying: " + format.Printable(m.failed.Error()))
 }
 
-// blockText is the height and how long the next block takes.
+// blockText renders the height and the time until the next block.
 func (m *Model) blockText() string {
 	chain := m.snapshot.Self.Running.Chain
 	if chain.Height == nil || chain.HeadSeen == nil {
@@ -133,7 +132,7 @@ func (m *Model) blockText() string {
 	return fmt.Sprintf("%s, next block in %.1f s", text, left.Seconds())
 }
 
-// leadText is the median time from a QC to the next height.
+// leadText renders the median time from a QC to the next block.
 func (m *Model) leadText() string {
 	leads := m.micros(func(p *document.Payment) *string { return p.LeadMicros })
 	if len(leads) == 0 {
@@ -143,7 +142,7 @@ func (m *Model) leadText() string {
 	return leads[len(leads)/2].Round(10 * time.Millisecond).String()
 }
 
-// micros are the known times of the payments, the oldest first.
+// micros collects one duration from each payment that has it, oldest first.
 func (m *Model) micros(of func(*document.Payment) *string) (all []time.Duration) {
 	for i := len(m.snapshot.Payments) - 1; i >= 0; i-- {
 		if text := of(&m.snapshot.Payments[i]); text != nil {
@@ -155,7 +154,7 @@ func (m *Model) micros(of func(*document.Payment) *string) (all []time.Duration)
 	return all
 }
 
-// countsText sums up refusals and drops.
+// countsText summarizes rejections and drops.
 func (m *Model) countsText() string {
 	s := m.snapshot
 	refused := "refused " + countsText(s.RefusedPayments) + " payments, " + countsText(s.RefusedMessages) + " messages"
@@ -166,7 +165,7 @@ func (m *Model) countsText() string {
 	return dropped + "   " + refused
 }
 
-// countsText writes the sum of counts, and of which the most are.
+// countsText formats the sum of counts, and the largest count with its name.
 func countsText(counts map[string]uint64) string {
 	var sum uint64
 	most := ""
@@ -182,7 +181,7 @@ func countsText(counts map[string]uint64) string {
 	return fmt.Sprintf("%d (%s %d)", sum, most, counts[most])
 }
 
-// latencyLine draws how long the latest QCs took.
+// latencyLine renders the latencies of recent QCs.
 func (m *Model) latencyLine() string {
 	if m.snapshot == nil {
 		return ""
@@ -197,7 +196,7 @@ func (m *Model) latencyLine() string {
 	return "QC latency  " + sparkline(times[max(len(times)-room, 0):]) + text
 }
 
-// helpLine is the filter while one is typed, else the keys of the screen.
+// helpLine renders the filter while it is being edited, and otherwise the keys of the current screen.
 func (m *Model) helpLine() string {
 	if m.filtering {
 		return m.filter.View() + "  enter applies, esc cancels"

@@ -7,29 +7,29 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// expression reads a vital from two looks at a peer.
+// expression computes a vital from two scrapes of a peer.
 type expression interface {
-	// series names what it reads.
+	// series returns the names of the metrics that it reads.
 	series() []string
-	// read returns nil if the peer does not have the series.
+	// read returns nil if the peer does not have those metrics.
 	read(before, now Families, elapsed time.Duration) *reading
-	// tail names the quantile of the end that may be bad; empty if there is none.
+	// tail returns the name of the quantile at the bad end of a distribution, or "" for other expressions.
 	tail() string
 }
 
-// labels are those that a series must have.
+// labels maps label names to values.
 type labels map[string]string
 
-// counter is the sum of counters: its value since the start, and how fast it grows.
+// counter is a sum of counters. It yields the total since startup and the rate.
 type counter struct {
 	names  []string
 	labels labels
 }
 
-// total is the sum of all series of some counters.
+// total returns the sum of all series of the named counters.
 func total(names ...string) counter { return counter{names: names} }
 
-// of is the sum of those series whose label has a value.
+// of restricts the sum to series with a label value.
 func (c counter) of(label, value string) counter {
 	c.labels = labels{label: value}
 	return c
@@ -47,7 +47,7 @@ func (c counter) read(before, now Families, elapsed time.Duration) *reading {
 	return &reading{Value: &v, Rate: perSecond(c.increase(before, v), elapsed)}
 }
 
-// sum is its value at one look; ok is false if the peer has none of the series.
+// sum returns the value in one scrape; ok is false if the peer has none of the series.
 func (c counter) sum(at Families) (sum float64, ok bool) {
 	for _, name := range c.names {
 		if v, has := at.sum(name, c.labels); has {
@@ -57,8 +57,7 @@ func (c counter) sum(at Families) (sum float64, ok bool) {
 	return sum, ok
 }
 
-// grown is what a counter that is at v now grew by. One that is below what it was began
-// anew with the peer.
+// increase returns the growth from the earlier scrape to v. A lower value means that the peer has restarted.
 func (c counter) increase(before Families, v float64) float64 {
 	if old, ok := c.sum(before); ok && old <= v {
 		return v - old
@@ -66,7 +65,7 @@ func (c counter) increase(before Families, v float64) float64 {
 	return v
 }
 
-// perSecond is a rate; nil if no time has passed.
+// perSecond returns a rate, or nil if no time has elapsed.
 func perSecond(n float64, elapsed time.Duration) *float64 {
 	if elapsed <= 0 {
 		return nil
@@ -108,8 +107,8 @@ func (l least) read(_, now Families, _ time.Duration) *reading {
 	return &reading{Value: &lowest}
 }
 
-// ratio is what one counter grew by for each one that another grew by, lately or, if
-// that did not grow, since the start.
+// ratio is the increase of one counter divided by that of another. If the second did not increase, it is the ratio of
+// their totals.
 type ratio struct{ of, over counter }
 
 func (r ratio) series() []string { return slices.Concat(r.of.names, r.over.names) }
@@ -128,7 +127,7 @@ func (r ratio) read(before, now Families, _ time.Duration) *reading {
 	return &reading{Value: number(of / over), Over: overLife}
 }
 
-// margin is the least difference of two gauges with the same labels.
+// margin is the smallest difference between two gauges' series with the same labels.
 type margin struct{ of, over string }
 
 func (m margin) series() []string { return []string{m.of, m.over} }
@@ -152,11 +151,10 @@ func (m margin) read(_, now Families, _ time.Duration) *reading {
 	return &reading{Value: least}
 }
 
-// histogram is the distribution of what the histograms of a name observed, lately or,
-// if nothing was, since the start.
+// histogram is the distribution of a metric's observations between the scrapes, or since startup if there were none.
 type histogram struct {
 	name string
-	low  bool // little is bad, not much
+	low  bool // low values are bad, instead of high ones
 }
 
 func (h histogram) series() []string { return []string{h.name} }
@@ -186,8 +184,8 @@ func (h histogram) read(before, now Families, elapsed time.Duration) *reading {
 	return r
 }
 
-// look returns what the histograms observed since the start, and between two looks; ok is
-// false if the peer has none.
+// observations returns the observations since startup and between the scrapes; ok is false if the peer lacks the
+// histogram.
 func (h histogram) observations(before, now Families) (all, recent histogramSum, ok bool) {
 	if all, ok = now.histogram(h.name); !ok {
 		return all, all, false
@@ -198,8 +196,8 @@ func (h histogram) observations(before, now Families) (all, recent histogramSum,
 	return all, all, true
 }
 
-// share is which part of what a histogram observed was above 0, lately or, if nothing was
-// observed, since the start. One of the buckets ends at 0.
+// share is the fraction of a histogram's observations that are above 0, over the same period as for [histogram]. The
+// histogram must have a bucket that ends at 0.
 type share struct{ of histogram }
 
 func (s share) series() []string { return s.of.series() }
@@ -221,10 +219,10 @@ func (s share) read(before, now Families, _ time.Duration) *reading {
 	return r
 }
 
-// Families are a peer's series by name, as it told them at one moment.
+// Families holds the series of one scrape, by metric name.
 type Families map[string][]*dto.Metric
 
-// sum adds up the values of the series that have the labels; ok is false if none has.
+// sum adds up the series that have the given labels; ok is false if there are none.
 func (f Families) sum(name string, want labels) (sum float64, ok bool) {
 	for _, m := range f[name] {
 		if labelsOf(m).have(want) {
@@ -234,13 +232,13 @@ func (f Families) sum(name string, want labels) (sum float64, ok bool) {
 	return sum, ok
 }
 
-// cumulated is the sum of histograms with the same buckets.
+// histogramSum is the sum of histograms with the same buckets.
 type histogramSum struct {
 	buckets []bucket // finite, ascending
 	count   float64
 }
 
-// histogram adds up the histograms of a name.
+// histogram adds up all series of a histogram.
 func (f Families) histogram(name string) (sum histogramSum, ok bool) {
 	for _, m := range f[name] {
 		if m.Histogram == nil {
@@ -259,7 +257,7 @@ func (f Families) histogram(name string) (sum histogramSum, ok bool) {
 	return sum, ok
 }
 
-// minus is what was observed after an earlier look.
+// minus returns the observations made since an earlier scrape.
 func (c histogramSum) minus(old histogramSum) histogramSum {
 	out := histogramSum{slices.Clone(c.buckets), c.count - old.count}
 	for i := range min(len(out.buckets), len(old.buckets)) {
@@ -268,7 +266,7 @@ func (c histogramSum) minus(old histogramSum) histogramSum {
 	return out
 }
 
-// or returns c, or all if nothing was observed, and which of them it is.
+// or returns c, or all if c is empty, and the name of the period that the result covers.
 func (c histogramSum) or(all histogramSum) (histogramSum, string) {
 	if c.count == 0 {
 		return all, overLife
@@ -276,7 +274,7 @@ func (c histogramSum) or(all histogramSum) (histogramSum, string) {
 	return c, overInterval
 }
 
-// valueOf is the value of a counter, gauge or untyped series.
+// valueOf returns the value of a counter, gauge or untyped series.
 func valueOf(m *dto.Metric) float64 {
 	switch {
 	case m.Counter != nil:

@@ -16,8 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/format"
 )
 
-// MaxPage bounds what is read of a peer's answer, in bytes. A peer with
-// libp2p's metrics serves less than 1 MiB.
+// MaxPage limits the size of a response, in bytes. A peer serves less than 1 MiB, including libp2p's metrics.
 const MaxPage = 16 << 20
 
 // Source is a peer whose metrics can be read.
@@ -43,7 +42,7 @@ func HTTPSource(address string, timeout time.Duration) Source {
 	return Source{address, func(ctx context.Context) (*Page, error) { return fetch(ctx, address, timeout) }}
 }
 
-// ParseURL completes the address of a peer's metrics.
+// ParseURL expands a host:port or a partial URL to the URL of a peer's metrics.
 func ParseURL(address string) (string, error) {
 	text := address
 	if !strings.Contains(text, "://") {
@@ -66,8 +65,7 @@ func ParseURL(address string) (string, error) {
 	return u.String(), nil
 }
 
-// fetch asks a peer for its metrics. Its error ends the program with
-// exitUnreachable unless ctx was cancelled.
+// fetch downloads a peer's metrics. A failed request returns a [FetchError], unless ctx has ended.
 func fetch(ctx context.Context, address string, timeout time.Duration) (*Page, error) {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -94,14 +92,14 @@ func fetch(ctx context.Context, address string, timeout time.Duration) (*Page, e
 	return &Page{body, expfmt.ResponseFormat(response.Header)}, nil
 }
 
-// unanswered is the error about a request that got no whole answer.
+// noResponse returns the error for a request without a complete response.
 func noResponse(ctx context.Context, address string, timeout time.Duration, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	var failed *url.Error
 	if errors.As(err, &failed) {
-		err = failed.Err // the URL is in the sentence already
+		err = failed.Err // the message already contains the URL
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("timed out after %s", timeout)
@@ -110,7 +108,7 @@ func noResponse(ctx context.Context, address string, timeout time.Duration, err 
 		"is the peer running, and is this the address under [metrics] in its config.toml?"}
 }
 
-// noMetrics is the error about something that answers but is no peer.
+// noMetrics returns the error for a response that does not contain metrics.
 func noMetrics(address, format string, args ...any) error {
 	return FetchError{fmt.Errorf("no metrics at %s: %s", address, fmt.Sprintf(format, args...)),
 		"another program listens there: the peer's address is under [metrics] in its config.toml"}

@@ -10,31 +10,30 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/format"
 )
 
-// Document is what allegro metrics prints in JSON: one look at peers.
+// Document is one report on a set of peers, as allegro metrics prints it in JSON.
 type Document struct {
 	Schema string `json:"schema"`
-	Micros string `json:"unix_micros"` // of the look, on the clock of the command
+	Micros string `json:"unix_micros"` // time of the scrape, on the local clock
 	Peers  []Peer `json:"peers"`
 }
 
-// Schema names the format of metricsDocument.
+// Schema names the format of [Document].
 const Schema = "allegro.metrics/v1"
 
-// Peer is what one peer told: its vitals, or the series that were asked for, or
-// why it told nothing.
+// Peer is the report on one peer: its vitals, the requested series, or an error.
 type Peer struct {
 	Source  string  `json:"source"`          // URL or home
-	Error   *string `json:"error"`           // null if it answered
-	Seconds float64 `json:"seconds"`         // since the look before, which rates are over; 0 for series
-	Vitals  []Line  `json:"vitals,omitzero"` // as the table has them
-	// Conditions are the names of what the peer says that somebody should look at.
+	Error   *string `json:"error"`           // null if it responded
+	Seconds float64 `json:"seconds"`         // interval that the rates cover; 0 for series
+	Vitals  []Line  `json:"vitals,omitzero"` // in the order of All
+	// Conditions names the peer's failing health conditions.
 	Conditions []string `json:"conditions,omitempty"`
 	Series     []Series `json:"series,omitzero"` // by name, then labels
 
 	SeriesCount int `json:"-"` // before the filter
 }
 
-// Print writes what peers told, one after the other.
+// Print writes a report as text, one peer after another.
 func Print(out, notes io.Writer, doc *Document) error {
 	for i := range doc.Peers {
 		p := &doc.Peers[i]
@@ -70,9 +69,8 @@ func Print(out, notes io.Writer, doc *Document) error {
 	return nil
 }
 
-// printVitals writes the table that a person reads: a line for what the peer has, and
-// one that names what it does not have, since it plays another role or that did not
-// happen yet.
+// printVitals writes a table of the vitals that the peer has. A final line names the others, which belong to another
+// role or have no data yet.
 func printVitals(w io.Writer, lines []Line) error {
 	var table bytes.Buffer
 	var absent []string
@@ -111,7 +109,7 @@ func printVitals(w io.Writer, lines []Line) error {
 	return nil
 }
 
-// quantileText writes a quantile, or the highest bucket if it lies above that.
+// quantileText formats a quantile, or the highest bucket bound if the quantile exceeds it.
 func (l *Line) quantileText(v *float64) string {
 	if v == nil && l.highest != nil {
 		return ">" + l.Unit.text(l.highest)
@@ -119,14 +117,13 @@ func (l *Line) quantileText(v *float64) string {
 	return l.Unit.text(v)
 }
 
-// rounded is a rate with the digits that it is good for.
+// rounded rounds a rate to one decimal.
 func rounded(rate float64) *float64 {
 	const tenths = 10
 	rate = float64(int64(rate*tenths+0.5)) / tenths
 	return &rate
 }
 
-// printSeries writes a table of series.
 func printSeries(w io.Writer, all []Series) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, s := range all {

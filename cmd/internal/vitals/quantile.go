@@ -7,14 +7,13 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// bucket is a histogram's bucket: how many observations are at most upper.
+// bucket counts the observations that are at most upper.
 type bucket struct {
 	upper      float64
 	cumulative float64
 }
 
-// finiteBuckets are a classic histogram's buckets, ascending, but for the one without a
-// bound.
+// finiteBuckets returns a classic histogram's buckets in ascending order, without the +Inf bucket.
 func finiteBuckets(m *dto.Histogram) []bucket {
 	var finite []bucket
 	for _, b := range m.GetBucket() {
@@ -26,12 +25,12 @@ func finiteBuckets(m *dto.Histogram) []bucket {
 	return finite
 }
 
-// countOf is how many observations a histogram has.
+// countOf returns a histogram's number of observations.
 func countOf(m *dto.Histogram) float64 {
 	return max(float64(m.GetSampleCount()), m.GetSampleCountFloat())
 }
 
-// histogramOf sums up a classic histogram.
+// histogramOf summarizes a classic histogram.
 func histogramOf(m *dto.Histogram) *distribution {
 	finite := finiteBuckets(m)
 	d := newDistribution(countOf(m), m.GetSampleSum())
@@ -42,11 +41,10 @@ func histogramOf(m *dto.Histogram) *distribution {
 	return d
 }
 
-// quantile estimates the q-quantile of count observations from a histogram's
-// finite buckets, ascending, as Prometheus' histogram_quantile does: evenly
-// within a bucket, whose lower bound is the upper bound of the one before; the
-// first bucket starts at 0, or is taken as its upper bound if that is not above
-// 0. It is nil without observations or if it lies above the highest bucket.
+// quantile estimates the q-quantile of count observations from ascending finite buckets. Like Prometheus's
+// histogram_quantile, it interpolates linearly within a bucket. The first bucket starts at 0; if its upper bound is not
+// positive, that bound is the result. quantile returns nil if there are no observations or the quantile is above the
+// highest bucket.
 func quantile(q float64, finite []bucket, count float64) *float64 {
 	if !(count > 0) {
 		return nil

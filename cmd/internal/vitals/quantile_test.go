@@ -27,7 +27,7 @@ func TestQuantile(t *testing.T) {
 		{0.5, some, 0, math.NaN()},
 		{0.5, some, math.NaN(), math.NaN()},
 		{0.5, nil, 10, math.NaN()},
-		{0.5, []bucket{{1, 5}, {2, 3}, {3, 9}}, 10, 1}, // not cumulative: still a bound of a bucket
+		{0.5, []bucket{{1, 5}, {2, 3}, {3, 9}}, 10, 1}, // not cumulative: the result is still a bucket bound
 	} {
 		got := quantile(c.q, c.buckets, c.count)
 		if got == nil {
@@ -40,7 +40,7 @@ func TestQuantile(t *testing.T) {
 	}
 }
 
-// Buckets count in any order, and the infinite one is no bound.
+// Buckets may come in any order, and +Inf is not the highest bound.
 func TestHistogramBuckets(t *testing.T) {
 	bucketOf := func(upper float64, n uint64) *dto.Bucket {
 		return &dto.Bucket{UpperBound: &upper, CumulativeCount: &n}

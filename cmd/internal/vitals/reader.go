@@ -17,12 +17,11 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// Prefix is what the names of Allegro's own metrics start with. A peer
-// also serves those of libp2p and of the Go runtime.
+// Prefix starts the names of Allegro's own metrics. A peer also serves metrics of libp2p and the Go runtime.
 const Prefix = "allegro_"
 
-// Filter returns which series to list: Allegro's own, or those that a regular
-// expression matches; nil for none, but the
+// Filter returns the filter for [NewReader]: Allegro's own series if all is set, the series that match a regular
+// expression if one is given, and otherwise nil.
 func Filter(all bool, expression string) (func(Series) bool, error) {
 	if expression == "" {
 		if !all {

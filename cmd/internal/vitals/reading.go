@@ -6,25 +6,24 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// What the quantiles and ratios of a reading are over.
+// The periods that quantiles and ratios can cover.
 const (
-	overInterval = "interval" // between the two looks
-	overLife     = "life"     // since the peer started: nothing happened between them
+	overInterval = "interval" // between the two scrapes
+	overLife     = "life"     // since startup, because nothing happened in the interval
 )
 
-// reading is what a vital was between two looks at a peer. What is not known, or does not
-// apply, is nil.
+// reading is the result of evaluating a vital. Values that are unknown or do not apply are nil.
 type reading struct {
-	Value *float64 `json:"value"`      // now: a total since the start, or a level; of a distribution its count
-	Rate  *float64 `json:"per_second"` // how fast a total grew
+	Value *float64 `json:"value"`      // a total since startup, a level, or a distribution's count
+	Rate  *float64 `json:"per_second"` // growth of a total
 	P50   *float64 `json:"p50"`
-	Tail  *float64 `json:"tail"` // see vitalLine.TailQuantile
+	Tail  *float64 `json:"tail"` // see Line.TailQuantile
 	Over  string   `json:"over,omitempty"`
 
-	highest *float64 // upper bound of the highest bucket: what a quantile without a value exceeds
+	highest *float64 // upper bound of the highest bucket, which a nil quantile exceeds
 }
 
-// quantity is one of the numbers.
+// quantity returns one of the reading's numbers.
 func (r *reading) quantity(of quantity) *float64 {
 	switch of {
 	case ofValue:
@@ -38,25 +37,24 @@ func (r *reading) quantity(of quantity) *float64 {
 	}
 }
 
-// exceeds reports whether a quantile without a value is known to be above a bound: it
-// lies above the highest bucket.
+// exceeds reports whether a nil quantile is known to exceed bound, because it is above the highest bucket.
 func (r *reading) exceeds(of quantity, bound float64) bool {
 	return (of == ofMedian || of == ofTail) && r.highest != nil && *r.highest >= bound
 }
 
-// Line is a vital as it was read.
+// Line is a vital with its reading and verdict.
 type Line struct {
 	Name         string   `json:"name"`
-	Series       []string `json:"series"` // what it is made of
+	Series       []string `json:"series"` // the metrics that it is computed from
 	Unit         Unit     `json:"unit"`
 	Present      bool     `json:"present"` // the peer has the series
 	TailQuantile string   `json:"tail_quantile,omitempty"`
 	reading
-	Verdict   *Verdict `json:"verdict"` // null where nothing is to be judged
+	Verdict   *Verdict `json:"verdict"` // null without a threshold or data
 	Threshold string   `json:"threshold,omitempty"`
 }
 
-// Read reads all vitals from two looks at a peer.
+// Read evaluates all vitals from two scrapes of a peer.
 func Read(before, now Families, elapsed time.Duration) []Line {
 	lines, health := []Line{}, conditionsIn(now)
 	for i := range All {
@@ -76,7 +74,7 @@ func Read(before, now Families, elapsed time.Duration) []Line {
 	return lines
 }
 
-// FamiliesOf sorts what a peer told by name.
+// FamiliesOf indexes metric families by name.
 func FamiliesOf(families []*dto.MetricFamily) Families {
 	f := make(Families, len(families))
 	for _, family := range families {

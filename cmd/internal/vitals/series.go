@@ -22,23 +22,22 @@ type Series struct {
 	Name         string            `json:"name"`
 	Type         string            `json:"type"` // counter, gauge, histogram, summary or untyped
 	Labels       map[string]string `json:"labels"`
-	Value        *float64          `json:"value,omitempty"` // nil if it is no number
+	Value        *float64          `json:"value,omitempty"` // nil if it is not finite
 	Distribution *distribution     `json:"distribution,omitempty"`
 }
 
-// distribution sums up what was observed. What cannot be told is nil.
+// distribution summarizes observations. Values that cannot be computed are nil.
 type distribution struct {
 	Count float64  `json:"count"`
 	Sum   *float64 `json:"sum"`
 	Mean  *float64 `json:"mean"`
 	P50   *float64 `json:"p50"` // nil also if it lies above the highest bucket
 	P99   *float64 `json:"p99"` // nil also if it lies above the highest bucket
-	// Highest is the upper bound of a histogram's highest finite bucket: what a
-	// quantile without a value exceeds.
+	// Highest is the upper bound of a histogram's highest finite bucket, which a nil quantile exceeds.
 	Highest *float64 `json:"highest_bucket,omitempty"`
 }
 
-// DecodeFamilies reads what a peer told.
+// DecodeFamilies reads all metric families from a decoder.
 func DecodeFamilies(d expfmt.Decoder) (all []*dto.MetricFamily, err error) {
 	for {
 		family := new(dto.MetricFamily)
@@ -65,7 +64,7 @@ func SeriesIn(families []*dto.MetricFamily) []Series {
 	return all
 }
 
-// seriesOf is one metric of a family.
+// seriesOf converts one metric of a family.
 func seriesOf(family *dto.MetricFamily, m *dto.Metric) Series {
 	s := Series{Name: family.GetName(), Type: strings.ToLower(family.GetType().String()), Labels: make(map[string]string)}
 	for _, l := range m.GetLabel() {
@@ -86,7 +85,7 @@ func seriesOf(family *dto.MetricFamily, m *dto.Metric) Series {
 	return s
 }
 
-// summaryOf takes the quantiles that a summary has.
+// summaryOf converts a summary, using the quantiles that it reports.
 func summaryOf(m *dto.Summary) *distribution {
 	d := newDistribution(float64(m.GetSampleCount()), m.GetSampleSum())
 	for _, q := range m.GetQuantile() {
@@ -100,12 +99,11 @@ func summaryOf(m *dto.Summary) *distribution {
 	return d
 }
 
-// newDistribution has a count, a sum and the mean that follows.
 func newDistribution(count, sum float64) *distribution {
 	return &distribution{Count: count, Sum: number(sum), Mean: number(sum / count)}
 }
 
-// number returns v, or nil if v is infinite or no number, which JSON cannot say.
+// number returns a pointer to v, or nil if v is infinite or NaN, which JSON cannot represent.
 func number(v float64) *float64 {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return nil
@@ -113,7 +111,7 @@ func number(v float64) *float64 {
 	return &v
 }
 
-// LabelText writes the labels as Prometheus does, sorted; "" if there are none.
+// LabelText formats the sorted labels as Prometheus does, or returns "" if there are none.
 func (s Series) LabelText() string {
 	if len(s.Labels) == 0 {
 		return ""
@@ -126,7 +124,6 @@ func (s Series) LabelText() string {
 	return "{" + strings.Join(pairs, ",") + "}"
 }
 
-// valueText writes the value for people.
 func (s Series) valueText() string {
 	d := s.Distribution
 	if d == nil {
@@ -139,7 +136,7 @@ func (s Series) valueText() string {
 		format.Number(d.Count), s.quantityText(d.Mean), s.quantileText(d.P50, d.Highest), s.quantileText(d.P99, d.Highest))
 }
 
-// quantileText writes a quantile, or the highest bucket if it lies above that.
+// quantileText formats a quantile, or the highest bucket bound if the quantile exceeds it.
 func (s Series) quantileText(v, highest *float64) string {
 	if v == nil && highest != nil {
 		return ">" + s.quantityText(highest)
@@ -147,7 +144,7 @@ func (s Series) quantileText(v, highest *float64) string {
 	return s.quantityText(v)
 }
 
-// quantityText writes a value in the unit that the name ends in.
+// quantityText formats a value in the unit that the metric's name ends in.
 func (s Series) quantityText(v *float64) string {
 	if strings.HasSuffix(s.Name, "_seconds") {
 		return unitSeconds.text(v)
@@ -155,10 +152,9 @@ func (s Series) quantityText(v *float64) string {
 	return unitCount.text(v)
 }
 
-// text writes a value: durations as such, bytes in their multiples, all else as plain
-// numbers; "–" if it is not known.
+// text formats a value in this unit, or returns "–" for nil.
 func (u Unit) text(v *float64) string {
-	const day = 86_400 // above it, seconds are a date or an age that digits tell better
+	const day = 86_400 // larger values are timestamps or ages, which read better as plain seconds
 	switch {
 	case v == nil:
 		return "–"
@@ -178,7 +174,7 @@ func (u Unit) text(v *float64) string {
 	return d.String()
 }
 
-// bytesText writes a number of bytes with three digits.
+// bytesText formats a number of bytes with three significant digits.
 func bytesText(v float64) string {
 	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
 	for v >= 999.5 && len(units) > 1 {

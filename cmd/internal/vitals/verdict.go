@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/health"
 )
 
-// Verdict judges a vital.
+// Verdict rates a vital as ok, warn or bad.
 type Verdict string
 
 const (
@@ -17,8 +17,7 @@ const (
 	verdictBad  Verdict = "bad"
 )
 
-// conditionsIn are a peer's own conditions as verdicts, by name. A peer of an older version tells
-// none.
+// conditionsIn returns a peer's health conditions as verdicts, by name. Older peers report none.
 func conditionsIn(now Families) map[string]Verdict {
 	all := make(map[string]Verdict)
 	for _, m := range now["allegro_health_condition"] {
@@ -34,7 +33,7 @@ func conditionsIn(now Families) map[string]Verdict {
 	return all
 }
 
-// Failing says which of a peer's conditions stand, the worst first; empty if none does.
+// Failing returns the names of a peer's failing health conditions, most severe first.
 func Failing(now Families) []string {
 	var out []string
 	all := conditionsIn(now)
@@ -48,17 +47,17 @@ func Failing(now Families) []string {
 	return out
 }
 
-// quantity is which number of a reading is judged.
+// quantity selects one number of a reading.
 type quantity string
 
 const (
 	ofValue  quantity = "value"
 	ofRate   quantity = "rate"
 	ofMedian quantity = "p50"
-	ofTail   quantity = "tail" // p99, or p1 where little is bad
+	ofTail   quantity = "tail" // p99, or p1 where low values are bad
 )
 
-// condition holds for a reading one of whose numbers is beyond a bound.
+// condition is a threshold on one number of a reading.
 type condition struct {
 	of    quantity
 	below bool
@@ -73,8 +72,8 @@ func below(of quantity, bound float64) *condition {
 	return &condition{of: of, below: true, bound: bound}
 }
 
-// holds reports whether a reading meets the condition. A number that is not known meets
-// none, but for a quantile that is known to be above all buckets.
+// holds reports whether a reading crosses the threshold. An unknown number does not, unless it is a quantile above all
+// buckets.
 func (c *condition) holds(r *reading) bool {
 	if c == nil {
 		return false
@@ -90,13 +89,12 @@ func (c *condition) holds(r *reading) bool {
 	}
 }
 
-// canTell reports whether a reading has the number that the condition is about.
+// applies reports whether a reading has the number that the condition tests.
 func (c *condition) applies(r *reading) bool {
 	return c != nil && (r.quantity(c.of) != nil || r.highest != nil)
 }
 
-// judge returns a reading's verdict; empty if the vital has no threshold, or nothing has
-// been observed.
+// judge returns a reading's verdict, or "" if the vital has no threshold or no observations.
 func (v *vital) judge(r *reading) Verdict {
 	switch {
 	case v.bad.holds(r):
@@ -109,7 +107,7 @@ func (v *vital) judge(r *reading) Verdict {
 	return ""
 }
 
-// threshold says when a vital is not ok; empty if it always is.
+// threshold describes the vital's thresholds, or returns "" if it has none.
 func (v *vital) threshold() string {
 	text := ""
 	for _, c := range []struct {
@@ -127,7 +125,6 @@ func (v *vital) threshold() string {
 	return text
 }
 
-// conditionText writes a condition for people.
 func (v *vital) conditionText(c *condition) string {
 	op := ">"
 	if c.below {

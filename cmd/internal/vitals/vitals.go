@@ -1,19 +1,18 @@
-// Package vitals evaluates a peer's metrics: rates, quantiles, and verdicts against thresholds.
+// Package vitals implements allegro metrics. It scrapes peers and evaluates their key metrics, the vitals, as rates,
+// quantiles and verdicts against thresholds.
 package vitals
 
-// vital is one line of what an operator looks at first: an expression over a peer's
-// series, its unit, and when its value should worry somebody.
+// vital is one key metric: an expression over a peer's series, with its unit and thresholds.
 type vital struct {
 	name string
 	of   expression
 	unit Unit
-	warn *condition // nil: never
-	bad  *condition // nil: never
+	warn *condition // optional
+	bad  *condition // optional
 }
 
-// All are the lines of allegro metrics, the payments first; a peer tells about twenty
-// of them. The thresholds are for a network on one continent: who has another one reads the
-// numbers.
+// All lists the vitals in display order; a peer has about twenty of them. The thresholds assume a network on one
+// continent. On a wider network, rely on the numbers instead of the verdicts.
 var All = []vital{
 	{"payments accepted", total("allegro_tx_stage_total").of("stage", "ACCEPTED"), unitCount, nil, nil},
 	{"payments certified", total("allegro_tx_stage_total").of("stage", "CERTIFIED"), unitCount, nil, nil},
@@ -35,7 +34,7 @@ var All = []vital{
 	{"chain head age", gauge{"allegro_chain_head_age_seconds"}, unitSeconds, nil, nil},
 	{"backup chain node in use", gauge{"allegro_chain_node"}, unitCount, nil, nil},
 	{"peers", gauge{"allegro_peers"}, unitCount, nil, nil},
-	// None is usual for a client among many: allegro doctor knows whether it matters.
+	// 0 is normal for a client in a large network. allegro doctor reports when it matters.
 	{"fewest mesh peers", least{of: "allegro_gossip_mesh_peers"}, unitCount, nil, nil},
 	{"gossip delivered", total("allegro_gossip_messages_total").of("result", "delivered"), unitCount, nil, nil},
 	{"copies per message", ratio{of: total("allegro_gossip_messages_total").of("result", "duplicate"),
@@ -47,19 +46,19 @@ var All = []vital{
 	{"gossip bytes", total("allegro_gossip_bytes_total"), unitBytes, nil, nil},
 }
 
-// judges are the vitals that the peer judges itself, each with the name of its condition.
+// healthConditions maps vitals to the health condition of the peer that supplies their verdict.
 var healthConditions = map[string]string{
 	"quorum margin": "quorum", "peers": "quorum", "validator signs": "signing", "sponsor cannot pay": "sponsor",
 	"chain head age": "chain", "backup chain node in use": "backup",
 }
 
-// Unit is what a value counts.
+// Unit is the unit of a vital's values.
 type Unit string
 
 const (
 	unitCount   Unit = "count"
 	unitSeconds Unit = "seconds"
-	unitWeight  Unit = "weight" // of validators
+	unitWeight  Unit = "weight" // voting weight
 	unitBytes   Unit = "bytes"
-	unitRatio   Unit = "ratio" // of a part to the whole, 0 to 1
+	unitRatio   Unit = "ratio" // 0 to 1
 )

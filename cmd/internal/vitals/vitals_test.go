@@ -21,7 +21,7 @@ var (
 	secondScrape string
 )
 
-// told decodes metrics as a peer tells them.
+// parse decodes metrics in the text format.
 func parse(t *testing.T, text string) Families {
 	t.Helper()
 	all, err := DecodeFamilies(expfmt.NewDecoder(strings.NewReader(text), expfmt.NewFormat(expfmt.TypeTextPlain)))
@@ -43,7 +43,7 @@ func vitalIn(t *testing.T, lines []Line, name string) Line {
 	return Line{}
 }
 
-// Each series that the table reads is in the registry of a role, under that name.
+// Every metric that a vital reads is registered by some role.
 func TestVitalsReadSeriesThatExist(t *testing.T) {
 	cfg := testnet.DefaultConfig()
 	cfg.Dir, cfg.Version = t.TempDir(), "test"
@@ -66,8 +66,7 @@ func TestVitalsReadSeriesThatExist(t *testing.T) {
 		for _, name := range v.of.series() {
 			exists := false
 			for _, p := range n.Peers {
-				// A name that is taken cannot be registered with another meaning, even
-				// while no series of it has a value.
+				// Registering fails if the name is taken, even if the metric has no series yet.
 				probe := prometheus.NewGauge(prometheus.GaugeOpts{Name: name, Help: "Whether the name is taken."})
 				if err := p.Registry.Register(probe); err != nil {
 					exists = true
@@ -93,7 +92,7 @@ func TestVitalsReadSeriesThatExist(t *testing.T) {
 		}
 		for _, c := range []*condition{v.warn, v.bad} {
 			if c != nil && (c.of == ofTail || c.of == ofMedian) != (v.of.tail() != "") {
-				t.Errorf("the threshold of %s is about what it has not", v.name)
+				t.Errorf("the threshold of %s tests a number that it does not have", v.name)
 			}
 		}
 	}
@@ -112,20 +111,20 @@ func TestVitals(t *testing.T) {
 	}{
 		{once, "payments accepted", "10", "–", ""},
 		{twice, "payments accepted", "30", "10", ""},
-		{twice, "payments certified", "4", "2", ""}, // the peer began anew
+		{twice, "payments certified", "4", "2", ""}, // the peer restarted
 		{once, "payments included", "–", "–", ""},
 		{once, "QC latency", "100", "–", verdictOK},
 		{twice, "QC latency", "120", "10", verdictWarn}, // above the highest bucket, which is 100ms
 		{once, "gossip rejected", "3", "–", verdictWarn},
 		{twice, "gossip rejected", "3", "0", verdictWarn},
 		{once, "queues dropped", "0", "–", verdictOK},
-		{twice, "queues dropped", "6", "3", verdictBad}, // a validator's own and those of gossip
+		{twice, "queues dropped", "6", "3", verdictBad}, // the validator's drops plus gossip's
 		{once, "gossip bytes", "400", "–", ""},
 		{once, "fewest mesh peers", "0", "–", ""},
-		{once, "quorum margin", "0", "–", verdictWarn}, // epoch 3 is not joined: nothing is reached of it
+		{once, "quorum margin", "0", "–", verdictWarn}, // epoch 3 is not joined, so none of its weight is reachable
 		{twice, "quorum margin", "–", "–", ""},
 		{once, "chain head age", "31", "–", verdictBad},
-		{twice, "chain head age", "2", "–", ""}, // a peer that says nothing of its health
+		{twice, "chain head age", "2", "–", ""}, // a peer that reports no health conditions
 		{once, "invalid batches of votes", "2", "–", verdictWarn},
 		{twice, "invalid batches of votes", "3", "0.5", verdictBad},
 		{once, "vote verification", "10", "–", verdictOK},
@@ -149,14 +148,14 @@ func TestVitals(t *testing.T) {
 	if l := vitalIn(t, once, "QC latency"); l.Over != overInterval || *l.P50 > .01 || *l.Tail < .09 || *l.Tail > .1 {
 		t.Errorf("QC latency is %s and %s over %s", text(l.P50), text(l.Tail), l.Over)
 	}
-	// Nothing was observed in between: what was before counts.
+	// Without observations in the interval, the quantiles cover the time since startup.
 	quiet := vitalIn(t, Read(parse(t, firstScrape), parse(t, firstScrape), time.Second), "QC latency")
 	if quiet.Over != overLife || quiet.P50 == nil || text(quiet.Rate) != "0" {
 		t.Errorf("QC latency without observations is %+v", quiet)
 	}
 }
 
-// What a peer says of its health is told as it is, the worst first.
+// A peer's health conditions are reported unchanged, most severe first.
 func TestConditionsAreThePeersOwn(t *testing.T) {
 	if got := strings.Join(Failing(parse(t, firstScrape)), " "); got != "chain quorum" {
 		t.Errorf("conditions are %q", got)
@@ -166,7 +165,7 @@ func TestConditionsAreThePeersOwn(t *testing.T) {
 	}
 }
 
-// People see a line for each vital that the peer has, and the names of the others.
+// The table has a row for each vital that the peer has, and names the others.
 func TestVitalsInATable(t *testing.T) {
 	var out strings.Builder
 	all := Read(nil, parse(t, secondScrape), 0)
@@ -185,7 +184,7 @@ func TestVitalsInATable(t *testing.T) {
 			shown++
 		}
 		if l.Present == named || l.Present != strings.Contains(out.String(), "\n  "+l.Name+" ") {
-			t.Errorf("%s: present is %v, told as none %v, in\n%s", l.Name, l.Present, named, out.String())
+			t.Errorf("%s: present is %v, listed as absent %v, in\n%s", l.Name, l.Present, named, out.String())
 		}
 	}
 	if want := 1 + shown + 1; len(lines) != want {
@@ -193,7 +192,7 @@ func TestVitalsInATable(t *testing.T) {
 	}
 }
 
-// Little is bad of a lead: the first percentile is judged, and its median.
+// A short lead is bad, so the thresholds apply to the 1st percentile and the median.
 func TestVitalsOfALead(t *testing.T) {
 	lead := func(short, all int) Line {
 		return vitalIn(t, Read(nil, parse(t, fmt.Sprintf(`# TYPE allegro_qc_lead_seconds histogram
@@ -217,8 +216,8 @@ allegro_qc_lead_seconds_count %d
 	}
 }
 
-// The share of QCs that came before the next block is that of the last interval, or of the
-// peer's life if none came; without any there is nothing to judge.
+// The share of QCs before the next block covers the last interval, or the time since startup if the interval had no QC.
+// Without any QC there is no verdict.
 func TestVitalsOfAShare(t *testing.T) {
 	leads := func(late, all int) Families {
 		return parse(t, fmt.Sprintf(`# TYPE allegro_qc_lead_seconds histogram
@@ -241,7 +240,7 @@ allegro_qc_lead_seconds_count %d
 		{leads(0, 100), leads(2, 150), "96%", overInterval, verdictWarn},
 		{leads(0, 100), leads(20, 140), "50%", overInterval, verdictBad},
 		{leads(50, 200), leads(50, 200), "75%", overLife, verdictBad},
-		{leads(50, 200), leads(0, 100), "100%", overInterval, verdictOK}, // the peer began anew
+		{leads(50, 200), leads(0, 100), "100%", overInterval, verdictOK}, // the peer restarted
 	} {
 		l := vitalIn(t, Read(c.before, c.now, time.Second), "QCs before the next block")
 		got := Verdict("")

@@ -64,13 +64,12 @@ func BenchCommand() *cli.Command {
 	}
 }
 
-// outputHTML is the form of a result beside those of every command.
+// outputHTML is an output format that only bench supports.
 const outputHTML = "html"
 
-// rateMax is the --rate that is as many payments as there is room for.
+// rateMax is the --rate that starts a payment whenever --in-flight allows one.
 const rateMax = "max"
 
-// runBench measures and writes the result.
 func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document, io.Writer) error) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
@@ -117,7 +116,7 @@ func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document,
 	return write(doc, cmd.Root().Writer)
 }
 
-// benchConfig turns flags into a network and its load.
+// benchConfig builds the network's configuration and the load from the flags.
 func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 	cfg := bench.DefaultConfig()
 	cfg.Validators, cfg.Clients, cfg.Accounts = cmd.Int("validators"), cmd.Int("clients"), cmd.Int("accounts")

@@ -11,11 +11,11 @@ import (
 	"golang.org/x/term"
 )
 
-// benchBar tells on a terminal how far a benchmark has come, in a line that disappears.
+// progressBar shows a benchmark's progress on one terminal line, which it erases afterwards.
 type progressBar struct {
-	out io.Writer // nil: nobody looks
+	out io.Writer // nil if the output is not a terminal
 
-	mu    sync.Mutex // guards said: reports come from everywhere
+	mu    sync.Mutex // guards shown; progress is reported concurrently
 	shown string
 }
 
@@ -29,7 +29,7 @@ func newProgressBar(out io.Writer) *progressBar {
 
 const barWidth = 40 // characters
 
-// eraseLine goes to the begin of the line and empties it.
+// eraseLine moves to the start of the line and clears it.
 const eraseLine = "\r\x1b[K"
 
 func (b *progressBar) show(p bench.Progress) {
@@ -43,7 +43,6 @@ func (b *progressBar) show(p bench.Progress) {
 	}
 }
 
-// clear leaves nothing of it.
 func (b *progressBar) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

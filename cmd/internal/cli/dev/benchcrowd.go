@@ -9,7 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/bench"
 )
 
-// benchCrowd measures a crowd of wallets.
+// benchCrowd implements --wallets.
 func benchCrowd(ctx context.Context, cmd *cli.Command, cfg bench.Config, load bench.Load) error {
 	wallets := cmd.Int("wallets")
 	if wallets < 1 {

@@ -11,7 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/bench"
 )
 
-// PrintBench writes a benchmark for people.
+// PrintBench writes a benchmark's result as text.
 func PrintBench(out io.Writer, doc *bench.Document) error {
 	m := &doc.Machine
 	fmt.Fprintf(out, "allegro bench   on %s, %s\n", format.Plural(m.Cores, "core"), cmp.Or(m.Processor, m.System))

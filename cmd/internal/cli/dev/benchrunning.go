@@ -17,7 +17,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// benchRunning pays from a home's account in the network that it is of.
+// benchRunning implements --to: it pays from a home's account on the home's running network.
 func benchRunning(ctx context.Context, cmd *cli.Command, cfg bench.Config, load bench.Load) (doc *bench.Document, err error) {
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
@@ -65,7 +65,7 @@ func benchRunning(ctx context.Context, cmd *cli.Command, cfg bench.Config, load 
 	return doc, err
 }
 
-// peerWallet pays by the peer that a home has.
+// peerWallet pays through the API of a running peer.
 type peerWallet struct {
 	peer     *api.Client
 	rules    *fastpay.Rules

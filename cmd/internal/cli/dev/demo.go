@@ -97,7 +97,7 @@ func demoOptions(cmd *cli.Command, asJSON bool) (o demo.Options, err error) {
 	return o, err
 }
 
-// startNode starts the node that a --chain stands for.
+// startNode starts the node for --chain anvil or --chain tempo.
 func startNode(ctx context.Context, cmd *cli.Command, chain string, byTip bool) (demo.ChainNode, error) {
 	if err := cli.NeedsUnix("--chain " + chain); err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 )
 
-// DevchainCommand runs the development chain alone.
+// DevchainCommand returns allegro devchain.
 func DevchainCommand() *cli.Command {
 	defaults := devchain.DefaultConfig()
 	return &cli.Command{
@@ -95,8 +95,7 @@ func DevchainCommand() *cli.Command {
 	}
 }
 
-// runDevchain is the action of devchain. It ends without an error when ctx
-// does.
+// runDevchain serves the chain until ctx ends, which is not an error.
 func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if cmd.IsSet("tempo") {
 		return runTempo(ctx, cmd, asJSON)
@@ -172,12 +171,12 @@ func runDevchain(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return nil
 }
 
-// devchainRefused is the command's error for one of devchain.New.
+// devchainError translates an error from [localchain.New] into one that names the flags.
 func devchainError(cfg devchain.Config, err error) error {
 	if cfg.Dir == "" {
 		return cli.Fail(cli.ExitInternal, "%w", err)
 	}
-	// From here on it is about what the flags name: the folder and what is in it.
+	// Any error with --data concerns that directory or its content, so it is a usage error.
 	var mismatch *devchain.MismatchError
 	if !errors.As(err, &mismatch) {
 		return cli.Usagef("--data: %w", err)
@@ -199,7 +198,7 @@ func devchainError(cfg devchain.Config, err error) error {
 	return cli.Usagef("the chain in %s runs with %s %s, not %s: use the same value, or a new --data directory", cfg.Dir, flag, kept, given)
 }
 
-// devchainBanner says what is running and where.
+// devchainBanner prints the chain's settings and addresses.
 func devchainBanner(w io.Writer, cfg devchain.Config, chain *devchain.Chain, addr net.Addr) {
 	memory := "loses its state on exit (--data DIR keeps it)"
 	if cfg.Dir != "" {

@@ -18,7 +18,6 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// fundCommand gives accounts tokens of a development chain that runs.
 func fundCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "fund",
@@ -36,7 +35,7 @@ func fundCommand() *cli.Command {
 	}
 }
 
-// fundDocument says who was given how much of each token.
+// fundDocument is the JSON output of devchain fund.
 type fundDocument struct {
 	Schema   string               `json:"schema"`
 	ChainID  string               `json:"chain_id"`
@@ -82,7 +81,7 @@ func fundAccounts(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return nil
 }
 
-// fundError gives an error about funding accounts its exit code.
+// fundError adds the exit code to an error from [localchain.Send].
 func fundError(err error) error {
 	switch {
 	case errors.Is(err, context.Canceled):

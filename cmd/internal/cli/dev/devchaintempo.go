@@ -13,10 +13,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devnode"
 )
 
-// embeddedOnly are the flags of devchain that Tempo's own node has nothing for.
+// embeddedOnly lists the flags of devchain that a Tempo node does not support.
 var embeddedOnly = []string{"alloc", "fund", "chain-id", "finality-lag", "base-fee", "fork", "validator", "dev-rpc"}
 
-// runTempo runs Tempo's own node in place of the embedded chain, until ctx ends.
+// runTempo runs a Tempo node instead of the embedded chain, until ctx ends.
 func runTempo(ctx context.Context, cmd *cli.Command, asJSON bool) (err error) {
 	if err := cli.NeedsUnix("--tempo"); err != nil {
 		return err

@@ -11,10 +11,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devnode"
 )
 
-// chainAnvil is the --chain that stands for anvil, which is started.
+// chainAnvil is the value of --chain that starts anvil.
 const chainAnvil = "anvil"
 
-// chainTempo is the --chain that stands for Tempo's own node, which is started.
+// chainTempo is the value of --chain that starts a Tempo node.
 const chainTempo = "tempo"
 
 // chainToStart returns the value of --chain if it is one of the given node programs, and "" if the flag has only URLs.
@@ -30,13 +30,12 @@ func chainToStart(cmd *cli.Command, programs ...string) (string, error) {
 	return chains[i], nil
 }
 
-// tempoFlag names the program of --chain tempo.
 func tempoFlag() cli.Flag {
 	return &cli.StringFlag{Name: "tempo", Usage: "with --chain tempo: `PATH` of the Tempo node program"}
 }
 
-// tempoProgram is the program of --chain tempo, as an absolute path: the testnet that keeps it may be used
-// from another folder.
+// tempoProgram returns the program for --chain tempo. The path is absolute, because a testnet stores it and may be used
+// from another directory.
 func tempoProgram(cmd *cli.Command) (string, error) {
 	path := cmd.String("tempo")
 	if path == "" {
@@ -55,7 +54,6 @@ func tempoProgram(cmd *cli.Command) (string, error) {
 	return path, nil
 }
 
-// laneFlag names the kind of a network's lanes.
 func laneFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "lane", Value: string(netfile.PaymentLane),
@@ -79,12 +77,11 @@ func laneOf(cmd *cli.Command) (netfile.Lane, error) {
 	return netfile.VaultLane, nil
 }
 
-// feeSwitch turns on the default fees in a demo or a testnet.
+// feeFlag enables the default fees in a demo or a testnet.
 func feeFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "fee", Usage: "require the default fee of a real network for each payment"}
 }
 
-// finalityFlag says which blocks of a chain count as final; finalityOf reads it.
 func finalityFlag() cli.Flag {
 	return &cli.StringFlag{Name: "finality", Usage: "`BLOCKS` to treat as final: finalized, or latest for a development chain without finality", Value: string(netfile.Finalized)}
 }

@@ -16,11 +16,11 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
-// maxTxHex bounds what is read of a transaction, in hex digits: twice the most
-// that the chain's pool takes, 32 calls of 128 KiB.
+// maxTxHex limits the input, in hex digits. It is twice the largest transaction that the chain's pool accepts, which
+// has 32 calls of 128 KiB.
 const maxTxHex = 4 * 32 * (128 << 10)
 
-// TempoCommand looks into Tempo's own formats. It needs no node.
+// TempoCommand returns allegro tempo, which works offline.
 func TempoCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "tempo",
@@ -40,8 +40,8 @@ func TempoCommand() *cli.Command {
 	}
 }
 
-// TempoTxDocument is one signed transaction. Numbers are decimal strings; what
-// is not known or not set is null.
+// TempoTxDocument describes a signed transaction in JSON. Numbers are decimal strings. Unknown or unset values are
+// null.
 type TempoTxDocument struct {
 	Schema      string              `json:"schema"`
 	Kind        string              `json:"kind"` // of the sender's signature
@@ -66,7 +66,7 @@ type tempoCallDocument struct {
 	Input hexutil.Bytes   `json:"input"`
 }
 
-// decodeTempo is the action of tempo decode. It prints JSON in both forms of output.
+// decodeTempo prints JSON regardless of --output.
 func decodeTempo(_ context.Context, cmd *cli.Command, _ bool) error {
 	raw, err := readTx(cmd)
 	if err != nil {
@@ -83,8 +83,7 @@ func decodeTempo(_ context.Context, cmd *cli.Command, _ bool) error {
 	return cli.WriteJSON(cmd.Root().Writer, d)
 }
 
-// readTx returns the bytes of the transaction that the command's only argument
-// gives in hex.
+// readTx decodes the hex transaction from the argument or from standard input.
 func readTx(cmd *cli.Command) ([]byte, error) {
 	if n := cmd.Args().Len(); n != 1 {
 		return nil, cli.Usagef("%s requires one transaction in hex, or - for standard input, but got %d arguments", cmd.FullName(), n)
@@ -115,8 +114,7 @@ func readTx(cmd *cli.Command) ([]byte, error) {
 	return raw, nil
 }
 
-// newTempoTxDocument describes a transaction. The error tells which signature
-// does not verify.
+// newTempoTxDocument describes a transaction. An error names the signature that is invalid.
 func newTempoTxDocument(tx *tx76.Transaction) (*TempoTxDocument, error) {
 	sender, kind, err := tx.Sender()
 	if err != nil {
@@ -147,7 +145,7 @@ func newTempoTxDocument(tx *tx76.Transaction) (*TempoTxDocument, error) {
 	}
 	payer, err = tx.SponsorOf(sender)
 	switch {
-	case errors.Is(err, tx76.ErrNotSponsored): // half-signed: who will pay is open, and so is the hash
+	case errors.Is(err, tx76.ErrNotSponsored): // until the sponsor signs, the fee payer and the hash are unknown
 		d.FeePayer, d.TxHash = nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("the sponsor's signature is invalid: %w", err)
@@ -155,7 +153,7 @@ func newTempoTxDocument(tx *tx76.Transaction) (*TempoTxDocument, error) {
 	return d, nil
 }
 
-// optionalDecimal returns nil for 0, which stands for none.
+// optionalDecimal formats x, or returns nil for 0, which means unset.
 func optionalDecimal(x uint64) *string {
 	if x == 0 {
 		return nil

@@ -92,7 +92,7 @@ func TestnetCommand() *cli.Command {
 	}
 }
 
-// testnetProgram is the program that a testnet runs: this one.
+// executable returns the path of this program, which a testnet runs for its peers.
 func executable() (string, error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -101,7 +101,7 @@ func executable() (string, error) {
 	return program, nil
 }
 
-// openTestnet opens the testnet that --dir names.
+// openTestnet opens the testnet in --dir.
 func openTestnet(cmd *cli.Command) (*processes.Net, error) {
 	program, err := executable()
 	if err != nil {
@@ -114,8 +114,7 @@ func openTestnet(cmd *cli.Command) (*processes.Net, error) {
 	return n, nil
 }
 
-// testnetError gives a failure of a testnet its exit code: that of the command that
-// failed in it.
+// testnetError adds an exit code to an error. If a command inside the testnet failed, its exit code is used.
 func testnetError(err error) error {
 	var command *processes.CommandError
 	switch {
@@ -181,8 +180,7 @@ func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return nil
 }
 
-// compareBlockTime tells whoever settles on another's chain if its blocks come at another pace than
-// the network file is going to say.
+// compareBlockTime prints a note if an external chain's block time differs from --block-time.
 func compareBlockTime(ctx context.Context, cmd *cli.Command, spec *processes.Spec) error {
 	if len(spec.ChainURLs) == 0 {
 		return nil
@@ -202,7 +200,7 @@ func compareBlockTime(ctx context.Context, cmd *cli.Command, spec *processes.Spe
 	return nil
 }
 
-// dirFlagText is the --dir flag that a next command needs.
+// dirArg returns the --dir flag for a suggested command, or "" if none is needed.
 func dirArg(cmd *cli.Command) string {
 	if !cmd.IsSet("dir") {
 		return ""
@@ -232,8 +230,7 @@ func resetTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return withTestnet(ctx, cmd, asJSON, func(ctx context.Context, n *processes.Net) error { return n.Reset(ctx) })
 }
 
-// withTestnet does something with a testnet within --timeout, and tells programs what
-// it is then.
+// withTestnet runs an operation on the testnet within --timeout. With -o json it then prints the status.
 func withTestnet(ctx context.Context, cmd *cli.Command, asJSON bool, do func(context.Context, *processes.Net) error) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
@@ -250,7 +247,7 @@ func withTestnet(ctx context.Context, cmd *cli.Command, asJSON bool, do func(con
 	return printTestnet(ctx, cmd, n, true)
 }
 
-// onePeer is the action of a command about one peer.
+// onePeer returns the action for a command whose argument names a peer.
 func onePeer(do func(ctx context.Context, n *processes.Net, name string) error) cli.ActionFunc {
 	return cli.WithOutput(func(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		name, err := cli.OneArg(cmd, "NAME")
@@ -295,13 +292,13 @@ func logsTestnet(_ context.Context, cmd *cli.Command) error {
 	return nil
 }
 
-// execUsage is usageError for exec: what it does not know is most likely a flag of COMMAND.
+// execUsage handles usage errors of exec. An unknown flag most likely belongs to COMMAND.
 func execUsage(_ context.Context, cmd *cli.Command, err error, _ bool) error {
 	hint := "put -- before the command: allegro testnet exec alice -- pay --to bob --amount 10; %s --help lists the flags of exec"
 	return cli.WithHint(cli.Usage(err), fmt.Sprintf(hint, cmd.FullName()))
 }
 
-// wantBlocks are the commands for which a peer that has seen no block would wait in vain.
+// needBlocks lists the commands that would wait forever on a peer that has seen no block.
 var needBlocks = []string{"pay", "balance", "bench"}
 
 func execTestnet(ctx context.Context, cmd *cli.Command) error {
@@ -345,7 +342,7 @@ func execTestnet(ctx context.Context, cmd *cli.Command) error {
 	return nil
 }
 
-// exitCodeOf is how a command ended, in a shell's words if a signal ended it.
+// exitCodeOf returns a command's exit code, or 128 plus the signal number, as a shell does.
 func exitCodeOf(exit *exec.ExitError) int {
 	if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())
@@ -364,7 +361,7 @@ func statusTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return printTestnet(ctx, cmd, n, asJSON)
 }
 
-// testnetDocument is a testnet with its processes.
+// testnetDocument is the status of a testnet in JSON.
 type testnetDocument struct {
 	Schema    string          `json:"schema"`
 	Dir       string          `json:"dir"`

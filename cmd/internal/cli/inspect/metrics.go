@@ -18,7 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
-// MetricsCommand shows the metrics of running peers. It needs no Prometheus.
+// MetricsCommand returns allegro metrics, which reads peers directly and needs no Prometheus.
 func MetricsCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "metrics",
@@ -42,7 +42,6 @@ func MetricsCommand() *cli.Command {
 	}
 }
 
-// showMetrics is the action of metrics.
 func showMetrics(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	raw, watch := cmd.Bool("raw"), cmd.IsSet("watch")
 	if raw && (asJSON || watch || cmd.Bool("all") || cmd.IsSet("filter") || cmd.Args().Len() > 1) {
@@ -97,8 +96,7 @@ func metricsError(err error) error {
 	return err
 }
 
-// metricsSources are the peers that the command names: by their metrics address or by
-// their home; without a name it is the peer that runs in --home.
+// metricsSources resolves the arguments, which are metrics addresses or home directories. The default is --home.
 func metricsSources(cmd *cli.Command, timeout time.Duration) ([]vitals.Source, error) {
 	if !cmd.Args().Present() {
 		h, err := cli.OpenHome(cmd)
@@ -112,7 +110,7 @@ func metricsSources(cmd *cli.Command, timeout time.Duration) ([]vitals.Source, e
 		if info, err := os.Stat(peer); err == nil && info.IsDir() {
 			h, err := home.Open(filepath.Clean(peer), os.LookupEnv)
 			if errors.Is(err, home.ErrNoHome) && cmd.Args().Len() > 1 {
-				continue // of a testnet's folder, all that are homes are meant
+				continue // a glob such as net/*/ also matches other directories
 			}
 			if err != nil {
 				return nil, cli.HomeError(err)
@@ -132,8 +130,7 @@ func metricsSources(cmd *cli.Command, timeout time.Duration) ([]vitals.Source, e
 	return sources, nil
 }
 
-// homeSource is the peer that runs in a home. Its API tells the metrics also where no
-// address serves them.
+// homeSource reads metrics through the API of the home's peer, which works even without metrics.listen.
 func homeSource(h *home.Home, timeout time.Duration) vitals.Source {
 	return vitals.Source{Name: h.Dir(), Fetch: func(ctx context.Context) (*vitals.Page, error) {
 		limited, cancel := context.WithTimeout(ctx, timeout)

@@ -52,7 +52,7 @@ func pingPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 	return nil
 }
 
-// showPeer shows one peer. For programs it is a list of one, in the form of peers ls.
+// showPeer prints one peer. Its JSON output has the format of peers ls, with one entry.
 func showPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 	peer, err := findPeer(ctx, cmd, s)
 	if err != nil {
@@ -69,7 +69,7 @@ func showPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 	return nil
 }
 
-// askedPeer is the peer that a command's only argument means, by its id or its name.
+// findPeer returns the peer whose id or name is the command's argument.
 func findPeer(ctx context.Context, cmd *cli.Command, s *cli.Session) (document.Peer, error) {
 	name, err := cli.OneArg(cmd, "PEER")
 	if err != nil {

@@ -61,7 +61,7 @@ func listPeers(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON boo
 	return printPeers(cmd, &doc, topics.Topics, asJSON)
 }
 
-// printPeers lists peers with the columns that flags ask for.
+// printPeers prints a table of peers, with the columns that the flags select.
 func printPeers(cmd *cli.Command, doc *document.Peers, topics []document.Topic, asJSON bool) error {
 	if asJSON {
 		return cli.WriteJSON(cmd.Root().Writer, doc)
@@ -99,7 +99,7 @@ func printPeers(cmd *cli.Command, doc *document.Peers, topics []document.Topic, 
 	return t.Flush()
 }
 
-// topicsOf names the topics that a peer subscribes to.
+// topicsOf lists the topics that a peer subscribes to.
 func topicsOf(id string, topics []document.Topic) string {
 	is := func(p document.PeerName) bool { return p.PeerID == id }
 	var kinds []string

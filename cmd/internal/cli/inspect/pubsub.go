@@ -106,7 +106,7 @@ func listTopicPeers(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSO
 	return nil
 }
 
-// showMesh writes one line a peer and one column a topic.
+// showMesh prints one row per peer and one column per topic.
 func showMesh(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
@@ -125,7 +125,7 @@ func showMesh(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 		}
 	}
 	ids := slices.SortedFunc(maps.Keys(names), func(a, b string) int {
-		return cmp.Or(strings.Compare(format.Or(names[a], "~"), format.Or(names[b], "~")), strings.Compare(a, b)) // those without a name are the last
+		return cmp.Or(strings.Compare(format.Or(names[a], "~"), format.Or(names[b], "~")), strings.Compare(a, b)) // unnamed peers sort last
 	})
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "NAME\tPEER ID")

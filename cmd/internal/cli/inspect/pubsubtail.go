@@ -14,7 +14,6 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// tailGossip prints messages as they come in at the peer.
 func tailGossip(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 	query := url.Values{}
 	switch cmd.Args().Len() {
@@ -49,7 +48,7 @@ func tailGossip(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 	return err
 }
 
-// printMessage writes a gossip message, and under it what is inside.
+// printMessage prints a gossip message, followed by its decoded content if present.
 func printMessage(p cli.Printer, doc *document.Message) {
 	if doc.Dropped != "0" {
 		fmt.Fprintf(p.Out, "… %s messages were dropped: they arrived faster than they were read\n", doc.Dropped)

@@ -30,8 +30,7 @@ func TopCommand() *cli.Command {
 	}
 }
 
-// runTop watches the peer that runs in the home. One that was started for the moment
-// would show its own start only.
+// runTop requires a running peer, because a temporary one would show nothing but its own startup.
 func runTop(ctx context.Context, cmd *cli.Command) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
@@ -63,7 +62,7 @@ func runTop(ctx context.Context, cmd *cli.Command) error {
 	return nil
 }
 
-// printSnapshots writes one document a line.
+// printSnapshots prints one JSON snapshot per line.
 func printSnapshots(ctx context.Context, cmd *cli.Command, r *top.Poller) error {
 	out := json.NewEncoder(cmd.Root().Writer)
 	out.SetEscapeHTML(false)

@@ -29,8 +29,7 @@ func WaitCommand() *cli.Command {
 	}
 }
 
-// waitFor asks the running peer; one that was started for the moment would be gone
-// when somebody relies on the answer.
+// waitFor requires a running peer, because a temporary one would be gone when the caller relies on it.
 func waitFor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err

@@ -25,15 +25,14 @@ func WhyCommand() *cli.Command {
 	}
 }
 
-// WhyDocument is an explanation with what it comes down to in words.
+// WhyDocument is the JSON output of why: the peer's evidence, plus the conclusion as text.
 type WhyDocument struct {
 	document.Why
-	Because string  `json:"because"` // the reason in words
+	Because string  `json:"because"`
 	Next    string  `json:"next"`
-	Command *string `json:"command"` // to type next; null if there is none
+	Command *string `json:"command"` // suggested next command, or null
 }
 
-// explain is the action of why.
 func explain(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 	id, err := cli.OneArg(cmd, "TXID")
 	if err != nil {

@@ -12,8 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// PrintWhy writes an explanation: each payment on the way to the root, what surrounds that,
-// and what it comes down to.
+// PrintWhy prints an explanation: the chain of payments down to the root cause, further evidence, and the conclusion.
 func PrintWhy(p cli.Printer, doc *WhyDocument) error {
 	for i := range doc.Steps {
 		if i > 0 {
@@ -33,7 +32,7 @@ func PrintWhy(p cli.Printer, doc *WhyDocument) error {
 	return nil
 }
 
-// printWhyStep writes one payment with each validator's part in it.
+// printWhyStep prints one payment and each validator's state for it.
 func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 	fmt.Fprintf(p.Out, "payment %s\n", s.TxID)
 	d := s.Payment
@@ -62,7 +61,7 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 	return t.Flush()
 }
 
-// timeLeft says how much of the chain's time a payment has left until a limit.
+// timeLeft describes how much chain time remains until limit.
 func timeLeft(p cli.Printer, doc *document.Why, d *document.Payment, limit string) string {
 	if doc.FinalizedTime == nil || cli.StageOf(d).Terminal() {
 		return ""
@@ -79,7 +78,6 @@ func timeLeft(p cli.Printer, doc *document.Why, d *document.Payment, limit strin
 	return fmt.Sprintf(", %s after block %s", left, format.Or(doc.FinalizedHeight, "unknown"))
 }
 
-// voteText says whether a validator has voted.
 func voteText(v *document.Part) string {
 	switch {
 	case !v.Voted:
@@ -90,7 +88,7 @@ func voteText(v *document.Part) string {
 	return cli.Clock(v.VotedMicros)
 }
 
-// reachedText says since when a validator is reached, or not.
+// reachedText describes since when a validator has been connected or disconnected.
 func reachedText(v *document.Part) string {
 	switch {
 	case v.Reached && v.SinceMicros == nil:
@@ -103,7 +101,7 @@ func reachedText(v *document.Part) string {
 	return "not since " + cli.Clock(v.SinceMicros)
 }
 
-// headText is a validator's view of its own node.
+// headText describes the heights that a validator reports for its chain node.
 func headText(v *document.Part) string {
 	if v.Head == nil {
 		return "–"
@@ -111,7 +109,7 @@ func headText(v *document.Part) string {
 	return fmt.Sprintf("%s, finalized %s", v.Head.Height, v.Head.FinalizedHeight)
 }
 
-// answerText is what is known of why a validator has not voted.
+// responseText describes a validator's last response, which explains a missing vote.
 func responseText(v *document.Part) string {
 	switch {
 	case v.Voted:
@@ -131,7 +129,7 @@ func responseText(v *document.Part) string {
 	return "none"
 }
 
-// listOr joins names.
+// listOr joins names, or returns none if there are none.
 func listOr(names []string, none string) string {
 	if len(names) == 0 {
 		return none
@@ -139,7 +137,7 @@ func listOr(names []string, none string) string {
 	return strings.Join(names, ", ")
 }
 
-// printSurroundings writes what bears on the last payment beside its votes.
+// printContext prints the evidence about the last payment other than its votes.
 func printContext(p cli.Printer, doc *document.Why) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	row := func(label, format string, args ...any) {
@@ -176,7 +174,7 @@ func printContext(p cli.Printer, doc *document.Why) error {
 	return t.Flush()
 }
 
-// printSettlement writes how a payment gets to the chain, or was tried to get there.
+// printSettlement prints which validator is due to submit the payment, and this validator's attempts.
 func printSettlement(p cli.Printer, row func(label, format string, args ...any), s *document.Settlement) {
 	if s.Turn != nil {
 		row("turn", "%s is due to submit it now", *s.Turn)
@@ -194,7 +192,7 @@ func printSettlement(p cli.Printer, row func(label, format string, args ...any),
 	}
 }
 
-// askedText is what a peer answered that was asked for a payment.
+// askedText describes a peer's response to a request for the payment.
 func askedText(a *document.AskedPeer) string {
 	switch {
 	case a.Problem != nil:

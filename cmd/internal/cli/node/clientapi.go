@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
-// defaultAPIAddress is where a client's HTTP API is switched on unless somebody says otherwise.
+// defaultAPIAddress is used if neither --listen nor api.listen is set.
 const defaultAPIAddress = "127.0.0.1:7480"
 
 func clientAPICommand() *cli.Command {
@@ -29,11 +29,11 @@ func clientAPICommand() *cli.Command {
 	}
 }
 
-// clientAPIDocument is how a client's HTTP API is set up.
+// clientAPIDocument is the JSON output of client api.
 type clientAPIDocument struct {
 	Schema       string `json:"schema"`
 	Listen       string `json:"listen"`
-	DailyLimit   string `json:"daily_limit"` // as the config has it
+	DailyLimit   string `json:"daily_limit"` // in tokens, as in the config
 	InvoiceToken string `json:"invoice_token"`
 	PayToken     string `json:"pay_token"`
 }
@@ -80,7 +80,7 @@ func enableAPI(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	return err
 }
 
-// makeTokens gives a home the tokens without which its API does not start.
+// makeTokens creates any missing API token, without which the peer would not start.
 func makeTokens(cmd *cli.Command, h *home.Home) {
 	if err := h.MakeTokens(); err != nil {
 		cli.Note(cmd, "the peer cannot run without its API tokens: %v", err)

@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
-// ConfigCommand works on a home's config.toml.
+// ConfigCommand returns allegro config.
 func ConfigCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "config",
@@ -57,32 +57,29 @@ func ConfigCommand() *cli.Command {
 	}
 }
 
-// configDocument lists settings.
+// configDocument is the JSON output of config show, get and set.
 type configDocument struct {
 	Schema   string            `json:"schema"`
 	File     string            `json:"file"`
 	Settings []settingDocument `json:"settings"`
-	// WebhookSecret is there only when config set has just made it.
+	// WebhookSecret is present only if config set has just created it.
 	WebhookSecret string `json:"webhook_secret,omitempty"`
 }
 
-// settingDocument is one key of a config.
 type settingDocument struct {
 	Key    string `json:"key"`
-	Value  string `json:"value"`  // lists are separated by commas; no account is empty
+	Value  string `json:"value"`  // lists are comma-separated; the zero address is empty
 	Origin string `json:"origin"` // "default", "config.toml" or the variable that set it
 }
 
-// configCheckDocument says that a configuration is valid. One that is not ends in an
-// error.
+// configCheckDocument is the JSON output of config validate. An invalid configuration produces an error instead.
 type configCheckDocument struct {
 	Schema  string  `json:"schema"`
 	File    string  `json:"file"`
-	Valid   bool    `json:"valid"`   // true
+	Valid   bool    `json:"valid"`   // always true
 	Network *string `json:"network"` // name of the network; null without network.toml
 }
 
-// newConfigDocument describes some settings of a home.
 func newConfigDocument(h *home.Home, settings ...home.Setting) configDocument {
 	d := configDocument{Schema: "allegro.config/v1", File: h.ConfigPath()}
 	for _, s := range settings {
@@ -91,7 +88,6 @@ func newConfigDocument(h *home.Home, settings ...home.Setting) configDocument {
 	return d
 }
 
-// showConfig is the action of config show.
 func showConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	cli.KeepOutputOutOfErrors(cmd)
 	if err := cli.NoArgs(cmd); err != nil {
@@ -115,7 +111,6 @@ func showConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	return t.Flush()
 }
 
-// getConfig is the action of config get.
 func getConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	cli.KeepOutputOutOfErrors(cmd)
 	args, err := cli.Args(cmd, "KEY")
@@ -137,7 +132,6 @@ func getConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	return err
 }
 
-// setConfig is the action of config set.
 func setConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	cli.KeepOutputOutOfErrors(cmd)
 	args, err := cli.Args(cmd, "KEY", "VALUE")
@@ -176,8 +170,8 @@ func setConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	return err
 }
 
-// makeSecret gives a home the secret for its webhook, and returns it if it is new. A file that cannot be
-// written is no failure of the command: something else may put it there before the peer starts.
+// makeSecret creates the webhook secret and returns it, or returns "" if none was created. A write error is only a
+// note, because the operator may provide the file before the peer starts.
 func makeSecret(cmd *cli.Command, h *home.Home) string {
 	secret, err := h.MakeSecret()
 	switch {
@@ -189,7 +183,6 @@ func makeSecret(cmd *cli.Command, h *home.Home) string {
 	return secret
 }
 
-// validateConfig is the action of config validate.
 func validateConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err

@@ -32,16 +32,15 @@ func DoctorCommand() *cli.Command {
 	}
 }
 
-// doctorDocument is what an examination came to.
+// doctorDocument is the JSON output of doctor.
 type doctorDocument struct {
 	Schema   string           `json:"schema"`
 	Home     string           `json:"home"`
-	Running  bool             `json:"running"` // a peer runs in the home and answers
+	Running  bool             `json:"running"` // a peer is running in the home and responds
 	Level    doctor.Level     `json:"level"`   // the worst of the findings
 	Findings []doctor.Finding `json:"findings"`
 }
 
-// examine is the action of doctor.
 func runDoctor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
@@ -55,7 +54,7 @@ func runDoctor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	case errors.Is(err, home.ErrNoHome):
 		return err
 	case err != nil:
-		// What a home cannot be opened for is a finding: nothing else can be looked at.
+		// If the home cannot be opened, that is the only finding.
 		doc.Findings = []doctor.Finding{doctor.Config(err, cli.HomeArg(dir))}
 	default:
 		cli.SetupLog(home.Log{Level: "error", Format: h.Config().Log.Format}, cmd.Root().ErrWriter)
@@ -68,7 +67,7 @@ func runDoctor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return ctx.Err()
 	}
 	for _, f := range doc.Findings {
-		if f.Remedy != nil { // a running peer's has no home yet
+		if f.Remedy != nil { // remedies from a running peer lack --home
 			*f.Remedy = cli.AddCommandHome(cmd, *f.Remedy)
 		}
 	}
@@ -84,7 +83,7 @@ func runDoctor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return err
 }
 
-// runningPeer asks the peer that runs in a home about itself; nil if none does.
+// runningPeer returns the status of the home's peer, or nil if it is not running.
 func runningPeer(ctx context.Context, h *home.Home) (*doctor.Peer, error) {
 	client, err := cli.DialRunning(ctx, h)
 	if client == nil {
@@ -94,7 +93,7 @@ func runningPeer(ctx context.Context, h *home.Home) (*doctor.Peer, error) {
 	return doctor.Query(ctx, client)
 }
 
-// print writes the findings for people, each with its remedy.
+// print writes the findings and their remedies as text.
 func (d *doctorDocument) print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, f := range d.Findings {
@@ -114,7 +113,7 @@ func (d *doctorDocument) print(w io.Writer) error {
 	return nil
 }
 
-// countLevel says how many findings are of a level, up to the level.
+// countLevel returns a phrase such as "1 of 9 findings is", to which the caller appends the level.
 func countLevel(findings []doctor.Finding, level doctor.Level) string {
 	n := count(findings, level)
 	verb := "are"

@@ -40,7 +40,7 @@ func showID(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return nil
 }
 
-// selfOf asks the running peer of a home who it is, or reads the home.
+// selfOf returns a peer's identity from its API if it is running, and otherwise from its home.
 func selfOf(ctx context.Context, h *home.Home) (*api.Self, error) {
 	client, err := cli.DialRunning(ctx, h)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// InitCommand makes a home.
+// InitCommand returns allegro init.
 func InitCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "init",
@@ -43,12 +43,11 @@ func InitCommand() *cli.Command {
 	}
 }
 
-// initHome is the action of init.
 func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := cli.NoArgs(cmd); err != nil {
 		return err
 	}
-	// All that may be wrong is looked at before anything is made.
+	// Validate all input before creating anything.
 	config, err := initConfig(cmd)
 	if err != nil {
 		return err
@@ -87,7 +86,7 @@ func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	return printNewHome(cmd.Root().Writer, h, d, network)
 }
 
-// initConfig is the config that the flags of init ask for.
+// initConfig builds the config from the flags.
 func initConfig(cmd *cli.Command) (home.Config, error) {
 	role := p2p.Role(cmd.String("role"))
 	switch role {
@@ -136,7 +135,7 @@ func initConfig(cmd *cli.Command) (home.Config, error) {
 	return c, nil
 }
 
-// initPassword reads the file of --password-file; "" without that flag.
+// initPassword reads --password-file, or returns "" if the flag is not set.
 func initPassword(cmd *cli.Command) (string, error) {
 	path := cmd.String("password-file")
 	if path == "" {
@@ -146,7 +145,7 @@ func initPassword(cmd *cli.Command) (string, error) {
 	return password, cli.HomeError(err)
 }
 
-// passwordMeaning says what the password of a new home is worth.
+// passwordNote explains where the account's password is stored and what depends on it.
 func passwordNote(h *home.Home) string {
 	if filepath.Dir(h.PasswordPath()) == filepath.Dir(h.IdentityPath()) {
 		return fmt.Sprintf("the account's password is random and stored in %s: anyone who can read this home can spend from the account, "+
@@ -156,7 +155,6 @@ func passwordNote(h *home.Home) string {
 		"and losing the password loses the account", h.PasswordPath())
 }
 
-// printNewHome says what was made, for people.
 func printNewHome(w io.Writer, h *home.Home, d *api.Self, network *netfile.File) error {
 	rows := []format.Row{{"home", d.Home}, {"peer id", d.PeerID}}
 	if d.ValidatorKey != nil {

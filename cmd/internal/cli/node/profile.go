@@ -17,12 +17,12 @@ import (
 
 // Kinds of profiles.
 var (
-	timedProfiles    = []string{"cpu", "trace"} // of a while
+	timedProfiles    = []string{"cpu", "trace"} // recorded over a period
 	snapshotProfiles = []string{"heap", "allocs", "goroutine"}
 	profileKinds     = strings.Join(slices.Concat(timedProfiles, snapshotProfiles), ", ")
 )
 
-// maxProfile bounds how long a running peer is slowed down.
+// maxProfile limits how long profiling slows down a peer.
 const maxProfile = 5 * time.Minute
 
 func ProfileCommand() *cli.Command {
@@ -38,7 +38,7 @@ func ProfileCommand() *cli.Command {
 	}
 }
 
-// profileDocument says where a profile was written.
+// profileDocument is the JSON output of profile.
 type profileDocument struct {
 	Schema string `json:"schema"`
 	Kind   string `json:"kind"`

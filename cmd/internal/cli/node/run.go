@@ -17,7 +17,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// roleCommand is the group of a role, whose command run runs its peer.
+// roleCommand returns the command group of a role, with its subcommand run.
 func roleCommand(role p2p.Role, usage, does string) *cli.Command {
 	return &cli.Command{
 		Name:  string(role),
@@ -55,7 +55,7 @@ func AggregatorCommand() *cli.Command {
 	return roleCommand(p2p.RoleAggregator, "archive and serve the network's certified payments", "run an aggregator")
 }
 
-// overrides are the config keys that flags of run set, of every role or of one.
+// overrides maps the flags of run to config keys. An empty role means all roles.
 var overrides = []struct {
 	flag, key, usage string
 	role             p2p.Role
@@ -86,7 +86,7 @@ func overrideFlags(role p2p.Role) []cli.Flag {
 	return flags
 }
 
-// override takes what flags set into the home's config for this run.
+// override applies the flags to the home's config for this run.
 func override(cmd *cli.Command, h *home.Home) error {
 	for _, o := range overrides {
 		if !cmd.IsSet(o.flag) {
@@ -134,7 +134,7 @@ func runRole(ctx context.Context, cmd *cli.Command, role p2p.Role, asJSON bool) 
 	}
 }
 
-// runOnce runs the peer of a home until ctx ends or the peer does.
+// runOnce runs the home's peer until ctx ends or the peer stops.
 func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	d, err := cli.NewDaemon(ctx, cmd, h, false)
 	if errors.Is(err, home.ErrInUse) && !errors.Is(err, home.ErrOneVoter) {
@@ -166,12 +166,11 @@ func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) e
 	return nil
 }
 
-// bannerWait is how long the banner waits for the mesh before it says how far the
-// peer has come.
+// bannerWait is how long the banner waits for a quorum, and then for the mesh, before it reports that the peer is not
+// ready.
 const bannerWait = 5 * time.Second
 
-// tellRunning says who the peer is once it has met the others: one JSON document, or
-// the banner.
+// announce waits for the peer to connect, and then prints its status as JSON or as the banner.
 func announce(ctx context.Context, cmd *cli.Command, d *daemon.Daemon, h *home.Home, asJSON bool, started time.Time) error {
 	select {
 	case <-d.Serving():
@@ -205,7 +204,7 @@ func announce(ctx context.Context, cmd *cli.Command, d *daemon.Daemon, h *home.H
 	return nil
 }
 
-// banner says what runs, where, and whether it can do its work.
+// banner prints the peer's identity, addresses and readiness.
 func banner(cmd *cli.Command, h *home.Home, self *api.Self, c *document.Committee, ready bool, took time.Duration) {
 	w, r := cmd.Root().ErrWriter, self.Running
 	place := ""

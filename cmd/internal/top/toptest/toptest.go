@@ -10,7 +10,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Micros is a moment of the tests' snapshots: milliseconds after a fixed second.
+// Micros returns a timestamp that is millis after a fixed time.
 func Micros(millis int64) *string {
 	return new(fmt.Sprint(1_800_000_000_000_000 + millis*1000))
 }
@@ -20,8 +20,7 @@ var (
 	Bob   = common.HexToAddress("0x0000000000000000000000000000000000000b0b")
 )
 
-// Payment is a payment of the tests' snapshots, with votes and a QC as far as its
-// stage has them.
+// Payment returns a sample payment, with the votes and QC that its stage implies.
 func Payment(n int, stage string) document.Payment {
 	at := int64(n) * 1000
 	p := document.Payment{
@@ -51,7 +50,7 @@ func Payment(n int, stage string) document.Payment {
 	return p
 }
 
-// Snapshot is what a client called carol sees of a network with two validators.
+// Snapshot returns the view of a client named carol in a network with two validators.
 func Snapshot() *api.Snapshot {
 	names := []document.PeerName{{PeerID: "12D3KooWDaveDaveDave1", Name: new("dave")}, {PeerID: "12D3KooWEdgarEdgar2", Name: new("edgar")}, {PeerID: "12D3KooWSomebodyElse3"}}
 	s := &api.Snapshot{
