@@ -20,6 +20,7 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/ethclient"
 	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
@@ -55,9 +56,7 @@ func TestDevchain(t *testing.T) {
 	}
 
 	client, err := ethclient.Dial("ws://" + address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer client.Close()
 	if id, err := client.ChainID(ctx); err != nil || id.Uint64() != 4242 {
 		t.Errorf("chain id %s, %v", id, err)
@@ -82,9 +81,7 @@ func TestDevchain(t *testing.T) {
 	}
 	var latest, final types.Header
 	for tag, h := range map[string]*types.Header{"latest": &latest, "finalized": &final} {
-		if err := client.Client().Call(h, "eth_getBlockByNumber", tag, false); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, client.Client().Call(h, "eth_getBlockByNumber", tag, false))
 	}
 	if lag := latest.Number.Uint64() - final.Number.Uint64(); lag < 2 || lag > 4 { // a block may come between
 		t.Errorf("finalized is %d behind", lag)
@@ -101,9 +98,7 @@ func TestDevchain(t *testing.T) {
 
 func TestDevchainRefuses(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer taken.Close()
 	for want, args := range map[string][]string{
 		"takes no arguments":           {"now"},
@@ -223,17 +218,11 @@ func TestDevchainData(t *testing.T) {
 
 	first := startDevchain(t, &banner, append(args, "--alloc", alloc)...)
 	hash := first.pay(tempo.PathUSD, payee)
-	if err := first.Client.Client().Call(new(string), "evm_mine"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, first.Client.Client().Call(new(string), "evm_mine"))
 	mined, err := first.HeaderByNumber(t.Context(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	genesis, err := first.HeaderByNumber(t.Context(), common.Big0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	first.end()
 	if want := (localchain.Document{
 		Schema: "allegro.devchain/v1", ChainID: "31337", HTTP: first.HTTP, WS: "ws" + strings.TrimPrefix(first.HTTP, "http"),
@@ -268,9 +257,7 @@ func TestDevchainData(t *testing.T) {
 	}
 	runOne(t.Context(), dev.DevchainCommand(), io.Discard, nil, append(args, "--listen", "127.0.0.1:0")...).
 		expect(t, cli.ExitUsage, "in use by another chain", dir, "--data")
-	if err := second.Client.Client().Call(new(string), "evm_mine"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, second.Client.Client().Call(new(string), "evm_mine"))
 	second.end()
 
 	third := startDevchain(t, io.Discard, append(args, "--alloc", alloc)...) // the original alloc is accepted
@@ -313,9 +300,7 @@ func TestDevchainBeforeT4(t *testing.T) {
 		}
 		for _, url := range []string{v.HTTP, v.WS} {
 			client, err := ethclient.Dial(url)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			if id, err := client.ChainID(t.Context()); err != nil || id.Uint64() != 31337 {
 				t.Errorf("chain id %s at %s, %v", id, url, err)
 			}

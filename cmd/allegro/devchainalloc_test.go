@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
@@ -27,9 +28,7 @@ func TestReadAlloc(t *testing.T) {
   %q: {}
 }`, tempo.PathUSD.Hex(), aliceText, strings.ToLower(bobText), strings.ToLower(tempo.AlphaUSD.Hex()))
 	alloc, err := localchain.ReadAlloc(write(t, "alloc.json", []byte(text)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	pathUSD := alloc[tempo.PathUSD]
 	if len(alloc) != 2 || len(pathUSD) != 2 || len(alloc[tempo.AlphaUSD]) != 0 {
 		t.Fatalf("alloc %v", alloc)
@@ -79,9 +78,7 @@ func TestAllocRefused(t *testing.T) {
 func TestFund(t *testing.T) {
 	account := devchain.DevAccounts()[1]
 	alloc := make(localchain.Allocation)
-	if err := localchain.Fund(alloc, account.Hex()+"=10.50"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, localchain.Fund(alloc, account.Hex()+"=10.50"))
 	for _, token := range devchain.Tokens() {
 		if got := alloc[token][account]; got == nil || got.Uint64() != 10_500_000 {
 			t.Errorf("token %s: %s", token, got)

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
@@ -22,15 +24,9 @@ import (
 func newHome(t *testing.T, role p2p.Role) *home.Home {
 	t.Helper()
 	h, err := home.Create(filepath.Join(t.TempDir(), "home"), home.DefaultConfig(role))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := h.Furnish(nil, "secret", home.RandomKDF); err != nil {
-		t.Fatal(err)
-	}
-	if err := home.WriteNew(h.PasswordPath(), []byte("secret\n")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, h.Furnish(nil, "secret", home.RandomKDF))
+	require.NoError(t, home.WriteNew(h.PasswordPath(), []byte("secret\n")))
 	return h
 }
 
@@ -90,27 +86,17 @@ func TestIDDocument(t *testing.T) {
 		h := newHome(t, role)
 		h.Config().P2P.Listen = []string{"/ip4/127.0.0.1/tcp/7101", "/ip4/127.0.0.1/tcp/0", "/ip4/0.0.0.0/tcp/7102"}
 		d, err := h.Describe(cli.BuildVersion())
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		identity, err := h.Identity()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		key, account := "null", "null"
 		if role == p2p.RoleValidator {
 			public, err := cli.VotePublicKey(h)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			vote, err := h.VoteKey()
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			inVault, err := api.VaultKeyOf(vote)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			key = fmt.Sprintf("%q,\n  \"vault_key\": %q", public, inVault)
 		}
 		if role != p2p.RoleAggregator {
@@ -138,9 +124,7 @@ func TestIDDocument(t *testing.T) {
 }
 `, role, role, identity.PeerID(), identity.PeerID(), key, account, h.Dir(), cli.BuildVersion())
 		var got strings.Builder
-		if err := cli.WriteJSON(&got, d); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, cli.WriteJSON(&got, d))
 		if got.String() != want {
 			t.Errorf("document is\n%swant\n%s", &got, want)
 		}
@@ -158,14 +142,10 @@ func TestIDDocument(t *testing.T) {
 func TestKeysOfARunningPeer(t *testing.T) {
 	h := newHome(t, p2p.RoleValidator)
 	lock, err := h.Lock("allegro validator run")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	copied := filepath.Join(t.TempDir(), "vote.pem")
 	command(t, nil, "key", "export", "--kind", "validator", "--out", copied, "--home", h.Dir()).expect(t, cli.ExitOK)
-	if err := os.Remove(h.VoteKeyPath()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(h.VoteKeyPath()))
 	held := []string{"is in use by pid", "(allegro validator run, since", "stop it"}
 	command(t, nil, "key", "new", "--kind", "validator", "--home", h.Dir()).expect(t, cli.ExitUsage, held...)
 	command(t, nil, "key", "import", "--kind", "validator", "--home", h.Dir(), copied).expect(t, cli.ExitUsage, held...)
@@ -175,9 +155,7 @@ func TestKeysOfARunningPeer(t *testing.T) {
 	if !strings.Contains(r.stderr, "(allegro validator run, since") || !strings.Contains(r.stderr, "when it is started again") {
 		t.Errorf("standard error says %q", r.stderr)
 	}
-	if err := lock.Free(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, lock.Free())
 	command(t, nil, "key", "import", "--kind", "validator", "--home", h.Dir(), copied).expect(t, cli.ExitOK, "imported the validator key")
 	command(t, nil, "key", "show", "--home", h.Dir()).expect(t, cli.ExitOK, "vote key")
 }
@@ -187,33 +165,23 @@ func TestKeysOfARunningPeer(t *testing.T) {
 func TestHomeOfARunningPeer(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	lock, err := h.LockToStay(t.Context(), "allegro client run", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	command(t, nil, "client", "run", "--home", h.Dir()).expect(t, cli.ExitInUse, "is in use by pid", "(allegro client run, since")
 	command(t, nil, "client", "run", "--home", h.Dir(), "-o", "json").expect(t, cli.ExitInUse, `"code": "in_use"`)
-	if err := lock.Free(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, lock.Free())
 }
 
 // A failure in the middle of init leaves nothing behind.
 func TestInitLeavesNoHalfHome(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "home")
 	h, err := home.Create(dir, home.DefaultConfig(p2p.RoleClient))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	// The keystore cannot be written.
-	if err := os.RemoveAll(filepath.Join(dir, "keystore")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, "keystore")))
 	if err := h.Furnish(nil, "", home.RandomKDF); err == nil {
 		t.Error("an account without a keystore")
 	}
-	if err := h.Discard(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, h.Discard())
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%s is left: %v", dir, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/stretchr/testify/require"
 )
 
 // runOne runs one top-level command with its arguments.
@@ -57,15 +58,11 @@ type tempoVector struct {
 func tempoVectors(t *testing.T) []tempoVector {
 	t.Helper()
 	raw, err := os.ReadFile("../../tempo/tx76/testdata/tempo-0x76.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var file struct {
 		Vectors []tempoVector `json:"vectors"`
 	}
-	if err := json.Unmarshal(raw, &file); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, json.Unmarshal(raw, &file))
 	return file.Vectors
 }
 
@@ -89,9 +86,7 @@ func TestTempoDecode(t *testing.T) {
 					Data  hexutil.Bytes
 				}
 			}
-			if err := json.Unmarshal(v.Fields, &f); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, json.Unmarshal(v.Fields, &f))
 			if d.Schema != "allegro.tempo_tx/v1" || d.Kind != v.Kind || d.ChainID != "31337" || d.Sender != v.Sender || d.SignHash != v.SignHash {
 				t.Errorf("document is %+v", d)
 			}

@@ -20,6 +20,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/charmbracelet/x/ansi"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 )
 
@@ -27,20 +28,12 @@ import (
 func peerWithSnapshots(t *testing.T, snapshot http.HandlerFunc) *home.Home {
 	t.Helper()
 	h, err := home.Create(filepath.Join(t.TempDir(), "carol"), home.DefaultConfig(p2p.RoleClient))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	path, err := h.SocketPath()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := h.SaveRunning(home.Running{PID: os.Getpid(), API: path}); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, h.SaveRunning(home.Running{PID: os.Getpid(), API: path}))
 	listener, err := net.Listen("unix", path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+api.RouteWait, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "{}") })
 	mux.HandleFunc("GET "+api.RouteSnapshot, snapshot)
@@ -96,9 +89,7 @@ func TestTopOnATerminal(t *testing.T) {
 			keyboard, tty := terminal(t)
 			size := func(rows, columns uint16) {
 				t.Helper()
-				if err := unix.IoctlSetWinsize(int(tty.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: rows, Col: columns}); err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, unix.IoctlSetWinsize(int(tty.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: rows, Col: columns}))
 			}
 			size(24, 80)
 			root := newApp()
@@ -121,9 +112,7 @@ func TestTopOnATerminal(t *testing.T) {
 			typed("p")
 			output += screen.until("DIRECTION")
 			size(30, 120) // this is not the controlling terminal, so the test sends SIGWINCH itself
-			if err := unix.Kill(os.Getpid(), unix.SIGWINCH); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, unix.Kill(os.Getpid(), unix.SIGWINCH))
 			output += screen.until("12D3KooWSomebodyElse3") // did not fit before
 			typed("\x1b")
 			output += screen.until("PAYMENTS")
@@ -188,9 +177,7 @@ func TestTopPlain(t *testing.T) {
 
 func TestTopUsage(t *testing.T) {
 	h, err := home.Create(filepath.Join(t.TempDir(), "carol"), home.DefaultConfig(p2p.RoleClient))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	command(t, nil, "top", "--home", h.Dir(), "--timeout", "10ms").expect(t, cli.ExitUnreachable, "no peer answers in home", "allegro client run")
 	command(t, nil, "top", "--home", h.Dir(), "--interval", "0s").expect(t, cli.ExitUsage, "must be positive")
 	command(t, nil, "top", "alice").expect(t, cli.ExitUsage, "takes no arguments")

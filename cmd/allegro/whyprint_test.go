@@ -9,6 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/require"
 )
 
 // All evidence is printed, and escape sequences from a peer do not reach the terminal.
@@ -34,9 +35,7 @@ func TestWhyPrintsTheEvidence(t *testing.T) {
 	}
 	printed := func() string {
 		var out strings.Builder
-		if err := inspect.PrintWhy(cli.Printer{Out: &out}, &doc); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, inspect.PrintWhy(cli.Printer{Out: &out}, &doc))
 		if strings.ContainsRune(out.String(), '\x1b') {
 			t.Errorf("an escape is printed: %q", out.String())
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/charmbracelet/x/ansi"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/require"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -97,14 +98,10 @@ func TestTopViews(t *testing.T) {
 				got := drawn(after(t, newModel(t, size.width, size.height, c.snapshot, c.keys...), c.events...)) + "\n"
 				path := filepath.Join("testdata", fmt.Sprintf("%s_%dx%d.txt", c.name, size.width, size.height))
 				if *update {
-					if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-						t.Fatal(err)
-					}
+					require.NoError(t, os.WriteFile(path, []byte(got), 0o644))
 				}
 				want, err := os.ReadFile(path)
-				if err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, err)
 				if got != string(want) {
 					t.Errorf("it shows\n%s\nwant\n%s", got, want)
 				}

@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/common/expfmt"
+	"github.com/stretchr/testify/require"
 )
 
 // Two consecutive scrapes of one peer.
@@ -25,9 +26,7 @@ var (
 func parse(t *testing.T, text string) Families {
 	t.Helper()
 	all, err := DecodeFamilies(expfmt.NewDecoder(strings.NewReader(text), expfmt.NewFormat(expfmt.TypeTextPlain)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return FamiliesOf(all)
 }
 
@@ -48,9 +47,7 @@ func TestVitalsReadSeriesThatExist(t *testing.T) {
 	cfg := testnet.DefaultConfig()
 	cfg.Dir, cfg.Version = t.TempDir(), "test"
 	n, err := testnet.Start(t.Context(), cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer func() {
 		if err := n.Close(); err != nil {
 			t.Error(err)
@@ -81,9 +78,7 @@ func TestVitalsReadSeriesThatExist(t *testing.T) {
 		if s, ok := v.of.(share); ok {
 			for _, p := range n.Peers {
 				families, err := p.Registry.Gather()
-				if err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, err)
 				all, _ := FamiliesOf(families).histogram(s.of.name)
 				if !slices.ContainsFunc(all.buckets, func(b bucket) bool { return b.upper == 0 }) {
 					t.Errorf("%s reads %s, of which no bucket ends at 0", v.name, s.of.name)
@@ -169,9 +164,7 @@ func TestConditionsAreThePeersOwn(t *testing.T) {
 func TestVitalsInATable(t *testing.T) {
 	var out strings.Builder
 	all := Read(nil, parse(t, secondScrape), 0)
-	if err := printVitals(&out, all); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, printVitals(&out, all))
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
 	none := lines[len(lines)-1]
 	if !strings.HasPrefix(none, "  no data: payments included, ") {

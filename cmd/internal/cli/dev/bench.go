@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strconv"
 	"strings"
@@ -52,14 +51,9 @@ func BenchCommand() *cli.Command {
 		},
 		Action: func(ctx context.Context, cmd *cli.Command) error {
 			if cmd.String("output") == outputHTML {
-				return runBench(ctx, cmd, (*bench.Document).WritePage)
+				return runBench(ctx, cmd, false)
 			}
-			return cli.WithOutput(func(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-				if asJSON {
-					return runBench(ctx, cmd, func(doc *bench.Document, w io.Writer) error { return cli.WriteJSON(w, doc) })
-				}
-				return runBench(ctx, cmd, func(doc *bench.Document, w io.Writer) error { return PrintBench(w, doc) })
-			})(ctx, cmd)
+			return cli.WithOutput(runBench)(ctx, cmd)
 		},
 	}
 }
@@ -70,10 +64,7 @@ const outputHTML = "html"
 // rateMax is the --rate that starts a payment whenever --in-flight allows one.
 const rateMax = "max"
 
-func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document, io.Writer) error) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
+func runBench(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	cfg, load, err := benchConfig(cmd)
 	if err != nil {
 		return err
@@ -83,14 +74,14 @@ func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document,
 			return cli.Usagef("--dir: %w", err)
 		}
 	}
-	if cmd.IsSet("wallets") {
-		return benchCrowd(ctx, cmd, cfg, load)
-	}
 	bar := newProgressBar(cmd.Root().ErrWriter)
 	defer bar.clear()
 	cfg.Report = bar.show
 	var doc *bench.Document
+	var crowd *bench.Crowd
 	switch {
+	case cmd.IsSet("wallets"):
+		crowd, err = bench.MeasureCrowd(ctx, cfg, cmd.Int("wallets"), load)
 	case cmd.Bool("floor"):
 		floor := bench.FloorConfig{Validators: cfg.Validators, RoundTrip: cfg.RoundTrip, Dir: cfg.Dir, For: load.For}
 		doc, err = bench.DocumentFloor(ctx, floor, cfg.Version, fastpay.MaxPayments, fastpay.MaxBatch)
@@ -113,7 +104,18 @@ func runBench(ctx context.Context, cmd *cli.Command, write func(*bench.Document,
 		return err
 	}
 	bar.clear()
-	return write(doc, cmd.Root().Writer)
+	switch out := cmd.Root().Writer; {
+	case crowd != nil && asJSON:
+		return cli.WriteJSON(out, crowd)
+	case crowd != nil:
+		return printCrowd(out, crowd)
+	case asJSON:
+		return cli.WriteJSON(out, doc)
+	case cmd.String("output") == outputHTML:
+		return doc.WritePage(out)
+	default:
+		return PrintBench(out, doc)
+	}
 }
 
 // benchConfig builds the network's configuration and the load from the flags.
@@ -133,7 +135,13 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 		}
 		load.Rate = perSecond
 	}
-	if cmd.Bool("processes") {
+	if cmd.IsSet("wallets") && cmd.Int("wallets") < 1 {
+		return cfg, load, cli.Usagef("--wallets %d: must be at least 1", cmd.Int("wallets"))
+	}
+	if cmd.IsSet("wallets") && cmd.String("output") == outputHTML {
+		return cfg, load, cli.Usagef("--wallets does not support html: use -o text or json")
+	}
+	if cmd.Bool("processes") || cmd.IsSet("wallets") {
 		var err error
 		if cfg.Program, err = executable(); err != nil {
 			return cfg, load, err

@@ -77,3 +77,15 @@ func printBenchRows(out io.Writer, rows []bench.RowDocument) {
 		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%.3g to %.3g\t%s\n", r.Name, r.Text(), met, r.Target, r.Values[0], r.Values[len(r.Values)-1], r.Figures)
 	}
 }
+
+// printCrowd writes the result of --wallets as text.
+func printCrowd(out io.Writer, c *bench.Crowd) error {
+	return format.PrintRows(out, "", []format.Row{
+		{"wallets", format.Plural(c.Wallets, "wallet") + " at " + format.Plural(c.Validators, "validator")},
+		{"joined within", c.Joined.Round(time.Second).String()},
+		{"memory", format.Number(float64(c.Memory/1024)) + " KiB per wallet and validator"},
+		{"reconnects", format.Number(c.Reconnects) + " per minute, for all wallets"},
+		{"traffic", format.Number(c.Idle) + " bytes/s per wallet when idle, " + format.Number(c.Busy) + " while others make " + format.Number(c.Others) + " payments/s"},
+		{"notified", format.Number(float64(c.Told)) + " of " + format.Number(float64(c.Paid)) + " paid wallets, p50 " + c.Median.Round(time.Millisecond).String() + ", p99 " + c.P99.Round(time.Millisecond).String()},
+	})
+}

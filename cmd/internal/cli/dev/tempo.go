@@ -158,6 +158,5 @@ func optionalDecimal(x uint64) *string {
 	if x == 0 {
 		return nil
 	}
-	s := strconv.FormatUint(x, 10)
-	return &s
+	return new(strconv.FormatUint(x, 10))
 }

@@ -55,29 +55,29 @@ func TestnetCommand() *cli.Command {
 			{
 				Name: "up", Usage: "start all stopped processes, and wait until every peer reaches a quorum",
 				Flags:  []cli.Flag{timeoutFlag(time.Minute), cli.OutputFlag()},
-				Action: cli.WithOutput(upTestnet),
+				Action: withTestnet(upTestnet),
 			},
 			{
 				Name: "down", Usage: "stop all processes", Flags: []cli.Flag{timeoutFlag(time.Minute), cli.OutputFlag()},
-				Action: cli.WithOutput(downTestnet),
+				Action: allPeers((*processes.Net).Down),
 			},
 			{
 				Name: "reset", Usage: "stop the testnet and recreate it with new keys, a new committee and a new chain",
-				Flags: []cli.Flag{timeoutFlag(time.Minute), cli.OutputFlag()}, Action: cli.WithOutput(resetTestnet),
+				Flags: []cli.Flag{timeoutFlag(time.Minute), cli.OutputFlag()}, Action: allPeers((*processes.Net).Reset),
 			},
 			{
 				Name: "status", Usage: "show every process: role, peer id, address, API, log and problems",
-				Flags: []cli.Flag{cli.OutputFlag()}, Action: cli.WithOutput(statusTestnet),
+				Flags: []cli.Flag{cli.OutputFlag()}, Action: withTestnet(printTestnet),
 			},
 			{
 				Name: "start", Usage: "start one peer, or the chain", ArgsUsage: "NAME",
 				Flags:  []cli.Flag{cli.OutputFlag()},
-				Action: onePeer(func(ctx context.Context, n *processes.Net, name string) error { return n.Start(ctx, name) }),
+				Action: onePeer((*processes.Net).Start),
 			},
 			{
 				Name: "stop", Usage: "stop one peer, or the chain", ArgsUsage: "NAME",
 				Flags:  []cli.Flag{cli.OutputFlag()},
-				Action: onePeer(func(ctx context.Context, n *processes.Net, name string) error { return n.Stop(ctx, name) }),
+				Action: onePeer((*processes.Net).Stop),
 			},
 			{
 				Name: "logs", Usage: "print the log of a peer, or of the chain", ArgsUsage: "NAME",
@@ -101,7 +101,17 @@ func executable() (string, error) {
 	return program, nil
 }
 
-// openTestnet opens the testnet in --dir.
+// withTestnet opens the testnet in --dir for an action.
+func withTestnet(action func(ctx context.Context, cmd *cli.Command, n *processes.Net, asJSON bool) error) cli.ActionFunc {
+	return cli.WithOutput(func(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+		n, err := openTestnet(cmd)
+		if err != nil {
+			return err
+		}
+		return action(ctx, cmd, n, asJSON)
+	})
+}
+
 func openTestnet(cmd *cli.Command) (*processes.Net, error) {
 	program, err := executable()
 	if err != nil {
@@ -127,9 +137,6 @@ func testnetError(err error) error {
 }
 
 func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	program, err := executable()
 	if err != nil {
 		return err
@@ -147,10 +154,9 @@ func initTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		BlockTime: cmd.Duration("block-time"), EpochLength: cmd.Duration("epoch-length"), MaxLife: cmd.Duration("max-life"),
 		ChainURLs: cmd.StringSlice("chain"), Finality: finality, Fee: cmd.Bool("fee"),
 	}
-	if slices.Contains(spec.ChainURLs, chainTempo) {
-		if len(spec.ChainURLs) > 1 {
-			return cli.Usagef("--chain tempo starts a single node and cannot be combined with other --chain values")
-		}
+	if chain, err := chainToStart(cmd, chainTempo); err != nil {
+		return err
+	} else if chain != "" {
 		if spec.Tempo, err = tempoProgram(cmd); err != nil {
 			return err
 		}
@@ -208,60 +214,36 @@ func dirArg(cmd *cli.Command) string {
 	return " --dir " + shell.Word(cmd.String("dir"))
 }
 
-func upTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	n, err := openTestnet(cmd)
-	if err != nil {
-		return err
-	}
+func upTestnet(ctx context.Context, cmd *cli.Command, n *processes.Net, asJSON bool) error {
 	if err := n.Up(ctx, cmd.Duration("timeout")); err != nil {
 		return cli.WithHint(testnetError(err), fmt.Sprintf("allegro testnet%s status shows each peer's problems, and allegro testnet logs NAME shows its log", dirArg(cmd)))
 	}
 	return printTestnet(ctx, cmd, n, asJSON)
 }
 
-func downTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	return withTestnet(ctx, cmd, asJSON, func(ctx context.Context, n *processes.Net) error { return n.Down(ctx) })
-}
-
-func resetTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	return withTestnet(ctx, cmd, asJSON, func(ctx context.Context, n *processes.Net) error { return n.Reset(ctx) })
-}
-
-// withTestnet runs an operation on the testnet within --timeout. With -o json it then prints the status.
-func withTestnet(ctx context.Context, cmd *cli.Command, asJSON bool, do func(context.Context, *processes.Net) error) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	n, err := openTestnet(cmd)
-	if err != nil {
-		return err
-	}
-	limited, cancel := context.WithTimeout(ctx, cmd.Duration("timeout"))
-	defer cancel()
-	if err := do(limited, n); err != nil || !asJSON {
-		return testnetError(err)
-	}
-	return printTestnet(ctx, cmd, n, true)
-}
-
-// onePeer returns the action for a command whose argument names a peer.
-func onePeer(do func(ctx context.Context, n *processes.Net, name string) error) cli.ActionFunc {
-	return cli.WithOutput(func(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-		name, err := cli.OneArg(cmd, "NAME")
-		if err != nil {
-			return err
+// allPeers returns the action that applies do to the testnet within --timeout. With -o json it prints the status.
+func allPeers(do func(*processes.Net, context.Context) error) cli.ActionFunc {
+	return withTestnet(func(ctx context.Context, cmd *cli.Command, n *processes.Net, asJSON bool) error {
+		limited, cancel := context.WithTimeout(ctx, cmd.Duration("timeout"))
+		defer cancel()
+		if err := do(n, limited); err != nil || !asJSON {
+			return testnetError(err)
 		}
-		n, err := openTestnet(cmd)
+		return printTestnet(ctx, cmd, n, true)
+	})
+}
+
+// onePeer returns the action that applies do to the peer named by the argument. With -o json it prints the status.
+func onePeer(do func(*processes.Net, context.Context, string) error) cli.ActionFunc {
+	return withTestnet(func(ctx context.Context, cmd *cli.Command, n *processes.Net, asJSON bool) error {
+		name, err := cli.OneArg(cmd, "NAME")
 		if err != nil {
 			return err
 		}
 		if _, err := n.Log(name); err != nil {
 			return cli.Usage(err)
 		}
-		if err := do(ctx, n, name); err != nil || !asJSON {
+		if err := do(n, ctx, name); err != nil || !asJSON {
 			return testnetError(err)
 		}
 		return printTestnet(ctx, cmd, n, true)
@@ -348,17 +330,6 @@ func exitCodeOf(exit *exec.ExitError) int {
 		return 128 + int(status.Signal())
 	}
 	return exit.ExitCode()
-}
-
-func statusTestnet(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	n, err := openTestnet(cmd)
-	if err != nil {
-		return err
-	}
-	return printTestnet(ctx, cmd, n, asJSON)
 }
 
 // testnetDocument is the status of a testnet in JSON.

@@ -45,11 +45,7 @@ func pingPeer(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 	if err := s.Post(ctx, api.RoutePing, peer.PeerID, nil, &doc); err != nil {
 		return err
 	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, &doc)
-	}
-	fmt.Fprintf(cmd.Root().Writer, "%s responded in %s\n", doc.PeerID, format.MicrosAsMillis(&doc.LatencyMicros))
-	return nil
+	return cli.Result(cmd, asJSON, &doc, "%s responded in %s", doc.PeerID, format.MicrosAsMillis(&doc.LatencyMicros))
 }
 
 // showPeer prints one peer. Its JSON output has the format of peers ls, with one entry.

@@ -41,9 +41,6 @@ func PeersCommand() *cli.Command {
 }
 
 func listPeers(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	query := url.Values{}
 	if cmd.Bool("latency") {
 		query.Set("measure", "true")

@@ -22,7 +22,7 @@ func PubsubCommand() *cli.Command {
 		Commands: []*cli.Command{
 			{
 				Name: "topics", Usage: "list the joined topics with their peers and mesh", Flags: cli.HomeFlags(),
-				Action: cli.WithSession(listTopics),
+				Action: show(api.RouteTopics, printTopics),
 			},
 			{
 				Name: "peers", Usage: "list the peers of a topic", ArgsUsage: "TOPIC", Flags: cli.HomeFlags(),
@@ -33,13 +33,13 @@ func PubsubCommand() *cli.Command {
 				Name: "mesh", Usage: "show which peers are in each topic's mesh", Flags: cli.HomeFlags(),
 				Description: "Prints one row per peer and one column per topic. mesh: the peer receives each message immediately. yes:\n" +
 					"it subscribes and receives message announcements. –: it does not subscribe.",
-				Action: cli.WithSession(showMesh),
+				Action: show(api.RouteTopics, printMesh),
 			},
 			{
 				Name: "scores", Usage: "show gossipsub peer scores and their components", Flags: cli.HomeFlags(),
 				Description: "Scores are sampled every ten seconds. Below -500 a peer receives no announcements of older messages,\n" +
 					"below -1000 none of the messages that this peer publishes, and below -2500 its own messages are ignored.",
-				Action: cli.WithSession(listScores),
+				Action: show(api.RouteScores, printScores),
 			},
 			{
 				Name: "tail", Usage: "print gossip messages as they arrive", ArgsUsage: "[TOPIC]",
@@ -54,17 +54,7 @@ func PubsubCommand() *cli.Command {
 	}
 }
 
-func listTopics(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	var doc document.Topics
-	if err := s.Get(ctx, api.RouteTopics, "", nil, &doc); err != nil {
-		return err
-	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, &doc)
-	}
+func printTopics(cmd *cli.Command, doc *document.Topics) error {
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "TOPIC\tPEERS\tMESH\tIN THE MESH\n")
 	for _, topic := range doc.Topics {
@@ -100,24 +90,11 @@ func listTopicPeers(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSO
 			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", topic.Kind, format.Or(p.Name, "–"), p.PeerID, map[bool]string{true: "yes", false: "no"}[inMesh])
 		}
 	}
-	if err := t.Flush(); err != nil {
-		return fmt.Errorf("printing: %w", err)
-	}
-	return nil
+	return t.Flush()
 }
 
-// showMesh prints one row per peer and one column per topic.
-func showMesh(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	var doc document.Topics
-	if err := s.Get(ctx, api.RouteTopics, "", nil, &doc); err != nil {
-		return err
-	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, &doc)
-	}
+// printMesh prints one row per peer and one column per topic.
+func printMesh(cmd *cli.Command, doc *document.Topics) error {
 	names := make(map[string]*string)
 	for _, topic := range doc.Topics {
 		for _, p := range append(topic.Peers, topic.Mesh...) {
@@ -151,17 +128,7 @@ func showMesh(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool
 	return t.Flush()
 }
 
-func listScores(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	var doc document.Scores
-	if err := s.Get(ctx, api.RouteScores, "", nil, &doc); err != nil {
-		return err
-	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, &doc)
-	}
+func printScores(cmd *cli.Command, doc *document.Scores) error {
 	if len(doc.Scores) == 0 {
 		fmt.Fprintf(cmd.Root().ErrWriter, "no scores yet: connected peers are sampled every ten seconds\n")
 	}

@@ -1,11 +1,8 @@
 package inspect
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
@@ -15,37 +12,14 @@ import (
 )
 
 func tailGossip(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	query := url.Values{}
-	switch cmd.Args().Len() {
-	case 0:
-	case 1:
-		query.Set("topic", cmd.Args().First())
-	default:
-		return cli.Usagef("pubsub tail wants one TOPIC or none: it got %d arguments", cmd.Args().Len())
+	query, err := argQuery(cmd, "TOPIC", "topic")
+	if err != nil {
+		return err
 	}
 	if cmd.Bool("decode") {
 		query.Set("decode", "true")
 	}
-	p, err := cli.NewPrinter(cmd, s)
-	if err != nil {
-		return err
-	}
-	err = s.Lines(ctx, api.RouteTail, query, func(line []byte) error {
-		if asJSON {
-			_, err := cmd.Root().Writer.Write(append(bytes.TrimSpace(line), '\n'))
-			return err
-		}
-		var doc document.Message
-		if err := json.Unmarshal(line, &doc); err != nil {
-			return fmt.Errorf("reading the peer's response: %w", err)
-		}
-		printMessage(p, &doc)
-		return nil
-	})
-	if ctx.Err() != nil {
-		return nil // watching ends when it is interrupted
-	}
-	return err
+	return stream(ctx, cmd, s, asJSON, api.RouteTail, query, printMessage)
 }
 
 // printMessage prints a gossip message, followed by its decoded content if present.

@@ -32,9 +32,6 @@ func TopCommand() *cli.Command {
 
 // runTop requires a running peer, because a temporary one would show nothing but its own startup.
 func runTop(ctx context.Context, cmd *cli.Command) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	interval, timeout := cmd.Duration("interval"), cmd.Duration("timeout")
 	if interval <= 0 || timeout <= 0 {
 		return cli.Usagef("interval %s and timeout %s must be positive", interval, timeout)

@@ -1,10 +1,7 @@
 package inspect
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
 	"net/url"
 	"time"
 
@@ -91,9 +88,6 @@ func showTx(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) 
 }
 
 func listTxs(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	p, err := cli.NewPrinter(cmd, s)
 	if err != nil {
 		return err
@@ -121,32 +115,9 @@ func listTxs(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool)
 }
 
 func watchTxs(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	query := url.Values{}
-	switch cmd.Args().Len() {
-	case 0:
-	case 1:
-		query.Set("id", cmd.Args().First())
-	default:
-		return cli.Usagef("tx watch wants one TXID or none: it got %d arguments", cmd.Args().Len())
-	}
-	p, err := cli.NewPrinter(cmd, s)
+	query, err := argQuery(cmd, "TXID", "id")
 	if err != nil {
 		return err
 	}
-	err = s.Lines(ctx, api.RouteWatch, query, func(line []byte) error {
-		if asJSON {
-			_, err := cmd.Root().Writer.Write(append(bytes.TrimSpace(line), '\n'))
-			return err
-		}
-		var doc document.Payment
-		if err := json.Unmarshal(line, &doc); err != nil {
-			return fmt.Errorf("reading the peer's response: %w", err)
-		}
-		p.Line(&doc)
-		return nil
-	})
-	if ctx.Err() != nil {
-		return nil // watching ends when it is interrupted
-	}
-	return err
+	return stream(ctx, cmd, s, asJSON, api.RouteWatch, query, cli.Printer.Line)
 }

@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"fmt"
 	"net/url"
 	"time"
 
@@ -31,12 +30,9 @@ func WaitCommand() *cli.Command {
 
 // waitFor requires a running peer, because a temporary one would be gone when the caller relies on it.
 func waitFor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
+	timeout, err := cli.Timeout(cmd)
+	if err != nil {
 		return err
-	}
-	timeout := cmd.Duration("timeout")
-	if timeout <= 0 {
-		return cli.Usagef("--timeout %s is not positive", timeout)
 	}
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
@@ -53,14 +49,9 @@ func waitFor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := client.Get(ctx, api.RouteWait, "", url.Values{"for": {cmd.String("for")}, "timeout": {left.String()}}, &self); err != nil {
 		return cli.APIError(err)
 	}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, &self)
-	}
 	if cmd.String("for") == "block" {
-		fmt.Fprintf(cmd.Root().Writer, "height %s\n", format.Or(self.Running.Chain.Height, "unknown"))
-		return nil
+		return cli.Result(cmd, asJSON, &self, "height %s", format.Or(self.Running.Chain.Height, "unknown"))
 	}
-	fmt.Fprintf(cmd.Root().Writer, "%s %q is ready for %s: %d of %d reachable, %d required\n",
+	return cli.Result(cmd, asJSON, &self, "%s %q is ready for %s: %d of %d reachable, %d required",
 		self.Role, self.Name, cmd.String("for"), self.Running.Ready.Weight, self.Running.Ready.Total, self.Running.Ready.Threshold)
-	return nil
 }

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -42,15 +43,15 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 	}
 	fmt.Fprintf(p.Out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.Name(d.From), p.Name(d.To), cli.Amount(d.Amount, d.Decimals, d.Symbol),
 		format.Or(d.Stage, "no vote seen"), d.Weight, d.Total, d.Threshold)
-	fmt.Fprintf(p.Out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, format.Date(d.ValidBefore), timeLeft(p, doc, d, d.ValidBefore))
+	fmt.Fprintf(p.Out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, format.Date(d.ValidBefore), timeLeft(doc, d, d.ValidBefore))
 	if s.DeadlineOf != "" {
-		fmt.Fprintf(p.Out, "  deadline %s%s: payment %s expires then\n", deadlineOf(d), timeLeft(p, doc, d, d.Deadline), s.DeadlineOf)
+		fmt.Fprintf(p.Out, "  deadline %s%s: payment %s expires then\n", deadlineOf(d), timeLeft(doc, d, d.Deadline), s.DeadlineOf)
 	}
 	for _, parent := range d.Parents {
 		fmt.Fprintf(p.Out, "  relies on payment %s\n", parent)
 	}
 	for _, r := range s.Rivals {
-		fmt.Fprintf(p.Out, "  another payment for its slot is %s: %s, votes: %s\n", r.TxID, format.Or(r.Stage, "no vote seen"), listOr(r.Validators, "none"))
+		fmt.Fprintf(p.Out, "  another payment for its slot is %s: %s, votes: %s\n", r.TxID, format.Or(r.Stage, "no vote seen"), cmp.Or(strings.Join(r.Validators, ", "), "none"))
 	}
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "  VALIDATOR\tWEIGHT\tVOTE\tCONNECTED\tITS NODE\tLAST RESPONSE\n")
@@ -62,7 +63,7 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 }
 
 // timeLeft describes how much chain time remains until limit.
-func timeLeft(p cli.Printer, doc *document.Why, d *document.Payment, limit string) string {
+func timeLeft(doc *document.Why, d *document.Payment, limit string) string {
 	if doc.FinalizedTime == nil || cli.StageOf(d).Terminal() {
 		return ""
 	}
@@ -129,14 +130,6 @@ func responseText(v *document.Part) string {
 	return "none"
 }
 
-// listOr joins names, or returns none if there are none.
-func listOr(names []string, none string) string {
-	if len(names) == 0 {
-		return none
-	}
-	return strings.Join(names, ", ")
-}
-
 // printContext prints the evidence about the last payment other than its votes.
 func printContext(p cli.Printer, doc *document.Why) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
@@ -157,7 +150,7 @@ func printContext(p cli.Printer, doc *document.Why) error {
 			units(f.Confirmed), f.Height, units(f.CertifiedIn), units(f.CertifiedOut), spendable)
 	}
 	if s := doc.Settlement; s != nil {
-		printSettlement(p, row, s)
+		printSettlement(row, s)
 	}
 	root := &doc.Steps[len(doc.Steps)-1]
 	if root.Payment != nil && root.Payment.StageEvidence != nil {
@@ -175,7 +168,7 @@ func printContext(p cli.Printer, doc *document.Why) error {
 }
 
 // printSettlement prints which validator is due to submit the payment, and this validator's attempts.
-func printSettlement(p cli.Printer, row func(label, format string, args ...any), s *document.Settlement) {
+func printSettlement(row func(label, format string, args ...any), s *document.Settlement) {
 	if s.Turn != nil {
 		row("turn", "%s is due to submit it now", *s.Turn)
 	}

@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/format"
@@ -25,7 +24,7 @@ func clientAPICommand() *cli.Command {
 			&cli.StringFlag{Name: "listen", Usage: "serve the API on `HOST:PORT`", DefaultText: "api.listen, or " + defaultAPIAddress},
 			&cli.StringFlag{Name: "daily-limit", Usage: "pay and refund at most `AMOUNT` of each asset in any 24 hours"},
 		),
-		Action: cli.WithOutput(enableAPI),
+		Action: cli.WithHome(enableAPI),
 	}
 }
 
@@ -38,14 +37,7 @@ type clientAPIDocument struct {
 	PayToken     string `json:"pay_token"`
 }
 
-func enableAPI(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	h, err := cli.OpenHome(cmd)
-	if err != nil {
-		return err
-	}
+func enableAPI(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	want := *h.Config()
 	want.API.Listen = cmp.Or(cmd.String("listen"), want.API.Listen, defaultAPIAddress)
 	if cmd.IsSet("daily-limit") {
@@ -71,13 +63,9 @@ func enableAPI(_ context.Context, cmd *cli.Command, asJSON bool) error {
 		cli.NoteIfNotInEffect(cmd, h, s.Key)
 	}
 	doc := clientAPIDocument{"allegro.client_api/v1", want.API.Listen, want.API.DailyLimit, tokens.Invoice, tokens.Pay}
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, doc)
-	}
 	invoice, pay := h.TokenPaths()
-	_, err = fmt.Fprintf(cmd.Root().Writer, "listen         %s\ndaily limit    %s\ninvoice token  %s  in %s\npay token      %s  in %s\n",
+	return cli.Result(cmd, asJSON, doc, "listen         %s\ndaily limit    %s\ninvoice token  %s  in %s\npay token      %s  in %s",
 		format.Printable(doc.Listen), format.Printable(doc.DailyLimit), doc.InvoiceToken, invoice, doc.PayToken, pay)
-	return err
 }
 
 // makeTokens creates any missing API token, without which the peer would not start.

@@ -51,7 +51,7 @@ func ConfigCommand() *cli.Command {
 				Description: "Runs the checks that a peer makes at startup: config.toml with overrides from the environment, the keys\n" +
 					"and files that it refers to, and network.toml if that exists.",
 				Flags:  cli.HomeFlags(),
-				Action: cli.WithOutput(validateConfig),
+				Action: cli.WithHome(validateConfig),
 			},
 		},
 	}
@@ -90,9 +90,6 @@ func newConfigDocument(h *home.Home, settings ...home.Setting) configDocument {
 
 func showConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	cli.KeepOutputOutOfErrors(cmd)
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
 		return err
@@ -125,11 +122,7 @@ func getConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 		return cli.Usage(err)
 	}
 	s := cli.SettingOf(h, args[0])
-	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, newConfigDocument(h, s))
-	}
-	_, err = fmt.Fprintln(cmd.Root().Writer, format.Printable(s.Value))
-	return err
+	return cli.Result(cmd, asJSON, newConfigDocument(h, s), "%s", format.Printable(s.Value))
 }
 
 func setConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
@@ -183,14 +176,7 @@ func makeSecret(cmd *cli.Command, h *home.Home) string {
 	return secret
 }
 
-func validateConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	h, err := cli.OpenHome(cmd)
-	if err != nil {
-		return err
-	}
+func validateConfig(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	network, err := daemon.Check(h)
 	if err != nil {
 		return cli.HomeError(err)

@@ -42,9 +42,6 @@ type doctorDocument struct {
 }
 
 func runDoctor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	dir, err := cli.HomeDir(cmd)
 	if err != nil {
 		return err
@@ -78,7 +75,7 @@ func runDoctor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		err = doc.print(cmd.Root().Writer)
 	}
 	if err == nil && doc.Level == doctor.Red {
-		return cli.Fail(cli.ExitInternal, "%s red", countLevel(doc.Findings, doctor.Red))
+		return cli.Fail(cli.ExitInternal, "%s", doc.countRed())
 	}
 	return err
 }
@@ -109,22 +106,21 @@ func (d *doctorDocument) print(w io.Writer) error {
 	if d.Running {
 		running = "is running"
 	}
-	fmt.Fprintf(w, "the peer in %s %s: %s red, %d yellow\n", d.Home, running, countLevel(d.Findings, doctor.Red), count(d.Findings, doctor.Yellow))
+	fmt.Fprintf(w, "the peer in %s %s: %s, %d yellow\n", d.Home, running, d.countRed(), d.count(doctor.Yellow))
 	return nil
 }
 
-// countLevel returns a phrase such as "1 of 9 findings is", to which the caller appends the level.
-func countLevel(findings []doctor.Finding, level doctor.Level) string {
-	n := count(findings, level)
-	verb := "are"
+// countRed returns a phrase such as "1 of 9 findings is red".
+func (d *doctorDocument) countRed() string {
+	n, verb := d.count(doctor.Red), "are"
 	if n == 1 {
 		verb = "is"
 	}
-	return fmt.Sprintf("%d of %s %s", n, format.Plural(len(findings), "finding"), verb)
+	return fmt.Sprintf("%d of %s %s red", n, format.Plural(len(d.Findings), "finding"), verb)
 }
 
-func count(findings []doctor.Finding, level doctor.Level) (n int) {
-	for _, f := range findings {
+func (d *doctorDocument) count(level doctor.Level) (n int) {
+	for _, f := range d.Findings {
 		if f.Level == level {
 			n++
 		}

@@ -17,18 +17,11 @@ func IDCommand() *cli.Command {
 		Description: "Other operators need the output of -o json to add a validator to a committee: see allegro committee new.\n" +
 			"The digest identifies network.toml; peers with different digests are on different networks.",
 		Flags:  cli.HomeFlags(),
-		Action: cli.WithOutput(showID),
+		Action: cli.WithHome(showID),
 	}
 }
 
-func showID(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	h, err := cli.OpenHome(cmd)
-	if err != nil {
-		return err
-	}
+func showID(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	self, err := selfOf(ctx, h)
 	if err != nil {
 		return err

@@ -44,9 +44,6 @@ func InitCommand() *cli.Command {
 }
 
 func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
 	// Validate all input before creating anything.
 	config, err := initConfig(cmd)
 	if err != nil {
@@ -58,9 +55,11 @@ func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
 			return cli.Usagef("--network: %w", err)
 		}
 	}
-	password, err := initPassword(cmd)
-	if err != nil {
-		return err
+	var password string
+	if path := cmd.String("password-file"); path != "" {
+		if password, err = home.ReadPassword(path); err != nil {
+			return cli.HomeError(err)
+		}
 	}
 	dir, err := cli.HomeDir(cmd)
 	if err != nil {
@@ -133,16 +132,6 @@ func initConfig(cmd *cli.Command) (home.Config, error) {
 		return home.Config{}, cli.Usage(err)
 	}
 	return c, nil
-}
-
-// initPassword reads --password-file, or returns "" if the flag is not set.
-func initPassword(cmd *cli.Command) (string, error) {
-	path := cmd.String("password-file")
-	if path == "" {
-		return "", nil
-	}
-	password, err := home.ReadPassword(path)
-	return password, cli.HomeError(err)
 }
 
 // passwordNote explains where the account's password is stored and what depends on it.

@@ -34,8 +34,8 @@ func roleCommand(role p2p.Role, usage, does string) *cli.Command {
 				cli.PasswordFileFlag("unlock the account with the password in `FILE`"),
 				&cli.BoolFlag{Name: "quiet", Usage: "do not print the banner"},
 			}, overrideFlags(role)...),
-			Action: cli.WithOutput(func(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-				return runRole(ctx, cmd, role, asJSON)
+			Action: cli.WithHome(func(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
+				return runRole(ctx, cmd, h, role, asJSON)
 			}),
 		}},
 	}
@@ -103,14 +103,7 @@ func override(cmd *cli.Command, h *home.Home) error {
 	return nil
 }
 
-func runRole(ctx context.Context, cmd *cli.Command, role p2p.Role, asJSON bool) (err error) {
-	if err := cli.NoArgs(cmd); err != nil {
-		return err
-	}
-	h, err := cli.OpenHome(cmd)
-	if err != nil {
-		return err
-	}
+func runRole(ctx context.Context, cmd *cli.Command, h *home.Home, role p2p.Role, asJSON bool) (err error) {
 	if err := override(cmd, h); err != nil {
 		return cli.Usage(err)
 	}
