@@ -6,6 +6,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -72,11 +73,11 @@ func TestAmountsAreWrittenForPeople(t *testing.T) {
 	for units, want := range map[string]string{
 		"5000000": "5.00 pathUSD", "-6010996": "-6.010996 pathUSD", "0": "0.00 pathUSD", "-": "- units", "x": "x units",
 	} {
-		if got := cli.Amount(units, &decimals, &symbol); got != want {
+		if got := format.Amount(units, &decimals, &symbol); got != want {
 			t.Errorf("%s is written %q, want %q", units, got, want)
 		}
 	}
-	if got := cli.Amount("-7", nil, nil); got != "-7 units" {
+	if got := format.Amount("-7", nil, nil); got != "-7 units" {
 		t.Errorf("without a token it is written %q", got)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/format"
 )
 
 // NoArgs refuses arguments.

@@ -8,8 +8,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/format"
 )
 
 // Forms of a command's result.

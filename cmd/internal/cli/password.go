@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"golang.org/x/term"
 )

@@ -3,19 +3,15 @@ package cli
 import (
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/contacts"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
-	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/holiman/uint256"
 )
 
 // Printer writes payments for people.
@@ -29,26 +25,11 @@ func (p Printer) Name(address string) string {
 	return p.Contacts.Name(common.HexToAddress(address))
 }
 
-// Amount writes token units as people do. What an account may spend is below zero if it
-// has promised more than it still holds.
-func Amount(units string, decimals *uint8, symbol *string) string {
-	digits, negative := strings.CutPrefix(units, "-")
-	n, err := uint256.FromDecimal(digits)
-	if err != nil || decimals == nil || symbol == nil {
-		return units + " units"
-	}
-	text := netfile.FormatAmount(*n, *decimals) + " " + *symbol
-	if negative {
-		return "-" + text
-	}
-	return text
-}
-
 // Heading names a payment.
 func (p Printer) Heading(doc *document.Payment) {
-	fmt.Fprintf(p.Out, "%s → %s   %s   %s\n", p.Name(doc.From), p.Name(doc.To), Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.TxID)
+	fmt.Fprintf(p.Out, "%s → %s   %s   %s\n", p.Name(doc.From), p.Name(doc.To), format.Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.TxID)
 	if hasFee(doc) {
-		fmt.Fprintf(p.Out, "  plus a fee of %s\n", Amount(doc.Fee, doc.Decimals, doc.Symbol))
+		fmt.Fprintf(p.Out, "  plus a fee of %s\n", format.Amount(doc.Fee, doc.Decimals, doc.Symbol))
 	}
 	for _, parent := range doc.Parents {
 		fmt.Fprintf(p.Out, "  relies on payment %s\n", parent)
@@ -92,30 +73,18 @@ func (p Printer) Reached(doc *document.Payment, stage fastpay.Stage) {
 	fmt.Fprintf(p.Out, "%s\n", line)
 }
 
-// Clock writes a moment of a document as [home.Clock] does.
-func Clock(micros *string) string {
-	if micros == nil {
-		return "–"
-	}
-	n, err := strconv.ParseInt(*micros, 10, 64)
-	if err != nil {
-		return *micros
-	}
-	return home.Clock(time.UnixMicro(n))
-}
-
 // Details writes all that is known of a payment.
 func (p Printer) Details(doc *document.Payment) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
-	row := func(label, format string, args ...any) {
-		fmt.Fprintf(t, "  %s\t%s\n", label, fmt.Sprintf(format, args...))
+	row := func(label, text string, args ...any) {
+		fmt.Fprintf(t, "  %s\t%s\n", label, fmt.Sprintf(text, args...))
 	}
 	fmt.Fprintf(p.Out, "payment %s\n", doc.TxID)
 	row("from", "%s", p.Name(doc.From))
 	row("to", "%s", p.Name(doc.To))
-	row("amount", "%s", Amount(doc.Amount, doc.Decimals, doc.Symbol))
+	row("amount", "%s", format.Amount(doc.Amount, doc.Decimals, doc.Symbol))
 	if hasFee(doc) {
-		row("fee", "%s", Amount(doc.Fee, doc.Decimals, doc.Symbol))
+		row("fee", "%s", format.Amount(doc.Fee, doc.Decimals, doc.Symbol))
 	}
 	for _, parent := range doc.Parents {
 		row("relies on", "%s", parent)
@@ -129,9 +98,9 @@ func (p Printer) Details(doc *document.Payment) error {
 		row("home", "%s: settles only through the node of this validator, and waits while that is down", *doc.Home)
 	}
 	row("stage", "%s   (%s: %s)", format.Or(doc.Stage, "no vote seen"), doc.Guarantee, doc.Why)
-	row("seen", "%s", Clock(doc.FirstSeenMicros))
+	row("seen", "%s", format.Clock(doc.FirstSeenMicros))
 	for _, v := range doc.Votes {
-		row("vote", "%s  %s (weight %d)", Clock(v.SeenMicros), v.Validator, v.Weight)
+		row("vote", "%s  %s (weight %d)", format.Clock(v.SeenMicros), v.Validator, v.Weight)
 	}
 	row("weight", "%d of %d, %d are needed", doc.Weight, doc.Total, doc.Threshold)
 	if len(doc.Signers) > 0 {
@@ -142,16 +111,16 @@ func (p Printer) Details(doc *document.Payment) error {
 		if doc.LatencyMicros != nil {
 			text += ", " + format.MicrosAsMillis(doc.LatencyMicros) + " after it was seen"
 		}
-		row("QC", "%s  %s", Clock(doc.CertifiedMicros), text)
+		row("QC", "%s  %s", format.Clock(doc.CertifiedMicros), text)
 	}
 	if doc.LeadMicros != nil {
 		row("lead", "%s before the next block", format.MicrosAsMillis(doc.LeadMicros))
 	}
 	if doc.IncludedMicros != nil {
-		row("included", "%s", Clock(doc.IncludedMicros))
+		row("included", "%s", format.Clock(doc.IncludedMicros))
 	}
 	if doc.FinalizedMicros != nil {
-		row("finalized", "%s", Clock(doc.FinalizedMicros))
+		row("finalized", "%s", format.Clock(doc.FinalizedMicros))
 	}
 	if e := doc.StageEvidence; e != nil {
 		row("evidence", "%s", EvidenceText(e))
@@ -205,7 +174,7 @@ func seenAt(d *document.Payment) string {
 	if d.FirstSeenMicros == nil && d.StageEvidence != nil {
 		return format.Date(d.StageEvidence.BlockTime)
 	}
-	return Clock(d.FirstSeenMicros)
+	return format.Clock(d.FirstSeenMicros)
 }
 
 // Table writes one line a payment.
@@ -215,7 +184,7 @@ func (p Printer) Table(docs []document.Payment) error {
 	for i := range docs {
 		d := &docs[i]
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%d/%d\t%s\t%s\t%s\n", seenAt(d), p.Name(d.From), p.Name(d.To),
-			Amount(d.Amount, d.Decimals, d.Symbol), format.Or(d.Stage, "–"), d.Weight, d.Total, format.Or(d.HeightAtQC, "–"), format.Or(d.IncludedHeight, "–"), d.TxID)
+			format.Amount(d.Amount, d.Decimals, d.Symbol), format.Or(d.Stage, "–"), d.Weight, d.Total, format.Or(d.HeightAtQC, "–"), format.Or(d.IncludedHeight, "–"), d.TxID)
 	}
 	return t.Flush()
 }
@@ -226,8 +195,8 @@ func (p Printer) Line(doc *document.Payment) {
 	for _, h := range doc.Heads {
 		heads = append(heads, h.Validator+" "+h.Height)
 	}
-	text := fmt.Sprintf("%s  %s…  %s → %s  %s  %-11s", Clock(new(document.Micros(time.Now()))), doc.TxID[:10], p.Name(doc.From), p.Name(doc.To),
-		Amount(doc.Amount, doc.Decimals, doc.Symbol), format.Or(doc.Stage, "–"))
+	text := fmt.Sprintf("%s  %s…  %s → %s  %s  %-11s", format.Clock(new(document.Micros(time.Now()))), doc.TxID[:10], p.Name(doc.From), p.Name(doc.To),
+		format.Amount(doc.Amount, doc.Decimals, doc.Symbol), format.Or(doc.Stage, "–"))
 	if doc.HeightAtQC != nil {
 		text += "  QC at height " + *doc.HeightAtQC
 	} else {
@@ -259,3 +228,9 @@ func NewPrinter(cmd *Command, s *Session) (Printer, error) {
 	}
 	return Printer{Out: cmd.Root().Writer, Contacts: contacts}, nil
 }
+
+// Forwards to internal/format.
+var (
+	Amount = format.Amount
+	Clock  = format.Clock
+)

@@ -1,6 +1,10 @@
 package cli
 
-import "regexp"
+import (
+	"regexp"
+
+	"github.com/allegro-p2p/allegro/internal/format"
+)
 
 // shortfall is how peers say that an account lacks the money for a payment. They count in token
 // units: the protocol knows nothing of decimals.
@@ -13,6 +17,6 @@ func ShortfallInTokens(text string, decimals *uint8, symbol *string) string {
 		return text
 	}
 	part := func(i int) string { return text[at[2*i]:at[2*i+1]] }
-	tokens := func(i int) string { return Amount(part(i), decimals, symbol) }
+	tokens := func(i int) string { return format.Amount(part(i), decimals, symbol) }
 	return text[:at[0]] + tokens(1) + " are spendable" + part(2) + tokens(3) + part(4) + tokens(5) + part(6) + tokens(7) + part(8) + tokens(9) + text[at[1]:]
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 	"github.com/ethereum/go-ethereum/common/hexutil"

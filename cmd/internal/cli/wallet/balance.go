@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -84,7 +85,7 @@ func PrintBalance(p cli.Printer, doc *document.Balance) error {
 	fmt.Fprintf(p.Out, "%s in finalized block %s\n", p.Name(doc.Account), doc.Height)
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	for _, r := range append(rows, outside...) {
-		fmt.Fprintf(t, "  %s\t%s\t  %s\n", r.label, cli.Amount(r.units, &doc.Decimals, &doc.Symbol), r.says)
+		fmt.Fprintf(t, "  %s\t%s\t  %s\n", r.label, format.Amount(r.units, &doc.Decimals, &doc.Symbol), r.says)
 	}
 	return t.Flush()
 }

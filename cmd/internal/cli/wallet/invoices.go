@@ -6,8 +6,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 )
 
 func InvoicesCommand() *cli.Command {
@@ -53,7 +53,7 @@ func listInvoices(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON 
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "NUMBER\tSTATE\tAMOUNT\tPAID\tREFUNDED\tOPEN\tMADE\n")
 	for _, inv := range doc.Invoices {
-		tokens := func(units string) string { return cli.Amount(units, inv.Decimals, inv.Symbol) }
+		tokens := func(units string) string { return format.Amount(units, inv.Decimals, inv.Symbol) }
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", format.Printable(inv.Number), inv.State, tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open), format.DateMicros(inv.Made))
 	}
 	return t.Flush()
@@ -86,7 +86,7 @@ func showInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 	if err != nil {
 		return err
 	}
-	tokens := func(units string) string { return cli.Amount(units, inv.Decimals, inv.Symbol) }
+	tokens := func(units string) string { return format.Amount(units, inv.Decimals, inv.Symbol) }
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "invoice %s\n  state\t%s\n  to\t%s\n  made\t%s\n", format.Printable(inv.Number), inv.State, p.Name(inv.Payee), format.DateMicros(inv.Made))
 	if inv.Expires != nil {
@@ -94,10 +94,10 @@ func showInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 	}
 	fmt.Fprintf(t, "  amount\t%s\n  paid\t%s\n  refunded\t%s\n  open\t%s\n", tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open))
 	for _, o := range inv.Orders {
-		fmt.Fprintf(t, "  order\t%s\tfrom %s\t%s\t%s\t%s\n", cli.Amount(o.Amount, o.Decimals, o.Symbol), p.Name(o.Payer), o.State, acceptedAt(&o), o.TxID)
+		fmt.Fprintf(t, "  order\t%s\tfrom %s\t%s\t%s\t%s\n", format.Amount(o.Amount, o.Decimals, o.Symbol), p.Name(o.Payer), o.State, acceptedAt(&o), o.TxID)
 	}
 	for _, r := range inv.Refunds {
-		fmt.Fprintf(t, "  refund\t%s\tto %s\t%s\t%s\t%s\n", cli.Amount(r.Amount, r.Decimals, r.Symbol), p.Name(r.To), r.State, format.DateMicros(r.Made), r.TxID)
+		fmt.Fprintf(t, "  refund\t%s\tto %s\t%s\t%s\t%s\n", format.Amount(r.Amount, r.Decimals, r.Symbol), p.Name(r.To), r.State, format.DateMicros(r.Made), r.TxID)
 	}
 	return t.Flush()
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 )
 
 func OrdersCommand() *cli.Command {
@@ -69,7 +69,7 @@ func listOrders(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 	fmt.Fprintf(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tTOLD\tACCEPTED\tTXID\n")
 	for i := range doc.Orders {
 		o := &doc.Orders[i]
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.Name(o.Payer), cli.Amount(o.Amount, o.Decimals, o.Symbol), requestOf(o), toldOf(o), acceptedAt(o), o.TxID)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.Name(o.Payer), format.Amount(o.Amount, o.Decimals, o.Symbol), requestOf(o), toldOf(o), acceptedAt(o), o.TxID)
 	}
 	return t.Flush()
 }
@@ -109,7 +109,7 @@ func onOrder(ask func(ctx context.Context, s *cli.Session, id string, doc *api.O
 func printOrder(p cli.Printer, o *api.Order, receiver bool) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "order %s\n", o.TxID)
-	fmt.Fprintf(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.Name(o.Payer), p.Name(o.Payee), cli.Amount(o.Amount, o.Decimals, o.Symbol), o.State)
+	fmt.Fprintf(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.Name(o.Payer), p.Name(o.Payee), format.Amount(o.Amount, o.Decimals, o.Symbol), o.State)
 	fmt.Fprintf(t, "  stage\t%s, %s asked for (%s)\n  for\t%s\n", o.Stage, o.At, format.Printable(o.Reason), requestOf(o))
 	if o.Transfer != nil {
 		fmt.Fprintf(t, "  transfer\ttransaction %s in block %d\n", o.Transfer.TxHash, o.Transfer.Block)

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/cmd/internal/qcfile"
+	"github.com/allegro-p2p/allegro/internal/format"
 )
 
 // inspectQC is the action of qc inspect.

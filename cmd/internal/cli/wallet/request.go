@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/cmd/internal/qr"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 )
 
 func RequestCommand() *cli.Command {
@@ -130,7 +130,7 @@ func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest,
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(p.Out, "%s to %s, note %s, %s\n%s\n", cli.Amount(doc.Amount, doc.Decimals, doc.Symbol), p.Name(doc.Payee), doc.Note, stateOf(doc), doc.URI)
+	fmt.Fprintf(p.Out, "%s to %s, note %s, %s\n%s\n", format.Amount(doc.Amount, doc.Decimals, doc.Symbol), p.Name(doc.Payee), doc.Note, stateOf(doc), doc.URI)
 	if doc.Link != nil {
 		fmt.Fprintf(p.Out, "%s\n", *doc.Link)
 	}
@@ -145,7 +145,7 @@ func stateOf(doc *api.PaymentRequest) string {
 	case doc.InFull:
 		return "paid"
 	case doc.Paid != "0":
-		return cli.Amount(doc.Paid, doc.Decimals, doc.Symbol) + " paid, " + untilOf(doc)
+		return format.Amount(doc.Paid, doc.Decimals, doc.Symbol) + " paid, " + untilOf(doc)
 	}
 	return untilOf(doc)
 }
@@ -179,7 +179,7 @@ func listRequests(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON 
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "NOTE\tAMOUNT\tMADE\tSTATE\n")
 	for _, r := range doc.Requests {
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.Note, cli.Amount(r.Amount, r.Decimals, r.Symbol), format.DateMicros(r.Made), stateOf(&r))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.Note, format.Amount(r.Amount, r.Decimals, r.Symbol), format.DateMicros(r.Made), stateOf(&r))
 	}
 	return t.Flush()
 }
@@ -189,5 +189,5 @@ func removeRequest(ctx context.Context, cmd *cli.Command, s *cli.Session, id str
 	if err := s.Delete(ctx, api.RouteRequest, id, &doc); err != nil {
 		return err
 	}
-	return cli.Result(cmd, asJSON, &doc, "removed the request for %s with note %s", cli.Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.Note)
+	return cli.Result(cmd, asJSON, &doc, "removed the request for %s with note %s", format.Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.Note)
 }

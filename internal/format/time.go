@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Time writes Unix seconds as a date, or as they are if there is none.
+// Time formats Unix seconds as RFC 3339, or as a number if the year has more than four digits.
 func Time(seconds uint64) string {
 	if date := RFC3339(seconds); date != "" {
 		return date
@@ -14,8 +14,7 @@ func Time(seconds uint64) string {
 	return strconv.FormatUint(seconds, 10)
 }
 
-// Millis writes a duration in milliseconds with thousands separators, with one
-// decimal below a second.
+// Millis formats a duration in milliseconds: with one decimal below a second, and otherwise with thousands separators.
 func Millis(d time.Duration) string {
 	sign := ""
 	if d < 0 {
@@ -31,8 +30,7 @@ func Millis(d time.Duration) string {
 	return sign + digits
 }
 
-// RFC3339 writes chain seconds as a date, "" for a time beyond the year 9999,
-// which the format does not have.
+// RFC3339 formats Unix seconds as a date in UTC. It returns "" after the year 9999, which the format cannot express.
 func RFC3339(seconds uint64) string {
 	const year10000 = 253_402_300_800
 	if seconds >= year10000 {
@@ -41,7 +39,7 @@ func RFC3339(seconds uint64) string {
 	return time.Unix(int64(seconds), 0).UTC().Format(time.RFC3339)
 }
 
-// MicrosAsMillis writes microseconds as milliseconds.
+// MicrosAsMillis formats a decimal number of microseconds as milliseconds, with the unit.
 func MicrosAsMillis(micros *string) string {
 	n, err := strconv.ParseInt(*micros, 10, 64)
 	if err != nil {
@@ -50,7 +48,7 @@ func MicrosAsMillis(micros *string) string {
 	return Millis(time.Duration(n)*time.Microsecond) + " ms"
 }
 
-// DateMicros writes a moment as a date and time of day.
+// DateMicros formats decimal Unix microseconds as RFC 3339, in whole seconds.
 func DateMicros(micros string) string {
 	n, err := strconv.ParseInt(micros, 10, 64)
 	if err != nil {
@@ -59,14 +57,23 @@ func DateMicros(micros string) string {
 	return time.UnixMicro(n).UTC().Format(time.RFC3339)
 }
 
-// Date writes chain seconds.
+// Date is [Time] for decimal Unix seconds, as JSON responses contain them.
 func Date(seconds string) string {
 	n, err := strconv.ParseUint(seconds, 10, 63)
 	if err != nil {
 		return seconds
 	}
-	if date := RFC3339(n); date != "" {
-		return date
+	return Time(n)
+}
+
+// Clock formats decimal Unix microseconds as RFC 3339 with milliseconds, or as a dash if micros is nil.
+func Clock(micros *string) string {
+	if micros == nil {
+		return "–"
 	}
-	return seconds
+	n, err := strconv.ParseInt(*micros, 10, 64)
+	if err != nil {
+		return *micros
+	}
+	return time.UnixMicro(n).UTC().Format("2006-01-02T15:04:05.000Z07:00")
 }

@@ -10,10 +10,12 @@ import (
 	"text/tabwriter"
 	"unicode"
 
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 )
 
-// OptionalHash is a hash as a JSON string, null for the zero hash.
+// OptionalHash returns a hash in hex, or nil for the zero hash.
 func OptionalHash(h common.Hash) *string {
 	if h == (common.Hash{}) {
 		return nil
@@ -21,7 +23,7 @@ func OptionalHash(h common.Hash) *string {
 	return new(h.Hex())
 }
 
-// Plural writes a number of things.
+// Plural formats a count and a noun, adding "s" unless the count is 1.
 func Plural(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing
@@ -29,10 +31,10 @@ func Plural(n int, thing string) string {
 	return fmt.Sprintf("%d %ss", n, thing)
 }
 
-// Row is one line of a table for people: what it is and what it says.
+// Row is a label and its value.
 type Row [2]string
 
-// PrintRows writes rows under a heading.
+// PrintRows prints a heading followed by aligned rows. It escapes the values with [Printable].
 func PrintRows(w io.Writer, heading string, rows []Row) error {
 	fmt.Fprintln(w, heading)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -42,7 +44,7 @@ func PrintRows(w io.Writer, heading string, rows []Row) error {
 	return t.Flush()
 }
 
-// Number writes whole numbers in full and others with four digits.
+// Number formats an integer in full, and any other number with four significant digits.
 func Number(v float64) string {
 	if v == math.Trunc(v) && math.Abs(v) < 1e15 {
 		return strconv.FormatFloat(v, 'f', -1, 64)
@@ -50,8 +52,8 @@ func Number(v float64) string {
 	return strconv.FormatFloat(v, 'g', 4, 64)
 }
 
-// Printable escapes what could move a terminal's cursor or hide text: s may come
-// from a file or a peer that nobody vouches for.
+// Printable escapes characters that could move a terminal's cursor or hide text. Use it for text from files and other
+// peers.
 func Printable(s string) string {
 	if !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return s
@@ -68,13 +70,28 @@ func Printable(s string) string {
 	return b.String()
 }
 
-// ShortPeer is the end of a peer id, which tells peers apart.
+// ShortPeer abbreviates a peer ID to its last characters, because all IDs start alike.
 func ShortPeer(id string) string { return "…" + id[max(len(id)-6, 0):] }
 
-// Or writes a text that may be unknown.
+// Or returns *s, or unknown if s is nil.
 func Or(s *string, unknown string) string {
 	if s == nil {
 		return unknown
 	}
 	return *s
+}
+
+// Amount formats a decimal number of units as tokens, or as units if the asset is unknown. The number may be negative:
+// an account's spendable balance is, if it has promised more than it holds.
+func Amount(units string, decimals *uint8, symbol *string) string {
+	digits, negative := strings.CutPrefix(units, "-")
+	n, err := uint256.FromDecimal(digits)
+	if err != nil || decimals == nil || symbol == nil {
+		return units + " units"
+	}
+	text := netfile.FormatAmount(*n, *decimals) + " " + *symbol
+	if negative {
+		return "-" + text
+	}
+	return text
 }
