@@ -136,7 +136,7 @@ func (p Printer) Details(doc *document.Payment) error {
 		}
 	}
 	for _, w := range doc.Waiting {
-		row("waiting for", "%s: %s", w.Validator, format.Printable(ShortfallInTokens(format.Or(w.Problem, "no vote yet"), doc.Decimals, doc.Symbol)))
+		row("waiting for", "%s: %s", w.Validator, format.Printable(format.Or(w.Problem, "no vote yet")))
 	}
 	for _, h := range doc.Heads {
 		row("head", "%s is at height %s, finalized %s", h.Validator, h.Height, h.FinalizedHeight)

@@ -45,7 +45,7 @@ func waitingText(doc *document.Payment) string {
 	for _, w := range doc.Waiting {
 		text := w.Validator
 		if w.Problem != nil {
-			text += ": " + ShortfallInTokens(*w.Problem, doc.Decimals, doc.Symbol)
+			text += ": " + *w.Problem
 		}
 		parts = append(parts, text)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
@@ -224,24 +225,26 @@ func beforeText(doc *document.Payment) string {
 	return fmt.Sprintf("this request has a payment already, %s, which is %s: nothing new was signed", doc.TxID, state)
 }
 
-// inTokens says the refusal to make a payment for want of money in tokens of what was to be paid.
+// inTokens restates an INSUFFICIENT_FUNDS refusal in tokens of the payment's asset. Peers count in units, because the
+// protocol has no decimals. An older peer's refusal has no fields and is returned unchanged.
 func (p *paying) inTokens(err error, req *api.PayRequest) error {
-	told := new(api.Error)
-	if !errors.As(err, &told) || !errors.Is(told, fastpay.InsufficientFunds) {
+	refusal, ok := errors.AsType[*api.Error](err)
+	if !ok || refusal.Fields == nil || !errors.Is(refusal, fastpay.InsufficientFunds) {
 		return err
 	}
 	name := req.Asset
-	if r, perr := request.Parse(req.Request); perr == nil {
+	if r, parseErr := request.Parse(req.Request); parseErr == nil {
 		name = r.Asset.Hex()
 	}
-	file, ferr := p.s.Home.Network()
-	if ferr != nil {
+	file, fileErr := p.s.Home.Network()
+	if fileErr != nil {
 		return err // the refusal matters more than its units
 	}
-	if asset, aerr := file.AssetNamed(name); aerr == nil {
-		said := *told
-		said.Message = cli.ShortfallInTokens(told.Message, &asset.Decimals, &asset.Symbol)
-		return &said
+	asset, assetErr := file.AssetNamed(name)
+	if assetErr != nil {
+		return err
 	}
-	return err
+	restated := *refusal
+	restated.Message = refusal.Fields.Render(func(units string) string { return format.Amount(units, &asset.Decimals, &asset.Symbol) }, format.Time)
+	return &restated
 }
