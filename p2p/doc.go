@@ -1,6 +1,6 @@
 // Package p2p is Allegro's network layer, built on libp2p. It decodes and verifies other peers' messages, passes them
 // to a role (validator, client or aggregator) as values of package fastpay, and sends the role's messages. Section
-// numbers in comments refer to the protocol specification in docs/.
+// numbers in comments refer to docs/spec.md.
 //
 // A [Node] is one peer. It gossips on four topics per committee and uses seven stream protocols:
 //

@@ -12,7 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Limits of a hello (section 3).
+// Limits of a hello (docs/formats.md).
 const (
 	maxVersion    = 64  // bytes in a program version
 	maxHelloAddrs = 16  // a few interfaces with two transports each, and the same for browsers

@@ -41,7 +41,7 @@ type Refusal struct {
 	Reject fastpay.Reject
 }
 
-// The follow stream (section 3) stays open. The wallet sends
+// The follow stream (docs/formats.md) stays open. The wallet sends
 //
 //	[[account20 …], relay]
 //

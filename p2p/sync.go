@@ -33,7 +33,7 @@ const (
 	SyncBucketNames SyncKind = 8
 )
 
-// Limits of the sync stream (section 3).
+// Limits of the sync stream (docs/formats.md).
 const (
 	// MaxSyncItems limits the ids in a request and the items in a response. With a small committee, 256 certified
 	// payments take about half of MaxSyncBytes.

@@ -13,11 +13,6 @@ import (
 
 // A store of format 1 has one record per payment with its votes, and one per promise with the QCs that it depends on.
 // When such a store is first opened, the records are verified again and converted to log pages.
-const (
-	prefixPayment1 = 'p' // tx id → paymentRecord
-	prefixVote1    = 'v' // tx id → a validator's promise; empty after the upgrade
-	prefixPaid1    = 'j' // tx id → a payer's promise
-)
 
 // paymentRecord is the stored form of a payment and its votes.
 type paymentRecord struct {
@@ -38,7 +33,7 @@ func (p *pages) upgrade(b *fastpay.Board, into *fastpay.Restored) error {
 		log = b.TakeLog(log[:0])
 		return p.write(w, log)
 	}
-	err := p.verifyEach(prefixPayment1, func(value []byte) (func(), error) {
+	err := p.verifyEach(storekey.PeerPayment1, func(value []byte) (func(), error) {
 		var rec paymentRecord
 		if err := rlp.DecodeBytes(value, &rec); err != nil {
 			return nil, fmt.Errorf("store is damaged: payment record: %w", err)
@@ -76,13 +71,13 @@ func (p *pages) upgrade(b *fastpay.Board, into *fastpay.Restored) error {
 	if err != nil {
 		return err
 	}
-	for _, prefix := range []byte{prefixVote1, prefixPaid1} {
+	for _, prefix := range []byte{storekey.ValidatorVote1, storekey.PeerPaid1} {
 		if err := p.upgradePromises(w, verifier, b, prefix, into, flush); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(w.DeleteRange([]byte{prefixPayment1}, []byte{prefixPayment1 + 1}),
-		w.DeleteRange([]byte{prefixPaid1}, []byte{prefixPaid1 + 1})); err != nil {
+	if err := errors.Join(w.DeleteRange([]byte{storekey.PeerPayment1}, []byte{storekey.PeerPayment1 + 1}),
+		w.DeleteRange([]byte{storekey.PeerPaid1}, []byte{storekey.PeerPaid1 + 1})); err != nil {
 		return err
 	}
 	return p.commitFormat(w)
@@ -107,9 +102,9 @@ func (p *pages) upgradePromises(w *Write, verifier *fastpay.Verifier, b *fastpay
 			mine := &fastpay.Promise{Tx: promise.Tx, Height: promise.Height}
 			fastpay.NewLedger(b, committee).Record(mine)
 			into.Promises = append(into.Promises, mine)
-			if prefix == prefixVote1 {
+			if prefix == storekey.ValidatorVote1 {
 				id := promise.Tx.ID()
-				_ = w.Set(append([]byte{prefixVote1}, id[:]...), nil) // adding to a batch cannot fail
+				_ = w.Set(append([]byte{storekey.ValidatorVote1}, id[:]...), nil) // adding to a batch cannot fail
 			}
 		}, nil
 	}, flush)
@@ -154,7 +149,7 @@ func (p *pages) verifyEach(prefix byte, verify func(value []byte) (take func(), 
 // because they would otherwise see an empty store and sign for used slots again. It also adds an empty page, so that a
 // store with a format number always has a page.
 func (p *pages) commitFormat(w *Write) error {
-	unreadable := append([]byte{prefixPayment1}, make([]byte, 32)...)
+	unreadable := append([]byte{storekey.PeerPayment1}, make([]byte, 32)...)
 	if err := errors.Join(w.Set([]byte{storekey.PeerFormat}, []byte{2}), w.Set(unreadable, nil), p.add(w, nil)); err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
 // Package wire implements the stream protocols of package p2p: their limits, their framing, and both sides of a request
-// (section 3).
+// (section 3). docs/formats.md defines the messages.
 //
 // A stream carries one request and then one response. Each is one frame:
 //
