@@ -8,8 +8,8 @@ import (
 
 	"charm.land/lipgloss/v2"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
@@ -76,7 +76,7 @@ func stageStyle(stage string) lipgloss.Style {
 
 // timeOfDay formats a timestamp without its date.
 func timeOfDay(micros *string) string {
-	text := cli.Clock(micros)
+	text := format.Clock(micros)
 	return text[strings.Index(text, "T")+1:]
 }
 
@@ -91,7 +91,7 @@ func (m *Model) paymentCells(p *document.Payment) []string {
 		lead = "lead " + format.MicrosAsMillis(p.LeadMicros)
 	}
 	return []string{
-		timeOfDay(p.FirstSeenMicros), names.Name(p.From) + " → " + names.Name(p.To), cli.Amount(p.Amount, p.Decimals, p.Symbol),
+		timeOfDay(p.FirstSeenMicros), names.Name(p.From) + " → " + names.Name(p.To), format.Amount(p.Amount, p.Decimals, p.Symbol),
 		format.Or(p.Stage, "NEW"), fmt.Sprintf("%d/%d", p.Weight, p.Threshold), latency, lead, p.TxID,
 	}
 }

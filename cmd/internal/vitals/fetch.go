@@ -13,7 +13,7 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/format"
 )
 
 // MaxPage limits the size of a response, in bytes. A peer serves less than 1 MiB, including libp2p's metrics.

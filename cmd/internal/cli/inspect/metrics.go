@@ -12,9 +12,9 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
@@ -74,7 +74,7 @@ func showMetrics(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 			if asJSON {
 				return json.NewEncoder(out).Encode(doc)
 			}
-			fmt.Fprintf(out, "--- %s\n", cli.Clock(&doc.Micros))
+			fmt.Fprintf(out, "--- %s\n", format.Clock(&doc.Micros))
 			return vitals.Print(out, notes, doc)
 		}))
 	}

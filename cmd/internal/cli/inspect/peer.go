@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
@@ -94,7 +94,7 @@ func printPeer(w io.Writer, p *document.Peer, topics string) {
 		line("problem", *p.Problem)
 	}
 	if p.Address != nil {
-		line("connected", format.Or(p.Direction, "–")+" by "+format.Or(p.Transport, "–")+" since "+cli.Clock(p.SinceMicros)+", at "+*p.Address)
+		line("connected", format.Or(p.Direction, "–")+" by "+format.Or(p.Transport, "–")+" since "+format.Clock(p.SinceMicros)+", at "+*p.Address)
 	}
 	for _, a := range p.Addresses {
 		line("listens", a)

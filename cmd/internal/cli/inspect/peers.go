@@ -10,8 +10,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
@@ -76,7 +76,7 @@ func printPeers(cmd *cli.Command, doc *document.Peers, topics []document.Topic, 
 	if cmd.Bool("transport") {
 		add("DIRECTION", func(p *document.Peer) string { return format.Or(p.Direction, "–") })
 		add("TRANSPORT", func(p *document.Peer) string { return format.Or(p.Transport, "–") })
-		add("SINCE", func(p *document.Peer) string { return cli.Clock(p.SinceMicros) })
+		add("SINCE", func(p *document.Peer) string { return format.Clock(p.SinceMicros) })
 	}
 	add("ROUND TRIP", func(p *document.Peer) string {
 		if p.LatencyMicros == nil {

@@ -10,8 +10,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
@@ -31,7 +31,7 @@ func printMessage(p cli.Printer, doc *document.Message) {
 	if doc.Own {
 		from = "published here"
 	}
-	text := fmt.Sprintf("%s  %-8s  %-16s  %6d B  %s", cli.Clock(&doc.Micros), doc.Kind, from, doc.Bytes, doc.Verdict)
+	text := fmt.Sprintf("%s  %-8s  %-16s  %6d B  %s", format.Clock(&doc.Micros), doc.Kind, from, doc.Bytes, doc.Verdict)
 	if doc.Problem != nil {
 		text += ": " + *doc.Problem
 	}
@@ -40,7 +40,7 @@ func printMessage(p cli.Printer, doc *document.Message) {
 		return
 	}
 	for _, tx := range doc.Content.Payments {
-		text := fmt.Sprintf("payment %s  %s → %s  %s", tx.TxID, p.Name(tx.From), p.Name(tx.To), cli.Amount(tx.Amount, tx.Decimals, tx.Symbol))
+		text := fmt.Sprintf("payment %s  %s → %s  %s", tx.TxID, p.Name(tx.From), p.Name(tx.To), format.Amount(tx.Amount, tx.Decimals, tx.Symbol))
 		if len(tx.Parents) > 0 {
 			text += fmt.Sprintf("  relies on %s, %s attached", strings.Join(tx.Parents, ", "), format.Plural(tx.QCs, "QC"))
 		}

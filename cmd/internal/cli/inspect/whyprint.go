@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
@@ -41,7 +41,7 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 		fmt.Fprintf(p.Out, "  unknown to this peer\n")
 		return nil
 	}
-	fmt.Fprintf(p.Out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.Name(d.From), p.Name(d.To), cli.Amount(d.Amount, d.Decimals, d.Symbol),
+	fmt.Fprintf(p.Out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.Name(d.From), p.Name(d.To), format.Amount(d.Amount, d.Decimals, d.Symbol),
 		format.Or(d.Stage, "no vote seen"), d.Weight, d.Total, d.Threshold)
 	fmt.Fprintf(p.Out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, format.Date(d.ValidBefore), timeLeft(doc, d, d.ValidBefore))
 	if s.DeadlineOf != "" {
@@ -86,7 +86,7 @@ func voteText(v *document.Part) string {
 	case v.VotedMicros == nil:
 		return "yes"
 	}
-	return cli.Clock(v.VotedMicros)
+	return format.Clock(v.VotedMicros)
 }
 
 // reachedText describes since when a validator has been connected or disconnected.
@@ -95,11 +95,11 @@ func reachedText(v *document.Part) string {
 	case v.Reached && v.SinceMicros == nil:
 		return "this peer"
 	case v.Reached:
-		return "since " + cli.Clock(v.SinceMicros)
+		return "since " + format.Clock(v.SinceMicros)
 	case v.SinceMicros == nil:
 		return "not yet"
 	}
-	return "not since " + cli.Clock(v.SinceMicros)
+	return "not since " + format.Clock(v.SinceMicros)
 }
 
 // headText describes the heights that a validator reports for its chain node.
@@ -123,7 +123,7 @@ func responseText(v *document.Part) string {
 		if v.Retryable != nil && *v.Retryable {
 			text += " (temporary)"
 		}
-		return fmt.Sprintf("%s  %s", cli.Clock(v.RefusedMicros), format.Printable(text))
+		return fmt.Sprintf("%s  %s", format.Clock(v.RefusedMicros), format.Printable(text))
 	case v.Problem != nil:
 		return "none: " + format.Printable(*v.Problem)
 	}
@@ -141,7 +141,7 @@ func printContext(p cli.Printer, doc *document.Why) error {
 		row("asked", "%s (%s): %s", format.Or(a.Name, format.ShortPeer(a.PeerID)), format.Or(a.Role, "role unknown"), askedText(&a))
 	}
 	if f := doc.Funds; f != nil {
-		units := func(n string) string { return cli.Amount(n, &f.Decimals, &f.Symbol) }
+		units := func(n string) string { return format.Amount(n, &f.Decimals, &f.Symbol) }
 		spendable := units(f.Spendable)
 		if cli.SplitSpendsMore(f) {
 			spendable += " by one payment, " + units(f.SpendableInAll) + " by several"
@@ -179,9 +179,9 @@ func printSettlement(row func(label, format string, args ...any), s *document.Se
 	case own.LastMicros == nil:
 		row("attempts", "none since this validator started")
 	case own.Problem != nil:
-		row("attempts", "%d by this validator, the last at %s failed (%s): %s", own.Attempts, cli.Clock(own.LastMicros), format.Or(own.Result, "unknown"), format.Printable(*own.Problem))
+		row("attempts", "%d by this validator, the last at %s failed (%s): %s", own.Attempts, format.Clock(own.LastMicros), format.Or(own.Result, "unknown"), format.Printable(*own.Problem))
 	default:
-		row("attempts", "%d by this validator, the last at %s: its node accepted the payment", own.Attempts, cli.Clock(own.LastMicros))
+		row("attempts", "%d by this validator, the last at %s: its node accepted the payment", own.Attempts, format.Clock(own.LastMicros))
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
@@ -76,7 +76,7 @@ func printSelf(cmd *cli.Command, self *api.Self) {
 		fmt.Fprintf(w, "  running   no\n")
 		return
 	}
-	fmt.Fprintf(w, "  running   pid %d since %s\n", r.PID, cli.Clock(&r.Since))
+	fmt.Fprintf(w, "  running   pid %d since %s\n", r.PID, format.Clock(&r.Since))
 	fmt.Fprintf(w, "  network   %s\n", r.Network)
 	fmt.Fprintf(w, "  chain     %s at %s%s, height %s, finalized %s\n", r.Chain.ID, r.Chain.Node, map[bool]string{true: " (a backup)"}[r.Chain.Backup], format.Or(r.Chain.Height, "unknown"), format.Or(r.Chain.FinalizedHeight, "unknown"))
 	fmt.Fprintf(w, "  quorum    %d of %d reachable, %d required\n", r.Ready.Weight, r.Ready.Total, r.Ready.Threshold)
