@@ -6,7 +6,7 @@ import (
 	"net"
 
 	"github.com/allegro-p2p/allegro/aggregator"
-	"github.com/allegro-p2p/allegro/cmd/internal/clientapi"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 )
 
 // listenClientAPI opens the port of a client's HTTP API; nil if that is not served.
@@ -33,14 +33,14 @@ func (d *Daemon) buildClientAPI() (err error) {
 	}
 	cfg := d.clientAPIConfig()
 	if cfg.Tokens, err = d.home.Tokens(); err == nil {
-		d.clientAPI, err = clientapi.New(cfg)
+		d.clientAPI, err = walletapi.New(cfg)
 	}
 	return err
 }
 
-func (d *Daemon) clientAPIConfig() clientapi.Config {
-	return clientapi.Config{
+func (d *Daemon) clientAPIConfig() walletapi.Config {
+	return walletapi.Config{
 		Client: d.client, File: d.File, Hosts: d.home.Config().API.Hosts, Now: d.opts.Now, Registerer: d.registry,
-		Describe: clientapi.Describer{Invoice: d.invoiceDocument, WholeInvoice: d.wholeInvoiceDocument, Order: d.orderDocument, Payment: d.payment},
+		Describe: walletapi.Describer{Invoice: d.invoiceDocument, WholeInvoice: d.wholeInvoiceDocument, Order: d.orderDocument, Payment: d.payment},
 	}
 }

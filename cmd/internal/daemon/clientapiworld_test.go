@@ -29,7 +29,7 @@ type description struct {
 }
 
 func readDescription(t *testing.T) *description {
-	text, err := os.ReadFile("../clientapi/openapi.yaml")
+	text, err := os.ReadFile("../../../internal/walletapi/openapi.yaml")
 	require.NoError(t, err)
 	file, err := libopenapi.NewDocument(text)
 	require.NoError(t, err)

@@ -16,10 +16,10 @@ import (
 	"github.com/allegro-p2p/allegro/aggregator/archive"
 	"github.com/allegro-p2p/allegro/aggregator/httpapi"
 	"github.com/allegro-p2p/allegro/client"
-	"github.com/allegro-p2p/allegro/cmd/internal/clientapi"
 	"github.com/allegro-p2p/allegro/cmd/internal/otlp"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/peer"
@@ -73,7 +73,7 @@ type Daemon struct {
 	aggregator *aggregator.Aggregator
 	pages      *httpapi.Server
 
-	clientAPI *clientapi.Server // nil unless a client serves it
+	clientAPI *walletapi.Server // nil unless a client serves it
 
 	shown shown
 

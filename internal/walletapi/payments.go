@@ -1,4 +1,4 @@
-package clientapi
+package walletapi
 
 import (
 	"cmp"

@@ -1,7 +1,7 @@
-// Package clientapi is the HTTP API of a running client, for a shop's programs in any language: invoices,
+// Package walletapi is the HTTP API of a running client, for a shop's programs in any language: invoices,
 // orders, payments, refunds and events. Package httpkit gives it the shapes of the aggregator's API, and
 // its documents are those that commands print.
-package clientapi
+package walletapi
 
 import (
 	"context"
