@@ -11,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
@@ -20,13 +21,13 @@ const (
 	// chargeLife is how long a payment counts. A day of the calendar would allow twice the limit around midnight.
 	chargeLife = 24 * time.Hour
 	// maxCharges bounds the payments that count at once: all are in memory, at about 200 bytes each.
-	maxCharges = 100_000
+	maxCharges = walletapi.MaxPayments
 )
 
 // Why an [Allowance] does not pay.
 var (
-	ErrKeyReused       = errors.New("the key was used for another payment")
-	ErrTooManyPayments = fmt.Errorf("%d payments were made in 24 hours, which is the most", maxCharges)
+	ErrKeyReused       = walletapi.ErrKeyReused
+	ErrTooManyPayments = walletapi.ErrTooManyPayments
 )
 
 // LimitError means that a payment is more than the daily limit has left.
@@ -37,7 +38,7 @@ type LimitError struct {
 
 // Error implements error.
 func (e *LimitError) Error() string {
-	return fmt.Sprintf("the payment is more than the daily limit allows: %s units are left", e.Left.Dec())
+	return serviceError(e).Error()
 }
 
 // Allowance pays and refunds for a program that is trusted with [Config.DailyLimit] in any 24 hours, from all

@@ -1,12 +1,12 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/holiman/uint256"
 )
 
@@ -45,7 +45,7 @@ type Invoice struct {
 }
 
 // ErrNoInvoice means that this client has made no payment request with such a note.
-var ErrNoInvoice = errors.New("there is no such invoice")
+var ErrNoInvoice = walletapi.ErrNoInvoice
 
 // Invoice returns the invoice with a number, however old it is. If the number was used more than once,
 // that is the newest one made before until; zero is no bound. The error wraps [ErrNoInvoice] or is the store's.

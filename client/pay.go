@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
@@ -36,7 +37,7 @@ type Order = planner.Order
 type Parents = planner.Parents
 
 // ErrUnknownAccount means that an order names a payer whose key the client does not have.
-var ErrUnknownAccount = errors.New("the wallet has no key of the account that is to pay")
+var ErrUnknownAccount = walletapi.ErrUnknownAccount
 
 // Pay signs a payment, makes it durable, and hands it to the network. It returns at
 // once; the client sees to it that it reaches the validators, also after a

@@ -10,6 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -69,10 +70,10 @@ func (r *Refund) note() string { return "refund " + r.Invoice }
 
 // Why a refund is not made.
 var (
-	ErrNotPaid       = errors.New("nothing was paid that could be refunded")
-	ErrSeveralPayers = errors.New("several accounts have paid the invoice")
-	ErrNeedsAddress  = errors.New("the invoice was paid by an ordinary transfer, whose sender may be an exchange: ask the customer where the refund goes")
-	ErrRefundDiffers = errors.New("this refund was made already, with another payer, address, token or amount")
+	ErrNotPaid       = walletapi.ErrNotPaid
+	ErrSeveralPayers = walletapi.ErrSeveralPayers
+	ErrNeedsAddress  = walletapi.ErrNeedsAddress
+	ErrRefundDiffers = walletapi.ErrRefundDiffers
 )
 
 // ExcessError means that a refund would give back more than its payer has paid.
@@ -83,7 +84,7 @@ type ExcessError struct {
 
 // Error implements error.
 func (e *ExcessError) Error() string {
-	return fmt.Sprintf("a refund is never more than was paid: %s units are left", e.Left.Dec())
+	return serviceError(e).Error()
 }
 
 // Refund gives back money that was paid for an invoice, from the account that has got it. The refunds of a

@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -22,25 +23,17 @@ import (
 
 // MaxRequests bounds the payment requests that payments are tied to: all are in memory, less than a
 // kilobyte each.
-const MaxRequests = 10_000
+const MaxRequests = walletapi.MaxRequests
 
 // Why a payment request is not kept.
 var (
-	ErrNoNote          = errors.New("a payment request needs a note, by which its payment is known: give it one")
-	ErrNoteTaken       = errors.New("an open payment request has the same note: give this one another, or remove that one")
-	ErrTooManyRequests = fmt.Errorf("%d payment requests are open, more are not kept: remove those that are settled, and let new ones expire", MaxRequests)
+	ErrNoNote          = walletapi.ErrNoNote
+	ErrNoteTaken       = walletapi.ErrNoteTaken
+	ErrTooManyRequests = walletapi.ErrTooManyRequests
 )
 
 // ErrNotePaid is the [ErrNoteTaken] of a note whose request was paid.
-var ErrNotePaid error = notePaid{}
-
-type notePaid struct{}
-
-func (notePaid) Error() string {
-	return "the payment request with the same note was paid: give this one another"
-}
-
-func (notePaid) Is(target error) bool { return target == ErrNoteTaken }
+var ErrNotePaid = walletapi.ErrNotePaid
 
 // KeptRequest is a payment request that a client made. [Requests.Paid] tells what was paid of it.
 type KeptRequest struct {

@@ -9,13 +9,14 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/ethereum/go-ethereum/common"
 )
 
 // ErrRival means that an account has signed a payment that this wallet did not make: another
 // program has its key, or a copy of this wallet runs. Two that sign for one slot lock the
 // account until both payments expire.
-var ErrRival = errors.New("somebody else pays from the account")
+var ErrRival = walletapi.ErrRival
 
 // rivals keeps a wallet from signing beside another one with the same keys. Safe for
 // concurrent use.

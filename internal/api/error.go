@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
 
 // Error is a refusal of the API.
@@ -48,9 +49,11 @@ func (e *Error) Unwrap() error {
 
 // ErrorOf returns err as the API tells it.
 func ErrorOf(err error) *Error {
-	var told *Error
-	if errors.As(err, &told) {
-		return told
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e
+	}
+	if e, ok := errors.AsType[*httpkit.Error](err); ok && e.Code == httpkit.BadRequest {
+		return &Error{Status: e.Status, Code: CodeUsage, Message: e.Message}
 	}
 	var code fastpay.Code
 	if errors.As(err, &code) {

@@ -1,8 +1,13 @@
 package api
 
 import (
+	"strconv"
+
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/ethereum/go-ethereum/common"
 )
 
 // Order is a payment to one of a client's accounts, as the client takes it.
@@ -71,3 +76,42 @@ type Redelivered struct {
 
 // RedeliveredSchema names the format of Redelivered.
 const RedeliveredSchema = "allegro.redelivered/v1"
+
+// OrdersOf describes incoming orders. The result is never nil.
+func OrdersOf(network *netfile.File, list ...orders.Order) []Order {
+	docs := []Order{}
+	for _, o := range list {
+		doc := Order{
+			Schema: OrderSchema, TxID: o.ID.Hex(), Payer: o.Payer.Hex(), Payee: o.Payee.Hex(), Asset: o.Asset.Hex(), Amount: o.Amount.Dec(),
+			State: o.State, Stage: o.Stage, At: o.Decision.At, Rule: o.Decision.Rule, Reason: o.Decision.Reason, Messages: []OrderMessage{},
+			Transfer: o.Transfer,
+		}
+		doc.Symbol, doc.Decimals = TokenOf(network, o.Asset)
+		if o.Note != (common.Hash{}) {
+			doc.NoteHash, doc.NoteText = new(o.Note.Hex()), document.OrNull(o.NoteText)
+		}
+		if o.Match != nil {
+			doc.Request = o.Match.Document()
+		}
+		for _, m := range o.Messages {
+			message := OrderMessage{
+				MessageID: orders.MessageID(o.ID, m.Kind), Kind: m.Kind, Made: document.Micros(m.At),
+				Attempts: strconv.Itoa(m.Attempts), Problem: document.OrNull(m.Problem),
+			}
+			if !m.Delivered.IsZero() {
+				message.Delivered = new(document.Micros(m.Delivered))
+			}
+			doc.Messages = append(doc.Messages, message)
+		}
+		docs = append(docs, doc)
+	}
+	return docs
+}
+
+// TokenOf returns an asset's symbol and decimals, or nil for both if the network does not list it.
+func TokenOf(network *netfile.File, asset common.Address) (symbol *string, decimals *uint8) {
+	if a, ok := network.AssetByAddress(asset); ok {
+		return &a.Symbol, &a.Decimals
+	}
+	return nil, nil
+}

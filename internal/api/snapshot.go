@@ -1,6 +1,12 @@
 package api
 
-import "github.com/allegro-p2p/allegro/p2p/document"
+import (
+	"fmt"
+	"slices"
+
+	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/prometheus/client_golang/prometheus"
+)
 
 // Snapshot is a running peer at one moment: what allegro top shows.
 type Snapshot struct {
@@ -26,3 +32,33 @@ const (
 	// SnapshotPayments bounds the payments of a snapshot: more than a screen has lines.
 	SnapshotPayments = 100
 )
+
+// ReadCounters fills in the counts from the peer's metrics, so that a snapshot always agrees with them. Counts of zero
+// are left out.
+func (s *Snapshot) ReadCounters(metrics prometheus.Gatherer) error {
+	families, err := metrics.Gather()
+	if err != nil {
+		return fmt.Errorf("reading the peer's counters: %w", err)
+	}
+	sumBy := func(label string, names ...string) map[string]uint64 {
+		sums := make(map[string]uint64)
+		for _, family := range families {
+			if !slices.Contains(names, family.GetName()) {
+				continue
+			}
+			for _, m := range family.GetMetric() {
+				for _, l := range m.GetLabel() {
+					if n := uint64(m.GetCounter().GetValue()); l.GetName() == label && n > 0 {
+						sums[l.GetValue()] += n
+					}
+				}
+			}
+		}
+		return sums
+	}
+	s.Stages = sumBy("stage", "allegro_tx_stage_total")
+	s.RefusedPayments = sumBy("code", "allegro_tx_rejected_total")
+	s.RefusedMessages = sumBy("code", "allegro_gossip_rejected_total")
+	s.Dropped = sumBy("where", "allegro_gossip_drop_total", "allegro_validator_dropped_total")
+	return nil
+}

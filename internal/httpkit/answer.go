@@ -52,9 +52,9 @@ func (k *Kit) AnswerWithin(limit time.Duration, h Handler) http.Handler {
 			w.Header().Set("Content-Length", strconv.Itoa(len(doc)))
 			_, _ = w.Write(doc) // a client that has gone needs no answer
 		case Status:
-			write(w, doc.Code, doc.Doc)
+			WriteJSON(w, doc.Code, doc.Doc)
 		default:
-			write(w, http.StatusOK, doc)
+			WriteJSON(w, http.StatusOK, doc)
 		}
 	}))
 }
@@ -89,8 +89,8 @@ type Status struct {
 	Doc  any
 }
 
-// write answers with a JSON document.
-func write(w http.ResponseWriter, code int, doc any) {
+// WriteJSON responds with a status code and a JSON body.
+func WriteJSON(w http.ResponseWriter, code int, doc any) {
 	var body bytes.Buffer
 	encoder := json.NewEncoder(&body)
 	encoder.SetEscapeHTML(false)

@@ -85,5 +85,5 @@ func (k *Kit) Tell(w http.ResponseWriter, err error) {
 	if e.allow != "" {
 		w.Header().Set("Allow", e.allow)
 	}
-	write(w, e.Status, e)
+	WriteJSON(w, e.Status, e)
 }

@@ -27,21 +27,23 @@ func ParsePage(r *http.Request) (p Page, err error) {
 	if p.Before, err = parseCursor(r.URL.Query().Get("cursor")); err != nil {
 		return p, err
 	}
-	if p.Since, err = ParseMoment(r, "since"); err != nil {
-		return p, err
-	}
-	p.Until, err = ParseMoment(r, "until")
+	p.Since, p.Until, err = ParsePeriod(r.URL.Query().Get("since"), r.URL.Query().Get("until"))
 	return p, err
 }
 
-// ParseMoment reads a date of a query; zero if it is not given.
-func ParseMoment(r *http.Request, name string) (at time.Time, err error) {
-	if text := r.URL.Query().Get(name); text != "" {
-		if at, err = document.ParseMoment(text); err != nil {
-			return at, BadRequestf("%s: %v", name, err)
+// ParsePeriod parses two optional dates. An empty one yields the zero time.
+func ParsePeriod(from, to string) (since, until time.Time, err error) {
+	if from != "" {
+		if since, err = document.ParseMoment(from); err != nil {
+			return since, until, BadRequestf("since: %v", err)
 		}
 	}
-	return at, nil
+	if to != "" {
+		if until, err = document.ParseMoment(to); err != nil {
+			return since, until, BadRequestf("until: %v", err)
+		}
+	}
+	return since, until, nil
 }
 
 // CursorOf writes the place where the next page begins, nil for 0. Clients do not look into it.

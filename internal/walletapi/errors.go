@@ -3,75 +3,197 @@ package walletapi
 import (
 	"errors"
 	"fmt"
-	"net/http"
+	"strings"
 
-	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
+	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 )
 
-// Codes beside those of httpkit and the protocol's reject codes.
+// Limits that the errors below mention. Package client enforces them.
 const (
-	codeUnauthorized    = "UNAUTHORIZED"
-	codeForbidden       = "FORBIDDEN"
-	codeDailyLimit      = "DAILY_LIMIT"
-	codeNumberTaken     = "NUMBER_TAKEN"
-	codeTooManyInvoices = "TOO_MANY_INVOICES"
-	codeNotRefundable   = "NOT_REFUNDABLE"
-	codeNeedsPayer      = "NEEDS_PAYER"
-	codeNeedsAddress    = "NEEDS_ADDRESS"
-	codeRival           = "RIVAL"
-	codeForgotten       = "FORGOTTEN"
+	MaxRequests = 10_000  // payment requests that can be open at once
+	MaxPayments = 100_000 // payments that count against the daily limit at once
 )
 
-var hints = httpkit.Hints{
-	WrongHost:   "use localhost or an IP address, or list the name in api.hosts",
-	WrongOrigin: "call this API from a server: a page would show its token to every visitor",
-	Busy:        "try again later, or share one stream among several readers",
-	Deadline:    "send the same request again, with the same key; allegro doctor says what the wallet waits for",
-	Internal:    "look at the client's log",
+// Errors of a [Wallet]. Package client exports and documents them under the same names.
+var (
+	ErrUnknownAccount  = errors.New("the wallet has no key for the account")
+	ErrRival           = errors.New("another wallet pays from the account")
+	ErrKeyReused       = errors.New("the key was already used for a different payment")
+	ErrTooManyPayments = fmt.Errorf("the limit of %d payments in 24 hours is reached", MaxPayments)
+
+	ErrNoNote          = errors.New("a payment request requires a note, which identifies its payment")
+	ErrNoteTaken       = errors.New("an open payment request has the same note: choose another note, or remove that request")
+	ErrTooManyRequests = fmt.Errorf("the limit of %d open payment requests is reached: remove paid ones, and give new ones an expiry", MaxRequests)
+	ErrNoInvoice       = errors.New("there is no such invoice")
+
+	ErrNotPaid       = errors.New("the invoice has no payment that could be refunded")
+	ErrSeveralPayers = errors.New("several accounts have paid the invoice")
+	ErrNeedsAddress  = errors.New("the invoice was paid by an ordinary transfer, whose sender may be an exchange: ask the customer for a refund address")
+	ErrRefundDiffers = errors.New("this refund was already made with a different payer, address, token or amount")
+
+	ErrNotePaid error = notePaidError{}
+)
+
+// notePaidError is the special case of ErrNoteTaken in which the other request has been paid.
+type notePaidError struct{}
+
+func (notePaidError) Error() string {
+	return "a payment request with the same note was already paid: choose another note"
+}
+func (notePaidError) Is(target error) bool { return target == ErrNoteTaken }
+
+// The causes of an [AmountError].
+var (
+	ErrDailyLimit = errors.New("the payment exceeds the daily limit")
+	ErrExcess     = errors.New("the refund exceeds the amount that was paid")
+)
+
+// AmountError means that an amount is too large. It stands for client.LimitError and client.ExcessError.
+type AmountError struct {
+	Cause error // ErrDailyLimit or ErrExcess
+	Asset common.Address
+	Left  uint256.Int // the largest possible amount, in token units
 }
 
-const newKeyHint = "ask with what was asked before, or take a new key for another payment"
+func (e *AmountError) Error() string {
+	return fmt.Sprintf("%v: %s units are left", e.Cause, e.Left.Dec())
+}
+func (e *AmountError) Unwrap() error { return e.Cause }
 
-// refusals are the client's errors that are no fault of this server.
-var refusals = []struct {
-	err        error
+var (
+	errNoRequest = errors.New("there is no payment request with that note")
+	errPruned    = errors.New("nothing was signed: this was already paid by a payment that the wallet no longer holds")
+)
+
+// contextError adds the values that hints and details refer to.
+type contextError struct {
+	error
+	account common.Address
+	invoice string
+	payment fastpay.ID
+}
+
+func (e *contextError) Unwrap() error { return e.error }
+
+func withContext(err error, account common.Address, invoice string) error {
+	if err == nil {
+		return nil
+	}
+	return &contextError{error: err, account: account, invoice: invoice}
+}
+
+// reply is how one front end reports an error. A hint may contain {account} and {invoice}. The zero value means that the
+// front end cannot cause the error.
+type reply struct {
 	status     int
 	code, hint string
+}
+
+const (
+	requestsHint = "allegro request list shows the requests, and allegro request remove NOTE removes one"
+	invoiceHint  = "allegro invoices show {invoice} lists the payments and refunds"
+	newKeyHint   = "repeat the original request, or use a new key for a new payment"
+)
+
+// replies maps the errors that are not the server's fault to their reply on the control socket and in the HTTP API.
+// Reject codes of the protocol need no entry: their status comes from [fastpay.Classify].
+var replies = []struct {
+	err          error
+	socket, http reply
 }{
-	{client.ErrNoInvoice, http.StatusNotFound, httpkit.NotFound, "the number is percent-encoded in the path"},
-	{client.ErrUnknownAccount, http.StatusBadRequest, httpkit.BadRequest, "name one of the wallet's accounts, or none"},
-	{client.ErrNoteTaken, http.StatusConflict, codeNumberTaken, "GET /api/v1/invoices/{number} has that invoice"},
-	{client.ErrTooManyRequests, http.StatusConflict, codeTooManyInvoices, "give invoices a shorter expires_in_seconds"},
-	{client.ErrNotPaid, http.StatusConflict, codeNotRefundable, "the invoice's orders say who has paid what"},
-	{client.ErrSeveralPayers, http.StatusConflict, codeNeedsPayer, "say with payer whose money goes back"},
-	{client.ErrNeedsAddress, http.StatusConflict, codeNeedsAddress, "send that address as to"},
-	{client.ErrRefundDiffers, http.StatusUnprocessableEntity, httpkit.KeyReused, newKeyHint},
-	{client.ErrKeyReused, http.StatusUnprocessableEntity, httpkit.KeyReused, newKeyHint},
-	{client.ErrTooManyPayments, http.StatusForbidden, codeDailyLimit, "try again later"},
-	{client.ErrRival, http.StatusConflict, codeRival, "stop the other program that pays from the account, then: allegro account resume"},
+	{ErrRival,
+		reply{409, api.CodeRival, "permanently stop the other program or the copy of this home, then run: allegro account resume {account}"},
+		reply{409, "RIVAL", "stop the other program that pays from the account, then run: allegro account resume {account}"}},
+	{errPruned,
+		reply{409, api.CodeNotFound, "use --again to pay a second time"},
+		reply{409, "FORGOTTEN", ""}},
+	{ErrKeyReused, reply{}, reply{422, httpkit.KeyReused, newKeyHint}},
+	{ErrTooManyPayments, reply{}, reply{403, "DAILY_LIMIT", "try again later"}},
+	{ErrDailyLimit, reply{}, reply{403, "DAILY_LIMIT", "a payment counts for 24 hours; the wallet's owner sets the limit with api.daily_limit"}},
+
+	{ErrNoNote, reply{409, api.CodeUsage, requestsHint}, reply{}},
+	{errNoRequest, reply{404, api.CodeNotFound, "allegro request list shows the requests"}, reply{}},
+	{ErrNoteTaken,
+		reply{409, api.CodeUsage, requestsHint},
+		reply{409, "NUMBER_TAKEN", "GET /api/v1/invoices/{number} returns the existing invoice"}},
+	{ErrTooManyRequests,
+		reply{409, api.CodeUsage, requestsHint},
+		reply{409, "TOO_MANY_INVOICES", "give invoices a shorter expires_in_seconds"}},
+	{ErrNoInvoice,
+		reply{404, api.CodeNotFound, "allegro invoices list shows all invoices"},
+		reply{404, httpkit.NotFound, "the number must be percent-encoded in the path"}},
+
+	{ErrNotPaid,
+		reply{409, api.CodeUsage, invoiceHint},
+		reply{409, "NOT_REFUNDABLE", "the invoice's orders list its payers and amounts"}},
+	{ErrExcess,
+		reply{409, api.CodeUsage, invoiceHint},
+		reply{409, "NOT_REFUNDABLE", ""}},
+	{ErrSeveralPayers,
+		reply{409, api.CodeUsage, "select one with --payer; " + invoiceHint},
+		reply{409, "NEEDS_PAYER", "select one with the field payer"}},
+	{ErrNeedsAddress,
+		reply{409, api.CodeNeedsAddress, "pass that address with --to; " + invoiceHint},
+		reply{409, "NEEDS_ADDRESS", "send that address in the field to"}},
+	{ErrRefundDiffers,
+		reply{409, api.CodeUsage, "give a further refund its own --key; " + invoiceHint},
+		reply{422, httpkit.KeyReused, newKeyHint}},
+
+	{orders.ErrUnknown,
+		reply{404, api.CodeNotFound, "allegro orders list shows the stored orders; allegro tx show also finds payments to other accounts"},
+		reply{404, httpkit.NotFound, ""}},
+	{orders.ErrNobody, reply{409, api.CodeUsage, ""}, reply{}},
 }
 
-// explain gives an error of the client its status and code.
-func explain(err error) error {
-	if over, ok := errors.AsType[*client.LimitError](err); ok {
-		return &httpkit.Error{
-			Status: http.StatusForbidden, Code: codeDailyLimit, Message: err.Error(), Details: map[string]any{"left": over.Left.Dec()},
-			Hint: "a payment counts for 24 hours; the wallet's owner sets the limit with api.daily_limit",
+// repliesTo looks err up in replies, and fills in the hints.
+func repliesTo(err error) (socket, http reply) {
+	for _, row := range replies {
+		if errors.Is(err, row.err) {
+			socket, http = row.socket, row.http
+			break
 		}
 	}
-	if over, ok := errors.AsType[*client.ExcessError](err); ok {
-		return &httpkit.Error{Status: http.StatusConflict, Code: codeNotRefundable, Message: err.Error(), Details: map[string]any{"left": over.Left.Dec()}}
+	if c, ok := errors.AsType[*contextError](err); ok {
+		fill := strings.NewReplacer("{account}", c.account.Hex(), "{invoice}", shell.Word(c.invoice)).Replace
+		socket.hint, http.hint = fill(socket.hint), fill(http.hint)
 	}
-	for _, r := range refusals {
-		if errors.Is(err, r.err) {
-			return &httpkit.Error{Status: r.status, Code: r.code, Message: err.Error(), Hint: r.hint}
-		}
-	}
-	return err
+	return socket, http
 }
 
-func notFound(what string, id fastpay.ID) error {
-	return &httpkit.Error{Status: http.StatusNotFound, Code: httpkit.NotFound, Message: fmt.Sprintf("this wallet knows no %s %s", what, id)}
+// socketError converts a listed error for the control socket, whose messages give amounts in tokens. It returns other
+// errors, and nil, unchanged.
+func socketError(err error, network *netfile.File) error {
+	r, _ := repliesTo(err)
+	if r.status == 0 {
+		return err
+	}
+	out := &api.Error{Status: r.status, Code: r.code, Message: err.Error(), Hint: r.hint}
+	if e, ok := errors.AsType[*AmountError](err); ok {
+		if asset, listed := network.AssetByAddress(e.Asset); listed {
+			out.Message = fmt.Sprintf("%v: %s %s are left", e.Cause, netfile.FormatAmount(e.Left, asset.Decimals), asset.Symbol)
+		}
+	}
+	return out
+}
+
+// httpError converts a listed error for the HTTP API. It returns other errors, and nil, unchanged.
+func httpError(err error) error {
+	_, r := repliesTo(err)
+	if r.status == 0 {
+		return err
+	}
+	out := &httpkit.Error{Status: r.status, Code: r.code, Message: err.Error(), Hint: r.hint}
+	if e, ok := errors.AsType[*AmountError](err); ok {
+		out.Details = map[string]any{"left": e.Left.Dec()}
+	} else if c, ok := errors.AsType[*contextError](err); ok && c.payment != (fastpay.ID{}) {
+		out.Details = map[string]any{"tx_id": c.payment.Hex()}
+	}
+	return out
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
@@ -36,18 +35,18 @@ func markOf(e *orders.Event) string {
 
 // feed is one reader's way through the book's events.
 type feed struct {
-	cfg   *Config
-	types []string
-	at    httpkit.EventID
+	wallet Wallet
+	types  []string
+	at     httpkit.EventID
 }
 
 // openFeed finds where a reader goes on. One whose place is not known starts behind the newest event.
-func (s *Server) openFeed(r *http.Request) (_ httpkit.Feed, known bool, err error) {
+func (h *httpAPI) openFeed(r *http.Request) (_ httpkit.Feed, known bool, err error) {
 	if err := httpkit.CheckQuery(r, []string{"types", "since"}); err != nil {
 		return nil, false, err
 	}
-	f := &feed{cfg: &s.cfg}
-	if f.types, err = parseTypes(r.URL.Query().Get("types"), s.roleOf(r)); err != nil {
+	f := &feed{wallet: h.wallet}
+	if f.types, err = parseTypes(r.URL.Query().Get("types"), h.accessOf(r)); err != nil {
 		return nil, false, err
 	}
 	last, given, err := httpkit.LastEventID(r)
@@ -59,14 +58,14 @@ func (s *Server) openFeed(r *http.Request) (_ httpkit.Feed, known bool, err erro
 			return f, true, err
 		}
 	}
-	newest, _ := s.cfg.Client.Orders().LastEvent()
+	newest, _ := h.wallet.Orders().LastEvent()
 	return f, !given, f.seek(2 * newest)
 }
 
 // parseTypes reads ?types=, which by default are all that a role may read.
-func parseTypes(text string, has role) ([]string, error) {
+func parseTypes(text string, granted access) ([]string, error) {
 	allowed := []string{eventInvoice}
-	if has == payer {
+	if granted == payAccess {
 		allowed = append(allowed, eventOrder)
 	}
 	if text == "" {
@@ -79,7 +78,7 @@ func parseTypes(text string, has role) ([]string, error) {
 		case word == eventOrder:
 			return nil, errInvoicesOnly
 		default:
-			return nil, httpkit.BadRequestf("types: %q is no type of event: want some of order, invoice", word)
+			return nil, httpkit.BadRequestf("types: %q is not an event type: expected order or invoice", word)
 		}
 	}
 	return types, nil
@@ -91,7 +90,7 @@ func (f *feed) seek(place uint64) error {
 	if place == 0 {
 		return nil
 	}
-	events, err := f.cfg.Client.Orders().Events((place-1)/2, 1)
+	events, err := f.wallet.Orders().Events((place-1)/2, 1)
 	if len(events) > 0 {
 		f.at = httpkit.EventID{Mark: markOf(&events[0]), Place: place}
 	}
@@ -103,14 +102,14 @@ func (f *feed) At() httpkit.EventID { return f.at }
 
 // Next implements [httpkit.Feed].
 func (f *feed) Next(out *httpkit.Stream) (<-chan struct{}, error) {
-	book := f.cfg.Client.Orders()
+	book := f.wallet.Orders()
 	_, more := book.LastEvent()
 	events, err := book.Events(f.at.Place/2, chunk)
 	for i := 0; i < len(events) && err == nil; i++ {
 		err = f.write(out, &events[i])
 	}
 	if err != nil {
-		logger.Errorw("a stream of events ends", "error", err)
+		logger.Errorw("streaming events failed", "error", err)
 	}
 	if len(events) == chunk {
 		more = nil
@@ -129,17 +128,18 @@ func (f *feed) write(out *httpkit.Stream, e *orders.Event) error {
 		return nil
 	}
 	// The number may have gone to another invoice since the order was accepted.
-	inv, err := f.cfg.Client.Invoice(e.Order.Match.Note, e.Order.Messages[0].At.Add(time.Microsecond))
-	if errors.Is(err, client.ErrNoInvoice) { // the clock was set back between the two
-		inv, err = f.cfg.Client.Invoice(e.Order.Match.Note, time.Time{})
+	inv, _, err := f.wallet.FindInvoice(e.Order.Match.Note, e.Order.Messages[0].At.Add(time.Microsecond))
+	if errors.Is(err, ErrNoInvoice) { // the clock was set back between the two
+		inv, _, err = f.wallet.FindInvoice(e.Order.Match.Note, time.Time{})
 	}
-	if errors.Is(err, client.ErrNoInvoice) {
+	if errors.Is(err, ErrNoInvoice) {
 		return nil // an earlier version has let it go
 	}
 	if err != nil {
 		return err
 	}
-	data, err := json.Marshal(f.cfg.Describe.Invoice(&inv))
+	inv.Orders, inv.Refunds = nil, nil
+	data, err := json.Marshal(inv)
 	if err == nil {
 		out.Event(f.at.String(), eventInvoice, data)
 	}

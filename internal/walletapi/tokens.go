@@ -8,47 +8,47 @@ import (
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
 
-// role is what a token may do. Each includes those before it.
-type role int
+// access is the level that a bearer token grants. Each level includes the lower ones.
+type access int
 
 const (
-	stranger role = iota
-	invoicer
-	payer
+	noAccess access = iota
+	invoiceAccess
+	payAccess
 )
 
 var (
 	errNoToken = &httpkit.Error{
-		Status: http.StatusUnauthorized, Code: codeUnauthorized, Message: "the request has no token of this wallet",
+		Status: http.StatusUnauthorized, Code: "UNAUTHORIZED", Message: "the request has no valid token for this wallet",
 		Hint: "send the header Authorization: Bearer TOKEN; allegro client api shows the tokens",
 	}
 	errInvoicesOnly = &httpkit.Error{
-		Status: http.StatusForbidden, Code: codeForbidden, Message: "this token only makes and reads invoices", Hint: "use the pay token",
+		Status: http.StatusForbidden, Code: "FORBIDDEN", Message: "this token can only create and read invoices", Hint: "use the pay token",
 	}
 )
 
-func (s *Server) roleOf(r *http.Request) role {
+func (h *httpAPI) accessOf(r *http.Request) access {
 	words := strings.Fields(r.Header.Get("Authorization"))
 	switch {
 	case len(words) != 2 || !strings.EqualFold(words[0], "Bearer"):
-	case subtle.ConstantTimeCompare([]byte(words[1]), []byte(s.cfg.Tokens.Pay)) == 1:
-		return payer
-	case subtle.ConstantTimeCompare([]byte(words[1]), []byte(s.cfg.Tokens.Invoice)) == 1:
-		return invoicer
+	case subtle.ConstantTimeCompare([]byte(words[1]), []byte(h.tokens.Pay)) == 1:
+		return payAccess
+	case subtle.ConstantTimeCompare([]byte(words[1]), []byte(h.tokens.Invoice)) == 1:
+		return invoiceAccess
 	}
-	return stranger
+	return noAccess
 }
 
-// only lets those through who have a role.
-func (s *Server) only(need role, h http.Handler) http.Handler {
-	return s.kit.Bounded(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch has := s.roleOf(r); {
-		case has == stranger:
-			s.kit.Tell(w, errNoToken)
-		case has < need:
-			s.kit.Tell(w, errInvoicesOnly)
+// require rejects requests whose token grants less than need.
+func (h *httpAPI) require(need access, next http.Handler) http.Handler {
+	return h.kit.Bounded(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch granted := h.accessOf(r); {
+		case granted == noAccess:
+			h.kit.Tell(w, errNoToken)
+		case granted < need:
+			h.kit.Tell(w, errInvoicesOnly)
 		default:
-			h.ServeHTTP(w, r)
+			next.ServeHTTP(w, r)
 		}
 	}))
 }

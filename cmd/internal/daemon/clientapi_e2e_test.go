@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/control"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
@@ -111,14 +113,20 @@ func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {
 	h := w.home(p2p.RoleClient, "bob")
 	h.Config().Client.Page = "https://pay.example"
 	tokens := w.switchOnAPI(h, "0")
-	bob, _ := w.daemon(h)
-	office := w.caller(readDescription(t), bob.apiURL, tokens.Pay).key("k")
+	require.NoError(t, h.SaveNetwork(w.file))
+	server, err := control.Open(t.Context(), h, w.options(time.Now), nil)
+	require.NoError(t, err)
+	bob, err := client.Attach(server)
+	require.NoError(t, err)
+	_, stop := w.serve(&Daemon{Server: server})
+	t.Cleanup(stop)
+	office := w.caller(readDescription(t), server.Self().Running.APIURL, tokens.Pay).key("k")
 	const bill = `{"number":"7","amount":"5"}`
 	require.Contains(t, *answerOf[api.Invoice](office, "/invoices", bill).Link, "https://pay.example")
 	next := office.events("")
 	transfer := orders.Transfer{TxHash: common.Hash{1}, Block: 1, Memo: request.Memo("7")}
-	require.NoError(t, bob.client.Orders().Receive([]orders.Received{{
-		Transfer: transfer, Payer: common.Address{1}, Payee: bob.client.Address(), Asset: common.Address(w.file.Assets[0].Address),
+	require.NoError(t, bob.Orders().Receive([]orders.Received{{
+		Transfer: transfer, Payer: common.Address{1}, Payee: bob.Address(), Asset: common.Address(w.file.Assets[0].Address),
 		Amount: uint256.NewInt(5), Time: uint64(time.Now().Unix()),
 	}}, nil))
 	require.Equal(t, &transfer, decoded[orders.Document](t, []byte(next("order").data)).Transfer)
@@ -127,7 +135,7 @@ func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {
 	office.refused("/invoices/7/refunds", `{"to":"`+common.Address{2}.Hex()+`"}`, 403, "DAILY_LIMIT")
 
 	// The number stays taken when the request no longer holds it.
-	_, _, err := bob.client.Requests().Remove(fastpay.NoteHash("7"))
+	_, _, err = bob.Requests().Remove(fastpay.NoteHash("7"))
 	require.NoError(t, err)
 	office.refused("/invoices", bill, 409, "NUMBER_TAKEN")
 }

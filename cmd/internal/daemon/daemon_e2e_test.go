@@ -17,15 +17,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/control"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -179,8 +180,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 	type made func(t *testing.T, h *home.Home) any
 	node := func(field func(p2p.Config) any) made {
 		return func(t *testing.T, h *home.Home) any {
-			d := &Daemon{home: h, Inputs: home.Inputs{File: w.file}, opts: w.options(time.Now)}
-			return field(d.peerConfig().Node)
+			return field(h.Peer(&home.Inputs{File: w.file}, "test", vfs.Default).Node)
 		}
 	}
 	self := func(field func(api.Self) any) made {
@@ -191,7 +191,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 				return err.Error()
 			}
 			defer func() { require.NoError(t, d.Close()) }()
-			return field(d.self())
+			return field(d.Self())
 		}
 	}
 	// Which node is used once the own one has given no answer for a while.
@@ -202,17 +202,17 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		d, err := New(t.Context(), h, w.options(func() time.Time { return time.Unix(3600*hours.Add(1), 0) }))
 		require.NoError(t, err)
 		defer func() { require.NoError(t, d.Close()) }()
-		_, err = d.peer.Chain.ChainID(t.Context())
+		_, err = d.Peer.Chain.ChainID(t.Context())
 		require.ErrorIs(t, err, tempo.ErrUnreachable)
-		node, _ := d.peer.Chain.Node()
+		node, _ := d.Peer.Chain.Node()
 		return node
 	}
 	daemon := func(field func(*Daemon) any) made {
-		return func(_ *testing.T, h *home.Home) any { return field(&Daemon{home: h}) }
+		return func(_ *testing.T, h *home.Home) any { return field(&Daemon{Server: &control.Server{Home: h}}) }
 	}
 	// Who is told of orders, or why nobody can be.
 	told := func(d *Daemon) any {
-		in, err := d.home.Inputs(time.Now)
+		in, err := d.Home.Inputs(time.Now)
 		return fmt.Sprintf("%T %t %v", in.Deliverer, in.PaidInFull, err)
 	}
 	// Whether new blocks are waited for at elsewhere, which announces none, or at the node itself.
@@ -226,13 +226,13 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		defer func() { require.NoError(t, d.Close()) }()
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
-		go func() { ended <- d.peer.Follower.Run(ctx, func(tempo.Update) error { return nil }) }()
+		go func() { ended <- d.Peer.Follower.Run(ctx, func(tempo.Update) error { return nil }) }()
 		if h.Config().Chain.Heads != "" {
 			conn, err := elsewhere.Accept()
 			require.NoError(t, err)
 			require.NoError(t, conn.Close())
 		} else {
-			require.Eventually(t, func() bool { return d.peer.Follower.Status().Subscribed }, time.Minute, 10*time.Millisecond)
+			require.Eventually(t, func() bool { return d.Peer.Follower.Status().Subscribed }, time.Minute, 10*time.Millisecond)
 		}
 		cancel()
 		require.ErrorIs(t, <-ended, context.Canceled)
@@ -261,22 +261,28 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		"chain.backups":   {w.url, fallback},
 		"chain.heads":     {"ws://" + elsewhere.Addr().String(), announced},
 		"client.account":  {another, self(func(s api.Self) any { return s.Account })},
-		"client.page":     {"https://pay.example", daemon(func(d *Daemon) any { return d.linkOf(new(client.KeptRequest)) })},
+		"client.page": {"https://pay.example", func(t *testing.T, h *home.Home) any {
+			c, stop := w.start(h, time.Now)
+			defer stop()
+			var made api.PaymentRequest
+			require.NoError(t, c.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "for " + h.Config().Client.Page + ".", Seconds: "0"}, &made))
+			return made.Link == nil
+		}},
 		"client.all_accounts": {"true", func(t *testing.T, h *home.Home) any {
 			_, err := h.NewAccount("secret", home.RandomKDF)
 			require.NoError(t, err)
-			require.NoError(t, h.SaveNetwork(w.file))
-			d, err := New(t.Context(), h, w.options(time.Now))
-			require.NoError(t, err)
-			defer func() { require.NoError(t, d.Close()) }()
-			return len(d.client.Accounts())
+			c, stop := w.start(h, time.Now)
+			defer stop()
+			var list api.Accounts
+			require.NoError(t, c.Get(t.Context(), api.RouteAccounts, "", nil, &list))
+			return len(list.Accounts)
 		}},
 		"delivery.webhook":      {"https://shop.example/orders", daemon(told)},
 		"delivery.paid_in_full": {"true", daemon(told)},
 		"delivery.command":      {"true,--version", daemon(told)},
 		"delivery.secret_file": {"other", func(_ *testing.T, h *home.Home) any {
 			h.Config().Delivery.Webhook = "https://shop.example/orders"
-			return told(&Daemon{home: h})
+			return told(&Daemon{Server: &control.Server{Home: h}})
 		}},
 		"api.daily_limit": {"5", func(t *testing.T, h *home.Home) any {
 			var in home.Inputs
@@ -293,13 +299,19 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			require.NoError(t, err)
 			return in.SelfSettleFee
 		}},
-		"api.listen":                {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().ServesAPI() }},
-		"api.hosts":                 {"wallet.example", daemon(func(d *Daemon) any { return d.clientAPIConfig().Hosts })},
+		"api.listen": {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().ServesAPI() }},
+		"api.hosts": {"wallet.example", func(t *testing.T, h *home.Home) any {
+			h.Config().API.Listen = "127.0.0.1:0"
+			require.NoError(t, h.MakeTokens())
+			c, stop := w.start(h, time.Now)
+			defer stop()
+			return w.caller(nil, w.wait(c, "api").Running.APIURL, "").with("Host", "wallet.example").send("/openapi.yaml", "").StatusCode
+		}},
 		"aggregator.listen":         {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Aggregator.Listen }}, // see TestPortInUse
-		"aggregator.hosts":          {"board.example", daemon(func(d *Daemon) any { return d.httpConfig().Hosts })},
-		"aggregator.cors":           {"https://wallet.example", daemon(func(d *Daemon) any { return d.httpConfig().Origins })},
-		"aggregator.retention_time": {"1h", daemon(func(d *Daemon) any { return d.retention().Time })},
-		"aggregator.retention_size": {"1MB", daemon(func(d *Daemon) any { return d.retention().Bytes })},
+		"aggregator.hosts":          {"board.example", daemon(func(d *Daemon) any { return d.pageConfig().Hosts })},
+		"aggregator.cors":           {"https://wallet.example", daemon(func(d *Daemon) any { return d.pageConfig().Origins })},
+		"aggregator.retention_time": {"1h", daemon(func(d *Daemon) any { return retention(d.Home).Time })},
+		"aggregator.retention_size": {"1MB", daemon(func(d *Daemon) any { return retention(d.Home).Bytes })},
 		"metrics.listen":            {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Metrics.Listen }}, // see TestPortInUse
 		"validator.sponsor":         {another, self(func(s api.Self) any { return s.Account })},
 		"validator.hourly_budget": {"5", func(t *testing.T, h *home.Home) any {

@@ -110,18 +110,30 @@ func (w *world) run(h *home.Home, now func() time.Time) *api.Client {
 // start runs the peer of a home until stop is called.
 func (w *world) start(h *home.Home, now func() time.Time) (client *api.Client, stop func()) {
 	w.t.Helper()
+	return w.serve(w.build(h, now))
+}
+
+// build creates the peer of a home without running it.
+func (w *world) build(h *home.Home, now func() time.Time) *Daemon {
+	w.t.Helper()
 	require.NoError(w.t, h.SaveNetwork(w.file))
 	d, err := New(w.t.Context(), h, w.options(now))
 	require.NoError(w.t, err)
+	return d
+}
+
+// serve runs a peer until stop is called, and returns a client of its control socket.
+func (w *world) serve(d *Daemon) (client *api.Client, stop func()) {
+	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- d.Run(ctx) }()
 	select {
 	case <-d.Serving():
 	case err := <-done:
-		w.t.Fatalf("the peer ended: %v", err)
+		w.t.Fatalf("the peer stopped: %v", err)
 	}
-	path, err := h.SocketPath()
+	path, err := d.Home.SocketPath()
 	require.NoError(w.t, err)
 	client = api.Dial(path)
 	return client, func() {
@@ -226,11 +238,8 @@ func TestSubBlockLanesOnAChainWithout(t *testing.T) {
 	require.ErrorContains(t, err, "the node is at T4")
 }
 
-// end runs a peer that ends by itself and returns why.
+// end runs a peer that is expected to fail, and returns its error.
 func (w *world) end(h *home.Home) error {
 	w.t.Helper()
-	require.NoError(w.t, h.SaveNetwork(w.file))
-	d, err := New(w.t.Context(), h, w.options(time.Now))
-	require.NoError(w.t, err)
-	return d.Run(w.t.Context())
+	return w.build(h, time.Now).Run(w.t.Context())
 }

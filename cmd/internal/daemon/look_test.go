@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/control"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/stretchr/testify/require"
 )
@@ -38,21 +40,12 @@ func TestTooManyReadersOfGossip(t *testing.T) {
 	require.ErrorContains(t, err, "too many readers of gossip: 8 are possible, end one of them")
 }
 
-// Counts of a label are summed up over the others, and what counts nothing is left out.
-func TestCountsByLabel(t *testing.T) {
-	c := counts{"a": {
-		{map[string]string{"code": "X", "topic": "tx"}, 2}, {map[string]string{"code": "X", "topic": "cert"}, 3},
-		{map[string]string{"code": "Y", "topic": "tx"}, 0},
-	}}
-	require.Equal(t, map[string]uint64{"X": 5}, c.by("a", "code"))
-	require.Empty(t, c.by("b", "code"))
-	require.Equal(t, map[string]uint64{"X": 6, "Z": 1}, merged(c.by("a", "code"), map[string]uint64{"X": 1, "Z": 1}))
-}
-
 // What is refused unread is refused at once: a command sends its document when it is asked for it.
 func TestRefusalsDoNotWaitForTheDocument(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(answer(func(context.Context, *http.Request) (any, error) { return nil, badRequest("no") }))
+	mux := new(control.Mux)
+	mux.JSON("POST", "/", func(context.Context, *http.Request) (any, error) { return nil, httpkit.BadRequestf("no") })
+	server := httptest.NewServer(mux)
 	defer server.Close()
 	conn, err := net.Dial("tcp", server.Listener.Addr().String())
 	require.NoError(t, err)

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -19,21 +18,9 @@ import (
 // daemon runs the peer of a home until the test ends.
 func (w *world) daemon(h *home.Home) (*Daemon, *api.Client) {
 	w.t.Helper()
-	require.NoError(w.t, h.SaveNetwork(w.file))
-	d, err := New(w.t.Context(), h, w.options(time.Now))
-	require.NoError(w.t, err)
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- d.Run(ctx) }()
-	<-d.Serving()
-	path, err := h.SocketPath()
-	require.NoError(w.t, err)
-	client := api.Dial(path)
-	w.t.Cleanup(func() {
-		client.Close()
-		cancel()
-		require.NoError(w.t, <-done)
-	})
+	d := w.build(h, time.Now)
+	client, stop := w.serve(d)
+	w.t.Cleanup(stop)
 	return d, client
 }
 
@@ -43,7 +30,7 @@ func (w *world) payment(d *Daemon, h *home.Home, to common.Address, parents ...f
 	key, err := h.AccountKey(common.Address(h.Config().Client.Account), "secret")
 	require.NoError(w.t, err)
 	e := fastpay.Envelope{
-		ChainID: d.Rules.ChainID(), CommitteeID: d.current().ID(), Asset: common.Address(w.file.Assets[0].Address),
+		ChainID: d.Rules.ChainID(), CommitteeID: d.Committee().ID(), Asset: common.Address(w.file.Assets[0].Address),
 		Sender: common.Address(h.Config().Client.Account), Recipient: to, Amount: *uint256.NewInt(5_000_000), MaxFee: d.Rules.MaxFee(),
 		Parents: parents, ValidBefore: uint64(time.Now().Add(30 * time.Minute).Unix()),
 	}
@@ -81,8 +68,8 @@ func TestWhyAsksWhoHasNotVoted(t *testing.T) {
 	require.Len(t, alone.Asked, 1)
 	require.False(t, alone.Asked[0].Held)
 
-	require.NoError(t, mirror.replica.AddPayment(fastpay.Payment{Tx: unfunded}))
-	require.NoError(t, mirror.replica.AddPayment(fastpay.Payment{Tx: child}))
+	require.NoError(t, mirror.Inquirer().Role.Replica().AddPayment(fastpay.Payment{Tx: unfunded}))
+	require.NoError(t, mirror.Inquirer().Role.Replica().AddPayment(fastpay.Payment{Tx: child}))
 	for _, peer := range []*api.Client{atOlivia, atDave} {
 		doc := why(peer, unfunded.ID())
 		require.Len(t, doc.Steps, 1)
@@ -123,7 +110,7 @@ func TestWhyTellsTheSettlement(t *testing.T) {
 			onItsWay := stage == fastpay.StageCertified || stage == fastpay.StageQueuedOnchain
 			inVain := qc != nil && (stage == fastpay.StageExpired || stage == fastpay.StageConflicted)
 			for _, d := range []*Daemon{dave, atAlice} {
-				doc := d.settlement(&rec)
+				doc := d.Inquirer().Settlement(&rec)
 				require.Equal(t, onItsWay || inVain, doc != nil, "%s, %v", stage, qc)
 				if doc == nil {
 					continue

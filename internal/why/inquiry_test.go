@@ -1,4 +1,4 @@
-package daemon
+package why
 
 import (
 	"testing"
@@ -11,7 +11,7 @@ func TestTurnSkipsMembersThatCannotSettle(t *testing.T) {
 	members := []p2p.MemberInfo{{Self: true}, {}, {Subscribed: true, Lacks: []p2p.Lack{p2p.LackFees}}, {Subscribed: true}}
 	const home = 1
 	for attempt, member := range []uint64{3, 0, 3} {
-		require.Equal(t, member, (home+turnOffset(members, home, uint64(attempt)))%4, "attempt %d", attempt)
+		require.Equal(t, member, (home+submitterOffset(members, home, uint64(attempt)))%4, "attempt %d", attempt)
 	}
-	require.EqualValues(t, 5, turnOffset(members[1:3], home, 5), "no member is available")
+	require.EqualValues(t, 5, submitterOffset(members[1:3], home, 5), "no member is available")
 }

@@ -1,4 +1,4 @@
-package daemon
+package control
 
 import (
 	"fmt"
@@ -12,22 +12,22 @@ import (
 // pipeBuffer is how much either side can write before the other reads, in bytes.
 const pipeBuffer = 64 << 10
 
-// listenAPI opens the API's named pipe, for this user on this machine alone.
-func (d *Daemon) listenAPI() (net.Listener, error) {
-	path, err := d.home.SocketPath()
+// listenSocket opens the API's named pipe, for this user on this machine alone.
+func (s *Server) listenSocket() (net.Listener, error) {
+	path, err := s.Home.SocketPath()
 	if err != nil {
 		return nil, err
 	}
 	self, err := private.User()
 	if err != nil {
-		return nil, fmt.Errorf("keeping others from the API: %w", err)
+		return nil, fmt.Errorf("restricting access to the control socket: %w", err)
 	}
 	listener, err := winio.ListenPipe(path, &winio.PipeConfig{
 		SecurityDescriptor: fmt.Sprintf("O:%[1]sD:P(A;;GA;;;%[1]s)", self),
 		InputBufferSize:    pipeBuffer, OutputBufferSize: pipeBuffer,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the API cannot be served: %w", err)
+		return nil, fmt.Errorf("opening the control socket: %w", err)
 	}
 	// The listener holds the name by an end of the pipe that it never reads. Windows connects nobody
 	// to that end. Wine connects the first caller, who would wait forever, so this call is the first.

@@ -1,0 +1,181 @@
+package walletapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client/request"
+	"github.com/allegro-p2p/allegro/client/vault"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
+	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/p2p/planner"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+)
+
+// payInput is a payment as a front end received it. The exported fields are the HTTP API's request body.
+type payInput struct {
+	From    *string `json:"from"`
+	To      string  `json:"to"`
+	Amount  string  `json:"amount"`
+	Asset   string  `json:"asset"`
+	Note    string  `json:"note"`
+	Request string  `json:"request"` // URI of a payment request, in place of To, Amount, Asset and Note
+
+	parents planner.Parents
+	key     string // idempotency key; a payment request has a default
+	payout  bool
+	again   bool // pay even if the request was paid, or if an identical payment is pending
+}
+
+// pay makes a payment. before reports that an earlier call has made it, and nothing was signed now.
+func (s *service) pay(ctx context.Context, via frontEnd, in *payInput) (id fastpay.ID, before bool, err error) {
+	from, err := s.ownAccount("from", in.From)
+	if err != nil {
+		return id, false, err
+	}
+	defer func() { err = withContext(err, from, "") }()
+	if in.Request != "" {
+		return s.payRequest(ctx, via, from, in)
+	}
+	order, err := s.orderOf(ctx, via, from, in)
+	if err != nil {
+		return id, false, err
+	}
+	return s.submit(ctx, via, order, in.key, in.again)
+}
+
+// orderOf validates a payment that names its payee and amount.
+func (s *service) orderOf(ctx context.Context, via frontEnd, from common.Address, in *payInput) (o planner.Order, err error) {
+	o = planner.Order{From: from, Note: in.Note, Parents: in.parents, Payout: in.payout}
+	if o.To, err = httpkit.ParseAddress("to", in.To); err != nil {
+		return o, err
+	}
+	if in.payout && s.server.File.Chain.Lane != netfile.VaultLane {
+		return o, httpkit.BadRequestf("a payout requires a network with a vault: pay without payout")
+	}
+	text := &in.Amount
+	if in.payout && strings.EqualFold(in.Amount, "all") {
+		text = nil
+	}
+	var amount *uint256.Int
+	if o.Asset, amount, err = s.money(via, in.Asset, text); err != nil {
+		return o, err
+	}
+	if amount == nil {
+		o.Amount, err = vault.Withdrawable(ctx, s.wallet, s.server.Rules, from, o.Asset)
+		return o, err
+	}
+	o.Amount = *amount
+	return o, nil
+}
+
+// payRequest pays the URI of a payment request.
+func (s *service) payRequest(ctx context.Context, via frontEnd, from common.Address, in *payInput) (id fastpay.ID, before bool, err error) {
+	if in.payout {
+		return id, false, httpkit.BadRequestf("a payment request is paid inside the vault: leave out payout")
+	}
+	if cmp.Or(in.To, in.Asset, in.Amount, in.Note) != "" {
+		return id, false, httpkit.BadRequestf("a payment request already names the payee and the amount: leave out to, asset, amount and note")
+	}
+	r, err := request.Parse(in.Request)
+	if err != nil {
+		return id, false, invalid(err)
+	}
+	key := cmp.Or(in.key, s.wallet.RequestKey(&r))
+	order, unpayable := s.wallet.OrderFrom(from, &r)
+	if unpayable == nil {
+		order.Parents = in.parents
+		return s.submit(ctx, via, order, key, in.again)
+	}
+	if via.limited {
+		// A retry gets its original payment even if the request has expired in the meantime.
+		order = planner.Order{From: from, To: r.Payee, Asset: r.Asset, Amount: r.Amount, Note: r.Note}
+		if id, before, err = s.wallet.PaidLimited(key, order); before || err != nil {
+			return id, before, err
+		}
+	} else if errors.Is(unpayable, request.ErrOtherNetwork) {
+		unpayable = fmt.Errorf("%w (%s)", unpayable, s.server.Home.NetworkPath())
+	}
+	return id, false, invalid(unpayable)
+}
+
+// submit signs an order unless it is a duplicate. With a key, a duplicate returns the first payment. Without one, an
+// order that is identical to a pending payment is an error.
+func (s *service) submit(ctx context.Context, via frontEnd, o planner.Order, key string, again bool) (id fastpay.ID, before bool, err error) {
+	switch {
+	case via.limited:
+		return s.wallet.PayLimited(ctx, key, o)
+	case key != "" && again:
+		id, err = s.wallet.PayAgain(ctx, key, o)
+		return id, false, err
+	case key != "":
+		return s.wallet.PayOnce(ctx, key, o)
+	}
+	if first, repeats := s.wallet.Repeats(o); repeats && !again {
+		return id, false, &api.Error{
+			Status: http.StatusConflict, Code: api.CodeRepeated, Message: fmt.Sprintf("an identical payment is already pending, %s: nothing new was signed", first),
+			Hint: fmt.Sprintf("it continues while this home's peer runs, see allegro why %s; use --again to pay a second time", first),
+		}
+	}
+	id, err = s.wallet.Pay(ctx, o)
+	return id, false, err
+}
+
+// RefundOrder has the fields of client.RefundOrder.
+type RefundOrder struct {
+	Invoice          string
+	Until            time.Time
+	Payer, To, Asset common.Address
+	Amount           *uint256.Int
+	Key              string
+}
+
+// refundInput is a refund as a front end received it. The exported fields are the HTTP API's request body.
+type refundInput struct {
+	Amount *string `json:"amount"`
+	Asset  string  `json:"asset"`
+	Payer  *string `json:"payer"`
+	To     *string `json:"to"`
+
+	number, until string // select the invoice
+	key           string
+}
+
+// refund pays back money that was received for an invoice. before reports that an earlier call has made the refund.
+func (s *service) refund(ctx context.Context, via frontEnd, in *refundInput) (id fastpay.ID, before bool, err error) {
+	inv, created, err := s.invoice(in.number, in.until)
+	if err != nil {
+		return id, false, err
+	}
+	// Until pins this invoice, in case its number is reused while the refund waits.
+	o := RefundOrder{Invoice: inv.Number, Until: created.Add(time.Microsecond), Key: in.key}
+	if o.Asset, o.Amount, err = s.money(via, cmp.Or(in.Asset, inv.Asset), in.Amount); err != nil {
+		return id, false, err
+	}
+	if o.Payer, err = optionalAddress("payer", in.Payer); err != nil {
+		return id, false, err
+	}
+	if o.To, err = optionalAddress("to", in.To); err != nil {
+		return id, false, err
+	}
+	id, before, err = s.wallet.MakeRefund(ctx, o, via.limited)
+	return id, before, withContext(err, common.HexToAddress(inv.Payee), inv.Number)
+}
+
+// describe describes a payment that the wallet has made. If its record is gone, an earlier call made it long ago.
+func (s *service) describe(id fastpay.ID) (document.Payment, error) {
+	doc, known, err := s.server.Payment(id)
+	if err == nil && !known {
+		err = &contextError{error: fmt.Errorf("%w: %s", errPruned, id), payment: id}
+	}
+	return doc, err
+}

@@ -1,0 +1,111 @@
+// Package walletapi is the wallet service: paying, refunds, payment requests, invoices and incoming orders of one
+// running client. It has two front ends, which share the operations and the table of errors in errors.go.
+//
+//   - The control socket (socket.go) serves the allegro command. It takes amounts in tokens, such as 10.50.
+//   - The HTTP API (http.go) serves a shop's programs. It takes amounts in token units, requires a bearer token, and pays
+//     only within the daily limit and with an idempotency key.
+//
+// Package client imports this package to serve both, so the service reaches the client through [Wallet].
+package walletapi
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"io"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client/notes"
+	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/client/request"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/control"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
+	"github.com/allegro-p2p/allegro/p2p/peer"
+	"github.com/allegro-p2p/allegro/p2p/planner"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+	"github.com/ipfs/go-log/v2"
+)
+
+var logger = log.Logger("allegro/httpapi")
+
+// Wallet is the client behind the service. The first group of methods is that of *client.Client. The methods of
+// [Books] need an adapter.
+type Wallet interface {
+	peer.Role
+	control.Wallet
+	Address() common.Address
+	Accounts() []common.Address
+	AddAccounts(keys ...*ecdsa.PrivateKey) error
+	Rival(account common.Address) (id fastpay.ID, found bool)
+	Resume(account common.Address) error
+	Pay(ctx context.Context, o planner.Order) (fastpay.ID, error)
+	PayOnce(ctx context.Context, key string, o planner.Order) (id fastpay.ID, before bool, err error)
+	PayAgain(ctx context.Context, key string, o planner.Order) (fastpay.ID, error)
+	Repeats(o planner.Order) (first fastpay.ID, repeats bool)
+	OrderFrom(account common.Address, r *request.Request) (planner.Order, error)
+	NewRequestTo(account, asset common.Address, amount uint256.Int, note string, expires uint64) (request.Request, error)
+	NoteDelivery(ctx context.Context, id fastpay.ID) (notes.Delivery, error)
+	Orders() *orders.Book
+
+	Books
+}
+
+// Books holds the operations for which package client has types of its own. They return JSON types instead.
+type Books interface {
+	// CheckAccount returns an error that wraps [ErrUnknownAccount] if the wallet has no key for an account.
+	CheckAccount(account common.Address) error
+
+	// RequestKey returns the idempotency key under which a payment request is paid by default.
+	RequestKey(r *request.Request) string
+	AddRequest(r request.Request, now time.Time) error
+	// FindRequest returns the payment request with a note hash, after removing it if remove is set.
+	FindRequest(note common.Hash, remove bool) (doc api.PaymentRequest, ok bool, err error)
+	ListRequests(p httpkit.Page, withRemoved bool) (page []api.PaymentRequest, next uint64, err error)
+
+	// FindInvoice returns an invoice with its orders and refunds, and its creation time.
+	FindInvoice(number string, until time.Time) (doc api.Invoice, created time.Time, err error)
+	// ListInvoices returns invoices without their orders and refunds. An empty state selects all.
+	ListInvoices(p httpkit.Page, state string) (page []api.Invoice, next uint64, err error)
+	ExportCSV(out io.Writer, since, until time.Time, account common.Address, decimalComma bool) error
+
+	// MakeRefund pays a refund, and counts it against the daily limit if limited is set.
+	MakeRefund(ctx context.Context, o RefundOrder, limited bool) (id fastpay.ID, before bool, err error)
+	// PayLimited is PayOnce within the daily limit. PaidLimited returns the earlier payment for a key, and never pays.
+	PayLimited(ctx context.Context, key string, o planner.Order) (id fastpay.ID, before bool, err error)
+	PaidLimited(key string, o planner.Order) (id fastpay.ID, paid bool, err error)
+	DailyLimit(asset common.Address) (limit, left uint256.Int, err error)
+}
+
+// service implements the operations that the two front ends share.
+type service struct {
+	server *control.Server
+	wallet Wallet
+}
+
+// Attach makes a wallet the role of a server. It enables the HTTP API if api.listen is set, unless the server runs for
+// one command only.
+func Attach(server *control.Server, wallet Wallet) error {
+	s := &service{server, wallet}
+	role := control.Role{Role: wallet, Wallet: wallet, Routes: socketAPI{s}.routes, Describe: describePaying}
+	if server.Home.Config().ServesAPI() && !server.Options.Momentary {
+		h, err := newHTTPAPI(s)
+		if err != nil {
+			return err
+		}
+		role.ServeAPI = h.serve
+	}
+	server.Attach(role)
+	return nil
+}
+
+// describePaying reports whether the wallet can pay, which it cannot while the health condition "account" is failing.
+func describePaying(doc *api.Self) {
+	doc.Running.Paying = new(true)
+	for _, c := range doc.Running.Conditions {
+		if c.Name == "account" {
+			doc.Running.Paying, doc.Running.WhyNot = new(false), &c.Text
+		}
+	}
+}
