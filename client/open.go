@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/control"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -49,67 +49,44 @@ func Create(ctx context.Context, dir, networkFile, nodeURL string, edit ...func(
 	return open(ctx, h, edit)
 }
 
-// running is what a client has that runs by itself.
+// running holds the state of a client that Open or Create has started.
 type running struct {
-	making sync.Mutex // held while an account is put into home
-	home   *home.Home
-	lock   *home.Lock
-	peer   *peer.Peer
-	stop   context.CancelFunc
-	done   chan struct{} // closed when it has ended
-	err    error         // why it has; read after done
-	close  sync.Once
+	server       *control.Server
+	accountMutex sync.Mutex // held while an account is written to the home directory
+	stop         context.CancelFunc
+	done         chan struct{} // closed when the server has stopped and released the home
+	err          error         // result of the server; read it after done is closed
 }
 
-// open makes the client of a home and runs it.
-func open(ctx context.Context, h *home.Home, edit []func(*Config)) (_ *Client, err error) {
+// open starts the client of a home directory, and returns once its listeners accept connections.
+func open(ctx context.Context, h *home.Home, edit []func(*Config)) (*Client, error) {
 	if role := h.Config().Node.Role; role != p2p.RoleClient {
-		return nil, fmt.Errorf("home %s is of a peer with role %s: name one that allegro init --role client has made", h.Dir(), role)
+		return nil, fmt.Errorf("home %s has the role %s: use one that was created by allegro init --role client", h.Dir(), role)
 	}
-	r := &running{home: h, done: make(chan struct{})}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, r.free())
-		}
-	}()
-	r.lock, err = h.LockToStay(ctx, home.CommandName(os.Args), func(holder home.Holder) {
-		logger.Warnw("a command has this home for a moment, this client waits for its end", "holder", holder.String())
-	})
+	server, err := control.Open(ctx, h, control.Options{
+		Version: "library", Command: home.CommandName(os.Args), Now: time.Now, FS: vfs.Default,
+		Password: func(common.Address) (string, error) { return passwordOf(h) },
+	}, nil)
 	if err != nil {
 		return nil, err
 	}
-	in, err := h.Inputs(time.Now)
+	c, err := Attach(server, edit...)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, server.Close())
 	}
-	if err := in.ReadNetwork(h); err != nil {
-		return nil, err
-	}
-	err = in.OpenAccount(h, func(common.Address) (string, error) { return passwordOf(h) })
-	if err != nil {
-		return nil, err
-	}
-	if r.peer, err = peer.Open(ctx, h.Peer(&in, "library", vfs.Default)); err != nil {
-		return nil, err
-	}
-	cfg := ConfigOn(r.peer)
-	cfg.Key, cfg.Accounts, cfg.Policy, cfg.Deliverer = in.AccountKey, in.OtherKeys, in.Policy, in.Deliverer
-	cfg.PaidInFull, cfg.DailyLimit, cfg.MaxFee = in.PaidInFull, in.DailyLimit, in.MaxFee
-	cfg.SelfSettlement.MaxFeePerHour = in.SelfSettleFee
-	for _, change := range edit {
-		change(&cfg)
-	}
-	c, err := New(cfg)
-	if err != nil {
-		return nil, err
-	}
+	r := &running{server: server, done: make(chan struct{})}
 	c.running = r
 	ctx, r.stop = context.WithCancel(context.WithoutCancel(ctx))
 	go func() {
 		defer close(r.done)
-		r.err = r.peer.Run(ctx, role{c})
+		r.err = server.Run(ctx)
 	}()
-	return c, nil
+	select {
+	case <-server.Serving():
+		return c, nil
+	case <-r.done:
+		return nil, c.Close()
+	}
 }
 
 // NewAccount makes an account, keeps it in the home of a client that [Open] or [Create] has started, and lets it
@@ -120,19 +97,19 @@ func (c *Client) NewAccount() (common.Address, error) {
 	if r == nil {
 		return common.Address{}, errors.New("client: it has no home to keep an account in: make a key and use AddAccounts")
 	}
-	r.making.Lock()
-	defer r.making.Unlock()
-	if !r.home.Config().UsesAllAccounts() {
-		return common.Address{}, fmt.Errorf("a client of home %s uses one account: let client.all_accounts be true in its config.toml", r.home.Dir())
+	r.accountMutex.Lock()
+	defer r.accountMutex.Unlock()
+	if !r.server.Home.Config().UsesAllAccounts() {
+		return common.Address{}, fmt.Errorf("a client of home %s uses one account: let client.all_accounts be true in its config.toml", r.server.Home.Dir())
 	}
 	if len(c.Accounts()) >= MaxAccounts {
 		return common.Address{}, ErrTooManyAccounts
 	}
-	password, err := passwordOf(r.home)
+	password, err := passwordOf(r.server.Home)
 	if err != nil {
 		return common.Address{}, err
 	}
-	cost, _, err := r.home.KDF()
+	cost, _, err := r.server.Home.KDF()
 	if err != nil {
 		return common.Address{}, err
 	}
@@ -140,7 +117,7 @@ func (c *Client) NewAccount() (common.Address, error) {
 	if err != nil {
 		return common.Address{}, fmt.Errorf("generating account key: %w", err)
 	}
-	address, err := r.home.ImportAccount(key, password, cost)
+	address, err := r.server.Home.ImportAccount(key, password, cost)
 	if err != nil {
 		return common.Address{}, err
 	}
@@ -161,25 +138,7 @@ func (c *Client) Network() *netfile.File {
 	if c.running == nil {
 		return nil
 	}
-	return c.running.peer.File
-}
-
-// role is a client as its peer runs it.
-type role struct{ *Client }
-
-// Run implements [peer.Role].
-func (r role) Run(ctx context.Context) error { return r.run(ctx) }
-
-// free gives back what a client that does not run any more holds.
-func (r *running) free() error {
-	var errs []error
-	if r.peer != nil {
-		errs = append(errs, r.peer.Close())
-	}
-	if r.lock != nil {
-		errs = append(errs, r.lock.Free())
-	}
-	return errors.Join(errs...)
+	return c.running.server.File
 }
 
 // wait returns why a client that runs by itself has ended, or ends it with ctx.
@@ -199,10 +158,7 @@ func (c *Client) Close() error {
 	if r == nil {
 		return c.node.Close()
 	}
-	r.close.Do(func() {
-		r.stop()
-		<-r.done
-		r.err = errors.Join(r.err, r.free())
-	})
+	r.stop()
+	<-r.done
 	return r.err
 }
