@@ -10,7 +10,9 @@ import (
 	"github.com/allegro-p2p/allegro/client/notes"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/courier"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -18,7 +20,6 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 	log "github.com/ipfs/go-log/v2"
-	"golang.org/x/sync/errgroup"
 )
 
 var logger = log.Logger("allegro/client")
@@ -29,11 +30,13 @@ type Client struct {
 	cfg      Config
 	address  common.Address // the first account
 	accounts accounts
+	kind     networkKind
+	assembly *peer.Assembly
 	replica  *replica.Replica
 	node     *p2p.Node
 	journal  *journal
 	metrics  *metrics
-	sender   sender
+	sender   *courier.Courier // submits own payments until a quorum has voted
 	settler  *settler
 	rivals   *rivals
 	notes    *notes.Post
@@ -51,44 +54,59 @@ type Client struct {
 	refunding turns // by the invoice's note
 }
 
-// New returns a client with what its store holds. Nothing runs yet.
-func New(cfg Config) (*Client, error) {
+// New returns a client with the state that its store holds. Nothing runs until [Client.Run] is called.
+func New(cfg Config) (c *Client, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	c := &Client{
-		cfg:     cfg,
-		address: crypto.PubkeyToAddress(cfg.Key.PublicKey),
-		metrics: newMetrics(cfg.Registerer),
-	}
-	writers, accounts, err := c.accounts.further(append([]*ecdsa.PrivateKey{cfg.Key}, cfg.Accounts...))
-	if err != nil {
-		return nil, fmt.Errorf("client: %w", err)
-	}
-	c.accounts.add(writers, accounts)
-	c.replica, err = replica.New(replica.Config{
-		Rules: cfg.Rules, Limits: fastpay.DefaultBoardLimits(), Chain: cfg.Chain, Store: cfg.Store,
+	c = &Client{cfg: cfg, address: crypto.PubkeyToAddress(cfg.Key.PublicKey), metrics: newMetrics(cfg.Registerer)}
+	c.kind = kindOf(c)
+	c.assembly, err = peer.Assemble(p2p.RoleClient, replica.Config{
+		Rules: cfg.Rules, Chain: cfg.Chain, Store: cfg.Store,
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer,
 	})
 	if err != nil {
+		return nil, err
+	}
+	c.replica = c.assembly.Replica
+	if err := c.load(); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
 	}
+	if err := c.assembly.Connect(cfg.Node, replica.Wallet{Replica: c.replica}, c.replica); err != nil {
+		return nil, err
+	}
+	c.node = c.assembly.Node
+	c.node.Follow(c.accounts.all()...)
+	c.node.OnPeer(c.notes.PeerEvent)
+	c.node.OnPeer(c.sender.PeerEvent)
+	c.watch()
+	return c, nil
+}
+
+// load builds the client's components from its store.
+func (c *Client) load() error {
+	cfg := &c.cfg
+	writers, accounts, err := c.accounts.further(append([]*ecdsa.PrivateKey{cfg.Key}, cfg.Accounts...))
+	if err != nil {
+		return err
+	}
+	c.accounts.add(writers, accounts)
 	c.replica.Watch(accounts...)
 	if c.notes, err = c.openNotes(); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	c.notes.Offer(accounts...)
 	if c.requests, err = loadRequests(cfg.Store, c.metrics.requestsDropped); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	if c.allowance, err = loadAllowance(c); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	if c.refunds, err = loadRefunds(c); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	if c.settler, err = newSettler(c); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	c.orders, err = orders.Open(orders.Config{
 		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: askedOf{c.requests},
@@ -96,44 +114,40 @@ func New(cfg Config) (*Client, error) {
 		Told: cfg.Deliverer != nil, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	c.orders.Watch(accounts...)
 	if c.rivals, err = newRivals(c); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	if err := c.requests.countBy(c.orders); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	if err := c.orders.TieEarlier(c.requests.history()); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return err
 	}
 	if cfg.Transfers != nil {
 		if c.transfers, err = newTransferReader(c); err != nil {
-			return nil, fmt.Errorf("client: %w", err)
+			return err
 		}
 	}
-	c.planner = planner.New(planner.Config{Rules: cfg.Rules, Replica: c.replica, Chain: cfg.Chain, Now: cfg.Now, Reserved: c.settler.fees.reserved})
-	paid := c.replica.TakePromises()
-	if err := c.planner.Record(paid); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+	c.planner = planner.New(planner.Config{Rules: cfg.Rules, Replica: c.replica, Chain: cfg.Chain, Now: cfg.Now, Reserved: c.kind.reserved})
+	if err := c.planner.Err(); err != nil {
+		logger.Warnw("this wallet can receive payments but cannot make any", "error", err)
 	}
-	c.sender = newSender(c, paid)
+	promises := c.replica.TakePromises()
+	if err := c.planner.Record(promises); err != nil {
+		return err
+	}
+	// The payments that an earlier run signed and did not finish are submitted again.
+	unfinished := make([]*fastpay.Tx, len(promises))
+	for i, p := range promises {
+		unfinished[i] = p.Tx
+	}
+	c.sender = courier.New(courier.Config{Replica: c.replica, Now: cfg.Now, Registerer: cfg.Registerer, Tracer: cfg.Tracer})
+	c.sender.Add(unfinished, false)
 	c.journal = newJournal(c.commit, c.send, c.sender.OnTheirWay)
-	node := cfg.Node
-	node.Role, node.Rules, node.Registerer = p2p.RoleClient, cfg.Rules, cfg.Registerer
-	node.Sink, node.Responder, node.Held = replica.Wallet{Replica: c.replica}, c.replica, c.replica
-	if c.node, err = p2p.New(node); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
-	}
-	c.node.Follow(accounts...)
-	c.node.OnPeer(func(e p2p.PeerEvent) {
-		c.notes.PeerEvent(e)
-		c.replica.PeerEvent(e)
-		c.sender.PeerEvent(e)
-	})
-	c.watch()
-	return c, nil
+	return nil
 }
 
 // Address is the account, the first one if there are several: see [Client.Accounts].
@@ -160,40 +174,26 @@ func (c *Client) Run(ctx context.Context) error {
 }
 
 func (c *Client) run(ctx context.Context) error {
-	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return c.node.Run(ctx) })
-	g.Go(func() error { return c.replica.Run(ctx, c.node) })
-	g.Go(func() error { return c.followChain(ctx) })
-	g.Go(func() error { return c.rivals.learn(ctx) }) // what comes later is no history
-	g.Go(func() error { return c.sender.Run(ctx, c.node) })
-	g.Go(func() error { return c.notes.Run(ctx, c.node) })
-	g.Go(func() error { return c.runRefresh(ctx) })
-	g.Go(func() error { return c.orders.Run(ctx) })
-	g.Go(func() error { return c.settler.run(ctx) })
+	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.orders.Run, c.settler.run,
+		c.rivals.learn, // runs at once, so that later payments of other signers do not count as history
+		func(ctx context.Context) error { return c.sender.Run(ctx, c.node) },
+		func(ctx context.Context) error { return c.notes.Run(ctx, c.node) },
+	)
 	if c.transfers != nil {
-		g.Go(func() error { return c.transfers.run(ctx) })
-	}
-	if c.inVault() {
-		g.Go(func() error { return c.keepClosures(ctx) })
+		tasks = append(tasks, c.transfers.run)
 	}
 	if c.cfg.Deliverer != nil {
-		g.Go(func() error { return c.orders.Deliver(ctx, c.cfg.Deliverer) })
+		tasks = append(tasks, func(ctx context.Context) error { return c.orders.Deliver(ctx, c.cfg.Deliverer) })
 	}
-	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {
-		return fmt.Errorf("client: %w", err)
-	}
-	return nil
+	return c.assembly.Run(ctx, tasks...)
 }
-
-// inVault reports whether the network's money is in a vault.
-func (c *Client) inVault() bool { return c.cfg.Rules.Committees()[0].LaneKind() == fastpay.VaultLane }
 
 // followChain feeds what the node shows to the Board and the wallet.
 func (c *Client) followChain(ctx context.Context) error {
 	return c.cfg.Follower.Run(ctx, func(u tempo.Update) error {
 		peer.Advance(c.replica, u)
 		c.planner.Follow(fastpay.Block(u.Finalized), u.Progress(), u.FinalizedSeen)
-		c.settler.noteBlock()
+		c.settler.blocks.Notify()
 		if c.transfers != nil {
 			c.transfers.news.add(&u)
 		}
@@ -238,16 +238,12 @@ func (c *Client) Ask(ctx context.Context, id fastpay.ID) error {
 // inquire asks for a payment until ctx ends, or until it turns out to be one that the wallet
 // is told of.
 func (c *Client) inquire(ctx context.Context, id fastpay.ID) {
-	ticker := time.NewTicker(refreshInterval)
-	defer ticker.Stop()
 	for !c.tellsOf(id) {
 		if err := c.replica.Refresh(ctx, c.node, []fastpay.ID{id}); err != nil && ctx.Err() == nil {
 			logger.Debugw("asking for a payment", "tx", id, "error", err)
 		}
-		select {
-		case <-ctx.Done():
+		if wake.Sleep(ctx, refreshInterval) != nil {
 			return
-		case <-ticker.C:
 		}
 	}
 }

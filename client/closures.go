@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -33,10 +34,8 @@ func (c *Client) keepClosures(ctx context.Context) error {
 	for {
 		changed := c.replica.Changed()
 		news := k.look()
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(keepPause):
+		if err := wake.Sleep(ctx, keepPause); err != nil {
+			return err
 		}
 		if news {
 			// Commit would also let others hear of own payments that the journal has yet to write.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -28,7 +29,7 @@ type journal struct {
 	mu      sync.Mutex // guards what follows
 	waiting []entry
 	writing bool
-	came    chan struct{} // holds one: another payment waits
+	came    wake.Signal // another entry is waiting
 }
 
 // entry is a payment that waits for the disk.
@@ -39,7 +40,7 @@ type entry struct {
 }
 
 func newJournal(commit func([]entry) error, send func([]*fastpay.Tx), open func() int) *journal {
-	return &journal{commit: commit, send: send, open: open, came: make(chan struct{}, 1)}
+	return &journal{commit: commit, send: send, open: open, came: wake.NewSignal()}
 }
 
 // append returns once a recorded payment is durable, with the key that it was made for, and on
@@ -53,10 +54,7 @@ func (j *journal) append(tx *fastpay.Tx, key *common.Hash) error {
 		go j.write()
 	}
 	j.mu.Unlock()
-	select {
-	case j.came <- struct{}{}:
-	default:
-	}
+	j.came.Notify()
 	return <-e.done
 }
 

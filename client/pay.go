@@ -198,7 +198,11 @@ func (c *Client) send(txs []*fastpay.Tx) {
 		if err != nil {
 			logger.Debugw("payments were not gossiped, they are submitted", "payments", len(some), "error", err)
 		}
-		c.sender.add(some, err == nil)
+		sent := make([]*fastpay.Tx, len(some))
+		for i, p := range some {
+			sent[i] = p.Tx
+		}
+		c.sender.Add(sent, err == nil)
 	}
 }
 

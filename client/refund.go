@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -146,11 +145,11 @@ func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r 
 		r.place = inv.Refunds[n-1].place + 1
 	}
 	r, err = c.refunds.add(refundKey(note, inv.Made, r.place), r, func(once common.Hash) error {
-		payout := transfer && c.inVault()
-		_, err := pay(ctx, Order{From: r.From, To: r.To, Asset: r.Asset, Amount: r.Amount, Note: r.note(), Parents: Parents{Auto: true}, Payout: payout}, &once)
-		if payout && errors.Is(err, fastpay.InsufficientFunds) {
-			return fmt.Errorf("the transfer's money is outside the vault, deposit it first: %w", err)
+		order := Order{From: r.From, To: r.To, Asset: r.Asset, Amount: r.Amount, Note: r.note(), Parents: Parents{Auto: true}}
+		if transfer {
+			return c.kind.refundTransfer(ctx, pay, order, &once)
 		}
+		_, err := pay(ctx, order, &once)
 		return err
 	})
 	return r, false, err

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"crypto/ecdsa"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client/vault"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
@@ -77,7 +76,7 @@ type settler struct {
 	payer feePayer // nil if the wallet cannot settle alone
 	off   error    // why payer is nil
 
-	blocks  chan struct{}   // holds one value: the chain has advanced
+	blocks  wake.Signal     // the chain has advanced
 	pushes  chan []lateLane // unbuffered: work that finds its worker busy is offered again at the next block
 	settles chan []lateLane
 
@@ -91,42 +90,22 @@ type settler struct {
 
 func newSettler(c *Client) (s *settler, err error) {
 	s = &settler{
-		c: c, blocks: make(chan struct{}, 1), pushes: make(chan []lateLane), settles: make(chan []lateLane),
+		c: c, blocks: wake.NewSignal(), pushes: make(chan []lateLane), settles: make(chan []lateLane),
 		lanes: make(map[common.Hash]*laneProgress),
 	}
 	if s.fees, err = loadFeeLedger(c); err != nil {
 		return nil, err
 	}
-	cfg := c.cfg.SelfSettlement
-	switch {
-	case cfg.Network == nil || cfg.Chain == nil || cfg.MaxFeePerHour.IsZero():
+	if cfg := c.cfg.SelfSettlement; cfg.Network == nil || cfg.Chain == nil || cfg.MaxFeePerHour.IsZero() {
 		s.off = errors.New("self-settlement is switched off")
-	case cfg.Network.Chain.Lane == netfile.SubBlockLane:
-		s.off = errors.New("only a validator's node accepts payments of sub-block lanes")
-	case cfg.Network.Chain.Lane == netfile.VaultLane:
-		var v *vault.Client
-		v, err = vault.New(vault.Config{
-			Network: cfg.Network, Rules: c.cfg.Rules, Chain: cfg.Chain, Account: c.address, Budget: s.fees,
-			Key:    func() (*ecdsa.PrivateKey, error) { return c.cfg.Key, nil },
-			Notify: func(message string) { logger.Infow("self-settlement continues", "detail", message) },
-		})
-		s.payer = &vaultPayer{c: c, vault: v}
-	default:
-		s.payer = &directPayer{c: c, fees: s.fees}
+	} else {
+		s.payer, s.off, err = c.kind.newFeePayer(s.fees)
 	}
 	return s, err
 }
 
 // feeToken returns the token in which the wallet pays the chain's fees. Network must be set.
 func (s *SelfSettlement) feeToken() common.Address { return common.Address(s.Network.Fees.FeeToken) }
-
-// noteBlock wakes the settler. It does not block.
-func (s *settler) noteBlock() {
-	select {
-	case s.blocks <- struct{}{}:
-	default:
-	}
-}
 
 // run works until ctx ends or the store fails.
 func (s *settler) run(ctx context.Context) error {

@@ -152,10 +152,10 @@ func (l *feeLedger) setStandby(amount uint256.Int) {
 	l.standby = amount
 }
 
-// reserved implements [planner.Config.Reserved].
+// reserved returns the part of a balance that is set aside for fees, and that new payments must not spend.
 func (l *feeLedger) reserved(owner, asset common.Address) uint256.Int {
 	cfg := &l.c.cfg.SelfSettlement
-	if owner != l.c.address || cfg.Network == nil || asset != cfg.feeToken() || l.c.inVault() {
+	if owner != l.c.address || cfg.Network == nil || asset != cfg.feeToken() {
 		return uint256.Int{}
 	}
 	l.mu.Lock()

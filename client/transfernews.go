@@ -5,17 +5,16 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/holiman/uint256"
 )
 
 // transferNews gathers what the follower knows of final blocks, so that few of them are read again for transfers
 // and the follower never waits for that. Safe for concurrent use.
 type transferNews struct {
 	c    *Client
-	wake chan struct{} // holds one: there is news
+	wake wake.Signal
 
 	mu      sync.Mutex // guards what follows
 	started bool
@@ -24,7 +23,7 @@ type transferNews struct {
 }
 
 func newTransferNews(c *Client) *transferNews {
-	return &transferNews{c: c, wake: make(chan struct{}, 1), paid: make(map[common.Address]bool)}
+	return &transferNews{c: c, wake: wake.NewSignal(), paid: make(map[common.Address]bool)}
 }
 
 // add takes in a step of the chain, after the Board has.
@@ -35,12 +34,9 @@ func (n *transferNews) add(u *tempo.Update) {
 	if !n.started || u.Behind > maxSpan { // the node may have pruned what the follower reads so late
 		n.started, n.known.First = true, n.known.Last+1
 	} else if u.MayTransfer() {
-		n.notePaid(u)
+		n.c.kind.markPayees(u, n.paid)
 	}
-	select {
-	case n.wake <- struct{}{}:
-	default:
-	}
+	n.wake.Notify()
 }
 
 // take returns the blocks up to the final one of which the follower has told since the last call, the accounts
@@ -52,36 +48,4 @@ func (n *transferNews) take() (known span, paid, accounts []common.Address) {
 	n.known.First = known.Last + 1
 	clear(n.paid)
 	return known, paid, n.c.accounts.all()
-}
-
-// notePaid notes the accounts that may have got more than the payments that the Board holds.
-func (n *transferNews) notePaid(u *tempo.Update) {
-	inVault := n.c.inVault() // the follower then knows no balance outside
-	for _, account := range n.c.accounts.all() {
-		if (inVault || !u.Followed.Has(account)) && u.MayName(account) {
-			n.paid[account] = true
-		}
-	}
-	if inVault {
-		return
-	}
-	type holding struct{ account, token common.Address }
-	settled := make(map[holding]uint256.Int)
-	n.c.replica.Read(func(b *fastpay.Board) {
-		for i := range u.FinalOutcomes {
-			o := &u.FinalOutcomes[i]
-			for _, t := range o.Transfers {
-				lane, _ := b.Rules().LaneOf(o.Sender, o.NonceKey)
-				if tx, held := b.Tx(t.Memo); held && tx.Lane() == lane && tx.Seq() == o.Nonce && fastpay.Settles(tx, o) {
-					sum := settled[holding{t.To, t.Token}]
-					settled[holding{t.To, t.Token}] = *sum.Add(&sum, &t.Amount)
-				}
-			}
-		}
-	})
-	for _, change := range u.Balances {
-		if change.In != settled[holding{change.Account, change.Token}] && n.c.accounts.writer(change.Account) != nil {
-			n.paid[change.Account] = true
-		}
-	}
 }

@@ -192,11 +192,7 @@ func (r *transferReader) read(ctx context.Context, s span, payees []common.Addre
 		}
 		received := orders.Received{
 			Transfer: orders.Transfer{TxHash: t.TxHash, LogIndex: t.LogIndex, Block: t.Block.Number, Memo: t.Memo},
-			Payer:    t.From, Payee: t.To, Asset: t.Token, Amount: &t.Amount, Time: t.Block.Time,
-		}
-		// In a vault no transaction uses a lane, whatever nonce key it names.
-		if lane, ok := r.c.cfg.Rules.LaneOf(t.Sender, t.NonceKey); ok && lane.Asset == t.Token && !r.c.inVault() {
-			received.Seq = &t.Nonce
+			Payer:    t.From, Payee: t.To, Asset: t.Token, Amount: &t.Amount, Time: t.Block.Time, Seq: r.c.kind.laneSlot(&t),
 		}
 		found = append(found, received)
 	}
