@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -20,9 +19,9 @@ func TestClientAPIRefuses(t *testing.T) {
 	w.home(p2p.RoleValidator, "dave")
 	web, office, _ := w.serveAPI(w.home(p2p.RoleClient, "bob"), described, "0")
 	id := common.Hash{1}.Hex()
-	for template, item := range described.model.Paths.PathItems.FromOldest() {
+	for template, item := range described.Paths {
 		path := strings.NewReplacer("/api/v1", "", "{id}", id, "{number}", "7").Replace(template)
-		for method, operation := range item.GetOperations().FromOldest() {
+		for method, operation := range item {
 			if path == "/openapi.yaml" {
 				continue
 			}
@@ -51,7 +50,7 @@ func TestClientAPIRefuses(t *testing.T) {
 	office.refused("/invoices/7/refunds", "{}", 400, "BAD_REQUEST")
 	for _, bad := range []struct{ path, body, says string }{
 		{"/invoices", `{"number":"8","amount":"10.50"}`, "write 10500000"},
-		{"/invoices", `{"number":"8","amount":"0"}`, "the least"},
+		{"/invoices", `{"number":"8","amount":"0"}`, "must be at least"},
 		{"/invoices", `{"number":"8","amount":"1","asset":"EUR"}`, "pathUSD"},
 		{"/invoices", `{"number":"8","amount":"1","payee":` + other + `}`, "does not use"},
 		{"/invoices", `{"number":"a\nb","amount":"1"}`, "note"},
@@ -74,11 +73,11 @@ func TestClientAPIRefuses(t *testing.T) {
 // Members that only some answers have are described too.
 func TestClientAPIDescribesEveryMember(t *testing.T) {
 	t.Parallel()
-	schemas := readDescription(t).model.Components.Schemas
+	schemas := readDescription(t).Components.Schemas
 	for schema, doc := range map[string]any{
 		"Invoice": api.Invoice{}, "Order": api.Order{}, "Refund": api.Refund{}, "Payment": api.Paid{}, "Message": orders.Document{},
 	} {
-		described := slices.Collect(schemas.GetOrZero(schema).Schema().Properties.KeysFromOldest())
+		described := schemas[schema].Properties
 		for _, field := range reflect.VisibleFields(reflect.TypeOf(doc)) {
 			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
 				assert.Contains(t, described, name, schema)

@@ -4,6 +4,8 @@ package daemon
 
 import (
 	"bufio"
+	"bytes"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -11,11 +13,55 @@ import (
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/pb33f/libopenapi"
+	validator "github.com/pb33f/libopenapi-validator"
+	"github.com/pb33f/libopenapi-validator/paths"
 	"github.com/pb33f/libopenapi-validator/schema_validation"
+	v3 "github.com/pb33f/libopenapi/datamodel/high/v3"
 	"github.com/stretchr/testify/require"
 )
 
-func (d *description) fits(schema, data string) bool {
+// schemaValidator validates requests and responses against an OpenAPI file.
+type schemaValidator struct {
+	model     *v3.Document
+	validator validator.Validator
+	left      map[string]bool // operations that have not succeeded yet
+}
+
+func newSchemaValidator(t *testing.T, text []byte) *schemaValidator {
+	file, err := libopenapi.NewDocument(text)
+	require.NoError(t, err)
+	v, errs := validator.NewValidator(file)
+	require.Empty(t, errs)
+	valid, faults := v.ValidateDocument()
+	require.True(t, valid, "%v", faults)
+	model, err := file.BuildV3Model()
+	require.NoError(t, err)
+	d := &schemaValidator{&model.Model, v, make(map[string]bool)}
+	for path, item := range d.model.Paths.PathItems.FromOldest() {
+		for method := range item.GetOperations().FromOldest() {
+			d.left[strings.ToUpper(method)+" "+path] = true
+		}
+	}
+	return d
+}
+
+// check validates a response. If the request succeeded, it validates the request too.
+func (d *schemaValidator) check(t *testing.T, resp http.Response, requestBody string, responseBody []byte) {
+	t.Helper()
+	req := resp.Request.Clone(t.Context())
+	req.Body, resp.Body = io.NopCloser(strings.NewReader(requestBody)), io.NopCloser(bytes.NewReader(responseBody))
+	validate := d.validator.ValidateHttpResponse
+	if resp.StatusCode == http.StatusOK {
+		validate = d.validator.ValidateHttpRequestResponse
+		_, _, path := paths.FindPath(req, d.model, nil)
+		delete(d.left, req.Method+" "+path)
+	}
+	valid, faults := validate(req, &resp)
+	require.True(t, valid, "%s %s returned %s: %v", req.Method, req.URL, responseBody, faults)
+}
+
+func (d *schemaValidator) fits(schema, data string) bool {
 	valid, _ := schema_validation.NewSchemaValidator().ValidateSchemaString(d.model.Components.Schemas.GetOrZero(schema).Schema(), data)
 	return valid
 }

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"bytes"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -13,54 +12,26 @@ import (
 
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
-	"github.com/pb33f/libopenapi"
-	validator "github.com/pb33f/libopenapi-validator"
-	"github.com/pb33f/libopenapi-validator/paths"
-	v3 "github.com/pb33f/libopenapi/datamodel/high/v3"
 	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
 )
 
-// description is the OpenAPI file of a client, with the operations that have not succeeded yet.
+// description is the OpenAPI file of the HTTP API.
 type description struct {
-	text      []byte
-	model     *v3.Document
-	validator validator.Validator
-	left      map[string]bool
+	text       []byte
+	Paths      map[string]map[string]struct{ Security []any }
+	Components struct {
+		Schemas map[string]struct{ Properties map[string]any }
+	}
+	*schemaValidator `yaml:"-"`
 }
 
 func readDescription(t *testing.T) *description {
 	text, err := os.ReadFile("../../../internal/walletapi/openapi.yaml")
 	require.NoError(t, err)
-	file, err := libopenapi.NewDocument(text)
-	require.NoError(t, err)
-	v, errs := validator.NewValidator(file)
-	require.Empty(t, errs)
-	valid, faults := v.ValidateDocument()
-	require.True(t, valid, "%v", faults)
-	model, err := file.BuildV3Model()
-	require.NoError(t, err)
-	d := &description{text, &model.Model, v, make(map[string]bool)}
-	for path, item := range d.model.Paths.PathItems.FromOldest() {
-		for method := range item.GetOperations().FromOldest() {
-			d.left[strings.ToUpper(method)+" "+path] = true
-		}
-	}
+	d := &description{text: text, schemaValidator: newSchemaValidator(t, text)}
+	require.NoError(t, yaml.Unmarshal(text, d))
 	return d
-}
-
-// check holds an answer against the description, and its request too if that has succeeded.
-func (d *description) check(t *testing.T, resp http.Response, asked string, answered []byte) {
-	t.Helper()
-	req := resp.Request.Clone(t.Context())
-	req.Body, resp.Body = io.NopCloser(strings.NewReader(asked)), io.NopCloser(bytes.NewReader(answered))
-	validate := d.validator.ValidateHttpResponse
-	if resp.StatusCode == http.StatusOK {
-		validate = d.validator.ValidateHttpRequestResponse
-		_, _, path := paths.FindPath(req, d.model, nil)
-		delete(d.left, req.Method+" "+path)
-	}
-	valid, faults := validate(req, &resp)
-	require.True(t, valid, "%s %s answered %s: %v", req.Method, req.URL, answered, faults)
 }
 
 // caller uses a client's HTTP API, and holds every answer against the description.
