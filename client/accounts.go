@@ -16,7 +16,7 @@ import (
 const MaxAccounts = 65_536
 
 // ErrTooManyAccounts means that a client has [MaxAccounts].
-var ErrTooManyAccounts = fmt.Errorf("a wallet has at most %d accounts: run another one for more", MaxAccounts)
+var ErrTooManyAccounts = fmt.Errorf("a wallet can have at most %d accounts: run another wallet for more", MaxAccounts)
 
 // accounts are those that pay and are paid. Safe for concurrent use.
 type accounts struct {

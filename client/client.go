@@ -240,7 +240,7 @@ func (c *Client) Ask(ctx context.Context, id fastpay.ID) error {
 func (c *Client) inquire(ctx context.Context, id fastpay.ID) {
 	for !c.tellsOf(id) {
 		if err := c.replica.Refresh(ctx, c.node, []fastpay.ID{id}); err != nil && ctx.Err() == nil {
-			logger.Debugw("asking for a payment", "tx", id, "error", err)
+			logger.Debugw("fetching a payment failed", "tx", id, "error", err)
 		}
 		if wake.Sleep(ctx, refreshInterval) != nil {
 			return
@@ -269,7 +269,7 @@ func (c *Client) WaitReady(ctx context.Context) error {
 func (c *Client) QC(id fastpay.ID) (*fastpay.QC, error) {
 	rec, _ := c.replica.Record(id)
 	if rec.QC == nil {
-		return nil, fmt.Errorf("no QC of payment %s is held", id)
+		return nil, fmt.Errorf("this wallet has no QC for payment %s", id)
 	}
 	return rec.QC.Committee().ParseQC(rec.QC.Encode())
 }

@@ -98,15 +98,15 @@ var _ Follower = (*tempo.Follower)(nil)
 func (c *Config) Validate() error {
 	switch {
 	case c.Rules == nil:
-		return errors.New("client: config has no rules: load the network file")
+		return errors.New("client: Config.Rules is required: load the network file")
 	case c.Key == nil:
-		return errors.New("client: config has no account key")
+		return errors.New("client: Config.Key is required")
 	case c.Store == nil:
-		return errors.New("client: config has no store: payments must be durable before they are sent")
+		return errors.New("client: Config.Store is required: payments must be durable before they are sent")
 	case c.Chain == nil || c.Follower == nil:
-		return errors.New("client: config has no chain")
+		return errors.New("client: Config.Chain and Config.Follower are required")
 	case c.Now == nil || c.Jitter == nil:
-		return errors.New("client: config has no clock or no jitter")
+		return errors.New("client: Config.Now and Config.Jitter are required")
 	case len(c.Accounts) >= MaxAccounts:
 		return fmt.Errorf("client: %w", ErrTooManyAccounts)
 	}

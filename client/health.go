@@ -38,8 +38,8 @@ func (c *Client) watch() {
 // judgeAccount judges whether anything keeps the wallet from paying from one of its accounts.
 func (c *Client) judgeAccount(health.Severity) health.Finding {
 	if account, id, found := c.anyRival(); found {
-		return health.Bad(health.Down, fmt.Sprintf("stop the other program or the copy of this home for good, then pay on: allegro account resume %s", account),
-			"this peer does not pay from %s, somebody else does: payment %s was not made here", account, id)
+		return health.Bad(health.Down, fmt.Sprintf("permanently stop the other program or the copy of this home, then run: allegro account resume %s", account),
+			"this peer has stopped paying from %s, because another wallet pays from it: payment %s was not made here", account, id)
 	}
 	var problem string
 	c.replica.Read(func(b *fastpay.Board) {
@@ -50,9 +50,9 @@ func (c *Client) judgeAccount(health.Severity) health.Finding {
 		}
 	})
 	if problem != "" {
-		return health.Bad(health.Down, "stop the other program or the copy of this home for good", "%s", problem)
+		return health.Bad(health.Down, "permanently stop the other program or the copy of this home", "%s", problem)
 	}
-	return health.Good("nobody else is known to pay from this client's account")
+	return health.Good("no other wallet is known to pay from this client's accounts")
 }
 
 // anyRival returns the first of the accounts that somebody else pays from, and a payment of that one.
@@ -79,7 +79,7 @@ func (c *Client) convicted(b *fastpay.Board, e *fastpay.Evidence) string {
 	if until <= b.Finalized().Time || c.accounts.writer(one.Sender()) == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s has signed two payments for one place, %s and %s, so that its next ones may wait until chain time %d: two programs use its key, or a copy of this home runs", one.Sender(), one.ID(), other.ID(), until)
+	return fmt.Sprintf("%s has signed two payments for one slot, %s and %s, so its next payments may be blocked until chain time %d: two programs use its key, or a copy of this home is running", one.Sender(), one.ID(), other.ID(), until)
 }
 
 // judgePayments judges whether own payments wait for their votes for long.
@@ -88,25 +88,25 @@ func (c *Client) judgePayments(health.Severity) health.Finding {
 	for _, p := range open {
 		t, held := c.replica.Timeline(p.Tx.ID())
 		if waits := c.cfg.Now().Sub(t.FirstSeen); held && waits > longWait {
-			return health.Bad(health.Degraded, fmt.Sprintf("do not pay again, it goes on by itself; see what it waits for: allegro why %s", p.Tx.ID()),
-				"payment %s waits for its votes for %s", p.Tx.ID(), waits.Round(time.Second))
+			return health.Bad(health.Degraded, fmt.Sprintf("do not pay again, the payment is retried automatically; for the cause, run: allegro why %s", p.Tx.ID()),
+				"payment %s has been waiting for votes for %s", p.Tx.ID(), waits.Round(time.Second))
 		}
 	}
-	return health.Good("no payment waits for its votes for long: %d are on their way", len(open))
+	return health.Good("no payment has been waiting long for votes: %d pending", len(open))
 }
 
 // judgeReceiver judges whether somebody takes the messages about accepted payments.
 func (c *Client) judgeReceiver(health.Severity) health.Finding {
 	if c.cfg.Deliverer == nil {
-		return health.Good("no program is to be told of payments")
+		return health.Good("order delivery is not configured")
 	}
 	if gone := c.orders.Gone(); gone != nil {
-		return health.Bad(health.Degraded, "if [delivery] in config.toml names the wrong receiver, change it and start again; if it takes messages again, allegro orders redeliver --missed tells it all that wait",
-			"messages about accepted payments are not sent any more: %v", gone)
+		return health.Bad(health.Degraded, "if [delivery] in config.toml names the wrong receiver, change it and restart; if the receiver works again, send it the undelivered messages with allegro orders redeliver --missed",
+			"messages about accepted payments are no longer sent: %v", gone)
 	}
 	if n, problem := c.orders.Untaken(deadReceiver); n > 0 {
-		return health.Bad(health.Degraded, "mend the program that [delivery] in config.toml names: nothing is lost, and the messages come again",
-			"%d messages about accepted payments are not taken: %s", n, problem)
+		return health.Bad(health.Degraded, "fix the receiver that [delivery] in config.toml names: nothing is lost, and delivery is retried",
+			"%d messages about accepted payments are undelivered: %s", n, problem)
 	}
-	return health.Good("messages about accepted payments are taken")
+	return health.Good("messages about accepted payments are being delivered")
 }

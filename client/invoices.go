@@ -29,7 +29,7 @@ func ParseInvoiceState(text string) (InvoiceState, error) {
 	case InvoiceOpen, InvoicePartPaid, InvoicePaid, InvoicePartRefunded, InvoiceRefunded, InvoiceExpired, InvoiceRemoved:
 		return s, nil
 	}
-	return "", fmt.Errorf("state %q: want open, part_paid, paid, part_refunded, refunded, expired or removed", text)
+	return "", fmt.Errorf("state %q must be open, part_paid, paid, part_refunded, refunded, expired or removed", text)
 }
 
 // Invoice is a payment request with its orders and refunds. Its number is the request's note.
@@ -70,7 +70,7 @@ type InvoiceFilter struct {
 // Invoices returns a page of invoices, the newest first, and where the next page begins; 0: the list ends.
 func (c *Client) Invoices(f InvoiceFilter) (page []Invoice, next uint64, err error) {
 	if f.Limit < 1 {
-		return nil, 0, fmt.Errorf("a page of %d invoices: want at least 1", f.Limit)
+		return nil, 0, fmt.Errorf("the limit of a page of invoices is %d, but must be at least 1", f.Limit)
 	}
 	part := RequestFilter{Since: f.Since, Until: f.Until, Limit: 1_000, Before: f.Before, Removed: true}
 	for {

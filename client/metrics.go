@@ -18,13 +18,13 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "allegro_client_payments_total", Help: "Payments signed and journaled.",
 		}),
 		requestsDropped: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_client_requests_dropped_total", Help: "Expired payment requests that made room for new ones.",
+			Name: "allegro_client_requests_dropped_total", Help: "Expired payment requests that were evicted to make room for new ones.",
 		}),
 		transfersIgnored: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_client_transfers_ignored_total", Help: "Transfers that are no order: below the least amount, or between own accounts.",
+			Name: "allegro_client_transfers_ignored_total", Help: "Transfers that did not become orders: below the minimum amount, or between the wallet's own accounts.",
 		}),
 		qcsPushed: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "allegro_client_qcs_pushed_total", Help: "Certified payments sent to a validator because an accepted payment was in no block.",
+			Name: "allegro_client_qcs_pushed_total", Help: "Certified payments sent to a validator because no block had included an accepted payment.",
 		}),
 		selfSettled: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_client_self_settled_total", Help: "Payments that this wallet settled at its own cost.",

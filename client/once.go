@@ -116,7 +116,7 @@ func (c *Client) storedID(key []byte) (id fastpay.ID, found bool, err error) {
 		return id, false, err
 	}
 	if len(value) != len(id) {
-		return id, false, fmt.Errorf("store is damaged: the payment of a key has %d bytes", len(value))
+		return id, false, fmt.Errorf("store is damaged: the tx id for an idempotency key has %d bytes", len(value))
 	}
 	return fastpay.ID(value), true, nil
 }
@@ -133,7 +133,7 @@ func recordOnce(w *replica.Write, entries []entry) error {
 		}
 		id := e.tx.ID()
 		if err := errors.Join(w.Set(onceKey(*e.key), id[:]), w.Delete(intendedKey(*e.key))); err != nil {
-			return fmt.Errorf("recording a payment that is made once: %w", err)
+			return fmt.Errorf("recording a payment's idempotency key: %w", err)
 		}
 	}
 	return nil

@@ -95,12 +95,12 @@ func open(ctx context.Context, h *home.Home, edit []func(*Config)) (*Client, err
 func (c *Client) NewAccount() (common.Address, error) {
 	r := c.running
 	if r == nil {
-		return common.Address{}, errors.New("client: it has no home to keep an account in: make a key and use AddAccounts")
+		return common.Address{}, errors.New("client: NewAccount requires a home directory: generate a key and use AddAccounts instead")
 	}
 	r.accountMutex.Lock()
 	defer r.accountMutex.Unlock()
 	if !r.server.Home.Config().UsesAllAccounts() {
-		return common.Address{}, fmt.Errorf("a client of home %s uses one account: let client.all_accounts be true in its config.toml", r.server.Home.Dir())
+		return common.Address{}, fmt.Errorf("home %s is configured for one account: set client.all_accounts to true in its config.toml", r.server.Home.Dir())
 	}
 	if len(c.Accounts()) >= MaxAccounts {
 		return common.Address{}, ErrTooManyAccounts
@@ -128,7 +128,7 @@ func (c *Client) NewAccount() (common.Address, error) {
 func passwordOf(h *home.Home) (string, error) {
 	password, named, err := h.Password()
 	if err == nil && !named {
-		err = errors.New("nobody can be asked for the password of the account: let keystore.password_file in config.toml name a file with it")
+		err = errors.New("the account's password is required: set keystore.password_file in config.toml to a file that contains it")
 	}
 	return password, err
 }

@@ -73,7 +73,7 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 			break
 		}
 		if ferr := fetch(ctx, c.node, o.From); ferr != nil {
-			logger.Debugw("asking for payments to the account", "error", ferr)
+			logger.Debugw("fetching payments to the account failed", "error", ferr)
 		}
 		tx, err = c.sign(ctx, w, o, key)
 	}
@@ -87,7 +87,7 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 		err = c.journal.append(tx, key)
 	}
 	if err != nil {
-		return fastpay.ID{}, fmt.Errorf("paying: payment %s was not sent, but whether the disk has it is not known: if it has, this wallet sends it at its next start; look for it then before you pay again: %w", tx.ID(), err)
+		return fastpay.ID{}, fmt.Errorf("paying: payment %s was not sent, but it may be on disk: in that case this wallet sends it at its next start, so check for it then before you pay again: %w", tx.ID(), err)
 	}
 	c.metrics.paid.Inc()
 	c.cfg.Tracer.Record(tx.ID(), tracing.Span{Name: "client.pay", Start: start, End: c.cfg.Now()})
@@ -196,7 +196,7 @@ func (c *Client) send(txs []*fastpay.Tx) {
 	for committee, some := range payments {
 		err := c.node.PublishPayments(context.Background(), committee, some) // which only queues
 		if err != nil {
-			logger.Debugw("payments were not gossiped, they are submitted", "payments", len(some), "error", err)
+			logger.Debugw("payments were not gossiped, submitting them directly", "payments", len(some), "error", err)
 		}
 		sent := make([]*fastpay.Tx, len(some))
 		for i, p := range some {
@@ -211,7 +211,7 @@ func (c *Client) send(txs []*fastpay.Tx) {
 // accounts, and for others as far as their payments have come here.
 func (c *Client) Funds(ctx context.Context, owner, asset common.Address) (fastpay.Funds, fastpay.Block, error) {
 	if err := c.replica.CompleteCredits(ctx, c.node, owner); err != nil && ctx.Err() == nil {
-		logger.Debugw("asking for what incoming payments stand on", "error", err)
+		logger.Debugw("fetching the dependencies of incoming payments failed", "error", err)
 	}
 	turn, err := c.planner.Take(ctx)
 	if err != nil {

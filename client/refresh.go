@@ -36,7 +36,7 @@ func (c *Client) runRefresh(ctx context.Context) error {
 			continue
 		}
 		if err := c.replica.Refresh(ctx, c.node, ids); err != nil && ctx.Err() == nil {
-			logger.Debugw("asking for votes", "payments", len(ids), "error", err)
+			logger.Debugw("fetching votes failed", "payments", len(ids), "error", err)
 		}
 	}
 }

@@ -121,7 +121,7 @@ func (s *refundStore) add(key []byte, r Refund, pay func(once common.Hash) error
 		return Refund{}, err
 	}
 	if err := s.findPayment(key, &r); err != nil {
-		return Refund{}, fmt.Errorf("the refund was sent, and cannot be read: %w", err)
+		return Refund{}, fmt.Errorf("the refund was sent, but its record cannot be read: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

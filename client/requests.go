@@ -202,7 +202,7 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 	}
 	if known || full {
 		if err := l.putAside(w, gone, storekey.ClientOldRequest); err != nil {
-			return fmt.Errorf("an expired payment request makes no room: %w", err)
+			return fmt.Errorf("evicting an expired payment request: %w", err)
 		}
 	}
 	r.Peers = slices.Clone(r.Peers)
@@ -216,7 +216,7 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 		return err
 	}
 	if err := errors.Join(w.Set(requestKey(note), value), l.store.Commit(w, true)); err != nil {
-		return fmt.Errorf("the payment request could not be made durable: %w", err)
+		return fmt.Errorf("storing the payment request: %w", err)
 	}
 	if full {
 		l.drop(gone)

@@ -46,7 +46,7 @@ func newRivals(c *Client) (*rivals, error) {
 	r := &rivals{client: c, members: c.replica, added: make(map[common.Address]bool), past: make(map[fastpay.ID]bool), found: make(map[common.Address]fastpay.ID)}
 	err := c.cfg.Store.Each([]byte{storekey.ClientOtherSigner}, func(key, value []byte) error {
 		if len(key) != 1+common.AddressLength || len(value) != len(fastpay.ID{}) {
-			return errors.New("store is damaged: who else pays from an account cannot be read")
+			return errors.New("store is damaged: invalid record of another wallet's payment")
 		}
 		r.found[common.Address(key[1:])] = fastpay.ID(value)
 		return nil
@@ -90,7 +90,7 @@ func (r *rivals) learn(ctx context.Context) error {
 		return nil
 	}
 	if err := r.members.AwaitMembers(ctx, true); err != nil {
-		return fmt.Errorf("too few validators are connected to tell what the account has signed, nothing was signed: %w", err)
+		return fmt.Errorf("nothing was signed: too few validators are connected to check the account's history: %w", err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -113,7 +113,7 @@ func (r *rivals) learnOf(ctx context.Context, account common.Address) error {
 		return nil
 	}
 	if err := r.members.AwaitAccount(ctx, account); err != nil {
-		return fmt.Errorf("too few validators tell what the added account has signed, nothing was signed: %w", err)
+		return fmt.Errorf("nothing was signed: too few validators have reported the added account's history: %w", err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -171,15 +171,15 @@ func (r *rivals) check(account common.Address) error {
 			if err := w.Set(rivalKey(from), id[:]); err != nil {
 				return err
 			}
-			logger.Errorw("somebody else pays from an account of this wallet, which pays from it no more", "account", from, "tx", id)
+			logger.Errorw("another wallet pays from an account, this wallet has stopped paying from it", "account", from, "tx", id)
 		}
 		if err := r.client.cfg.Store.Commit(w, true); err != nil {
 			return err
 		}
 	}
 	if id, found := r.found[account]; found {
-		return fmt.Errorf("%w: payment %s of %s was not made here, so that another program or a copy of this wallet uses its key. "+
-			"Both would lock the account by signing at once: nothing was signed", ErrRival, id, account)
+		return fmt.Errorf("%w: payment %s of %s was not made here, so another program or a copy of this wallet uses its key. "+
+			"Nothing was signed, because two signers could lock the account", ErrRival, id, account)
 	}
 	return nil
 }
@@ -192,7 +192,7 @@ func rivalKey(account common.Address) []byte {
 // turned up since [Client.Resume].
 func (c *Client) Rival(account common.Address) (id fastpay.ID, found bool) {
 	if err := c.rivals.check(account); err != nil && !errors.Is(err, ErrRival) {
-		logger.Errorw("who else pays from an account was not stored", "error", err)
+		logger.Errorw("storing another wallet's payment failed", "error", err)
 	}
 	c.rivals.mu.Lock()
 	defer c.rivals.mu.Unlock()

@@ -301,6 +301,6 @@ func (s *settler) judge(health.Severity) health.Finding {
 	if s.urgent.Load() {
 		severity = health.Down
 	}
-	return health.Bad(severity, fmt.Sprintf("give account %s some of the fee token, and check self_settle.max_fee_per_hour in config.toml", s.c.address),
+	return health.Bad(severity, fmt.Sprintf("fund account %s with the fee token, and check self_settle.max_fee_per_hour in config.toml", s.c.address),
 		"the validators have not settled %d accepted payments, and this wallet cannot: %v", overdue, *failure)
 }

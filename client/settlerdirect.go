@@ -62,7 +62,7 @@ func (p *directPayer) send(ctx context.Context, tx *fastpay.Tx, latest fastpay.B
 	case !known:
 		return fmt.Errorf("committee %s is unknown", tx.CommitteeID())
 	case tx.Sender() == p.c.address:
-		return errors.New("it is this wallet's own, and the chain lets no account sponsor itself")
+		return errors.New("this wallet is its payer, and the chain does not let an account sponsor itself")
 	case tx.Envelope().ValidBefore <= latest.Time:
 		return errors.New("it has expired")
 	}

@@ -229,16 +229,16 @@ func (r *transferReader) save(found []orders.Received) (err error) {
 
 // problem says which blocks could not be read; nil if there are none.
 func (r *transferReader) problem() *health.Finding {
-	const lookAtNode = "look at the chain node: nothing is lost, and this peer asks again"
+	const lookAtNode = "check the chain node: nothing is lost, and this peer keeps retrying"
 	var f health.Finding
 	switch {
 	case len(r.pruned) > 0:
 		f = health.Bad(health.Degraded, "start this peer once with a chain.rpc that keeps all receipts: it then reads those blocks",
 			"transfers in blocks %d to %d may be missing from the orders: the node has pruned their receipts", r.pruned[0].First, r.pruned[len(r.pruned)-1].Last)
 	case len(r.failed) > 0:
-		f = health.Bad(health.Degraded, lookAtNode, "transfers in blocks %d to %d are not read yet: %v", r.failed[0].First, r.failed[len(r.failed)-1].Last, r.failure)
+		f = health.Bad(health.Degraded, lookAtNode, "transfers in blocks %d to %d have not been read yet: %v", r.failed[0].First, r.failed[len(r.failed)-1].Last, r.failure)
 	case r.Next == 0:
-		f = health.Bad(health.Degraded, lookAtNode, "no transfers are read yet: %v", r.failure)
+		f = health.Bad(health.Degraded, lookAtNode, "no transfers have been read yet: %v", r.failure)
 	default:
 		return nil
 	}
@@ -250,5 +250,5 @@ func (r *transferReader) judge(health.Severity) health.Finding {
 	if f := r.finding.Load(); f != nil {
 		return *f
 	}
-	return health.Good("transfers on the chain become orders")
+	return health.Good("transfers on the chain are being recorded as orders")
 }

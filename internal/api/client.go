@@ -25,9 +25,9 @@ const maxAnswer = 64 << 20
 // Failures of an exchange with a peer.
 var (
 	// ErrUnreachable means that nobody answers at the socket.
-	ErrUnreachable = errors.New("the peer does not answer")
+	ErrUnreachable = errors.New("the peer does not respond")
 	// ErrNotSent means that, moreover, the peer has not seen the request.
-	ErrNotSent = fmt.Errorf("%w: nobody listens", ErrUnreachable)
+	ErrNotSent = fmt.Errorf("%w: no process is listening", ErrUnreachable)
 )
 
 // Dial returns a client of the socket at path. It does not connect yet.
@@ -86,7 +86,7 @@ func (c *Client) exchange(ctx context.Context, method, path string, query url.Va
 	}
 	defer resp.Body.Close()
 	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(into); err != nil {
-		return fmt.Errorf("%w: reading its answer: %w", ErrUnreachable, err)
+		return fmt.Errorf("%w: reading its response: %w", ErrUnreachable, err)
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (c *Client) do(ctx context.Context, method, path string, query url.Values, 
 	target := url.URL{Scheme: "http", Host: "peer", Path: path, RawQuery: query.Encode()}
 	req, err := http.NewRequestWithContext(ctx, method, target.String(), nil)
 	if err != nil {
-		return nil, fmt.Errorf("making the request: %w", err)
+		return nil, fmt.Errorf("creating the request: %w", err)
 	}
 	document := &asked{Reader: bytes.NewReader(data)}
 	if body != nil {
@@ -131,7 +131,7 @@ func (c *Client) do(ctx context.Context, method, path string, query url.Values, 
 		Error *Error `json:"error"`
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&refusal); err != nil || refusal.Error == nil {
-		return nil, fmt.Errorf("%w: it answered %s", ErrUnreachable, resp.Status)
+		return nil, fmt.Errorf("%w: it returned status %s", ErrUnreachable, resp.Status)
 	}
 	refusal.Error.Status = resp.StatusCode
 	return nil, refusal.Error
@@ -185,7 +185,7 @@ func (c *Client) Copy(ctx context.Context, route string, query url.Values, out i
 	// Only Write is shown of out: a wrapper around a file would be passed by through the file's ReadFrom.
 	_, err = io.Copy(struct{ io.Writer }{out}, resp.Body)
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(*net.OpError)) {
-		return fmt.Errorf("%w: what was written is incomplete: %w", ErrUnreachable, err)
+		return fmt.Errorf("%w: the output is incomplete: %w", ErrUnreachable, err)
 	}
 	return err
 }

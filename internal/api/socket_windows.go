@@ -28,7 +28,7 @@ func connect(ctx context.Context, path string) (net.Conn, error) {
 func checkOwner(conn net.Conn) error {
 	pipe, ok := conn.(interface{ Fd() uintptr })
 	if !ok {
-		return errors.New("the pipe does not tell whose it is")
+		return errors.New("cannot determine the owner of the pipe")
 	}
 	sd, err := windows.GetSecurityInfo(windows.Handle(pipe.Fd()), windows.SE_KERNEL_OBJECT, windows.OWNER_SECURITY_INFORMATION)
 	if err != nil {

@@ -74,7 +74,7 @@ func setDeadlines(w http.ResponseWriter, d time.Duration) bool {
 	control := http.NewResponseController(w)
 	at := time.Now().Add(d) // connections know no other clock
 	if err := errors.Join(control.SetReadDeadline(at), control.SetWriteDeadline(at)); err != nil {
-		logger.Debugw("a connection takes no deadline", "error", err)
+		logger.Debugw("setting a connection's deadline failed", "error", err)
 		return false
 	}
 	return true
@@ -95,8 +95,8 @@ func WriteJSON(w http.ResponseWriter, code int, doc any) {
 	encoder := json.NewEncoder(&body)
 	encoder.SetEscapeHTML(false)
 	if err := encoder.Encode(doc); err != nil {
-		logger.Errorw("encoding an answer", "error", err)
-		http.Error(w, `{"error":"the answer could not be encoded","code":"INTERNAL"}`, http.StatusInternalServerError)
+		logger.Errorw("encoding a response failed", "error", err)
+		http.Error(w, `{"error":"the response could not be encoded","code":"INTERNAL"}`, http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -144,12 +144,12 @@ func Unknown(mux *http.ServeMux) Handler {
 		if allowed := MethodsOf(mux, r); len(allowed) > 0 {
 			return nil, &Error{
 				Status: http.StatusMethodNotAllowed, Code: MethodNotAllowed, allow: strings.Join(allowed, ", "),
-				Message: fmt.Sprintf("%s does not take %s but %s", r.URL.Path, r.Method, strings.Join(allowed, ", ")),
+				Message: fmt.Sprintf("%s does not allow %s: use %s", r.URL.Path, r.Method, strings.Join(allowed, ", ")),
 			}
 		}
 		return nil, &Error{
-			Status: http.StatusNotFound, Code: NotFound, Message: fmt.Sprintf("the API has no %s", r.URL.Path),
-			Hint: "its routes are in /openapi.yaml",
+			Status: http.StatusNotFound, Code: NotFound, Message: fmt.Sprintf("the API has no route %s", r.URL.Path),
+			Hint: "/openapi.yaml lists the routes",
 		}
 	}
 }

@@ -58,7 +58,7 @@ func (k *Kit) errorOf(err error) *Error {
 	}
 	var tooLarge *http.MaxBytesError
 	if errors.As(err, &tooLarge) {
-		return &Error{Status: http.StatusRequestEntityTooLarge, Code: BodyTooLarge, Message: fmt.Sprintf("the body has more than %d bytes", tooLarge.Limit)}
+		return &Error{Status: http.StatusRequestEntityTooLarge, Code: BodyTooLarge, Message: fmt.Sprintf("the body must be at most %d bytes", tooLarge.Limit)}
 	}
 	var code fastpay.Code
 	if errors.As(err, &code) {
@@ -74,7 +74,7 @@ func (k *Kit) errorOf(err error) *Error {
 func (k *Kit) Tell(w http.ResponseWriter, err error) {
 	e := k.errorOf(err)
 	if e.Code == Internal && !errors.Is(err, context.Canceled) {
-		logger.Errorw("answering", "error", err)
+		logger.Errorw("request failed", "error", err)
 	}
 	if e.Status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")

@@ -43,7 +43,7 @@ func newGuard(cfg *Config) (*guard, error) {
 	for _, o := range cfg.Origins {
 		origin := browserOrigin(o)
 		if err := g.cross.AddTrustedOrigin(origin); err != nil {
-			return nil, fmt.Errorf("origin %q: want a scheme and a host like https://example.org: %w", o, err)
+			return nil, fmt.Errorf("origin %q must be a scheme and a host, such as https://example.org: %w", o, err)
 		}
 		g.origins = append(g.origins, origin)
 	}
@@ -59,7 +59,7 @@ func newGuard(cfg *Config) (*guard, error) {
 func (g *guard) check(r *http.Request) *Error {
 	if !g.knows(r.Host) {
 		return &Error{
-			Status: http.StatusMisdirectedRequest, Code: WrongHost, Message: fmt.Sprintf("this server does not answer for host %q", r.Host),
+			Status: http.StatusMisdirectedRequest, Code: WrongHost, Message: fmt.Sprintf("this server does not serve the host %q", r.Host),
 			Hint: g.hints.WrongHost,
 		}
 	}
@@ -69,7 +69,7 @@ func (g *guard) check(r *http.Request) *Error {
 			Hint: g.hints.WrongOrigin,
 		}
 		if origin := r.Header.Get("Origin"); origin == "" || origin == "null" {
-			refusal.Hint = "a page that was opened as a file has no origin that could be listed: let a web server serve it"
+			refusal.Hint = "a page that was opened as a file has no origin to allow: serve it from a web server"
 		}
 		return refusal
 	}

@@ -20,7 +20,7 @@ func IdempotencyKey(r *http.Request) (string, error) {
 		return "", nil
 	}
 	if len(values) > 1 {
-		return "", BadRequestf("%s stands there %d times: want it once", KeyHeader, len(values))
+		return "", BadRequestf("%s appears %d times, but may appear only once", KeyHeader, len(values))
 	}
 	text, quoted := strings.CutPrefix(values[0], `"`)
 	var key strings.Builder
@@ -35,12 +35,12 @@ func IdempotencyKey(r *http.Request) (string, error) {
 			i++
 			c = text[i]
 		case c < ' ' || c > '~' || c == '"' || c == '\\' || !quoted && strings.IndexByte(" ,;", c) >= 0:
-			return "", BadRequestf(`%s %q: want printable ASCII in quotes, such as "8e03978e-40d5-43e8-bc93-6894a57f9324"`, KeyHeader, values[0])
+			return "", BadRequestf(`%s %q must be printable ASCII in quotes, such as "8e03978e-40d5-43e8-bc93-6894a57f9324"`, KeyHeader, values[0])
 		}
 		key.WriteByte(c)
 	}
 	if !closed || key.Len() == 0 || key.Len() > maxKey {
-		return "", BadRequestf("%s has %d bytes: want 1 to %d in a pair of quotes", KeyHeader, key.Len(), maxKey)
+		return "", BadRequestf("%s has %d bytes, but must have 1 to %d, in a pair of quotes", KeyHeader, key.Len(), maxKey)
 	}
 	return key.String(), nil
 }

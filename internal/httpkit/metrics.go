@@ -20,20 +20,20 @@ type metrics struct {
 func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_http_requests_total", Help: "Answered HTTP requests, by route and status.",
+			Name: "allegro_http_requests_total", Help: "Completed HTTP requests, by route and status.",
 		}, []string{"route", "status"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "allegro_http_request_seconds", Help: "Time to answer an HTTP request, streams aside.",
+			Name: "allegro_http_request_seconds", Help: "Duration of HTTP requests, excluding streams.",
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 		}, []string{"route"}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_http_refused_total", Help: "HTTP requests refused before they reached a route, by why.",
+			Name: "allegro_http_refused_total", Help: "HTTP requests rejected before they reached a route, by error code.",
 		}, []string{"code"}),
 		clients: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_sse_clients", Help: "Open event streams.",
 		}),
 		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "allegro_sse_dropped_total", Help: "Event streams ended by the server, by why: slow did not receive in time, behind was overtaken by the ring.",
+			Name: "allegro_sse_dropped_total", Help: "Event streams ended by the server, by reason: slow (the reader did not receive in time) or behind (its next events were already evicted).",
 		}, []string{"reason"}),
 	}
 	if reg != nil {

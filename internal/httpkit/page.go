@@ -61,7 +61,7 @@ func parseCursor(text string) (uint64, error) {
 	}
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err != nil || len(raw) != 8 || binary.BigEndian.Uint64(raw) == 0 {
-		return 0, BadRequestf("cursor %q is none of this API: take next_cursor of the page before", text)
+		return 0, BadRequestf("cursor %q is invalid: use next_cursor of the previous page", text)
 	}
 	return binary.BigEndian.Uint64(raw), nil
 }

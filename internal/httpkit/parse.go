@@ -29,7 +29,7 @@ func ParseAddress(what, text string) (common.Address, error) {
 func ParseHash(what, text string) (common.Hash, error) {
 	raw, err := ParseHex(what, text)
 	if err != nil || len(raw) != common.HashLength {
-		return common.Hash{}, BadRequestf("%s %q is no hash: want 0x and 64 hex digits", what, text)
+		return common.Hash{}, BadRequestf("%s %q is not a hash: expected 0x and 64 hex digits", what, text)
 	}
 	return common.BytesToHash(raw), nil
 }
@@ -40,7 +40,7 @@ func ParseHex(what, text string) ([]byte, error) {
 	raw, err := hex.DecodeString(digits)
 	if !ok || err != nil || len(raw) == 0 {
 		return nil, &Error{
-			Status: http.StatusBadRequest, Code: string(fastpay.InvalidFormat), Message: what + " is no hex: want 0x and an even number of hex digits",
+			Status: http.StatusBadRequest, Code: string(fastpay.InvalidFormat), Message: what + " is not hex: expected 0x and an even number of hex digits",
 		}
 	}
 	return raw, nil
@@ -56,11 +56,11 @@ func CheckQuery(r *http.Request, parameters []string) error {
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		switch values := query[name]; {
 		case !slices.Contains(parameters, name) && len(parameters) == 0:
-			return BadRequestf("query parameter %q is unknown: there are none here", name)
+			return BadRequestf("query parameter %q is unknown: this route takes none", name)
 		case !slices.Contains(parameters, name):
-			return BadRequestf("query parameter %q is unknown: want %s", name, strings.Join(parameters, ", "))
+			return BadRequestf("query parameter %q is unknown: expected %s", name, strings.Join(parameters, ", "))
 		case len(values) > 1:
-			return BadRequestf("query parameter %s stands there %d times: want it once", name, len(values))
+			return BadRequestf("query parameter %s appears %d times, but may appear only once", name, len(values))
 		case values[0] == "":
 			return BadRequestf("query parameter %s is empty: give it a value or leave it out", name)
 		}
@@ -76,7 +76,7 @@ func ParseNumber(r *http.Request, name string, fallback, low, high int) (int, er
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < low || n > high {
-		return 0, BadRequestf("%s %q: want a number from %d to %d", name, text, low, high)
+		return 0, BadRequestf("%s %q must be a number from %d to %d", name, text, low, high)
 	}
 	return n, nil
 }
@@ -89,7 +89,7 @@ func ParseUnits(text string, asset *netfile.Asset) (uint256.Int, error) {
 		return uint256.Int(amount), nil
 	}
 	if units, notTokens := netfile.ParseAmount(text, asset.Decimals); notTokens == nil {
-		return uint256.Int{}, BadRequestf("amount %q is no number of token units: for %s %s write %s",
+		return uint256.Int{}, BadRequestf("amount %q is not a number of token units: for %s %s write %s",
 			text, netfile.FormatAmount(units, asset.Decimals), asset.Symbol, units.Dec())
 	}
 	return uint256.Int{}, BadRequestf("amount: %v", err)
@@ -109,7 +109,7 @@ func ParseWait(r *http.Request, words ...string) (time.Duration, error) {
 		return 0, err
 	}
 	if !slices.Contains(words, what) {
-		return 0, BadRequestf("wait %q: want %s", what, strings.Join(words, ", "))
+		return 0, BadRequestf("wait %q must be one of %s", what, strings.Join(words, ", "))
 	}
 	return time.Duration(millis) * time.Millisecond, nil
 }

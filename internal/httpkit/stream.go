@@ -31,7 +31,7 @@ func (k *Kit) Enter() error {
 		return nil
 	default:
 		return &Error{
-			Status: http.StatusServiceUnavailable, Code: Busy, Message: fmt.Sprintf("%d requests are open, which is all that this server keeps", cap(k.streams)),
+			Status: http.StatusServiceUnavailable, Code: Busy, Message: fmt.Sprintf("the limit of %d open requests is reached", cap(k.streams)),
 			Hint: k.cfg.Hints.Busy,
 		}
 	}
@@ -58,7 +58,7 @@ func LastEventID(r *http.Request) (id EventID, given bool, err error) {
 	mark, digits, _ := strings.Cut(text, "-")
 	place, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil {
-		return id, false, BadRequestf("event id %q is none of this API: want the id of the last event received", text)
+		return id, false, BadRequestf("event id %q is invalid: use the id of the last event received", text)
 	}
 	return EventID{mark, place}, true, nil
 }

@@ -28,7 +28,7 @@ func TestCheckFindsWhatTheEnvironmentBreaks(t *testing.T) {
 
 	t.Setenv("TMPDIR", "/"+strings.Repeat("long", 25))
 	_, err = Check(h)
-	require.ErrorContains(t, err, "no path is short enough for the API's socket")
+	require.ErrorContains(t, err, "too long for the API's socket path")
 	_, err = New(t.Context(), h, Options{Now: time.Now, FS: vfs.NewMem()})
-	require.ErrorContains(t, err, "no path is short enough for the API's socket")
+	require.ErrorContains(t, err, "too long for the API's socket path")
 }

@@ -63,8 +63,8 @@ func TestEndedTermIsTold(t *testing.T) {
 		w.wait(c, "block")
 	}
 	err := c.Get(t.Context(), api.RouteWait, "", url.Values{"for": {"quorum"}, "timeout": {"1ms"}}, new(api.Self))
-	require.ErrorContains(t, err, "has ended at")
-	require.ErrorContains(t, err, "nothing is certified any more")
+	require.ErrorContains(t, err, "ended at")
+	require.ErrorContains(t, err, "no more payments can be certified")
 	require.ErrorContains(t, ready(), "503")
 }
 
@@ -97,10 +97,10 @@ func TestErrorsOfTheAPI(t *testing.T) {
 		}, api.CodeUsage, "leave out to"},
 		{"no payment request", func() error {
 			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{Request: "allegro:" + to, Auto: true}, new(document.Payment))
-		}, api.CodeUsage, "nothing behind the payee"},
+		}, api.CodeUsage, "nothing after the payee"},
 		{"a request without a note", func() error {
 			return client.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Seconds: "0"}, new(api.PaymentRequest))
-		}, api.CodeUsage, "needs a note"},
+		}, api.CodeUsage, "requires a note"},
 		{"a request with a hidden note", func() error {
 			return client.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "a\u202eb", Seconds: "0"}, new(api.PaymentRequest))
 		}, api.CodeUsage, "not printable"},
@@ -108,11 +108,11 @@ func TestErrorsOfTheAPI(t *testing.T) {
 			return client.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "a", Seconds: "-1"}, new(api.PaymentRequest))
 		}, api.CodeUsage, "whole number"},
 		{"no hash of a note", func() error { return client.Get(t.Context(), api.RouteRequest, "INV-7", nil, new(api.PaymentRequest)) }, api.CodeUsage, "64 hex digits"},
-		{"an order of nobody", func() error { return client.Get(t.Context(), api.RouteOrder, id, nil, new(api.Order)) }, api.CodeNotFound, "no payment"},
-		{"an order of nobody, again", func() error { return client.Post(t.Context(), api.RouteRedeliver, id, nil, new(api.Order)) }, api.CodeNotFound, "no payment"},
+		{"an order of nobody", func() error { return client.Get(t.Context(), api.RouteOrder, id, nil, new(api.Order)) }, api.CodeNotFound, "no such order"},
+		{"an order of nobody, again", func() error { return client.Post(t.Context(), api.RouteRedeliver, id, nil, new(api.Order)) }, api.CodeNotFound, "no such order"},
 		{"no state of orders", func() error {
 			return client.Get(t.Context(), api.RouteOrders, "", url.Values{"state": {"paid"}}, new(api.Orders))
-		}, api.CodeUsage, "want waiting, accepted, reversed or final"},
+		}, api.CodeUsage, "expected waiting, accepted, reversed or final"},
 		{"too many orders", func() error {
 			return client.Get(t.Context(), api.RouteOrders, "", url.Values{"limit": {"1001"}}, new(api.Orders))
 		}, api.CodeUsage, "from 1 to 1000"},
@@ -166,7 +166,7 @@ func TestWrongNetworkFileIsTold(t *testing.T) {
 	var told *api.Error
 	require.ErrorAs(t, err, &told)
 	require.Equal(t, api.CodeDeadline, told.Code)
-	require.Contains(t, told.Message, "another network file")
+	require.Contains(t, told.Message, "different network file")
 	require.Contains(t, told.Message, "compare the two network.toml")
 }
 
@@ -420,7 +420,7 @@ func TestFinalityByHearsayIsSaid(t *testing.T) {
 	client, stop := w.start(w.home(p2p.RoleClient, "alice"), time.Now)
 	defer stop()
 	self := w.wait(client, "block")
-	require.Contains(t, strings.Join(self.Running.Problems, "\n"), "start it without --follow.nocertify")
+	require.Contains(t, strings.Join(self.Running.Problems, "\n"), "or later without --follow.nocertify")
 }
 
 // Root that runs a peer in the home of another user leaves nothing there that this user's peer

@@ -199,7 +199,7 @@ func TestSecondProcessIsRefused(t *testing.T) {
 	require.NoError(t, copied.SaveNetwork(w.file))
 	_, err = New(t.Context(), copied, w.options(time.Now))
 	require.ErrorIs(t, err, home.ErrInUse)
-	require.ErrorContains(t, err, "one key votes in one process only")
+	require.ErrorContains(t, err, "only one process may vote with a key")
 }
 
 // A port that is taken is named, with the remedy.

@@ -37,7 +37,7 @@ func TestTooManyReadersOfGossip(t *testing.T) {
 	var told *api.Error
 	require.ErrorAs(t, err, &told)
 	require.Equal(t, api.CodeBusy, told.Code)
-	require.ErrorContains(t, err, "too many readers of gossip: 8 are possible, end one of them")
+	require.ErrorContains(t, err, "too many gossip readers")
 }
 
 // What is refused unread is refused at once: a command sends its document when it is asked for it.
