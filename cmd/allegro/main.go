@@ -64,11 +64,11 @@ func interruptible() (context.Context, context.CancelFunc) {
 func newApp() *cli.Command {
 	return cli.Prepare(&cli.Command{
 		Name:  "allegro",
-		Usage: "pay on Tempo and be sure of it in milliseconds",
-		Description: "Clients, validators and aggregators are peers of one network. Each has a home, a directory that allegro\n" +
-			"init makes, and runs in it until it is stopped. A command with --home asks the peer that runs there, or\n" +
-			"starts it for the moment, unless it is a validator. Every command explains itself with --help, and so does\n" +
-			"allegro man.",
+		Usage: "send payments on Tempo that are confirmed in milliseconds",
+		Description: "Clients, validators and aggregators are the peers of a network. Each peer keeps its keys, configuration and\n" +
+			"data in a home directory, which allegro init creates. A command with --home uses the peer that is running in that\n" +
+			"directory. If none is, the command starts a temporary one, except for a validator. For details of any command, use\n" +
+			"--help or allegro man.",
 		Commands: []*cli.Command{
 			dev.DemoCommand(),
 			dev.TestnetCommand(),

@@ -10,7 +10,7 @@ import (
 // NoArgs refuses arguments.
 func NoArgs(cmd *Command) error {
 	if cmd.Args().Present() {
-		return Usagef("%s takes no arguments, it got %q", cmd.FullName(), cmd.Args().First())
+		return Usagef("%s takes no arguments, got %q", cmd.FullName(), cmd.Args().First())
 	}
 	return nil
 }
@@ -18,7 +18,7 @@ func NoArgs(cmd *Command) error {
 // Args returns a command's arguments, of which there must be one for each name.
 func Args(cmd *Command, names ...string) ([]string, error) {
 	if n := cmd.Args().Len(); n != len(names) {
-		return nil, Usagef("%s wants %s: it got %s", cmd.FullName(), strings.Join(names, " "), format.Plural(n, "argument"))
+		return nil, Usagef("%s requires %s, got %s", cmd.FullName(), strings.Join(names, " "), format.Plural(n, "argument"))
 	}
 	return cmd.Args().Slice(), nil
 }

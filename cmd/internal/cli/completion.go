@@ -4,11 +4,11 @@ package cli
 // others.
 func showCompletion(c *Command) {
 	c.Hidden = false
-	c.Usage = "print a script that lets a shell complete this program's commands and flags"
-	c.Description = "bash: put this into ~/.bashrc: source <(allegro completion bash), with the package bash-completion\n" +
-		"zsh:  put this into ~/.zshrc:  source <(allegro completion zsh)\n" +
+	c.Usage = "print a shell completion script"
+	c.Description = "bash: install the package bash-completion, and add to ~/.bashrc: source <(allegro completion bash)\n" +
+		"zsh:  add to ~/.zshrc: source <(allegro completion zsh)\n" +
 		"fish: allegro completion fish > ~/.config/fish/completions/allegro.fish\n" +
-		"pwsh: allegro completion pwsh > allegro.ps1, and put this into $PROFILE: . PATH/TO/allegro.ps1"
+		"pwsh: allegro completion pwsh > allegro.ps1, and add to $PROFILE: . PATH/TO/allegro.ps1"
 	c.OnUsageError = usageError
 	c.Action = needsCommand
 	for _, shell := range c.Commands {

@@ -17,9 +17,9 @@ func WriteNew(path string, data []byte) error {
 	err := home.WriteNew(path, data)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return Usagef("%s is there already: name a new file with --out", path)
+		return Usagef("%s already exists: name a new file with --out", path)
 	case errors.Is(err, os.ErrNotExist):
-		return Usagef("%s cannot be written: make its folder first", path)
+		return Usagef("%s cannot be written: create its directory first", path)
 	}
 	return HomeError(err)
 }

@@ -22,8 +22,8 @@ import (
 func HomeFlag() Flag {
 	return &StringFlag{
 		Name:        "home",
-		Usage:       "the peer's home `DIR`",
-		DefaultText: "allegro/default where the system keeps a user's data",
+		Usage:       "home `DIR` of the peer",
+		DefaultText: "allegro/default in the user's data directory",
 		Sources:     EnvVars("ALLEGRO_HOME"),
 	}
 }
@@ -59,10 +59,10 @@ func OpenHome(cmd *Command) (*home.Home, error) {
 	if errors.Is(err, home.ErrNoHome) {
 		var hints []string
 		if !errors.Is(err, home.ErrTaken) {
-			hints = append(hints, "allegro init --role ROLE"+HomeArg(dir)+" makes one there; ROLE is validator, client or aggregator")
+			hints = append(hints, "allegro init --role ROLE"+HomeArg(dir)+" creates one; ROLE is validator, client or aggregator")
 		}
 		if !cmd.IsSet("home") {
-			hints = append(hints, "in the home of a testnet's peer: allegro testnet exec NAME -- COMMAND")
+			hints = append(hints, "for a peer of a testnet, use allegro testnet exec NAME -- COMMAND")
 		}
 		return nil, WithHint(Usage(err), strings.Join(hints, "; "))
 	}
@@ -143,10 +143,10 @@ func SettingOf(h *home.Home, key string) home.Setting {
 // NoteIfNotInEffect says why a key that was changed in the file is not in force yet.
 func NoteIfNotInEffect(cmd *Command, h *home.Home, key string) {
 	if s := SettingOf(h, key); s.Origin != home.OriginDefault && s.Origin != home.OriginFile {
-		Note(cmd, "%s is set in the environment and wins over the file", s.Origin)
+		Note(cmd, "%s is set in the environment and overrides the file", s.Origin)
 	}
 	if holder, runs, err := h.Holder(); err == nil && runs {
-		Note(cmd, "%s runs in this home: it takes up the change when it is started again", holder)
+		Note(cmd, "%s is running in this home: restart it to apply the change", holder)
 	}
 }
 
@@ -170,7 +170,7 @@ func WithArticle(role p2p.Role) string {
 
 // NotRunningError is the error about a home in which no peer answers.
 func NotRunningError(h *home.Home, timeout time.Duration) error {
-	return WithHint(Fail(ExitUnreachable, "no peer answers in home %s within %s", h.Dir(), timeout),
+	return WithHint(Fail(ExitUnreachable, "no peer responded in home %s within %s", h.Dir(), timeout),
 		RunHint(h))
 }
 

@@ -9,8 +9,8 @@ import (
 // lines unless another one is given; 0: the peer knows.
 func ListFlags(limit int, filters ...Flag) []Flag {
 	return append(append(filters, PeriodFlags()...),
-		&IntFlag{Name: "limit", Value: limit, Usage: "at most `N`", HideDefault: limit == 0},
-		&StringFlag{Name: "cursor", Usage: "go on behind a list that ended with this `CURSOR`"},
+		&IntFlag{Name: "limit", Value: limit, Usage: "list at most `N` entries", HideDefault: limit == 0},
+		&StringFlag{Name: "cursor", Usage: "continue an earlier list from its `CURSOR`"},
 		HomeFlag(), OutputFlag(),
 	)
 }
@@ -18,8 +18,8 @@ func ListFlags(limit int, filters ...Flag) []Flag {
 // PeriodFlags select by date.
 func PeriodFlags() []Flag {
 	return []Flag{
-		&StringFlag{Name: "since", Usage: "only those from `DATE` on, such as 2026-12-24, which is UTC, or 2026-12-24T18:30:00+01:00"},
-		&StringFlag{Name: "until", Usage: "only those before `DATE`"},
+		&StringFlag{Name: "since", Usage: "only entries from `DATE` on, such as 2026-12-24 (UTC) or 2026-12-24T18:30:00+01:00"},
+		&StringFlag{Name: "until", Usage: "only entries before `DATE`"},
 	}
 }
 
@@ -47,6 +47,6 @@ func FlagValues(cmd *Command, names ...string) (url.Values, error) {
 // PrintCursor tells people how a list goes on.
 func PrintCursor(cmd *Command, next *string) {
 	if next != nil {
-		fmt.Fprintf(cmd.Root().ErrWriter, "there are more: --cursor %s goes on\n", *next)
+		fmt.Fprintf(cmd.Root().ErrWriter, "there are more entries: continue with --cursor %s\n", *next)
 	}
 }

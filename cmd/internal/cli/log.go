@@ -58,7 +58,7 @@ func SetupLogFile(h *home.Home, problems io.Writer) (func() error, error) {
 		_, err := io.Copy(file, logs)
 		if err != nil {
 			// Whoever logs waits for who reads: the peer goes on without its file.
-			fmt.Fprintf(problems, "allegro: logs do not get into %s any more: %v\n", path, err)
+			fmt.Fprintf(problems, "allegro: stopped logging to %s: %v\n", path, err)
 			_, _ = io.Copy(io.Discard, logs)
 		}
 		copied <- err

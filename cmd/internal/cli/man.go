@@ -16,10 +16,10 @@ func ManCommand() *Command {
 		Name:      "man",
 		Usage:     "print the manual page of a command, or write all of them",
 		ArgsUsage: "[COMMAND ...]",
-		Description: "A page is printed in roff: allegro man qc verify | man -l -\n" +
-			"Without COMMAND it is the page of the program. With --dir all pages are written, for example into\n" +
-			"/usr/local/share/man/man1, and man finds them: man allegro-qc-verify",
-		Flags:  []Flag{&StringFlag{Name: "dir", Usage: "write all pages into `DIR`, which is made if it does not exist"}},
+		Description: "Prints the page in roff format. To read it: allegro man qc verify | man -l -\n" +
+			"Without COMMAND, prints the main page. --dir writes all pages to a directory. If that is on the manual path, such\n" +
+			"as /usr/local/share/man/man1, read them with: man allegro-qc-verify",
+		Flags:  []Flag{&StringFlag{Name: "dir", Usage: "write all pages to `DIR`, creating it if necessary"}},
 		Action: writeManual,
 	}
 }
@@ -29,16 +29,16 @@ var ExitMeanings = []struct {
 	Code    int
 	Meaning string
 }{
-	{ExitOK, "it went well"},
-	{ExitInternal, "something in this program or on this machine failed"},
-	{ExitUsage, "wrong flags, configuration or input; nothing was done"},
-	{ExitVerify, "a QC, signature or password does not verify"},
-	{ExitDeadline, "not in time: no quorum yet, or the payment is EXPIRED; demo: a block came first"},
-	{ExitRejected, "refused by the validators or the wallet, or the payment is REJECTED or FAILED"},
-	{ExitUnreachable, "no peer answers"},
-	{ExitConflict, "CONFLICTED: something foreign took the payment's slot or its money"},
-	{ExitOutcomeUnknown, "something was signed, made or stored, and its result is not known, or could not be written: standard error has what is known; look before you do it again"},
-	{ExitInUse, "the peer was not started: another one runs in its home"},
+	{ExitOK, "success"},
+	{ExitInternal, "internal error or system failure"},
+	{ExitUsage, "invalid flags, configuration or input; nothing was done"},
+	{ExitVerify, "a QC, signature or password failed verification"},
+	{ExitDeadline, "timeout: no quorum yet, or the payment is EXPIRED; demo: a block arrived before the QCs"},
+	{ExitRejected, "the validators or the wallet refused the payment, or it is REJECTED or FAILED"},
+	{ExitUnreachable, "no peer responded"},
+	{ExitConflict, "the payment is CONFLICTED: another transaction took its slot or its funds"},
+	{ExitOutcomeUnknown, "outcome unknown: the command signed, created or stored something, but its result is unknown or could not be printed; check standard error before you retry"},
+	{ExitInUse, "the peer did not start, because another peer is running in its home"},
 	{ExitInterrupted, "interrupted"},
 }
 
@@ -50,20 +50,20 @@ func manualSections() []man.Section {
 	}
 	return []man.Section{
 		{Title: "ENVIRONMENT", Terms: []man.Term{
-			{Name: "ALLEGRO_HOME", Meaning: "the home of commands that are given none"},
-			{Name: "ALLEGRO_TABLE_KEY", Meaning: "the value of a key of config.toml, such as ALLEGRO_P2P_LISTEN for p2p.listen: it wins over the file, and a flag wins over it. " +
-				"allegro config show --origin tells where each value comes from"},
-			{Name: "GOLOG_LOG_LEVEL, GOLOG_LOG_FMT", Meaning: "levels and format (json, nocolor or color, which are both text) of the log, for every program that logs " +
-				"as libp2p does: they win over log.level and log.format in config.toml, and ALLEGRO_LOG_LEVEL and ALLEGRO_LOG_FORMAT over them"},
+			{Name: "ALLEGRO_HOME", Meaning: "the default for --home"},
+			{Name: "ALLEGRO_TABLE_KEY", Meaning: "sets a key of config.toml, for example ALLEGRO_P2P_LISTEN for p2p.listen. It overrides the file, and a flag overrides it. " +
+				"allegro config show --origin prints the source of each value"},
+			{Name: "GOLOG_LOG_LEVEL, GOLOG_LOG_FMT", Meaning: "log levels and log format (json, or nocolor or color for text), as in other libp2p programs. They override log.level and " +
+				"log.format in config.toml; ALLEGRO_LOG_LEVEL and ALLEGRO_LOG_FORMAT override them"},
 		}},
-		{Title: "FILES", Text: "In a home:", Terms: []man.Term{
-			{Name: "config.toml", Meaning: "what is the peer's own, each key with its meaning"},
-			{Name: "network.toml", Meaning: "what all peers of the network share"},
+		{Title: "FILES", Text: "In a home directory:", Terms: []man.Term{
+			{Name: "config.toml", Meaning: "the peer's configuration, with a comment on each key"},
+			{Name: "network.toml", Meaning: "the definition of the network, shared by all its peers"},
 			{Name: "contacts.toml", Meaning: "names of accounts"},
-			{Name: "keys/", Meaning: "the transport key, a validator's vote key, and the password of the accounts if it was not kept elsewhere"},
-			{Name: "keystore/", Meaning: "the accounts"},
-			{Name: "data/", Meaning: "the database: a validator's votes, a wallet's payments. No copy of it may ever run: a validator would contradict itself"},
-			{Name: "run/", Meaning: "the lock and the socket of the peer that runs"},
+			{Name: "keys/", Meaning: "the transport key, a validator's vote key, and the accounts' password unless it is stored elsewhere"},
+			{Name: "keystore/", Meaning: "the encrypted account keys"},
+			{Name: "data/", Meaning: "the database: a validator's votes or a wallet's payments. Never run a copy of it: a validator could cast conflicting votes"},
+			{Name: "run/", Meaning: "the lock and the control socket of the running peer"},
 		}},
 		{Title: "EXIT STATUS", Terms: codes},
 	}

@@ -23,7 +23,7 @@ func OutputFlag() Flag {
 	return &StringFlag{
 		Name:    "output",
 		Aliases: []string{"o"},
-		Usage:   "print the result as `FORMAT`: text or json",
+		Usage:   "output `FORMAT`: text or json",
 		Value:   OutputText,
 	}
 }

@@ -19,7 +19,7 @@ func PasswordFileFlag(usage string) Flag {
 
 // LightKDFFlag makes the encryption of an account cheap.
 func LightKDFFlag() Flag {
-	return &BoolFlag{Name: "light-kdf", Usage: "encrypt in a tenth of a second instead of one: a password of your own is then guessed faster too"}
+	return &BoolFlag{Name: "light-kdf", Usage: "encrypt in about 0.1 s instead of 1 s; this also makes a password that you chose faster to guess"}
 }
 
 // KDF is what lightKDFFlag asks for.
@@ -46,12 +46,12 @@ func AccountPassword(ctx context.Context, cmd *Command, h *home.Home, isNew bool
 	if err != nil || !isNew {
 		return password, err
 	}
-	again, err := AskPassword(ctx, cmd, "the same again", "--password-file")
+	again, err := AskPassword(ctx, cmd, "repeat the password", "--password-file")
 	if err != nil {
 		return "", err
 	}
 	if again != password {
-		return "", Usagef("the two passwords differ: nothing was changed, try again")
+		return "", Usagef("the passwords do not match: nothing was changed, try again")
 	}
 	return password, nil
 }
@@ -61,18 +61,18 @@ func AccountPassword(ctx context.Context, cmd *Command, h *home.Home, isNew bool
 func AskPassword(ctx context.Context, cmd *Command, question, flag string) (string, error) {
 	in, isFile := cmd.Root().Reader.(*os.File)
 	if !isFile || !term.IsTerminal(int(in.Fd())) {
-		return "", Usagef("there is no terminal to ask for a password (%s): name a file with it by %s", question, flag)
+		return "", Usagef("cannot prompt for a password without a terminal (%s): name a file that contains it with %s", question, flag)
 	}
 	password, err := ReadHidden(ctx, in, cmd.Root().ErrWriter, question)
 	switch {
 	case errors.Is(err, context.Canceled):
 		return "", err
 	case errors.Is(err, io.EOF):
-		return "", Usagef("no password was given: type it, or name a file with it by %s", flag)
+		return "", Usagef("no password was entered: type it, or name a file that contains it with %s", flag)
 	case err != nil:
-		return "", Fail(ExitInternal, "asking for a password: %w", err)
+		return "", Fail(ExitInternal, "reading the password: %w", err)
 	case password == "":
-		return "", Usagef("the password is empty: whoever has the files has the account then, choose one")
+		return "", Usagef("the password is empty, so anyone with the files could use the account: choose a password")
 	}
 	return password, nil
 }

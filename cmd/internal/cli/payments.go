@@ -32,7 +32,7 @@ func (p Printer) Heading(doc *document.Payment) {
 		fmt.Fprintf(p.Out, "  plus a fee of %s\n", format.Amount(doc.Fee, doc.Decimals, doc.Symbol))
 	}
 	for _, parent := range doc.Parents {
-		fmt.Fprintf(p.Out, "  relies on payment %s\n", parent)
+		fmt.Fprintf(p.Out, "  depends on payment %s\n", parent)
 	}
 }
 
@@ -48,7 +48,7 @@ func (p Printer) Reached(doc *document.Payment, stage fastpay.Stage) {
 		for _, v := range doc.Votes {
 			voters = append(voters, v.Validator)
 		}
-		line += "  votes of " + strings.Join(voters, ", ")
+		line += "  votes from " + strings.Join(voters, ", ")
 	case fastpay.StageCertified:
 		line += fmt.Sprintf("  signed by %s", strings.Join(doc.Signers, ", "))
 		if doc.LatencyMicros != nil && doc.HeightAtQC != nil {
@@ -57,7 +57,7 @@ func (p Printer) Reached(doc *document.Payment, stage fastpay.Stage) {
 		if doc.Guarantee == "secured" {
 			line += "   the payer cannot take it back"
 		} else {
-			line += "   conditional until the chain has it"
+			line += "   conditional until the chain includes it"
 		}
 		if doc.Home != nil {
 			line += fmt.Sprintf("\n              settles only through the node of %s", *doc.Home)
@@ -87,7 +87,7 @@ func (p Printer) Details(doc *document.Payment) error {
 		row("fee", "%s", format.Amount(doc.Fee, doc.Decimals, doc.Symbol))
 	}
 	for _, parent := range doc.Parents {
-		row("relies on", "%s", parent)
+		row("depends on", "%s", parent)
 	}
 	row("slot", "%s of its lane, generation %s", doc.Seq, doc.Restart)
 	row("valid before", "%s", format.Date(doc.ValidBefore))
@@ -95,14 +95,14 @@ func (p Printer) Details(doc *document.Payment) error {
 		row("deadline", "%s", format.Date(doc.Deadline))
 	}
 	if doc.Home != nil {
-		row("home", "%s: settles only through the node of this validator, and waits while that is down", *doc.Home)
+		row("home", "%s: settles only through this validator's node, and waits while that node is down", *doc.Home)
 	}
 	row("stage", "%s   (%s: %s)", format.Or(doc.Stage, "no vote seen"), doc.Guarantee, doc.Why)
 	row("seen", "%s", format.Clock(doc.FirstSeenMicros))
 	for _, v := range doc.Votes {
 		row("vote", "%s  %s (weight %d)", format.Clock(v.SeenMicros), v.Validator, v.Weight)
 	}
-	row("weight", "%d of %d, %d are needed", doc.Weight, doc.Total, doc.Threshold)
+	row("weight", "%d of %d, %d needed", doc.Weight, doc.Total, doc.Threshold)
 	if len(doc.Signers) > 0 {
 		text := "signed by " + strings.Join(doc.Signers, ", ")
 		if doc.HeightAtQC != nil {
@@ -132,7 +132,7 @@ func (p Printer) Details(doc *document.Payment) error {
 			row("money moved by", "%s", *e.OutflowTxHash)
 		}
 		if e.Parent != nil {
-			row("not executed before", "%s", *e.Parent)
+			row("unexecuted parent", "%s", *e.Parent)
 		}
 	}
 	for _, w := range doc.Waiting {
@@ -150,21 +150,21 @@ func EvidenceText(e *document.StageEvidence) string {
 	case fastpay.CauseSettled:
 		return "executed, with exactly this transfer"
 	case fastpay.CauseBeforeParent:
-		return "reverted: a payment that it relies on was not executed before"
+		return "reverted: a payment that it depends on had not been executed"
 	case fastpay.CauseReverted:
 		return "reverted"
 	case fastpay.CauseOutOfGas:
 		return "reverted: it ran out of gas"
 	case fastpay.CauseReceivePolicy:
-		return "the payee's receive policy refused the money, which the chain's guard holds"
+		return "the payee's receive policy refused the funds, which the chain's guard contract now holds"
 	case fastpay.CauseOutflow:
-		return "reverted: the money had been moved by another transaction"
+		return "reverted: another transaction had moved the funds"
 	case fastpay.CauseSlotTaken:
 		return "another transaction took its slot"
 	case fastpay.CauseRedirected:
-		return "a transaction that names it is not this payment"
+		return "a transaction carries its ID but makes a different transfer"
 	case fastpay.CauseUnused:
-		return "the slot was unused when the chain's time had reached valid_before"
+		return "its slot was still unused when chain time reached valid_before"
 	}
 	return e.Cause
 }

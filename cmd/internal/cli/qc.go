@@ -28,12 +28,12 @@ func VerifyQC(rules *fastpay.Rules, data []byte, name string) (*fastpay.QC, erro
 func InvalidQCHint(err error) string {
 	switch {
 	case errors.Is(err, fastpay.ErrOutlivesEpoch):
-		return "deliver nothing for it: no honest validator votes for a payment that outlives its epoch"
+		return "do not deliver the goods: no honest validator votes for a payment that outlives its epoch"
 	case errors.Is(err, fastpay.WrongCommittee):
-		return "get the network file of the network that the payment was made in, or its newest version"
+		return "get the newest file of the network in which the payment was made"
 	case errors.Is(err, fastpay.WrongChain):
-		return "the payment is for another chain than the network file's: get the file of its network"
+		return "the payment is for a different chain than the network file: get the file of its network"
 	default:
-		return "the file was altered or is incomplete: deliver nothing for it and ask the payer or a validator for the QC again"
+		return "the file was altered or is incomplete: do not deliver the goods, and ask the payer or a validator for the QC again"
 	}
 }

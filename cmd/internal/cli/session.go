@@ -66,7 +66,7 @@ func (s *Session) open(ctx context.Context) (err error) {
 			return err
 		}
 		if s.Home.Config().Node.Role == p2p.RoleValidator {
-			return WithHint(Fail(ExitUnreachable, "no peer runs in home %s, and no command starts a validator for the moment: it would vote", s.Home.Dir()), RunHint(s.Home))
+			return WithHint(Fail(ExitUnreachable, "no peer is running in home %s, and a validator is never started temporarily, because it would vote", s.Home.Dir()), RunHint(s.Home))
 		}
 		if err = s.start(ctx); !errors.Is(err, home.ErrInUse) {
 			return err
@@ -115,7 +115,7 @@ func (s *Session) Lines(ctx context.Context, route string, query url.Values, eac
 	first := true
 	return s.Watch(ctx, func(ctx context.Context) error {
 		if !first {
-			fmt.Fprintf(s.cmd.Root().ErrWriter, "allegro: another peer has taken over this home: what came in meanwhile is not shown\n")
+			fmt.Fprintf(s.cmd.Root().ErrWriter, "allegro: another peer has taken over this home: events during the switch are not shown\n")
 		}
 		first = false
 		err := s.Client.Lines(ctx, route, query, each)
@@ -193,9 +193,9 @@ func DialRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 		case <-time.After(filePause):
 		case <-ctx.Done():
 			if !running {
-				return nil, Fail(ExitUnreachable, "a peer that is about to run in home %s does not answer", h.Dir())
+				return nil, Fail(ExitUnreachable, "a peer is starting in home %s but does not respond", h.Dir())
 			}
-			return nil, Fail(ExitUnreachable, "pid %d (%s) has home %s but its API does not answer", holder.PID, holder.Command, h.Dir())
+			return nil, Fail(ExitUnreachable, "pid %d (%s) has locked home %s, but its API does not respond", holder.PID, holder.Command, h.Dir())
 		}
 	}
 }
@@ -271,7 +271,7 @@ func (s *Session) start(ctx context.Context) error {
 	s.Client = api.Dial(path)
 	err = s.Get(ctx, api.RouteWait, "", url.Values{"for": {"mesh"}, "timeout": {s.meshTimeout().String()}}, new(api.Self))
 	if err != nil && ctx.Err() == nil {
-		fmt.Fprintf(cmd.Root().ErrWriter, "allegro: this peer goes on without everybody: %s\n", format.Printable(err.Error()))
+		fmt.Fprintf(cmd.Root().ErrWriter, "allegro: continuing without all validators connected: %s\n", format.Printable(err.Error()))
 	}
 	return nil
 }

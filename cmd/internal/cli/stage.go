@@ -13,7 +13,7 @@ import (
 func ParseStage(text string) (fastpay.Stage, error) {
 	stage := fastpay.Stage(strings.ToUpper(text))
 	if stage.Rank() == 0 || stage == fastpay.StageQueuedOnchain {
-		return "", Usagef("--wait %q: want accepted, certified, included or finalized", text)
+		return "", Usagef("--wait %q: use accepted, certified, included or finalized", text)
 	}
 	return stage, nil
 }
@@ -31,12 +31,12 @@ func StageError(doc *document.Payment, want fastpay.Stage, timeout time.Duration
 	case at.Terminal():
 		return Fail(ExitRejected, "payment %s is %s: %s%s", doc.TxID, at, doc.Why, waitingText(doc))
 	}
-	have := fmt.Sprintf("%d of %d votes, %d are needed", doc.Weight, doc.Total, doc.Threshold)
+	have := fmt.Sprintf("%d of %d votes, %d needed", doc.Weight, doc.Total, doc.Threshold)
 	if at.Rank() >= fastpay.StageCertified.Rank() {
 		have = "it is " + string(at)
 	}
 	return WithHint(Fail(ExitDeadline, "payment %s is not %s after %s: %s%s", doc.TxID, want, timeout, have, waitingText(doc)),
-		fmt.Sprintf("it goes on while this home's peer runs, do not pay again: allegro why %s%s", doc.TxID, inHome))
+		fmt.Sprintf("do not pay again: the payment continues while this home's peer is running; see allegro why %s%s", doc.TxID, inHome))
 }
 
 // waitingText says who has not voted, and why.

@@ -66,9 +66,9 @@ type untoldError struct {
 
 func (e *untoldError) Error() string {
 	if e.secret {
-		return fmt.Sprintf("the command did what it did, but its result could not be written: %v: it may hold a secret and is not repeated here", e.err)
+		return fmt.Sprintf("the command ran, but its result could not be written: %v; it may contain a secret and is not repeated here", e.err)
 	}
-	return fmt.Sprintf("the command did what it did, but its result could not be written: %v: this is what is missing:\n%s", e.err, e.result)
+	return fmt.Sprintf("the command ran, but its result could not be written: %v; the missing output is:\n%s", e.err, e.result)
 }
 
 func (e *untoldError) Unwrap() error { return e.err }

@@ -12,7 +12,7 @@ var machineFaults = []error{
 
 // NeedsUnix refuses what Windows cannot do.
 func NeedsUnix(what string) error {
-	return Usagef("%s needs Unix, whose signals stop the processes that it starts: run it on Linux, on macOS or in WSL", what)
+	return Usagef("%s requires Unix signals to stop the processes that it starts: run it on Linux, on macOS or in WSL", what)
 }
 
 // EnableColours makes a terminal follow escape sequences, and reports whether it does.

@@ -12,10 +12,10 @@ import (
 
 // needsCommand is the action of a command that only groups others.
 func needsCommand(_ context.Context, cmd *Command) error {
-	hint := fmt.Sprintf("%s --help lists them", cmd.FullName())
+	hint := fmt.Sprintf("%s --help lists the commands", cmd.FullName())
 	name := cmd.Args().First()
 	if name == "" {
-		return WithHint(Usagef("%s wants one of its commands", cmd.Name), hint)
+		return WithHint(Usagef("%s requires a command", cmd.Name), hint)
 	}
 	var names []string
 	for _, c := range cmd.VisibleCommands() {
@@ -73,5 +73,5 @@ func noHelpFor(err error) error {
 		return err
 	}
 	text := strings.Replace(library.Error(), "No help topic for", "allegro help: there is no command", 1)
-	return WithHint(Usagef("%s", text), "allegro --help lists them")
+	return WithHint(Usagef("%s", text), "allegro --help lists the commands")
 }

@@ -20,23 +20,23 @@ const (
 
 // What was done with a key.
 const (
-	keyMade     = "made"
+	keyMade     = "created"
 	keyExported = "exported"
 	keyImported = "imported"
 )
 
 // twoVoters is what the owner of a second copy of a vote key must know.
-const twoVoters = "a vote key votes in one process only: two that vote with it can contradict each other, and the proof of that " +
-	"costs the validator its seat; stop the one before the other starts"
+const twoVoters = "use a vote key in only one process: two processes can cast conflicting votes, and proof of that " +
+	"costs the validator its seat; stop the old process before you start the new one"
 
 // twoPeers is what the owner of a second copy of a transport key must know.
-const twoPeers = "two peers with one transport key get each other's connections: run one of them"
+const twoPeers = "two peers with the same transport key receive each other's connections: run only one of them"
 
 // keyNotes has what the owner of a key must know, by what was done and its kind.
 var keyNotes = map[string]map[string]string{
 	keyMade: {
-		kindP2P:       "the peer id is new: addresses that others have of this peer end in the old one",
-		kindValidator: "the key votes from the first committee that has it: see allegro committee propose",
+		kindP2P:       "the peer id has changed: update this peer's address wherever it is configured",
+		kindValidator: "the key cannot vote until a committee includes it: see allegro committee propose",
 	},
 	keyExported: {kindP2P: twoPeers, kindValidator: twoVoters},
 	keyImported: {kindP2P: twoPeers, kindValidator: twoVoters},
@@ -45,24 +45,23 @@ var keyNotes = map[string]map[string]string{
 // KeyCommand works on the keys of a home, not on its accounts.
 func KeyCommand() *cli.Command {
 	kind := func() cli.Flag {
-		return &cli.StringFlag{Name: "kind", Usage: "`KIND` of the key: p2p, which makes the peer id, or validator, which votes"}
+		return &cli.StringFlag{Name: "kind", Usage: "`KIND` of key: p2p (the transport key, which determines the peer id) or validator (the vote key)"}
 	}
 	return &cli.Command{
 		Name:  "key",
-		Usage: "make, show and move a peer's transport key and vote key",
+		Usage: "create, show, export, import and rotate a peer's transport key and vote key",
 		Commands: []*cli.Command{
 			{
 				Name:   "show",
-				Usage:  "print the peer id, the public vote key and where the keys are",
+				Usage:  "print the peer id, the public vote key and the paths of the key files",
 				Flags:  cli.HomeFlags(),
 				Action: cli.WithHome(showKeys),
 			},
 			{
 				Name:  "new",
-				Usage: "make a key that the home lacks",
-				Description: "A key that is there is never overwritten: move it away first. With a new transport key the peer has\n" +
-					"a new peer id, which others have to be told; a new vote key votes in no committee until one with it\n" +
-					"begins.",
+				Usage: "generate a missing key",
+				Description: "An existing key is never overwritten: move it away first. A new transport key changes the peer id, so other peers\n" +
+					"need the new address. A new vote key cannot vote until a committee that includes it becomes active.",
 				Flags:  cli.HomeFlags(kind()),
 				Action: cli.WithOutput(newKey),
 			},
@@ -74,10 +73,10 @@ func KeyCommand() *cli.Command {
 			},
 			{
 				Name:      "import",
-				Usage:     "take the private key in a file",
+				Usage:     "import a private key from a file",
 				ArgsUsage: "FILE",
-				Description: "FILE is what key export writes: for a vote key an Ed25519 key in PEM (PKCS #8, as OpenSSL writes it),\n" +
-					"for a transport key libp2p's form. Nobody else may be able to read it.",
+				Description: "FILE has the format that key export writes: Ed25519 in PEM (PKCS #8, as OpenSSL writes it) for a vote key, and\n" +
+					"libp2p's format for a transport key. Only its owner may have read access to it.",
 				Flags:  cli.HomeFlags(kind()),
 				Action: cli.WithOutput(importKey),
 			},
@@ -210,7 +209,7 @@ func openForKey(cmd *cli.Command) (*home.Home, string, error) {
 		if role == p2p.RoleValidator {
 			kinds += " or --kind " + kindValidator
 		}
-		return nil, "", cli.Usagef("%s works on one kind of key, not %q: add %s", cmd.FullName(), kind, kinds)
+		return nil, "", cli.Usagef("%s requires a kind of key, got %q: add %s", cmd.FullName(), kind, kinds)
 	}
 	if kind == kindValidator {
 		return h, kind, requireVoteKey(h)

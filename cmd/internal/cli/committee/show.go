@@ -18,7 +18,7 @@ import (
 func showCommand() *cli.Command {
 	return &cli.Command{
 		Name:   "show",
-		Usage:  "show the committee in office, and whom the running peer reaches",
+		Usage:  "show the active committee, proposals, and which validators the peer reaches",
 		Flags:  cli.HomeFlags(),
 		Action: cli.WithHome(showCommittee),
 	}
@@ -33,7 +33,7 @@ func showCommittee(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON b
 		return cli.WriteJSON(cmd.Root().Writer, doc)
 	}
 	w := cmd.Root().Writer
-	fmt.Fprintf(w, "committee %s\n  epoch %s, in office from %s until %s of chain time\n  a payment needs %d of %d\n",
+	fmt.Fprintf(w, "committee %s\n  epoch %s, active from %s until %s (chain time)\n  a payment needs %d of %d\n",
 		doc.ID, doc.Epoch, format.Date(doc.Start), format.Date(doc.End), doc.Threshold, doc.Total)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "  #\tNAME\tWEIGHT\tREACHED\tHEIGHT\tVOTE KEY\tPROBLEM\n")

@@ -43,7 +43,7 @@ func inVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, action 
 	}
 	setting, account := v.home.Config().AccountSetting()
 	if account == nil || *account == (netfile.Address{}) {
-		return cli.Usagef("this home has no account: allegro account new --use makes one (%s)", setting)
+		return cli.Usagef("this home has no account (%s): create one with allegro account new --use", setting)
 	}
 	v.owner = common.Address(*account)
 	config := v.home.Config().Chain
@@ -79,20 +79,20 @@ func (v *vaultClient) exitError(err error) error {
 		return err
 	}
 	if e, ok := errors.AsType[*vault.FeeError](err); ok {
-		hint := "give it that much of " + e.Token.Hex()
+		hint := "fund the account with that amount of " + e.Token.Hex()
 		if slices.ContainsFunc(v.cmd.Flags, func(f cli.Flag) bool { return f.Names()[0] == "out" }) {
-			hint += ", or add --out FILE and let somebody else pay with vault sponsor FILE"
+			hint += ", or add --out FILE and have another account pay with vault sponsor FILE"
 		}
 		return cli.WithHint(cli.Usage(err), hint)
 	}
 	if e, ok := errors.AsType[*vault.BudgetError](err); ok {
-		return cli.Fail(cli.ExitRejected, "the fee can be %s, and --at-most leaves %s", netfile.FormatAmount(e.Fee, tempo.Decimals), netfile.FormatAmount(e.Remaining, tempo.Decimals))
+		return cli.Fail(cli.ExitRejected, "the fee can be up to %s, and --at-most leaves %s", netfile.FormatAmount(e.Fee, tempo.Decimals), netfile.FormatAmount(e.Remaining, tempo.Decimals))
 	}
 	if e, ok := errors.AsType[*vault.WrongChainError](err); ok {
-		return cli.WithHint(cli.Usagef("the home's node is on chain %d, and its network on chain %d", e.Node, e.Network), "set chain.rpc to a node of that chain")
+		return cli.WithHint(cli.Usagef("the configured node is on chain %d, but the network is on chain %d", e.Node, e.Network), "set chain.rpc to a node of the network's chain")
 	}
 	if e, ok := errors.AsType[*vault.TooEarlyError](err); ok {
-		return cli.Fail(cli.ExitDeadline, "the money can leave from %s on: call this again then", format.Time(e.ExitTime))
+		return cli.Fail(cli.ExitDeadline, "the exit cannot be completed before %s: run this command again then", format.Time(e.ExitTime))
 	}
 	if e, ok := errors.AsType[*vault.QCError](err); ok {
 		return cli.WithHint(cli.WithCode(cli.ExitVerify, err), cli.InvalidQCHint(e.Err))
@@ -152,7 +152,7 @@ func (v *vaultClient) writeRequest(r *vault.Request, doc vaultDocument, advice s
 		return err
 	}
 	doc.File = v.cmd.String("out")
-	return cli.Result(v.cmd, asJSON, doc, "%s has %s\nnothing was sent: before %s anybody can send it and pay its fee, with allegro vault sponsor%s", doc.File, r.Description, format.Time(r.Expiry), advice)
+	return cli.Result(v.cmd, asJSON, doc, "%s contains %s\nnothing was sent: until %s, anyone can send it and pay the gas with allegro vault sponsor%s", doc.File, r.Description, format.Time(r.Expiry), advice)
 }
 
 // asset returns the asset that --asset names.

@@ -12,6 +12,6 @@ func deployVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		if err != nil {
 			return err
 		}
-		return cli.Result(v.cmd, asJSON, v.document(v.owner, hash), "the vault is at %s, by transaction %s", v.Address(), hash)
+		return cli.Result(v.cmd, asJSON, v.document(v.owner, hash), "deployed the vault at %s in transaction %s", v.Address(), hash)
 	})
 }

@@ -48,7 +48,7 @@ func depositVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 func (v *vaultClient) printDeposit(d vault.Deposit, asJSON bool) error {
 	doc, advice := v.describeDeposit(d)
 	doc.Amount = new(d.Amount.Dec())
-	return cli.Result(v.cmd, asJSON, doc, "%s %s are in the vault, by transaction %s%s", netfile.FormatAmount(d.Amount, d.Asset.Decimals), d.Asset.Symbol, d.TxHash, advice)
+	return cli.Result(v.cmd, asJSON, doc, "deposited %s %s in transaction %s%s", netfile.FormatAmount(d.Amount, d.Asset.Decimals), d.Asset.Symbol, d.TxHash, advice)
 }
 
 // describeDeposit returns a deposit's document, and a line about its reserve if it has one.
@@ -58,9 +58,9 @@ func (v *vaultClient) describeDeposit(d vault.Deposit) (doc vaultDocument, advic
 		return doc, ""
 	}
 	doc.Reserve = d.Reserve.Dec()
-	advice = fmt.Sprintf("\nkeep %s outside for the fees of an exit", netfile.FormatAmount(d.Reserve, d.Asset.Decimals))
+	advice = fmt.Sprintf("\nkeep %s outside the vault to pay the gas for an exit", netfile.FormatAmount(d.Reserve, d.Asset.Decimals))
 	if d.Reserve.GtUint64(vault.MinExitReserve) {
-		advice += ": gas is so dear now that a cent would not do"
+		advice += ": a cent is not enough at the current gas price"
 	}
 	return doc, advice
 }

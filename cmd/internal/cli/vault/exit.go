@@ -46,8 +46,8 @@ func (v *vaultClient) printExit(e vault.Exit, asJSON bool) error {
 	doc := v.document(e.Owner, e.TxHash)
 	if e.ExitTime > 0 {
 		doc.Exit = new(fmt.Sprint(e.ExitTime))
-		return cli.Result(v.cmd, asJSON, doc, "the money can leave from %s on, by a second allegro vault exit; until then nobody certifies a payment of the account", format.Time(e.ExitTime))
+		return cli.Result(v.cmd, asJSON, doc, "exit requested: at or after %s, complete it by running allegro vault exit again; until then, validators certify no payments from the account", format.Time(e.ExitTime))
 	}
 	doc.Amount = new(e.Amount.Dec())
-	return cli.Result(v.cmd, asJSON, doc, "%s %s have left the vault, by transaction %s", netfile.FormatAmount(e.Amount, e.Asset.Decimals), e.Asset.Symbol, e.TxHash)
+	return cli.Result(v.cmd, asJSON, doc, "withdrew %s %s from the vault in transaction %s", netfile.FormatAmount(e.Amount, e.Asset.Decimals), e.Asset.Symbol, e.TxHash)
 }

@@ -70,6 +70,6 @@ func (h *homeQCs) close() {
 		h.err = errors.Join(h.err, h.stored.Close())
 	}
 	if h.err != nil {
-		fmt.Fprintf(h.client.cmd.Root().ErrWriter, "allegro: not all QCs of home %s could be read: %s\n", h.client.home.Dir(), format.Printable(h.err.Error()))
+		fmt.Fprintf(h.client.cmd.Root().ErrWriter, "allegro: could not read all QCs in home %s: %s\n", h.client.home.Dir(), format.Printable(h.err.Error()))
 	}
 }

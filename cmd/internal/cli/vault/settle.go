@@ -23,16 +23,16 @@ type settledPayment struct {
 func (p settledPayment) String() string {
 	switch p.Result {
 	case vault.Settled:
-		return fmt.Sprintf("payment %s is settled, by transaction %s", p.TxID, *p.TxHash)
+		return fmt.Sprintf("payment %s is settled in transaction %s", p.TxID, *p.TxHash)
 	case vault.AlreadySettled:
-		return fmt.Sprintf("payment %s was settled already, by transaction %s", p.TxID, *p.TxHash)
+		return fmt.Sprintf("payment %s was already settled in transaction %s", p.TxID, *p.TxHash)
 	}
 	return fmt.Sprintf("payment %s is not settled: %s", p.TxID, p.Reason)
 }
 
 func settleVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if !cmd.Args().Present() {
-		return cli.Usagef("vault settle wants at least one FILE, as allegro qc get writes it")
+		return cli.Usagef("vault settle requires at least one FILE from allegro qc get")
 	}
 	return inVault(ctx, cmd, nil, func(v *vaultClient) error {
 		var qcs []*fastpay.QC

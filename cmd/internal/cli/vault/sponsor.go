@@ -24,8 +24,8 @@ func sponsorVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	request, err := vault.ParseRequest(data)
 	if err != nil {
-		return cli.WithHint(cli.Fail(cli.ExitVerify, "%s is no sponsor file: %w", name, err),
-			"vault deposit, exit and settle write one with --out; a QC file goes to vault settle")
+		return cli.WithHint(cli.Fail(cli.ExitVerify, "%s is not a sponsor file: %w", name, err),
+			"vault deposit, exit and settle write such a file with --out; pass a QC file to vault settle")
 	}
 	return inVault(ctx, cmd, vault.NewBudget(budget), func(v *vaultClient) error {
 		own := v.homeQCs()

@@ -12,65 +12,65 @@ import (
 // home's account: they need its chain node, and no peer and no validator.
 func Command() *cli.Command {
 	out := func() cli.Flag {
-		return &cli.StringFlag{Name: "out", Usage: "send nothing, and write `FILE` for somebody who pays the fee with allegro vault sponsor"}
+		return &cli.StringFlag{Name: "out", Usage: "write a request to `FILE` instead of sending it, so that another account can pay the gas with allegro vault sponsor"}
 	}
 	return &cli.Command{
 		Name:  "vault",
-		Usage: "put money into a network's vault, take it out, and settle what one was paid",
-		Description: "A network with lane \"vault\" has its money in a contract: no payer can take back what was certified. But for\n" +
-			"withdraw, these commands are transactions of the home's own account, which pays their fees from what it has outside.\n" +
-			"With --out somebody else can pay them: see sponsor.",
+		Usage: "deposit into a network's vault, withdraw or exit from it, and settle payments",
+		Description: "A network with lane \"vault\" keeps its funds in a contract, so a payer cannot take back a certified payment.\n" +
+			"Except for withdraw, these commands send chain transactions from the home's account, which pays the gas from its\n" +
+			"balance outside the vault. With --out, another account can pay the gas: see sponsor.",
 		Commands: []*cli.Command{
 			{
-				Name: "deposit", Usage: "put money of the home's account into the vault", ArgsUsage: "AMOUNT|all",
-				Description: "A cent stays outside for the fees of an exit, also with all. While gas is so dear that a cent would not do,\n" +
-					"more stays, and the command says how much.",
+				Name: "deposit", Usage: "deposit funds from the home's account into the vault", ArgsUsage: "AMOUNT|all",
+				Description: "One cent stays outside the vault to pay the gas for an exit, even with all. If a cent is not enough at the current\n" +
+					"gas price, more stays outside, and the command prints the amount.",
 				Flags:  cli.HomeFlags(cli.AssetFlag(), out(), cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(depositVault),
 			},
 			{
-				Name: "withdraw", Usage: "pay money of the home's account out of the vault, by the validators", ArgsUsage: "AMOUNT|all",
+				Name: "withdraw", Usage: "withdraw funds from the vault through the validators", ArgsUsage: "AMOUNT|all",
 				Description: "The network's fee is charged in addition to AMOUNT. With all, the amount is the spendable balance less that fee.",
 				Flags: cli.HomeFlags(
-					cli.AssetFlag(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait for a block no longer than this `DURATION`"},
+					cli.AssetFlag(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "maximum `DURATION` to wait for a block"},
 				),
 				Action: cli.WithHome(wallet.Withdraw),
 			},
 			{
-				Name: "exit", Usage: "take all money of the home's account out, without the validators",
-				Description: "The first call asks for it, and says when the money can leave. Until then nobody certifies a payment of the\n" +
-					"account. The second call, from that time on, pays it out. Exit code 4: it is too early.",
+				Name: "exit", Usage: "withdraw all funds from the vault without the validators",
+				Description: "The first call requests the exit and prints when it can be completed. Until then, validators certify no payments\n" +
+					"from the account. A second call at or after that time pays out the funds. Exit code 4 means that it is too early.",
 				Flags: cli.HomeFlags(
-					&cli.StringFlag{Name: "account", Usage: "do it for the contract `ACCOUNT`, which gets the money: anybody may"},
+					&cli.StringFlag{Name: "account", Usage: "exit on behalf of the contract `ACCOUNT`, which receives the funds; anyone may do this"},
 					cli.AssetFlag(), out(), cli.AccountPasswordFlag(),
 				),
 				Action: cli.WithOutput(exitVault),
 			},
 			{
-				Name: "settle", Usage: "put certified payments on the chain, without the validators", ArgsUsage: "FILE…",
-				Description: "FILE is a QC file, as allegro qc get writes it; the home's account pays the fee, whoever is paid. What a payment\n" +
-					"relies on is taken from the other files and from the home, whose peer need not run. What the chain has already is\n" +
-					"passed over. If no block takes a batch, the next one is half as large and has a higher tip. A running wallet does\n" +
-					"all this by itself for the payments that it has accepted. Exit code 0: the chain has the payments of all files,\n" +
-					"3: a file does not verify, 5: the vault refuses one.",
+				Name: "settle", Usage: "submit certified payments to the chain without the validators", ArgsUsage: "FILE…",
+				Description: "FILE is a QC file from allegro qc get. The home's account pays the gas, even if it is not the payee. Payments that\n" +
+					"these depend on are read from the other files and from the home, whose peer does not have to be running. Settled\n" +
+					"payments are skipped. If no block includes a batch, the next batch is half as large and has a higher tip. A running\n" +
+					"wallet does all this automatically for the payments that it has accepted.\n\n" +
+					"Exit codes: 0 the payments in all files are settled; 3 a file does not verify; 5 the vault refuses a payment.",
 				Flags:  cli.HomeFlags(out(), cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(settleVault),
 			},
 			{
-				Name: "sponsor", Usage: "pay the fee of somebody else's deposit, exit or settlement", ArgsUsage: "FILE",
-				Description: "FILE is what deposit, exit or settle has written with --out, or - for standard input. The command checks that it\n" +
-					"does nothing else, and sends it. The home's account pays the fee and no more. Exit code 3: the file does not verify,\n" +
-					"4: it has expired, 5: it was used, or can cost more than --at-most.",
+				Name: "sponsor", Usage: "pay the gas for another account's deposit, exit or settlement", ArgsUsage: "FILE",
+				Description: "FILE is a request written by deposit, exit or settle with --out, or - for standard input. The command checks that\n" +
+					"the request does nothing else, and sends it. The home's account pays only the gas.\n\n" +
+					"Exit codes: 3 the file does not verify; 4 it has expired; 5 it was already used, or could cost more than --at-most.",
 				Flags: cli.HomeFlags(
-					&cli.StringFlag{Name: "at-most", Value: "0.25", Usage: "pay no more than `AMOUNT` of the fee token in all"},
+					&cli.StringFlag{Name: "at-most", Value: "0.25", Usage: "maximum total `AMOUNT` of the fee token to spend"},
 					cli.AccountPasswordFlag(),
 				),
 				Action: cli.WithOutput(sponsorVault),
 			},
 			{
-				Name: "deploy", Usage: "make the vault that the home's network file names",
-				Description: "The home's account makes it, and nobody has rights in it afterwards. allegro committee new --vault ACCOUNT writes\n" +
-					"such a network file.",
+				Name: "deploy", Usage: "deploy the vault that the network file names",
+				Description: "The home's account pays for the deployment. No account has special rights in the contract afterwards. To create\n" +
+					"a network with a vault, use allegro committee new --create NAME --lane vault.",
 				Flags:  cli.HomeFlags(cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(deployVault),
 			},

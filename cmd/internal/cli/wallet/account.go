@@ -17,45 +17,45 @@ import (
 // AccountCommand works on the accounts of a home.
 func AccountCommand() *cli.Command {
 	use := func() cli.Flag {
-		return &cli.BoolFlag{Name: "use", Usage: "let the peer use it: a client pays with it, a validator sponsors with it"}
+		return &cli.BoolFlag{Name: "use", Usage: "make it the peer's account: a client pays from it, a validator pays gas from it"}
 	}
 	return &cli.Command{
 		Name:  "account",
-		Usage: "make, show and move the accounts of a peer",
-		Description: "The accounts of a home are files of go-ethereum's keystore v3 in keystore/ and have one password. A client uses\n" +
-			"one of them, or all if client.all_accounts is true in config.toml: then it uses a new one at once.\n" +
-			"Exit code 3 means that the password does not open a file.",
+		Usage: "create, list, import and export a peer's accounts",
+		Description: "A home's accounts are go-ethereum keystore v3 files in keystore/, all with the same password. A client uses one\n" +
+			"of them. If client.all_accounts is true in config.toml, it uses all of them, and new ones without a restart.\n" +
+			"Exit code 3 means that the password is wrong.",
 		Commands: []*cli.Command{
 			{
 				Name:   "new",
-				Usage:  "make an account",
+				Usage:  "create an account",
 				Flags:  cli.HomeFlags(use(), cli.AccountPasswordFlag(), cli.LightKDFFlag()),
 				Action: cli.WithOutput(newAccount),
 			},
 			{
 				Name:   "show",
-				Usage:  "list the accounts and which one the peer uses",
+				Usage:  "list the accounts and mark those that the peer uses",
 				Flags:  cli.HomeFlags(),
 				Action: cli.WithHome(showAccounts),
 			},
 			{
 				Name:      "import",
-				Usage:     "take the account in a file",
+				Usage:     "import an account from a file",
 				ArgsUsage: "FILE",
-				Description: "FILE has the private key as 64 hex digits, with or without 0x, or is a keystore v3 file, which opens with a\n" +
-					"password of its own. Nobody else may be able to read it.",
+				Description: "FILE contains either the private key as 64 hex digits, with or without 0x, or a keystore v3 document, which has\n" +
+					"its own password. Only its owner may have read access to it.",
 				Flags: cli.HomeFlags(
-					&cli.StringFlag{Name: "keystore-password-file", Usage: "another `FILE` with the password of a keystore v3 file; without: the terminal"},
+					&cli.StringFlag{Name: "keystore-password-file", Usage: "`FILE` with the password of the imported keystore v3 file (default: a prompt)"},
 					use(), cli.AccountPasswordFlag(), cli.LightKDFFlag(),
 				),
 				Action: cli.WithOutput(importAccount),
 			},
 			{
 				Name:      "export",
-				Usage:     "copy an account to a keystore v3 file that other wallets open",
+				Usage:     "export an account as a keystore v3 file for other wallets",
 				ArgsUsage: "ADDRESS",
-				Description: "The file stays encrypted and opens with the password of this home's accounts, which is checked\n" +
-					"before it is written. The private key is never shown.",
+				Description: "The file stays encrypted with the password of the home's accounts, which is checked before the file is\n" +
+					"written. The private key is never shown.",
 				Flags:  cli.HomeFlags(cli.NewFileFlag(), cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(exportAccount),
 			},
@@ -87,7 +87,7 @@ type exportedDocument struct {
 
 // newAccount is the action of account new.
 func newAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	return addAccount(ctx, cmd, asJSON, "made", crypto.GenerateKey)
+	return addAccount(ctx, cmd, asJSON, "created", crypto.GenerateKey)
 }
 
 // importAccount is the action of account import.
@@ -126,14 +126,14 @@ func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, done string,
 	}
 	if use {
 		if _, err := h.Set(setting, address.Hex()); err != nil {
-			return cli.HomeError(fmt.Errorf("account %s is in the home, but the config does not use it: %w", address, err))
+			return cli.HomeError(fmt.Errorf("account %s was added, but the configuration could not be changed to use it: %w", address, err))
 		}
 		cli.NoteIfNotInEffect(cmd, h, setting)
 	} else if h.Config().UsesAllAccounts() {
 		use = true
 		useNow(ctx, cmd, h, address)
 	} else if setting != "" {
-		cli.Note(cmd, "the peer does not use it: allegro config set%s %s %s", cli.HomeArg(h.Dir()), setting, address)
+		cli.Note(cmd, "to make the peer use it, run allegro config set%s %s %s", cli.HomeArg(h.Dir()), setting, address)
 	}
 	return cli.Result(cmd, asJSON, accountDocument{"allegro.account/v1", netfile.Address(address), use}, "%s account %s", done, address)
 }
@@ -169,7 +169,7 @@ func showAccounts(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool
 	if used != nil && *used != (netfile.Address{}) {
 		d.InUse = used
 		if !slices.Contains(d.Accounts, *used) {
-			cli.Note(cmd, "%s is %s, which is not in this home: import it, or let the config name another", setting, used)
+			cli.Note(cmd, "%s is %s, which is not in this home: import it, or configure another account", setting, used)
 		}
 	}
 	if asJSON {
@@ -180,7 +180,7 @@ func showAccounts(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool
 	case setting == "":
 		cli.Note(cmd, "this home has no account, and %s needs none", cli.WithArticle(h.Config().Node.Role))
 	default:
-		cli.Note(cmd, "this home has no account: allegro account new --use%s makes one", cli.HomeArg(h.Dir()))
+		cli.Note(cmd, "this home has no account: create one with allegro account new --use%s", cli.HomeArg(h.Dir()))
 	}
 	for _, a := range d.Accounts {
 		mark := ""
@@ -228,6 +228,6 @@ func exportAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err := cli.WriteNew(out, data); err != nil {
 		return err
 	}
-	cli.Note(cmd, "%s opens with the password of this home's accounts: whoever has both can spend from the account", out)
+	cli.Note(cmd, "%s is encrypted with the password of this home's accounts: anyone who has both can spend from the account", out)
 	return cli.Result(cmd, asJSON, exportedDocument{"allegro.account_export/v1", address, out}, "exported account %s to %s", address, format.Printable(out))
 }

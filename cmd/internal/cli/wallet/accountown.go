@@ -32,7 +32,7 @@ func ownAccount(ctx context.Context, s *cli.Session, text string) (string, error
 	}
 	if !slices.Contains(own.Accounts, netfile.Address(account)) {
 		return "", cli.WithHint(cli.Usagef("this peer does not use the account %s", account),
-			"allegro account show"+cli.HomeArg(s.Home.Dir())+" lists those of the home, and client.all_accounts = true lets the peer use all of them")
+			"allegro account show"+cli.HomeArg(s.Home.Dir())+" lists the home's accounts; set client.all_accounts = true to use all of them")
 	}
 	return account.Hex(), nil
 }
@@ -45,6 +45,6 @@ func useNow(ctx context.Context, cmd *cli.Command, h *home.Home, account common.
 	}
 	defer peer.Close()
 	if err := peer.Post(ctx, api.RouteAccounts, "", api.UseAccount{Account: netfile.Address(account)}, new(api.Accounts)); err != nil {
-		cli.Note(cmd, "the running peer uses the account once it is started again: %v", err)
+		cli.Note(cmd, "restart the peer to make it use the account: %v", err)
 	}
 }

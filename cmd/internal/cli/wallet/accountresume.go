@@ -10,10 +10,10 @@ import (
 func accountResumeCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "resume",
-		Usage: "pay from the account again after somebody else did", ArgsUsage: "[ACCOUNT]",
-		Description: "A client stops paying when its account has signed a payment that the client did not make: another program has\n" +
-			"the key, or a copy of the home runs. Two that sign at the same moment lock the account, for an hour at worst.\n" +
-			"Stop the other one for good before you say this. ACCOUNT is one that the client uses, by default the first.",
+		Usage: "resume payments from an account after another signer used it", ArgsUsage: "[ACCOUNT]",
+		Description: "A client stops paying when it sees a payment from its account that it did not sign: another program has the key,\n" +
+			"or a copy of the home is running. Two signers that pay at the same time can lock the account for up to an hour.\n" +
+			"Stop the other signer permanently before you run this command. ACCOUNT defaults to the client's first account.",
 		Flags:  cli.HomeFlags(),
 		Action: cli.WithSession(resumeAccount),
 	}

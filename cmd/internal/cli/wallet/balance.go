@@ -17,12 +17,12 @@ import (
 
 func BalanceCommand() *cli.Command {
 	return &cli.Command{
-		Name: "balance", Usage: "show what an account holds and may spend", ArgsUsage: "[ACCOUNT]",
-		Description: "ACCOUNT is an address or a name of contacts.toml, by default the home's own account. What is certified is\n" +
-			"conditional until the chain has it, so there are several numbers and never one.",
+		Name: "balance", Usage: "show an account's confirmed, pending and spendable balances", ArgsUsage: "[ACCOUNT]",
+		Description: "ACCOUNT is an address or a name in contacts.toml, and defaults to the home's account. Certified payments are\n" +
+			"conditional until the chain includes them, so they are listed separately.",
 		Flags: cli.HomeFlags(
 			cli.AssetFlag(),
-			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait for the chain no longer than this `DURATION`"},
+			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "maximum `DURATION` to wait for the chain"},
 		),
 		Action: cli.WithSession(showBalance),
 	}
@@ -60,15 +60,15 @@ func showBalance(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 // PrintBalance writes what an account holds and may spend.
 func PrintBalance(p cli.Printer, doc *document.Balance) error {
 	type row struct{ label, units, says string }
-	place, pending := "on the chain", "incoming, conditional until the chain has it"
+	place, pending := "on the chain", "incoming, conditional until the chain includes it"
 	var outside []row
 	if doc.Outside != "" {
 		place, pending = "in the vault", "incoming, no payer can take it back"
-		outside = []row{{"outside", doc.Outside, "of the vault: allegro vault deposit puts it in"}}
+		outside = []row{{"outside", doc.Outside, "not in the vault: see allegro vault deposit"}}
 	}
-	spendable := "by the next payment"
+	spendable := "in the next payment"
 	if doc.Exiting {
-		spendable = "since an exit was asked for: allegro vault exit pays out, or says when it can"
+		spendable = "an exit is pending: allegro vault exit completes it, or prints the earliest time"
 	}
 	rows := []row{
 		{"confirmed", doc.Confirmed, place},
@@ -77,10 +77,10 @@ func PrintBalance(p cli.Printer, doc *document.Balance) error {
 		{"spendable", doc.Spendable, spendable},
 	}
 	if cli.SplitSpendsMore(doc) {
-		rows = append(rows, row{"in all", doc.SpendableInAll, fmt.Sprintf("by several payments: one can rely on %d incoming ones at most", fastpay.MaxParents)})
+		rows = append(rows, row{"in all", doc.SpendableInAll, fmt.Sprintf("in several payments: each can cite at most %d incoming payments", fastpay.MaxParents)})
 	}
 	if doc.Fee != "" {
-		rows = append(rows, row{"fee", doc.Fee, "of each payment, in addition to its amount"}, row{"surcharge", doc.Surcharge, "more for a payment that creates an account on the chain"})
+		rows = append(rows, row{"fee", doc.Fee, "for each payment, in addition to its amount"}, row{"surcharge", doc.Surcharge, "more for a payment that creates an account on the chain"})
 	}
 	fmt.Fprintf(p.Out, "%s in finalized block %s\n", p.Name(doc.Account), doc.Height)
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', tabwriter.AlignRight)

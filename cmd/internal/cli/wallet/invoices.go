@@ -13,13 +13,13 @@ import (
 func InvoicesCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "invoices",
-		Usage:       "see what is open, paid and refunded, and give money back",
-		Description: "An invoice is a payment request with its orders and refunds. allegro request makes one, and its note is the number.",
+		Usage:       "list, show and refund invoices",
+		Description: "An invoice is a payment request together with its orders and refunds. Create one with allegro request; its note is the invoice number.",
 		Commands: []*cli.Command{
 			{
-				Name: "list", Usage: "list invoices, the newest first",
+				Name: "list", Usage: "list invoices, newest first",
 				Flags: cli.ListFlags(50,
-					&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: open, part_paid, paid, part_refunded, refunded, expired or removed"},
+					&cli.StringFlag{Name: "state", Usage: "only invoices in `STATE`: open, part_paid, paid, part_refunded, refunded, expired or removed"},
 				),
 				Action: cli.WithSession(listInvoices),
 			},
@@ -34,7 +34,7 @@ func InvoicesCommand() *cli.Command {
 }
 
 func earlierInvoiceFlag() cli.Flag {
-	return &cli.StringFlag{Name: "until", Usage: "if NUMBER was used more than once: the last invoice made before `DATE`"}
+	return &cli.StringFlag{Name: "until", Usage: "if NUMBER was used more than once, select the last invoice created before `DATE`"}
 }
 
 func listInvoices(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
@@ -51,7 +51,7 @@ func listInvoices(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON 
 	}
 	cli.PrintCursor(cmd, doc.NextCursor)
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "NUMBER\tSTATE\tAMOUNT\tPAID\tREFUNDED\tOPEN\tMADE\n")
+	fmt.Fprintf(t, "NUMBER\tSTATE\tAMOUNT\tPAID\tREFUNDED\tOPEN\tCREATED\n")
 	for _, inv := range doc.Invoices {
 		tokens := func(units string) string { return format.Amount(units, inv.Decimals, inv.Symbol) }
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", format.Printable(inv.Number), inv.State, tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open), format.DateMicros(inv.Made))
@@ -88,7 +88,7 @@ func showInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 	}
 	tokens := func(units string) string { return format.Amount(units, inv.Decimals, inv.Symbol) }
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "invoice %s\n  state\t%s\n  to\t%s\n  made\t%s\n", format.Printable(inv.Number), inv.State, p.Name(inv.Payee), format.DateMicros(inv.Made))
+	fmt.Fprintf(t, "invoice %s\n  state\t%s\n  to\t%s\n  created\t%s\n", format.Printable(inv.Number), inv.State, p.Name(inv.Payee), format.DateMicros(inv.Made))
 	if inv.Expires != nil {
 		fmt.Fprintf(t, "  until\t%s\n", format.Date(*inv.Expires))
 	}

@@ -18,19 +18,19 @@ import (
 
 func invoicesRefundCommand() *cli.Command {
 	return &cli.Command{
-		Name: "refund", Usage: "give back what was paid for an invoice, or a part of it", ArgsUsage: "NUMBER",
-		Description: "A payer never gets back more than finalized blocks have of its payments: the command waits for one that is not\n" +
-			"final yet. The same command again pays nothing and tells of the first refund, unless that came to nothing.\n" +
-			"A second refund of the same amount needs a --key. Output and exit codes are those of allegro pay.",
+		Name: "refund", Usage: "refund an invoice in full or in part", ArgsUsage: "NUMBER",
+		Description: "A refund never exceeds the payer's finalized payments; the command waits if a payment is not final yet. Repeating\n" +
+			"the command pays nothing and reports the first refund, unless that refund failed or expired. A second refund of the\n" +
+			"same amount requires --key. The output and exit codes are those of allegro pay.",
 		Flags: cli.HomeFlags(
-			&cli.StringFlag{Name: "amount", Usage: "give back `AMOUNT` tokens; by default all that is left"},
-			&cli.StringFlag{Name: "payer", Usage: "give back what `ACCOUNT` has paid, if several have"},
-			&cli.StringFlag{Name: "to", Usage: "send it to `ACCOUNT` instead of the payer; asked for if the invoice was paid by an ordinary transfer"},
-			&cli.StringFlag{Name: "asset", Usage: "give back what was paid in `ASSET`; by default the invoice's"},
-			&cli.StringFlag{Name: "key", Usage: "name this refund `TEXT`: each name is paid once for an invoice"},
+			&cli.StringFlag{Name: "amount", Usage: "`AMOUNT` of tokens to refund (default: all that remains)"},
+			&cli.StringFlag{Name: "payer", Usage: "`ACCOUNT` to refund, if several have paid"},
+			&cli.StringFlag{Name: "to", Usage: "send the refund to `ACCOUNT` instead of the payer; prompted for if the invoice was paid by an ordinary transfer"},
+			&cli.StringFlag{Name: "asset", Usage: "`ASSET` to refund (default: the invoice's asset)"},
+			&cli.StringFlag{Name: "key", Usage: "idempotency key: each `TEXT` is refunded at most once for an invoice"},
 			earlierInvoiceFlag(),
-			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "wait for `STAGE`: accepted, certified, included or finalized"},
-			&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait no longer than this `DURATION`"},
+			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "`STAGE` to wait for: accepted, certified, included or finalized"},
+			&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "maximum `DURATION` to wait"},
 		),
 		Action: cli.WithSession(refundInvoice),
 	}
@@ -84,7 +84,7 @@ func askRefundAddress(ctx context.Context, cmd *cli.Command, names contacts.Book
 	case <-read:
 	}
 	if err := lines.Err(); err != nil {
-		return "", cli.Fail(cli.ExitInternal, "asking for the address: %w", err)
+		return "", cli.Fail(cli.ExitInternal, "reading the address: %w", err)
 	}
 	answer := strings.TrimSpace(lines.Text())
 	if answer == "" {
@@ -106,13 +106,13 @@ func (p *paying) refund(ctx context.Context, req *api.RefundRequest, timeout tim
 	var paid api.Paid
 	if err := s.Post(asked, api.RouteRefunds, "", req, &paid); err != nil {
 		if ctx.Err() == nil && asked.Err() != nil {
-			return cli.WithHint(cli.Fail(cli.ExitDeadline, "no refund within %s: a payment of the invoice is not final yet, or the peer reaches no validator", timeout),
-				"give the same command again: it pays once")
+			return cli.WithHint(cli.Fail(cli.ExitDeadline, "no refund within %s: a payment for the invoice is not final yet, or the peer cannot reach any validator", timeout),
+				"run the same command again: it will not refund twice")
 		}
 		return Unpaid(p.inTokens(err, &api.PayRequest{Asset: req.Asset}), ctx.Err() != nil, cli.HomeArg(s.Home.Dir()))
 	}
 	if paid.Before {
-		cli.Note(cmd, "this refund was made already, by payment %s: nothing was signed; a further one needs a --key of its own", paid.TxID)
+		cli.Note(cmd, "already refunded by payment %s: nothing was signed; to refund again, use a new --key", paid.TxID)
 	}
 	return p.follow(ctx, paid.Payment, deadline)
 }

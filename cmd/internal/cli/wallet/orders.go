@@ -15,21 +15,21 @@ import (
 func OrdersCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "orders",
-		Usage: "look at payments to the account, as config.toml accepts them",
-		Description: "A payment is accepted as the rules under [[accept]] have it. Who delivery.webhook or delivery.command\n" +
-			"names is told of it then, and once more when it is final or has come to nothing. An ordinary Tempo transfer\n" +
-			"is an order too, accepted when it is final.",
+		Usage: "list incoming payments and their status",
+		Description: "An order is an incoming payment. It is accepted according to the [[accept]] rules in config.toml. The receiver set in\n" +
+			"delivery.webhook or delivery.command gets a message then, and another when the payment is final, fails or expires.\n" +
+			"An ordinary Tempo transfer is also an order, and is accepted when it is final.",
 		Commands: []*cli.Command{
 			{
-				Name: "list", Usage: "list orders: those that wait, then the others, the newest first",
+				Name: "list", Usage: "list orders, waiting ones first and then newest first",
 				Flags: cli.ListFlags(50,
-					&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: waiting, accepted, reversed or final"},
-					&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one that the peer uses"},
+					&cli.StringFlag{Name: "state", Usage: "only orders in `STATE`: waiting, accepted, reversed or final"},
+					&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one of the peer's accounts"},
 				),
 				Action: cli.WithSession(listOrders),
 			},
 			{
-				Name: "show", Usage: "show an order, why it is accepted or waits, and who was told", ArgsUsage: "TXID",
+				Name: "show", Usage: "show an order, the reason for its state, and its messages", ArgsUsage: "TXID",
 				Flags: cli.HomeFlags(),
 				Action: onOrder(func(ctx context.Context, s *cli.Session, id string, doc *api.Order) error {
 					return s.Get(ctx, api.RouteOrder, id, nil, doc)
@@ -66,7 +66,7 @@ func listOrders(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 	}
 	cli.PrintCursor(cmd, doc.NextCursor)
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tTOLD\tACCEPTED\tTXID\n")
+	fmt.Fprintf(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tDELIVERED\tACCEPTED\tTXID\n")
 	for i := range doc.Orders {
 		o := &doc.Orders[i]
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.Name(o.Payer), format.Amount(o.Amount, o.Decimals, o.Symbol), requestOf(o), toldOf(o), acceptedAt(o), o.TxID)
@@ -110,7 +110,7 @@ func printOrder(p cli.Printer, o *api.Order, receiver bool) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "order %s\n", o.TxID)
 	fmt.Fprintf(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.Name(o.Payer), p.Name(o.Payee), format.Amount(o.Amount, o.Decimals, o.Symbol), o.State)
-	fmt.Fprintf(t, "  stage\t%s, %s asked for (%s)\n  for\t%s\n", o.Stage, o.At, format.Printable(o.Reason), requestOf(o))
+	fmt.Fprintf(t, "  stage\t%s, %s required (%s)\n  for\t%s\n", o.Stage, o.At, format.Printable(o.Reason), requestOf(o))
 	if o.Transfer != nil {
 		fmt.Fprintf(t, "  transfer\ttransaction %s in block %d\n", o.Transfer.TxHash, o.Transfer.Block)
 	}
@@ -148,11 +148,11 @@ func toldOf(o *api.Order) string {
 func DeliveryOf(m *api.OrderMessage, receiver bool) string {
 	switch {
 	case m.Delivered != nil:
-		return "taken at " + format.DateMicros(*m.Delivered)
+		return "delivered at " + format.DateMicros(*m.Delivered)
 	case !receiver:
-		return "told nobody: config.toml has neither delivery.webhook nor delivery.command"
+		return "not delivered: config.toml has neither delivery.webhook nor delivery.command"
 	case m.Problem != nil:
-		return "not taken, tried " + m.Attempts + " times: " + format.Printable(*m.Problem)
+		return "not delivered after " + m.Attempts + " attempts: " + format.Printable(*m.Problem)
 	}
-	return "not taken"
+	return "not delivered"
 }

@@ -10,12 +10,12 @@ import (
 
 func ordersExportCommand() *cli.Command {
 	return &cli.Command{
-		Name: "export", Usage: "print orders and refunds as CSV for a spreadsheet, the oldest first",
-		Description: "Amounts are in tokens and times in UTC. The columns received and refunded leave out what came to nothing.\n" +
-			"Text that a spreadsheet would take for a formula, a date or another number has an apostrophe before it.",
+		Name: "export", Usage: "print orders and refunds as CSV, oldest first",
+		Description: "Amounts are in tokens and times in UTC. The columns received and refunded exclude failed and expired payments.\n" +
+			"Text that a spreadsheet would read as a formula, a date or a number is prefixed with an apostrophe.",
 		Flags: append(cli.PeriodFlags(),
-			&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one that the peer uses, and their refunds"},
-			&cli.BoolFlag{Name: "decimal-comma", Usage: "write 10,50 and semicolons, as spreadsheets in much of Europe expect"},
+			&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one of the peer's accounts, and their refunds"},
+			&cli.BoolFlag{Name: "decimal-comma", Usage: "use decimal commas (10,50) and semicolons, as many European spreadsheets expect"},
 			cli.HomeFlag(),
 		),
 		Action: func(ctx context.Context, cmd *cli.Command) error {

@@ -12,22 +12,22 @@ func ordersRedeliverCommand() *cli.Command {
 		return s.Post(ctx, api.RouteRedeliver, id, nil, doc)
 	})
 	return &cli.Command{
-		Name: "redeliver", Usage: "tell the messages of an order again, or all that were missed", ArgsUsage: "[TXID]",
-		Description: "Messages keep their ids and bodies. With --missed or --all, the dates bound when a message was made.",
+		Name: "redeliver", Usage: "resend an order's messages, or all undelivered messages", ArgsUsage: "[TXID]",
+		Description: "Messages keep their IDs and bodies. With --missed or --all, --since and --until select by the time a message was created.",
 		Flags: append(cli.PeriodFlags(),
-			&cli.BoolFlag{Name: "missed", Usage: "all messages that no receiver has taken"},
-			&cli.BoolFlag{Name: "all", Usage: "those that were taken too, for a receiver that has lost them"},
+			&cli.BoolFlag{Name: "missed", Usage: "resend all undelivered messages"},
+			&cli.BoolFlag{Name: "all", Usage: "resend delivered messages too, for a receiver that has lost them"},
 			cli.HomeFlag(), cli.OutputFlag(),
 		),
 		Action: func(ctx context.Context, cmd *cli.Command) error {
 			missed, all := cmd.Bool("missed"), cmd.Bool("all")
 			switch {
 			case missed && all, cmd.Args().Present() == (missed || all):
-				return cli.Usagef("want one of TXID, --missed and --all")
+				return cli.Usagef("specify exactly one of TXID, --missed and --all")
 			case missed || all:
 				return cli.WithSession(redeliverAll)(ctx, cmd)
 			case cmd.IsSet("since") || cmd.IsSet("until"):
-				return cli.Usagef("--since and --until go with --missed or --all, not with a TXID")
+				return cli.Usagef("--since and --until require --missed or --all")
 			}
 			return one(ctx, cmd)
 		},
@@ -45,7 +45,7 @@ func redeliverAll(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON 
 		return err
 	}
 	if s.Temporary() && doc.Messages > 0 {
-		cli.Note(cmd, "no peer runs in this home: the messages wait for its next start")
+		cli.Note(cmd, "no peer is running in this home: the messages will be sent when it starts")
 	}
-	return cli.Result(cmd, asJSON, &doc, "messages on their way: %d", doc.Messages)
+	return cli.Result(cmd, asJSON, &doc, "messages queued: %d", doc.Messages)
 }

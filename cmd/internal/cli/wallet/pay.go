@@ -21,26 +21,26 @@ import (
 func PayCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "pay",
-		Usage: "pay somebody, or what a payment request asks for, and wait until it is sure", ArgsUsage: "[URI]",
-		Description: "The payment is journaled before it leaves, and a running peer goes on with it whatever happens to\n" +
-			"this command. Without a running peer one is started for the moment.\n\n" +
-			"URI is a payment request, allegro:0x…, as allegro request prints it: put it in quotes. It says whom to pay what\n" +
-			"by itself; one that is of another network or has expired is refused, and so is an --amount that differs. One that was\n" +
-			"paid already is not paid twice: the command tells of the first payment, and ends as that stands. With --to each\n" +
-			"command pays, unless the same order still waits for its quorum: then it was most likely typed again.\n\n" +
-			"Exit codes: 0 the stage was reached, 4 it was not in time or the payment expired, 5 refused or\n" +
-			"failed, 7 something conflicting took its place, 8 it may be signed or is: look before you pay again.",
+		Usage: "pay an account or a payment request, and wait for confirmation", ArgsUsage: "[URI]",
+		Description: "The payment is stored before it is sent, so a running peer completes it even if this command is interrupted. If no\n" +
+			"peer is running, the command starts a temporary one.\n\n" +
+			"URI is a payment request, allegro:0x…, as printed by allegro request; put it in quotes. It specifies the payee and\n" +
+			"the amount. The command refuses a request that has expired or is for another network, and an --amount that differs.\n" +
+			"A request is never paid twice: the command reports the first payment and exits according to its stage. With --to,\n" +
+			"every command pays, unless an identical payment is still waiting for a quorum, which suggests an accidental repeat.\n\n" +
+			"Exit codes: 0 the stage was reached; 4 timeout, or the payment expired; 5 refused or failed; 7 a conflicting\n" +
+			"transaction replaced it; 8 it is signed or may be, so check before you pay again.",
 		Flags: cli.HomeFlags(
-			&cli.StringFlag{Name: "to", Usage: "pay `ACCOUNT`: an address, or a name of contacts.toml"},
-			&cli.StringFlag{Name: "from", Usage: "pay from `ACCOUNT`, another one that the peer uses"},
-			&cli.StringFlag{Name: "amount", Usage: "pay `AMOUNT` tokens, such as 10 or 10.50"},
+			&cli.StringFlag{Name: "to", Usage: "payee's `ACCOUNT`: an address, or a name in contacts.toml"},
+			&cli.StringFlag{Name: "from", Usage: "payer's `ACCOUNT`, if the peer uses several"},
+			&cli.StringFlag{Name: "amount", Usage: "`AMOUNT` of tokens, such as 10 or 10.50"},
 			cli.AssetFlag(),
-			&cli.StringFlag{Name: "parents", Value: "auto", Usage: "cite incoming payments as funds: auto, none, or `TXID`s with commas between"},
-			&cli.StringFlag{Name: "note", Usage: "send `TEXT` to the payee, encrypted, if its key is known; all see its SHA-256, and can guess a short one"},
-			&cli.BoolFlag{Name: "payout", Usage: "where money is in a vault: pay it out to ACCOUNT itself, outside"},
-			&cli.BoolFlag{Name: "again", Usage: "pay once more what was paid already, or is on its way"},
-			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "wait for `STAGE`: accepted, certified, included or finalized"},
-			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "wait no longer than this `DURATION`"},
+			&cli.StringFlag{Name: "parents", Value: "auto", Usage: "incoming payments to cite as funds: auto, none, or comma-separated `TXID`s"},
+			&cli.StringFlag{Name: "note", Usage: "`TEXT` for the payee, sent encrypted if the payee's key is known; its SHA-256 is public, so a short text can be guessed"},
+			&cli.BoolFlag{Name: "payout", Usage: "in a vault network, send the money out of the vault to ACCOUNT"},
+			&cli.BoolFlag{Name: "again", Usage: "pay even if the same payment was already made or is pending"},
+			&cli.StringFlag{Name: "wait", Value: "certified", Usage: "`STAGE` to wait for: accepted, certified, included or finalized"},
+			&cli.DurationFlag{Name: "timeout", Value: 30 * time.Second, Usage: "maximum `DURATION` to wait"},
 		),
 		Action: cli.WithOutput(pay),
 	}
@@ -103,11 +103,11 @@ func payRequest(cmd *cli.Command, h *home.Home, contacts contacts.Book) (*api.Pa
 	} else {
 		for _, name := range []string{"to", "amount"} {
 			if cmd.String(name) == "" {
-				return nil, nil, cli.Usagef("--%s is missing: want --to ACCOUNT --amount AMOUNT, or the URI of a payment request", name)
+				return nil, nil, cli.Usagef("--%s is missing: use --to ACCOUNT --amount AMOUNT, or the URI of a payment request", name)
 			}
 		}
 		if strings.Contains(strings.ToLower(cmd.String("to")), "allegro:") {
-			return nil, nil, cli.Usagef("--to is an account, not a payment request: leave out --to and --amount, and give the request in quotes")
+			return nil, nil, cli.Usagef("--to takes an account, not a payment request: leave out --to and --amount, and pass the request in quotes")
 		}
 		to, err := contacts.Resolve(cmd.String("to"))
 		if err != nil {
@@ -145,7 +145,7 @@ func (p *paying) run(ctx context.Context, req *api.PayRequest) error {
 	defer cancel()
 	if err := p.s.Post(asked, api.RoutePayments, "", req, &paid); err != nil {
 		if ctx.Err() == nil && asked.Err() != nil {
-			return cli.Fail(cli.ExitDeadline, "nothing was signed within %s: the peer has not seen the chain yet, or reaches no validator", timeout)
+			return cli.Fail(cli.ExitDeadline, "nothing was signed within %s: the peer has not seen a block yet, or cannot reach any validator", timeout)
 		}
 		return Unpaid(p.inTokens(err, req), ctx.Err() != nil, cli.HomeArg(p.s.Home.Dir()))
 	}
@@ -171,9 +171,9 @@ func (p *paying) follow(ctx context.Context, doc document.Payment, deadline time
 		if err := p.s.Get(ctx, api.RoutePayment, doc.TxID, query, &doc); err != nil {
 			look := "allegro tx show " + doc.TxID + cli.HomeArg(p.s.Home.Dir())
 			if ctx.Err() != nil {
-				return cli.WithHint(ctx.Err(), fmt.Sprintf("payment %s is signed and goes on while this home's peer runs, do not pay again: %s", doc.TxID, look))
+				return cli.WithHint(ctx.Err(), fmt.Sprintf("do not pay again: payment %s is signed and continues while this home's peer is running; see %s", doc.TxID, look))
 			}
-			return cli.WithHint(cli.Fail(cli.ExitOutcomeUnknown, "payment %s is signed and goes on while this home's peer runs, but its stage is not known: %w", doc.TxID, err),
+			return cli.WithHint(cli.Fail(cli.ExitOutcomeUnknown, "payment %s is signed and continues while this home's peer is running, but its stage is unknown: %w", doc.TxID, err),
 				"do not pay again: "+look)
 		}
 		if cli.StageOf(&doc).Rank() < stage.Rank() {
@@ -198,7 +198,7 @@ func (p *paying) follow(ctx context.Context, doc document.Payment, deadline time
 // Unpaid is how a command ends that has heard of no payment: there may be one all the same
 // if it was interrupted, or its peer was, before the answer came.
 func Unpaid(err error, interrupted bool, inHome string) error {
-	look := "the payment may be signed: look with allegro tx list" + inHome + " before you pay again"
+	look := "the payment may have been signed: check allegro tx list" + inHome + " before you pay again"
 	told := new(api.Error)
 	switch {
 	case interrupted:
@@ -206,7 +206,7 @@ func Unpaid(err error, interrupted bool, inHome string) error {
 	case errors.Is(err, api.ErrUnreachable) && !errors.Is(err, api.ErrNotSent):
 		return cli.WithHint(cli.WithCode(cli.ExitOutcomeUnknown, err), look)
 	case errors.As(err, &told) && told.Code == strings.ToLower(string(fastpay.InsufficientFunds)):
-		return cli.WithHint(cli.APIError(err), "allegro balance"+inHome+" shows what can be spent")
+		return cli.WithHint(cli.APIError(err), "allegro balance"+inHome+" shows the spendable amount")
 	}
 	return err
 }
@@ -216,13 +216,13 @@ func Unpaid(err error, interrupted bool, inHome string) error {
 func beforeText(doc *document.Payment) string {
 	at := cli.StageOf(doc)
 	if at.Rank() >= fastpay.StageCertified.Rank() {
-		return fmt.Sprintf("this request was paid already, by payment %s: nothing was signed; --again pays it once more", doc.TxID)
+		return fmt.Sprintf("this request was already paid by payment %s: nothing was signed; use --again to pay it again", doc.TxID)
 	}
-	state := "on its way"
+	state := "pending"
 	if at.Terminal() {
 		state = string(at)
 	}
-	return fmt.Sprintf("this request has a payment already, %s, which is %s: nothing new was signed", doc.TxID, state)
+	return fmt.Sprintf("this request already has a payment, %s, which is %s: nothing new was signed", doc.TxID, state)
 }
 
 // inTokens restates an INSUFFICIENT_FUNDS refusal in tokens of the payment's asset. Peers count in units, because the

@@ -19,10 +19,10 @@ const noteTimeout = 10 * time.Second
 
 var noteDeliveries = map[notes.Delivery]string{
 	notes.Sent:    "sent, encrypted for the payee",
-	notes.Pending: "not sent yet: this home's peer keeps trying while it runs",
-	notes.NoKey:   "only its hash travels: no note key of the payee is known",
-	notes.Unfit:   fmt.Sprintf("only its hash travels: the text has more than %d bytes or is not UTF-8", p2p.MaxNoteText),
-	notes.Failed:  "only its hash travels: no validator took the text",
+	notes.Pending: "not sent yet: this home's peer retries while it is running",
+	notes.NoKey:   "only its hash was sent: the payee's note key is unknown",
+	notes.Unfit:   fmt.Sprintf("only its hash was sent: the text is longer than %d bytes or is not UTF-8", p2p.MaxNoteText),
+	notes.Failed:  "only its hash was sent: no validator accepted the text",
 }
 
 // tellNote waits for the text of a payment's note to leave, since the peer may end with this command, and says what
@@ -36,7 +36,7 @@ func (p *paying) tellNote(ctx context.Context, doc *document.Payment, deadline t
 		wait = max(wait, min(time.Until(deadline), noteTimeout))
 	}
 	if err := p.s.Get(ctx, api.RouteNote, doc.TxID, url.Values{"timeout": {wait.String()}}, &told); err != nil {
-		cli.Note(p.cmd, "the peer did not say whether the text of the note travels: %s", format.Printable(err.Error()))
+		cli.Note(p.cmd, "could not check whether the note was sent: %s", format.Printable(err.Error()))
 	}
 	if told.Delivery != "" && !p.asJSON {
 		fmt.Fprintf(p.show.Out, "  %-10s  %s\n", "note", noteDeliveries[told.Delivery])

@@ -24,7 +24,7 @@ import (
 func readRequest(cmd *cli.Command, h *home.Home, uri string) (*request.Request, error) {
 	for _, name := range []string{"to", "asset", "note"} {
 		if cmd.IsSet(name) {
-			return nil, cli.Usagef("--%s and a payment request: the request says that by itself, leave out --%s", name, name)
+			return nil, cli.Usagef("--%s cannot be combined with a payment request, which already specifies it: leave out --%s", name, name)
 		}
 	}
 	r, err := request.Parse(uri)
@@ -40,7 +40,7 @@ func readRequest(cmd *cli.Command, h *home.Home, uri string) (*request.Request, 
 		payer.Assets = append(payer.Assets, common.Address(a.Address))
 	}
 	if err := payer.Check(&r); errors.Is(err, request.ErrOtherNetwork) {
-		return nil, cli.WithHint(cli.Usagef("%w (%s)", err, h.NetworkPath()), "pay it from a home of its network, or get the network file from the payee")
+		return nil, cli.WithHint(cli.Usagef("%w (%s)", err, h.NetworkPath()), "pay from a home in the request's network, or get that network's file from the payee")
 	} else if err != nil {
 		return nil, cli.Usage(err)
 	}
@@ -54,7 +54,7 @@ func readRequest(cmd *cli.Command, h *home.Home, uri string) (*request.Request, 
 // stands behind an & for another command, so that only the beginning has come.
 func requestHint(arg string) string {
 	if !strings.Contains(strings.ToLower(arg), "allegro:") {
-		return "an account is paid with --to ACCOUNT --amount AMOUNT"
+		return "to pay an account, use --to ACCOUNT --amount AMOUNT"
 	}
 	return "copy the whole request again, and put it in quotes: 'allegro:0x…'"
 }
@@ -67,7 +67,7 @@ func sameAmount(file *netfile.File, r *request.Request, text string) error {
 		return cli.Usagef("--amount: %w", err)
 	}
 	if units != r.Amount {
-		return cli.Usagef("the payment request asks for %s %s, --amount says %s: leave out --amount to pay what is asked",
+		return cli.Usagef("the payment request is for %s %s, but --amount is %s: leave out --amount to pay the requested amount",
 			netfile.FormatAmount(r.Amount, asset.Decimals), asset.Symbol, text)
 	}
 	return nil
@@ -113,5 +113,5 @@ func (m *meeting) explain(err error, stage fastpay.Stage) error {
 	if err == nil || len(m.failed) == 0 || stage.Rank() >= fastpay.StageCertified.Rank() {
 		return err
 	}
-	return fmt.Errorf("%w; of the peers that the request names: %s", err, strings.Join(m.failed, "; "))
+	return fmt.Errorf("%w; could not reach peers named in the request: %s", err, strings.Join(m.failed, "; "))
 }

@@ -6,28 +6,27 @@ import "github.com/allegro-p2p/allegro/cmd/internal/cli"
 func QCCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "qc",
-		Usage: "get, check and look into quorum certificates",
+		Usage: "get, verify and inspect quorum certificates (QCs)",
 		Commands: []*cli.Command{
 			getQCCommand(),
 			{
 				Name:      "verify",
-				Usage:     "check a QC file with nothing but the network file",
+				Usage:     "verify a QC file offline against the network file",
 				ArgsUsage: "FILE",
-				Description: "FILE is a QC file, or - for standard input. The command needs no connection: it checks the\n" +
-					"payer's signature, every validator's signature and the quorum of the committee in the network\n" +
-					"file, and that the readable part of FILE says what the signed bytes say. It ends with exit\n" +
-					"code 0 only if all of that holds, and with 3 if any of it does not. A payment that is valid beyond\n" +
-					"the end of its committee's epoch does not verify. The result names what the two files cannot\n" +
-					"tell: earlier payments that expire sooner, and a later change of the committee.",
+				Description: "FILE is a QC file, or - for standard input. The command verifies the payer's signature, every validator's\n" +
+					"signature and the quorum of the committee in the network file, and checks that the readable part of FILE matches\n" +
+					"the signed bytes. It exits with 0 if all checks pass, and with 3 otherwise. A payment that outlives its committee's\n" +
+					"epoch fails. The result lists the risks that the two files cannot rule out: earlier payments that expire sooner,\n" +
+					"and a later change of the committee.",
 				Flags:  []cli.Flag{cli.NetworkFlag(), cli.OutputFlag()},
 				Action: cli.WithOutput(verifyQC),
 			},
 			{
 				Name:      "inspect",
-				Usage:     "show what a QC file says without checking it",
+				Usage:     "print a QC file without verifying it",
 				ArgsUsage: "FILE",
-				Description: "FILE is a QC file, or - for standard input. Nothing is verified: anybody can write such a file.\n" +
-					"Rely on allegro qc verify only.",
+				Description: "FILE is a QC file, or - for standard input. Nothing is verified, and anyone can write such a file. Rely only on\n" +
+					"allegro qc verify.",
 				Flags:  []cli.Flag{cli.OutputFlag()},
 				Action: cli.WithOutput(inspectQC),
 			},

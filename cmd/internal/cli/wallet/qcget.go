@@ -11,10 +11,10 @@ import (
 
 func getQCCommand() *cli.Command {
 	return &cli.Command{
-		Name: "get", Usage: "get the QC of a payment as a file", ArgsUsage: "TXID",
-		Description: "The file is proof by itself: allegro qc verify checks it on a machine that never met the network.",
+		Name: "get", Usage: "fetch a payment's QC file", ArgsUsage: "TXID",
+		Description: "The file is a self-contained proof: allegro qc verify checks it without contacting the network.",
 		Flags: cli.HomeFlags(
-			&cli.StringFlag{Name: "out", Usage: "write it to `FILE` instead of standard output"},
+			&cli.StringFlag{Name: "out", Usage: "output `FILE` (default: standard output)"},
 		),
 		Action: cli.WithSession(getQC),
 	}

@@ -83,7 +83,7 @@ func printReport(w io.Writer, d *qcfile.Report) error {
 		rows = append(rows, format.Row{"fee", v.Fee + " units, paid in addition to the amount"})
 	}
 	for _, parent := range v.Parents {
-		rows = append(rows, format.Row{"relies on", "payment " + parent})
+		rows = append(rows, format.Row{"depends on", "payment " + parent})
 	}
 	if err := format.PrintRows(w, "VALID: the quorum certificate of payment "+d.TxID, rows); err != nil {
 		return err

@@ -21,24 +21,24 @@ func RequestCommand() *cli.Command {
 	}
 	return &cli.Command{
 		Name:  "request",
-		Usage: "ask to be paid, with a URI and a QR code that say how much and where",
-		Description: "The request is kept by the home's peer before it is shown, and found again by its note, whose SHA-256 the\n" +
-			"payment carries. It is paid with allegro pay URI, or under Pay on an aggregator's page.\n\n" +
-			"If the setting client.page names such a page, the request has a link too, and the QR code holds that. Any phone\n" +
-			"opens it, pays in the browser or by a Tempo transfer, and shows when it is paid.\n\n" +
-			"Anybody who sees the payment can guess a short note from that hash: keep names and secrets out of it.",
+		Usage: "create a payment request, with a URI and a QR code",
+		Description: "The home's peer stores the request before it is shown. A payment is matched to the request by the SHA-256 of its\n" +
+			"note. The payer runs allegro pay URI, or uses Pay on an aggregator's page.\n\n" +
+			"If client.page is set to such a page, the request also has a link, which the QR code then contains. The link opens on\n" +
+			"any phone, accepts payment in the browser or by a Tempo transfer, and shows when the request is paid.\n\n" +
+			"Anyone who sees the payment can guess a short note from its hash, so keep names and secrets out of the note.",
 		UsageText: "allegro request --amount AMOUNT --note TEXT [options]\nallegro request [command [command options]]",
 		Flags: show(
-			&cli.StringFlag{Name: "amount", Usage: "ask for `AMOUNT` tokens, such as 10 or 10.50"},
-			&cli.StringFlag{Name: "note", Usage: "know the payment by `TEXT`, such as INV-7: up to 140 bytes, of one open request only"},
+			&cli.StringFlag{Name: "amount", Usage: "`AMOUNT` of tokens, such as 10 or 10.50"},
+			&cli.StringFlag{Name: "note", Usage: "invoice number or reference, such as INV-7: `TEXT` of up to 140 bytes, unique among open requests"},
 			cli.AssetFlag(),
-			&cli.StringFlag{Name: "to", Usage: "be paid on `ACCOUNT`, another one that the peer uses"},
-			&cli.DurationFlag{Name: "expires", Usage: "be void after `DURATION`, such as 10m", DefaultText: "never"},
+			&cli.StringFlag{Name: "to", Usage: "payee's `ACCOUNT`, if the peer uses several"},
+			&cli.DurationFlag{Name: "expires", Usage: "`DURATION` until the request expires, such as 10m", DefaultText: "never"},
 		),
 		Commands: []*cli.Command{
 			{
-				Name: "list", Usage: "list the requests that were made, the newest first, and what was paid of them",
-				Flags:  cli.ListFlags(0, &cli.BoolFlag{Name: "all", Usage: "those that were removed too"}),
+				Name: "list", Usage: "list requests and the amounts paid, newest first",
+				Flags:  cli.ListFlags(0, &cli.BoolFlag{Name: "all", Usage: "include removed requests"}),
 				Action: cli.WithSession(listRequests),
 			},
 			{
@@ -53,7 +53,7 @@ func RequestCommand() *cli.Command {
 				}),
 			},
 			{
-				Name: "remove", Usage: "take a request back; whoever has its URI can still pay it", ArgsUsage: "NOTE",
+				Name: "remove", Usage: "remove a request; anyone who has its URI can still pay it", ArgsUsage: "NOTE",
 				Flags:  cli.HomeFlags(),
 				Action: onRequest(removeRequest),
 			},
@@ -83,10 +83,10 @@ func makeRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	life := cmd.Duration("expires")
 	if cmd.IsSet("expires") && life < time.Second || life%time.Second != 0 {
-		return cli.Usagef("--expires %s: want whole seconds, such as 10m", life)
+		return cli.Usagef("--expires %s: use whole seconds, such as 10m", life)
 	}
 	if asJSON && cmd.Bool("qr") {
-		return cli.Usagef("--qr draws for people: leave it out with -o json")
+		return cli.Usagef("--qr cannot be combined with -o json")
 	}
 	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
 		payee, err := ownAccount(ctx, s, cmd.String("to"))
@@ -118,8 +118,8 @@ func printRequest(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, asJ
 	}
 	if path := cmd.String("png"); err == nil && path != "" {
 		if err := savePNG(path, code); err != nil {
-			return cli.WithHint(cli.Usagef("the request is kept, but not as a picture: --png: %w", err),
-				"allegro request show --png FILE"+cli.HomeArg(s.Home.Dir())+" "+cli.LastArg(doc.Note)+" draws it again")
+			return cli.WithHint(cli.Usagef("the request is stored, but its image could not be written: --png: %w", err),
+				"allegro request show --png FILE"+cli.HomeArg(s.Home.Dir())+" "+cli.LastArg(doc.Note)+" writes the image again")
 		}
 	}
 	return err
@@ -156,7 +156,7 @@ func untilOf(doc *api.PaymentRequest) string {
 	case doc.Removed:
 		return "removed"
 	case doc.Expires == nil:
-		return "without an end"
+		return "no expiry"
 	case doc.Expired:
 		return "expired at " + format.Date(*doc.Expires)
 	}
@@ -177,7 +177,7 @@ func listRequests(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON 
 	}
 	cli.PrintCursor(cmd, doc.NextCursor)
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "NOTE\tAMOUNT\tMADE\tSTATE\n")
+	fmt.Fprintf(t, "NOTE\tAMOUNT\tCREATED\tSTATE\n")
 	for _, r := range doc.Requests {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.Note, format.Amount(r.Amount, r.Decimals, r.Symbol), format.DateMicros(r.Made), stateOf(&r))
 	}

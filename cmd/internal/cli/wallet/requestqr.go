@@ -11,12 +11,12 @@ import (
 
 // QRFlag asks for the QR code.
 func QRFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "qr", Usage: "draw the QR code; by default on a terminal that is wide enough"}
+	return &cli.BoolFlag{Name: "qr", Usage: "print the QR code; the default on a terminal that is wide enough"}
 }
 
 // pngFlag asks for the QR code as a picture.
 func pngFlag() cli.Flag {
-	return &cli.StringFlag{Name: "png", Usage: "write the QR code to `FILE` as a PNG picture"}
+	return &cli.StringFlag{Name: "png", Usage: "write the QR code to `FILE` as a PNG image"}
 }
 
 // Print draws the code if it is wanted: see qrFlag.
@@ -28,10 +28,10 @@ func PrintQR(cmd *cli.Command, q qr.Code) error {
 	if onTerminal && !cmd.IsSet("qr") {
 		width, _, err := term.GetSize(fd)
 		if err != nil {
-			return cli.Fail(cli.ExitInternal, "asking the terminal for its width: %w", err)
+			return cli.Fail(cli.ExitInternal, "reading the terminal's width: %w", err)
 		}
 		if 0 < width && width < len(q) { // 0: the terminal does not say
-			cli.Note(cmd, "the QR code needs %d columns, this terminal has %d: allegro request show NOTE draws it on a wider one, or --png FILE as a picture", len(q), width)
+			cli.Note(cmd, "the QR code needs %d columns, this terminal has %d: widen it and run allegro request show NOTE, or use --png FILE", len(q), width)
 			return nil
 		}
 	}

@@ -20,7 +20,7 @@ func Withdraw(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) 
 		return cli.Usage(err)
 	}
 	if h.Config().Node.Role != p2p.RoleClient {
-		return cli.Usagef("%s has no money in the vault: name the home of a client", cli.WithArticle(h.Config().Node.Role))
+		return cli.Usagef("%s has no funds in the vault: name a client's home with --home", cli.WithArticle(h.Config().Node.Role))
 	}
 	req := &api.PayRequest{To: h.Config().Client.Account.String(), Amount: amount, Asset: cmd.String("asset"), Auto: true, Payout: true}
 	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
