@@ -10,18 +10,18 @@ import (
 )
 
 // maxBatchWait bounds how long a scene holds back settlement batches. A batch stays valid slightly longer.
-const maxListWait = 20 * time.Second
+const maxBatchWait = 20 * time.Second
 
 // batchGate holds back the validators' settlement batches until the first payer has sent its attempts, so that the
 // attempts come first even on a busy machine. Blocks continue, because otherwise the verdict on QCs and blocks would be
 // meaningless. The zero value is open.
-type listGate struct {
+type batchGate struct {
 	opened atomic.Pointer[<-chan struct{}]
 }
 
 // shut holds back batches until open is called, ctx ends or [maxBatchWait] has passed.
-func (g *listGate) shut(ctx context.Context) (open func()) {
-	ctx, open = context.WithTimeout(ctx, maxListWait)
+func (g *batchGate) shut(ctx context.Context) (open func()) {
+	ctx, open = context.WithTimeout(ctx, maxBatchWait)
 	g.opened.Store(new(ctx.Done()))
 	return open
 }
@@ -29,7 +29,7 @@ func (g *listGate) shut(ctx context.Context) (open func()) {
 // gatedChain is a validator's node behind a gate.
 type gatedChain struct {
 	*tempo.Chain
-	gate *listGate
+	gate *batchGate
 }
 
 // Send submits a transaction once the gate is open.

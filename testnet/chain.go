@@ -24,7 +24,7 @@ import (
 // network file.
 func (n *Network) startChain(ctx context.Context) error {
 	if len(n.cfg.ChainURLs) == 0 {
-		if err := n.makeRules(devchain.DefaultConfig().ChainID); err != nil {
+		if err := n.initRules(devchain.DefaultConfig().ChainID); err != nil {
 			return err
 		}
 		cfg := n.chainConfig()
@@ -46,7 +46,7 @@ func (n *Network) startChain(ctx context.Context) error {
 		return err
 	}
 	defer nodes.Close()
-	if err := n.makeRules(nodes.ChainID); err != nil {
+	if err := n.initRules(nodes.ChainID); err != nil {
 		return err
 	}
 	if err := n.checkLane(ctx, nodes.nodes[0]); err != nil {
@@ -62,7 +62,7 @@ func (n *Network) startChain(ctx context.Context) error {
 	if err := nodes.Fund(ctx, n.file, grants); err != nil {
 		return err
 	}
-	return nodes.OpenVault(ctx, n.file, n.cfg.vaultMaker(), n.vaultHolders())
+	return nodes.OpenVault(ctx, n.file, n.cfg.vaultCreator(), n.vaultHolders())
 }
 
 // Grants returns the initial balances of the clients' accounts. With [Config.Join], the caller must fund them.
@@ -87,7 +87,7 @@ func (n *Network) holders() (all []Holder) {
 }
 
 // initRules creates the network file for a chain, and derives the rules from it.
-func (n *Network) makeRules(chainID uint64) (err error) {
+func (n *Network) initRules(chainID uint64) (err error) {
 	if n.file = n.cfg.Join; n.file == nil {
 		n.file = n.cfg.file(chainID)
 		if err := n.cfg.setTerms(n.file); err != nil {
@@ -113,7 +113,7 @@ func (c *Config) setTerms(f *netfile.File) error {
 	if !c.Fees.IsZero() {
 		f.Committees[0].SetFees(c.Lane, c.Fees)
 	}
-	contract := lanes.Contract{Version: c.VaultVersion, Creator: func() (*ecdsa.PrivateKey, error) { return c.vaultMaker(), nil }}
+	contract := lanes.Contract{Version: c.VaultVersion, Creator: func() (*ecdsa.PrivateKey, error) { return c.vaultCreator(), nil }}
 	if c.Salt != "" {
 		// Validators have the same keys in every network. Without a salt, networks on one chain would share a vault.
 		seed := keySeed("vault", c.Salt)

@@ -98,17 +98,17 @@ func (d *demo) Play(_ context.Context, report func(httpapi.DemoEvent)) error {
 func (d *demo) TakeBack() (doc httpapi.DemoTakeBack) {
 	state := d.network.takeBacks.read()
 	if len(state.attempts) > 0 {
-		doc.TxID = new(state.against.Hex())
+		doc.TxID = new(state.payment.Hex())
 	}
 	for _, a := range state.attempts {
-		told := httpapi.DemoAttempt{How: a.How, TempoTxHash: a.ChainTx.Hex(), Became: document.OrNull(a.Became), Ahead: a.Ahead}
+		attempt := httpapi.DemoAttempt{How: a.How, TempoTxHash: a.ChainTx.Hex(), Became: document.OrNull(a.Became), Ahead: a.Ahead}
 		if a.Included > 0 {
-			told.Included = new(fmt.Sprint(a.Included))
+			attempt.Included = new(fmt.Sprint(a.Included))
 		}
-		doc.Attempts = append(doc.Attempts, told)
+		doc.Attempts = append(doc.Attempts, attempt)
 	}
-	if state.rest != nil {
-		doc.NewAccount = &httpapi.DemoNewAccount{Address: addressOf(state.key).Hex(), Amount: fmt.Sprint(*state.rest), Ready: state.exiting == common.Address{}}
+	if state.remainder != nil {
+		doc.NewAccount = &httpapi.DemoNewAccount{Address: addressOf(state.key).Hex(), Amount: fmt.Sprint(*state.remainder), Ready: state.exiting == common.Address{}}
 	}
 	for _, account := range state.former {
 		doc.FormerAccounts = append(doc.FormerAccounts, account.Hex())

@@ -16,9 +16,9 @@ import (
 // Play runs the [Scene] with the network's clients, and calls report for each event. An error means that the scene
 // could not be run. A failed payment is reported in the Result. Call Play only once; see [Network.Replay].
 func (n *Network) Play(ctx context.Context, report func(Event)) (*Result, error) {
-	n.stage <- struct{}{} // no other scene can be running yet
+	n.playing <- struct{}{} // no other scene can be running yet
 	defer func() {
-		<-n.stage
+		<-n.playing
 		close(n.played)
 	}()
 	return n.play(ctx, n.cfg.Clients, report)
@@ -28,7 +28,7 @@ func (n *Network) Play(ctx context.Context, report func(Event)) (*Result, error)
 func (n *Network) play(ctx context.Context, accounts []Account, report func(Event)) (*Result, error) {
 	s := &Scene{
 		Driver: networkDriver{n}, Accounts: accounts, BlockTime: n.cfg.BlockTime, Now: n.cfg.Now, Report: report,
-		gate: &n.lists, takeBacks: &n.takeBacks,
+		gate: &n.gate, takeBacks: &n.takeBacks,
 	}
 	clients := n.Clients()
 	for _, p := range clients {
@@ -97,7 +97,7 @@ func (d networkDriver) Await(ctx context.Context, name string, hop *Hop, want fa
 	}
 	stage, err := d.Peer(name).Client.Wait(ctx, hop.ID, want)
 	hop.Stage = stage
-	d.look(hop, d.Peer(hop.To))
+	d.updateHop(hop, d.Peer(hop.To))
 	if err == nil && stage.Rank() < want.Rank() {
 		return fmt.Errorf("it ended as %s: %s", stage, d.refusals(d.Peer(hop.From), hop.ID))
 	}
@@ -130,7 +130,7 @@ func (d networkDriver) refusals(payer *Peer, id fastpay.ID) string {
 }
 
 // updateHop copies a peer's view of a payment into hop.
-func (d networkDriver) look(hop *Hop, p *Peer) {
+func (d networkDriver) updateHop(hop *Hop, p *Peer) {
 	t, ok := p.Replica.Timeline(hop.ID)
 	if !ok {
 		return

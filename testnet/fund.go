@@ -78,8 +78,8 @@ func (n *Nodes) FundAgain(ctx context.Context, f *netfile.File, grants []Grant) 
 
 // send sends the transactions for grants to the first node, unless it has executed them. The same grants and salt give
 // the same transactions.
-func (n *Nodes) send(ctx context.Context, f *netfile.File, grants []Grant, occasion string) ([]funding, error) {
-	fundings, err := newFundings(f, grants, occasion)
+func (n *Nodes) send(ctx context.Context, f *netfile.File, grants []Grant, salt string) ([]funding, error) {
+	fundings, err := newFundings(f, grants, salt)
 	if err != nil {
 		return nil, err
 	}
@@ -95,8 +95,8 @@ func (n *Nodes) submit(ctx context.Context, f *netfile.File, fundings []funding,
 	if err := check(); err != nil {
 		return err
 	}
-	for _, made := range fundings {
-		if _, err := n.nodes[0].Send(ctx, made.raw); err != nil && !errors.Is(err, tempo.ErrCheckNonce) {
+	for _, signed := range fundings {
+		if _, err := n.nodes[0].Send(ctx, signed.raw); err != nil && !errors.Is(err, tempo.ErrCheckNonce) {
 			return fmt.Errorf("from the development account %s: %w", faucet, err)
 		}
 	}
@@ -122,8 +122,8 @@ func (n *Nodes) CheckFunded(ctx context.Context, f *netfile.File, grants []Grant
 		return err
 	}
 	lanes := make([]tx76.Lane, len(fundings))
-	for i, made := range fundings {
-		lanes[i] = made.Lane
+	for i, signed := range fundings {
+		lanes[i] = signed.Lane
 	}
 	head, err := n.nodes[0].Header(ctx, tempo.Latest)
 	if err != nil {
@@ -139,19 +139,19 @@ func (n *Nodes) CheckFunded(ctx context.Context, f *netfile.File, grants []Grant
 	return nil
 }
 
-func newFundings(f *netfile.File, grants []Grant, occasion string) ([]funding, error) {
+func newFundings(f *netfile.File, grants []Grant, salt string) ([]funding, error) {
 	var fundings []funding
 	for some := range slices.Chunk(grants, fundCalls) {
-		made, err := newFunding(f, some, occasion)
+		signed, err := newFunding(f, some, salt)
 		if err != nil {
 			return nil, err
 		}
-		fundings = append(fundings, made)
+		fundings = append(fundings, signed)
 	}
 	return fundings, nil
 }
 
-func newFunding(f *netfile.File, grants []Grant, occasion string) (funding, error) {
+func newFunding(f *netfile.File, grants []Grant, salt string) (funding, error) {
 	feeToken := common.Address(f.Fees.FeeToken)
 	tx := &tx76.Transaction{ChainID: f.Chain.ID, MaxFeePerGas: *uint256.NewInt(fundPrice), Gas: uint64(len(grants)) * fundGas, FeeToken: &feeToken}
 	for _, g := range grants {
@@ -161,7 +161,7 @@ func newFunding(f *netfile.File, grants []Grant, occasion string) (funding, erro
 		}
 		tx.Calls = append(tx.Calls, tx76.Call{To: &g.Token, Input: input})
 	}
-	tx.NonceKey = onceFor("allegro/testnet/fund"+occasion, tx.Calls)
+	tx.NonceKey = uniqueNonceKey("allegro/testnet/fund"+salt, tx.Calls)
 	var err error
 	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), faucetKey); err != nil {
 		return funding{}, err
@@ -170,8 +170,8 @@ func newFunding(f *netfile.File, grants []Grant, occasion string) (funding, erro
 }
 
 // uniqueNonceKey derives a nonce key from a salt and calls, so that at nonce 0 the calls execute only once.
-func onceFor(occasion string, calls []tx76.Call) (key uint256.Int) {
-	preimage := []byte(occasion)
+func uniqueNonceKey(salt string, calls []tx76.Call) (key uint256.Int) {
+	preimage := []byte(salt)
 	for _, call := range calls {
 		if call.To != nil {
 			preimage = append(preimage, call.To[:]...)
@@ -217,15 +217,15 @@ func (n *Nodes) funded(ctx context.Context, node *tempo.Chain, f *netfile.File, 
 	if final, err = node.Header(ctx, tempo.Tag(f.Chain.Finality)); err != nil {
 		return false, final, err
 	}
-	for _, made := range fundings {
-		account, err := node.Account(ctx, final, FeeToken, made.Owner, made.NonceKey)
+	for _, signed := range fundings {
+		account, err := node.Account(ctx, final, FeeToken, signed.Owner, signed.NonceKey)
 		switch {
 		case err != nil:
 			return false, final, err
 		case account.Nonce == 0:
 			return false, final, nil
 		case !account.Last.Success:
-			return false, final, fmt.Errorf("transaction %s of the development account %s reverted: does a token forbid transfers to new accounts?", account.Last.TxHash, made.Owner)
+			return false, final, fmt.Errorf("transaction %s of the development account %s reverted: does a token forbid transfers to new accounts?", account.Last.TxHash, signed.Owner)
 		}
 	}
 	return true, final, nil

@@ -35,11 +35,11 @@ type Network struct {
 	nodes map[string]string // URL of each peer's node, by name; empty with the embedded chain
 	boots uint64
 
-	stage  chan struct{} // held during a scene
-	played chan struct{} // closed after the first scene
+	playing chan struct{} // held during a scene
+	played  chan struct{} // closed after the first scene
 
 	takeBacks takeBacks
-	lists     listGate      // used with Config.TakeBack
+	gate      batchGate     // used with Config.TakeBack
 	renewing  chan struct{} // held during [Network.RenewPayer]
 	rewinding chan struct{} // held during [Network.Rewind]
 
@@ -54,7 +54,7 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	}
 	n := &Network{
 		cfg: cfg, listened: make(map[string][]string), nodes: make(map[string]string),
-		stage: make(chan struct{}, 1), played: make(chan struct{}), chainDone: make(chan error, 1),
+		playing: make(chan struct{}, 1), played: make(chan struct{}), chainDone: make(chan error, 1),
 		renewing: make(chan struct{}, 1), rewinding: make(chan struct{}, 1),
 	}
 	if err := n.startChain(ctx); err != nil {
@@ -96,12 +96,12 @@ func (n *Network) Add(ctx context.Context, name string, role p2p.Role) error {
 		return fmt.Errorf("testnet: %w", err)
 	}
 	n.Peers = append(n.Peers, p)
-	n.note(p)
+	n.recordAddresses(p)
 	return nil
 }
 
 // recordAddresses saves a peer's addresses for its restart and for the network file.
-func (n *Network) note(p *Peer) {
+func (n *Network) recordAddresses(p *Peer) {
 	addresses := p2p.ForPeers(p.Node.Addrs())
 	var listen []string
 	for _, a := range addresses {

@@ -21,10 +21,10 @@ const maxFormer = 256
 
 // takeBackState holds the latest take-back and the first payer's former accounts.
 type takeBackState struct {
-	against  fastpay.ID
-	attempts []Attempt      // their outcomes are empty until the chain has executed them
-	exiting  common.Address // the account with the pending exit; zero once the new account is ready
-	rest     *uint64        // the amount that the exit pays out; nil until the payer has a new account
+	payment   fastpay.ID
+	attempts  []Attempt      // their outcomes are empty until the chain has executed them
+	exiting   common.Address // the account with the pending exit; zero once the new account is ready
+	remainder *uint64        // the amount that the exit pays out; nil until the payer has a new account
 
 	key    *ecdsa.PrivateKey // of the newest account; nil while the payer has its first one
 	opened int
@@ -92,11 +92,11 @@ func (n *Network) RenewPayer(ctx context.Context) error {
 // openAccount replaces the account that has a pending exit, unless that was already done.
 func (n *Network) openAccount(ctx context.Context, payer *Peer) error {
 	state := n.takeBacks.read()
-	if state.rest != nil {
+	if state.remainder != nil {
 		return nil
 	}
 	// An aborted scene has not waited for the block, and until then the balance is too high.
-	if _, err := payer.Client.Wait(ctx, state.against, fastpay.StageIncluded); err != nil {
+	if _, err := payer.Client.Wait(ctx, state.payment, fastpay.StageIncluded); err != nil {
 		return err
 	}
 	rest, _, err := payer.Balance(ctx, state.exiting)
@@ -108,7 +108,7 @@ func (n *Network) openAccount(ctx context.Context, payer *Peer) error {
 		return err
 	}
 	n.takeBacks.change(func(s *takeBackState) {
-		s.key, s.opened, s.rest = key, s.opened+1, new(rest.Uint64())
+		s.key, s.opened, s.remainder = key, s.opened+1, new(rest.Uint64())
 		s.former = append(slices.Clone(s.former[max(0, len(s.former)+1-maxFormer):]), s.exiting)
 	})
 	return nil
@@ -117,15 +117,15 @@ func (n *Network) openAccount(ctx context.Context, payer *Peer) error {
 // fillAccount deposits the new account's money into the vault, once, and waits until its client sees the deposit.
 func (n *Network) fillAccount(ctx context.Context, payer *Peer) error {
 	state := n.takeBacks.read()
-	if *state.rest == 0 {
+	if *state.remainder == 0 {
 		return nil // the vault rejects an empty deposit
 	}
 	account := addressOf(state.key)
-	grant, err := newFundings(n.file, []Grant{{Token: Asset, To: account, Units: *state.rest}}, "")
+	grant, err := newFundings(n.file, []Grant{{Token: Asset, To: account, Units: *state.remainder}}, "")
 	if err != nil {
 		return err
 	}
-	deposit, err := depositOf(n.file, Holder{state.key, *state.rest})
+	deposit, err := depositOf(n.file, Holder{state.key, *state.remainder})
 	if err != nil {
 		return err
 	}

@@ -111,7 +111,7 @@ func (n *Network) build(p *Peer) (_ peer.Role, err error) {
 		cfg.Signer, cfg.Settlement.Sponsor = validator.NewKeySigner(voteKey(p.Name)), n.cfg.accountKey("sponsor", p.Name)
 		cfg.Settlement.BlockTime = n.cfg.BlockTime
 		if n.cfg.TakeBack {
-			cfg.Chain = gatedChain{p.peer.Chain, &n.lists}
+			cfg.Chain = gatedChain{p.peer.Chain, &n.gate}
 		}
 		if n.cfg.EditValidator != nil {
 			n.cfg.EditValidator(p.Name, &cfg)

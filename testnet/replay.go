@@ -33,11 +33,11 @@ const rewindNote = "allegro demo: money back"
 // An error means that the scene could not be run. A failed payment is reported in the Result.
 func (n *Network) Replay(ctx context.Context, report func(Event)) (*Result, error) {
 	select {
-	case n.stage <- struct{}{}:
+	case n.playing <- struct{}{}:
 	default:
 		return nil, ErrPlaying
 	}
-	defer func() { <-n.stage }()
+	defer func() { <-n.playing }()
 	if err := n.Rewind(ctx); err != nil {
 		return nil, err
 	}

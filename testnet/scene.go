@@ -78,7 +78,7 @@ type Scene struct {
 	TakeBack *TakeBack
 
 	// Only a [Network] shares gate and takeBacks with its validators and pages.
-	gate      *listGate
+	gate      *batchGate
 	takeBacks *takeBacks
 	result    *Result
 	last      string // the last client
@@ -92,7 +92,7 @@ func (s *Scene) Play(ctx context.Context) (*Result, error) {
 	if len(s.Accounts) > len(s.Clients) {
 		return nil, errors.New("testnet: the scene has more accounts than clients")
 	}
-	s.gate, s.takeBacks = cmp.Or(s.gate, new(listGate)), cmp.Or(s.takeBacks, new(takeBacks))
+	s.gate, s.takeBacks = cmp.Or(s.gate, new(batchGate)), cmp.Or(s.takeBacks, new(takeBacks))
 	s.last = s.Clients[len(s.Clients)-1]
 	edge, err := s.Driver.AwaitEdge(ctx, s.last)
 	if err != nil {
@@ -198,7 +198,7 @@ func (s *Scene) tryTakeBack(ctx context.Context, qcs []*fastpay.QC) error {
 	err := t.Try(ctx, s.result.Hops, qcs)
 	if t.exiting {
 		s.takeBacks.change(func(state *takeBackState) {
-			state.against, state.attempts, state.exiting, state.rest = first.ID, nil, addressOf(t.Key), nil
+			state.payment, state.attempts, state.exiting, state.remainder = first.ID, nil, addressOf(t.Key), nil
 			for _, a := range t.sent {
 				state.attempts = append(state.attempts, Attempt{How: a.How, ChainTx: a.ChainTx})
 			}

@@ -35,10 +35,10 @@ const takeBackTip = 10_000_000_000
 // attempt is an Attempt with its transaction.
 type attempt struct {
 	Attempt
-	made       funding
-	expected   bool          // whether the transaction should succeed
-	handsChild bool          // it submits the scene's last payment to the vault
-	outcome    *tx76.Outcome // nil until a block includes it
+	signed       funding
+	expected     bool          // whether the transaction should succeed
+	submitsChild bool          // it submits the scene's last payment to the vault
+	outcome      *tx76.Outcome // nil until a block includes it
 }
 
 // TakeBack makes the first payer of a scene try everything that a payer can do between the QCs and the block. The
@@ -94,9 +94,9 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 	}{
 		{attempt{Attempt: Attempt{How: "an ordinary transfer", Became: "it reverted: the money is not in that account"}}, fundGas,
 			tx76.Call{To: &asset, Input: tempo.EncodeTransfer(friend, uint256.NewInt(HopAmount))}},
-		{attempt{Attempt: Attempt{How: "an exit", Became: "it pays out the remaining balance in " + inWords(rules.MaxLife()) + ", long after the payment"}, expected: true}, fundGas,
+		{attempt{Attempt: Attempt{How: "an exit", Became: "it pays out the remaining balance in " + formatSeconds(rules.MaxLife()) + ", long after the payment"}, expected: true}, fundGas,
 			tx76.Call{To: &contract, Input: version.EncodeRequestExit(asset, addressOf(key))}},
-		{attempt{Attempt: Attempt{How: lastHop.Name + " without its parent"}, expected: true, handsChild: true}, alone.Gas() + fundGas,
+		{attempt{Attempt: Attempt{How: lastHop.Name + " without its parent"}, expected: true, submitsChild: true}, alone.Gas() + fundGas,
 			tx76.Call{To: &contract, Input: alone.Input()}},
 		{attempt{Attempt: Attempt{How: "a second payment for the same slot", Became: refused + ", and the vault requires their votes"}, expected: true}, depositGas,
 			tx76.Call{To: &contract, Input: version.EncodeSettle(vaultlist.CommitteeOf(t.committee), []vault.Payment{vaultlist.PaymentOf(second)}, nil, nil)}},
@@ -108,10 +108,10 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 	defer chain.Close()
 	t.exiting = true
 	for _, try := range tries {
-		if try.made, err = sponsoredByFaucet(t.File, key, takeBackTip, try.gas, try.call); err != nil {
+		if try.signed, err = sponsoredByFaucet(t.File, key, takeBackTip, try.gas, try.call); err != nil {
 			return err
 		}
-		if try.ChainTx, err = chain.Send(ctx, try.made.raw); err != nil {
+		if try.ChainTx, err = chain.Send(ctx, try.signed.raw); err != nil {
 			return fmt.Errorf("%s: %w", try.How, err)
 		}
 		t.sent = append(t.sent, try.attempt)
@@ -120,7 +120,7 @@ func (t *TakeBack) Try(ctx context.Context, hops []*Hop, qcs []*fastpay.QC) erro
 }
 
 // formatSeconds formats several whole hours as "N hours", and any other time as a [time.Duration].
-func inWords(seconds uint64) string {
+func formatSeconds(seconds uint64) string {
 	d := time.Duration(seconds) * time.Second
 	if d > time.Hour && d%time.Hour == 0 {
 		return fmt.Sprintf("%d hours", d/time.Hour)
@@ -154,7 +154,7 @@ func (t *TakeBack) await(ctx context.Context) (failed error) {
 	ctx, cancel := context.WithTimeout(ctx, InclusionLimit(len(t.sent), time.Duration(t.File.Chain.BlockTimeSeconds)*time.Second))
 	defer cancel()
 	for i, a := range t.sent {
-		if t.sent[i].outcome, err = awaitOutcome(ctx, chain, a.made.Lane, 0); err != nil {
+		if t.sent[i].outcome, err = awaitOutcome(ctx, chain, a.signed.Lane, 0); err != nil {
 			failed = errors.Join(failed, fmt.Errorf("waiting for %s, transaction %s: %w", a.How, a.ChainTx, err))
 		}
 	}
@@ -179,7 +179,7 @@ func (t *TakeBack) End(ctx context.Context, res *Result) error {
 		case a.outcome.Success != a.expected:
 			a.Became = "its outcome was unexpected"
 			failed = errors.Join(failed, fmt.Errorf("%s, transaction %s, had an unexpected outcome", a.How, a.ChainTx))
-		case !a.handsChild: // the prepared description applies
+		case !a.submitsChild: // the prepared description applies
 		case child.TxHash == a.outcome.TxHash:
 			a.Became = "the vault settled it as certified: its payer had the money"
 		case isAhead(a.outcome, child):

@@ -51,7 +51,7 @@ func (n *Network) vaultHolders() []Holder {
 }
 
 // VaultAt returns the address of the version 1 vault that an account deploys with its first transaction.
-func VaultAt(maker *ecdsa.PrivateKey) netfile.Address { return lanes.VaultV1(maker) }
+func VaultAt(creator *ecdsa.PrivateKey) netfile.Address { return lanes.VaultV1(creator) }
 
 // NameVault sets the vault of a new network to the version 2 contract that follows from its first committee and its
 // max_life. Call it when the rest of the file is complete.
@@ -69,8 +69,8 @@ func VaultMember(vote ed25519.PrivateKey) (netfile.Key, error) {
 // OpenVault deploys a network's vault, deposits the holders' money, and waits until that is final at every node. It is
 // idempotent, and does nothing if the network has no vault. creator deploys the contract; for version 1 it must not
 // have deployed one before.
-func (n *Nodes) OpenVault(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) error {
-	steps, err := n.vaultSteps(ctx, f, maker, holders)
+func (n *Nodes) OpenVault(ctx context.Context, f *netfile.File, creator *ecdsa.PrivateKey, holders []Holder) error {
+	steps, err := n.vaultSteps(ctx, f, creator, holders)
 	if err != nil || len(steps) == 0 {
 		return err
 	}
@@ -101,7 +101,7 @@ func (n *Nodes) execute(ctx context.Context, f *netfile.File, steps [][]funding)
 
 // vaultSteps returns the transactions that open a network's vault, if it has one. Each step depends on the previous
 // one.
-func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, maker *ecdsa.PrivateKey, holders []Holder) ([][]funding, error) {
+func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, creator *ecdsa.PrivateKey, holders []Holder) ([][]funding, error) {
 	if f.Chain.Lane != netfile.VaultLane {
 		return nil, nil
 	}
@@ -114,7 +114,7 @@ func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, maker *ecdsa.Pr
 	if gas, err = n.nodes[0].GasLimit(ctx, faucet, creation, gas); err != nil {
 		return nil, err
 	}
-	made, err := sponsoredByFaucet(f, maker, 0, gas, creation)
+	signed, err := sponsoredByFaucet(f, creator, 0, gas, creation)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, maker *ecdsa.Pr
 		}
 		deposits = append(deposits, deposit)
 	}
-	return [][]funding{{made}, deposits}, nil
+	return [][]funding{{signed}, deposits}, nil
 }
 
 // depositOf returns the transaction that deposits a holder's money.
@@ -138,39 +138,39 @@ func depositOf(f *netfile.File, h Holder) (funding, error) {
 }
 
 // sponsoredByFaucet returns a signed transaction whose gas the development account pays.
-func sponsoredByFaucet(f *netfile.File, from *ecdsa.PrivateKey, tip, gas uint64, calls ...tx76.Call) (made funding, err error) {
+func sponsoredByFaucet(f *netfile.File, from *ecdsa.PrivateKey, tip, gas uint64, calls ...tx76.Call) (signed funding, err error) {
 	feeToken := common.Address(f.Fees.FeeToken)
 	tx := &tx76.Transaction{
 		ChainID: f.Chain.ID, MaxFeePerGas: *uint256.NewInt(fundPrice), Gas: gas, Calls: calls,
-		NonceKey: onceFor("allegro/testnet/vault", calls), FeeToken: &feeToken, Sponsored: addressOf(from) != faucet,
+		NonceKey: uniqueNonceKey("allegro/testnet/vault", calls), FeeToken: &feeToken, Sponsored: addressOf(from) != faucet,
 	}
 	tx.MaxPriorityFeePerGas.SetUint64(tip)
 	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), from); err != nil {
-		return made, err
+		return signed, err
 	}
 	if tx.Sponsored {
 		if err := tx.SignSponsor(addressOf(from), faucetKey); err != nil {
-			return made, err
+			return signed, err
 		}
 	}
 	return funding{tx76.Lane{Owner: addressOf(from), NonceKey: tx.NonceKey}, tx.Encode()}, nil
 }
 
 // vaultCreator returns the account that deploys the network's vault.
-func (c *Config) vaultMaker() *ecdsa.PrivateKey { return c.accountKey("vault", "") }
+func (c *Config) vaultCreator() *ecdsa.PrivateKey { return c.accountKey("vault", "") }
 
 // openVault opens the network's vault, if it has one, by mining the first blocks of the embedded chain.
 func (n *Network) openVault(ctx context.Context, finalityLag uint64) error {
 	node := n.Chain.Dial(tempo.Options{Now: n.cfg.Now})
 	nodes := &Nodes{ChainID: n.file.Chain.ID, nodes: []*tempo.Chain{node}, hosts: []string{"the embedded chain"}}
 	defer nodes.Close()
-	steps, err := nodes.vaultSteps(ctx, n.file, n.cfg.vaultMaker(), n.vaultHolders())
+	steps, err := nodes.vaultSteps(ctx, n.file, n.cfg.vaultCreator(), n.vaultHolders())
 	if err != nil {
 		return err
 	}
 	for _, step := range steps {
-		for _, made := range step {
-			if _, err := node.Send(ctx, made.raw); err != nil {
+		for _, signed := range step {
+			if _, err := node.Send(ctx, signed.raw); err != nil {
 				return fmt.Errorf("opening the vault: %w", err)
 			}
 		}
