@@ -24,13 +24,13 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 )
 
-// settlementLab is a network in which Alice's payments are signed by hand and no wallet settles anything.
+// settlementLab is a network in which the test signs Alice's payments and no wallet settles anything.
 type settlementLab struct {
 	*virtual
 	t       *testing.T
 	ctx     context.Context
 	dave    *testnet.Peer
-	alice   *hand
+	alice   *manualPayer
 	courier *stranger
 	last    *fastpay.Tx // of Alice
 }
@@ -48,7 +48,7 @@ func inSettlementLab(t *testing.T, lane netfile.Lane, change func(*testnet.Confi
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("alice").Stop())
-		l := &settlementLab{virtual: v, t: t, ctx: ctx, dave: v.Peer("dave"), alice: v.hand(t, "alice"), courier: v.stranger(t, ctx, "courier", nil)}
+		l := &settlementLab{virtual: v, t: t, ctx: ctx, dave: v.Peer("dave"), alice: v.manualPayer(t, "alice"), courier: v.stranger(t, ctx, "courier", nil)}
 		waitBlocks(t, ctx, l.dave, 1)
 		run(l)
 	})
@@ -80,7 +80,8 @@ func (l *settlementLab) next(life uint64) *fastpay.Tx {
 	return l.last
 }
 
-// certify gets Dave the QCs of Alice's next payments and returns the last one. Validators retry what they refuse.
+// certify delivers the QCs of Alice's next payments to Dave, and returns the last payment. Validators retry the
+// payments that they refuse.
 func (l *settlementLab) certify(count int, life uint64) *fastpay.Tx {
 	l.t.Helper()
 	for count > 0 {
@@ -121,7 +122,7 @@ func (l *settlementLab) total(name string, labels prometheus.Labels) (sum float6
 	return sum
 }
 
-// sponsorBalance returns what a validator's sponsor holds at the newest block.
+// sponsorBalance returns the balance of a validator's sponsor at the newest block.
 func (l *settlementLab) sponsorBalance(name string) int64 {
 	chain := l.Chain.Dial(tempo.Options{Now: time.Now})
 	defer chain.Close()
@@ -132,7 +133,7 @@ func (l *settlementLab) sponsorBalance(name string) int64 {
 	return int64(held.Uint64())
 }
 
-// severity returns how Dave judges a condition.
+// severity returns the severity of one of Dave's health conditions.
 func (l *settlementLab) severity(name string) health.Severity {
 	all := l.dave.Health()
 	i := slices.IndexFunc(all, func(c health.Condition) bool { return c.Name == name })
@@ -140,7 +141,7 @@ func (l *settlementLab) severity(name string) health.Severity {
 	return all[i].Severity
 }
 
-// fundSponsors sets what every sponsor holds at first.
+// fundSponsors sets every sponsor's initial balance.
 func fundSponsors(cfg *testnet.Config, units uint64) {
 	cfg.EditChain = func(c *devchain.Config) {
 		for _, held := range c.Alloc[testnet.FeeToken] {
@@ -211,7 +212,8 @@ func TestReservationsSurviveARestart(t *testing.T) {
 	})
 }
 
-// Without fees the budget bounds what strangers can make a sponsor spend. It is renewed with time, not by a restart.
+// Without fees, the budget bounds the amount that strangers can make a sponsor spend. Time renews it, and a restart
+// does not.
 func TestBudgetBoundsTheLoss(t *testing.T) {
 	t.Parallel()
 	const budget = 30_000
@@ -268,8 +270,8 @@ func TestFeesBelowTheGasAreReported(t *testing.T) {
 	})
 }
 
-// The home is connected and says nothing, but its node takes no transactions, and so do those of the next two members.
-// The last member does not wait for its turn, which would come after the expiry.
+// The home validator and the next two report no fault, but their nodes accept no transactions. The last validator does
+// not wait for its turn, which would come after the expiry.
 func TestEveryValidatorSubmitsNearTheDeadline(t *testing.T) {
 	t.Parallel()
 	var open map[string]*atomic.Bool
@@ -286,7 +288,7 @@ func TestEveryValidatorSubmitsNearTheDeadline(t *testing.T) {
 	})
 }
 
-// A validator that has refused to vote settles a payment whose QC it is sent.
+// A validator that has refused to vote settles the payment when it receives its QC.
 func TestQCIsSettledWithoutAVote(t *testing.T) {
 	t.Parallel()
 	inBothLabs(t, func(cfg *testnet.Config) {

@@ -10,8 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAggregatorCatchesUpFromSeveralValidators: an aggregator that was away gets what it
-// missed even if one of the validators that it asks first is silent.
+// An aggregator that was offline catches up, even if one of the first validators that it queries is unresponsive.
 func TestAggregatorCatchesUpFromSeveralValidators(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -26,7 +25,7 @@ func TestAggregatorCatchesUpFromSeveralValidators(t *testing.T) {
 			requireStage(t, ctx, bob, id, fastpay.StageCertified)
 			missed = append(missed, id)
 		}
-		v.net.Host("dave").Kill() // connected, as far as anybody can see
+		v.net.Host("dave").Kill() // its connections still look open
 		require.NoError(t, alice.Stop())
 		require.NoError(t, bob.Stop())
 		v.restart(t, "olivia", disk)

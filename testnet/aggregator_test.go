@@ -16,9 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestBulletinShowsThatTheQCsCameFirst: the aggregator, which nobody told anything,
-// shows both payments of the scene with the height at which each step happened, and how
-// early the QCs were, once the next block was seen.
+// Without any direct input, the aggregator shows both payments of the scene with the height of each step and, after the
+// next block, the lead of their QCs.
 func TestBulletinShowsThatTheQCsCameFirst(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -59,7 +58,7 @@ func TestBulletinShowsThatTheQCsCameFirst(t *testing.T) {
 			require.Equal(t, hop.ChainTx, rec.Outcome.TxHash)
 		}
 
-		board := bulletin(t, v, olivia)
+		board := bulletinOf(t, v, olivia)
 		doc, known, err := board.Payment(res.Hops[1].ID)
 		require.NoError(t, err)
 		require.True(t, known)
@@ -88,9 +87,8 @@ func TestBulletinShowsThatTheQCsCameFirst(t *testing.T) {
 	})
 }
 
-// TestAggregatorKeepsWhatItShowed takes the power of the aggregator at some moment of
-// the scene and brings it back: whatever it had shown it shows again, with its times,
-// and it catches up with what happened meanwhile from whoever it meets.
+// The aggregator loses power at a random moment of the scene. After the restart it shows the same records with the same
+// times, and catches up from any peer.
 func TestAggregatorKeepsWhatItShowed(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
@@ -127,7 +125,7 @@ func TestAggregatorKeepsWhatItShowed(t *testing.T) {
 	})
 }
 
-// records is what an aggregator shows.
+// records returns an aggregator's records.
 func records(t *testing.T, p *testnet.Peer, f archive.Filter) []replica.Record {
 	t.Helper()
 	f.Limit = 100
@@ -137,13 +135,13 @@ func records(t *testing.T, p *testnet.Peer, f archive.Filter) []replica.Record {
 	return page.Records
 }
 
-// waitArchived waits until an aggregator shows a payment in at least a stage.
+// waitArchived waits until an aggregator's record of a payment has reached a stage.
 func waitArchived(t *testing.T, ctx context.Context, p *testnet.Peer, id fastpay.ID, want fastpay.Stage) replica.Record {
 	t.Helper()
 	return waitRecord(t, ctx, p, id, "its stage is "+string(want), func(r replica.Record) bool { return r.Stage.Rank() >= want.Rank() })
 }
 
-// waitRecord waits until an aggregator's record of a payment is as it should be.
+// waitRecord waits until an aggregator's record of a payment satisfies done.
 func waitRecord(t *testing.T, ctx context.Context, p *testnet.Peer, id fastpay.ID, what string, done func(replica.Record) bool) replica.Record {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
@@ -163,8 +161,7 @@ func waitRecord(t *testing.T, ctx context.Context, p *testnet.Peer, id fastpay.I
 	}
 }
 
-// bulletin is the bulletin of an aggregator.
-func bulletin(t *testing.T, v *virtual, p *testnet.Peer) *aggregator.Bulletin {
+func bulletinOf(t *testing.T, v *virtual, p *testnet.Peer) *aggregator.Bulletin {
 	t.Helper()
 	return aggregator.NewBulletin(p.Aggregator.Archive(), document.NewDescriber(v.File(), v.rules(t), p.Node, p.Replica))
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Wire forms, for bytes that no verifying constructor would make.
+// Wire formats, for bytes that the verifying constructors would refuse to build.
 type (
 	wireTx struct {
 		Envelope  fastpay.Envelope
@@ -52,7 +52,7 @@ func wire(t *testing.T, v any) []byte {
 	return b
 }
 
-// item is a payment item with raw parts.
+// item encodes a payment item from raw parts.
 func item(t *testing.T, tx []byte, parents ...[]byte) []byte {
 	t.Helper()
 	p := wirePayment{Tx: tx}
@@ -62,7 +62,7 @@ func item(t *testing.T, tx []byte, parents ...[]byte) []byte {
 	return wire(t, &p)
 }
 
-// raw runs a peer that sends any bytes, connected to every validator.
+// raw runs a peer that can send arbitrary bytes, connected to every validator.
 func (v *virtual) raw(t *testing.T, ctx context.Context, name string) *p2ptest.Raw {
 	t.Helper()
 	r, err := p2ptest.NewRaw(v.net.Host(name), v.File().Digest(), v.Committee().ID())
@@ -75,12 +75,12 @@ func (v *virtual) raw(t *testing.T, ctx context.Context, name string) *p2ptest.R
 	return r
 }
 
-// topic is the name of a topic of the network's committee.
+// topic returns the name of a gossip topic of the network's committee.
 func (v *virtual) topic(kind string) string {
 	return fastpay.TopicPrefix(v.Committee().ID()) + "/" + kind
 }
 
-// attacked is the network of the attack tests: mallory has $20 and no wallet.
+// attacked configures the network of the attack tests: Mallory has $20 and no wallet.
 func attacked(cfg *testnet.Config) {
 	four(cfg)
 	cfg.Clients = []testnet.Account{
@@ -88,9 +88,8 @@ func attacked(cfg *testnet.Config) {
 	}
 }
 
-// TestSubmitsAreRefusedWithTheCause sends a validator everything that is wrong
-// with a payment. Each gets its own code, and after each an honest payment still
-// certifies; nothing is lost and nobody else is convicted.
+// A validator receives every kind of invalid payment. Each is refused with its own code, and an honest payment still
+// certifies after each. Nothing is lost, and no honest party is convicted.
 func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -99,12 +98,11 @@ func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		require.NoError(t, v.Peer("mallory").Stop())
-		mallory, dave := v.hand(t, "mallory"), v.Peer("dave")
+		mallory, dave := v.manualPayer(t, "mallory"), v.Peer("dave")
 		payee := bob.Client.Address()
 		raw := v.raw(t, ctx, "raw")
 
-		// Mallory's first payment is certified and executed; the second one is
-		// certified and pending; alice has paid bob.
+		// Mallory's first payment is executed, her second one is certified and pending, and Alice has paid Bob.
 		stranger := v.stranger(t, ctx, "stranger", nil)
 		first := mallory.sign(t, mallory.envelope(payee, 1))
 		for _, p := range v.validators() {
@@ -124,7 +122,7 @@ func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 			change(&env)
 			return mallory.sign(t, env).Encode()
 		}
-		// unsigned has another payment's signature: what is wrong is found before.
+		// unsigned uses another payment's signature, because the fault is detected before the signature is checked.
 		unsigned := func(change func(*fastpay.Envelope)) []byte {
 			env := next()
 			change(&env)
@@ -169,7 +167,7 @@ func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 			{"QC with forged certificates", fastpay.InvalidParentQC, item(t, second.Encode(), brokenQC(func(w *wireQC) { w.Tx = second.Encode() }))},
 			{"QC of another committee", fastpay.WrongCommittee, item(t, second.Encode(), brokenQC(func(w *wireQC) { w.CommitteeID[0] ^= 1 }))},
 		} {
-			// The good item beside it gets its own answer: the vote it has.
+			// The valid item in the same request gets its own result, which is its vote.
 			request := wire(t, []rlp.RawValue{attack.item, item(t, second.Encode())})
 			data, err := raw.Request(ctx, dave.Node.ID(), "/allegro/submit/2", request)
 			require.NoError(t, err, attack.name)
@@ -180,13 +178,13 @@ func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 			got := answers[0].Rejects[0]
 			require.Equal(t, string(attack.want), got.Code, "%s: %s", attack.name, got.Text)
 			require.Contains(t, got.Text, got.Code, attack.name)
-			unknown := strings.Contains(got.Text, "not in this network file") // it may just have followed
+			unknown := strings.Contains(got.Text, "not in this network file") // it may be a new committee
 			require.Equal(t, fastpay.Classify(attack.want).Retryable || unknown, got.Retryable, attack.name)
 			require.Len(t, answers[1].Certificates, 1, attack.name)
 			payCents(t, ctx, alice, bob, 1)
 		}
 
-		// What is no submit at all gets no answer.
+		// A malformed request gets no response.
 		for name, data := range map[string][]byte{
 			"no frame":        {0, 0, 0},
 			"empty frame":     {0, 0, 0, 0},
@@ -208,9 +206,8 @@ func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 	})
 }
 
-// TestBadGossipCostsTheSenderOnly floods every topic with what can never be
-// valid, and another peer with what an honest relay may send. The first one loses
-// its standing, the second one does not, and honest payments go on.
+// One peer floods every topic with invalid messages, and another with messages that an honest relay may send. Only the
+// first loses score, and honest payments continue.
 func TestBadGossipCostsTheSenderOnly(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -219,7 +216,7 @@ func TestBadGossipCostsTheSenderOnly(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, dave := v.Peer("alice"), v.Peer("bob"), v.Peer("dave")
 		require.NoError(t, v.Peer("mallory").Stop())
-		mallory := v.hand(t, "mallory")
+		mallory := v.manualPayer(t, "mallory")
 		id := payCents(t, ctx, alice, bob, 100)
 		good := qc(t, bob, id)
 		random := rand.New(rand.NewPCG(2, 3))
@@ -251,8 +248,7 @@ func TestBadGossipCostsTheSenderOnly(t *testing.T) {
 		require.NoError(t, vandal.PublishValue(ctx, v.topic("tx"), wire(t, []rlp.RawValue{tampered})))
 		payCents(t, ctx, alice, bob, 1)
 
-		// A relay: known bytes, an unknown committee, a payment whose time has not
-		// come and one whose time is over.
+		// The relay sends known bytes, an unknown committee, a payment that is not valid yet and an expired one.
 		relay := v.raw(t, ctx, "relay")
 		stale := mallory.envelope(bob.Client.Address(), 1)
 		stale.ValidBefore = 1
@@ -280,7 +276,7 @@ func TestBadGossipCostsTheSenderOnly(t *testing.T) {
 	})
 }
 
-// batch is a member's vote for payments, made with its key.
+// batch returns votes that are signed with a validator's key.
 func (v *virtual) batch(t *testing.T, ctx context.Context, member string, ids ...fastpay.ID) *fastpay.Batch {
 	t.Helper()
 	root, err := fastpay.BatchRoot(ids)

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// score is what a peer's node thinks of a neighbour.
+// score returns a peer's gossipsub score for a neighbour.
 func score(p *testnet.Peer, id string) (float64, bool) {
 	for _, info := range p.Node.Peers() {
 		if string(info.ID) == id {

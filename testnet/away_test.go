@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAShopThatWasAwayTakesALaneInItsOrder: it slept while it was paid, and is paid again as it wakes.
+// A shop is paid while it is offline, and again as it starts. It accepts the payments in the order of their lane.
 func TestAShopThatWasAwayTakesALaneInItsOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

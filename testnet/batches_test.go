@@ -75,7 +75,7 @@ func (n loggingNode) Send(ctx context.Context, raw []byte) (common.Hash, error) 
 	return n.Chain.Send(ctx, changed.Encode())
 }
 
-// fillBlocks has somebody use so much contract gas of each block at a tip of 3 gwei, until the test ends.
+// fillBlocks makes a third party use the given contract gas in each block at a tip of 3 gwei, until the test ends.
 func (l *settlementLab) fillBlocks(gas uint64) {
 	ctx, stop := context.WithCancel(l.ctx)
 	chain, done := l.Chain.Dial(tempo.Options{Now: time.Now}), make(chan struct{})
@@ -129,7 +129,7 @@ func TestValidatorsDoNotOutbidThemselves(t *testing.T) {
 	}
 }
 
-// Other calls take a tenth of each block at a higher tip. Batches fit beside them at the usual one.
+// Other calls take a tenth of each block at a higher tip. Batches still fit at the usual tip.
 func TestBatchesLeaveRoomForOtherCalls(t *testing.T) {
 	t.Parallel()
 	var log batchLog
@@ -214,8 +214,8 @@ func TestRevertedBatchIsNotResentUnchanged(t *testing.T) {
 	})
 }
 
-// Three of four validators can certify without the home. Once its budget is exhausted the next member pays, so that the
-// budgets bound what one payer can make anybody spend.
+// Three of four validators can certify without the home validator. Once its budget is exhausted the next validator
+// pays, so the budgets bound the amount that one payer can make any sponsor spend.
 func TestExhaustedBudgetPassesTheTurn(t *testing.T) {
 	t.Parallel()
 	var budget uint64

@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestBrowserTabInAVault: the money is in a vault. A tab receives some, verifies the QC, and pays
-// a part of it on before a block has it; then every account in the vault has exactly what it should.
+// In a vault, a tab receives money, verifies the QC, and spends part of it before a block includes it. All balances in
+// the vault are exact afterwards.
 func TestBrowserTabInAVault(t *testing.T) {
 	t.Parallel()
 	node := webNode(t)
@@ -43,7 +43,7 @@ func TestBrowserTabInAVault(t *testing.T) {
 	require.NoError(t, err)
 	account := crypto.PubkeyToAddress(key.PublicKey)
 	tab := startTab(ctx, t, node, map[string]any{
-		"network": networkJSON(t, n), "peers": told(olivia), "key": fmt.Sprintf("0x%x", crypto.FromECDSA(key)), "asset": testnet.Asset,
+		"network": networkJSON(t, n), "peers": announcedPeers(olivia), "key": fmt.Sprintf("0x%x", crypto.FromECDSA(key)), "asset": testnet.Asset,
 		"known": map[string]any{fmt.Sprintf("0x%x", account): map[string]string{"confirmed": "0", "nonce": "0", "height": "0"}},
 		"pay":   map[string]any{"to": bob.Address(), "amount": fmt.Sprint(4 * testnet.Dollar)},
 	})
@@ -57,7 +57,7 @@ func TestBrowserTabInAVault(t *testing.T) {
 	require.Equal(t, first.Hex(), received.TxID)
 	require.Equal(t, []string{"dave", "edgar"}, received.signers())
 
-	tab.tell("pay")
+	tab.send("pay")
 	tab.await("paid", new(struct{}))
 	tab.await("certified", &certified)
 	require.Equal(t, []string{first.Hex()}, certified.Parents)
@@ -71,7 +71,7 @@ func TestBrowserTabInAVault(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []uint64{alices - 10*testnet.Dollar, 6 * testnet.Dollar, bobs + 4*testnet.Dollar},
 		[]uint64{balance(alice.Address()), balance(account), balance(bob.Address())})
-	tab.tell("leave")
+	tab.send("leave")
 	var left struct{ Dropped map[string]int }
 	tab.await("left", &left)
 	for _, fault := range []string{"gossip_rejected", "answers_invalid", "items_invalid", "payments_evicted"} {

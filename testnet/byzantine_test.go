@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// impostor takes a validator's place with its keys, and does what the test says.
+// impostor replaces a validator with a node that has its keys and that the test controls.
 func (v *virtual) impostor(t *testing.T, ctx context.Context, name string, change func(*p2ptest.Recorder)) *stranger {
 	t.Helper()
 	require.NoError(t, v.Peer(name).Stop())
@@ -30,7 +30,7 @@ func (v *virtual) impostor(t *testing.T, ctx context.Context, name string, chang
 	})
 }
 
-// head is a member's signed view of its node.
+// head returns a head that is signed with a validator's key.
 func (v *virtual) head(t *testing.T, ctx context.Context, member string, view fastpay.HeadView) *fastpay.Head {
 	t.Helper()
 	signer := v.signer(member)
@@ -41,11 +41,9 @@ func (v *virtual) head(t *testing.T, ctx context.Context, member string, view fa
 	return h
 }
 
-// TestOneDishonestMemberStopsNothing gives one of four members to an attacker. It
-// lies about the time, votes for what does not exist and for two payments of one
-// slot, never answers a submit and never ends a sync. Payments certify with lives
-// as long as they should be, a restarted validator recovers, the double vote is
-// proven, and nobody honest is convicted.
+// An attacker controls one of four validators. It lies about the time, votes for nonexistent payments and for two
+// payments in one slot, never answers a submission and never finishes a sync. Payments still certify with the correct
+// lifetimes, a restarted validator recovers, the double vote is proven, and no honest party is convicted.
 func TestOneDishonestMemberStopsNothing(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -67,7 +65,7 @@ func TestOneDishonestMemberStopsNothing(t *testing.T) {
 				if req.Kind == p2p.SyncDigests {
 					digests := make([]fastpay.ID, p2p.SyncBuckets)
 					for i := range digests {
-						digests[i][0] = 1 // differs from everybody's, for ever
+						digests[i][0] = 1 // never matches another peer's
 					}
 					return p2p.SyncResponse{Digests: digests}, nil
 				}
@@ -79,7 +77,7 @@ func TestOneDishonestMemberStopsNothing(t *testing.T) {
 			})
 		})
 
-		// Lies about the time move no expiry.
+		// False times do not change any expiry.
 		for _, lie := range []uint64{0, 1 << 39} {
 			var at fastpay.Block
 			alice.Replica.Read(func(b *fastpay.Board) { at = b.Finalized() })
@@ -104,7 +102,7 @@ func TestOneDishonestMemberStopsNothing(t *testing.T) {
 		payCents(t, ctx, alice, bob, 1)
 		require.NotZero(t, metric(t, v.Peer("dave"), "allegro_board_dropped_total", prometheus.Labels{"what": "stray_vote"}))
 
-		// A validator recovers although this member never ends.
+		// A validator recovers although the attacker never finishes a sync.
 		disk := v.crash(t, "dave")
 		v.restart(t, "dave", disk)
 		within, stop := context.WithTimeout(ctx, 20*time.Second)
@@ -118,7 +116,7 @@ func TestOneDishonestMemberStopsNothing(t *testing.T) {
 
 		// A double vote is proven.
 		require.NoError(t, v.Peer("mallory").Stop())
-		mallory := v.hand(t, "mallory")
+		mallory := v.manualPayer(t, "mallory")
 		pair := []*fastpay.Tx{
 			mallory.sign(t, mallory.envelope(bob.Client.Address(), 1)), mallory.sign(t, mallory.envelope(alice.Client.Address(), 1)),
 		}

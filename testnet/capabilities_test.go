@@ -33,7 +33,7 @@ func TestWrappedChain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 70, func(cfg *testnet.Config) {
-			brief(cfg)
+			quickEpochs(cfg)
 			cfg.EditValidator = func(name string, c *validator.Config) {
 				chain := c.Chain.(*tempo.Chain)
 				c.Chain = forwardingChain{chain, chain, chain, chain}

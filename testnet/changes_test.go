@@ -15,15 +15,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// change says what makes a series change, and at peers of which roles that is seen, by
-// their letters: of those that serve it, those that have a part in the scene.
+// change names the scene that changes a series, and the roles, by their letters, at which it must change: those that
+// export the series and take part in the scene.
 type change struct {
 	in scene
 	at string
 }
 
-// changes has every series of every role. What tells of gossiped votes is looked at with full
-// peers: wallets are told of the votes for their payments, and take no part in that gossip.
+// changes lists every series of every role. Series about gossiped votes are checked at full peers only, because wallets
+// receive their votes directly and do not join that gossip.
 var changes = map[string]change{
 	"allegro_build_info":                   {meeting, "V C A"},
 	"allegro_peers":                        {meeting, "V C A"},
@@ -145,12 +145,11 @@ var changes = map[string]change{
 	"allegro_chain_reorgs_total":        {failingOver, chainClient},
 }
 
-// TestEveryMetricChanges plays what happens in networks, and requires of each series that
-// a role serves that it tells of that. One which nothing changes would be a line on a
-// dashboard that is flat whatever goes wrong.
+// Every series that a role exports must change in some scene. A series that never changes would be a flat line on a
+// dashboard, whatever goes wrong.
 func TestEveryMetricChanges(t *testing.T) {
 	t.Parallel()
-	w := &witness{seen: make(map[sight]bool), registered: make(map[string]map[string]bool)}
+	w := &recorder{seen: make(map[observation]bool), registered: make(map[string]map[string]bool)}
 	for _, film := range []struct {
 		name string
 		play func(t *testing.T)
@@ -165,7 +164,7 @@ func TestEveryMetricChanges(t *testing.T) {
 		{"a payee that settles", w.selfSettling},
 	} {
 		if !t.Run(film.name, film.play) {
-			return // what it did not come to would be told of as unchanged
+			return // the scenes that did not run would be reported as unchanged
 		}
 	}
 	for role, names := range w.registered {
@@ -178,96 +177,96 @@ func TestEveryMetricChanges(t *testing.T) {
 		assert.NotEmpty(t, c.at, "%s is looked at nowhere", name)
 		for _, role := range strings.Fields(c.at) {
 			assert.True(t, w.registered[role][name], "%s is no series of role %s", name, role)
-			assert.True(t, w.seen[sight{c.in, role, name}], "%s of role %s did not change when %s", name, role, c.in)
+			assert.True(t, w.seen[observation{c.in, role, name}], "%s of role %s did not change when %s", name, role, c.in)
 		}
 	}
 }
 
-// sight is a series that changed in a scene at a peer of a role.
-type sight struct {
+// observation is a series that changed in a scene at a peer of a role.
+type observation struct {
 	in         scene
 	role, name string
 }
 
-// witness notes which series there are, and which change.
-type witness struct {
-	seen       map[sight]bool
+// recorder records which series exist and which change.
+type recorder struct {
+	seen       map[observation]bool
 	registered map[string]map[string]bool // by role, then name
 }
 
-// take is a scene as it is watched.
-type take struct {
-	witness *witness
-	scene   scene
-	watched []watched
+// recording observes one scene.
+type recording struct {
+	recorder *recorder
+	scene    scene
+	watched  []watched
 }
 
-// watched is a registry, of a peer of a role, and what it had told when the scene began.
+// watched is a peer's registry with its values at the start of the scene.
 type watched struct {
 	role     string
 	registry *prometheus.Registry
 	before   map[string]string
 }
 
-// begin watches a scene at peers that run already.
-func (w *witness) begin(t *testing.T, s scene, peers ...*testnet.Peer) *take {
+// begin starts recording a scene at running peers.
+func (w *recorder) begin(t *testing.T, s scene, peers ...*testnet.Peer) *recording {
 	t.Helper()
-	k := &take{witness: w, scene: s}
+	k := &recording{recorder: w, scene: s}
 	for _, p := range peers {
-		k.watch(t, letter(p.Role), p.Registry, tellings(t, p.Registry))
+		k.watch(t, letter(p.Role), p.Registry, seriesValues(t, p.Registry))
 	}
 	return k
 }
 
-// started watches also peers that started in this scene.
-func (k *take) started(t *testing.T, peers ...*testnet.Peer) {
+// started adds peers that started during the scene.
+func (k *recording) started(t *testing.T, peers ...*testnet.Peer) {
 	t.Helper()
 	for _, p := range peers {
 		k.watch(t, letter(p.Role), p.Registry, nil)
 	}
 }
 
-// watch adds a registry, and notes the series that it has.
-func (k *take) watch(t *testing.T, role string, registry *prometheus.Registry, before map[string]string) {
+// watch adds a registry, and records its series.
+func (k *recording) watch(t *testing.T, role string, registry *prometheus.Registry, before map[string]string) {
 	t.Helper()
 	k.watched = append(k.watched, watched{role, registry, before})
-	if k.witness.registered[role] == nil {
-		k.witness.registered[role] = make(map[string]bool)
+	if k.recorder.registered[role] == nil {
+		k.recorder.registered[role] = make(map[string]bool)
 	}
 	for _, name := range registeredBy(t, registry) {
-		k.witness.registered[role][name] = true
+		k.recorder.registered[role][name] = true
 	}
 }
 
-// look notes what has changed since the scene began.
-func (k *take) look(t *testing.T) {
+// observe records the series that have changed since the scene began.
+func (k *recording) observe(t *testing.T) {
 	t.Helper()
 	for _, p := range k.watched {
-		for name, now := range tellings(t, p.registry) {
+		for name, now := range seriesValues(t, p.registry) {
 			if now != p.before[name] {
-				k.witness.seen[sight{k.scene, p.role, name}] = true
+				k.recorder.seen[observation{k.scene, p.role, name}] = true
 			}
 		}
 	}
 }
 
-// await looks until the scene has changed what it is said to, for up to two minutes of
-// virtual time. What has not changed by then is told of in the end.
-func (k *take) await(t *testing.T) {
+// await polls for up to two minutes of virtual time until all expected series have changed. The others are reported at
+// the end of the test.
+func (k *recording) await(t *testing.T) {
 	t.Helper()
 	for begun := time.Now(); time.Since(begun) < 2*time.Minute; time.Sleep(time.Second / 2) {
-		k.look(t)
+		k.observe(t)
 		if k.complete() {
 			return
 		}
 	}
 }
 
-// complete reports whether all has changed that the scene is said to change.
-func (k *take) complete() bool {
+// complete reports whether all series that the scene should change have changed.
+func (k *recording) complete() bool {
 	for name, c := range changes {
 		for _, role := range strings.Fields(c.at) {
-			if c.in == k.scene && !k.witness.seen[sight{c.in, role, name}] {
+			if c.in == k.scene && !k.recorder.seen[observation{c.in, role, name}] {
 				return false
 			}
 		}
@@ -275,17 +274,16 @@ func (k *take) complete() bool {
 	return true
 }
 
-// tellings are what a registry tells of its own series, by name. A value of 0 tells as
-// little as none: those of labels that are known beforehand are there from the start.
-func tellings(t *testing.T, registry *prometheus.Registry) map[string]string {
+// seriesValues returns the values of a registry's Allegro series, by name. It omits zeros, because series with known
+// labels are exported from the start.
+func seriesValues(t *testing.T, registry *prometheus.Registry) map[string]string {
 	t.Helper()
 	families, err := registry.Gather()
 	require.NoError(t, err)
 	out := make(map[string]string)
 	for _, f := range families {
 		for _, m := range f.GetMetric() {
-			// Of a histogram the number of observations counts: in virtual time work
-			// takes none.
+			// A histogram counts by its number of observations, because work takes no virtual time.
 			if value := m.GetCounter().GetValue() + m.GetGauge().GetValue() + float64(m.GetHistogram().GetSampleCount()); value != 0 {
 				out[f.GetName()] += fmt.Sprintln(labelText(m), value)
 			}
@@ -294,7 +292,7 @@ func tellings(t *testing.T, registry *prometheus.Registry) map[string]string {
 	return out
 }
 
-// labelText writes the labels of a series, which a registry gives in order.
+// labelText formats the labels of a series, which a registry returns in order.
 func labelText(m *dto.Metric) string {
 	var pairs []string
 	for _, l := range m.GetLabel() {

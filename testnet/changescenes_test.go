@@ -38,7 +38,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// scene is something that happens and that series tell of.
+// scene names a situation that changes some series.
 type scene string
 
 const (
@@ -66,8 +66,8 @@ const (
 	listing       scene = "a member settles a list"
 )
 
-// peaceful is a network in which peers come, go and come back.
-func (w *witness) peaceful(t *testing.T) {
+// peaceful plays the scenes in which peers join, leave and return.
+func (w *recorder) peaceful(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 50, func(cfg *testnet.Config) {
 			four(cfg)
@@ -75,7 +75,7 @@ func (w *witness) peaceful(t *testing.T) {
 			crashable := cfg.FS
 			cfg.FS = func(name string) vfs.FS {
 				if name == "alice" {
-					return vfs.NewMem() // keeps ten thousand requests in a fraction of the time
+					return vfs.NewMem() // stores ten thousand requests much faster
 				}
 				return crashable(name)
 			}
@@ -104,14 +104,14 @@ func (w *witness) peaceful(t *testing.T) {
 		k = w.begin(t, submitting, v.Peers...)
 		v.cutOff("alice")
 		unheard := pay(t, ctx, alice, bob, 1)
-		time.Sleep(20 * time.Second) // it has no connection any more
-		k.look(t)
+		time.Sleep(20 * time.Second) // its connections have timed out
+		k.observe(t)
 		v.net.Heal()
 		requireStage(t, ctx, bob, unheard, fastpay.StageCertified)
 		k.await(t)
 
 		k = w.begin(t, refusing, v.Peers...)
-		hand, payer := v.stranger(t, ctx, "stranger", nil), v.hand(t, "bob")
+		hand, payer := v.stranger(t, ctx, "stranger", nil), v.manualPayer(t, "bob")
 		for _, seq := range []uint64{7, 8} {
 			env := payer.envelope(alice.Client.Address(), 1)
 			env.Seq = seq
@@ -167,9 +167,9 @@ func (w *witness) peaceful(t *testing.T) {
 	})
 }
 
-// pages has readers at an aggregator's API: one that asks for another host, one that comes
-// back, and one that takes nothing.
-func (w *witness) pages(t *testing.T, ctx context.Context, v *virtual, p *testnet.Peer) {
+// pages plays three clients of an aggregator's API: one with a wrong Host, one that reconnects, and one that never
+// reads.
+func (w *recorder) pages(t *testing.T, ctx context.Context, v *virtual, p *testnet.Peer) {
 	t.Helper()
 	server, err := p.Aggregator.HTTP(aggregator.HTTPConfig{File: v.File(), Version: "test", Gatherer: p.Registry})
 	require.NoError(t, err)
@@ -193,7 +193,7 @@ func (w *witness) pages(t *testing.T, ctx context.Context, v *virtual, p *testne
 
 	stream := get("http://localhost/api/v1/events?types=payment", http.StatusOK)
 	lines := bufio.NewScanner(stream.Body)
-	// next is what follows a word in the next line that begins with it.
+	// next returns the rest of the next line that begins with a word.
 	next := func(word string) string {
 		for lines.Scan() {
 			if rest, ok := strings.CutPrefix(lines.Text(), word); ok {
@@ -206,7 +206,7 @@ func (w *witness) pages(t *testing.T, ctx context.Context, v *virtual, p *testne
 	place := next("id: ")
 	payCents(t, ctx, v.Peer("alice"), v.Peer("carol"), 1)
 	next("event: payment")
-	k.look(t) // while the stream is open
+	k.observe(t) // while the stream is open
 	require.NoError(t, stream.Body.Close())
 	require.NoError(t, get("http://localhost/api/v1/events?since="+place, http.StatusOK).Body.Close())
 
@@ -221,9 +221,8 @@ func (w *witness) pages(t *testing.T, ctx context.Context, v *virtual, p *testne
 	people.CloseIdleConnections()
 }
 
-// attacked is a network with a peer, a payer and a member that mean ill, and with nodes
-// that take no transactions.
-func (w *witness) attacked(t *testing.T) {
+// attacked plays the scenes with a malicious peer, payer and validator, and with nodes that accept no transactions.
+func (w *recorder) attacked(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 51, func(cfg *testnet.Config) {
 			attacked(cfg)
@@ -234,7 +233,7 @@ func (w *witness) attacked(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("mallory").Stop())
-		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.hand(t, "mallory")
+		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "mallory")
 		var peers []*testnet.Peer
 		for _, name := range []string{"dave", "edgar", "frank", "alice", "bob", "olivia"} {
 			peers = append(peers, v.Peer(name))
@@ -248,7 +247,7 @@ func (w *witness) attacked(t *testing.T) {
 			require.NoError(t, vandal.Connect(ctx, v.net.Host(p.Name).Addr()))
 		}
 		time.Sleep(time.Second)                         // topics are announced
-		for _, kind := range []string{"head", "cert"} { // wallets hear the first one alone
+		for _, kind := range []string{"head", "cert"} { // wallets subscribe only to the first
 			require.NoError(t, vandal.PublishValue(ctx, v.topic(kind), wire(t, []string{"rubbish"})))
 		}
 		k.await(t)
@@ -260,7 +259,7 @@ func (w *witness) attacked(t *testing.T) {
 			cfg.Sink, cfg.Registerer = &p2ptest.Wallet{}, registry
 			cfg.Peers = []string{v.net.Host("olivia").Addr()}
 		})
-		k.watch(t, letter(p2p.RoleClient), registry, tellings(t, registry))
+		k.watch(t, letter(p2p.RoleClient), registry, seriesValues(t, registry))
 		many := make([]common.Address, 65_537)
 		for i := range many {
 			binary.BigEndian.PutUint32(many[i][:], uint32(i))
@@ -285,7 +284,7 @@ func (w *witness) attacked(t *testing.T) {
 				if req.Kind == p2p.SyncDigests {
 					return p2p.SyncResponse{Digests: make([]fastpay.ID, p2p.SyncBuckets)}, nil
 				}
-				// These are no votes for that payment.
+				// These votes belong to another payment.
 				return p2p.SyncResponse{Items: []p2p.SyncItem{{Tx: other, Certificates: first.Certificates()}}}, nil
 			})
 		})
@@ -294,23 +293,22 @@ func (w *witness) attacked(t *testing.T) {
 		dave.Replica.Read(func(b *fastpay.Board) { latest, final = b.Latest(), b.Finalized() })
 		view := fastpay.HeadView{Height: latest.Number + 1, FinalizedHeight: final.Number, FinalizedHash: common.Hash{1}, Time: latest.Time}
 		require.NoError(t, grace.PublishHead(ctx, v.head(t, ctx, "grace", view)))
-		for _, p := range peers { // they ask who voted, if they are connected
+		for _, p := range peers { // connected peers query the voter
 			_, err := p.Node.WaitReady(ctx, v.Committee().ID())
 			require.NoError(t, err)
 		}
-		v.strays(t, ctx, grace.Node, 0, 3)
+		v.publishStrayVotes(t, ctx, grace.Node, 0, 3)
 		k.await(t)
 
 		k = w.begin(t, overloading, peers...)
-		v.net.Host("dave").Kill() // connected, as far as anybody can see
-		v.strays(t, ctx, alice.Node, 3, 13)
+		v.net.Host("dave").Kill() // its connections still look open
+		v.publishStrayVotes(t, ctx, alice.Node, 3, 13)
 		k.await(t)
 	})
 }
 
-// strays publishes full batches of grace's votes for what does not exist, from one number
-// to another.
-func (v *virtual) strays(t *testing.T, ctx context.Context, by *p2p.Node, from, to uint64) {
+// publishStrayVotes publishes a range of full batches of Grace's votes for nonexistent payments.
+func (v *virtual) publishStrayVotes(t *testing.T, ctx context.Context, by *p2p.Node, from, to uint64) {
 	t.Helper()
 	for n := from; n < to; n++ {
 		ids := make([]fastpay.ID, fastpay.MaxBatch)
@@ -321,13 +319,13 @@ func (v *virtual) strays(t *testing.T, ctx context.Context, by *p2p.Node, from, 
 	}
 }
 
-// unfunded is a network whose sponsor has nothing.
-func (w *witness) unfunded(t *testing.T) {
+// unfunded plays the scene in which the sponsor is empty.
+func (w *recorder) unfunded(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		k := w.begin(t, runningDry)
 		v := startVirtual(t, 52, func(cfg *testnet.Config) {
 			cfg.Validators = 1
-			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.Sponsor = poor(t) }
+			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.Sponsor = unfundedKey(t) }
 		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
@@ -336,20 +334,19 @@ func (w *witness) unfunded(t *testing.T) {
 	})
 }
 
-// poor is the key of an account that holds nothing.
-func poor(t *testing.T) *ecdsa.PrivateKey {
+// unfundedKey returns the key of an empty account.
+func unfundedKey(t *testing.T) *ecdsa.PrivateKey {
 	t.Helper()
 	key, err := crypto.ToECDSA(common.LeftPadBytes([]byte{1}, 32))
 	require.NoError(t, err)
 	return key
 }
 
-// chainClient stands for a role in the scenes of a chain's client, which is the same in all
-// of them.
+// chainClient takes the place of a role in the scenes of the chain client, which is the same in all roles.
 const chainClient = "chain"
 
-// crowded is a validator with few places.
-func (w *witness) crowded(t *testing.T) {
+// crowded plays the scene of a validator with few connection slots.
+func (w *recorder) crowded(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 53, func(cfg *testnet.Config) {
 			cfg.Validators, cfg.Clients, cfg.Aggregators = 1, cfg.Clients[:1], 0
@@ -368,9 +365,8 @@ func (w *witness) crowded(t *testing.T) {
 	})
 }
 
-// failover lets the own node of a chain's client go away, whose last block the backup does
-// not have.
-func (w *witness) failover(t *testing.T) {
+// failover plays the scene in which a peer's own node fails and the backup lacks its last block.
+func (w *recorder) failover(t *testing.T) {
 	var seconds atomic.Int64 // on the clock of both nodes
 	node := func() *devchain.Chain {
 		cfg := devchain.DefaultConfig()
@@ -419,10 +415,10 @@ func (w *witness) failover(t *testing.T) {
 	}()
 	require.EqualValues(t, 3, (<-updates).Latest.Number)
 	k := w.begin(t, failingOver)
-	k.watch(t, chainClient, registry, tellings(t, registry))
+	k.watch(t, chainClient, registry, seriesValues(t, registry))
 	gone.Store(true)
 	require.EqualValues(t, 3, (<-updates).Reverted)
-	k.look(t)
+	k.observe(t)
 	stop()
 	require.ErrorIs(t, <-done, context.Canceled)
 	chain.Close()

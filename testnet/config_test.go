@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestConfigIsChecked: a network that cannot be made is refused with the reason.
+// An invalid configuration is refused with the reason.
 func TestConfigIsChecked(t *testing.T) {
 	t.Parallel()
 	good := testnet.DefaultConfig()
@@ -37,8 +37,7 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 }
 
-// TestSceneAccountsHaveNamesOfTheirOwn: however long the chain of hops, each client
-// has a name, the first can pay and none can pay from its balance alone.
+// For any number of hops, each client has a unique name, and only the first can pay from its own balance.
 func TestSceneAccountsHaveNamesOfTheirOwn(t *testing.T) {
 	t.Parallel()
 	accounts := testnet.SceneAccounts(12)

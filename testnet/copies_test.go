@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestARestoredWalletPaysOnFromWhatItSigned: its store is older than its last payments, whose
-// slots it does not use again.
+// A wallet whose store is older than its last payments does not reuse their slots.
 func TestARestoredWalletPaysOnFromWhatItSigned(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -33,8 +32,8 @@ func TestARestoredWalletPaysOnFromWhatItSigned(t *testing.T) {
 	})
 }
 
-// TestTwoWalletsOfOneAccountDoNotConvictIt: the one that sees a payment which it did not make
-// signs no more until its owner says that the other one is gone, also after a restart.
+// A wallet that sees a payment which it did not make stops signing, also after a restart, until its owner confirms that
+// the other wallet is gone.
 func TestTwoWalletsOfOneAccountDoNotConvictIt(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

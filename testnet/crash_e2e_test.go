@@ -28,11 +28,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestVoteIsTheSameAfterACrashAtAnyMoment takes a validator's power before the
-// sync of its vote, after the sync and before the signature, and after the
-// signature. A vote that may have been spoken stands: the other payment for the slot
-// is refused and the vote given again is the same. One that cannot have been spoken
-// is forgotten, and only one of the two payments gets the vote.
+// A validator loses power before the sync of its vote, between the sync and the signature, and after the signature. A
+// vote that may have been published is kept: the conflicting payment is refused, and the repeated vote is identical. A
+// vote that cannot have been published is lost, and only one of the two payments gets a vote.
 func TestVoteIsTheSameAfterACrashAtAnyMoment(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -51,20 +49,20 @@ func TestVoteIsTheSameAfterACrashAtAnyMoment(t *testing.T) {
 			name   string
 			payer  string
 			arm    func(*powerCut)
-			spoken bool // the vote may have been spoken
+			spoken bool // the vote may have been published
 		}{
 			{"before the sync", "alice", disk.beforeSync.Store, false},
 			{"before the signature", "bob", signer.before.Store, true},
 			{"after the signature", "carol", signer.after.Store, true},
 		} {
-			payer := v.hand(t, moment.payer)
+			payer := v.manualPayer(t, moment.payer)
 			payee := common.HexToAddress("0xbeef")
 			first, second := payer.sign(t, payer.envelope(payee, 1)), payer.sign(t, func() fastpay.Envelope {
 				env := payer.envelope(payee, 1)
 				env.Amount = *uint256.NewInt(7)
 				return env
 			}())
-			// The chain is read before the moment, so that nothing else is under way.
+			// Read the chain state first, so that nothing else is in progress at the crash.
 			require.NoError(t, v.Peer("dave").Replica.AddPayment(fastpay.Payment{Tx: first}))
 			cut := &powerCut{net: v, name: "dave"}
 			moment.arm(cut)
@@ -75,8 +73,7 @@ func TestVoteIsTheSameAfterACrashAtAnyMoment(t *testing.T) {
 			require.NoError(t, v.Peer("dave").Stop())
 			v.restart(t, "dave", cut.disk)
 			require.NoError(t, v.WaitReady(ctx))
-			// Edgar may have got the payment by then, and the block may be near: the
-			// questions are asked before it.
+			// Edgar may have the payment by now, and the next block may be near, so submit before it.
 			hand := v.stranger(t, ctx, "after "+moment.payer, nil)
 			if moment.spoken {
 				hand.refused(t, ctx, "dave", fastpay.Equivocation, second)
@@ -96,9 +93,8 @@ func TestVoteIsTheSameAfterACrashAtAnyMoment(t *testing.T) {
 	})
 }
 
-// TestTornDiskKeepsEveryVote takes a validator's power while payments flow, with
-// some of what was not synced on the disk and some not. It comes back, signs, and
-// stands by every vote that anybody holds.
+// A validator loses power while payments flow, and only part of its unsynced data reaches the disk. After the restart
+// it signs again, and keeps every vote that any peer holds.
 func TestTornDiskKeepsEveryVote(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -126,7 +122,8 @@ func TestTornDiskKeepsEveryVote(t *testing.T) {
 		for _, id := range ids {
 			requireStage(t, ctx, carol, id, fastpay.StageCertified)
 		}
-		// It signs again: not what it hears of with the QC, as for a moment after its return.
+		// Wait until it signs again. Right after the restart it receives payments with their QCs, and does not vote for
+		// those.
 		require.NoError(t, v.Peer("dave").Validator.AwaitSigning(ctx, v.Committee().ID()))
 		var last fastpay.ID
 		var cents uint64
@@ -151,9 +148,9 @@ func TestTornDiskKeepsEveryVote(t *testing.T) {
 	})
 }
 
-// TestRolledBackDiskAbstains brings a validator back with a disk from before its
-// last votes. It finds its own votes with the others, signs nothing more in the
-// epoch, not even what waited for its recovery, and says why; the other three go on.
+// A validator restarts with a disk from before its last votes. It finds those votes at the other validators, signs
+// nothing more in the epoch, not even the payments that waited for its recovery, and reports why. The other three
+// continue.
 func TestRolledBackDiskAbstains(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -165,7 +162,7 @@ func TestRolledBackDiskAbstains(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		require.NoError(t, v.Peer("mallory").Stop())
-		mallory := v.hand(t, "mallory")
+		mallory := v.manualPayer(t, "mallory")
 		hand := v.stranger(t, ctx, "stranger", nil)
 		old := v.disks["dave"].CrashClone(vfs.CrashCloneCfg{})
 
@@ -180,7 +177,7 @@ func TestRolledBackDiskAbstains(t *testing.T) {
 		v.crash(t, "dave")
 		v.net.Partition([]string{"dave"}, []string{"edgar", "frank", "grace"})
 		v.restart(t, "dave", old)
-		// The other payment waits at dave while it recovers.
+		// The conflicting payment waits at Dave during his recovery.
 		late := v.stranger(t, ctx, "late", nil)
 		reject := late.refused(t, ctx, "dave", fastpay.TemporaryUnavailable, other)
 		require.Contains(t, reject.Text, "recovering")
@@ -205,9 +202,8 @@ func TestRolledBackDiskAbstains(t *testing.T) {
 	})
 }
 
-// TestBrokenDiskStopsTheSigner makes a validator's disk refuse to sync. It says so
-// to the submitter that waits, never signs again, and still serves what it knows;
-// the other three go on.
+// A validator's disk fails to sync. The validator reports that to the waiting submitter, never signs again, and still
+// serves its data. The other three continue.
 func TestBrokenDiskStopsTheSigner(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -221,7 +217,7 @@ func TestBrokenDiskStopsTheSigner(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, dave := v.Peer("alice"), v.Peer("bob"), v.Peer("dave")
 		require.NoError(t, v.Peer("mallory").Stop())
-		mallory := v.hand(t, "mallory")
+		mallory := v.manualPayer(t, "mallory")
 		hand := v.stranger(t, ctx, "stranger", nil)
 		before := mallory.sign(t, mallory.envelope(bob.Client.Address(), 1))
 		earlier := hand.vote(t, ctx, "dave", before)
@@ -238,9 +234,9 @@ func TestBrokenDiskStopsTheSigner(t *testing.T) {
 		// The others are connected to it, and do not count on its vote.
 		_, err := alice.Node.Await(ctx, v.Committee().ID(), func(r p2p.Readiness) bool { return r.Weight == 3 })
 		require.NoError(t, err)
-		require.Equal(t, map[string]health.Severity{"quorum": health.Degraded, "committee": health.Degraded}, standing(alice))
+		require.Equal(t, map[string]health.Severity{"quorum": health.Degraded, "committee": health.Degraded}, failingConditions(alice))
 
-		disk.broken.Store(false) // too late: what is on the disk is unknown
+		disk.broken.Store(false) // too late: the state of the disk is unknown
 		hand.refused(t, ctx, "dave", fastpay.TemporaryUnavailable, paid)
 		again := hand.vote(t, ctx, "dave", before)
 		require.Equal(t, earlier.Encode(), again.Encode(), "a vote that was spoken is repeated")
@@ -253,7 +249,7 @@ func TestBrokenDiskStopsTheSigner(t *testing.T) {
 		require.False(t, voted)
 		require.ErrorIs(t, dave.Stop(), replica.ErrStoreFailed)
 
-		// A new start on the same disk stands by the votes that are on it.
+		// After a restart on the same disk, the stored votes are kept.
 		v.restart(t, "dave", v.disks["dave"].CrashClone(vfs.CrashCloneCfg{}))
 		require.NoError(t, v.WaitReady(ctx))
 		next := payCents(t, ctx, alice, bob, 100)
@@ -265,9 +261,8 @@ func TestBrokenDiskStopsTheSigner(t *testing.T) {
 	})
 }
 
-// TestFullDiskIsSaid fills the disks of a validator, a wallet and an aggregator, so that what their
-// logs hold can be written nowhere else. Each says so though nobody pays, and promises nothing more. With
-// room and a new start they go on.
+// The disks of a validator, a wallet and an aggregator fill up, so that their write-ahead logs cannot be flushed. Each
+// reports that without any payment, and commits to nothing more. With free space and a restart they continue.
 func TestFullDiskIsSaid(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -303,12 +298,12 @@ func TestFullDiskIsSaid(t *testing.T) {
 			case <-ctx.Done():
 				require.Fail(t, "the store goes on", name)
 			}
-			require.Equal(t, health.Down, standing(v.Peer(name))["store"], name)
+			require.Equal(t, health.Down, failingConditions(v.Peer(name))["store"], name)
 		}
 		synctest.Wait()
 		require.ErrorIs(t, v.Peer("dave").Validator.Halted(), syscall.ENOSPC)
-		require.Equal(t, health.Down, standing(v.Peer("dave"))["signing"])
-		require.Equal(t, health.Down, standing(v.Peer("olivia"))["archive"])
+		require.Equal(t, health.Down, failingConditions(v.Peer("dave"))["signing"])
+		require.Equal(t, health.Down, failingConditions(v.Peer("olivia"))["archive"])
 		_, err := alice.Client.Pay(ctx, orderOf(bob, 100))
 		require.ErrorIs(t, err, syscall.ENOSPC)
 

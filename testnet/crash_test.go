@@ -21,8 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// powerCut takes the power from a peer at a moment inside it, once, and keeps what
-// the disk had synced by then.
+// powerCut cuts a peer's power once, from inside an operation, and keeps the data that the disk had synced.
 type powerCut struct {
 	net  *virtual
 	name string
@@ -54,8 +53,7 @@ func (s *cutSigner) SignBatch(ctx context.Context, committee common.Hash, count 
 	return signature, err
 }
 
-// cutDisk is a disk on which a test can put something in front of each sync of the
-// write-ahead log, or make such syncs fail.
+// cutDisk is a disk that can run a hook before each sync of the write-ahead log, or fail those syncs.
 type cutDisk struct {
 	beforeSync atomic.Pointer[powerCut]
 	broken     atomic.Bool
@@ -79,7 +77,7 @@ func (d *cutDisk) MaybeError(op errorfs.Op) error {
 
 func (d *cutDisk) String() string { return "cut" }
 
-// faulty makes dave's disk and signer faulty at a test's command.
+// faulty gives Dave a disk and a signer that the test can break.
 func faulty(disk *cutDisk, signer *cutSigner) func(*testnet.Config) {
 	return func(cfg *testnet.Config) {
 		fs := cfg.FS
@@ -106,7 +104,7 @@ func payNow(t *testing.T, ctx context.Context, from, to *testnet.Peer, cents uin
 	return id
 }
 
-// orderOf is a payment of cents.
+// orderOf returns a payment order of cents.
 func orderOf(to *testnet.Peer, cents uint64) client.Order {
 	return client.Order{
 		To: to.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(cents * testnet.Dollar / 100),
@@ -114,8 +112,8 @@ func orderOf(to *testnet.Peer, cents uint64) client.Order {
 	}
 }
 
-// standing are the conditions of a peer that are not as they should be.
-func standing(p *testnet.Peer) map[string]health.Severity {
+// failingConditions returns a peer's failing health conditions.
+func failingConditions(p *testnet.Peer) map[string]health.Severity {
 	out := make(map[string]health.Severity)
 	for _, c := range health.Standing(p.Health()) {
 		out[c.Name] = c.Severity
@@ -123,8 +121,7 @@ func standing(p *testnet.Peer) map[string]health.Severity {
 	return out
 }
 
-// TestOtherChainIsRefused starts a validator's store on a chain with another
-// genesis: it would vote on the wrong balances.
+// A validator refuses a chain with a different genesis than its store's, because it would vote on the wrong balances.
 func TestOtherChainIsRefused(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -143,7 +140,7 @@ func TestOtherChainIsRefused(t *testing.T) {
 		require.NoError(t, w.WaitReady(ctx))
 		w.crash(t, "dave")
 		w.restart(t, "dave", disk)
-		w.ends = validator.ErrOtherChain
+		w.wantErr = validator.ErrOtherChain
 		select {
 		case <-w.Peer("dave").Done():
 		case <-ctx.Done():
@@ -153,7 +150,7 @@ func TestOtherChainIsRefused(t *testing.T) {
 	})
 }
 
-// TestGoneReceiverIsSaid: a shop whose program wants no messages any more is told so.
+// A shop reports a health condition when its application refuses all further messages.
 func TestGoneReceiverIsSaid(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -166,10 +163,10 @@ func TestGoneReceiverIsSaid(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		bob := v.Peer("bob")
-		require.NotContains(t, standing(bob), "receiver")
+		require.NotContains(t, failingConditions(bob), "receiver")
 		id := pay(t, ctx, v.Peer("alice"), bob, 1)
 		requireStage(t, ctx, bob, id, fastpay.StageFinalized)
 		synctest.Wait()
-		require.Equal(t, health.Degraded, standing(bob)["receiver"])
+		require.Equal(t, health.Degraded, failingConditions(bob)["receiver"])
 	})
 }

@@ -12,14 +12,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// crowd is far more clients than two validators have room for in their meshes.
+// crowd configures far more clients than fit into the gossip meshes of two validators.
 func crowd(cfg *testnet.Config) {
 	cfg.Clients, cfg.Aggregators = testnet.SceneAccounts(12), 0
 }
 
-// TestACrowdIsToldAtOnce pays every one of many clients, most of which no validator
-// forwards payments to. The votes come to each at once, half a round trip after half a
-// round trip, and the payment itself for another one.
+// Many clients are paid, and no validator gossips payments to most of them. Each receives the votes after two half
+// round trips, and the payment itself after one more round trip.
 func TestACrowdIsToldAtOnce(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -31,7 +30,7 @@ func TestACrowdIsToldAtOnce(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		time.Sleep(5 * time.Second) // meshes are pruned
 		payer := v.Clients()[0]
-		trip := v.trip(t, ctx, payer)
+		trip := v.roundTrip(t, ctx, payer)
 		unmeshed := 0
 		for _, payee := range v.Clients()[1:] {
 			if !payee.Node.Forwarded() {
@@ -47,9 +46,8 @@ func TestACrowdIsToldAtOnce(t *testing.T) {
 	})
 }
 
-// TestAPayeeThatWasKilledIsStillTold kills a payee again and again within seconds. Each
-// time it grafts to validators whose backoff it cannot know of any more; that must not
-// cost it what they say: it has the next QC as soon as the network can bring it.
+// A payee is killed repeatedly within seconds. Each time it grafts to validators whose backoff it has forgotten. It
+// must still receive the next QC as fast as the network allows.
 func TestAPayeeThatWasKilledIsStillTold(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -57,7 +55,7 @@ func TestAPayeeThatWasKilledIsStillTold(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		payer, payee := v.Clients()[0], v.Clients()[10].Name
-		trip := v.trip(t, ctx, payer)
+		trip := v.roundTrip(t, ctx, payer)
 		for range 5 {
 			disk := v.crash(t, payee)
 			v.restart(t, payee, disk)
@@ -65,7 +63,7 @@ func TestAPayeeThatWasKilledIsStillTold(t *testing.T) {
 			require.NoError(t, err)
 			time.Sleep(time.Second)
 		}
-		time.Sleep(10 * time.Second) // what is left of dead connections is gone
+		time.Sleep(10 * time.Second) // dead connections have timed out
 		_, err := v.Peer(payee).Node.WaitReady(ctx, v.Committee().ID())
 		require.NoError(t, err)
 		begin := time.Now()
@@ -81,8 +79,8 @@ func TestAPayeeThatWasKilledIsStillTold(t *testing.T) {
 	})
 }
 
-// trip is a peer's round trip to a validator.
-func (v *virtual) trip(t *testing.T, ctx context.Context, p *testnet.Peer) time.Duration {
+// roundTrip returns a peer's round-trip time to a validator.
+func (v *virtual) roundTrip(t *testing.T, ctx context.Context, p *testnet.Peer) time.Duration {
 	t.Helper()
 	d, err := p.Node.Ping(ctx, v.validators()[0].Node.ID())
 	require.NoError(t, err)

@@ -31,7 +31,7 @@ func inBothKinds(t *testing.T, run func(t *testing.T, ctx context.Context, lane 
 }
 
 // signIn signs a payment for either kind of network.
-func (h *hand) signIn(t *testing.T, lane netfile.Lane, env fastpay.Envelope) *fastpay.Tx {
+func (h *manualPayer) signIn(t *testing.T, lane netfile.Lane, env fastpay.Envelope) *fastpay.Tx {
 	if lane == netfile.VaultLane {
 		return h.signFree(t, env)
 	}
@@ -54,7 +54,7 @@ func TestRefusedPaymentHoldsUpNoSettlement(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("alice").Stop())
-		alice, s := v.hand(t, "alice"), v.stranger(t, ctx, "mallory", nil)
+		alice, s := v.manualPayer(t, "alice"), v.stranger(t, ctx, "mallory", nil)
 
 		first := alice.signIn(t, lane, alice.envelope(common.Address{1}, 1))
 		s.voteEverywhere(t, ctx, v, first)
@@ -64,7 +64,7 @@ func TestRefusedPaymentHoldsUpNoSettlement(t *testing.T) {
 		waitBlocks(t, ctx, v.Peer("dave"), 1)
 
 		key := crypto.ToECDSAUnsafe(crypto.Keccak256([]byte("an empty account")))
-		empty := &hand{key, crypto.PubkeyToAddress(key.PublicKey), alice.rules, v}
+		empty := &manualPayer{key, crypto.PubkeyToAddress(key.PublicKey), alice.rules, v}
 		unfunded := empty.signIn(t, lane, empty.envelope(alice.address, 1))
 		env := alice.envelope(common.Address{2}, 1)
 		env.Parents, env.Restart = []fastpay.ID{unfunded.ID()}, first.Envelope().ValidBefore // so it is no equivocation
@@ -90,7 +90,7 @@ func TestUnknownParentHoldsUpNoSettlement(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("alice").Stop())
-		alice, dave := v.hand(t, "alice"), v.Peer("dave")
+		alice, dave := v.manualPayer(t, "alice"), v.Peer("dave")
 		env := alice.envelope(common.Address{1}, 1)
 		env.Parents = []fastpay.ID{{1}}
 		paid := alice.signIn(t, lane, env)
@@ -100,7 +100,7 @@ func TestUnknownParentHoldsUpNoSettlement(t *testing.T) {
 	})
 }
 
-// forgeQC signs a QC with the key of Dave, the only member of a committee, bypassing his validator.
+// forgeQC signs a QC with the key of Dave, a committee's only member, bypassing his validator.
 func (v *virtual) forgeQC(t *testing.T, ctx context.Context, c *fastpay.Committee, tx *fastpay.Tx) *fastpay.QC {
 	t.Helper()
 	if c.LaneKind() != fastpay.VaultLane {
@@ -128,7 +128,7 @@ func TestVaultPayeeTakesNothingOfARelievedCommittee(t *testing.T) {
 		v.crash(t, "dave")
 		require.NoError(t, v.Peer("alice").Stop())
 
-		alice := v.hand(t, "alice")
+		alice := v.manualPayer(t, "alice")
 		env := alice.envelope(v.Peer("bob").Client.Address(), 10)
 		env.ValidBefore = uint64(time.Now().Unix()) + 3600
 		paid := alice.signFree(t, env)
@@ -145,15 +145,15 @@ func TestVaultPayeeTakesNothingOfARelievedCommittee(t *testing.T) {
 		require.False(t, acceptsWithin(t, bob, paid.ID(), 20*time.Second))
 		for _, p := range []*testnet.Peer{bob, nora} {
 			require.Equal(t, fastpay.StageRejected, stage(p, paid.ID()), p.Name)
-			require.NotContains(t, standing(p), "unsettled", p.Name)
+			require.NotContains(t, failingConditions(p), "unsettled", p.Name)
 		}
 		_, err = nora.Validator.Successions().Rules().ParseQC(proof.Encode())
 		require.ErrorIs(t, err, fastpay.ErrOutlivesEpoch)
 	})
 }
 
-// The validator's chain node serves reads and takes no transactions. Every role reports that long before the payment expires,
-// recovers when the node does, and counts a payment that expires.
+// The validator's chain node serves reads but accepts no transactions. Every role reports that long before the payment
+// expires, recovers when the node does, and counts a payment that expires.
 func TestEveryPeerReportsAPaymentThatDoesNotSettle(t *testing.T) {
 	inBothKinds(t, func(t *testing.T, ctx context.Context, lane netfile.Lane) {
 		v := startStalled(t, ctx, func(cfg *testnet.Config) { cfg.Lane = lane })
@@ -161,7 +161,7 @@ func TestEveryPeerReportsAPaymentThatDoesNotSettle(t *testing.T) {
 		requireAll := func(what string, want health.Severity) {
 			t.Helper()
 			for _, p := range v.watching {
-				require.Equal(t, want, standing(p)["unsettled"], "%s at %s", what, p.Name)
+				require.Equal(t, want, failingConditions(p)["unsettled"], "%s at %s", what, p.Name)
 			}
 		}
 		dave := v.Peer("dave")

@@ -14,9 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestANetworkFarApart runs one whose peers are 20 ms apart, over real sockets and with
-// blocks that the test makes. Its validators are restarted together, and a client joins it
-// from a network of its own, with the money that the file's chain has for it.
+// The peers are 20 ms apart on real sockets, and the test mines the blocks. The validators restart together, and a
+// client that is funded on the same chain joins from a separate Network.
 func TestANetworkFarApart(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWhatCannotGoTogether: a network has its own blocks and validators, or another's.
+// A network cannot combine its own blocks or validators with an external chain or network.
 func TestWhatCannotGoTogether(t *testing.T) {
 	t.Parallel()
 	for want, edit := range map[string]func(*testnet.Config){

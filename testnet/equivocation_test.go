@@ -14,11 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSecondPaymentForASlotNeverCertifies lets a payer sign two payments for one
-// slot and send them to different validators. At most one certifies, every peer
-// learns the proof and it is gossiped, and only the payer is convicted. Whether
-// the votes are split or one payment has its quorum, the lane goes on by the
-// rules: on top of what certified, or by a restart when both have expired.
+// A payer signs two payments for one slot and sends them to different validators. At most one certifies, the proof is
+// gossiped to every peer, and only the payer is convicted. The lane continues after the certified payment or, if the
+// votes were split, with a restart once both have expired.
 func TestSecondPaymentForASlotNeverCertifies(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -30,7 +28,7 @@ func TestSecondPaymentForASlotNeverCertifies(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		require.NoError(t, v.Peer("mallory").Stop())
-		mallory := v.hand(t, "mallory")
+		mallory := v.manualPayer(t, "mallory")
 		hand := v.stranger(t, ctx, "stranger", nil)
 
 		// Slot 0: one payment has its quorum before the other one is sent.
@@ -51,13 +49,13 @@ func TestSecondPaymentForASlotNeverCertifies(t *testing.T) {
 		}
 		hand.split(t, ctx, split[0], split[1])
 		v.requireConvicted(t, ctx, hand, mallory, 2)
-		// The payees, who sent nothing, learn from the members that neither will come.
+		// The payees submitted nothing, and learn from the validators that both payments are rejected.
 		waitStage(t, ctx, alice, split[0].ID(), fastpay.StageRejected)
 		waitStage(t, ctx, bob, split[1].ID(), fastpay.StageRejected)
 		waitStage(t, ctx, alice, split[0].ID(), fastpay.StageExpired)
 		waitStage(t, ctx, bob, split[1].ID(), fastpay.StageExpired)
 
-		// The restart releases the slot, not one second early.
+		// A restart releases the slot at the expiry, and not a second earlier.
 		restart := mallory.after(toAlice, bob.Client.Address(), 15)
 		last := max(split[0].Envelope().ValidBefore, split[1].Envelope().ValidBefore)
 		restart.Restart = last - 1
@@ -82,21 +80,21 @@ func TestSecondPaymentForASlotNeverCertifies(t *testing.T) {
 	})
 }
 
-// requireConvicted waits until every running peer holds the proofs of n offences of
-// a payer, and a stranger heard them by gossip.
-func (v *virtual) requireConvicted(t *testing.T, ctx context.Context, s *stranger, payer *hand, n int) {
+// requireConvicted waits until every running peer holds the proofs of n offences of a payer, and a stranger has
+// received them by gossip.
+func (v *virtual) requireConvicted(t *testing.T, ctx context.Context, s *stranger, payer *manualPayer, n int) {
 	t.Helper()
 	for _, p := range v.Peers {
 		if p.Client != nil && p.Client.Address() == payer.address {
-			continue // it does not run
+			continue // it is not running
 		}
 		waitBoard(t, ctx, p, "evidence", func(b *fastpay.Board) bool { return len(b.Evidence()) >= n })
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	require.NoError(t, s.heard.Await(ctx, func() bool {
+	require.NoError(t, s.received.Await(ctx, func() bool {
 		offences := make(map[fastpay.ID]bool)
-		for _, e := range s.heard.Evidence() {
+		for _, e := range s.received.Evidence() {
 			if a, _ := e.Payments(); a.Sender() == payer.address {
 				offences[e.Key()] = true
 			}
@@ -105,9 +103,8 @@ func (v *virtual) requireConvicted(t *testing.T, ctx context.Context, s *strange
 	}))
 }
 
-// TestUnluckyPayerPaysAgainAfterExpiry lets an honest payer reach too few members,
-// so that its payment expires. The next payment restarts the lane, certifies and
-// executes; the first one never does, and nobody is convicted.
+// An honest payer reaches too few validators, so its payment expires. The next payment restarts the lane, certifies and
+// executes. The first never executes, and no one is convicted.
 func TestUnluckyPayerPaysAgainAfterExpiry(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

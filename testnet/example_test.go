@@ -9,8 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// The scene of the demo: Alice, who has $15, pays Bob $10, who has $5 and pays Carol $10
-// of it at once.
+// In the demo's scene Alice, who has $15, pays Bob $10. Bob, who had only $5, immediately pays Carol $10.
 func ExampleNetwork_Play() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

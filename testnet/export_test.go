@@ -2,5 +2,5 @@ package testnet
 
 import "github.com/allegro-p2p/allegro/aggregator/httpapi"
 
-// DemoAccounts are the accounts that a network's page gives the keys of.
+// DemoAccounts returns the accounts whose keys a network's page publishes.
 func DemoAccounts(n *Network) []httpapi.DemoAccount { return (&demo{network: n}).Accounts() }

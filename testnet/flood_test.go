@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// strangers are accounts that use the chain and know nothing of the network.
+// strangers are accounts that use the chain but not the network.
 type strangers struct {
 	t      *testing.T
 	ctx    context.Context
@@ -37,7 +37,7 @@ func newStrangers(t *testing.T, ctx context.Context, count int) *strangers {
 	return s
 }
 
-// fund gives each of them money at the beginning of a chain.
+// fund gives each of them a genesis balance.
 func (s *strangers) fund(cfg *devchain.Config) {
 	balances := make(map[common.Address]*uint256.Int)
 	for _, key := range s.keys {
@@ -59,8 +59,8 @@ func (s *strangers) transfer(from int, amount uint64, key uint256.Int, nonce uin
 	return tx.Encode()
 }
 
-// flood puts three transactions of each of the first strangers into the next block: two transfers, by
-// their ordinary nonce and by one of their 2D nonces, and one that reverts.
+// flood adds three transactions of each of the first count strangers to the next block: a transfer with the ordinary
+// nonce, one with a 2D nonce, and one that reverts.
 func (s *strangers) flood(chain *devchain.Chain, count int) {
 	var raws [][]byte
 	for i := range count {
@@ -79,7 +79,7 @@ func (s *strangers) send(chain *devchain.Chain, raws [][]byte) {
 	}
 }
 
-// settleRound lets everybody pay once and waits until a node has each payment.
+// settleRound makes every client pay once, and waits until a node has each payment.
 func (c *countedNet) settleRound() {
 	c.t.Helper()
 	before := c.sends()
@@ -87,9 +87,8 @@ func (c *countedNet) settleRound() {
 	c.eventually("settlement", func() bool { return c.sends() == before+payers })
 }
 
-// TestReadsDoNotGrowWithOthersTransactions fills blocks with transfers, uses of 2D nonces and reverted
-// transactions of strangers: each peer reads as many logs and receipts as without them, and asks no
-// more than a few questions per block.
+// Strangers fill blocks with transfers, uses of 2D nonces and reverted transactions. Each peer reads as many logs and
+// receipts as without them, with only a few requests per block.
 func TestReadsDoNotGrowWithOthersTransactions(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -98,11 +97,11 @@ func TestReadsDoNotGrowWithOthersTransactions(t *testing.T) {
 		defer c.close(t)
 		c.mine()
 		c.settleRound()
-		c.settleRound() // now everybody has read whom it deals with
+		c.settleRound() // every peer has now read its counterparties
 		c.mine()
 
-		// Of one block: the uses of nonces, changes of policies in the registry and of the tokens, transfers
-		// from and to the accounts, and what the payers moved.
+		// The requests for one block: used nonces, policy changes in the registry and in the tokens, transfers from and
+		// to the accounts, and the payers' transfers.
 		const mostQuestions = 6
 		logs := make([]int, len(c.nodes))
 		for _, flood := range []int{0, 25, 250} {
@@ -132,9 +131,8 @@ func TestReadsDoNotGrowWithOthersTransactions(t *testing.T) {
 	})
 }
 
-// TestStrangersRevertIsNotExplained lets a stranger use a nonce key of the network in a transaction that
-// reverts: nobody reads its receipt, or searches thousands of blocks for what had emptied the stranger's
-// account.
+// A stranger uses one of the network's nonce keys in a transaction that reverts. No peer reads its receipt or searches
+// thousands of blocks for the transfer that emptied the account.
 func TestStrangersRevertIsNotExplained(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

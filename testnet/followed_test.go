@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// advised waits until a peer says to do something about one of its conditions; empty: until that is good.
-func advised(t *testing.T, ctx context.Context, p *testnet.Peer, condition, remedy string) {
+// awaitRemedy waits until a peer's health condition has a remedy. An empty remedy waits until the condition is healthy.
+func awaitRemedy(t *testing.T, ctx context.Context, p *testnet.Peer, condition, remedy string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()
@@ -32,12 +32,13 @@ func advised(t *testing.T, ctx context.Context, p *testnet.Peer, condition, reme
 	}
 }
 
-// TestAnEndedCommitteeIsFollowedAsItsErrorSays: its operators still choose the next one, and people pay again.
+// After the last epoch has ended, the operators can still choose the next committee, as the error advises, and payments
+// resume.
 func TestAnEndedCommitteeIsFollowedAsItsErrorSays(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 71, func(cfg *testnet.Config) {
-			brief(cfg)
+			quickEpochs(cfg)
 			limits := cfg.EditFile
 			cfg.EditFile = func(f *netfile.File) {
 				limits(f)
@@ -49,7 +50,7 @@ func TestAnEndedCommitteeIsFollowedAsItsErrorSays(t *testing.T) {
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		time.Sleep(21 * time.Second)
 		const remedy = "have the operators of its validators choose the next one (allegro committee propose)"
-		advised(t, ctx, alice, "term", remedy)
+		awaitRemedy(t, ctx, alice, "term", remedy)
 		_, err := alice.Client.Pay(ctx, orderOf(bob, 1))
 		require.ErrorContains(t, err, "nobody can pay until its operators have chosen one (allegro committee propose)")
 
@@ -61,13 +62,13 @@ func TestAnEndedCommitteeIsFollowedAsItsErrorSays(t *testing.T) {
 		require.ErrorContains(t, err, "not more than the network's max_life of 30 s from now: propose it again with a later start")
 		p := v.propose(t, "dave", uint64(time.Now().Unix())+40, same, nil)
 		v.approve(t, ctx, p, v.validators())
-		advised(t, ctx, alice, "term", "wait for the next epoch")
-		advised(t, ctx, alice, "term", "")
+		awaitRemedy(t, ctx, alice, "term", "wait for the next epoch")
+		awaitRemedy(t, ctx, alice, "term", "")
 		payCents(t, ctx, alice, bob, 1)
 	})
 }
 
-// TestMissingValidatorsAreBroughtBack as the others say, and nobody misses anything then.
+// Restarting the missing validators, as the health conditions advise, clears those conditions.
 func TestMissingValidatorsAreBroughtBack(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -76,29 +77,29 @@ func TestMissingValidatorsAreBroughtBack(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		dave := v.Peer("dave")
 		edgar := v.crash(t, "edgar")
-		advised(t, ctx, dave, "quorum", "bring the missing validators back")
+		awaitRemedy(t, ctx, dave, "quorum", "bring the missing validators back")
 		frank := v.crash(t, "frank")
-		advised(t, ctx, dave, "quorum", "bring validators of weight 1 more back: until then nothing is certified")
+		awaitRemedy(t, ctx, dave, "quorum", "bring validators of weight 1 more back: until then nothing is certified")
 		v.restart(t, "dave", v.crash(t, "dave"))
 		dave = v.Peer("dave")
-		advised(t, ctx, dave, "signing", "start the members that are not reached: it signs when those of a quorum's weight have answered")
+		awaitRemedy(t, ctx, dave, "signing", "start the members that are not reached: it signs when those of a quorum's weight have answered")
 
 		v.restart(t, "edgar", edgar)
-		advised(t, ctx, dave, "signing", "")
-		advised(t, ctx, dave, "quorum", "bring the missing validators back")
+		awaitRemedy(t, ctx, dave, "signing", "")
+		awaitRemedy(t, ctx, dave, "quorum", "bring the missing validators back")
 		v.restart(t, "frank", frank)
 		for _, condition := range []string{"quorum", "committee", "gossip"} {
-			advised(t, ctx, dave, condition, "")
+			awaitRemedy(t, ctx, dave, condition, "")
 		}
 	})
 }
 
-// TestASilentValidatorKnowsWhy: who looks there, as the others say, finds the cause. It is connected, and has nothing to
-// tell since its chain node stands.
+// A validator is connected but silent because its chain node has halted. The other peers advise checking it, and its
+// own health names the cause.
 func TestASilentValidatorKnowsWhy(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		power := newMains(true)
+		power := newPowerSwitch(true)
 		v := startVirtual(t, 73, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.EditValidator = func(name string, c *validator.Config) {
@@ -113,22 +114,22 @@ func TestASilentValidatorKnowsWhy(t *testing.T) {
 		const remedy = "look there whether it works (allegro doctor); what does not come by gossip comes late, by sync"
 		power.off()
 		v.restart(t, "edgar", v.crash(t, "edgar"))
-		advised(t, ctx, v.Peer("dave"), "gossip", remedy)
-		advised(t, ctx, v.Peer("edgar"), "chain", "look at the chain node, and whether chain.rpc in config.toml names it")
-		power.back()
-		advised(t, ctx, v.Peer("dave"), "gossip", "")
-		advised(t, ctx, v.Peer("edgar"), "chain", "")
+		awaitRemedy(t, ctx, v.Peer("dave"), "gossip", remedy)
+		awaitRemedy(t, ctx, v.Peer("edgar"), "chain", "look at the chain node, and whether chain.rpc in config.toml names it")
+		power.turnOn()
+		awaitRemedy(t, ctx, v.Peer("dave"), "gossip", "")
+		awaitRemedy(t, ctx, v.Peer("edgar"), "chain", "")
 	})
 }
 
-// TestAValidatorThatHasForgottenVotesGetsAnotherKey, as its condition says, and signs again.
+// A validator that has lost votes switches to a new key, as its health condition advises, and signs again.
 func TestAValidatorThatHasForgottenVotesGetsAnotherKey(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		next := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 		var rotated bool
 		v := startVirtual(t, 74, func(cfg *testnet.Config) {
-			brief(cfg)
+			quickEpochs(cfg)
 			cfg.EditValidator = func(name string, c *validator.Config) {
 				if name == "dave" && rotated {
 					c.Signer = validator.NewKeySigner(next)
@@ -141,7 +142,7 @@ func TestAValidatorThatHasForgottenVotesGetsAnotherKey(t *testing.T) {
 		waitStage(t, ctx, v.Peer("bob"), payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1), fastpay.StageFinalized)
 		v.crash(t, "dave")
 		v.restart(t, "dave", old)
-		advised(t, ctx, v.Peer("dave"), "signing", "let it vote with another key from the next committee on: allegro key rotate")
+		awaitRemedy(t, ctx, v.Peer("dave"), "signing", "let it vote with another key from the next committee on: allegro key rotate")
 
 		proofs := make(map[netfile.Key][]byte)
 		p := v.propose(t, "dave", uint64(time.Now().Unix())+40, func(members []netfile.Member) []netfile.Member {
@@ -157,7 +158,7 @@ func TestAValidatorThatHasForgottenVotesGetsAnotherKey(t *testing.T) {
 		}
 		rotated = true
 		v.restart(t, "dave", v.crash(t, "dave"))
-		advised(t, ctx, v.Peer("dave"), "signing", "")
+		awaitRemedy(t, ctx, v.Peer("dave"), "signing", "")
 		payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
 	})
 }

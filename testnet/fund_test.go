@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// chainOf starts a development chain behind a socket. Blocks come by Mine.
+// chainOf serves a development chain on a socket. Only Mine produces blocks.
 func chainOf(t *testing.T, change func(*devchain.Config)) (chain *devchain.Chain, url string) {
 	t.Helper()
 	cfg := devchain.DefaultConfig()
@@ -52,7 +52,7 @@ func fund(ctx context.Context, url string, finality netfile.Finality) error {
 
 func grantee(i int) common.Address { return common.BytesToAddress([]byte{0xfd, byte(i + 1)}) }
 
-// mining makes blocks until the test ends, as a running chain does.
+// mining mines blocks until the test ends.
 func mining(t *testing.T, chain *devchain.Chain) {
 	stop, done := make(chan struct{}), make(chan error, 1)
 	go func() {
@@ -77,8 +77,7 @@ func mining(t *testing.T, chain *devchain.Chain) {
 	})
 }
 
-// Accounts get their money once, however often it is asked for and however many they
-// are.
+// Accounts are funded once, for any number of calls and accounts.
 func TestFundIsMadeOnce(t *testing.T) {
 	t.Parallel()
 	chain, url := chainOf(t, nil)
@@ -98,7 +97,7 @@ func TestFundIsMadeOnce(t *testing.T) {
 	}
 }
 
-// What keeps accounts from being funded is told as what it is.
+// Each obstacle to funding is reported with its cause.
 func TestFundTellsWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	_, poor := chainOf(t, func(c *devchain.Config) {
@@ -111,7 +110,7 @@ func TestFundTellsWhatIsMissing(t *testing.T) {
 	chain, endless := chainOf(t, func(c *devchain.Config) { c.FinalityLag, c.ChainID = 10_000, 1337 })
 	mining(t, chain)
 	err = context.DeadlineExceeded
-	for limit := time.Second; errors.Is(err, context.DeadlineExceeded); limit *= 2 { // a busy machine takes longer to get to the question
+	for limit := time.Second; errors.Is(err, context.DeadlineExceeded); limit *= 2 { // a busy machine takes longer to send the request
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		err = fund(ctx, endless, netfile.Finalized)
 		cancel()
@@ -128,8 +127,8 @@ func TestFundTellsWhatIsMissing(t *testing.T) {
 	require.ErrorContains(t, err, "are of two chains")
 }
 
-// Only development chains are taken for ones that keep the order of submission, and a
-// public chain's newest block counts for nothing.
+// Only development chains are assumed to keep the order of submission, and a public chain's latest block is never
+// treated as final.
 func TestForChain(t *testing.T) {
 	t.Parallel()
 	for id, fifo := range map[uint64]bool{31337: true, 1337: false, 4217: false, 42431: false} {

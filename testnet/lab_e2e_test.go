@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// split hands two payments for one slot to two halves of four validators, at the
-// same moment, so that neither gets a quorum.
+// split submits two payments for one slot to two halves of four validators at the same time, so that neither gets a
+// quorum.
 func (s *stranger) split(t *testing.T, ctx context.Context, a, b *fastpay.Tx) {
 	t.Helper()
 	var g errgroup.Group
@@ -34,7 +34,7 @@ func (s *stranger) split(t *testing.T, ctx context.Context, a, b *fastpay.Tx) {
 	}
 }
 
-// waitSame waits until two peers' Boards show the same.
+// waitSame waits until show returns the same for two peers' Boards.
 func waitSame[T comparable](t *testing.T, ctx context.Context, a, b *testnet.Peer, what string, show func(*fastpay.Board) T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
@@ -56,7 +56,7 @@ func waitSame[T comparable](t *testing.T, ctx context.Context, a, b *testnet.Pee
 	}
 }
 
-// qc is the QC of a payment as a peer holds it.
+// qc returns a peer's QC of a payment.
 func qc(t *testing.T, p *testnet.Peer, id fastpay.ID) (held *fastpay.QC) {
 	t.Helper()
 	p.Replica.Read(func(b *fastpay.Board) { held, _ = b.QC(id) })
@@ -64,7 +64,7 @@ func qc(t *testing.T, p *testnet.Peer, id fastpay.ID) (held *fastpay.QC) {
 	return held
 }
 
-// histogramCount is the number of a histogram's observations.
+// histogramCount returns the number of a histogram's observations.
 func histogramCount(t *testing.T, p *testnet.Peer, name string) (n uint64) {
 	t.Helper()
 	families, err := p.Registry.Gather()

@@ -22,8 +22,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestMain runs more tests at a time than there are processors, unless -parallel says
-// otherwise: some wait for blocks.
+// TestMain runs more parallel tests than there are processors, because some only wait for blocks. -parallel overrides
+// that.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "4"); err != nil {
 		panic(err)
@@ -46,10 +46,10 @@ func shortLives(f *netfile.File) {
 	f.Limits.MinSettleSeconds, f.Limits.DefaultLifeSeconds = f.Chain.LeastSettleSeconds(), 35
 }
 
-// four is a network of four validators, of which one may be faulty.
+// four configures four validators, of which one may be faulty.
 func four(cfg *testnet.Config) { cfg.Validators = 4 }
 
-// rules verify for the network, as any peer's do.
+// rules returns the network's rules.
 func (v *virtual) rules(t *testing.T) *fastpay.Rules {
 	t.Helper()
 	rules, err := v.File().Rules()
@@ -57,7 +57,7 @@ func (v *virtual) rules(t *testing.T) *fastpay.Rules {
 	return rules
 }
 
-// cutOff takes a host's connections to all others, until the net heals.
+// cutOff disconnects a host from all others until the network heals.
 func (v *virtual) cutOff(name string) {
 	var others []string
 	for _, p := range v.Peers {
@@ -68,7 +68,7 @@ func (v *virtual) cutOff(name string) {
 	v.net.Partition([]string{name}, others)
 }
 
-// validators are the names of the members that run.
+// validators returns the running validators.
 func (v *virtual) validators() []*testnet.Peer {
 	var out []*testnet.Peer
 	for _, p := range v.Peers {
@@ -79,30 +79,28 @@ func (v *virtual) validators() []*testnet.Peer {
 	return out
 }
 
-// hand is a payer without a wallet: it signs whatever a test wants.
-type hand struct {
+// manualPayer is a payer without a wallet, which signs any payment for a test.
+type manualPayer struct {
 	key     *ecdsa.PrivateKey
 	address common.Address
 	rules   *fastpay.Rules
 	net     *virtual
 }
 
-// hand plays the account of a client. The client's own wallet must be stopped if
-// it would pay too.
-func (v *virtual) hand(t *testing.T, name string) *hand {
+// manualPayer returns a payer with a client's account. Stop the client's wallet if it would pay too.
+func (v *virtual) manualPayer(t *testing.T, name string) *manualPayer {
 	t.Helper()
 	key := v.accounts[name]
 	require.NotNil(t, key, "there is no client %s", name)
-	return &hand{key, crypto.PubkeyToAddress(key.PublicKey), v.rules(t), v}
+	return &manualPayer{key, crypto.PubkeyToAddress(key.PublicKey), v.rules(t), v}
 }
 
-// lane is the payer's lane.
-func (h *hand) lane() fastpay.Lane {
+func (h *manualPayer) lane() fastpay.Lane {
 	return fastpay.Lane{ChainID: h.rules.ChainID(), Asset: testnet.Asset, Sender: h.address}
 }
 
-// envelope is the first payment of the lane, with the default life.
-func (h *hand) envelope(to common.Address, dollars uint64) fastpay.Envelope {
+// envelope returns the lane's first payment, with the default lifetime.
+func (h *manualPayer) envelope(to common.Address, dollars uint64) fastpay.Envelope {
 	return fastpay.Envelope{
 		ChainID: h.rules.ChainID(), CommitteeID: h.net.Committee().ID(), Asset: testnet.Asset, Sender: h.address,
 		Prev: h.lane().Genesis(), Recipient: to, Amount: *uint256.NewInt(dollars * testnet.Dollar),
@@ -110,42 +108,41 @@ func (h *hand) envelope(to common.Address, dollars uint64) fastpay.Envelope {
 	}
 }
 
-// after is a payment in the slot above another one.
-func (h *hand) after(tx *fastpay.Tx, to common.Address, dollars uint64) fastpay.Envelope {
+// after returns a payment in the slot after tx.
+func (h *manualPayer) after(tx *fastpay.Tx, to common.Address, dollars uint64) fastpay.Envelope {
 	env := h.envelope(to, dollars)
 	env.Seq, env.Prev, env.Restart = tx.Seq()+1, tx.ID(), tx.Envelope().Restart
 	return env
 }
 
-func (h *hand) sign(t *testing.T, env fastpay.Envelope) *fastpay.Tx {
+func (h *manualPayer) sign(t *testing.T, env fastpay.Envelope) *fastpay.Tx {
 	t.Helper()
 	tx, err := h.rules.SignTx(env, h.key)
 	require.NoError(t, err)
 	return tx
 }
 
-// stranger is a node that knows the protocol and belongs to nobody: it asks and
-// sends what a test wants.
+// stranger is a network node without a role, which sends the requests of a test.
 type stranger struct {
 	*p2p.Node
-	heard *p2ptest.Recorder
-	net   *virtual
+	received *p2ptest.Recorder
+	net      *virtual
 }
 
-// stranger runs a node on a host of its own and waits until it is ready.
+// stranger runs a node on its own host and waits until it is ready.
 func (v *virtual) stranger(t *testing.T, ctx context.Context, name string, change func(*p2p.Config, *p2ptest.Recorder)) *stranger {
 	t.Helper()
-	s := &stranger{heard: &p2ptest.Recorder{}, net: v}
+	s := &stranger{received: &p2ptest.Recorder{}, net: v}
 	cfg := p2p.DefaultConfig(p2p.RoleClient)
 	cfg.Version, cfg.Rules, cfg.Jitter = "stranger", v.rules(t), func() float64 { return 0.5 }
 	cfg.NetworkDigest, cfg.Committee = v.File().Digest(), v.Committee().ID()
 	for _, m := range v.File().Committees[0].Members {
 		cfg.Members = append(cfg.Members, p2p.Member{Key: slices.Clone(m.Key[:]), Name: m.Name, Addrs: m.Addresses})
 	}
-	cfg.Sink, cfg.Responder = s.heard, s.heard
+	cfg.Sink, cfg.Responder = s.received, s.received
 	v.net.Host(name).Configure(&cfg)
 	if change != nil {
-		change(&cfg, s.heard)
+		change(&cfg, s.received)
 	}
 	var err error
 	s.Node, err = p2p.New(cfg)
@@ -156,7 +153,7 @@ func (v *virtual) stranger(t *testing.T, ctx context.Context, name string, chang
 	return s
 }
 
-// submit hands a payment with its parents' QCs to one validator.
+// submit submits a payment with its parents' QCs to one validator.
 func (s *stranger) submit(t *testing.T, ctx context.Context, to string, tx *fastpay.Tx, parents ...*fastpay.QC) p2p.SubmitResult {
 	t.Helper()
 	results, err := s.Submit(ctx, s.net.Peer(to).Node.ID(), []fastpay.Payment{{Tx: tx, Parents: parents}})
@@ -164,7 +161,7 @@ func (s *stranger) submit(t *testing.T, ctx context.Context, to string, tx *fast
 	return results[0]
 }
 
-// vote hands a payment to one validator and returns its vote.
+// vote submits a payment to one validator and returns its vote.
 func (s *stranger) vote(t *testing.T, ctx context.Context, to string, tx *fastpay.Tx, parents ...*fastpay.QC) *fastpay.Certificate {
 	t.Helper()
 	res := s.submit(t, ctx, to, tx, parents...)
@@ -172,7 +169,7 @@ func (s *stranger) vote(t *testing.T, ctx context.Context, to string, tx *fastpa
 	return res.Certificate
 }
 
-// refused hands a payment to one validator and expects a refusal with a code.
+// refused submits a payment to one validator and requires a refusal with a code.
 func (s *stranger) refused(t *testing.T, ctx context.Context, to string, want fastpay.Code, tx *fastpay.Tx, parents ...*fastpay.QC) *fastpay.Reject {
 	t.Helper()
 	res := s.submit(t, ctx, to, tx, parents...)
@@ -203,17 +200,17 @@ func waitStage(t *testing.T, ctx context.Context, p *testnet.Peer, id fastpay.ID
 	require.NoError(t, err, "%s sees %s in stage %q, want %s", p.Name, id, at, want)
 }
 
-// findStage is waitStage for a peer that the payment may not concern: nobody tells a wallet
-// of the payments of others, so it asks.
+// findStage is waitStage for a peer that may not be a party to the payment. A wallet receives only its own payments, so
+// it polls.
 func findStage(t *testing.T, ctx context.Context, p *testnet.Peer, id fastpay.ID, want fastpay.Stage) {
 	t.Helper()
-	defer ask(ctx, p, id)()
+	defer pollPayment(ctx, p, id)()
 	waitStage(t, ctx, p, id, want)
 }
 
-// ask lets a wallet ask for a payment until it knows the end of it, or until the function
-// returned is called. Other peers are told of everything.
-func ask(ctx context.Context, p *testnet.Peer, id fastpay.ID) (stop func()) {
+// pollPayment makes a wallet poll for a payment until it is in a terminal stage or stop is called. Other roles receive
+// all payments anyway.
+func pollPayment(ctx context.Context, p *testnet.Peer, id fastpay.ID) (stop func()) {
 	if p.Client == nil {
 		return func() {}
 	}
@@ -225,17 +222,17 @@ func ask(ctx context.Context, p *testnet.Peer, id fastpay.ID) (stop func()) {
 	}()
 	return func() {
 		cancel()
-		<-done // what the wallet has found is on its Board
+		<-done // the wallet's results are on its Board
 	}
 }
 
-// stage is the stage in which a peer sees a payment.
+// stage returns the stage of a payment at a peer.
 func stage(p *testnet.Peer, id fastpay.ID) (at fastpay.Stage) {
 	p.Replica.Read(func(b *fastpay.Board) { at = b.Stage(id) })
 	return at
 }
 
-// outcome is what the chain made of a payment's slot, as a peer sees it.
+// outcome returns the block that used a payment's slot, as a peer sees it.
 func outcome(t *testing.T, p *testnet.Peer, id fastpay.ID) (block uint64) {
 	t.Helper()
 	p.Replica.Read(func(b *fastpay.Board) {
@@ -254,7 +251,7 @@ func waitBlocks(t *testing.T, ctx context.Context, p *testnet.Peer, n uint64) {
 	waitBoard(t, ctx, p, "blocks", func(b *fastpay.Board) bool { return b.Latest().Number >= from+n })
 }
 
-// requireBalances reads balances in token units at a peer's node.
+// requireBalances checks balances, in token units, at a peer's node.
 func (v *virtual) requireBalances(t *testing.T, ctx context.Context, p *testnet.Peer, want map[string]uint64) {
 	t.Helper()
 	for name, units := range want {
@@ -264,8 +261,8 @@ func (v *virtual) requireBalances(t *testing.T, ctx context.Context, p *testnet.
 	}
 }
 
-// requireSound requires what no attack may change: every validator signs, all nodes
-// have the same final blocks, and nobody is convicted but the guilty.
+// requireSound checks the invariants that no attack may break: every validator signs, all nodes have the same finalized
+// blocks, and only the guilty are convicted.
 func (v *virtual) requireSound(t *testing.T, guilty ...common.Address) {
 	t.Helper()
 	for _, p := range v.Peers {
@@ -283,7 +280,7 @@ func (v *virtual) requireSound(t *testing.T, guilty ...common.Address) {
 	}
 }
 
-// metric is the sum of a peer's series of a name whose labels include the pairs.
+// metric returns the sum of a peer's series that have the name and include the labels.
 func metric(t *testing.T, p *testnet.Peer, name string, labels prometheus.Labels) (sum float64) {
 	t.Helper()
 	families, err := p.Registry.Gather()
@@ -315,7 +312,7 @@ func hasLabels(m *dto.Metric, want prometheus.Labels) bool {
 	return true
 }
 
-// syncIDs asks for payments.
+// syncIDs returns a sync request for payments.
 func syncIDs(ids ...fastpay.ID) p2p.SyncRequest {
 	return p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: ids}
 }

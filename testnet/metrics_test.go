@@ -17,16 +17,14 @@ import (
 )
 
 var (
-	// documentedMetric is a line of docs/metrics.md about a series: its name, and which
-	// roles serve it.
+	// documentedMetric matches a row of docs/metrics.md: a series and the roles that export it.
 	documentedMetric = regexp.MustCompile("(?m)^\\| `(allegro_\\w+)` \\|[^|]*\\|[^|]*\\| ([VCA ]+) \\|")
-	// describedMetric is how a registry's descriptions print: it is the only way to get
-	// at a series that has no sample yet.
+	// describedMetric matches a registry's descriptions, which are the only way to list a series without samples.
 	describedMetric = regexp.MustCompile(`^Desc\{fqName: "(\w+)"`)
 )
 
-// TestMetricsAreDocumented: what each role registers is in docs/metrics.md, and nothing
-// else is, and so are the conditions of its health. Series of go-libp2p are documented as a family.
+// docs/metrics.md lists exactly the series and health conditions that each role registers. The series of go-libp2p are
+// documented as a family.
 func TestMetricsAreDocumented(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/metrics.md")
@@ -57,7 +55,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	})
 }
 
-// letter is how docs/metrics.md names a role.
+// letter returns the abbreviation of a role in docs/metrics.md.
 func letter(role p2p.Role) string { return strings.ToUpper(string(role)[:1]) }
 
 // registeredBy returns the names of a peer's own series.

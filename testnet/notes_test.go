@@ -74,7 +74,7 @@ func TestAShopIsToldOfNotes(t *testing.T) {
 		order.To = common.HexToAddress("0xb0b0000000000000000000000000000000000001")
 		waitStage(t, ctx, alice, send("to nobody's peer", notes.NoKey), fastpay.StageFinalized)
 
-		// A wallet lacks the protocol as an older validator does.
+		// A wallet lacks the protocol, like an older validator.
 		_, err := v.Peer("dave").Node.AskNotes(ctx, alice.Node.ID(), &p2p.NotesRequest{})
 		require.ErrorIs(t, err, p2p.ErrUnsupported)
 	})

@@ -13,25 +13,23 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func (m *mains) off() {
+func (m *powerSwitch) off() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.on = make(chan struct{})
 }
 
-// TestPaymentsDuringAChainOutage turns all validators' nodes off for twelve
-// blocks. What the pinned block still answers certifies meanwhile; what it does not
-// is refused for now and certifies when the nodes are back. Then all of it settles,
-// although each validator sponsors only a few payments of a payer: failed
-// attempts do not count.
+// All validators' nodes are off for twelve blocks. Payments that the pinned snapshot can decide still certify. The
+// others are refused temporarily, and certify when the nodes return. All then settle despite a low limit per payer,
+// because failed attempts do not count.
 func TestPaymentsDuringAChainOutage(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		power := newMains(true)
+		power := newPowerSwitch(true)
 		v := startVirtual(t, 20, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.Aggregators = 0
-			behind(power)(cfg)
+			behindSwitch(power)(cfg)
 			edit := cfg.EditValidator
 			cfg.EditValidator = func(name string, c *validator.Config) {
 				edit(name, c)
@@ -58,7 +56,7 @@ func TestPaymentsDuringAChainOutage(t *testing.T) {
 			}
 		})
 		require.Equal(t, fastpay.StageCertified, stage(bob, t2))
-		power.back()
+		power.turnOn()
 		for _, id := range []fastpay.ID{t1, t2, t3} {
 			waitStage(t, ctx, bob, id, fastpay.StageFinalized)
 		}

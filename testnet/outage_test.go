@@ -17,35 +17,34 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// mains switches chain nodes off and on. While they are off every request fails
-// and no block is reported.
-type mains struct {
+// powerSwitch turns chain nodes off and on. While they are off, every request fails and no block is reported.
+type powerSwitch struct {
 	mu sync.Mutex
 	on chan struct{} // closed while on
 }
 
-func newMains(on bool) *mains {
-	m := &mains{on: make(chan struct{})}
+func newPowerSwitch(on bool) *powerSwitch {
+	m := &powerSwitch{on: make(chan struct{})}
 	if on {
 		close(m.on)
 	}
 	return m
 }
 
-func (m *mains) back() {
+func (m *powerSwitch) turnOn() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	close(m.on)
 }
 
-func (m *mains) state() <-chan struct{} {
+func (m *powerSwitch) state() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.on
 }
 
-// err is what a request fails with, or nil.
-func (m *mains) err() error {
+// err returns the error of a request, or nil while the power is on.
+func (m *powerSwitch) err() error {
 	select {
 	case <-m.state():
 		return nil
@@ -58,46 +57,46 @@ func (m *mains) err() error {
 type node struct {
 	validator.Chain
 	follower validator.Follower
-	mains    *mains
+	power    *powerSwitch
 }
 
 func (n *node) HeaderByNumber(ctx context.Context, number uint64) (tempo.Header, error) {
-	if err := n.mains.err(); err != nil {
+	if err := n.power.err(); err != nil {
 		return tempo.Header{}, err
 	}
 	return n.Chain.HeaderByNumber(ctx, number)
 }
 
 func (n *node) Account(ctx context.Context, block tempo.Header, token, owner common.Address, nonceKey uint256.Int) (tempo.Account, error) {
-	if err := n.mains.err(); err != nil {
+	if err := n.power.err(); err != nil {
 		return tempo.Account{}, err
 	}
 	return n.Chain.Account(ctx, block, token, owner, nonceKey)
 }
 
 func (n *node) CanTransfer(ctx context.Context, block tempo.Header, token, from, to common.Address, memo common.Hash) error {
-	if err := n.mains.err(); err != nil {
+	if err := n.power.err(); err != nil {
 		return err
 	}
 	return n.Chain.CanTransfer(ctx, block, token, from, to, memo)
 }
 
 func (n *node) Send(ctx context.Context, raw []byte) (common.Hash, error) {
-	if err := n.mains.err(); err != nil {
+	if err := n.power.err(); err != nil {
 		return common.Hash{}, err
 	}
 	return n.Chain.Send(ctx, raw)
 }
 
 func (n *node) NonceAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int) (uint64, error) {
-	if err := n.mains.err(); err != nil {
+	if err := n.power.err(); err != nil {
 		return 0, err
 	}
 	return n.Chain.NonceAt(ctx, number, hash, owner, nonceKey)
 }
 
 func (n *node) OutcomeAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int, nonce uint64) (*tx76.Outcome, error) {
-	if err := n.mains.err(); err != nil {
+	if err := n.power.err(); err != nil {
 		return nil, err
 	}
 	return n.Chain.OutcomeAt(ctx, number, hash, owner, nonceKey, nonce)
@@ -106,7 +105,7 @@ func (n *node) OutcomeAt(ctx context.Context, number uint64, hash common.Hash, o
 func (n *node) Run(ctx context.Context, handle func(tempo.Update) error) error {
 	return n.follower.Run(ctx, func(u tempo.Update) error {
 		select {
-		case <-n.mains.state():
+		case <-n.power.state():
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -114,8 +113,8 @@ func (n *node) Run(ctx context.Context, handle func(tempo.Update) error) error {
 	})
 }
 
-// behind puts every validator's node behind a switch.
-func behind(m *mains) func(*testnet.Config) {
+// behindSwitch puts every validator's node behind a switch.
+func behindSwitch(m *powerSwitch) func(*testnet.Config) {
 	return func(cfg *testnet.Config) {
 		edit := cfg.EditValidator
 		cfg.EditValidator = func(name string, c *validator.Config) {
@@ -128,16 +127,15 @@ func behind(m *mains) func(*testnet.Config) {
 	}
 }
 
-// TestValidatorsWaitForTheirNode starts validators before their nodes answer. They
-// are peers, serve sync, and refuse payments for now; when the nodes come they vote
-// without being restarted.
+// Validators start before their nodes respond. They connect, serve sync and refuse payments temporarily. When the nodes
+// come up, they vote without a restart.
 func TestValidatorsWaitForTheirNode(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		power := newMains(false)
+		power := newPowerSwitch(false)
 		v := startVirtual(t, 21, func(cfg *testnet.Config) {
 			cfg.Clients, cfg.Aggregators = cfg.Clients[:2], 0
-			behind(power)(cfg)
+			behindSwitch(power)(cfg)
 		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
@@ -154,7 +152,7 @@ func TestValidatorsWaitForTheirNode(t *testing.T) {
 			require.NoError(t, err)
 			require.Len(t, resp.Items, 1)
 		}
-		power.back()
+		power.turnOn()
 		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
 		v.requireSound(t)
 	})

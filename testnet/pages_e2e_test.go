@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSceneIsPlayedAgainFromAPage: a page is served on the next free port, refuses to
-// play before the first scene has ended, and then plays it again, step by step.
+// The page is served on the next free port. It refuses to replay before the first scene has ended, and then replays it
+// step by step.
 func TestSceneIsPlayedAgainFromAPage(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

@@ -8,8 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPagesOfOtherChainsGiveNoKeys: the accounts of a demo that settles on a chain of
-// others are of that run alone.
+// The keys of a demo on an external chain are private to that run.
 func TestPagesOfOtherChainsGiveNoKeys(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

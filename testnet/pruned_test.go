@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPayersGoOnWhereNodesPruneReceipts lets an account pay again after every node has pruned what it paid
-// last and every validator has started anew: they know it from their own stores, and all vote.
+// An account pays again after every node has pruned its last payment and every validator has restarted. The validators
+// find that payment in their own stores, and all vote.
 func TestPayersGoOnWhereNodesPruneReceipts(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

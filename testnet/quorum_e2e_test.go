@@ -34,8 +34,7 @@ func TestThreeOfFourSuffice(t *testing.T) {
 	})
 }
 
-// TestTwoOfTwoWaitForTheSecond lets a payment go on without one of two members: it
-// stays ACCEPTED, no QC exists, and it certifies when the member is back.
+// With one of two validators down, a payment stays ACCEPTED without a QC. It certifies when the validator returns.
 func TestTwoOfTwoWaitForTheSecond(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -57,9 +56,8 @@ func TestTwoOfTwoWaitForTheSecond(t *testing.T) {
 	})
 }
 
-// TestPartitionHeals cuts a validator, the payer's rival and the mirror off while
-// the majority certifies and settles. Nothing is certified twice, and after the
-// heal every peer holds the same payments, QCs and stages.
+// A validator, a second payer and the aggregator are partitioned off while the majority certifies and settles. Nothing
+// is certified twice, and after the partition heals every peer holds the same payments, QCs and stages.
 func TestPartitionHeals(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -72,7 +70,7 @@ func TestPartitionHeals(t *testing.T) {
 		t1 := payCents(t, ctx, alice, bob, 1000)
 		t2 := payNow(t, ctx, bob, carol, 1000)
 		requireStage(t, ctx, bob, t2, fastpay.StageCertified)
-		// The minority's payer gets a vote and no quorum.
+		// The payer in the minority gets one vote and no quorum.
 		t3 := payNow(t, ctx, carol, bob, 100)
 		waitStage(t, ctx, carol, t3, fastpay.StageAccepted)
 		waitStage(t, ctx, bob, t2, fastpay.StageFinalized)
@@ -89,8 +87,8 @@ func TestPartitionHeals(t *testing.T) {
 	})
 }
 
-// requireAgreement waits until every running peer shows the payments in the same final
-// stage and holds their QCs, and every full peer holds the same of everybody's (I9).
+// requireAgreement waits until every running peer has the payments in the same terminal stage with their QCs, and all
+// full peers hold the same data (I9).
 func (v *virtual) requireAgreement(t *testing.T, ctx context.Context, ids ...fastpay.ID) {
 	t.Helper()
 	full := v.Peers[0]
@@ -102,7 +100,7 @@ func (v *virtual) requireAgreement(t *testing.T, ctx context.Context, ids ...fas
 		default:
 		}
 		for _, id := range ids {
-			stop := ask(ctx, p, id)
+			stop := pollPayment(ctx, p, id)
 			waitBoard(t, ctx, p, "a final stage of "+id.String(), func(b *fastpay.Board) bool { return b.Stage(id).Terminal() })
 			waitSame(t, ctx, p, full, "the stage of "+id.String(), func(b *fastpay.Board) fastpay.Stage { return b.Stage(id) })
 			waitSame(t, ctx, p, full, "the QC of "+id.String(), func(b *fastpay.Board) bool { _, held := b.QC(id); return held })
@@ -114,9 +112,8 @@ func (v *virtual) requireAgreement(t *testing.T, ctx context.Context, ids ...fas
 	}
 }
 
-// TestLateJoinersSeeTheSame starts a mirror and a payee with empty disks after
-// payments were certified, executed, expired and convicted. They show what
-// everybody shows, and the payee can spend what it was paid.
+// An aggregator and a payee start with empty disks after payments were certified, executed, expired and convicted. They
+// reach the same state as the other peers, and the payee can spend its money.
 func TestLateJoinersSeeTheSame(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -130,7 +127,7 @@ func TestLateJoinersSeeTheSame(t *testing.T) {
 		for _, name := range []string{"mallory", "bob", "olivia"} {
 			require.NoError(t, v.Peer(name).Stop())
 		}
-		mallory := v.hand(t, "mallory")
+		mallory := v.manualPayer(t, "mallory")
 		hand := v.stranger(t, ctx, "stranger", nil)
 		to := bob.Client.Address()
 
@@ -161,10 +158,9 @@ func TestLateJoinersSeeTheSame(t *testing.T) {
 	})
 }
 
-// TestPaymentsInAnyOrder hands a validator payments before what they stand on. It
-// keeps them, fetches the missing predecessor or parent by sync, and votes without
-// being asked again. A payment that it learns of only by another member's vote, it
-// fetches and votes for as well.
+// A validator receives payments before their dependencies. It keeps them, fetches the missing predecessor or parent by
+// sync, and votes without another submission. It also fetches and votes for a payment that it knows only from another
+// validator's vote.
 func TestPaymentsInAnyOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -177,7 +173,7 @@ func TestPaymentsInAnyOrder(t *testing.T) {
 		require.NoError(t, v.Peer("mallory").Stop())
 		require.NoError(t, v.Peer("alice").Stop())
 		require.NoError(t, v.Peer("bob").Stop())
-		mallory, alice, bob := v.hand(t, "mallory"), v.hand(t, "alice"), v.hand(t, "bob")
+		mallory, alice, bob := v.manualPayer(t, "mallory"), v.manualPayer(t, "alice"), v.manualPayer(t, "bob")
 		hand := v.stranger(t, ctx, "stranger", nil)
 		majority := []string{"edgar", "frank", "grace"}
 		voted := func(name string, tx *fastpay.Tx) func(*fastpay.Board) bool {
@@ -187,7 +183,7 @@ func TestPaymentsInAnyOrder(t *testing.T) {
 			}
 		}
 
-		// Only edgar is handed the payment; nobody gossips it.
+		// Only Edgar receives the payment, and no peer gossips it.
 		one := mallory.sign(t, mallory.envelope(bob.address, 1))
 		hand.vote(t, ctx, "edgar", one)
 		waitBoard(t, ctx, v.Peer("edgar"), "dave's vote", voted("dave", one))
@@ -217,7 +213,7 @@ func TestPaymentsInAnyOrder(t *testing.T) {
 		require.True(t, hand.refused(t, ctx, "dave", fastpay.NonceSeqTooHigh, third).Retryable)
 		require.True(t, hand.refused(t, ctx, "dave", fastpay.MissingParentQC, second).Retryable)
 		v.net.Heal()
-		// The parent is executed only later: dave's votes need its QC.
+		// The parent executes later, so Dave needs its QC to vote.
 		for _, tx := range []*fastpay.Tx{second, third} {
 			waitBoard(t, ctx, v.Peer("dave"), "its own vote", voted("dave", tx))
 		}

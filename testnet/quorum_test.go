@@ -13,10 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestUncertifiedPaymentOfAPayerThatIsGone leaves a payment with one validator of
-// two, whose power fails between its promise and its signature. Nobody submits the
-// payment again: the validator signs its promise when it is back, the other one
-// learns of it by sync, and the payee has its QC.
+// One of two validators has a payment, and loses power between its promise and its signature. The payment is never
+// resubmitted. The validator signs after its restart, the other one receives the payment by sync, and the payee gets
+// the QC.
 func TestUncertifiedPaymentOfAPayerThatIsGone(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -29,7 +28,7 @@ func TestUncertifiedPaymentOfAPayerThatIsGone(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		bob := v.Peer("bob")
 		require.NoError(t, v.Peer("alice").Stop())
-		alice := v.hand(t, "alice")
+		alice := v.manualPayer(t, "alice")
 		cut := &powerCut{net: v, name: "dave"}
 		signer.before.Store(cut)
 		tx := alice.sign(t, alice.envelope(bob.Client.Address(), 10))
@@ -45,9 +44,8 @@ func TestUncertifiedPaymentOfAPayerThatIsGone(t *testing.T) {
 	})
 }
 
-// TestPaymentSurvivesItsPayersCrash takes the payer's power right after its journal
-// was synced, with no validator in reach. After the restart the same payment, under
-// the same id, is completed. A crash before the sync leaves nothing.
+// The payer loses power right after syncing its journal, with no validator reachable. After the restart the payment
+// completes under the same id. A crash before the sync leaves no trace.
 func TestPaymentSurvivesItsPayersCrash(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -68,7 +66,7 @@ func TestPaymentSurvivesItsPayersCrash(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		v.net.Heal()
 
-		// A disk from before the sync knows nothing, and nothing was sent.
+		// A disk from before the sync lacks the payment, and nothing was sent.
 		v.restart(t, "alice", before)
 		require.NoError(t, v.Peer("alice").Client.WaitReady(ctx))
 		time.Sleep(10 * time.Second)
@@ -91,8 +89,7 @@ func TestPaymentSurvivesItsPayersCrash(t *testing.T) {
 	})
 }
 
-// TestWalletRefusesWhatCannotBePaid asks a wallet for payments that validators
-// would refuse. It refuses them itself, with the code, and sends nothing.
+// A wallet itself refuses payments that validators would refuse, with the same code, and sends nothing.
 func TestWalletRefusesWhatCannotBePaid(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -121,7 +118,7 @@ func TestWalletRefusesWhatCannotBePaid(t *testing.T) {
 			_, err := alice.Client.Pay(ctx, tc.order)
 			require.ErrorIs(t, err, tc.want, tc.name)
 		}
-		// A credit that pays somebody else funds nothing.
+		// A credit to another account provides no funds.
 		id := payCents(t, ctx, bob, carol, 100)
 		requireStage(t, ctx, alice, id, fastpay.StageCertified)
 		_, err := alice.Client.Pay(ctx, order(func(o *client.Order) { o.Parents = client.Parents{IDs: []fastpay.ID{id}} }))

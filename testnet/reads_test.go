@@ -38,12 +38,12 @@ import (
 type countedNode struct {
 	node http.Handler
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	calls map[string]int
-	logs  int // that were answered, those in receipts included
-	// holding lets no transaction through: the node says that its pool is full.
+	logs  int // number of logs returned, including those in receipts
+	// holding refuses all transactions with the error of a full pool.
 	holding bool
-	// refusals ends holding after so many more requests with transactions, if it is positive.
+	// refusals, if positive, ends holding after that many more requests with transactions.
 	refusals int
 }
 
@@ -102,19 +102,19 @@ func (n *countedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 const (
-	// look is the question after the newest blocks, which peers ask all the time.
-	look = "look for blocks"
-	send = "eth_sendRawTransaction"
-	// sponsor is the question what the account holds that pays for transactions.
+	// headPoll is the request for the newest blocks, which peers send continuously.
+	headPoll = "look for blocks"
+	send     = "eth_sendRawTransaction"
+	// sponsor is the request for the sponsor's balance.
 	sponsor = "balance of the sponsor"
 	// gasPaid is the request for the logs of the fees that the sponsor has paid.
 	gasPaid = "gas of the sponsor"
 )
 
-// feeToken is another one than payments are in, so that reads for fees are told from those for payments.
+// feeToken differs from the payments' token, so that reads for fees can be distinguished from reads for payments.
 var feeToken = tempo.AlphaUSD
 
-// nameOfCall is what a request counts as: its method, a look, or one about the sponsor.
+// nameOfCall returns the name under which a request is counted: its method, a head poll, or a read of the sponsor.
 func nameOfCall(method string, params []any) string {
 	if method == "eth_call" && len(params) > 0 {
 		call, _ := params[0].(map[string]any)
@@ -127,7 +127,7 @@ func nameOfCall(method string, params []any) string {
 		return gasPaid
 	}
 	if method == "eth_getBlockByNumber" && len(params) > 0 && (params[0] == "latest" || params[0] == "finalized") {
-		return look
+		return headPoll
 	}
 	return method
 }
@@ -138,13 +138,13 @@ func (n *countedNode) hold(yes bool) {
 	n.holding = yes
 }
 
-// reads returns what was asked since the last time, without looks and what submission
-// takes: transactions, and what there is to pay for them.
+// reads returns the requests since the last call, except head polls and the requests for settlement: transactions and
+// reads of the sponsor.
 func (n *countedNode) reads() map[string]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	reads := maps.Clone(n.calls)
-	delete(reads, look)
+	delete(reads, headPoll)
 	delete(reads, send)
 	delete(reads, sponsor)
 	delete(reads, gasPaid)
@@ -155,15 +155,14 @@ func (n *countedNode) reads() map[string]int {
 
 func (n *countedNode) sends() int { return n.count(send) }
 
-// count is how often something was asked that reads leaves out.
+// count returns the number of requests of a kind that reads omits.
 func (n *countedNode) count(what string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.calls[what]
 }
 
-// countedNet is a network in virtual time whose chain makes a block when the test
-// says, and whose peers each have a counted node.
+// countedNet is a network in virtual time in which the test mines the blocks and each peer has a counted node.
 type countedNet struct {
 	*virtual
 	t     *testing.T
@@ -182,7 +181,7 @@ func startCounted(t *testing.T, ctx context.Context, change ...func(*devchain.Co
 	t.Helper()
 	c := &countedNet{t: t, ctx: ctx}
 	c.virtual = startVirtual(t, 1, func(cfg *testnet.Config) {
-		// Nothing is sent twice while a block is not late.
+		// Nothing is resubmitted unless a block is late.
 		cfg.BlockTime, cfg.Manual, cfg.Aggregators = time.Minute, true, 0
 		cfg.Clients = testnet.SceneAccounts(payers - 1)
 		cfg.EditFile = func(f *netfile.File) { f.Fees.FeeToken = netfile.Address(feeToken) }
@@ -217,9 +216,9 @@ func (c *countedNet) eventually(what string, done func() bool) {
 	synctest.Wait()
 }
 
-// hold makes the nodes refuse transactions, or take them again. It never switches in the middle of a
-// validator's submissions: a node would then get a payment before its predecessor, the block would drop
-// it, and the validator would wait two block times before it submits it again.
+// hold makes the nodes refuse or accept transactions. It never switches during a validator's submissions. A node would
+// otherwise get a payment before its predecessor, the block would drop it, and the validator would wait two block times
+// before resubmitting it.
 func (c *countedNet) hold(yes bool) {
 	synctest.Wait()
 	for _, node := range c.nodes {
@@ -227,7 +226,7 @@ func (c *countedNet) hold(yes bool) {
 	}
 }
 
-// forget starts all counts anew, but for transactions.
+// forget resets all counts except those of transactions.
 func (c *countedNet) forget() {
 	for _, node := range c.nodes {
 		node.reads()
@@ -237,11 +236,11 @@ func (c *countedNet) forget() {
 	}
 }
 
-// mine makes a block and waits until every peer has it and has read what it wants to
-// read because of it, and the validators decide by it.
+// mine mines a block, and waits until every peer has finished the reads that it causes and the validators have pinned
+// it.
 func (c *countedNet) mine() {
 	c.t.Helper()
-	// What comes to a peer after the block raises its questions with the next one.
+	// A payment that arrives after the block causes its reads at the next one.
 	c.eventually("the same payments everywhere", c.same)
 	_, err := c.chain.Mine()
 	require.NoError(c.t, err)
@@ -257,8 +256,8 @@ func (c *countedNet) mine() {
 	}
 }
 
-// same reports whether all validators hold as many payments, and every wallet as many of its
-// own as they do.
+// same reports whether all validators hold the same number of payments, and each wallet holds as many of its own as
+// they do.
 func (c *countedNet) same() bool {
 	total := -1
 	own := make(map[common.Address]int)
@@ -284,14 +283,14 @@ func (c *countedNet) same() bool {
 	return true
 }
 
-// asks reports whether a peer's Board still wants a lane to be read.
+// asks reports whether a peer's Board still needs a lane to be read.
 func (c *countedNet) asks(p *testnet.Peer) (open bool) {
 	p.Replica.Read(func(b *fastpay.Board) { open = len(b.Questions(1)) > 0 })
 	return open
 }
 
-// round lets clients pay their neighbours in the ring one unit each, and waits until
-// every payment is certified at its payee. It returns the last one.
+// round makes clients pay one unit to their neighbours in the ring, waits until each payee has the QC, and returns the
+// last payment.
 func (c *countedNet) round(names ...string) (last fastpay.ID) {
 	c.t.Helper()
 	clients := c.Clients()
@@ -309,7 +308,7 @@ func (c *countedNet) round(names ...string) (last fastpay.ID) {
 	return last
 }
 
-// sends are all transactions that nodes were handed.
+// sends returns the number of transactions that all nodes received.
 func (c *countedNet) sends() (n int) {
 	for _, node := range c.nodes {
 		n += node.sends()
@@ -317,8 +316,7 @@ func (c *countedNet) sends() (n int) {
 	return n
 }
 
-// validatorReads compares what each validator's node was asked since the last time, and
-// forgets what wallets' nodes were.
+// validatorReads checks each validator's requests since the last call, and discards those of the wallets.
 func (c *countedNet) validatorReads(what string, want map[string]int) {
 	c.t.Helper()
 	for i, p := range c.Peers {
@@ -328,13 +326,13 @@ func (c *countedNet) validatorReads(what string, want map[string]int) {
 	}
 }
 
-// everyPeersReads compares what each peer's node was asked since the last time.
+// everyPeersReads checks each peer's requests since the last call.
 func (c *countedNet) everyPeersReads(what string, want map[string]int) {
 	c.t.Helper()
 	c.readsByRole(what, want, want)
 }
 
-// readsByRole is everyPeersReads where wallets read something else than validators.
+// readsByRole is like everyPeersReads, with different requests for wallets and validators.
 func (c *countedNet) readsByRole(what string, validators, wallets map[string]int) {
 	c.t.Helper()
 	for i, p := range c.Peers {
@@ -346,9 +344,8 @@ func (c *countedNet) readsByRole(what string, validators, wallets map[string]int
 	}
 }
 
-// policyLogs is how many questions after changes of policies the newest block makes peers ask: one
-// about the registry and one about the tokens, if its bloom filter has room for such logs, which it
-// has by chance.
+// policyLogs returns the number of requests for policy changes that the newest block causes: one for the registry and
+// one for the tokens, each only if the bloom filter happens to match.
 func (c *countedNet) policyLogs() (questions int) {
 	c.t.Helper()
 	var header struct {
@@ -366,7 +363,7 @@ func (c *countedNet) policyLogs() (questions int) {
 	return questions
 }
 
-// give lets the development account pay a client in the next block.
+// give makes the development account pay a client in the next block.
 func (c *countedNet) give(name string, units uint64) {
 	c.t.Helper()
 	tx := &tx76.Transaction{
@@ -383,10 +380,9 @@ func (c *countedNet) give(name string, units uint64) {
 	c.mine()
 }
 
-// TestReadsPerPayment counts every request that reaches the peers' nodes: none on the
-// way of a payment from its submission to its QC once its lane is known at the pinned
-// block and the pair of accounts is known to the token, whatever the number of payments;
-// and after a block nobody reads an account again, whatever the block did to it.
+// This test counts every request to the peers' nodes. Certifying any number of payments needs none, once the lane is
+// known at the pinned block and the token's policy is known for the pair of accounts. No block makes a peer read an
+// account again.
 func TestReadsPerPayment(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -396,14 +392,14 @@ func TestReadsPerPayment(t *testing.T) {
 		c.forget()
 		none := map[string]int{}
 
-		// A lane that is new is read, and for a pair that is new the token is asked; once a minute
-		// at most also whether payees can refuse what the token allows.
+		// A new lane is read, and the token's policy is checked for a new pair. At most once a minute, peers also check
+		// whether the chain supports receive policies.
 		c.round(c.names...)
 		c.validatorReads("first payments", map[string]int{"eth_call": 2*payers + payers + 1})
 		c.round(c.names...) // now the wallets know the lanes that paid them too
 		c.validatorReads("second payments", none)
 
-		// One payment more, and 102, between accounts that are known.
+		// One more payment, and then 102, between known accounts.
 		c.round(c.names[0])
 		c.everyPeersReads("1 payment", none)
 		const rounds = 17
@@ -415,18 +411,17 @@ func TestReadsPerPayment(t *testing.T) {
 		c.eventually("settlement", func() bool { return c.sends() >= paid })
 		require.Equal(t, paid, c.sends(), "each payment is handed to one node once")
 
-		// The block that executes them is read once, by its logs: which nonces were used, what came to
-		// and from the accounts that were read, and what the payers moved with which memos. The logs also
-		// tell how each account stands now, so that none is read again.
+		// The block that executes them is read once, through its logs: used nonces, transfers of the known accounts,
+		// and the payers' transfers with their memos. The logs determine each account's new state, so no account is
+		// read again.
 		c.mine()
 		c.everyPeersReads("a block of payments", map[string]int{"eth_getLogs": 4 + c.policyLogs()})
 		c.hold(true)
 		c.round(c.names...)
 		c.validatorReads("payments after a block that touched all accounts", none)
 
-		// While payments wait for their block, a block that touches nobody costs a wallet nothing
-		// but the nonces of its lane and of the one that pays it, once in its life. Validators
-		// have read them to decide.
+		// While payments wait, an unrelated block costs a wallet only one read of the nonces of its own lane and its
+		// payer's lane. Validators have already read them for their votes.
 		c.mine()
 		c.readsByRole("a first block under open payments", none, map[string]int{"eth_call": 2})
 		c.mine()
@@ -434,7 +429,7 @@ func TestReadsPerPayment(t *testing.T) {
 		c.round(c.names...)
 		c.validatorReads("payments after a block that touched nobody", none)
 
-		// A block that others touch one account with is read once too, by those that have read the account.
+		// A block in which a third party pays one account is also read once, by the peers that know the account.
 		c.give(c.names[0], 1)
 		c.validatorReads("a block that touches one account", map[string]int{"eth_getLogs": 2})
 		last := c.round(c.names...)
@@ -446,8 +441,7 @@ func TestReadsPerPayment(t *testing.T) {
 		c.eventually("submission of the held payments", func() bool { return c.sends() >= paid+held })
 		c.mine()
 		require.Equal(t, fastpay.StageFinalized, stage(c.Peers[0], last), "settlement of the held payments")
-		// Who submits looks at what it has to pay with once per block at most, however many
-		// payments there are.
+		// A validator reads its sponsor's balance at most once per block, for any number of payments.
 		blocks, looked := int(c.chain.Height()), 0
 		for i, p := range c.Peers {
 			reads := c.nodes[i].count(sponsor)

@@ -16,14 +16,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// withPolicies is a network on a chain where payees can refuse transfers.
+// withPolicies configures a chain on which payees can refuse transfers.
 func withPolicies(cfg *testnet.Config) {
 	attacked(cfg)
 	cfg.Clients = append(cfg.Clients, testnet.Account{Name: "carol", Balance: 5 * testnet.Dollar})
 	cfg.EditChain = func(c *devchain.Config) { c.Fork = devchain.T6 }
 }
 
-// evidence is what of the chain a peer says a payment's stage rests on.
+// evidence returns a peer's chain evidence for a payment's stage.
 func evidence(t *testing.T, p *testnet.Peer, id fastpay.ID) fastpay.StageEvidence {
 	t.Helper()
 	var e fastpay.StageEvidence
@@ -31,8 +31,8 @@ func evidence(t *testing.T, p *testnet.Peer, id fastpay.ID) fastpay.StageEvidenc
 	return e
 }
 
-// TestRefusedPaymentIsNotCertified lets a payee refuse all money before it is paid. The payer is
-// told so by its own wallet, and by each validator if it signs all the same.
+// A payee refuses all transfers before it is paid. The payer's wallet refuses the payment, and so does each validator
+// if the payer signs it anyway.
 func TestRefusedPaymentIsNotCertified(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -40,8 +40,8 @@ func TestRefusedPaymentIsNotCertified(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
-		payCents(t, ctx, alice, bob, 100) // the pair of accounts is known to everybody
-		v.refuses(t, ctx, v.hand(t, "bob"), 0, common.Address{})
+		payCents(t, ctx, alice, bob, 100) // all peers now know the pair of accounts
+		v.refuses(t, ctx, v.manualPayer(t, "bob"), 0, common.Address{})
 		waitBlocks(t, ctx, bob, 4)
 
 		_, err := alice.Client.Pay(ctx, orderOf(bob, 100))
@@ -50,7 +50,7 @@ func TestRefusedPaymentIsNotCertified(t *testing.T) {
 		findStage(t, ctx, carol, payCents(t, ctx, alice, carol, 100), fastpay.StageFinalized)
 
 		require.NoError(t, v.Peer("mallory").Stop())
-		mallory, hand := v.hand(t, "mallory"), v.stranger(t, ctx, "stranger", nil)
+		mallory, hand := v.manualPayer(t, "mallory"), v.stranger(t, ctx, "stranger", nil)
 		tx := mallory.sign(t, mallory.envelope(bob.Client.Address(), 1))
 		for _, p := range v.validators() {
 			hand.refused(t, ctx, p.Name, fastpay.ReceivePolicy, tx)
@@ -59,19 +59,18 @@ func TestRefusedPaymentIsNotCertified(t *testing.T) {
 	})
 }
 
-// TestPayeeRefusesWhatItHasSpent lets a payee refuse a payment after it was certified, spend the
-// money on, and then claim it, which nobody can prevent. Everybody sees who has the money: the payer
-// is not to pay again, and whoever was paid with it was not paid.
+// A payee refuses a payment after it was certified, spends the money, and then claims it, which cannot be prevented.
+// All peers see who has the money: the payer must not pay again, and the next payee was not paid.
 func TestPayeeRefusesWhatItHasSpent(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 38, withPolicies)
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
-		alice, bob, carol, payee := v.Peer("alice"), v.Peer("bob"), v.Peer("carol"), v.hand(t, "bob")
+		alice, bob, carol, payee := v.Peer("alice"), v.Peer("bob"), v.Peer("carol"), v.manualPayer(t, "bob")
 		findStage(t, ctx, bob, payCents(t, ctx, alice, bob, 100), fastpay.StageFinalized)
 
-		v.refuses(t, ctx, payee, 0, payee.address) // it waits in the pool: no block shows it yet
+		v.refuses(t, ctx, payee, 0, payee.address) // it waits in the pool, not yet in a block
 		first := payCents(t, ctx, alice, bob, 1000)
 		second := payCents(t, ctx, bob, carol, 1500)
 		for _, p := range v.Peers {
@@ -102,9 +101,8 @@ func TestPayeeRefusesWhatItHasSpent(t *testing.T) {
 	})
 }
 
-// TestFirstRefusedPaymentRunsOutOfGas lets a payee refuse the first payment of a lane after it was
-// certified, in a network whose committee names no gas limit: noting the refusal takes more than that
-// leaves, and the payer keeps the money.
+// A payee refuses a lane's first payment after it was certified, in a network whose committee sets no gas limit.
+// Recording the refusal runs out of gas, and the payer keeps the money.
 func TestFirstRefusedPaymentRunsOutOfGas(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -116,7 +114,7 @@ func TestFirstRefusedPaymentRunsOutOfGas(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		waitBlocks(t, ctx, bob, 1)
-		v.refuses(t, ctx, v.hand(t, "bob"), 0, common.Address{})
+		v.refuses(t, ctx, v.manualPayer(t, "bob"), 0, common.Address{})
 		id := payCents(t, ctx, alice, bob, 1000)
 		for _, p := range v.Peers {
 			findStage(t, ctx, p, id, fastpay.StageFailed)

@@ -9,12 +9,11 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// ownKey is a nonce key that payees use beside their lane.
+// ownKey is a nonce key that payees use in addition to their lane.
 var ownKey = *uint256.NewInt(99)
 
-// refuses has a payee take money from nobody any more, once a block has it, and names who may claim
-// what comes.
-func (v *virtual) refuses(t *testing.T, ctx context.Context, payee *hand, nonce uint64, claimant common.Address) {
+// refuses sends a transaction that makes a payee refuse all transfers, and names the account that may claim them.
+func (v *virtual) refuses(t *testing.T, ctx context.Context, payee *manualPayer, nonce uint64, claimant common.Address) {
 	t.Helper()
 	v.call(t, ctx, payee, ownKey, nonce, tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(0, 1, claimant))
 }

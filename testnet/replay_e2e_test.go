@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// After a rewind the money is where it was, and the next scene starts with the very next block.
+// A rewind restores the balances, and the next scene starts with the very next block.
 func TestRewoundSceneStartsWithTheNextBlock(t *testing.T) {
 	t.Parallel()
 	for name, edit := range map[string]func(*testnet.Config){"payment": nil, "vault": takingBack} {

@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSceneCanBePlayedAgain: the money comes back by payments, so that the scene can be
-// played as often as anybody likes, one at a time.
+// Repayments restore the balances, so the scene can be replayed any number of times, one at a time.
 func TestSceneCanBePlayedAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -43,8 +42,8 @@ func TestSceneCanBePlayedAgain(t *testing.T) {
 	})
 }
 
-// TestReplaySaysWhenMoneyIsShort: what the clients no longer have cannot be moved back,
-// and it says who has what; with little at several of them, each pays its part.
+// If the clients lack the money, the error lists their balances. If the money is spread over several clients, each
+// repays a part.
 func TestReplaySaysWhenMoneyIsShort(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

@@ -15,7 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// With fees each payer is poorer by its fee, the last payee has the full amount, and the balances that wallets follow from
+// With fees, each payer also pays its fee and the last payee has the full amount. The balances that wallets derive from
 // the logs equal those of the chain.
 func TestSceneWithFees(t *testing.T) {
 	t.Parallel()

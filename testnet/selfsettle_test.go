@@ -173,7 +173,7 @@ func TestPayeeSettlesAloneBesideIdleValidators(t *testing.T) {
 	})
 }
 
-// The payment lives for less time than the wallet would otherwise give the validators.
+// The payment's lifetime is shorter than the time that the wallet would otherwise give the validators.
 func TestPayeeSettlesAloneBeforeAnEarlyDeadline(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -306,7 +306,7 @@ func TestPayeeWaitsForItsOwnPaymentInAClosure(t *testing.T) {
 	})
 }
 
-// certifyByHand signs the votes of all validators for a payment, and hands the QC to a peer.
+// certifyByHand signs the validators' votes for a payment, and gives the QC to a peer.
 func (v *virtual) certifyByHand(t *testing.T, ctx context.Context, tx *fastpay.Tx, to *testnet.Peer, signers ...string) {
 	t.Helper()
 	c := v.Committee()
@@ -323,7 +323,7 @@ func (v *virtual) certifyByHand(t *testing.T, ctx context.Context, tx *fastpay.T
 	require.NoError(t, to.Replica.AddPayment(fastpay.Payment{Tx: tx, Parents: []*fastpay.QC{fastpay.NewQC(c, tx, certificates)}}))
 }
 
-// Every validator reports an empty sponsor, and certifies all the same, as older versions do.
+// Every validator reports an empty sponsor but still certifies, as older versions do.
 func TestAcceptanceWhileNoValidatorCanPay(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -348,7 +348,7 @@ func TestAcceptanceWhileNoValidatorCanPay(t *testing.T) {
 					}
 				}, c.caps)
 				defer s.close(t)
-				alice, bob := s.hand(t, "alice"), s.Peer("bob")
+				alice, bob := s.manualPayer(t, "alice"), s.Peer("bob")
 				waitBlocks(t, ctx, bob, 6)
 				env := alice.envelope(bob.Client.Address(), 1)
 				if s.File().Chain.Lane == netfile.VaultLane {
@@ -378,7 +378,7 @@ func TestPayeeAcceptsNothingOfAReplacedCommittee(t *testing.T) {
 		defer v.close(t)
 		next := v.choose(t, ctx, v.Peer("dave"))
 		time.Sleep(time.Until(time.Unix(int64(next.Start()), 0)) + 90*time.Second)
-		alice, bob := v.hand(t, "alice"), v.Peer("bob")
+		alice, bob := v.manualPayer(t, "alice"), v.Peer("bob")
 		env := alice.envelope(bob.Client.Address(), 10)
 		env.ValidBefore = uint64(time.Now().Unix()) + 3600
 		paid := alice.signFree(t, env)

@@ -13,9 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestEverybodySubmitsAndItExecutesOnce lets payments with different submitters
-// stand on each other, so that several members submit the same ones. Each is
-// executed once, and fees are paid by sponsors alone.
+// Payments with different home validators depend on each other, so several validators submit the same ones. Each is
+// executed once, and only sponsors pay for gas.
 func TestEverybodySubmitsAndItExecutesOnce(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -29,7 +28,7 @@ func TestEverybodySubmitsAndItExecutesOnce(t *testing.T) {
 		homes := make(map[string]bool)
 		var ids []fastpay.ID
 		for i := range len(clients) - 1 {
-			homes[v.home(t, v.hand(t, clients[i].Name), 0).Name] = true
+			homes[v.home(t, v.manualPayer(t, clients[i].Name), 0).Name] = true
 			ids = append(ids, payCents(t, ctx, clients[i], clients[i+1], 1000))
 		}
 		require.Greater(t, len(homes), 1, "one member submits everything: choose other names")
@@ -51,10 +50,8 @@ func TestEverybodySubmitsAndItExecutesOnce(t *testing.T) {
 	})
 }
 
-// TestForeignTransactionInTheLane lets a payer use its lane's next slot by its own
-// transaction, after its payment was certified. Everybody sees the payment as
-// CONFLICTED, nobody certifies anything on top of it, and the lane goes on from
-// what the chain has.
+// After its payment was certified, a payer uses the slot with its own transaction. Every peer sees the payment as
+// CONFLICTED, nothing that depends on it is certified, and the lane continues from the chain's state.
 func TestForeignTransactionInTheLane(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -62,11 +59,11 @@ func TestForeignTransactionInTheLane(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("mallory").Stop())
-		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.hand(t, "mallory")
+		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "mallory")
 		hand := v.stranger(t, ctx, "stranger", nil)
 		waitBlocks(t, ctx, bob, 1)
 
-		// It waits in the pool: no block shows it yet.
+		// It waits in the pool, not yet in a block.
 		lane := mallory.lane()
 		hash := v.foreign(t, ctx, mallory, lane.NonceKey(v.Committee()), 0, alice.Client.Address(), 1)
 		tx := mallory.sign(t, mallory.envelope(bob.Client.Address(), 15))
@@ -96,11 +93,9 @@ func TestForeignTransactionInTheLane(t *testing.T) {
 	})
 }
 
-// TestForeignOutflowVoidsWhatItFunded lets a payer move its money away by its own
-// transaction, after its payment was certified and the payee spent it on. Both
-// payments revert: for everybody the first is CONFLICTED and the second, which relies
-// on it, FAILED. Nothing is certified on top of them, the payee loses nothing it had,
-// and an honest third payer goes on.
+// After its payment was certified and the payee has spent it, a payer moves its money away with its own transaction.
+// Both payments revert: the first is CONFLICTED, and the dependent one is FAILED. Nothing that depends on them is
+// certified, the payee keeps its own balance, and an honest third payer continues.
 func TestForeignOutflowVoidsWhatItFunded(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -108,7 +103,7 @@ func TestForeignOutflowVoidsWhatItFunded(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("mallory").Stop())
-		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.hand(t, "mallory")
+		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "mallory")
 		hand := v.stranger(t, ctx, "stranger", nil)
 		waitBlocks(t, ctx, bob, 1)
 

@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// home is the validator that submits a payer's payments at an attempt.
-func (v *virtual) home(t *testing.T, payer *hand, attempt uint64) *testnet.Peer {
+// home returns the validator that submits a payer's payments in a turn.
+func (v *virtual) home(t *testing.T, payer *manualPayer, attempt uint64) *testnet.Peer {
 	t.Helper()
 	index := payer.lane().Home(v.Committee(), attempt)
 	p := v.Peer(v.File().MemberName(v.Committee().ID(), index))
@@ -28,15 +28,14 @@ func (v *virtual) home(t *testing.T, payer *hand, attempt uint64) *testnet.Peer 
 	return p
 }
 
-// submissions is how often a validator handed a payment to its node.
+// submissions returns the number of payments that a validator has submitted to its node.
 func submissions(t *testing.T, p *testnet.Peer) float64 {
 	t.Helper()
 	return metric(t, p, "allegro_settle_submissions_total", prometheus.Labels{"result": "ok"}) +
 		metric(t, p, "allegro_settle_submissions_total", prometheus.Labels{"result": "known"})
 }
 
-// TestNextMemberTakesOverSettlement takes the power from the member whose turn it
-// is to submit. The next one does at once, and nobody else.
+// The validator whose turn it is loses power. Only the next validator submits, and it does so immediately.
 func TestNextMemberTakesOverSettlement(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -47,7 +46,7 @@ func TestNextMemberTakesOverSettlement(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
-		payer := v.hand(t, "alice")
+		payer := v.manualPayer(t, "alice")
 		v.crash(t, v.home(t, payer, 0).Name)
 		for _, p := range v.validators() {
 			for p != v.home(t, payer, 0) && p.Node.Members(v.Committee().ID())[v.signer(v.home(t, payer, 0).Name)].Reached() {
@@ -66,9 +65,8 @@ func TestNextMemberTakesOverSettlement(t *testing.T) {
 	})
 }
 
-// TestOneLevelPerBlockWithoutOrder settles a chain of payments on a chain that
-// keeps no order: each is submitted when what it stands on is executed, so that no
-// child executes before its parents (I8).
+// On a chain that keeps no order, each payment is submitted after its dependencies have executed, so no child executes
+// before its parents (I8).
 func TestOneLevelPerBlockWithoutOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -95,8 +93,8 @@ func TestOneLevelPerBlockWithoutOrder(t *testing.T) {
 	})
 }
 
-// TestLaneSettlesTogetherWithoutOrder settles many payments of one payer on a chain that keeps no order:
-// nonces keep that of a lane, so they go out together. What spends their money from another lane waits.
+// On a chain that keeps no order, one payer's payments are sent together, because nonces order a lane. A payment that
+// spends their money from another lane waits.
 func TestLaneSettlesTogetherWithoutOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -127,9 +125,8 @@ func TestLaneSettlesTogetherWithoutOrder(t *testing.T) {
 	})
 }
 
-// TestSponsoringIsLimitedPerPayer lets a payer make more payments than the members
-// sponsor within an hour. The rest gets no vote and expires: the money is still the
-// payer's, and nobody was promised anything.
+// A payer exceeds the hourly limit of sponsored payments. The excess gets no votes and expires, so the payer keeps the
+// money and no payee was promised anything.
 func TestSponsoringIsLimitedPerPayer(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -163,9 +160,8 @@ func TestSponsoringIsLimitedPerPayer(t *testing.T) {
 	})
 }
 
-// TestDeadParentHoldsNothingBack lets a certified payment expire unexecuted and its
-// payee make a payment from its own balance that cites it all the same. That one is
-// certified, since the dead parent counts for nothing, and settles without it.
+// A certified payment expires, and its payee cites it in a payment that its own balance covers. That payment is
+// certified, because the expired parent adds no funds, and settles without the parent.
 func TestDeadParentHoldsNothingBack(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -191,7 +187,7 @@ func TestDeadParentHoldsNothingBack(t *testing.T) {
 		}
 		open.Store(true)
 
-		hand, payer := v.stranger(t, ctx, "stranger", nil), v.hand(t, "bob")
+		hand, payer := v.stranger(t, ctx, "stranger", nil), v.manualPayer(t, "bob")
 		env := payer.envelope(carol.Client.Address(), 4)
 		env.Parents = []fastpay.ID{dead}
 		tx := payer.sign(t, env)
@@ -204,9 +200,8 @@ func TestDeadParentHoldsNothingBack(t *testing.T) {
 	})
 }
 
-// call puts a transaction of somebody's own into the pool that calls a contract. A sponsor pays the
-// fee, so that balances stay exact.
-func (v *virtual) call(t *testing.T, ctx context.Context, payer *hand, nonceKey uint256.Int, nonce uint64, contract common.Address, input []byte) common.Hash {
+// call sends an account's own contract call to the pool. A sponsor pays for the gas, so that balances stay exact.
+func (v *virtual) call(t *testing.T, ctx context.Context, payer *manualPayer, nonceKey uint256.Int, nonce uint64, contract common.Address, input []byte) common.Hash {
 	t.Helper()
 	fees := common.Address(v.File().Fees.FeeToken)
 	tx := &tx76.Transaction{
@@ -225,9 +220,8 @@ func (v *virtual) call(t *testing.T, ctx context.Context, payer *hand, nonceKey 
 	return hash
 }
 
-// foreign puts a transfer of a payer's own into the pool, outside the protocol, with a tip that lets it go
-// before payments.
-func (v *virtual) foreign(t *testing.T, ctx context.Context, payer *hand, nonceKey uint256.Int, nonce uint64, to common.Address, dollars uint64) common.Hash {
+// foreign sends a payer's own transfer to the pool, outside the protocol, with a tip that orders it before payments.
+func (v *virtual) foreign(t *testing.T, ctx context.Context, payer *manualPayer, nonceKey uint256.Int, nonce uint64, to common.Address, dollars uint64) common.Hash {
 	t.Helper()
 	return v.call(t, ctx, payer, nonceKey, nonce, testnet.Asset, tempo.EncodeTransfer(to, uint256.NewInt(dollars*testnet.Dollar)))
 }

@@ -75,7 +75,7 @@ func (v *stalled) payOutside(t *testing.T, ctx context.Context) fastpay.ID {
 }
 
 // stalling plays the scenes in which the validators cannot settle.
-func (w *witness) stalling(t *testing.T) {
+func (w *recorder) stalling(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startStalled(t, ctx, inVault)
 		defer v.close(t)
@@ -86,7 +86,7 @@ func (w *witness) stalling(t *testing.T) {
 }
 
 // selfSettling plays the scene in which a payee settles a payment that the validators do not.
-func (w *witness) selfSettling(t *testing.T) {
+func (w *recorder) selfSettling(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		s := startShops(t, ctx, func(*testnet.Config) {}, nil)
 		defer s.close(t)

@@ -11,10 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestParentsAtOtherHomes settles a chain of payments whose lanes have different homes.
-// A block has the members' sub-blocks in an order of its own, so what stands on a
-// payment of another home waits for its receipt: no child executes before its parents
-// (I8).
+// The lanes of dependent payments have different home validators. A block orders sub-blocks arbitrarily, so a payment
+// waits for the receipt of a parent with another home, and no child executes before its parents (I8).
 func TestParentsAtOtherHomes(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -30,7 +28,7 @@ func TestParentsAtOtherHomes(t *testing.T) {
 		var ids []fastpay.ID
 		var homes []*testnet.Peer
 		for i := range len(clients) - 1 {
-			homes = append(homes, v.home(t, v.hand(t, clients[i].Name), 0))
+			homes = append(homes, v.home(t, v.manualPayer(t, clients[i].Name), 0))
 			ids = append(ids, payCents(t, ctx, clients[i], clients[i+1], 1000))
 		}
 		last := clients[len(clients)-1]
@@ -56,8 +54,8 @@ func TestParentsAtOtherHomes(t *testing.T) {
 	})
 }
 
-// TestHomeIsDown takes the power from a payment's home. The payment stays certified, as
-// no other member's node can take it, and settles when the home is back.
+// A payment's home validator loses power. The payment stays certified, because no other validator's node can include
+// it, and settles when the home validator returns.
 func TestHomeIsDown(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -69,7 +67,7 @@ func TestHomeIsDown(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
-		home := v.home(t, v.hand(t, "alice"), 0).Name
+		home := v.home(t, v.manualPayer(t, "alice"), 0).Name
 		disk := v.crash(t, home)
 		id := payCents(t, ctx, alice, bob, 100)
 		requireStage(t, ctx, bob, id, fastpay.StageCertified)

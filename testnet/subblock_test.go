@@ -17,15 +17,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// inSubBlocks is a network whose lanes are sub-block lanes, each with a home of its
-// own.
+// inSubBlocks configures sub-block lanes, whose home validators may differ.
 func inSubBlocks(cfg *testnet.Config) { cfg.Lane = netfile.SubBlockLane }
 
-// atOneHome is such a network whose lanes all have one home.
+// atOneHome configures sub-block lanes that all have the same home validator.
 func atOneHome(cfg *testnet.Config) { cfg.Lane, cfg.OneHome = netfile.SubBlockLane, true }
 
-// TestSceneInSubBlocks plays the whole scene on a chain before T4. Both payments have
-// one home, whose sub-block of the next block has them in order.
+// The scene runs on a chain before T4. Both payments have the same home validator, whose next sub-block includes them
+// in order.
 func TestSceneInSubBlocks(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
@@ -36,12 +35,12 @@ func TestSceneInSubBlocks(t *testing.T) {
 		require.NoError(t, err)
 		require.Empty(t, res.Reason)
 		require.Equal(t, testnet.Pass, res.Verdict)
-		home := v.home(t, v.hand(t, "alice"), 0)
+		home := v.home(t, v.manualPayer(t, "alice"), 0)
 		for _, b := range res.Balances {
 			require.Equal(t, b.Want.Dec(), b.Have.Dec(), b.Name)
 		}
 		for _, hop := range res.Hops {
-			require.Equal(t, home, v.home(t, v.hand(t, hop.From), 0))
+			require.Equal(t, home, v.home(t, v.manualPayer(t, hop.From), 0))
 			require.Equal(t, res.Edge, hop.HeightAtQC, hop.Name)
 			require.Equal(t, res.Edge+1, hop.Included, hop.Name)
 		}
@@ -52,8 +51,7 @@ func TestSceneInSubBlocks(t *testing.T) {
 	})
 }
 
-// TestSubBlockLanesEndWithT4 starts validators with sub-block lanes on a chain at T4.
-// They refuse to run.
+// Validators with sub-block lanes refuse to run on a chain at T4.
 func TestSubBlockLanesEndWithT4(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -68,7 +66,7 @@ func TestSubBlockLanesEndWithT4(t *testing.T) {
 			}
 		})
 		defer v.close(t)
-		v.ends = validator.ErrNoSubBlocks
+		v.wantErr = validator.ErrNoSubBlocks
 		for _, p := range v.validators() {
 			select {
 			case <-p.Done():
@@ -82,9 +80,8 @@ func TestSubBlockLanesEndWithT4(t *testing.T) {
 	})
 }
 
-// TestThrownAwayAndSubmittedAgain lets somebody fill the sub-block of a home before a
-// payment and its child come. What the sub-block has no gas for is thrown away; the
-// home submits both again, in order.
+// A third party fills the home validator's sub-block before a payment and its child arrive. The node discards the
+// excess, and the validator resubmits both payments in order.
 func TestThrownAwayAndSubmittedAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -99,7 +96,7 @@ func TestThrownAwayAndSubmittedAgain(t *testing.T) {
 		edge := v.Chain.Height()
 		// Half of a tenth of 500 million gas, a million each.
 		for nonce := range uint64(25) {
-			v.fill(t, ctx, v.hand(t, "carol"), nonce)
+			v.fill(t, ctx, v.manualPayer(t, "carol"), nonce)
 		}
 		t1 := payCents(t, ctx, alice, bob, 1000)
 		requireStage(t, ctx, bob, t1, fastpay.StageCertified)
@@ -115,9 +112,9 @@ func TestThrownAwayAndSubmittedAgain(t *testing.T) {
 	})
 }
 
-// fill puts a transaction of no use into the sub-block lane of a payer's home, with the
-// gas limit of a payment. It uses another nonce key than the payer's lane.
-func (v *virtual) fill(t *testing.T, ctx context.Context, payer *hand, nonce uint64) {
+// fill sends a useless transaction with a payment's gas limit to the sub-block of a payer's home validator. It does not
+// use the payer's lane.
+func (v *virtual) fill(t *testing.T, ctx context.Context, payer *manualPayer, nonce uint64) {
 	t.Helper()
 	lane := payer.lane()
 	nonceKey := lane.NonceKey(v.Committee())
@@ -140,15 +137,14 @@ func (v *virtual) fill(t *testing.T, ctx context.Context, payer *hand, nonce uin
 	require.NoError(t, err)
 }
 
-// taken is how many submissions the node of a payer's home took as new.
+// taken returns the number of submissions that the node of a payer's home validator accepted as new.
 func (v *virtual) taken(t *testing.T, payer string) float64 {
 	t.Helper()
-	return metric(t, v.home(t, v.hand(t, payer), 0), "allegro_settle_submissions_total", prometheus.Labels{"result": "ok"})
+	return metric(t, v.home(t, v.manualPayer(t, payer), 0), "allegro_settle_submissions_total", prometheus.Labels{"result": "ok"})
 }
 
-// TestHomeFillsItsSubBlockSlowly makes more payments of one lane than a home is sure
-// that its sub-block takes. It hands over a few more per block, and nothing is thrown
-// away.
+// A lane has more payments than its home validator knows to fit into its sub-block. The validator sends a few more with
+// each block, and the node discards none.
 func TestHomeFillsItsSubBlockSlowly(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// propose has a validator propose a successor of the last committee with other members. New vote keys have proofs.
+// propose makes a validator propose the next committee with changed members. proofs covers the new vote keys.
 func (v *virtual) propose(t *testing.T, by string, start uint64, change func([]netfile.Member) []netfile.Member, proofs map[netfile.Key][]byte) *fastpay.Proposal {
 	t.Helper()
 	member := v.Peer(by).Validator
@@ -24,12 +24,12 @@ func (v *virtual) propose(t *testing.T, by string, start uint64, change func([]n
 	return p
 }
 
-// TestAnotherCommitteeTakesOverWhilePeoplePay: a member leaves, nothing is restarted, no payment fails, and none
-// waits for longer than the seam.
+// A validator leaves the committee. Nothing is restarted, no payment fails, and none waits longer than the handover
+// between the epochs.
 func TestAnotherCommitteeTakesOverWhilePeoplePay(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 70, brief)
+		v := startVirtual(t, 70, quickEpochs)
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")

@@ -11,8 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// brief is a network in which a successor can take office soon: blocks of a second, and payments that live for 30.
-func brief(cfg *testnet.Config) {
+// quickEpochs configures a network whose committee can change quickly: one-second blocks, and a maximum lifetime of 30
+// s.
+func quickEpochs(cfg *testnet.Config) {
 	four(cfg)
 	cfg.BlockTime = time.Second
 	cfg.EditFile = func(f *netfile.File) {
@@ -20,7 +21,7 @@ func brief(cfg *testnet.Config) {
 	}
 }
 
-// approve has the operators of validators stand by a proposal.
+// approve makes the operators of validators approve a proposal.
 func (*virtual) approve(t *testing.T, ctx context.Context, p *fastpay.Proposal, by []*testnet.Peer) {
 	t.Helper()
 	for _, peer := range by {

@@ -13,8 +13,8 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// Each scene costs Alice her account. She goes on with a new one, also after a scene that broke off behind her exit, and the
-// balances are those of the first scene each time.
+// Each scene costs Alice her account. She continues with a new one, also after a scene that was aborted after her exit,
+// and every scene ends with the same balances.
 func TestTakeBackCanBePlayedAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -58,7 +58,7 @@ func TestTakeBackCanBePlayedAgain(t *testing.T) {
 	})
 }
 
-// The lists wait for a slow Alice, also for so many blocks that they offer more than she does, but not for ever.
+// The batches wait for a slow Alice, even until they offer a higher tip than she does, but not forever.
 func TestListsWaitForTheTakeBack(t *testing.T) {
 	t.Parallel()
 	for delay, ahead := range map[time.Duration]bool{2 * time.Second: true, 12 * time.Second: true, 30 * time.Second: false} {

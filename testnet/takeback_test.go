@@ -16,7 +16,8 @@ func takingBack(cfg *testnet.Config) {
 	cfg.TakeBack = true
 }
 
-// A payment that needs no other one is settled when Alice hands it in, and the scene says so. She has nothing left here.
+// A payment without dependencies settles when Alice submits it, and the scene reports that. She has no money left in
+// this case.
 func TestTakeBackTellsWhatTheVaultDid(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -34,7 +35,8 @@ func TestTakeBackTellsWhatTheVaultDid(t *testing.T) {
 	})
 }
 
-// Alice's wallet knows the second payment of the scene as hers. It takes any other one for a rival's.
+// Alice's wallet recognizes the scene's conflicting payment as her own. It attributes any other unknown payment to
+// another signer.
 func TestTakeBackIsNoRival(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -45,11 +47,11 @@ func TestTakeBackIsNoRival(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, testnet.Pass, res.Verdict, res.Reason)
 		wallet := v.Peer("alice").Client
-		require.NoError(t, v.RenewPayer(ctx)) // with a new account the wallet asks validators again for what they hold
+		require.NoError(t, v.RenewPayer(ctx)) // with a new account, the wallet queries the validators again
 		_, found := wallet.Rival(wallet.Address())
 		require.False(t, found)
 
-		thief := v.hand(t, "alice")
+		thief := v.manualPayer(t, "alice")
 		first, err := wallet.QC(res.Hops[0].ID)
 		require.NoError(t, err)
 		other := thief.signFree(t, thief.after(first.Tx(), common.Address{1}, 1))

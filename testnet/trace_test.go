@@ -18,7 +18,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// traces are the spans of all peers of a network, by peer.
+// traces holds the spans of all peers of a network, by peer.
 type traces struct {
 	mu    sync.Mutex
 	peers map[string]*tracetest.InMemoryExporter
@@ -31,7 +31,7 @@ func (s *traces) tracer(name string, _ p2p.Role) (*tracing.Tracer, error) {
 	return tracing.New(tracing.NewProvider(sdk.WithSyncer(s.peers[name]))), nil
 }
 
-// names are the spans that a peer has of a payment, sorted.
+// names returns the sorted names of a peer's spans for a payment.
 func (s *traces) names(t *testing.T, peer string, id fastpay.ID) []string {
 	t.Helper()
 	s.mu.Lock()
@@ -49,8 +49,7 @@ func (s *traces) names(t *testing.T, peer string, id fastpay.ID) []string {
 	return names
 }
 
-// Who knows a payment's id finds its way through every peer in one trace, although
-// nothing about traces goes over the wire.
+// A payment's id identifies one trace across all peers, although no trace context is sent over the wire.
 func TestOneTraceFollowsAPaymentThroughAllPeers(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -64,11 +63,11 @@ func TestOneTraceFollowsAPaymentThroughAllPeers(t *testing.T) {
 
 		seen := []string{"payment.certified", "payment.finalized", "payment.first_seen", "payment.included"}
 		voted := append([]string{"validator.decide", "validator.journal", "validator.sign"}, seen...)
-		paid := append([]string{"client.pay"}, seen...) // gossip brings it to the validators: nothing is submitted
+		paid := append([]string{"client.pay"}, seen...) // it reaches the validators by gossip, without a submission
 		clients := v.Clients()
-		last := clients[len(clients)-1].Name // it checks all QCs in the end, and asks for those of others
+		last := clients[len(clients)-1].Name // it finally verifies all QCs, and fetches those of other payees
 		for _, hop := range result.Hops {
-			for _, peer := range v.Peers { // each has a node of its own, which may be late
+			for _, peer := range v.Peers { // each has its own node, which may be late
 				if _, held := peer.Replica.Tx(hop.ID); held {
 					waitStage(t, ctx, peer, hop.ID, fastpay.StageFinalized)
 				}
@@ -78,7 +77,7 @@ func TestOneTraceFollowsAPaymentThroughAllPeers(t *testing.T) {
 			settled := 0
 			for _, peer := range v.Peers {
 				names := spans.names(t, peer.Name, hop.ID)
-				// Whose turn it is hands the payment to its node, maybe more than once.
+				// The validator whose turn it is submits the payment, possibly more than once.
 				of := func(name string) bool { return name == "validator.settle" || name == "payment.queued" }
 				if slices.ContainsFunc(names, of) {
 					settled++
@@ -91,18 +90,18 @@ func TestOneTraceFollowsAPaymentThroughAllPeers(t *testing.T) {
 				case peer.Name == hop.From:
 					want = paid
 				case peer.Client != nil && peer.Name != hop.To && peer.Name != last:
-					want = nil // nobody tells a wallet of the payments of others
+					want = nil // a wallet receives only its own payments
 				}
 				require.ElementsMatch(t, want, names, "%s of %s", hop.Name, peer.Name)
 			}
 			require.Positive(t, settled, "nobody handed %s to a node", hop.Name)
 		}
 
-		// What gossip did not bring to the validators is submitted.
+		// A payment that gossip did not deliver is submitted directly.
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		v.cutOff("alice")
 		id := pay(t, ctx, alice, bob, 1)
-		time.Sleep(20 * time.Second) // it has no connection any more
+		time.Sleep(20 * time.Second) // its connections have timed out
 		v.net.Heal()
 		requireStage(t, ctx, alice, id, fastpay.StageCertified)
 		require.Subset(t, spans.names(t, "alice", id), []string{"client.pay", "client.submit", "payment.certified"})

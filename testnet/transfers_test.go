@@ -33,8 +33,7 @@ func orderAmounts(t *testing.T, ctx context.Context, shop *testnet.Peer) (amount
 	return amounts
 }
 
-// TestAShopIsPaidByOrdinaryTransfers pays a shop beside the network and through it, while it runs and while it
-// is away, and gives the money back.
+// A shop is paid by ordinary transfers and through the network, while it is online and offline, and refunds the money.
 func TestAShopIsPaidByOrdinaryTransfers(t *testing.T) {
 	t.Parallel()
 	for name, vault := range map[string]bool{"in accounts": false, "in a vault": true} {
@@ -61,7 +60,7 @@ func payByTransfers(t *testing.T, ctx context.Context, vault bool) {
 		if memo != (common.Hash{}) {
 			input = tempo.EncodeTransferWithMemo(to, uint256.NewInt(units), memo)
 		}
-		v.call(t, ctx, &hand{from, crypto.PubkeyToAddress(from.PublicKey), v.rules(t), v}, ownKey, nonces[from], token, input)
+		v.call(t, ctx, &manualPayer{from, crypto.PubkeyToAddress(from.PublicKey), v.rules(t), v}, ownKey, nonces[from], token, input)
 		nonces[from]++
 	}
 	payOut := func(units uint64) fastpay.ID {
@@ -98,14 +97,14 @@ func payByTransfers(t *testing.T, ctx context.Context, vault bool) {
 	send(exchange, testnet.Asset, shop, 40, common.Hash{})
 	send(second, testnet.Asset, shop, 29, common.Hash{})
 	want = append(want, 10, 22, 40)
-	if !vault { // a payment of which the chain alone tells
-		carol := v.hand(t, "carol")
+	if !vault { // a payment that only the chain reports
+		carol := v.manualPayer(t, "carol")
 		v.call(t, ctx, carol, carol.lane().NonceKey(v.Committee()), 0, testnet.Asset, tempo.EncodeTransferWithMemo(shop, uint256.NewInt(22), missed))
 		want = append(want, 22)
 	}
 	require.ElementsMatch(t, want, orderAmounts(t, ctx, bob))
 	require.Equal(t, 1.0, metric(t, bob, "allegro_client_transfers_ignored_total", nil))
-	require.NotContains(t, standing(bob), "transfers")
+	require.NotContains(t, failingConditions(bob), "transfers")
 	paid, _, err := bob.Client.Invoices(client.InvoiceFilter{State: client.InvoicePaid, Limit: 10})
 	require.NoError(t, err)
 	require.Len(t, paid, 2)

@@ -11,9 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSecondSignerOfAKeyRefuses starts a second peer with a validator's vote key, in
-// a fresh home with a transport key of its own. It finds the first one before it
-// signs anything and ends; the first one goes on.
+// A second peer starts with a validator's vote key, an empty store and its own transport key. It detects the first peer
+// before it signs anything, and exits. The first peer continues.
 func TestSecondSignerOfAKeyRefuses(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -31,7 +30,7 @@ func TestSecondSignerOfAKeyRefuses(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 
-		v.ends = validator.ErrTwin
+		v.wantErr = validator.ErrTwin
 		require.NoError(t, v.Add(ctx, "twin", p2p.RoleValidator))
 		twin := v.Peer("twin")
 		select {

@@ -13,8 +13,8 @@ import (
 // inVault puts a network's money into a vault.
 func inVault(cfg *testnet.Config) { cfg.Lane = netfile.VaultLane }
 
-// The scene in a vault: both payments are certified before the block, and in the next one, also where Alice has the chain
-// execute all that a payer can do before them.
+// In a vault both payments are certified before the next block and included in it, even if the chain first executes
+// every attempt of Alice to take the money back.
 func TestSceneInAVault(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {

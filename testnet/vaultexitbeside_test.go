@@ -11,8 +11,8 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// TestVaultExitBesideAPayment has one block with Alice's request for an exit and a payment of a cent to her. Everybody who
-// knew her account before knows that she leaves.
+// One block contains Alice's exit request and a payment of a cent to her. Every peer that tracked her account sees the
+// pending exit.
 func TestVaultExitBesideAPayment(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -24,7 +24,7 @@ func TestVaultExitBesideAPayment(t *testing.T) {
 
 		waitBlocks(t, ctx, bob, 1)
 		cent := payCents(t, ctx, bob, alice, 1)
-		hand := v.hand(t, "alice")
+		hand := v.manualPayer(t, "alice")
 		v.call(t, ctx, hand, ownKey, 0, v.Committee().Vault(), vault.V2.EncodeRequestExit(testnet.Asset, hand.address))
 		findStage(t, ctx, alice, cent, fastpay.StageFinalized)
 		waitBlocks(t, ctx, bob, 4)

@@ -19,8 +19,8 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 )
 
-// Bob cites Alice's payment in a small one, pays Carol with Alice's money without citing it, and has only the small one
-// executed. Carol, who was away, finds Alice's payment all the same.
+// Bob cites Alice's payment in a small one, pays Carol with Alice's money without citing it, and gets only the small
+// one executed. Carol, who was offline, still finds Alice's payment.
 func TestVaultPayeeFindsAnUncitedCredit(t *testing.T) {
 	t.Parallel()
 	for name, policy := range payeePolicies {
@@ -28,12 +28,12 @@ func TestVaultPayeeFindsAnUncitedCredit(t *testing.T) {
 			inBubble(t, func(t *testing.T, ctx context.Context) {
 				v := startVirtual(t, 63, func(cfg *testnet.Config) {
 					inVault(cfg)
-					editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = deafNode{c.Chain.(*tempo.Chain), new(atomic.Bool)} })
+					editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = refusingNode{c.Chain.(*tempo.Chain), new(atomic.Bool)} })
 					cfg.EditClient = func(_ string, c *client.Config) { c.Policy = policy }
 				})
 				defer v.close(t)
 				require.NoError(t, v.WaitReady(ctx))
-				dave, bob, s := v.Peer("dave"), v.hand(t, "bob"), v.stranger(t, ctx, "mallory", nil)
+				dave, bob, s := v.Peer("dave"), v.manualPayer(t, "bob"), v.stranger(t, ctx, "mallory", nil)
 				disk := v.crash(t, "carol")
 				credit := pay(t, ctx, v.Peer("alice"), v.Peer("bob"), 10)
 				require.NoError(t, v.Peer("bob").Stop())
@@ -43,7 +43,7 @@ func TestVaultPayeeFindsAnUncitedCredit(t *testing.T) {
 				env := bob.envelope(common.Address{1}, 1)
 				env.Parents, env.ValidBefore = []fastpay.ID{credit}, parent.Tx().Envelope().ValidBefore
 				small := bob.signFree(t, env)
-				above := bob.after(small, v.hand(t, "carol").address, 12)
+				above := bob.after(small, v.manualPayer(t, "carol").address, 12)
 				above.ValidBefore = env.ValidBefore
 				large := bob.signFree(t, above)
 				for _, p := range v.validators() {
@@ -64,7 +64,8 @@ func TestVaultPayeeFindsAnUncitedCredit(t *testing.T) {
 	}
 }
 
-// Money goes round, so each payer's balance of the round before is too low. Carol has them read again without waiting for a block.
+// Money circulates, so each payer's balance from the previous round is too low. Carol rereads the balances without
+// waiting for a block.
 func TestVaultPayeeAcceptsAtOnceRoundAfterRound(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -73,7 +74,7 @@ func TestVaultPayeeAcceptsAtOnceRoundAfterRound(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		for round := range uint64(6) {
-			waitBlocks(t, ctx, carol, 1+round%3) // the round before is final, or only in a block
+			waitBlocks(t, ctx, carol, 1+round%3) // the previous round is either final or only included
 			waitStage(t, ctx, bob, pay(t, ctx, alice, bob, 10), fastpay.StageCertified)
 			require.True(t, acceptsWithin(t, carol, pay(t, ctx, bob, carol, 10), 300*time.Millisecond), "round %d", round)
 			pay(t, ctx, carol, alice, 10)

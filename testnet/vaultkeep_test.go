@@ -16,8 +16,8 @@ import (
 
 var payeePolicies = map[string]acceptance.Policy{"no policy": nil, "at finalized": {{At: fastpay.StageFinalized}}}
 
-// TestVaultPayeeKeepsWhatItReliesOn cuts Carol's power before a block has what Bob paid her with Alice's money. Her disk has
-// both QCs: in the moment in which she accepts the payment, and soon after the QC if she waits for more.
+// Carol loses power before a block includes Bob's payment to her, which Alice's payment funds. Her disk has both QCs
+// when she accepts the payment, or soon after the QC if she waits for a later stage.
 func TestVaultPayeeKeepsWhatItReliesOn(t *testing.T) {
 	t.Parallel()
 	for name, policy := range payeePolicies {
@@ -43,7 +43,7 @@ func TestVaultPayeeKeepsWhatItReliesOn(t *testing.T) {
 	}
 }
 
-// acceptsWithin returns as soon as a payee has accepted a payment, or when so much virtual time has passed.
+// acceptsWithin reports whether a payee accepts a payment within a limit of virtual time.
 func acceptsWithin(t *testing.T, payee *testnet.Peer, id fastpay.ID, limit time.Duration) bool {
 	t.Helper()
 	for began := time.Now(); time.Since(began) < limit; time.Sleep(time.Millisecond) {
@@ -56,7 +56,7 @@ func acceptsWithin(t *testing.T, payee *testnet.Peer, id fastpay.ID, limit time.
 	return false
 }
 
-// requireOnDisk cuts a client's power, and finds QCs in its store when no validator is left to ask.
+// requireOnDisk cuts a client's power, and requires that its store has the QCs while no validator is reachable.
 func (v *virtual) requireOnDisk(t *testing.T, name string, ids ...fastpay.ID) {
 	t.Helper()
 	disk := v.crash(t, name)

@@ -18,15 +18,15 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 )
 
-// forger votes as it should, and signs other lists than it is asked to.
+// forger votes correctly, but signs a different batch than the requested one.
 type forger struct{ *validator.KeySigner }
 
 func (f forger) SignList(ctx context.Context, c *fastpay.Committee, list []fastpay.ID) ([64]byte, error) {
 	return f.KeySigner.SignList(ctx, c, append([]fastpay.ID{{1}}, list...))
 }
 
-// Members sign lists together. One bad signature would revert a whole list, so it is left out; without a quorum of good
-// ones the payments bring their own QCs. Either way the next block has them.
+// Validators cosign batches. One invalid signature would revert a whole batch, so it is omitted. Without a quorum of
+// valid signatures, the payments carry their own QCs. In both cases the next block includes them.
 func TestVaultListsAreCosigned(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -63,8 +63,8 @@ func TestVaultListsAreCosigned(t *testing.T) {
 	}
 }
 
-// Alice gives Frank another first payment than the others, and Grace, who is dishonest, votes for the second payment alone.
-// Bob then has a QC that stands on a payment which can never get one. The members settle both all the same.
+// Alice sends Frank a different first payment than the other validators, and the dishonest Grace votes only for the
+// second payment. Bob then has a QC whose predecessor can never get one. The validators still settle both.
 func TestVaultSettlesWhatAQCStandsOn(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -72,7 +72,7 @@ func TestVaultSettlesWhatAQCStandsOn(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		grace := v.impostor(t, ctx, "grace", func(*p2ptest.Recorder) {})
-		alice, bob := v.hand(t, "alice"), v.hand(t, "bob")
+		alice, bob := v.manualPayer(t, "alice"), v.manualPayer(t, "bob")
 		below := alice.signFree(t, alice.envelope(common.Address{1}, 1))
 		rival := alice.signFree(t, alice.envelope(common.Address{2}, 15))
 		above := alice.signFree(t, alice.after(below, bob.address, 10))
@@ -97,14 +97,15 @@ func TestVaultSettlesWhatAQCStandsOn(t *testing.T) {
 	})
 }
 
-// More payments of one lane wait than a list holds. They go in several lists, which one block executes in their order.
+// One lane has more waiting payments than fit into a batch. They are sent in several batches, which one block executes
+// in order.
 func TestVaultBacklogSettlesAtOnce(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		var hears atomic.Bool
+		var accepts atomic.Bool
 		v := startVirtual(t, 75, func(cfg *testnet.Config) {
 			inVault(cfg)
-			editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = deafNode{c.Chain.(*tempo.Chain), &hears} })
+			editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = refusingNode{c.Chain.(*tempo.Chain), &accepts} })
 		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
@@ -114,7 +115,7 @@ func TestVaultBacklogSettlesAtOnce(t *testing.T) {
 			ids = append(ids, payCents(t, ctx, alice, bob, 1))
 		}
 		waitBlocks(t, ctx, bob, 3)
-		hears.Store(true)
+		accepts.Store(true)
 		last := ids[len(ids)-1]
 		waitStage(t, ctx, bob, last, fastpay.StageFinalized)
 		require.Equal(t, outcome(t, bob, ids[0]), outcome(t, bob, last))
@@ -123,7 +124,7 @@ func TestVaultBacklogSettlesAtOnce(t *testing.T) {
 }
 
 // listed plays the scene that changes the metrics of vaults.
-func (w *witness) listed(t *testing.T) {
+func (w *recorder) listed(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 76, func(cfg *testnet.Config) {
 			inVault(cfg)

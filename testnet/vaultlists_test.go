@@ -19,7 +19,7 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 )
 
-// lists is how many lists of a kind all members have sent.
+// lists returns the number of batches with a kind of proof that all validators have sent.
 func (v *virtual) lists(t *testing.T, votes string) (sum float64) {
 	t.Helper()
 	for _, p := range v.validators() {
@@ -28,14 +28,14 @@ func (v *virtual) lists(t *testing.T, votes string) (sum float64) {
 	return sum
 }
 
-// signFree signs a payment for a vault, which names no fee.
-func (h *hand) signFree(t *testing.T, env fastpay.Envelope) *fastpay.Tx {
+// signFree signs a payment for a vault, which has no gas price.
+func (h *manualPayer) signFree(t *testing.T, env fastpay.Envelope) *fastpay.Tx {
 	t.Helper()
 	env.MaxFee.Clear()
 	return h.sign(t, env)
 }
 
-// editValidators adds to what a test network does to the configs of its members.
+// editValidators adds an edit of the validators' configurations.
 func editValidators(cfg *testnet.Config, edit func(name string, c *validator.Config)) {
 	before := cfg.EditValidator
 	cfg.EditValidator = func(name string, c *validator.Config) {
@@ -46,14 +46,15 @@ func editValidators(cfg *testnet.Config, edit func(name string, c *validator.Con
 	}
 }
 
-// A member signs lists for members alone, and only of what it has voted for or knows to be certified.
+// A validator cosigns batches only for other validators, and only with payments that it has voted for or knows to be
+// certified.
 func TestVaultMemberSignsNoOtherList(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startVirtual(t, 72, inVault)
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
-		alice, s := v.hand(t, "alice"), v.stranger(t, ctx, "mallory", nil)
+		alice, s := v.manualPayer(t, "alice"), v.stranger(t, ctx, "mallory", nil)
 		good := alice.signFree(t, alice.envelope(common.Address{1}, 10))
 		uncovered := alice.signFree(t, alice.after(good, common.Address{1}, 10))
 		s.vote(t, ctx, "dave", good)
@@ -71,7 +72,7 @@ func TestVaultMemberSignsNoOtherList(t *testing.T) {
 	})
 }
 
-// A payer who has used up what is sponsored gets no certificate, rather than one that no member settles.
+// A payer who has reached the sponsoring limit gets no certificate, because no validator would settle it.
 func TestVaultCertifiesOnlyWhatIsSponsored(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -81,7 +82,7 @@ func TestVaultCertifiesOnlyWhatIsSponsored(t *testing.T) {
 		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
-		alice, s := v.hand(t, "alice"), v.stranger(t, ctx, "mallory", nil)
+		alice, s := v.manualPayer(t, "alice"), v.stranger(t, ctx, "mallory", nil)
 		first := alice.signFree(t, alice.envelope(common.Address{1}, 1))
 		second := alice.signFree(t, alice.after(first, common.Address{1}, 1))
 		for _, p := range v.validators() {
@@ -92,56 +93,56 @@ func TestVaultCertifiesOnlyWhatIsSponsored(t *testing.T) {
 	})
 }
 
-// deafNode takes no transaction until it is told to.
-type deafNode struct {
+// refusingNode refuses transactions until accepts is set.
+type refusingNode struct {
 	*tempo.Chain
-	hears *atomic.Bool
+	accepts *atomic.Bool
 }
 
-func (n deafNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
-	if !n.hears.Load() {
+func (n refusingNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
+	if !n.accepts.Load() {
 		return common.Hash{}, errors.New("the node is busy")
 	}
 	return n.Chain.Send(ctx, raw)
 }
 
-// pickyNode shows a vault that reverts at any list with a payment to one payee.
-type pickyNode struct {
-	deafNode
+// revertingNode simulates a vault that reverts on any batch with a payment to one payee.
+type revertingNode struct {
+	refusingNode
 	payee common.Address
 }
 
-func (n pickyNode) View(ctx context.Context, contract common.Address, input []byte) ([]byte, error) {
+func (n revertingNode) View(ctx context.Context, contract common.Address, input []byte) ([]byte, error) {
 	if bytes.Contains(input, n.payee[:]) {
 		return nil, &tempo.RevertError{Message: "execution reverted"}
 	}
 	return n.Chain.View(ctx, contract, input)
 }
 
-// One payment makes the call fail, and the vault would skip the one above it. No sponsor pays for either, and they hold up
-// nobody else.
+// One payment makes the call revert, and the vault would skip its successor. No sponsor pays for either, and they delay
+// no other payment.
 func TestVaultListsLeaveOutWhatFails(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		var hears atomic.Bool
+		var accepts atomic.Bool
 		poison := common.HexToAddress("0xbadbadbadbadbadbadbadbadbadbadbadbadbad0")
 		v := startVirtual(t, 77, func(cfg *testnet.Config) {
 			inVault(cfg)
 			cfg.Validators = 1
 			editValidators(cfg, func(_ string, c *validator.Config) {
-				c.Chain = pickyNode{deafNode{c.Chain.(*tempo.Chain), &hears}, poison}
+				c.Chain = revertingNode{refusingNode{c.Chain.(*tempo.Chain), &accepts}, poison}
 			})
 		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
-		alice, dave, s := v.hand(t, "alice"), v.Peer("dave"), v.stranger(t, ctx, "mallory", nil)
+		alice, dave, s := v.manualPayer(t, "alice"), v.Peer("dave"), v.stranger(t, ctx, "mallory", nil)
 		fails := alice.signFree(t, alice.envelope(poison, 1))
 		above := alice.signFree(t, alice.after(fails, common.Address{1}, 1))
 		s.vote(t, ctx, "dave", fails)
 		s.vote(t, ctx, "dave", above)
 		bystander := payCents(t, ctx, v.Peer("bob"), v.Peer("carol"), 100)
 		waitBlocks(t, ctx, dave, 4)
-		hears.Store(true)
+		accepts.Store(true)
 		waitStage(t, ctx, dave, bystander, fastpay.StageFinalized)
 		waitBlocks(t, ctx, dave, 4)
 		for _, tx := range []*fastpay.Tx{fails, above} {
@@ -152,7 +153,7 @@ func TestVaultListsLeaveOutWhatFails(t *testing.T) {
 	})
 }
 
-// lossyNode forgets the first transaction that any such node is given.
+// lossyNode drops the first transaction that any such node receives.
 type lossyNode struct {
 	*tempo.Chain
 	lost *atomic.Bool
@@ -165,7 +166,8 @@ func (n lossyNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
 	return n.Chain.Send(ctx, raw)
 }
 
-// Alice pays at every block, and her first list is lost. After a few blocks each payment is in the next one again.
+// Alice pays at every block, and her first batch is lost. After a few blocks each payment is again included in the next
+// block.
 func TestVaultLaneCatchesUpAfterALostList(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -189,7 +191,7 @@ func TestVaultLaneCatchesUpAfterALostList(t *testing.T) {
 	})
 }
 
-// While no block comes, nobody sends a payment a second time.
+// While no block comes, no validator resubmits a payment.
 func TestVaultLateChainGetsOneList(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

@@ -14,8 +14,8 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// TestVaultManyPayouts lets Alice pay out to a dozen people at once who have nothing outside yet, which is what a payout costs
-// most for. Nobody else's payment suffers by that.
+// Alice pays out to a dozen empty accounts at once, which is the most expensive kind of payout. No other payment is
+// affected.
 func TestVaultManyPayouts(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

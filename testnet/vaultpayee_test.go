@@ -11,8 +11,8 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// TestVaultPayeeWhoRefuses lets Bob refuse all money that comes to his own account. That holds up nobody: he has inside what
-// Alice pays him, also what she wanted to pay out to him, and her payments above are settled.
+// Bob refuses all transfers to his ordinary account. That blocks no one: Alice's payments, including her payout to him,
+// are credited in the vault, and her later payments settle.
 func TestVaultPayeeWhoRefuses(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -20,7 +20,7 @@ func TestVaultPayeeWhoRefuses(t *testing.T) {
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
-		v.refuses(t, ctx, v.hand(t, "bob"), 0, common.Address{})
+		v.refuses(t, ctx, v.manualPayer(t, "bob"), 0, common.Address{})
 		waitBlocks(t, ctx, bob, 4)
 
 		out := orderOf(bob, 400)

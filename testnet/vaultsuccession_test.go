@@ -22,38 +22,38 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// changing is a vault network with a validator called nora, who runs and is no member yet.
+// changing is a vault network with a running validator, Nora, who is not a member yet.
 type changing struct {
 	*virtual
 	nora    netfile.Member
 	proofs  map[netfile.Key][]byte
-	refuses atomic.Bool // the validators' nodes take no call of the vault
+	refuses atomic.Bool // the validators' nodes refuse calls of the vault
 }
 
-// choosyNode refuses transactions that name the vault while it is told to.
-type choosyNode struct {
+// vaultRefusingNode refuses transactions that mention the vault while refuses is set.
+type vaultRefusingNode struct {
 	*tempo.Chain
 	vault   common.Address
 	refuses *atomic.Bool
 }
 
-func (n choosyNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
+func (n vaultRefusingNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
 	if n.refuses.Load() && bytes.Contains(raw, n.vault[:]) {
 		return common.Hash{}, tempo.ErrRefused
 	}
 	return n.Chain.Send(ctx, raw)
 }
 
-// startChanging starts such a network. Nora's sponsor is that of dave, whom she is to replace.
+// startChanging starts such a network. Nora uses the sponsor of Dave, whom she will replace.
 func startChanging(t *testing.T, ctx context.Context, seed uint64, members int) *changing {
 	t.Helper()
 	v, key := new(changing), ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	v.virtual = startVirtual(t, seed, func(cfg *testnet.Config) {
-		brief(cfg)
+		quickEpochs(cfg)
 		inVault(cfg)
 		cfg.Validators = members
 		cfg.EditValidator = func(name string, c *validator.Config) {
-			c.Chain = choosyNode{c.Chain.(*tempo.Chain), c.Rules.Committees()[0].Vault(), &v.refuses}
+			c.Chain = vaultRefusingNode{c.Chain.(*tempo.Chain), c.Rules.Committees()[0].Vault(), &v.refuses}
 			if name == "nora" {
 				c.Signer, c.Settlement.Sponsor = validator.NewKeySigner(key), v.sponsors["dave"]
 			}
@@ -71,7 +71,7 @@ func startChanging(t *testing.T, ctx context.Context, seed uint64, members int) 
 	return v
 }
 
-// choose has operators choose a committee with nora in dave's place.
+// choose makes operators choose a committee in which Nora replaces Dave.
 func (v *changing) choose(t *testing.T, ctx context.Context, by ...*testnet.Peer) *fastpay.Committee {
 	t.Helper()
 	p := v.propose(t, by[0].Name, uint64(time.Now().Unix())+45, func(members []netfile.Member) []netfile.Member {
@@ -81,7 +81,7 @@ func (v *changing) choose(t *testing.T, ctx context.Context, by ...*testnet.Peer
 	return p.Committee()
 }
 
-// settled requires that a committee has certified the last of alice's payments to bob, and that the vault has moved so many
+// settled requires that a committee has certified Alice's last payment to Bob, and that the vault has moved the given
 // cents from her to him.
 func (v *changing) settled(t *testing.T, ctx context.Context, last fastpay.ID, by *fastpay.Committee, cents uint64) {
 	t.Helper()
@@ -113,13 +113,13 @@ func TestAnotherCommitteeTakesOverAVaultWhilePeoplePay(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		v.crash(t, "dave")
-		v.crash(t, "edgar") // the quorum needs nora now
+		v.crash(t, "edgar") // the quorum needs Nora now
 		v.settled(t, ctx, payCents(t, ctx, alice, bob, 1), next, cents+1)
 	})
 }
 
-// Two committees take office while no call reaches the vault, and neither votes. Then a member that was not in the first
-// committee is all that is left. It is started again, and appoints both.
+// Two committees become active while no call reaches the vault, and neither votes. Then only a validator that was not
+// in the first committee remains. After a restart it registers both committees.
 func TestASuccessorWaitsUntilTheVaultHasAppointedIt(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -128,16 +128,16 @@ func TestASuccessorWaitsUntilTheVaultHasAppointedIt(t *testing.T) {
 		v.refuses.Store(true)
 		const remedy = "see that one validator has fee tokens in its sponsor's account, and a chain node that takes transactions"
 		v.choose(t, ctx, v.Peer("dave"))
-		advised(t, ctx, v.Peer("nora"), "signing", "wait a moment")
-		advised(t, ctx, v.Peer("nora"), "signing", remedy)
+		awaitRemedy(t, ctx, v.Peer("nora"), "signing", "wait a moment")
+		awaitRemedy(t, ctx, v.Peer("nora"), "signing", remedy)
 		v.crash(t, "dave")
 		third := v.choose(t, ctx, v.Peer("nora"))
-		advised(t, ctx, v.Peer("nora"), "signing", "wait a moment")
+		awaitRemedy(t, ctx, v.Peer("nora"), "signing", "wait a moment")
 		for _, name := range []string{"nora", "alice"} {
 			v.restart(t, name, v.crash(t, name))
 		}
 		nora, alice, bob := v.Peer("nora"), v.Peer("alice"), v.Peer("bob")
-		advised(t, ctx, nora, "signing", remedy)
+		awaitRemedy(t, ctx, nora, "signing", remedy)
 		_, reason := nora.Validator.MaySign(third.ID())
 		require.ErrorContains(t, reason, "no final block shows that the vault has appointed this committee")
 		id, err := alice.Client.Pay(ctx, orderOf(bob, 1))
@@ -150,7 +150,7 @@ func TestASuccessorWaitsUntilTheVaultHasAppointedIt(t *testing.T) {
 		})
 
 		v.refuses.Store(false)
-		advised(t, ctx, nora, "signing", "")
+		awaitRemedy(t, ctx, nora, "signing", "")
 		requireStage(t, ctx, bob, id, fastpay.StageCertified)
 		v.settled(t, ctx, id, third, 1)
 	})

@@ -31,19 +31,19 @@ type virtual struct {
 	*testnet.Network
 	net   *p2ptest.Net
 	disks map[string]*vfs.MemFS
-	// closers end what a test runs beside the network.
+	// closers stop the additional components that a test runs.
 	closers []func() error
-	// ends is what a peer ends with that a test has broken; nil for none.
-	ends error
+	// wantErr is the expected error of a peer that the test has broken, or nil.
+	wantErr error
 
-	// The keys of the peers, for tests that play them by hand.
+	// The peers' keys, for tests that sign with them.
 	accounts map[string]*ecdsa.PrivateKey
 	sponsors map[string]*ecdsa.PrivateKey
 	signers  map[string]validator.Signer
-	shared   map[string]string // clients that pay from another one's account
+	shared   map[string]string // clients that pay from another client's account
 }
 
-// share lets a client that is started later pay from another one's account.
+// share makes a client that starts later pay from another client's account.
 func (v *virtual) share(of, with string) { v.shared[with] = of }
 
 // startVirtual starts a network inside a synctest bubble. Round trips differ per
@@ -93,24 +93,23 @@ func startVirtual(t *testing.T, seed uint64, change func(*testnet.Config)) *virt
 	return v
 }
 
-// close ends the network as virtual time wants it.
+// close stops the network and waits for its goroutines, as virtual time requires.
 func (v *virtual) close(t *testing.T) {
 	t.Helper()
 	for _, stop := range v.closers {
 		assert.NoError(t, stop())
 	}
-	if err := v.Network.Close(); v.ends == nil {
+	if err := v.Network.Close(); v.wantErr == nil {
 		assert.NoError(t, err)
 	} else {
-		assert.ErrorIs(t, err, v.ends)
+		assert.ErrorIs(t, err, v.wantErr)
 	}
 	v.net.Close()
 	p2ptest.Settle()
 	synctest.Wait()
 }
 
-// crash cuts a peer's power: what its disk has synced is all that is left. It
-// returns that disk.
+// crash cuts a peer's power, and returns its disk with only the synced data.
 func (v *virtual) crash(t *testing.T, name string) *vfs.MemFS {
 	t.Helper()
 	left := v.disks[name].CrashClone(vfs.CrashCloneCfg{})
@@ -148,8 +147,8 @@ func TestSceneInVirtualTime(t *testing.T) {
 	})
 }
 
-// TestSceneOnAFastChain plays six payments on a chain as Tempo's is: two blocks a second, each final when
-// it shows, in no order of submission. All are told as they were, and every metric counts them.
+// Six payments run on a chain like Tempo's: two blocks a second, instant finality, and no order of submission. Each is
+// reported correctly and counted in the metrics.
 func TestSceneOnAFastChain(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
@@ -178,10 +177,9 @@ func TestSceneOnAFastChain(t *testing.T) {
 	})
 }
 
-// TestSceneWithCrash lets a validator lose its power at some moment of the first
-// payment, between deciding on it and having told everybody, and come back with
-// what its disk had synced. Nothing is lost and nothing is voted twice: the first
-// payment certifies with the vote that was given, the second one on top of it.
+// A validator loses power at a random moment between deciding on the first payment and publishing its vote, and
+// restarts with its synced data. No vote is lost or duplicated: the first payment certifies with the original vote, and
+// the second one after it.
 func TestSceneWithCrash(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
@@ -221,7 +219,7 @@ func TestSceneWithCrash(t *testing.T) {
 	})
 }
 
-// seeds of the tests that vary links, jitter and the moment of a fault.
+// seeds is the number of seeds for tests that vary links, jitter and the moment of a fault.
 const seeds = 20
 
 // forSeeds runs a test in one bubble per seed. Without the build tag e2e it runs the first seed only.
@@ -237,7 +235,7 @@ func forSeeds(t *testing.T, run func(t *testing.T, ctx context.Context, seed uin
 	}
 }
 
-// signer is the signer index of a validator.
+// signer returns a validator's signer index.
 func (v *virtual) signer(name string) int {
 	id := v.Committee().ID()
 	for i := range v.Committee().Len() {
@@ -267,7 +265,7 @@ func requireStage(t *testing.T, ctx context.Context, p *testnet.Peer, id fastpay
 	require.GreaterOrEqual(t, stage.Rank(), want.Rank(), "%s sees %s", p.Name, stage)
 }
 
-// certificate returns a member's vote as a peer holds it.
+// certificate returns a peer's copy of a validator's vote.
 func certificate(p *testnet.Peer, id fastpay.ID, signer int) (c *fastpay.Certificate, ok bool) {
 	p.Replica.Read(func(b *fastpay.Board) { c, ok = b.Certificate(id, signer) })
 	return c, ok

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// slowSigner takes some time for a batch, so that votes gather meanwhile.
+// slowSigner delays each batch, so that votes accumulate.
 type slowSigner struct{ validator.Signer }
 
 func (s slowSigner) SignBatch(ctx context.Context, committee common.Hash, count int, root common.Hash) ([]byte, error) {
@@ -24,9 +24,8 @@ func (s slowSigner) SignBatch(ctx context.Context, committee common.Hash, count 
 	return s.Signer.SignBatch(ctx, committee, count, root)
 }
 
-// TestThreeHundredPayments lets three wallets pay each other as fast as they can.
-// Every payment is executed exactly once, no balance goes below what came in (I1),
-// and validators signed batches of more than one vote.
+// Three wallets pay each other as fast as they can. Every payment executes exactly once, no account spends more than it
+// received (I1), and validators sign batches of several votes.
 func TestThreeHundredPayments(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

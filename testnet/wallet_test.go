@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// envelopeOf is what a payer authorised, as a peer holds it.
+// envelopeOf returns a peer's copy of a payment's envelope.
 func envelopeOf(t *testing.T, p *testnet.Peer, id fastpay.ID) (env fastpay.Envelope) {
 	t.Helper()
 	p.Replica.Read(func(b *fastpay.Board) {
@@ -26,10 +26,8 @@ func envelopeOf(t *testing.T, p *testnet.Peer, id fastpay.ID) (env fastpay.Envel
 	return env
 }
 
-// TestWalletCitesTheFewestParents lets a wallet choose its funds: none while its
-// balance covers a payment, else the fewest credits that do, the largest first. A
-// payment never outlives what it cites. Parents that are named are cited as they
-// are, also when they are executed already.
+// A wallet cites no parents while its balance covers a payment, and otherwise the fewest credits that do, largest
+// first. A payment never outlives its parents. Explicit parents are cited as given, even if they have executed.
 func TestWalletCitesTheFewestParents(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -53,7 +51,7 @@ func TestWalletCitesTheFewestParents(t *testing.T) {
 		_, err := bob.Client.Pay(ctx, orderOf(carol, 1))
 		require.ErrorIs(t, err, fastpay.InsufficientFunds)
 
-		// The same by naming them, and after they were executed.
+		// The same with explicit parents, before and after they have executed.
 		back := payCents(t, ctx, carol, bob, 200)
 		named := client.Order{To: alice.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(testnet.Dollar), Parents: client.Parents{IDs: []fastpay.ID{back}}}
 		id, err := bob.Client.Pay(ctx, named)
@@ -69,9 +67,8 @@ func TestWalletCitesTheFewestParents(t *testing.T) {
 	})
 }
 
-// TestConcurrentPaymentsOfOneWallet pays from many goroutines at once. The wallet
-// makes them consecutive slots, each on top of the one before, and all certify.
-// Nobody's gossip is rejected on the way.
+// Many goroutines pay from one wallet. The payments get consecutive slots, each names its predecessor, and all certify.
+// No peer's gossip is rejected.
 func TestConcurrentPaymentsOfOneWallet(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
@@ -100,7 +97,7 @@ func TestConcurrentPaymentsOfOneWallet(t *testing.T) {
 			requireStage(t, ctx, bob, id, fastpay.StageCertified)
 			requireStage(t, ctx, alice, id, fastpay.StageCertified)
 		}
-		// Some more while those are pending: with QCs below, and still none cited.
+		// More payments while those are pending: their predecessors have QCs, and still none is cited.
 		for range 8 {
 			payCents(t, ctx, alice, bob, 1)
 		}
@@ -115,10 +112,8 @@ func TestConcurrentPaymentsOfOneWallet(t *testing.T) {
 	})
 }
 
-// TestFortyHopsOfOneCoin passes the same money forty times between three wallets
-// with nothing else, faster than the chain executes. Where the depth limit is
-// reached the wallet says that the funds are not there yet, and goes on with the
-// next block.
+// Three wallets without other funds pass the same money on forty times, faster than the chain executes. At the depth
+// limit a wallet reports that the funds are not available yet, and continues after the next block.
 func TestFortyHopsOfOneCoin(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

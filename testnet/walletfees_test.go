@@ -24,7 +24,7 @@ func feeOf(t *testing.T, p *testnet.Peer, id fastpay.ID) uint64 {
 	return new(record.Tx.Fee()).Uint64()
 }
 
-// The payer is debited the amount plus the fee, the payee receives the amount, and both wallets' books say so.
+// The payer is debited the amount plus the fee, the payee receives the amount, and both wallets' histories show that.
 func TestWalletsPayFees(t *testing.T) {
 	t.Parallel()
 	for _, lane := range []netfile.Lane{netfile.PaymentLane, netfile.VaultLane} {
@@ -94,7 +94,7 @@ func walletsPayFees(t *testing.T, ctx context.Context, lane netfile.Lane) {
 func TestNetworkAdoptsFeesWithACommitteeChange(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 92, func(cfg *testnet.Config) { brief(cfg); cfg.Validators, cfg.Aggregators = 2, 0 })
+		v := startVirtual(t, 92, func(cfg *testnet.Config) { quickEpochs(cfg); cfg.Validators, cfg.Aggregators = 2, 0 })
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, dave := v.Peer("alice"), v.Peer("bob"), v.Peer("dave")

@@ -14,8 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ask puts a payment to the engine, whose reads are answered, and returns the
-// answer, if there is one yet.
+// submit passes a payment to the engine, serves its reads, and returns the result if there is one yet.
 func (w *fixture) submit(e *engine, tx *fastpay.Tx) (p2p.SubmitResult, bool) {
 	w.t.Helper()
 	reply := make(chan p2p.SubmitResult, 1)
@@ -29,7 +28,7 @@ func (w *fixture) submit(e *engine, tx *fastpay.Tx) (p2p.SubmitResult, bool) {
 	}
 }
 
-// opened is an engine that may sign and has seen a block.
+// openEngine returns an engine that may sign and has pinned a block.
 func (w *fixture) openEngine(v *Validator) *engine {
 	w.t.Helper()
 	e := v.engine
@@ -40,8 +39,7 @@ func (w *fixture) openEngine(v *Validator) *engine {
 	return e
 }
 
-// TestNothingIsSignedBeforeRecoveryAndBlock: each thing that keeps a validator from
-// voting is told, the payment waits, and is decided when the last one is gone.
+// Each obstacle to voting is reported. The payment waits, and is decided when the last obstacle is gone.
 func TestNothingIsSignedBeforeRecoveryAndBlock(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
@@ -66,9 +64,8 @@ func TestNothingIsSignedBeforeRecoveryAndBlock(t *testing.T) {
 	require.Zero(t, e.pool.len())
 }
 
-// TestForgottenVoteClosesTheGateFirst: a vote of ours that recovery brought and the
-// store does not know is found before anything that waits is voted for, whichever way
-// it came.
+// An own vote that the store lacks is detected before any waiting payment gets a vote, whether it arrives by sync or by
+// gossip.
 func TestForgottenVoteClosesTheGateFirst(t *testing.T) {
 	for name, arrive := range map[string]func(w *fixture, v *Validator, tx *fastpay.Tx){
 		"with its payment, by sync": func(w *fixture, v *Validator, tx *fastpay.Tx) {
@@ -103,8 +100,7 @@ func TestForgottenVoteClosesTheGateFirst(t *testing.T) {
 	}
 }
 
-// TestOwnVoteComesBackUnchanged: gossip that brings a vote which the store knows
-// closes nothing.
+// An own vote that the store contains does not stop signing when gossip returns it.
 func TestOwnVoteComesBackUnchanged(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
@@ -120,9 +116,8 @@ func TestOwnVoteComesBackUnchanged(t *testing.T) {
 	require.Empty(t, e.abstain)
 }
 
-// TestStopAnswersWhoWaits: when the signer stops, everybody who waits for a
-// signature is told, and so is everybody who asks later; a vote that was signed is
-// still repeated.
+// After a halt, waiting and later requests are refused with the reason. A vote that was already signed is still
+// returned.
 func TestStopAnswersWhoWaits(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
@@ -154,8 +149,7 @@ func TestStopAnswersWhoWaits(t *testing.T) {
 	require.EqualError(t, v.Halted(), "the disk is gone")
 }
 
-// TestFailingReadsAreRetried: a node that does not answer makes a payment wait, and
-// the next question asks again.
+// A failed read pools the payment, and the next submission repeats the read.
 func TestFailingReadsAreRetried(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
@@ -173,8 +167,7 @@ func TestFailingReadsAreRetried(t *testing.T) {
 	require.Len(t, e.outbox, 1)
 }
 
-// TestPayerIsToldThatItsPastIsUnknown: where the node has pruned what used the lane last, waiting does not
-// help, and the refusal says so.
+// If the node has pruned the lane's last transaction, the refusal is permanent and explains why.
 func TestPayerIsToldThatItsPastIsUnknown(t *testing.T) {
 	w := newFixture(t)
 	e := w.openEngine(w.validator(w.store(vfs.NewMem())))
@@ -187,9 +180,8 @@ func TestPayerIsToldThatItsPastIsUnknown(t *testing.T) {
 	require.Zero(t, e.pool.len())
 }
 
-// TestWaitingRequestsAreBounded lets the same payment be submitted again and again
-// while the node answers nothing, and then while its vote is not signed. Beyond the
-// bound a request is answered at once; the others get their certificate in the end.
+// A payment is submitted repeatedly while the node hangs, and then while its vote is unsigned. Requests beyond the
+// limit are refused immediately, and the others eventually get the certificate.
 func TestWaitingRequestsAreBounded(t *testing.T) {
 	w := newFixture(t)
 	registry := prometheus.NewRegistry()
@@ -241,8 +233,7 @@ func TestWaitingRequestsAreBounded(t *testing.T) {
 	require.Equal(t, 6.0, counter(t, registry, "allegro_validator_dropped_total"))
 }
 
-// TestRefusalsForGoodAreToldBySync: what this validator will never vote for is on
-// record with its payment, once; what may become valid is not.
+// A permanent refusal is stored once with its payment. A temporary one is not stored.
 func TestRefusalsForGoodAreToldBySync(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
@@ -276,8 +267,8 @@ func TestRefusalsForGoodAreToldBySync(t *testing.T) {
 	require.Equal(t, before, after, "the same refusal is no news")
 }
 
-// TestSearchesForWhatIsStillMissing: a payment that has its vote or QC meanwhile is
-// not searched for; of the others the lowest slot and the parents without a QC are.
+// The fetcher skips payments that have a vote or QC by now. For the others it requests the lowest missing slot and the
+// parents without a QC.
 func TestSearchesForWhatIsStillMissing(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))

@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 )
 
-// A signer gets what it signs, not a digest: one in another process can keep a record of
-// it and refuse what is no batch, head or hello.
+// A signer receives the content to sign instead of a digest. A remote signer can therefore record it, and refuse
+// anything that is not a batch, a head or a hello.
 func ExampleNewKeySigner() {
 	key := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{7}, ed25519.SeedSize))
 	signer := validator.NewKeySigner(key)
@@ -32,7 +32,7 @@ func ExampleNewKeySigner() {
 		fmt.Println(err)
 		return
 	}
-	batch, err := fastpay.NewBatch(committee, 0, ids, signature) // verifies it
+	batch, err := fastpay.NewBatch(committee, 0, ids, signature) // verifies the signature
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -25,7 +25,7 @@ import (
 
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
 
-// world is a committee of one, whose validator is not run: tests call its parts.
+// fixture is a committee of one. Its validator does not run: tests call its components.
 type fixture struct {
 	t         *testing.T
 	rules     *fastpay.Rules
@@ -59,7 +59,7 @@ func (w *fixture) key(use string, i int) *ecdsa.PrivateKey {
 	return key
 }
 
-// tx is a payer's payment in a slot. Two notes make two payments.
+// tx returns a payer's payment in a slot. Different notes give different payments.
 func (w *fixture) tx(payer int, seq uint64, note string, parents ...fastpay.ID) *fastpay.Tx {
 	w.t.Helper()
 	key := w.key("payer", payer)
@@ -75,7 +75,7 @@ func (w *fixture) tx(payer int, seq uint64, note string, parents ...fastpay.ID) 
 	return tx
 }
 
-// batch is the member's signed votes.
+// batch returns the validator's signed votes.
 func (w *fixture) batch(ids ...fastpay.ID) *fastpay.Batch {
 	w.t.Helper()
 	root, err := fastpay.BatchRoot(ids)
@@ -87,7 +87,7 @@ func (w *fixture) batch(ids ...fastpay.ID) *fastpay.Batch {
 	return b
 }
 
-// store opens a store that is closed with the test.
+// store opens a store that is closed when the test ends.
 func (w *fixture) store(fs vfs.FS) *replica.Store {
 	w.t.Helper()
 	s, err := replica.OpenStore("/data", fs)
@@ -96,7 +96,7 @@ func (w *fixture) store(fs vfs.FS) *replica.Store {
 	return s
 }
 
-// config is a whole config; its node listens nowhere.
+// config returns a complete configuration whose node does not listen.
 func (w *fixture) config(store *replica.Store) Config {
 	node := p2p.DefaultConfig(p2p.RoleValidator)
 	node.Identity, node.Version, node.Committee = p2p.IdentityFromSeed("validator"), "test", w.committee.ID()
@@ -107,7 +107,7 @@ func (w *fixture) config(store *replica.Store) Config {
 	}
 }
 
-// validator is one that does not run.
+// validator returns a validator that is not running.
 func (w *fixture) validator(store *replica.Store) *Validator {
 	w.t.Helper()
 	v, err := New(w.config(store))
@@ -116,12 +116,12 @@ func (w *fixture) validator(store *replica.Store) *Validator {
 	return v
 }
 
-// fakeChain is a node with headers, whose follower reports what a test says.
+// fakeChain is a chain node with a set of headers. Its follower reports nothing.
 type fakeChain struct {
 	headers map[uint64]tempo.Header
 	err     error // of every request
 
-	schedule tempo.ForkSchedule // empty: the node cannot tell
+	schedule tempo.ForkSchedule // empty if the node does not report it
 }
 
 // block adds a block whose hash depends on a fork.
@@ -172,7 +172,7 @@ func (c *fakeChain) Run(ctx context.Context, _ func(tempo.Update) error) error {
 	return ctx.Err()
 }
 
-// settle reads what the engine asks of the chain until it asks no more.
+// serveReads performs the engine's reads until it requests no more.
 func (w *fixture) serveReads(e *engine) {
 	w.t.Helper()
 	for {
@@ -185,7 +185,7 @@ func (w *fixture) serveReads(e *engine) {
 	}
 }
 
-// counter is the sum of a counter's series.
+// counter returns the sum of a counter's series.
 func counter(t *testing.T, registry *prometheus.Registry, name string) (sum float64) {
 	t.Helper()
 	families, err := registry.Gather()

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// journal is a validator's journal in a store, with what an earlier run left there.
+// journal opens the journal in a store.
 func (w *fixture) journal(store *replica.Store) *journal {
 	w.t.Helper()
 	r, err := replica.New(replica.Config{Rules: w.rules, Limits: fastpay.DefaultBoardLimits(), Store: store})
@@ -22,7 +22,7 @@ func (w *fixture) journal(store *replica.Store) *journal {
 	return newJournal(store, r, w.rules)
 }
 
-// votes makes votes durable for payments that the journal's peer holds.
+// votes records and syncs votes for payments.
 func (w *fixture) votes(j *journal, txs ...*fastpay.Tx) []ballot {
 	w.t.Helper()
 	var promises []*fastpay.Promise
@@ -37,8 +37,7 @@ func (w *fixture) votes(j *journal, txs ...*fastpay.Tx) []ballot {
 	return ballots
 }
 
-// TestJournalKeepsVotesOverACrash: votes that were appended are there with all they
-// stood on after a power cut, and no others.
+// Exactly the appended votes and their dependencies survive a power cut.
 func TestJournalKeepsVotesOverACrash(t *testing.T) {
 	w := newFixture(t)
 	fs := vfs.NewCrashableMem()
@@ -64,8 +63,7 @@ func TestJournalKeepsVotesOverACrash(t *testing.T) {
 	j.replica.Read(func(board *fastpay.Board) { require.True(t, board.Proved(parent.ID())) })
 }
 
-// TestUnsignedVotesAreSignedOnceOpen: a vote on record without a signature is given
-// when the validator may sign again; one whose payment is long over is not.
+// A stored vote without a signature is signed once the validator may sign again, unless its payment has expired.
 func TestUnsignedVotesAreSignedOnceOpen(t *testing.T) {
 	w := newFixture(t)
 	store := w.store(vfs.NewMem())
@@ -86,8 +84,7 @@ func TestUnsignedVotesAreSignedOnceOpen(t *testing.T) {
 	require.Empty(t, e.outbox)
 }
 
-// TestVoteOnRecordDecidesTheSlot: after a restart the other payment for a slot is
-// refused, and the one on record gets the same vote.
+// After a restart, a conflicting payment for a slot with a stored vote is refused.
 func TestVoteOnRecordDecidesTheSlot(t *testing.T) {
 	w := newFixture(t)
 	store := w.store(vfs.NewMem())
@@ -101,8 +98,7 @@ func TestVoteOnRecordDecidesTheSlot(t *testing.T) {
 	require.Empty(t, e.outbox)
 }
 
-// TestStoreIsTiedToItsChain: a node with another genesis, or another block where the
-// store pinned one, is refused; one that does not answer or is behind is waited for.
+// A node with a different genesis or pinned block is refused. A node that is unreachable or behind is waited for.
 func TestStoreIsTiedToItsChain(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
@@ -123,8 +119,7 @@ func TestStoreIsTiedToItsChain(t *testing.T) {
 	require.NotErrorIs(t, err, ErrOtherChain)
 }
 
-// TestHeightsNeverGoBack: after a restart nothing is pinned until the node has
-// finalized the last pinned block again, and it must be the same block.
+// After a restart nothing is pinned until the node has finalized the last pinned block, and it must be the same block.
 func TestHeightsNeverGoBack(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
@@ -150,7 +145,7 @@ func TestHeightsNeverGoBack(t *testing.T) {
 	require.ErrorIs(t, err, ErrOtherChain)
 }
 
-// TestGuardRecordSurvives: what is stored is what is read; a new store has none.
+// The guard record reads back as stored. A new store has none.
 func TestGuardRecordSurvives(t *testing.T) {
 	w := newFixture(t)
 	j := w.journal(w.store(vfs.NewMem()))
@@ -164,8 +159,7 @@ func TestGuardRecordSurvives(t *testing.T) {
 	require.Equal(t, want, *got)
 }
 
-// TestPoolIsBounded: the oldest payment goes first, no lane gets more than its
-// share, and what waits is found by what is below it and by its parents.
+// The pool evicts the oldest payment, limits each lane, and finds payments by their predecessor and their parents.
 func TestPoolIsBounded(t *testing.T) {
 	w := newFixture(t)
 	p := newPool(10)
@@ -196,8 +190,7 @@ func TestPoolIsBounded(t *testing.T) {
 	require.False(t, p.add(w.tx(1, 0, "")), "another lane has room")
 }
 
-// TestConfigNamesWhatIsMissing: a validator is not made with a part missing, and the
-// error says which.
+// New refuses an incomplete configuration, and the error names the field.
 func TestConfigNamesWhatIsMissing(t *testing.T) {
 	w := newFixture(t)
 	good := w.config(w.store(vfs.NewMem()))
@@ -229,8 +222,7 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 	}
 }
 
-// TestSignerHashesItself: a signer is told what it signs, so that one in another
-// process can refuse what is no hello.
+// The signer computes the hello's digest itself, so that a remote signer can refuse other messages.
 func TestSignerHashesItself(t *testing.T) {
 	w := newFixture(t)
 	requester, responder, nonce := []byte("requester"), []byte("responder"), [32]byte{7}

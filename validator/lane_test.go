@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// scheduleOf is a chain at a hardfork, which the node lists last.
+// scheduleOf returns a schedule in which the last hardfork is the active one.
 func scheduleOf(names ...string) tempo.ForkSchedule {
 	s := tempo.ForkSchedule{Active: names[len(names)-1]}
 	for _, name := range names {
@@ -18,8 +18,7 @@ func scheduleOf(names ...string) tempo.ForkSchedule {
 	return s
 }
 
-// TestLaneMustBeTheChains refuses sub-block lanes on every chain that is not known to
-// have them. Of other lanes nothing is asked.
+// Sub-block lanes are refused on every chain that is not known to have them. Other lanes require nothing.
 func TestLaneMustBeTheChains(t *testing.T) {
 	ahead := scheduleOf("T2", "T3")
 	ahead.Forks = append(ahead.Forks, tempo.Fork{Name: "T4", ActivationTime: 1 << 40})

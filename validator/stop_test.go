@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestVotesOnTheirWayAreNotSigned: once this validator may not sign any more, it signs
-// nothing that was decided before, wherever it is on its way.
+// Once a validator may no longer sign, it signs no vote that it decided earlier, at any stage of the pipeline.
 func TestVotesOnTheirWayAreNotSigned(t *testing.T) {
 	for name, stop := range map[string]func(*fixture, *Validator){
 		"a forgotten vote turns up": func(w *fixture, v *Validator) {
@@ -52,7 +51,7 @@ func TestVotesOnTheirWayAreNotSigned(t *testing.T) {
 	}
 }
 
-// TestWithdrawnVotesAreAnswered: who waits for a vote that is not signed any more is told.
+// A request that waits for a withdrawn vote is refused.
 func TestWithdrawnVotesAreAnswered(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
@@ -70,8 +69,8 @@ func TestWithdrawnVotesAreAnswered(t *testing.T) {
 	require.ErrorIs(t, res.Reject, fastpay.TemporaryUnavailable)
 }
 
-// TestVotesAreGossipedInRounds: votes that follow one another closely are gossiped under one
-// root, which a power cut does not take away, and after a stop they are not.
+// Votes in quick succession are gossiped under one root, which survives a power cut. After a halt they are not
+// gossiped.
 func TestVotesAreGossipedInRounds(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -120,7 +119,7 @@ func TestVotesAreGossipedInRounds(t *testing.T) {
 	}
 }
 
-// A round that is full is followed by another one, be it at the same instant.
+// A full round is followed by a new one, even at the same instant.
 func TestFullRoundIsNotTheNext(t *testing.T) {
 	now := time.Unix(1_000, 0)
 	ids := make([]fastpay.ID, fastpay.MaxBatch)

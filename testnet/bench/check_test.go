@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// certified is a payment of the party's payer with the votes of all members.
+// certified returns a QC with the votes of all validators.
 func (p *signers) certified(t *testing.T, seq uint64, change func(*fastpay.Envelope)) *fastpay.QC {
 	t.Helper()
 	env := p.envelope(seq)
@@ -34,7 +34,7 @@ func (p *signers) certified(t *testing.T, seq uint64, change func(*fastpay.Envel
 	return fastpay.NewQC(p.committee, tx, votes)
 }
 
-// TestReplay executes what is certified, and finds what cannot have been.
+// Replay executes certified payments, and detects those that should not have been certified.
 func TestReplay(t *testing.T) {
 	p, err := newSigners(4)
 	require.NoError(t, err)
@@ -72,7 +72,7 @@ func TestReplay(t *testing.T) {
 	require.ErrorContains(t, err, "not a benchmark account")
 }
 
-// TestReplayWaitsForMoney: a payment is executed once somebody has paid its payer.
+// A payment is executed once its payer has received the money.
 func TestReplayWaitsForMoney(t *testing.T) {
 	rich, err := newSigners(1)
 	require.NoError(t, err)

@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/bench"
 )
 
-// The most payments a second that four validators on this machine could certify.
+// This computes the maximum rate at which four validators on this machine could certify payments.
 func ExampleMeasureFloor() {
 	floor, err := bench.MeasureFloor(context.Background(), bench.FloorConfig{Validators: 4, Dir: os.TempDir(), For: 50 * time.Millisecond})
 	if err != nil {

@@ -33,7 +33,7 @@ func TestLatencies(t *testing.T) {
 	require.Equal(t, []time.Duration{1, 2, 3, 4, 4}, []time.Duration{l.At(0), l.At(0.5), l.At(0.75), l.At(0.99), l.At(1)})
 }
 
-// TestFloor measures one for a moment, and leaves nothing behind.
+// Measuring the floor leaves no files behind.
 func TestFloor(t *testing.T) {
 	dir := t.TempDir()
 	f, err := MeasureFloor(t.Context(), FloorConfig{Validators: 4, Dir: dir, For: 50 * time.Millisecond})
@@ -48,7 +48,7 @@ func TestFloor(t *testing.T) {
 	require.Empty(t, entries)
 }
 
-// TestSkeletonCountsGoodVotesAlone: a signature for another payment brings no quorum closer.
+// A signature for another payment does not count towards the quorum.
 func TestSkeletonCountsGoodVotesAlone(t *testing.T) {
 	p, err := newSigners(4)
 	require.NoError(t, err)

@@ -13,24 +13,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// instant is a wallet whose payments are certain at once.
-type instant struct{ paid atomic.Int64 }
+// instantWallet is a wallet whose payments are certified immediately.
+type instantWallet struct{ paid atomic.Int64 }
 
-func (w *instant) Pay(_ context.Context, o client.Order) (id fastpay.ID, err error) {
+func (w *instantWallet) Pay(_ context.Context, o client.Order) (id fastpay.ID, err error) {
 	w.paid.Add(1)
 	_, err = rand.Read(id[:])
 	return id, err
 }
 
-func (w *instant) Wait(context.Context, fastpay.ID, fastpay.Stage) (fastpay.Stage, error) {
+func (w *instantWallet) Wait(context.Context, fastpay.ID, fastpay.Stage) (fastpay.Stage, error) {
 	return fastpay.StageCertified, nil
 }
 
-func (w *instant) QC(fastpay.ID) (*fastpay.QC, error) { return nil, nil }
+func (w *instantWallet) QC(fastpay.ID) (*fastpay.QC, error) { return nil, nil }
 
-// instantNetwork is a network of nothing but wallets.
-func instantNetwork(accounts int) (*Network, *instant) {
-	w := new(instant)
+// instantNetwork returns a network that consists only of wallets.
+func instantNetwork(accounts int) (*Network, *instantWallet) {
+	w := new(instantWallet)
 	n := new(Network)
 	for i := range accounts {
 		n.payers = append(n.payers, &payer{wallet: w, address: common.Address{byte(i)}})
@@ -41,7 +41,7 @@ func instantNetwork(accounts int) (*Network, *instant) {
 	return n, w
 }
 
-// TestNeverMoreThanAsked: a load that has a bound keeps it, whoever pays at the same time.
+// Concurrent payers never exceed Load.Most.
 func TestNeverMoreThanAsked(t *testing.T) {
 	for _, load := range []Load{
 		{InFlight: 50, For: time.Minute, Most: 1000},
@@ -57,7 +57,7 @@ func TestNeverMoreThanAsked(t *testing.T) {
 	}
 }
 
-// BenchmarkLoad is what the benchmark itself costs per payment.
+// BenchmarkLoad measures the benchmark's own overhead per payment.
 func BenchmarkLoad(b *testing.B) {
 	for name, load := range map[string]Load{"in flight": {InFlight: 2, For: time.Hour}, "at a rate": {Rate: 1e9, For: time.Hour}} {
 		b.Run(name, func(b *testing.B) {

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPage has everything that was measured in one file, drawn, and asks nobody for more.
+// The page contains all measurements and charts, and loads no other resources.
 func TestPage(t *testing.T) {
 	l := newLatencies([]time.Duration{3 * time.Millisecond, 5 * time.Millisecond, 40 * time.Millisecond}).document()
 	run := RunDocument{

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestResult: what begins or ends outside the measured time counts for neither.
+// Throughput counts the payments certified in the measured period, and latency those started in it.
 func TestResult(t *testing.T) {
 	const s = time.Second
 	r := &run{load: Load{For: 2 * s}, ramp: s, refused: 2, refusal: errors.New("no money"), records: []record{

@@ -15,7 +15,7 @@ type TableConfig struct {
 	Config
 	For  time.Duration // duration of each load
 	Runs int           // per row; the median counts
-	// Payments is how many have settled where a row is about a network with history.
+	// Payments is the number of settled payments for the rows about a network with history.
 	Payments int
 	// FastPay is the directory that holds FastPay's programs server and client, directly or in target/release. If it is
 	// empty, the comparison with FastPay is omitted.
@@ -242,7 +242,7 @@ func (t *table) throughput(ctx context.Context) error {
 	return nil
 }
 
-// fastPayPayments is how many payments FastPay's benchmark makes.
+// fastPayPayments is the number of payments in FastPay's benchmark.
 const fastPayPayments = 20_000
 
 // share returns the throughput as a fraction of the ceiling.

@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRows: the median counts, of an even number the worse of the two, and a row that nothing
-// was measured of is left out.
+// A row reports its median, or the worse of the two middle values. A row without samples is omitted.
 func TestRows(t *testing.T) {
 	tab := &table{samples: make(map[*target][]sample)}
 	for _, value := range []float64{0.9, 0.7, 0.85, 0.75} {
@@ -27,7 +26,7 @@ func TestRows(t *testing.T) {
 	}, tab.document())
 }
 
-// TestEveryRowIsShown and none twice.
+// No row is listed twice, and an unknown part is refused.
 func TestEveryRowIsShown(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, row := range rows {
@@ -38,7 +37,7 @@ func TestEveryRowIsShown(t *testing.T) {
 	require.ErrorContains(t, err, `no part "weather": it has throughput, settled`)
 }
 
-// TestFastPaysLog is read as its benchmark writes it: certified is what is sent back.
+// The number of confirmation orders in FastPay's log is the number of certified payments.
 func TestFastPaysLog(t *testing.T) {
 	moment := time.Unix(0, 0)
 	clock := func() time.Time {

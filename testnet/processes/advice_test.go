@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever changes what a testnet is to be as the errors say is not refused again.
+// Following each error's advice makes the Spec valid.
 func TestATestnetIsDescribedAsItsErrorsSay(t *testing.T) {
 	spec := Spec{Validators: 1, Clients: []testnet.Account{{Name: "alice"}, {Name: "Alice"}}, BlockTime: 1500 * time.Millisecond, Lane: "fast", Finality: "safe", EpochLength: time.Second}
 	for _, tt := range []struct {
@@ -29,7 +29,7 @@ func TestATestnetIsDescribedAsItsErrorsSay(t *testing.T) {
 	require.NoError(t, spec.Validate())
 }
 
-// Only a folder that holds a testnet can start over.
+// The error suggests a reset only for a directory that contains a testnet.
 func TestAFullFolderIsStartedOverOnlyIfItHoldsATestnet(t *testing.T) {
 	dir := t.TempDir()
 	spec := Spec{Validators: 1, BlockTime: time.Second, Lane: "payment", Finality: "finalized", EpochLength: time.Hour}

@@ -13,8 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
-// What root makes of a testnet in the folder of another user is left to that user, beside the homes
-// as in them.
+// Files that root creates for a testnet in another user's directory belong to that user.
 func TestRootLeavesATestnetToTheOwnerOfItsFolder(t *testing.T) {
 	const another = 65534
 	if os.Geteuid() != 0 {
@@ -43,7 +42,7 @@ func TestRootLeavesATestnetToTheOwnerOfItsFolder(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil || made != 7 { // the folders users, nets, net and chain, testnet.json, the chain's log and its output
+	if err != nil || made != 7 { // the directories users, nets, net and chain, testnet.json, the chain's log and its output
 		t.Errorf("%d files and folders, %v", made, err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// admitting is a validator whose sponsor can pay for two payments, which cost one unit each.
+// newAdmitting returns a fixture whose sponsor can pay for two payments of one unit each.
 func newAdmitting(t *testing.T) *fixture {
 	s := newSettling(t)
 	s.sponsor.lastBalance.Store(uint256.NewInt(2))
@@ -93,7 +93,7 @@ func TestBudgetIsNetOfFeesAndRenewed(t *testing.T) {
 	require.Zero(t, earned+spent)
 }
 
-// Payments above a gap are looked at less and less often, hold no reservation, and settle once the gap is filled.
+// Payments after a gap are retried less and less often, hold no reservation, and settle once the gap is filled.
 func TestStuckPaymentsBackOff(t *testing.T) {
 	s := newSettling(t)
 	txs := s.lane(0, 20)

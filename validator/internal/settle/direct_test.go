@@ -12,9 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWhatStandsOnRefusedGoesAgainWithIt: a node that gets room while it answers takes
-// payments without the one below them in their lane. It may drop them for the gap, so they
-// do not count as handed over.
+// A node that gains room during a request accepts payments without their predecessor. It may drop them because of the
+// gap, so they do not count as sent.
 func TestWhatStandsOnRefusedGoesAgainWithIt(t *testing.T) {
 	s := newSettling(t)
 	txs := s.lane(0, 3)
@@ -41,8 +40,8 @@ func TestWhatStandsOnRefusedGoesAgainWithIt(t *testing.T) {
 	require.Equal(t, []uint64{0, 1, 2}, s.node.took(), "the node may have lost them")
 }
 
-// TestParentIsFollowedToo: a parent that is certified while what stands on it is handed over
-// goes with it, and goes again if the node loses it alone.
+// A parent that is certified while its child is being submitted is sent with it, and is sent again if the node loses
+// only the parent.
 func TestParentIsFollowedToo(t *testing.T) {
 	s := newSettling(t)
 	env := s.tx(0, 0, "").Envelope()
@@ -62,8 +61,8 @@ func TestParentIsFollowedToo(t *testing.T) {
 	require.Len(t, s.node.took(), 1)
 }
 
-// TestOutbidPaymentsGoAgain: a payment that the node refused for its price is not there. It is submitted
-// again until the node takes it, and whoever watches the validator is told.
+// A payment that the node refuses for its price is resubmitted until the node accepts it, and the health condition
+// reports that.
 func TestOutbidPaymentsGoAgain(t *testing.T) {
 	s := newSettling(t)
 	txs := s.lane(0, 2)

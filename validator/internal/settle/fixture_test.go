@@ -114,7 +114,7 @@ func (s *fixture) lane(payer, slots int) (txs []*fastpay.Tx) {
 	return txs
 }
 
-// certify shows the validator payments and their votes.
+// certify adds payments and their votes to the Board.
 func (s *fixture) certify(txs ...*fastpay.Tx) {
 	s.t.Helper()
 	require.NoError(s.t, s.cfg.Replica.Update(func(b *fastpay.Board) {
@@ -132,18 +132,18 @@ func (s *fixture) stage(tx *fastpay.Tx) (stage fastpay.Stage) {
 	return stage
 }
 
-// pass lets time pass and the settler look at what is due.
+// pass advances the clock and settles the payments that are due.
 func (s *fixture) pass(d time.Duration) {
 	s.now = s.now.Add(d)
 	s.settle(s.t.Context(), s.due())
 }
 
-// at is the block of a height.
+// at returns the block at a height.
 func at(number uint64) fastpay.Block {
 	return fastpay.Block{Number: number, Hash: common.Hash{byte(number)}}
 }
 
-// outcomeOf is what a block at a height made of a payment.
+// outcomeOf returns the successful outcome of a payment at a height.
 func outcomeOf(c *fastpay.Committee, tx *fastpay.Tx, height uint64) tx76.Outcome {
 	env, lane := tx.Envelope(), tx.Lane()
 	return tx76.Outcome{
@@ -206,7 +206,7 @@ func (n *fakeNode) SendAll(_ context.Context, raws [][]byte) ([]common.Hash, []e
 	return make([]common.Hash, len(raws)), errs
 }
 
-// took returns the slots of what was taken since the last time.
+// took returns the slots of the transactions accepted since the last call.
 func (n *fakeNode) took() []uint64 {
 	slots := n.slots
 	n.slots = nil

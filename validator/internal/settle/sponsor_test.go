@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// transaction is one whose payer must hold 40,000 units.
+// transaction returns a transaction whose sponsor must hold 40,000 units.
 func (w *fixture) transaction(sender int) (*tx76.Transaction, common.Address) {
 	w.t.Helper()
 	tx := w.tx(sender, 0, "").Transaction(w.committee)
@@ -22,8 +22,8 @@ func (w *fixture) transaction(sender int) (*tx76.Transaction, common.Address) {
 	return tx, crypto.PubkeyToAddress(w.key("payer", sender).PublicKey)
 }
 
-// TestSponsorSignsWhatItCanPay: the account is read once per block, what was signed
-// since is set aside, and only an account that a block shows to hold too little is dry.
+// The balance is read once per block, and signed fees are reserved from it. The sponsor counts as empty only if a block
+// shows too low a balance.
 func TestSponsorSignsWhatItCanPay(t *testing.T) {
 	w := newFixture(t, fastpay.PaymentLane)
 	s, cfg := w.sponsor, &w.cfg
@@ -71,7 +71,7 @@ func TestSponsorSignsWhatItCanPay(t *testing.T) {
 	require.NoError(t, sign(5))
 }
 
-// TestAnEmptySponsorIsFilledUp: the next block shows it, be there something to pay for or not.
+// A refill is noticed at the next block, even without payments.
 func TestAnEmptySponsorIsFilledUp(t *testing.T) {
 	s := newFixture(t, fastpay.PaymentLane)
 	judged := func(number, holds uint64) health.Severity {
@@ -87,8 +87,7 @@ func TestAnEmptySponsorIsFilledUp(t *testing.T) {
 	require.Equal(t, health.OK, judged(3, 0), "one that holds enough is looked at now and then")
 }
 
-// TestSubmissionsOfWhatCameToNothing: what was done for a payment that expired or was
-// conflicted is remembered, of the last of them, and of one that was executed it is not.
+// Attempts are remembered for the most recent expired or conflicted payments, but not for executed ones.
 func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
 	s := newSettling(t)
 	id := func(i int) fastpay.ID { return fastpay.ID{byte(i >> 8), byte(i), 1} }
@@ -118,7 +117,7 @@ func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
 	s.submissions.end(id(2), fastpay.StageExpired)
 	_, held = s.Submission(id(2))
 	require.True(t, held, "its end is seen twice")
-	s.submissions.record(id(2), time.Unix(3, 0), "", nil) // the block that said so was replaced
+	s.submissions.record(id(2), time.Unix(3, 0), "", nil) // the block in which it expired was replaced
 	done, _ := s.Submission(id(2))
 	require.EqualValues(t, 2, done.Attempts)
 	s.submissions.end(id(2), fastpay.StageFinalized) // the blocks were replaced
@@ -127,8 +126,7 @@ func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
 	require.Empty(t, s.submissions.open)
 }
 
-// TestTroubleIsToldOnce: what keeps payments from the chain is counted each time and
-// logged once, until one is handed over.
+// A failure is counted at each attempt, but logged only once until a submission succeeds.
 func TestTroubleIsToldOnce(t *testing.T) {
 	s := newSettling(t)
 	s.admission.payers.perHour = 2
@@ -170,7 +168,7 @@ func TestTroubleIsToldOnce(t *testing.T) {
 	require.Empty(t, s.loggedFailures)
 }
 
-// TestAMissingFeeTokenIsNamed: nothing would ever settle, and the balance alone does not say why.
+// A missing fee token is reported, because nothing would settle and the failed balance read does not explain why.
 func TestAMissingFeeTokenIsNamed(t *testing.T) {
 	s := newSettling(t)
 	s.node.err = tempo.ErrUnreachable

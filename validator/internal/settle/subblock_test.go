@@ -7,9 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSubBlockIsNeverOverfilled lets a member learn how much its sub-block takes: one
-// more than was taken may wait, nothing does before the first block of this run, and
-// what is late makes it start over.
+// A validator learns its sub-block's capacity. One payment more than a block took may wait, none is sent before the
+// first new block, and an overdue payment resets the estimate.
 func TestSubBlockIsNeverOverfilled(t *testing.T) {
 	s := newFixture(t, fastpay.SubBlockLane)
 	var txs []*fastpay.Tx
@@ -19,7 +18,7 @@ func TestSubBlockIsNeverOverfilled(t *testing.T) {
 		require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddTx(tx)) }))
 	}
 	q := s.strategy.(*subBlock)
-	// advance shows a block that has executed some of the payments.
+	// advance reports a block that has executed some of the payments.
 	advance := func(height uint64, executed ...*fastpay.Tx) {
 		view := fastpay.ChainView{Latest: at(height)}
 		for _, tx := range executed {
@@ -28,7 +27,7 @@ func TestSubBlockIsNeverOverfilled(t *testing.T) {
 		s.cfg.Replica.Advance(view, s.cfg.Now())
 		s.cfg.Replica.Read(q.follow)
 	}
-	recent := true // what was handed over was so lately
+	recent := true // whether sent payments are still in flight
 	inFlight := func(fastpay.ID) bool { return recent }
 	hand := func(order ...*fastpay.Tx) int {
 		next := q.next(order, inFlight)
