@@ -37,7 +37,7 @@ func TestBulletinShowsThatTheQCsCameFirst(t *testing.T) {
 		require.Len(t, early, 2)
 		for _, rec := range early {
 			_, known := rec.Timeline.Lead()
-			require.False(t, known, "a lead is no forecast")
+			require.False(t, known, "the lead is unknown before the next block")
 		}
 		waitArchived(t, ctx, olivia, res.Hops[1].ID, fastpay.StageFinalized)
 		for _, hop := range res.Hops {
@@ -119,7 +119,7 @@ func TestAggregatorKeepsWhatItShowed(t *testing.T) {
 				return r.Stage == fastpay.StageFinalized && len(r.Certificates) == 2
 			})
 			if lead, known := rec.Timeline.Lead(); known {
-				require.Greater(t, rec.Outcome.BlockNumber, rec.Timeline.HeightAtQC, "it says that the QC was %s early", lead)
+				require.Greater(t, rec.Outcome.BlockNumber, rec.Timeline.HeightAtQC, "it reports a lead of %s", lead)
 			}
 		}
 	})

@@ -140,7 +140,7 @@ func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 			item []byte
 		}{
 			{"garbage", fastpay.InvalidFormat, []byte{0xc3, 1, 2, 3}},
-			{"a parent too much", fastpay.InvalidFormat, item(t, second.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode())},
+			{"too many parents", fastpay.InvalidFormat, item(t, second.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode(), good.Encode())},
 			{"amount 0", fastpay.InvalidFormat, item(t, unsigned(func(e *fastpay.Envelope) { e.Amount.Clear() }))},
 			{"recipient is the sender", fastpay.InvalidFormat, item(t, unsigned(func(e *fastpay.Envelope) { e.Recipient = e.Sender }))},
 			{"recipient is a token", fastpay.InvalidFormat, item(t, unsigned(func(e *fastpay.Envelope) { e.Recipient = testnet.Asset }))},
@@ -160,7 +160,7 @@ func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 			{"second payment of a slot", fastpay.Equivocation, item(t, signed(func(e *fastpay.Envelope) { e.Seq, e.Prev = 1, first.ID() }))},
 			{"restart while a payment lives", fastpay.NonceSeqTooHigh, item(t, signed(func(e *fastpay.Envelope) { e.Restart = uint64(time.Now().Unix()) - 60 }))},
 			{"over the balance", fastpay.InsufficientFunds, item(t, signed(func(e *fastpay.Envelope) { e.Amount = *uint256.NewInt(18*testnet.Dollar + 1) }))},
-			{"over the balance, citing what others received", fastpay.InvalidParentQC, item(t, signed(func(e *fastpay.Envelope) { e.Parents = []fastpay.ID{honest} }), good.Encode())},
+			{"over the balance, citing credits to other accounts", fastpay.InvalidParentQC, item(t, signed(func(e *fastpay.Envelope) { e.Parents = []fastpay.ID{honest} }), good.Encode())},
 			{"unknown parent", fastpay.MissingParentQC, item(t, signed(func(e *fastpay.Envelope) { e.Parents = []fastpay.ID{{1}} }))},
 			{"QC under the quorum", fastpay.InvalidParentQC, item(t, second.Encode(), brokenQC(func(w *wireQC) { w.Certificates = w.Certificates[:2] }))},
 			{"QC with a certificate twice", fastpay.InvalidParentQC, item(t, second.Encode(), brokenQC(func(w *wireQC) { w.Certificates[2] = w.Certificates[1] }))},
@@ -264,7 +264,7 @@ func TestBadGossipCostsTheSenderOnly(t *testing.T) {
 
 		time.Sleep(11 * time.Second) // scores are inspected
 		bad, connected := score(dave, string(vandal.ID()))
-		require.True(t, !connected || bad < 0, "the vandal's score is %f", bad)
+		require.True(t, !connected || bad < 0, "the attacker's score is %f", bad)
 		fair, connected := score(dave, string(relay.ID()))
 		require.True(t, connected)
 		require.GreaterOrEqual(t, fair, 0.0, "the relay's score")

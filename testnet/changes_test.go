@@ -170,13 +170,13 @@ func TestEveryMetricChanges(t *testing.T) {
 	for role, names := range w.registered {
 		for name := range names {
 			_, ok := changes[name]
-			assert.True(t, ok, "no scene is said to change %s of role %s", name, role)
+			assert.True(t, ok, "no scene is expected to change %s of role %s", name, role)
 		}
 	}
 	for name, c := range changes {
-		assert.NotEmpty(t, c.at, "%s is looked at nowhere", name)
+		assert.NotEmpty(t, c.at, "%s is not checked at any role", name)
 		for _, role := range strings.Fields(c.at) {
-			assert.True(t, w.registered[role][name], "%s is no series of role %s", name, role)
+			assert.True(t, w.registered[role][name], "%s is not a series of role %s", name, role)
 			assert.True(t, w.seen[observation{c.in, role, name}], "%s of role %s did not change when %s", name, role, c.in)
 		}
 	}

@@ -42,28 +42,28 @@ import (
 type scene string
 
 const (
-	meeting       scene = "peers start and meet"
+	meeting       scene = "peers start and connect"
 	paying        scene = "a payment is made, certified and settled"
-	submitting    scene = "a wallet pays that nobody hears, and is heard again"
+	submitting    scene = "a disconnected wallet pays and reconnects"
 	refusing      scene = "a validator refuses payments, and has no room for one"
 	returning     scene = "peers that were away catch up"
 	reading       scene = "people read the pages"
-	forgetting    scene = "what became final long ago is dropped"
+	forgetting    scene = "old finalized payments are evicted"
 	asking        scene = "a wallet makes more payment requests than it keeps"
 	noting        scene = "a note key is forged, and a payee has none"
 	transferring  scene = "a wallet gets an ordinary transfer from another of its accounts"
 	runningDry    scene = "sponsors have no money"
-	following     scene = "a wallet follows more accounts than peers tell of, and one of them tells rubbish"
-	vandalising   scene = "a peer sends rubbish"
+	following     scene = "a wallet subscribes to too many accounts, and a peer sends invalid updates"
+	vandalising   scene = "a peer sends invalid messages"
 	equivocating  scene = "a payer signs two payments for one slot"
 	leaving       scene = "a peer leaves its committee"
-	lying         scene = "a member tells lies"
-	overloading   scene = "a peer takes nothing any more"
-	failingOver   scene = "a backup with other blocks takes the place of the own node"
-	crowding      scene = "more people come than there are places"
+	lying         scene = "a validator sends false data"
+	overloading   scene = "a peer stops responding"
+	failingOver   scene = "a backup with different blocks replaces the peer's own node"
+	crowding      scene = "more peers connect than there are slots"
 	settlingAlone scene = "a payee settles a payment that the validators do not"
 	expiring      scene = "the validator's node takes no transactions, and a certified payment expires"
-	listing       scene = "a member settles a list"
+	listing       scene = "a validator settles a batch"
 )
 
 // peaceful plays the scenes in which peers join, leave and return.

@@ -24,7 +24,7 @@ func TestConfigIsChecked(t *testing.T) {
 		{"101 clients", func(c *testnet.Config) { c.Clients = make([]testnet.Account, 101) }},
 		{"whole seconds", func(c *testnet.Config) { c.BlockTime = 1500 * time.Millisecond }},
 		{"whole seconds", func(c *testnet.Config) { c.BlockTime = 0 }},
-		{"no folder", func(c *testnet.Config) { c.Dir = "" }},
+		{"Dir is required", func(c *testnet.Config) { c.Dir = "" }},
 		{"start from DefaultConfig", func(c *testnet.Config) { c.Now = nil }},
 		{"start from DefaultConfig", func(c *testnet.Config) { c.FS = nil }},
 		{"start from DefaultConfig", func(c *testnet.Config) { c.Place = nil }},

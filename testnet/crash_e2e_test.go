@@ -239,7 +239,7 @@ func TestBrokenDiskStopsTheSigner(t *testing.T) {
 		disk.broken.Store(false) // too late: the state of the disk is unknown
 		hand.refused(t, ctx, "dave", fastpay.TemporaryUnavailable, paid)
 		again := hand.vote(t, ctx, "dave", before)
-		require.Equal(t, earlier.Encode(), again.Encode(), "a vote that was spoken is repeated")
+		require.Equal(t, earlier.Encode(), again.Encode(), "a published vote is repeated")
 		resp, err := hand.Sync(ctx, dave.Node.ID(), syncIDs(before.ID(), paid.ID()))
 		require.NoError(t, err)
 		require.Len(t, resp.Items, 2, "sync is served")
@@ -296,7 +296,7 @@ func TestFullDiskIsSaid(t *testing.T) {
 			select {
 			case <-stores[name].Broken():
 			case <-ctx.Done():
-				require.Fail(t, "the store goes on", name)
+				require.Fail(t, "the store did not fail", name)
 			}
 			require.Equal(t, health.Down, failingConditions(v.Peer(name))["store"], name)
 		}

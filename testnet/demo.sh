@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Pays through the testnet that up.sh has started: Alice pays Bob $10, and Bob, who has
-# $5, at once pays Carol $10 on the strength of that.
+# only $5, immediately pays Carol $10 with that money.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 as() { local who=$1; shift; bin/allegro testnet exec "$who" -- "$@"; }

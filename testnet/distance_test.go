@@ -11,8 +11,8 @@ import (
 func TestWhatCannotGoTogether(t *testing.T) {
 	t.Parallel()
 	for want, edit := range map[string]func(*testnet.Config){
-		"a network that is joined": func(c *testnet.Config) { c.Join = testnet.NewFile(c.Lane, c.BlockTime) },
-		"only the embedded chain":  func(c *testnet.Config) { c.Manual, c.ChainURLs = true, []string{"http://127.0.0.1"} },
+		"Join requires":   func(c *testnet.Config) { c.Join = testnet.NewFile(c.Lane, c.BlockTime) },
+		"Manual requires": func(c *testnet.Config) { c.Manual, c.ChainURLs = true, []string{"http://127.0.0.1"} },
 	} {
 		cfg := testnet.DefaultConfig()
 		cfg.Dir = "/net"

@@ -128,14 +128,14 @@ func TestUnluckyPayerPaysAgainAfterExpiry(t *testing.T) {
 		waitStage(t, ctx, bob, lost, fastpay.StageAccepted)
 		same, before := once()
 		require.True(t, before)
-		require.Equal(t, lost, same, "as long as it may come to something nothing else is signed")
+		require.Equal(t, lost, same, "nothing else is signed while the payment may still certify")
 		waitStage(t, ctx, alice, lost, fastpay.StageExpired)
 		v.restart(t, "frank", frank)
 		v.restart(t, "grace", grace)
 		require.NoError(t, v.WaitReady(ctx))
 
 		again, before := once()
-		require.False(t, before, "what came to nothing is paid again")
+		require.False(t, before, "an expired payment is made again")
 		var env fastpay.Envelope
 		alice.Replica.Read(func(b *fastpay.Board) {
 			tx, _ := b.Tx(again)
@@ -145,7 +145,7 @@ func TestUnluckyPayerPaysAgainAfterExpiry(t *testing.T) {
 		require.NotZero(t, env.Restart)
 		require.Equal(t, env.Lane().Restart(0, env.Restart), env.Prev)
 		waitStage(t, ctx, bob, again, fastpay.StageFinalized)
-		require.Equal(t, fastpay.StageExpired, stage(bob, lost), "who has its slot now does not matter")
+		require.Equal(t, fastpay.StageExpired, stage(bob, lost), "a later payment in its slot does not change its stage")
 		next := pay(t, ctx, alice, bob, 1)
 		waitStage(t, ctx, bob, next, fastpay.StageFinalized)
 		v.requireBalances(t, ctx, bob, map[string]uint64{"alice": 4 * testnet.Dollar, "bob": 16 * testnet.Dollar})

@@ -118,11 +118,11 @@ func TestReadsDoNotGrowWithOthersTransactions(t *testing.T) {
 					logs[i] = read
 					require.Positive(t, read, p.Name)
 				}
-				require.Equal(t, logs[i], read, "logs that %s read beside %d strangers", p.Name, flood)
+				require.Equal(t, logs[i], read, "logs that %s read with %d strangers", p.Name, flood)
 				reads := node.reads()
 				require.LessOrEqual(t, reads["eth_getLogs"], mostQuestions, p.Name)
 				delete(reads, "eth_getLogs")
-				require.Empty(t, reads, "%s beside %d strangers", p.Name, flood)
+				require.Empty(t, reads, "%s with %d strangers", p.Name, flood)
 			}
 		}
 		var last fastpay.Block

@@ -23,7 +23,7 @@ func awaitRemedy(t *testing.T, ctx context.Context, p *testnet.Peer, condition, 
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()
 	for said := remedy + "?"; said != remedy; time.Sleep(time.Second) {
-		require.NoError(t, ctx.Err(), "%s says of %s: %q, want %q", p.Name, condition, said, remedy)
+		require.NoError(t, ctx.Err(), "the remedy of %s for %s is %q, want %q", p.Name, condition, said, remedy)
 		for _, c := range p.Health() {
 			if c.Name == condition {
 				said = c.Remedy
@@ -49,17 +49,17 @@ func TestAnEndedCommitteeIsFollowedAsItsErrorSays(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		time.Sleep(21 * time.Second)
-		const remedy = "have the operators of its validators choose the next one (allegro committee propose)"
+		const remedy = "have the validators' operators choose the next committee (allegro committee propose)"
 		awaitRemedy(t, ctx, alice, "term", remedy)
 		_, err := alice.Client.Pay(ctx, orderOf(bob, 1))
-		require.ErrorContains(t, err, "nobody can pay until its operators have chosen one (allegro committee propose)")
+		require.ErrorContains(t, err, "payments resume when its operators have chosen one (allegro committee propose)")
 
 		same := func(m []netfile.Member) []netfile.Member { return m }
 		var now uint64
 		v.Peer("dave").Replica.Read(func(b *fastpay.Board) { now = b.Latest().Time })
 		early := v.propose(t, "dave", now+30, same, nil)
 		_, err = v.Peer("dave").Validator.Approve(ctx, early.Hash())
-		require.ErrorContains(t, err, "not more than the network's max_life of 30 s from now: propose it again with a later start")
+		require.ErrorContains(t, err, "must start more than the network's max_life of 30 s from now: propose it again with a later start")
 		p := v.propose(t, "dave", uint64(time.Now().Unix())+40, same, nil)
 		v.approve(t, ctx, p, v.validators())
 		awaitRemedy(t, ctx, alice, "term", "wait for the next epoch")
@@ -77,16 +77,16 @@ func TestMissingValidatorsAreBroughtBack(t *testing.T) {
 		require.NoError(t, v.WaitReady(ctx))
 		dave := v.Peer("dave")
 		edgar := v.crash(t, "edgar")
-		awaitRemedy(t, ctx, dave, "quorum", "bring the missing validators back")
+		awaitRemedy(t, ctx, dave, "quorum", "restore the missing validators")
 		frank := v.crash(t, "frank")
-		awaitRemedy(t, ctx, dave, "quorum", "bring validators of weight 1 more back: until then nothing is certified")
+		awaitRemedy(t, ctx, dave, "quorum", "restore validators with a total weight of 1: until then no payments can be certified")
 		v.restart(t, "dave", v.crash(t, "dave"))
 		dave = v.Peer("dave")
-		awaitRemedy(t, ctx, dave, "signing", "start the members that are not reached: it signs when those of a quorum's weight have answered")
+		awaitRemedy(t, ctx, dave, "signing", "start the unreachable validators: this one signs once a quorum has responded")
 
 		v.restart(t, "edgar", edgar)
 		awaitRemedy(t, ctx, dave, "signing", "")
-		awaitRemedy(t, ctx, dave, "quorum", "bring the missing validators back")
+		awaitRemedy(t, ctx, dave, "quorum", "restore the missing validators")
 		v.restart(t, "frank", frank)
 		for _, condition := range []string{"quorum", "committee", "gossip"} {
 			awaitRemedy(t, ctx, dave, condition, "")
@@ -111,11 +111,11 @@ func TestASilentValidatorKnowsWhy(t *testing.T) {
 		})
 		defer v.close(t)
 		require.NoError(t, v.WaitReady(ctx))
-		const remedy = "look there whether it works (allegro doctor); what does not come by gossip comes late, by sync"
+		const remedy = "run allegro doctor on those validators; messages that gossip misses arrive later by sync"
 		power.off()
 		v.restart(t, "edgar", v.crash(t, "edgar"))
 		awaitRemedy(t, ctx, v.Peer("dave"), "gossip", remedy)
-		awaitRemedy(t, ctx, v.Peer("edgar"), "chain", "look at the chain node, and whether chain.rpc in config.toml names it")
+		awaitRemedy(t, ctx, v.Peer("edgar"), "chain", "check that the chain node is running and that chain.rpc in config.toml points to it")
 		power.turnOn()
 		awaitRemedy(t, ctx, v.Peer("dave"), "gossip", "")
 		awaitRemedy(t, ctx, v.Peer("edgar"), "chain", "")
@@ -142,7 +142,7 @@ func TestAValidatorThatHasForgottenVotesGetsAnotherKey(t *testing.T) {
 		waitStage(t, ctx, v.Peer("bob"), payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1), fastpay.StageFinalized)
 		v.crash(t, "dave")
 		v.restart(t, "dave", old)
-		awaitRemedy(t, ctx, v.Peer("dave"), "signing", "let it vote with another key from the next committee on: allegro key rotate")
+		awaitRemedy(t, ctx, v.Peer("dave"), "signing", "switch to a new vote key for the next committee: allegro key rotate")
 
 		proofs := make(map[netfile.Key][]byte)
 		p := v.propose(t, "dave", uint64(time.Now().Unix())+40, func(members []netfile.Member) []netfile.Member {

@@ -104,7 +104,7 @@ func TestFundTellsWhatIsMissing(t *testing.T) {
 		c.Alloc = map[common.Address]map[common.Address]*uint256.Int{testnet.Asset: {devchain.DevAccounts()[0]: uint256.NewInt(24)}}
 	})
 	err := fund(t.Context(), poor, netfile.Finalized)
-	require.ErrorContains(t, err, "holds 24 units of token 0x20C0000000000000000000000000000000000000 on chain 31337, the accounts get 25")
+	require.ErrorContains(t, err, "holds 24 units of token 0x20C0000000000000000000000000000000000000 on chain 31337, but the accounts need 25")
 	require.ErrorContains(t, err, "tempo_fundAddress")
 
 	chain, endless := chainOf(t, func(c *devchain.Config) { c.FinalityLag, c.ChainID = 10_000, 1337 })
@@ -115,7 +115,7 @@ func TestFundTellsWhatIsMissing(t *testing.T) {
 		err = fund(ctx, endless, netfile.Finalized)
 		cancel()
 	}
-	require.ErrorContains(t, err, "does the chain finalize? Tempo's own node wants --dev.finality-depth 1")
+	require.ErrorContains(t, err, "check that the chain finalizes; Tempo's node requires --dev.finality-depth 1")
 	require.NoError(t, fund(t.Context(), endless, netfile.Latest), "the newest block counts as final")
 
 	_, err = testnet.DialNodes(t.Context(), []string{"http://127.0.0.1:1/secret"})
@@ -124,7 +124,7 @@ func TestFundTellsWhatIsMissing(t *testing.T) {
 	require.NotContains(t, err.Error(), "secret")
 	_, other := chainOf(t, func(c *devchain.Config) { c.GenesisTime = time.Unix(1_800_000_000, 0) })
 	_, err = testnet.DialNodes(t.Context(), []string{poor, other})
-	require.ErrorContains(t, err, "are of two chains")
+	require.ErrorContains(t, err, "follow different chains")
 }
 
 // Only development chains are assumed to keep the order of submission, and a public chain's latest block is never

@@ -273,7 +273,7 @@ func (v *virtual) requireSound(t *testing.T, guilty ...common.Address) {
 		p.Replica.Read(func(b *fastpay.Board) {
 			for _, e := range b.Evidence() {
 				a, _ := e.Payments()
-				require.Equal(t, fastpay.PayerEvidence, e.Kind(), "%s convicts a member", p.Name)
+				require.Equal(t, fastpay.PayerEvidence, e.Kind(), "%s convicts a validator", p.Name)
 				require.Contains(t, guilty, a.Sender(), "%s convicts an honest payer", p.Name)
 			}
 		})

@@ -52,7 +52,7 @@ func TestAShopIsToldOfNotes(t *testing.T) {
 					d = orders.Document{}
 					require.NoError(t, json.Unmarshal(body, &d))
 				case <-ctx.Done():
-					t.Fatalf("the shop was not told of %s", id)
+					t.Fatalf("the shop was not notified of %s", id)
 				}
 			}
 			return d.NoteText

@@ -48,7 +48,7 @@ func TestPaymentsDuringAChainOutage(t *testing.T) {
 		t3 := payNow(t, ctx, carol, bob, 100)
 		waitBlocks(t, ctx, bob, 12)
 		require.GreaterOrEqual(t, time.Since(began), 55*time.Second)
-		require.Equal(t, fastpay.StageUnknown, stage(bob, t3), "nobody can read carol's balance")
+		require.Equal(t, fastpay.StageUnknown, stage(bob, t3), "no validator can read carol's balance")
 		carol.Replica.Read(func(b *fastpay.Board) {
 			require.Len(t, b.Rejects(t3), 4)
 			for _, r := range b.Rejects(t3) {

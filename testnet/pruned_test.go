@@ -41,6 +41,6 @@ func TestPayersGoOnWhereNodesPruneReceipts(t *testing.T) {
 		for _, c := range v.Peer("dave").Health() {
 			told = told || c.Name == "history" && c.Severity == health.Degraded
 		}
-		require.True(t, told, "the node lacks something, and the peer says so")
+		require.True(t, told, "the peer reports the pruned receipts")
 	})
 }

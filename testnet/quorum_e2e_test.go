@@ -92,7 +92,7 @@ func TestPartitionHeals(t *testing.T) {
 func (v *virtual) requireAgreement(t *testing.T, ctx context.Context, ids ...fastpay.ID) {
 	t.Helper()
 	full := v.Peers[0]
-	require.Nil(t, full.Client, "a wallet holds only what concerns it")
+	require.Nil(t, full.Client, "a wallet holds only its own payments")
 	for _, p := range v.Peers {
 		select {
 		case <-p.Done():

@@ -103,7 +103,7 @@ func (n *countedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 const (
 	// headPoll is the request for the newest blocks, which peers send continuously.
-	headPoll = "look for blocks"
+	headPoll = "head poll"
 	send     = "eth_sendRawTransaction"
 	// sponsor is the request for the sponsor's balance.
 	sponsor = "balance of the sponsor"
@@ -425,9 +425,9 @@ func TestReadsPerPayment(t *testing.T) {
 		c.mine()
 		c.readsByRole("a first block under open payments", none, map[string]int{"eth_call": 2})
 		c.mine()
-		c.everyPeersReads("a block that touches nobody", none)
+		c.everyPeersReads("a block that touches no account", none)
 		c.round(c.names...)
-		c.validatorReads("payments after a block that touched nobody", none)
+		c.validatorReads("payments after a block that touched no account", none)
 
 		// A block in which a third party pays one account is also read once, by the peers that know the account.
 		c.give(c.names[0], 1)
@@ -447,7 +447,7 @@ func TestReadsPerPayment(t *testing.T) {
 			reads := c.nodes[i].count(sponsor)
 			looked += reads
 			require.LessOrEqual(t, c.nodes[i].count(gasPaid), blocks, "reads of the gas that the sponsor of %s has paid", p.Name)
-			require.LessOrEqual(t, reads, blocks, "reads of what the sponsor of %s holds", p.Name)
+			require.LessOrEqual(t, reads, blocks, "reads of the sponsor's balance at %s", p.Name)
 			require.True(t, reads == 0 || p.Validator != nil, "%s sponsors nothing", p.Name)
 		}
 		require.Positive(t, looked)

@@ -91,7 +91,7 @@ func TestPayeeRefusesWhatItHasSpent(t *testing.T) {
 		}
 		made := record(first)
 		require.True(t, made.Final)
-		require.False(t, made.CameToNothing(), "whoever pays once pays again")
+		require.False(t, made.CameToNothing(), "the payer's next payment works")
 
 		v.call(t, ctx, payee, ownKey, 1, tempo.ReceivePolicyGuard, tempo.EncodeClaim(payee.address, []byte(made.Evidence.Receipt)))
 		waitBlocks(t, ctx, alice, 3)

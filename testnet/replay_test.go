@@ -66,6 +66,6 @@ func TestReplaySaysWhenMoneyIsShort(t *testing.T) {
 		away()
 		_, err = v.Replay(ctx, func(testnet.Event) {})
 		require.ErrorIs(t, err, testnet.ErrMoneyShort)
-		require.ErrorContains(t, err, "alice can spend 9.999999 of the 10")
+		require.ErrorContains(t, err, "alice can spend 9.999999 but must pay 10")
 	})
 }

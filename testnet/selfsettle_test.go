@@ -153,7 +153,7 @@ func TestPayeeSettlesAloneAfterARestart(t *testing.T) {
 		require.Equal(t, second, all[0].ID)
 		require.Equal(t, orders.Final, all[0].State)
 		for _, o := range all {
-			require.Nil(t, o.Transfer, "the fees that Carol earned are no sale")
+			require.Nil(t, o.Transfer, "Carol's earned fees do not count as a sale")
 		}
 	})
 }
@@ -239,7 +239,7 @@ func TestPayeeKeepsItsFeeCap(t *testing.T) {
 		require.Equal(t, fastpay.StageCertified, stage(bob, id))
 		condition := selfSettlementOf(t, bob)
 		require.Equal(t, health.Degraded, condition.Severity)
-		require.Contains(t, condition.Text, "the fee cap leaves")
+		require.Contains(t, condition.Text, "left under the fee cap")
 	})
 }
 

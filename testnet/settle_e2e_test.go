@@ -31,7 +31,7 @@ func TestEverybodySubmitsAndItExecutesOnce(t *testing.T) {
 			homes[v.home(t, v.manualPayer(t, clients[i].Name), 0).Name] = true
 			ids = append(ids, payCents(t, ctx, clients[i], clients[i+1], 1000))
 		}
-		require.Greater(t, len(homes), 1, "one member submits everything: choose other names")
+		require.Greater(t, len(homes), 1, "one validator submits everything: choose other names")
 		last := clients[len(clients)-1]
 		want := map[string]uint64{clients[0].Name: 5 * testnet.Dollar, last.Name: 15 * testnet.Dollar}
 		for _, p := range clients[1 : len(clients)-1] {

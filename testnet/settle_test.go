@@ -57,7 +57,7 @@ func TestNextMemberTakesOverSettlement(t *testing.T) {
 		id := payCents(t, ctx, alice, bob, 100)
 		certified := time.Now()
 		waitBoard(t, ctx, bob, "inclusion", func(b *fastpay.Board) bool { return b.Stage(id).Rank() >= fastpay.StageIncluded.Rank() })
-		require.LessOrEqual(t, time.Since(certified), 5*time.Second+time.Second, "the member that is down had a turn")
+		require.LessOrEqual(t, time.Since(certified), 5*time.Second+time.Second, "the validator that is down had a turn")
 		require.Equal(t, 1.0, submissions(t, v.home(t, payer, 1)))
 		require.Zero(t, submissions(t, v.home(t, payer, 2)))
 		require.Zero(t, submissions(t, v.home(t, payer, 3)))
@@ -119,7 +119,7 @@ func TestLaneSettlesTogetherWithoutOrder(t *testing.T) {
 			blocks[outcome(t, bob, id)] = true
 		}
 		require.LessOrEqual(t, len(blocks), 3)
-		require.Greater(t, outcome(t, carol, child), outcome(t, bob, ids[len(ids)-1]), "it went out before the money that it spends was there")
+		require.Greater(t, outcome(t, carol, child), outcome(t, bob, ids[len(ids)-1]), "it was sent before its funds had arrived")
 		v.requireBalances(t, ctx, carol, map[string]uint64{"alice": 210 * testnet.Dollar / 100, "bob": 490 * testnet.Dollar / 100, "carol": 18 * testnet.Dollar})
 		v.requireSound(t)
 	})
@@ -152,7 +152,7 @@ func TestSponsoringIsLimitedPerPayer(t *testing.T) {
 			require.False(t, voted, p.Name)
 			for _, id := range ids {
 				_, held := p.Validator.Submission(id)
-				require.False(t, held, "%s remembers what it did for a payment that the chain has", p.Name)
+				require.False(t, held, "%s remembers its attempts for an executed payment", p.Name)
 			}
 		}
 		v.requireBalances(t, ctx, bob, map[string]uint64{"alice": 13 * testnet.Dollar, "bob": 8 * testnet.Dollar})

@@ -47,7 +47,7 @@ func TestParentsAtOtherHomes(t *testing.T) {
 				require.Greater(t, child, parent, "payment %d has another home than its parent", i)
 			}
 		}
-		require.Positive(t, crossed, "one member is the home of all lanes: choose another salt")
+		require.Positive(t, crossed, "one validator is the home of all lanes: choose another salt")
 		require.Positive(t, kept, "no payment has its parent's home: choose another salt")
 		v.requireBalances(t, ctx, last, map[string]uint64{clients[0].Name: 5 * testnet.Dollar, last.Name: 15 * testnet.Dollar})
 		v.requireSound(t)

@@ -35,7 +35,7 @@ func TestTakeBackCanBePlayedAgain(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, testnet.Pass, res.Verdict, res.Reason)
 			require.Len(t, res.Attempts, 4)
-			for i, want := range []string{"it reverted", "it pays out what is left", "the vault skipped it", "EQUIVOCATION"} {
+			for i, want := range []string{"it reverted", "it pays out the remaining balance", "the vault skipped it", "EQUIVOCATION"} {
 				require.Contains(t, res.Attempts[i].Became, want)
 				require.True(t, res.Attempts[i].Ahead, want)
 			}

@@ -94,7 +94,7 @@ func TestOneTraceFollowsAPaymentThroughAllPeers(t *testing.T) {
 				}
 				require.ElementsMatch(t, want, names, "%s of %s", hop.Name, peer.Name)
 			}
-			require.Positive(t, settled, "nobody handed %s to a node", hop.Name)
+			require.Positive(t, settled, "no validator submitted %s", hop.Name)
 		}
 
 		// A payment that gossip did not deliver is submitted directly.

@@ -36,7 +36,7 @@ func TestSecondSignerOfAKeyRefuses(t *testing.T) {
 		select {
 		case <-twin.Done():
 		case <-ctx.Done():
-			t.Fatal("the second signer goes on")
+			t.Fatal("the second signer keeps running")
 		}
 		require.ErrorIs(t, twin.Stop(), validator.ErrTwin)
 		_, reason := twin.Validator.MaySign(v.Committee().ID())

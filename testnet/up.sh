@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Starts a testnet of real processes in the folder net: makes it first if there is
-# none. Arguments go to `allegro testnet init`, for example: --validators 4
+# Starts a testnet of real processes in the directory net, and creates it first if necessary.
+# Arguments are passed to `allegro testnet init`, for example: --validators 4
 set -euo pipefail
 cd "$(dirname "$0")/.."
 go build -o bin/allegro ./cmd/allegro

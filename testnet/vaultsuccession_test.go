@@ -126,20 +126,20 @@ func TestASuccessorWaitsUntilTheVaultHasAppointedIt(t *testing.T) {
 		v := startChanging(t, ctx, 76, 1)
 		defer v.close(t)
 		v.refuses.Store(true)
-		const remedy = "see that one validator has fee tokens in its sponsor's account, and a chain node that takes transactions"
+		const remedy = "check that at least one validator has fee tokens in its sponsor's account and a chain node that accepts transactions"
 		v.choose(t, ctx, v.Peer("dave"))
-		awaitRemedy(t, ctx, v.Peer("nora"), "signing", "wait a moment")
+		awaitRemedy(t, ctx, v.Peer("nora"), "signing", "wait a few blocks")
 		awaitRemedy(t, ctx, v.Peer("nora"), "signing", remedy)
 		v.crash(t, "dave")
 		third := v.choose(t, ctx, v.Peer("nora"))
-		awaitRemedy(t, ctx, v.Peer("nora"), "signing", "wait a moment")
+		awaitRemedy(t, ctx, v.Peer("nora"), "signing", "wait a few blocks")
 		for _, name := range []string{"nora", "alice"} {
 			v.restart(t, name, v.crash(t, name))
 		}
 		nora, alice, bob := v.Peer("nora"), v.Peer("alice"), v.Peer("bob")
 		awaitRemedy(t, ctx, nora, "signing", remedy)
 		_, reason := nora.Validator.MaySign(third.ID())
-		require.ErrorContains(t, reason, "no final block shows that the vault has appointed this committee")
+		require.ErrorContains(t, reason, "the registration of this committee in the vault is not final yet")
 		id, err := alice.Client.Pay(ctx, orderOf(bob, 1))
 		require.NoError(t, err)
 		waitBlocks(t, ctx, nora, 2)

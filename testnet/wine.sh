@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Tries the client and the library for Windows under Wine, against a testnet of Linux processes.
-# docs/windows.md says what that cannot show. It needs the Debian packages wine, wine64 and jq, and for
-# Wine 8 gcc-mingw-w64-x86-64. ALLEGRO names a program for Linux; without it one is built.
+# Tests the Windows client and library under Wine, against a testnet of Linux processes.
+# docs/windows.md describes the limits of this test. It needs the Debian packages wine, wine64 and jq, and for
+# Wine 8 gcc-mingw-w64-x86-64. ALLEGRO is the path of a Linux binary; if it is unset, one is built.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 for tool in wine wineserver jq; do
@@ -9,11 +9,11 @@ for tool in wine wineserver jq; do
 done
 work=$(mktemp -d)
 linux=$(realpath "${ALLEGRO:-$work/allegro}")
-unset "${!ALLEGRO@}" # nothing may lead to a home or testnet of the user
+unset "${!ALLEGRO@}" # never use the user's own home directory or testnet
 export WINEPREFIX=$work/wine WINEDEBUG=-all WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' LC_ALL=C.UTF-8
 end() {
   local code=$?
-  wineserver -k || true # that of this prefix, if it runs
+  wineserver -k || true # stops this prefix's server, if it is running
   [ ! -e "$work/net" ] || "$linux" testnet --dir "$work/net" down >/dev/null
   if [ $code = 0 ]; then rm -rf "$work"; else echo "FAILED: the logs are in $work" >&2; fi
 }
@@ -21,14 +21,14 @@ trap end EXIT
 
 step() { echo "=== $*"; }
 for_windows() { CGO_ENABLED=0 GOOS=windows GOARCH=amd64 go "$1" -trimpath -ldflags='-s -w' "${@:2}"; }
-win() { wine "$@" </dev/null 2> >(cat >&2) | cat; } # Go cannot write to every kind of file that Wine hands on
+win() { wine "$@" </dev/null 2> >(cat >&2) | cat; } # Go cannot write to every kind of file that Wine passes to it
 allegro() { win allegro.exe "$@"; }
 alice() { "$linux" testnet exec alice -- "$@"; }
 refused() { # refused CODE TEXT ARGUMENT...
-  local said code=0
-  said=$(allegro "${@:3}" 2>&1) || code=$?
-  echo "$said"
-  [[ $code = "$1" && $said = *"$2"* ]] || { echo "exit code $code: want $1 and \"$2\"" >&2; return 1; }
+  local output code=0
+  output=$(allegro "${@:3}" 2>&1) || code=$?
+  echo "$output"
+  [[ $code = "$1" && $output = *"$2"* ]] || { echo "exit code $code: want $1 and \"$2\"" >&2; return 1; }
 }
 eventually() {
   local deadline=$((SECONDS + 180))
@@ -65,10 +65,10 @@ step "access control lists and jobs"
 win private.exe -test.v -test.timeout 3m
 win command.exe -test.v -test.timeout 3m
 
-step "what needs Unix"
+step "commands that require Unix"
 for words in "testnet up" bench "demo --processes" "demo --chain anvil" "devchain --tempo tempo"; do
-  # shellcheck disable=SC2086 # a word each
-  refused 2 "needs Unix" $words
+  # shellcheck disable=SC2086 # split into words
+  refused 2 "requires Unix" $words
 done
 
 step "init, in the default home"
@@ -76,7 +76,7 @@ step "init, in the default home"
 chain=$("$linux" testnet up -o json | jq -er '.processes[] | select(.role == "chain").address')
 allegro init --role client --network net/network.toml --chain "$chain" --listen /ip4/127.0.0.1/tcp/0 --light-kdf
 home=$(echo "$WINEPREFIX"/drive_c/users/*/AppData/Local/allegro/default)
-printf '@echo %%ALLEGRO_TX_ID%% >>told.txt\r\n' >order.cmd
+printf '@echo %%ALLEGRO_TX_ID%% >>orders.txt\r\n' >order.cmd
 allegro config set delivery.command '.\order.cmd'
 
 step "a key that others can read"
@@ -93,7 +93,7 @@ uri=$(allegro request --amount 3 --note INV-1 -o json | jq -er .uri)
 alice pay "$uri" --wait finalized --timeout 3m -o json >received.json
 received=$(jq -er .tx_id received.json)
 payer=$(jq -er .from received.json)
-eventually grep "$received" told.txt
+eventually grep "$received" orders.txt
 
 step "pay"
 paid=$(allegro pay --to "$payer" --amount 1 --timeout 3m -o json | jq -er .tx_id)
@@ -113,7 +113,7 @@ kill -INT $peer
 wait $peer
 [ ! -e "$home/run/api.json" ]
 
-step "a program of the library, and a command that starts the peer"
+step "a program that uses the library, and a command that starts the peer"
 win wallet.exe "C:${home#*/drive_c}" pay "$payer" 0.5 INV-2
 allegro balance | grep -F 1.50
 echo PASS

@@ -90,7 +90,7 @@ func TestForgottenVoteClosesTheGateFirst(t *testing.T) {
 			arrive(w, v, forgotten)
 			e.open(gate{committee: w.committee.ID()})
 			w.serveReads(e)
-			require.Empty(t, e.outbox, "it votes on")
+			require.Empty(t, e.outbox, "it still votes")
 			res, ok := w.submit(e, waiting)
 			require.True(t, ok)
 			require.Contains(t, res.Reject.Text, "rolled back")
@@ -107,7 +107,7 @@ func TestOwnVoteComesBackUnchanged(t *testing.T) {
 	e := w.openEngine(v)
 	tx := w.tx(0, 0, "")
 	_, answered := w.submit(e, tx)
-	require.False(t, answered, "nothing is said before the vote is durable")
+	require.False(t, answered, "there is no response before the vote is durable")
 	_, err := v.journal.append(e.outbox, time.Now())
 	require.NoError(t, err)
 	require.NoError(t, v.GossipBatch("peer", w.batch(tx.ID())))
@@ -214,7 +214,7 @@ func TestWaitingRequestsAreBounded(t *testing.T) {
 	busy(3)
 	other := w.tx(1, 0, "")
 	e.decide([]request{{tx: other}})
-	require.NotContains(t, e.parked, readKey{block: e.header, lane: other.Lane()}, "what nobody waits for gathers too")
+	require.NotContains(t, e.parked, readKey{block: e.header, lane: other.Lane()}, "requests without a caller count against the limit too")
 	require.Contains(t, e.pool.items, other.ID())
 
 	w.serveReads(e)
@@ -264,7 +264,7 @@ func TestRefusalsForGoodAreToldBySync(t *testing.T) {
 	require.True(t, answered)
 	require.Equal(t, fastpay.Equivocation, res.Reject.Code)
 	v.replica.Read(func(b *fastpay.Board) { after = b.Version() })
-	require.Equal(t, before, after, "the same refusal is no news")
+	require.Equal(t, before, after, "the same refusal is not stored again")
 }
 
 // The fetcher skips payments that have a vote or QC by now. For the others it requests the lowest missing slot and the
@@ -290,12 +290,12 @@ func TestSearchesForWhatIsStillMissing(t *testing.T) {
 		require.NoError(t, board.AddTx(w.tx(0, 2, "")))
 	}))
 	from, _ = v.stillMissing([]missing{{a, 2}})
-	require.Equal(t, uint64(3), *from, "what is held is not asked for")
+	require.Equal(t, uint64(3), *from, "stored payments are not fetched")
 	env := b.Envelope()
 	env.Seq, env.Prev = 7, b.ID()
 	next, err := w.rules.SignTx(env, w.key("payer", 0))
 	require.NoError(t, err)
 	from, parents = v.stillMissing([]missing{{next, 2}})
-	require.Nil(t, from, "what is below it is held")
+	require.Nil(t, from, "its predecessor is stored")
 	require.Equal(t, []fastpay.ID{parent.ID()}, parents)
 }

@@ -72,7 +72,7 @@ func TestUnsignedVotesAreSignedOnceOpen(t *testing.T) {
 	before := w.validator(store)
 	j := before.journal
 	require.NoError(t, before.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddBatch(w.batch(signed.ID()))) }))
-	require.NoError(t, before.replica.Commit(nil), "what was taken in is stored")
+	require.NoError(t, before.replica.Commit(nil), "the received batch is stored")
 
 	e := w.openEngine(w.validator(store))
 	w.serveReads(e)
@@ -180,7 +180,7 @@ func TestPoolIsBounded(t *testing.T) {
 	require.Empty(t, p.waitingFor(txs[5]))
 	require.ElementsMatch(t, []*fastpay.Tx{child, next}, p.waitingFor(txs[7]))
 	p.remove(next)
-	require.ElementsMatch(t, []*fastpay.Tx{child, later}, p.waitingFor(txs[7]), "what is between may be certified")
+	require.ElementsMatch(t, []*fastpay.Tx{child, later}, p.waitingFor(txs[7]), "the payment in between may be certified")
 
 	p = newPool(1000)
 	for i := range maxPoolLane + 5 {

@@ -34,10 +34,10 @@ func TestLaneMustBeTheChains(t *testing.T) {
 		{"T4 still ahead", fastpay.SubBlockLane, ahead, nil, false},
 		{"at T4", fastpay.SubBlockLane, scheduleOf("T3", "T4"), nil, true},
 		{"past T4", fastpay.SubBlockLane, scheduleOf("T4", "T5", "T10"), nil, true},
-		{"a node that cannot tell", fastpay.SubBlockLane, tempo.ForkSchedule{}, nil, true},
+		{"a node without a fork schedule", fastpay.SubBlockLane, tempo.ForkSchedule{}, nil, true},
 		{"a node that lists nothing", fastpay.SubBlockLane, tempo.ForkSchedule{Active: "T3"}, nil, true},
 		{"payment lane past T4", fastpay.PaymentLane, scheduleOf("T4", "T10"), nil, false},
-		{"payment lane on a node that cannot tell", fastpay.PaymentLane, tempo.ForkSchedule{}, nil, false},
+		{"payment lane on a node without a fork schedule", fastpay.PaymentLane, tempo.ForkSchedule{}, nil, false},
 		{"payment lane without a node", fastpay.PaymentLane, tempo.ForkSchedule{}, down, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

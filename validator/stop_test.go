@@ -18,7 +18,7 @@ func TestVotesOnTheirWayAreNotSigned(t *testing.T) {
 		"a forgotten vote turns up": func(w *fixture, v *Validator) {
 			require.NoError(w.t, v.GossipBatch("peer", w.batch(w.tx(0, 0, "forgotten").ID())))
 		},
-		"it stops for good": func(_ *fixture, v *Validator) { v.halt.set(errors.New("two final blocks at one height")) },
+		"it halts": func(_ *fixture, v *Validator) { v.halt.set(errors.New("two final blocks at one height")) },
 	} {
 		for _, stage := range []string{"decided", "durable"} {
 			t.Run(name+", "+stage, func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestVotesOnTheirWayAreNotSigned(t *testing.T) {
 					synctest.Wait()
 					require.Empty(t, v.durable)
 					v.replica.Read(func(b *fastpay.Board) {
-						require.False(t, b.Voted(tx.ID(), 0), "it has signed, and knew that it must not")
+						require.False(t, b.Voted(tx.ID(), 0), "it signed after it had to stop")
 					})
 				})
 			})
@@ -85,7 +85,7 @@ func TestVotesAreGossipedInRounds(t *testing.T) {
 				require.NoError(t, err)
 				known, err := after.has(b.IDs()[0], root)
 				require.NoError(t, err)
-				require.True(t, known, "the root is on disk before anybody sees it")
+				require.True(t, known, "the root is on disk before it is published")
 				gossiped = append(gossiped, b)
 				return nil
 			}

@@ -13,11 +13,11 @@ import (
 func TestWorkOfAPayment(t *testing.T) {
 	s := Signatures{Sign: Cost{CPU: 1}, Recover: Cost{CPU: 100}, Vote: Cost{CPU: 10_000}, Check: Cost{CPU: 1_000_000}}
 	w := Work{Validators: 4, Quorum: 3, Batch: 1}
-	require.EqualValues(t, 11_040_401, s.Payment(w).CPU, "two others' votes at each member, three at the payer")
+	require.EqualValues(t, 11_040_401, s.Payment(w).CPU, "each validator verifies two votes, and the payer three")
 	w.Apart = true
 	require.EqualValues(t, 14_040_501, s.Payment(w).CPU, "and the payee's peer")
 	w.Settled = true
-	require.EqualValues(t, 14_040_702, s.Payment(w).CPU, "and the sponsor's, which the chain recovers beside the payer's")
+	require.EqualValues(t, 14_040_702, s.Payment(w).CPU, "plus the sponsor's signature, and the chain recovers both")
 	w.Batch = 10
 	require.EqualValues(t, 1_404_000+702, s.Payment(w).CPU, "votes share a signature")
 }

@@ -29,7 +29,7 @@ func TestResult(t *testing.T) {
 	require.Equal(t, Latencies{s, 5 * s / 2}, out.QC)
 	require.Equal(t, Latencies{2*s - 1}, out.Standing)
 	require.Equal(t, Latencies{s, 2 * s}, out.Told)
-	require.Equal(t, Latencies{0, s}, out.After, "who is told before the payer has the QC is not told later")
+	require.Equal(t, Latencies{0, s}, out.After, "a notification before the payer's QC counts as 0")
 	require.Len(t, out.Curve, 30)
 	require.Equal(t, 1, out.Curve[20])
 }

@@ -35,10 +35,10 @@ func TestPortInUseTakesItsBlockAway(t *testing.T) {
 	}
 	defer taken.Close()
 	if got := portsFrom(ports[0], portBlock); got != nil {
-		t.Errorf("ports %v are given, the last is in use", got)
+		t.Errorf("ports %v were returned, but the last is in use", got)
 	}
 	if got := portsFrom(ports[0], portBlock-1); len(got) != portBlock-1 {
-		t.Errorf("ports %v, the one in use is not among those asked for", got)
+		t.Errorf("got ports %v, although the port in use was not requested", got)
 	}
 }
 
@@ -49,7 +49,7 @@ func TestBlocksOfANetworkThatDoesNotRunYetAreClaimed(t *testing.T) {
 	}
 	for _, first := range []int{ports[0], ports[portBlock]} {
 		if claim(first, portBlock) {
-			t.Errorf("the block from port %d on is given twice", first)
+			t.Errorf("the block at port %d was claimed twice", first)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func TestReservationEndsWithItsPayment(t *testing.T) {
 	require.EqualValues(t, 1, reserved(fastpay.ChainView{Latest: at(2), Finalized: at(2)}))
 	late := at(3)
 	late.Time = forgotten.Envelope().ValidBefore
-	require.Zero(t, reserved(fastpay.ChainView{Latest: late, Finalized: late}), "the node has not said what became of it")
+	require.Zero(t, reserved(fastpay.ChainView{Latest: late, Finalized: late}), "the node never reported its outcome")
 }
 
 func TestRefusalDoesNotCountAgainstThePayer(t *testing.T) {

@@ -89,5 +89,5 @@ func TestOutbidPaymentsGoAgain(t *testing.T) {
 	require.Equal(t, health.Degraded, s.judgePrice(health.OK).Severity, "others have pushed them out of the pool")
 	s.submissions.end(txs[0].ID(), fastpay.StageIncluded)
 	s.submissions.end(txs[1].ID(), fastpay.StageExpired)
-	require.Equal(t, health.OK, s.judgePrice(health.Degraded).Severity, "another member has settled one, and one is over")
+	require.Equal(t, health.OK, s.judgePrice(health.Degraded).Severity, "another validator has settled one, and the other has expired")
 }

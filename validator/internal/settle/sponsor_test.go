@@ -84,7 +84,7 @@ func TestAnEmptySponsorIsFilledUp(t *testing.T) {
 	}
 	require.Equal(t, health.Down, judged(1, 0))
 	require.Equal(t, health.OK, judged(2, 1<<60))
-	require.Equal(t, health.OK, judged(3, 0), "one that holds enough is looked at now and then")
+	require.Equal(t, health.OK, judged(3, 0), "a sufficient balance is read only occasionally")
 }
 
 // Attempts are remembered for the most recent expired or conflicted payments, but not for executed ones.
@@ -111,7 +111,7 @@ func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
 		require.True(t, ended(1+i, fastpay.StageExpired))
 	}
 	_, held = s.Submission(id(1))
-	require.False(t, held, "it is one too many")
+	require.False(t, held, "the oldest is evicted")
 	_, held = s.Submission(id(2))
 	require.True(t, held)
 	s.submissions.end(id(2), fastpay.StageExpired)

@@ -47,10 +47,10 @@ func TestSubBlockIsNeverOverfilled(t *testing.T) {
 	advance(9, txs[0], txs[1])
 	require.Equal(t, 3, hand(txs[2], txs[3], txs[4], txs[5]))
 	advance(10, txs[2])
-	require.Equal(t, 3, hand(txs[3], txs[4], txs[5]), "two wait, three may, and all of it goes in order")
+	require.Equal(t, 3, hand(txs[3], txs[4], txs[5]), "two wait, three may, and all are sent in order")
 	recent = false
 	require.Equal(t, 2, hand(txs[3], txs[4]), "they are late")
-	require.Equal(t, minShare, q.share, "less fits than was thought")
+	require.Equal(t, minShare, q.share, "the estimate is reset")
 	advance(11, txs[3], txs[4], txs[5])
 	require.Equal(t, 4, q.share)
 	require.Empty(t, q.waiting)
