@@ -133,7 +133,7 @@ func New(cfg Config) (*Aggregator, error) {
 		return nil, err
 	}
 	a.relay = relay.New(relay.Config{Rules: cfg.Rules, Replica: a.Replica(), Node: a.Node(), Chain: cfg.Chain, Now: cfg.Now, Archive: a.archive, Lanes: cfg.Chain})
-	a.watch()
+	a.registerHealth()
 	return a, nil
 }
 

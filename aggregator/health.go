@@ -7,7 +7,7 @@ import "github.com/allegro-p2p/allegro/p2p/health"
 func (a *Aggregator) Health() []health.Condition { return a.cfg.Health.Conditions() }
 
 // watch registers the condition that an aggregator alone has.
-func (a *Aggregator) watch() {
+func (a *Aggregator) registerHealth() {
 	if a.cfg.Health == nil {
 		a.cfg.Health = health.New(a.cfg.Now, nil)
 	}

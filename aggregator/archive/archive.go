@@ -71,25 +71,25 @@ type Archive struct {
 	store   func(*replica.Write) error // makes a write durable
 
 	// Run alone uses these, and open before it.
-	state   state
-	seen    uint64                  // version of the Board up to which all is archived
-	height  uint64                  // the newest one at the last look
-	fresh   []fastpay.ID            // of the Board's first payments, those not archived
-	leading map[fastpay.ID]struct{} // certified, next height not seen
-	free    map[fastpay.ID]struct{} // archived, neither certified nor final
-	dropped int                     // payments under storekey.AggregatorDropped
+	state           state
+	archivedVersion uint64                  // version of the Board up to which all is archived
+	height          uint64                  // the newest one at the last look
+	unarchived      []fastpay.ID            // of the Board's first payments, those not archived
+	awaitingBlock   map[fastpay.ID]struct{} // certified, next height not seen
+	uncertified     map[fastpay.ID]struct{} // archived, neither certified nor final
+	dropped         int                     // payments under storekey.AggregatorDropped
 
-	maxFree, maxDropped int // beyond which they are swept
+	maxUncertified, maxDropped int // beyond which they are swept
 
 	// visible is held for writing while a commit is not on disk, so that nobody sees
 	// what a crash could take back, and guards everything below.
-	visible sync.RWMutex
-	cache   *lru.Cache[fastpay.ID, *entry]
-	recent  recent
-	indexed uint64 // the place up to which all payments have their terms
-	unsent  int    // planned payments that are not known to be submitted
-	changed wake.Broadcast
-	failed  error
+	visible     sync.RWMutex
+	cache       *lru.Cache[fastpay.ID, *entry]
+	recent      recent
+	indexed     uint64 // the place up to which all payments have their terms
+	unsubmitted int    // planned payments that are not known to be submitted
+	changed     wake.Broadcast
+	failed      error
 }
 
 // Open returns the archive in a store, and gives the source's Board back what an
@@ -101,8 +101,8 @@ func Open(cfg Config) (*Archive, error) {
 	}
 	a := &Archive{
 		cfg: cfg, metrics: newMetrics(cfg.Registerer), cache: cache, recent: newRecent(),
-		leading: make(map[fastpay.ID]struct{}), free: make(map[fastpay.ID]struct{}),
-		maxFree: withSlack(cfg.Limits.Open), maxDropped: withSlack(cfg.Limits.Settled),
+		awaitingBlock: make(map[fastpay.ID]struct{}), uncertified: make(map[fastpay.ID]struct{}),
+		maxUncertified: withSlack(cfg.Limits.Open), maxDropped: withSlack(cfg.Limits.Settled),
 	}
 	if source, ok := cfg.Source.(Committer); ok {
 		a.store = source.Commit
@@ -116,7 +116,7 @@ func Open(cfg Config) (*Archive, error) {
 	if a.indexed, err = loadIndexed(cfg.Store); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(a.restore(), a.countUnsent()); err != nil {
+	if err := errors.Join(a.restore(), a.countUnsubmitted()); err != nil {
 		return nil, fmt.Errorf("archive: %w", err)
 	}
 	a.metrics.observe(&a.state)
@@ -178,7 +178,7 @@ func (a *Archive) fail(err error) {
 
 // step archives some of what has changed, and reports whether there is more.
 func (a *Archive) step() (more bool, err error) {
-	changes := a.cfg.Source.Since(a.seen, maxCommit)
+	changes := a.cfg.Source.Since(a.archivedVersion, maxCommit)
 	c := a.newCommit()
 	c.state.Finalized = changes.Finalized
 	for _, r := range changes.Records {
@@ -189,14 +189,14 @@ func (a *Archive) step() (more bool, err error) {
 	// A new height tells how early the QCs before it were, and changes no payment.
 	if changes.Latest.Number != a.height {
 		a.height = changes.Latest.Number
-		for id := range a.leading {
+		for id := range a.awaitingBlock {
 			if err := c.putID(id); err != nil {
 				return false, err
 			}
 		}
 	}
-	n := min(len(a.fresh), maxCommit)
-	for _, id := range a.fresh[:n] {
+	n := min(len(a.unarchived), maxCommit)
+	for _, id := range a.unarchived[:n] {
 		if err := c.putID(id); err != nil {
 			return false, err
 		}
@@ -207,8 +207,8 @@ func (a *Archive) step() (more bool, err error) {
 	if err := c.run(); err != nil {
 		return false, err
 	}
-	a.seen, a.fresh = changes.UpTo, a.fresh[n:]
-	return changes.More || len(a.fresh) > 0, nil
+	a.archivedVersion, a.unarchived = changes.UpTo, a.unarchived[n:]
+	return changes.More || len(a.unarchived) > 0, nil
 }
 
 // commit is a set of changes of the archive that become durable and visible together.
@@ -255,8 +255,8 @@ func (c *commit) put(r replica.Record) error {
 	}
 	e := merge(old, r, c.at)
 	if old == nil {
-		c.state.Places++
-		e.place = c.state.Places
+		c.state.Positions++
+		e.position = c.state.Positions
 	}
 	value, err := e.encode()
 	if err != nil || bytes.Equal(value, stored) {
@@ -295,7 +295,7 @@ func (c *commit) index(old, e *entry) error {
 	var errs []error
 	if old == nil {
 		env := tx.Envelope()
-		for _, key := range [][]byte{keyPlace(e.place), keyAccount(env.Sender, e.place), keyAccount(env.Recipient, e.place)} {
+		for _, key := range [][]byte{keyPosition(e.position), keyAccount(env.Sender, e.position), keyAccount(env.Recipient, e.position)} {
 			errs = append(errs, c.write.Set(key, id[:]))
 		}
 	} else if hash, had := chainTx(old.record.Stage, old.record.Outcome); had {
@@ -306,9 +306,9 @@ func (c *commit) index(old, e *entry) error {
 	}
 	if old == nil || !reflect.DeepEqual(old.record.Evidence, e.record.Evidence) {
 		if old != nil {
-			errs = append(errs, (&found{entry: old}).eachTerm(e.place, c.write.Delete))
+			errs = append(errs, (&candidate{entry: old}).eachTerm(e.position, c.write.Delete))
 		}
-		errs = append(errs, (&found{entry: e}).eachTerm(e.place, func(key []byte) error { return c.write.Set(key, id[:]) }))
+		errs = append(errs, (&candidate{entry: e}).eachTerm(e.position, func(key []byte) error { return c.write.Set(key, id[:]) }))
 	}
 	if e.record.Final {
 		errs = append(errs, c.write.Delete(keyOf(storekey.AggregatorOpen, id)), c.write.Set(keyFinal(e.finalAt, id), nil))
@@ -334,8 +334,8 @@ func (c *commit) run() error {
 	a := c.a
 	c.state.Clock = micros(c.at)
 	indexed := a.indexed
-	if indexed == a.state.Places { // new payments come with their terms
-		indexed = c.state.Places
+	if indexed == a.state.Positions { // new payments come with their terms
+		indexed = c.state.Positions
 	}
 	value, err := c.state.encode()
 	if err == nil {
@@ -350,7 +350,7 @@ func (c *commit) run() error {
 		if e != nil {
 			continue
 		}
-		if err := c.forgetPlan(id, withPayment); err != nil {
+		if err := c.dropPlan(id, withPayment); err != nil {
 			return err
 		}
 	}
@@ -362,16 +362,16 @@ func (c *commit) run() error {
 	a.state, a.indexed = c.state, indexed
 	a.metrics.observe(&a.state)
 	for _, id := range c.order {
-		a.show(id, c.entries[id])
+		a.publish(id, c.entries[id])
 	}
 	a.changed.Notify()
 	return nil
 }
 
 // show makes a changed entry visible; nil: it was dropped. The caller holds visible.
-func (a *Archive) show(id fastpay.ID, e *entry) {
-	delete(a.leading, id)
-	delete(a.free, id)
+func (a *Archive) publish(id fastpay.ID, e *entry) {
+	delete(a.awaitingBlock, id)
+	delete(a.uncertified, id)
 	if e == nil {
 		a.cache.Remove(id)
 		a.recent.remove(id)
@@ -381,9 +381,9 @@ func (a *Archive) show(id fastpay.ID, e *entry) {
 	a.recent.touch(id)
 	t := &e.record.Timeline
 	if e.record.QC != nil && !t.QC.IsZero() && t.NextBlock.IsZero() && e.record.Outcome == nil && !e.record.Final {
-		a.leading[id] = struct{}{}
+		a.awaitingBlock[id] = struct{}{}
 	}
 	if e.record.QC == nil && !e.record.Final {
-		a.free[id] = struct{}{}
+		a.uncertified[id] = struct{}{}
 	}
 }

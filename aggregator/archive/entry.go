@@ -16,8 +16,8 @@ import (
 
 // entry is a payment as the archive keeps it. It is not changed once it is made.
 type entry struct {
-	place  uint64 // in the list: the order in which payments came, from 1
-	record replica.Record
+	position uint64 // in the list: the order in which payments came, from 1
+	record   replica.Record
 	// finalAt is when the payment became final here; zero if it is not.
 	finalAt time.Time
 }
@@ -31,7 +31,7 @@ func merge(old *entry, now replica.Record, at time.Time) *entry {
 	e := &entry{record: now}
 	var known replica.Timeline
 	if old != nil {
-		e.place, e.finalAt, known = old.place, old.finalAt, old.record.Timeline
+		e.position, e.finalAt, known = old.position, old.finalAt, old.record.Timeline
 		// What is final stays so. And what an earlier run saw in a block holds until
 		// the node has been asked again.
 		if was := &old.record; was.Final || was.Outcome != nil && now.Outcome == nil && now.Unread {
@@ -53,7 +53,7 @@ func merge(old *entry, now replica.Record, at time.Time) *entry {
 func mergeTimelines(known, now replica.Timeline, stage fastpay.Stage) replica.Timeline {
 	var events []replica.Event
 	for _, e := range slices.Concat(known.Events, now.Events) {
-		e.At = moment(micros(e.At)) // as it is stored
+		e.At = fromMicros(micros(e.At)) // as it is stored
 		seen := slices.IndexFunc(events, func(o replica.Event) bool { return o.Kind == e.Kind && o.Signer == e.Signer })
 		switch {
 		case seen < 0 && e.Kind.Holds(stage):
@@ -63,8 +63,8 @@ func mergeTimelines(known, now replica.Timeline, stage fastpay.Stage) replica.Ti
 		}
 	}
 	t := timelineOf(events, known.NextBlock)
-	if !t.QC.IsZero() && t.QC.Equal(moment(micros(now.QC))) { // it is the QC that this run saw
-		t.NextBlock = moment(micros(now.NextBlock))
+	if !t.QC.IsZero() && t.QC.Equal(fromMicros(micros(now.QC))) { // it is the QC that this run saw
+		t.NextBlock = fromMicros(micros(now.NextBlock))
 	}
 	return t
 }
@@ -101,7 +101,7 @@ func chainTx(stage fastpay.Stage, o *tx76.Outcome) (common.Hash, bool) {
 
 // storedEntry is the stored form of an entry. Times are Unix microseconds, 0 for none.
 type storedEntry struct {
-	Place        uint64
+	Position     uint64
 	Payer, Payee common.Address
 	Tx           []byte
 	Certificates [][]byte
@@ -180,7 +180,7 @@ func (e *entry) encode() ([]byte, error) {
 	r := &e.record
 	env := r.Tx.Envelope()
 	s := storedEntry{
-		Place: e.place, Payer: env.Sender, Payee: env.Recipient, Tx: r.Tx.Encode(), Stage: string(r.Stage), Final: r.Final, FinalAt: micros(e.finalAt),
+		Position: e.position, Payer: env.Sender, Payee: env.Recipient, Tx: r.Tx.Encode(), Stage: string(r.Stage), Final: r.Final, FinalAt: micros(e.finalAt),
 		Outcome: storeOutcome(r.Outcome), Evidence: storeEvidence(r.Evidence), NextBlock: micros(r.Timeline.NextBlock),
 	}
 	for i, c := range r.Certificates {
@@ -223,7 +223,7 @@ func (s *storedEntry) entry(rules *fastpay.Rules) (*entry, error) {
 	if !ok {
 		return nil, fastpay.WrongCommittee
 	}
-	e := &entry{place: s.Place, finalAt: moment(s.FinalAt), record: replica.Record{
+	e := &entry{position: s.Position, finalAt: fromMicros(s.FinalAt), record: replica.Record{
 		Tx: tx, Stage: fastpay.Stage(s.Stage), Final: s.Final, Outcome: s.Outcome.outcome(), Evidence: s.Evidence.evidence(),
 	}}
 	var signed []*fastpay.Certificate
@@ -241,9 +241,9 @@ func (s *storedEntry) entry(rules *fastpay.Rules) (*entry, error) {
 	e.record.Rejects = s.rejects()
 	var events []replica.Event
 	for _, v := range s.Events {
-		events = append(events, replica.Event{Kind: replica.EventKind(v.Kind), At: moment(v.At), Height: v.Height, Signer: int(v.Signer)})
+		events = append(events, replica.Event{Kind: replica.EventKind(v.Kind), At: fromMicros(v.At), Height: v.Height, Signer: int(v.Signer)})
 	}
-	e.record.Timeline = timelineOf(events, moment(s.NextBlock))
+	e.record.Timeline = timelineOf(events, fromMicros(s.NextBlock))
 	return e, nil
 }
 
@@ -311,7 +311,7 @@ func micros(t time.Time) uint64 {
 }
 
 // moment is the time of Unix microseconds, the zero time of 0.
-func moment(micros uint64) time.Time {
+func fromMicros(micros uint64) time.Time {
 	if micros == 0 {
 		return time.Time{}
 	}

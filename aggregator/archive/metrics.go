@@ -4,20 +4,20 @@ import "github.com/prometheus/client_golang/prometheus"
 
 // Why retention drops a payment, as metrics name it.
 const (
-	tooOld  = "age"
-	tooMuch = "size"
-	evicted = "uncertified" // the Board's limits have evicted it
+	tooOld   = "age"
+	tooLarge = "size"
+	evicted  = "uncertified" // the Board's limits have evicted it
 
 	withPayment = "payment" // of a key: its payment was dropped
 )
 
 // metrics are the series of an archive. No label has unbounded values.
 type metrics struct {
-	payments  prometheus.Gauge
-	bytes     prometheus.Gauge
-	dropped   *prometheus.CounterVec
-	forgotten *prometheus.CounterVec
-	syncTime  prometheus.Histogram
+	payments    prometheus.Gauge
+	bytes       prometheus.Gauge
+	dropped     *prometheus.CounterVec
+	keysDropped *prometheus.CounterVec
+	syncTime    prometheus.Histogram
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -31,7 +31,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_archive_dropped_total", Help: "Payments dropped from the archive, by reason.",
 		}, []string{"why"}),
-		forgotten: prometheus.NewCounterVec(prometheus.CounterOpts{
+		keysDropped: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_archive_keys_dropped_total", Help: "Idempotency keys dropped from the archive, by reason.",
 		}, []string{"why"}),
 		syncTime: prometheus.NewHistogram(prometheus.HistogramOpts{
@@ -40,7 +40,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		}),
 	}
 	if reg != nil {
-		reg.MustRegister(m.payments, m.bytes, m.dropped, m.forgotten, m.syncTime)
+		reg.MustRegister(m.payments, m.bytes, m.dropped, m.keysDropped, m.syncTime)
 	}
 	return m
 }

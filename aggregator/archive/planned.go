@@ -84,18 +84,18 @@ func (a *Archive) Remember(key common.Hash, before, p *Planned) (kept bool, err 
 	if now != nil {
 		errs = append(errs, w.Delete(keyPlan(planByTx, a.cfg.Rules.TxID(&now.Envelope))))
 	}
-	errs = append(errs, w.Set(keyPlan(planByKey, key), value), w.Set(keyPlan(planByTx, id), key[:]), w.Set(keyUnsent(a.cfg.Now(), id), nil))
+	errs = append(errs, w.Set(keyPlan(planByKey, key), value), w.Set(keyPlan(planByTx, id), key[:]), w.Set(keyUnsubmitted(a.cfg.Now(), id), nil))
 	if err := errors.Join(append(errs, a.cfg.Store.Commit(w, true))...); err != nil {
 		return false, err
 	}
-	a.unsent++
+	a.unsubmitted++
 	return true, nil
 }
 
 // countUnsent counts the planned payments that are not known to be submitted.
-func (a *Archive) countUnsent() error {
+func (a *Archive) countUnsubmitted() error {
 	return a.cfg.Store.Each([]byte{storekey.AggregatorPlanned, planByAge}, func(_, _ []byte) error {
-		a.unsent++
+		a.unsubmitted++
 		return nil
 	})
 }
@@ -112,38 +112,38 @@ func (a *Archive) retainPlans(until time.Time) (more bool, err error) {
 		if more = looked == maxCommit; more {
 			return false, nil
 		}
-		var why string
+		var reason string
 		switch {
-		case !moment(binary.BigEndian.Uint64(key[2:10])).After(until):
-			why = tooOld
-		case a.unsent-looked > a.cfg.Limits.Open:
-			why = tooMuch
+		case !fromMicros(binary.BigEndian.Uint64(key[2:10])).After(until):
+			reason = tooOld
+		case a.unsubmitted-looked > a.cfg.Limits.Open:
+			reason = tooLarge
 		default:
 			return false, nil
 		}
 		looked++
 		id := fastpay.ID(key[10:])
 		stored, err := a.get(keyOf(storekey.AggregatorEntry, id))
-		if err == nil && stored == nil && !a.held(id) {
-			err = c.forgetPlan(id, why)
+		if err == nil && stored == nil && !a.onBoard(id) {
+			err = c.dropPlan(id, reason)
 		}
 		return true, errors.Join(err, c.write.Delete(bytes.Clone(key)))
 	})
 	if err != nil || looked == 0 {
 		return false, err
 	}
-	a.unsent -= looked
+	a.unsubmitted -= looked
 	return more, a.cfg.Store.Commit(c.write, false)
 }
 
 // forgetPlan drops what is remembered of a payment that was planned for a key, if it was. The
 // caller holds visible.
-func (c *commit) forgetPlan(id fastpay.ID, why string) error {
+func (c *commit) dropPlan(id fastpay.ID, reason string) error {
 	key, err := c.a.get(keyPlan(planByTx, id))
 	if key == nil || err != nil {
 		return err
 	}
-	c.a.metrics.forgotten.WithLabelValues(why).Inc()
+	c.a.metrics.keysDropped.WithLabelValues(reason).Inc()
 	return errors.Join(c.write.Delete(keyPlan(planByTx, id)), c.write.Delete(keyPlan(planByKey, common.Hash(key))))
 }
 
@@ -151,6 +151,6 @@ func keyPlan(part byte, hash common.Hash) []byte {
 	return append([]byte{storekey.AggregatorPlanned, part}, hash[:]...)
 }
 
-func keyUnsent(at time.Time, id fastpay.ID) []byte {
+func keyUnsubmitted(at time.Time, id fastpay.ID) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{storekey.AggregatorPlanned, planByAge}, micros(at)), id[:]...)
 }

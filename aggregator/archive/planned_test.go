@@ -110,7 +110,7 @@ func TestKeysGoWithTheArchive(t *testing.T) {
 		require.NotNil(t, r.plannedFor(0))
 		time.Sleep(62 * time.Minute)
 		synctest.Wait()
-		require.False(t, r.shows(paid))
+		require.False(t, r.has(paid))
 		require.Nil(t, r.plannedFor(0))
 		require.EqualValues(t, 4, r.metric("allegro_archive_keys_dropped_total"))
 	})

@@ -42,7 +42,7 @@ type Page struct {
 }
 
 // found is a payment as it is stored, still to be verified unless it is cached.
-type found struct {
+type candidate struct {
 	entry  *entry
 	stored *storedEntry
 }
@@ -90,7 +90,7 @@ func (a *Archive) Records(f Filter) (Page, error) {
 }
 
 // list returns the payments of a page as they are stored.
-func (a *Archive) list(f Filter) (list []*found, next uint64, err error) {
+func (a *Archive) list(f Filter) (list []*candidate, next uint64, err error) {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
 	scanned := 0
@@ -99,7 +99,7 @@ func (a *Archive) list(f Filter) (list []*found, next uint64, err error) {
 		return nil, 0, a.failed
 	}
 	if !f.Until.IsZero() {
-		end, err := a.placeAt(f.Until)
+		end, err := a.positionAt(f.Until)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -118,7 +118,7 @@ func (a *Archive) list(f Filter) (list []*found, next uint64, err error) {
 		if err != nil || found == nil {
 			return true, err
 		}
-		if seen := found.seen(); !seen.IsZero() && seen.Before(f.Since) {
+		if seen := found.firstSeen(); !seen.IsZero() && seen.Before(f.Since) {
 			return false, nil
 		}
 		matches, err := f.matches(found)
@@ -132,13 +132,13 @@ func (a *Archive) list(f Filter) (list []*found, next uint64, err error) {
 
 // placeAt returns the place from which on payments were first seen at a time or later. The caller holds
 // visible.
-func (a *Archive) placeAt(t time.Time) (place uint64, err error) {
-	n := sort.Search(int(a.state.Places), func(n int) bool {
+func (a *Archive) positionAt(t time.Time) (position uint64, err error) {
+	n := sort.Search(int(a.state.Positions), func(n int) bool {
 		later := true // if there is none from here on
-		err = cmp.Or(err, a.cfg.Store.Range(keyPlace(uint64(n)+1), []byte{storekey.AggregatorPosition + 1}, false, func(_, id []byte) (bool, error) {
+		err = cmp.Or(err, a.cfg.Store.Range(keyPosition(uint64(n)+1), []byte{storekey.AggregatorPosition + 1}, false, func(_, id []byte) (bool, error) {
 			found, err := a.find(fastpay.ID(id))
 			if found != nil {
-				later = !found.seen().Before(t)
+				later = !found.firstSeen().Before(t)
 			}
 			return false, err
 		}))
@@ -156,12 +156,12 @@ func (a *Archive) get(key []byte) ([]byte, error) {
 }
 
 // find returns a payment, nil if it is not archived. The caller holds visible.
-func (a *Archive) find(id fastpay.ID) (*found, error) {
+func (a *Archive) find(id fastpay.ID) (*candidate, error) {
 	if a.failed != nil {
 		return nil, a.failed
 	}
 	if e, ok := a.cache.Get(id); ok {
-		return &found{entry: e}, nil
+		return &candidate{entry: e}, nil
 	}
 	value, err := a.get(keyOf(storekey.AggregatorEntry, id))
 	if value == nil || err != nil {
@@ -171,11 +171,11 @@ func (a *Archive) find(id fastpay.ID) (*found, error) {
 	if err != nil {
 		return nil, fmt.Errorf("payment %s: %w", id, err)
 	}
-	return &found{stored: s}, nil
+	return &candidate{stored: s}, nil
 }
 
 // stage is the payment's stage.
-func (f *found) stage() fastpay.Stage {
+func (f *candidate) stage() fastpay.Stage {
 	if f.entry != nil {
 		return f.entry.record.Stage
 	}
@@ -183,13 +183,13 @@ func (f *found) stage() fastpay.Stage {
 }
 
 // seen is when the payment was first seen, zero if that is not known.
-func (f *found) seen() time.Time {
+func (f *candidate) firstSeen() time.Time {
 	if f.entry != nil {
 		return f.entry.record.Timeline.FirstSeen
 	}
 	for _, e := range f.stored.Events {
 		if replica.EventKind(e.Kind) == replica.EventFirstSeen {
-			return moment(e.At)
+			return fromMicros(e.At)
 		}
 	}
 	return time.Time{}
@@ -197,7 +197,7 @@ func (f *found) seen() time.Time {
 
 // verify returns the payment if it verifies under the rules, which may have changed since
 // it was archived.
-func (a *Archive) verify(f *found) (replica.Record, bool) {
+func (a *Archive) verify(f *candidate) (replica.Record, bool) {
 	if f.entry != nil {
 		return f.entry.record, true
 	}
@@ -221,7 +221,7 @@ func (a *Archive) Version() uint64 {
 func (a *Archive) Since(version uint64, max int) (records []replica.Record, upTo uint64, err error) {
 	a.visible.RLock()
 	ids, upTo := a.recent.since(version, max)
-	list := make([]*found, len(ids))
+	list := make([]*candidate, len(ids))
 	for i, id := range ids {
 		if list[i], err = a.find(id); err != nil {
 			break

@@ -8,9 +8,9 @@ import (
 
 // recent are the last payments that changed, each once, in the order of their changes.
 type recent struct {
-	version uint64
-	order   *list.List // of change, the earliest first
-	places  map[fastpay.ID]*list.Element
+	version  uint64
+	order    *list.List // of change, the earliest first
+	elements map[fastpay.ID]*list.Element
 }
 
 // change is the last one of a payment.
@@ -20,14 +20,14 @@ type change struct {
 }
 
 func newRecent() recent {
-	return recent{order: list.New(), places: make(map[fastpay.ID]*list.Element)}
+	return recent{order: list.New(), elements: make(map[fastpay.ID]*list.Element)}
 }
 
 // touch notes a change of a payment.
 func (r *recent) touch(id fastpay.ID) {
 	r.version++
 	r.remove(id)
-	r.places[id] = r.order.PushBack(change{id, r.version})
+	r.elements[id] = r.order.PushBack(change{id, r.version})
 	if r.order.Len() > maxRecent {
 		r.remove(r.order.Front().Value.(change).id)
 	}
@@ -35,9 +35,9 @@ func (r *recent) touch(id fastpay.ID) {
 
 // remove forgets a payment.
 func (r *recent) remove(id fastpay.ID) {
-	if e, ok := r.places[id]; ok {
+	if e, ok := r.elements[id]; ok {
 		r.order.Remove(e)
-		delete(r.places, id)
+		delete(r.elements, id)
 	}
 }
 

@@ -33,7 +33,7 @@ func (a *Archive) restore() error {
 			return err
 		}
 		if value == nil {
-			a.fresh = append(a.fresh, id) // or dropped, which putting it finds
+			a.unarchived = append(a.unarchived, id) // or dropped, which putting it finds
 			continue
 		}
 		s, err := decodeStored(value)
@@ -52,7 +52,7 @@ func (a *Archive) restore() error {
 			}
 		}
 		b.ApplyChain(fastpay.ChainView{Finalized: a.state.Finalized})
-		a.seen = b.Version()
+		a.archivedVersion = b.Version()
 	})
 }
 
@@ -76,9 +76,9 @@ func (a *Archive) loadOpen() (missing []*entry, err error) {
 	err = a.cfg.Store.Each([]byte{storekey.AggregatorOpen}, func(key, flag []byte) error {
 		id := fastpay.ID(key[1:])
 		if flag[0] == 0 {
-			a.free[id] = struct{}{}
+			a.uncertified[id] = struct{}{}
 		}
-		if a.held(id) {
+		if a.onBoard(id) {
 			return nil
 		}
 		value, err := a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))

@@ -45,16 +45,16 @@ func (a *Archive) retain() (more bool, err error) {
 		if more = len(c.order) == maxCommit; more {
 			return false, nil
 		}
-		var why string
-		switch at := moment(binary.BigEndian.Uint64(key[1:9])); {
+		var reason string
+		switch at := fromMicros(binary.BigEndian.Uint64(key[1:9])); {
 		case !at.After(until):
-			why = tooOld
+			reason = tooOld
 		case c.state.Bytes > a.cfg.Retention.Bytes:
-			why = tooMuch
+			reason = tooLarge
 		default:
 			return false, nil
 		}
-		return true, c.drop(fastpay.ID(key[9:]), why)
+		return true, c.drop(fastpay.ID(key[9:]), reason)
 	})
 	if err != nil {
 		return false, err
@@ -64,7 +64,7 @@ func (a *Archive) retain() (more bool, err error) {
 
 // drop forgets a payment. If the Board has it, that it was dropped is remembered, so that
 // it does not come back as a new one.
-func (c *commit) drop(id fastpay.ID, why string) error {
+func (c *commit) drop(id fastpay.ID, reason string) error {
 	stored, err := c.a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))
 	if err != nil {
 		return err
@@ -73,30 +73,30 @@ func (c *commit) drop(id fastpay.ID, why string) error {
 	if err != nil {
 		return err
 	}
-	errs := []error{c.write.Delete(keyOf(storekey.AggregatorEntry, id)), c.write.Delete(keyPlace(s.Place)), c.write.Delete(keyOf(storekey.AggregatorOpen, id))}
+	errs := []error{c.write.Delete(keyOf(storekey.AggregatorEntry, id)), c.write.Delete(keyPosition(s.Position)), c.write.Delete(keyOf(storekey.AggregatorOpen, id))}
 	for _, account := range []common.Address{s.Payer, s.Payee} {
-		errs = append(errs, c.write.Delete(keyAccount(account, s.Place)))
+		errs = append(errs, c.write.Delete(keyAccount(account, s.Position)))
 	}
-	errs = append(errs, (&found{stored: s}).eachTerm(s.Place, c.write.Delete))
+	errs = append(errs, (&candidate{stored: s}).eachTerm(s.Position, c.write.Delete))
 	if s.Final {
-		errs = append(errs, c.write.Delete(keyFinal(moment(s.FinalAt), id)))
+		errs = append(errs, c.write.Delete(keyFinal(fromMicros(s.FinalAt), id)))
 	}
 	if hash, has := chainTx(fastpay.Stage(s.Stage), s.Outcome.outcome()); has {
 		errs = append(errs, c.write.Delete(keyOf(storekey.AggregatorChainTx, hash)))
 	}
-	if c.a.held(id) {
+	if c.a.onBoard(id) {
 		errs = append(errs, c.write.Set(keyOf(storekey.AggregatorDropped, id), nil))
 		c.a.dropped++
 	}
 	c.entries[id], c.order = nil, append(c.order, id)
 	c.state.Payments--
 	c.state.Bytes -= entryBytes(len(stored))
-	c.a.metrics.dropped.WithLabelValues(why).Inc()
+	c.a.metrics.dropped.WithLabelValues(reason).Inc()
 	return errors.Join(errs...)
 }
 
 // held reports whether the Board has a payment.
-func (a *Archive) held(id fastpay.ID) (held bool) {
+func (a *Archive) onBoard(id fastpay.ID) (held bool) {
 	a.cfg.Source.Read(func(b *fastpay.Board) { _, held = b.Tx(id) })
 	return held
 }
@@ -106,10 +106,10 @@ func (a *Archive) held(id fastpay.ID) (held bool) {
 // more than after the last look, or than the Board may hold.
 func (c *commit) sweep() error {
 	a := c.a
-	if len(a.free) > a.maxFree {
+	if len(a.uncertified) > a.maxUncertified {
 		kept := 0
-		for id := range a.free {
-			if _, changed := c.entries[id]; changed || a.held(id) {
+		for id := range a.uncertified {
+			if _, changed := c.entries[id]; changed || a.onBoard(id) {
 				kept++
 				continue
 			}
@@ -117,13 +117,13 @@ func (c *commit) sweep() error {
 				return err
 			}
 		}
-		a.maxFree = withSlack(max(kept, a.cfg.Limits.Open))
+		a.maxUncertified = withSlack(max(kept, a.cfg.Limits.Open))
 	}
 	if a.dropped <= a.maxDropped {
 		return nil
 	}
 	err := a.cfg.Store.Each([]byte{storekey.AggregatorDropped}, func(key, _ []byte) error {
-		if a.held(fastpay.ID(key[1:])) {
+		if a.onBoard(fastpay.ID(key[1:])) {
 			return nil
 		}
 		a.dropped--

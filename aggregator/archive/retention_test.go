@@ -24,11 +24,11 @@ func TestRetentionDropsTheOldestFinal(t *testing.T) {
 		r.block(2, 2, first)
 		time.Sleep(40 * time.Minute)
 		r.block(3, 3, second)
-		require.True(t, r.shows(first))
+		require.True(t, r.has(first))
 		time.Sleep(25 * time.Minute)
 		synctest.Wait()
-		require.False(t, r.shows(first))
-		require.True(t, r.shows(second))
+		require.False(t, r.has(first))
+		require.True(t, r.has(second))
 		hash := settles(w.committee, first, 2).TxHash
 		_, ok, err := r.Resolve(hash)
 		require.NoError(t, err)
@@ -101,9 +101,9 @@ func TestUncertifiedPaymentsAreBounded(t *testing.T) {
 			r.pay(w.tx(i))
 			require.LessOrEqual(t, r.metric("allegro_archive_payments"), 8.0+4)
 		}
-		require.True(t, r.shows(kept))
-		require.True(t, r.shows(w.tx(49)))
-		require.False(t, r.shows(w.tx(0)))
+		require.True(t, r.has(kept))
+		require.True(t, r.has(w.tx(49)))
+		require.False(t, r.has(w.tx(0)))
 		r.crash()
 		r = w.start()
 		defer r.stop()
@@ -111,6 +111,6 @@ func TestUncertifiedPaymentsAreBounded(t *testing.T) {
 			r.pay(w.tx(100 + i))
 		}
 		require.LessOrEqual(t, r.metric("allegro_archive_payments"), 8.0+4)
-		require.True(t, r.shows(kept))
+		require.True(t, r.has(kept))
 	})
 }

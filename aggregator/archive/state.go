@@ -14,7 +14,7 @@ import (
 
 // state is what the archive knows of itself. It is written with every commit.
 type state struct {
-	Places    uint64 // given so far; the first one is 1
+	Positions uint64 // given so far; the first one is 1
 	Payments  uint64 // held
 	Bytes     uint64 // that they take, see entryBytes
 	Clock     uint64 // Unix microseconds of the commit
@@ -44,12 +44,12 @@ func (s *state) encode() ([]byte, error) {
 
 func keyOf(prefix byte, hash common.Hash) []byte { return append([]byte{prefix}, hash[:]...) }
 
-func keyPlace(place uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{storekey.AggregatorPosition}, place)
+func keyPosition(position uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{storekey.AggregatorPosition}, position)
 }
 
-func keyAccount(account common.Address, place uint64) []byte {
-	return binary.BigEndian.AppendUint64(append([]byte{storekey.AggregatorAccount}, account[:]...), place)
+func keyAccount(account common.Address, position uint64) []byte {
+	return binary.BigEndian.AppendUint64(append([]byte{storekey.AggregatorAccount}, account[:]...), position)
 }
 
 func keyFinal(at time.Time, id fastpay.ID) []byte {

@@ -19,12 +19,12 @@ type term uint64
 
 func termOf(hash common.Hash) term { return term(binary.BigEndian.Uint64(hash[:])) }
 
-func keyTerm(t term, place uint64) []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte{storekey.AggregatorTerm}, uint64(t)), place)
+func keyTerm(t term, position uint64) []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte{storekey.AggregatorTerm}, uint64(t)), position)
 }
 
 // mentions returns the hashes that [Filter.Hash] finds a payment by, and the height of its block, 0 if it has none.
-func mentions(note common.Hash, e *fastpay.StageEvidence) (hashes []common.Hash, height uint64) {
+func searchKeys(note common.Hash, e *fastpay.StageEvidence) (hashes []common.Hash, height uint64) {
 	if note != (common.Hash{}) {
 		hashes = append(hashes, note)
 	}
@@ -35,9 +35,9 @@ func mentions(note common.Hash, e *fastpay.StageEvidence) (hashes []common.Hash,
 }
 
 // mentions is that of the payment. No signature is checked for it.
-func (f *found) mentions() (hashes []common.Hash, height uint64, err error) {
+func (f *candidate) searchKeys() (hashes []common.Hash, height uint64, err error) {
 	if f.entry != nil {
-		hashes, height = mentions(f.entry.record.Tx.Envelope().Note, f.entry.record.Evidence)
+		hashes, height = searchKeys(f.entry.record.Tx.Envelope().Note, f.entry.record.Evidence)
 		return hashes, height, nil
 	}
 	var tx struct {
@@ -47,36 +47,36 @@ func (f *found) mentions() (hashes []common.Hash, height uint64, err error) {
 	if err := rlp.DecodeBytes(f.stored.Tx, &tx); err != nil {
 		return nil, 0, fmt.Errorf("store is damaged: archived payment: %w", err)
 	}
-	hashes, height = mentions(tx.Envelope.Note, f.stored.Evidence.evidence())
+	hashes, height = searchKeys(tx.Envelope.Note, f.stored.Evidence.evidence())
 	return hashes, height, nil
 }
 
 // eachTerm calls do with every key that a payment at a place has in the index.
-func (f *found) eachTerm(place uint64, do func(key []byte) error) error {
-	hashes, height, err := f.mentions()
+func (f *candidate) eachTerm(position uint64, do func(key []byte) error) error {
+	hashes, height, err := f.searchKeys()
 	for _, hash := range hashes {
-		err = errors.Join(err, do(keyTerm(termOf(hash), place)))
+		err = errors.Join(err, do(keyTerm(termOf(hash), position)))
 	}
 	if height > 0 {
-		err = errors.Join(err, do(keyTerm(term(height), place)))
+		err = errors.Join(err, do(keyTerm(term(height), position)))
 	}
 	return err
 }
 
 // matches reports whether a payment is one that the filter selects, whenever it was seen.
-func (f *Filter) matches(p *found) (bool, error) {
-	if f.Stage != "" && p.stage() != f.Stage || f.Address != nil && !p.concerns(*f.Address) {
+func (f *Filter) matches(p *candidate) (bool, error) {
+	if f.Stage != "" && p.stage() != f.Stage || f.Address != nil && !p.involves(*f.Address) {
 		return false, nil
 	}
 	if f.Hash == nil && f.Block == 0 {
 		return true, nil
 	}
-	hashes, height, err := p.mentions()
+	hashes, height, err := p.searchKeys()
 	return (f.Hash == nil || slices.Contains(hashes, *f.Hash)) && (f.Block == 0 || f.Block == height), err
 }
 
 // concerns reports whether an account is the payer or the payee.
-func (f *found) concerns(account common.Address) bool {
+func (f *candidate) involves(account common.Address) bool {
 	if f.entry != nil {
 		env := f.entry.record.Tx.Envelope()
 		return account == env.Sender || account == env.Recipient
@@ -85,16 +85,16 @@ func (f *found) concerns(account common.Address) bool {
 }
 
 // keyIn returns the key of a place in the narrowest index that has all payments of a filter. The caller holds visible.
-func (a *Archive) keyIn(f *Filter, place uint64) []byte {
-	switch complete := a.indexed == a.state.Places; {
+func (a *Archive) keyIn(f *Filter, position uint64) []byte {
+	switch complete := a.indexed == a.state.Positions; {
 	case f.Hash != nil && complete:
-		return keyTerm(termOf(*f.Hash), place)
+		return keyTerm(termOf(*f.Hash), position)
 	case f.Block > 0 && complete:
-		return keyTerm(term(f.Block), place)
+		return keyTerm(term(f.Block), position)
 	case f.Address != nil:
-		return keyAccount(*f.Address, place)
+		return keyAccount(*f.Address, position)
 	}
-	return keyPlace(place)
+	return keyPosition(position)
 }
 
 // loadIndexed reads the place up to which the index has the terms of all payments.
@@ -109,18 +109,18 @@ func loadIndexed(store *replica.Store) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
-func saveIndexed(w *replica.Write, place uint64) error {
-	return w.Set([]byte{storekey.AggregatorIndexed}, binary.BigEndian.AppendUint64(nil, place))
+func saveIndexed(w *replica.Write, position uint64) error {
+	return w.Set([]byte{storekey.AggregatorIndexed}, binary.BigEndian.AppendUint64(nil, position))
 }
 
 // indexOlder adds the terms of some payments that an earlier version archived, and reports whether there are more.
 func (a *Archive) indexOlder() (more bool, err error) {
-	if a.indexed == a.state.Places {
+	if a.indexed == a.state.Positions {
 		return false, nil
 	}
-	w, upTo := a.cfg.Store.NewWrite(), min(a.indexed+maxScan, a.state.Places)
+	w, upTo := a.cfg.Store.NewWrite(), min(a.indexed+maxScan, a.state.Positions)
 	a.visible.RLock()
-	err = a.cfg.Store.Range(keyPlace(a.indexed+1), keyPlace(upTo+1), false, func(key, id []byte) (bool, error) {
+	err = a.cfg.Store.Range(keyPosition(a.indexed+1), keyPosition(upTo+1), false, func(key, id []byte) (bool, error) {
 		f, err := a.find(fastpay.ID(id))
 		if f == nil {
 			return true, err
@@ -137,5 +137,5 @@ func (a *Archive) indexOlder() (more bool, err error) {
 	a.visible.Lock()
 	defer a.visible.Unlock()
 	a.indexed = upTo
-	return upTo < a.state.Places, nil
+	return upTo < a.state.Positions, nil
 }

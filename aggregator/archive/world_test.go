@@ -216,7 +216,7 @@ func (r *run) record(tx *fastpay.Tx) replica.Record {
 }
 
 // shows reports whether a payment is shown.
-func (r *run) shows(tx *fastpay.Tx) bool {
+func (r *run) has(tx *fastpay.Tx) bool {
 	r.w.t.Helper()
 	_, ok, err := r.Record(tx.ID())
 	require.NoError(r.w.t, err)
@@ -266,7 +266,7 @@ func ids(txs ...*fastpay.Tx) (out []fastpay.ID) {
 }
 
 // shown is what is compared of a record over a restart.
-type shown struct {
+type snapshot struct {
 	stage   fastpay.Stage
 	final   bool
 	votes   int
@@ -275,8 +275,8 @@ type shown struct {
 	line    replica.Timeline
 }
 
-func show(r replica.Record) shown {
-	s := shown{stage: r.Stage, final: r.Final, votes: len(r.Certificates), line: r.Timeline}
+func snapshotOf(r replica.Record) snapshot {
+	s := snapshot{stage: r.Stage, final: r.Final, votes: len(r.Certificates), line: r.Timeline}
 	if r.QC != nil {
 		s.qc = string(r.QC.Encode())
 	}

@@ -12,10 +12,10 @@ import (
 )
 
 // gatherPage is the number of changed payments read at once.
-const gatherPage = 256
+const collectPage = 256
 
 // gatherer turns what the aggregator learns into events. It is owned by one goroutine.
-type gatherer struct {
+type collector struct {
 	*Server
 	version uint64                   // of the archive
 	height  uint64                   // of the chain
@@ -24,8 +24,8 @@ type gatherer struct {
 }
 
 // gather writes events until ctx ends. What was there before it began is no news.
-func (s *Server) gather(ctx context.Context) error {
-	g := &gatherer{Server: s, version: s.cfg.Archive.Version(), heads: make(map[string]document.Head), peers: s.currentPeers()}
+func (s *Server) collect(ctx context.Context) error {
+	g := &collector{Server: s, version: s.cfg.Archive.Version(), heads: make(map[string]document.Head), peers: s.currentPeers()}
 	if latest, _, known := s.latest(); known {
 		g.height = latest.Number
 	}
@@ -34,7 +34,7 @@ func (s *Server) gather(ctx context.Context) error {
 	}
 	for {
 		payments, chain, node := s.cfg.Archive.Changed(), s.cfg.Chain.Changed(), s.cfg.Node.Changed()
-		if err := g.look(); err != nil {
+		if err := g.poll(); err != nil {
 			return err
 		}
 		select {
@@ -48,14 +48,14 @@ func (s *Server) gather(ctx context.Context) error {
 }
 
 // look writes what is new.
-func (g *gatherer) look() error {
+func (g *collector) poll() error {
 	for _, b := range g.cfg.Chain.BlocksAfter(g.height) {
 		g.height = b.Block.Number
 		if err := g.write(EventHead, headOf(b)); err != nil {
 			return err
 		}
 	}
-	if err := g.lookPayments(); err != nil {
+	if err := g.pollPayments(); err != nil {
 		return err
 	}
 	for _, h := range g.cfg.Describer.Heads(g.committee()) {
@@ -67,12 +67,12 @@ func (g *gatherer) look() error {
 			return err
 		}
 	}
-	return g.lookPeers()
+	return g.pollPeers()
 }
 
-func (g *gatherer) lookPayments() error {
+func (g *collector) pollPayments() error {
 	for {
-		payments, upTo, err := g.cfg.Archive.Since(g.version, gatherPage)
+		payments, upTo, err := g.cfg.Archive.Since(g.version, collectPage)
 		if err != nil {
 			return fmt.Errorf("http: reading changed payments: %w", err)
 		}
@@ -82,7 +82,7 @@ func (g *gatherer) lookPayments() error {
 			}
 		}
 		g.version = upTo
-		if len(payments) < gatherPage {
+		if len(payments) < collectPage {
 			return nil
 		}
 	}
@@ -90,10 +90,10 @@ func (g *gatherer) lookPayments() error {
 
 // lookPeers writes the peers that came, changed or went; measures that always move do not
 // count.
-func (g *gatherer) lookPeers() error {
+func (g *collector) pollPeers() error {
 	now := g.currentPeers()
 	for id, peer := range now {
-		if before, known := g.peers[id]; known && same(before, peer) {
+		if before, known := g.peers[id]; known && samePeer(before, peer) {
 			continue
 		}
 		if err := g.write(EventPeer, peer); err != nil {
@@ -123,7 +123,7 @@ func (s *Server) currentPeers() map[string]document.Peer {
 }
 
 // same reports whether two descriptions of a peer differ in measures only.
-func same(a, b document.Peer) bool {
+func samePeer(a, b document.Peer) bool {
 	a.LatencyMicros, a.Score, b.LatencyMicros, b.Score = nil, 0, nil, 0
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
@@ -131,7 +131,7 @@ func same(a, b document.Peer) bool {
 }
 
 // write adds an event about some accounts, or about none.
-func (g *gatherer) write(kind EventType, doc any, accounts ...common.Address) error {
+func (g *collector) write(kind EventType, doc any, accounts ...common.Address) error {
 	var line bytes.Buffer
 	encoder := json.NewEncoder(&line)
 	encoder.SetEscapeHTML(false)

@@ -13,21 +13,21 @@ import (
 const chunk = 64
 
 // interest is what a reader wants of the events.
-type interest struct {
+type eventFilter struct {
 	types   []EventType
 	account *common.Address
 }
 
 // wants reports whether an event is of interest. What concerns no account is, whichever
 // is asked for.
-func (i *interest) wants(e *event) bool {
+func (i *eventFilter) matches(e *event) bool {
 	return slices.Contains(i.types, e.kind) &&
 		(i.account == nil || e.accounts == nil || slices.Contains(e.accounts, *i.account))
 }
 
 // parseInterest reads ?types= and ?address=.
-func parseInterest(r *http.Request) (interest, error) {
-	i := interest{types: eventTypes}
+func parseEventFilter(r *http.Request) (eventFilter, error) {
+	i := eventFilter{types: eventTypes}
 	q := r.URL.Query()
 	if text := q.Get("types"); text != "" {
 		i.types = nil
@@ -51,7 +51,7 @@ func parseInterest(r *http.Request) (interest, error) {
 // feed is one reader's way through the ring.
 type feed struct {
 	server *Server
-	want   interest
+	filter eventFilter
 	seq    uint64
 	missed uint64 // events of the time that it was away, until they are counted
 }
@@ -63,7 +63,7 @@ func (s *Server) openFeed(r *http.Request) (_ httpkit.Feed, known bool, err erro
 		return nil, false, err
 	}
 	f := &feed{server: s, seq: s.ring.newest()}
-	if f.want, err = parseInterest(r); err != nil {
+	if f.filter, err = parseEventFilter(r); err != nil {
 		return nil, false, err
 	}
 	last, given, err := httpkit.LastEventID(r)
@@ -91,7 +91,7 @@ func (f *feed) Next(out *httpkit.Stream) (<-chan struct{}, error) {
 		return nil, httpkit.ErrBehind
 	}
 	for i := range events {
-		if f.seq = events[i].seq; f.want.wants(&events[i]) {
+		if f.seq = events[i].seq; f.filter.matches(&events[i]) {
 			out.Event(f.At().String(), string(events[i].kind), events[i].data)
 		}
 	}

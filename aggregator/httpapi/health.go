@@ -60,13 +60,13 @@ func (s *Server) serveReady(context.Context, *http.Request) (any, error) {
 func (s *Server) conditions() []health.Condition {
 	all := s.cfg.Health()
 	if !slices.ContainsFunc(all, func(c health.Condition) bool { return c.Name == "chain" }) {
-		all = append(all, health.Condition{Name: "chain", Finding: s.judgeChain(), Since: s.cfg.Now()})
+		all = append(all, health.Condition{Name: "chain", Finding: s.checkChain(), Since: s.cfg.Now()})
 	}
 	return all
 }
 
 // archiveAlone is what is known of an aggregator that says nothing of its health.
-func archiveAlone(cfg *Config) func() []health.Condition {
+func archiveHealth(cfg *Config) func() []health.Condition {
 	return func() []health.Condition {
 		if err := cfg.Archive.Failed(); err != nil {
 			return []health.Condition{{Name: "archive", Finding: health.Bad(health.Down, "restart the aggregator", "%v", err), Since: cfg.Now()}}
@@ -76,7 +76,7 @@ func archiveAlone(cfg *Config) func() []health.Condition {
 }
 
 // judgeChain judges what the aggregator's chain node shows.
-func (s *Server) judgeChain() health.Finding {
+func (s *Server) checkChain() health.Finding {
 	latest, seen, known := s.latest()
 	if !known {
 		return health.NoBlock("", "has not reported a block yet")

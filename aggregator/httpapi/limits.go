@@ -54,7 +54,7 @@ func (l *Limits) validate() error {
 }
 
 // ofRequests are the limits without those of the events that are kept.
-func (l *Limits) ofRequests() httpkit.Limits {
+func (l *Limits) requestLimits() httpkit.Limits {
 	return httpkit.Limits{
 		Body: l.Body, Streams: l.Streams, Requests: l.Requests, Burst: l.Burst, Writes: l.Writes, WriteBurst: l.WriteBurst,
 		Slow: l.Slow, Request: l.Request,

@@ -26,19 +26,19 @@ type Network struct {
 // those that the members themselves tell: browsers need some that no file has.
 func (s *Server) serveNetwork(context.Context, *http.Request) (any, error) {
 	doc := Network{document.NetworkOf(s.cfg.File), s.cfg.Demo != nil, p2p.RoleAggregator, s.cfg.Node.ID().String()}
-	told := make(map[string][]string)
+	announced := make(map[string][]string)
 	for _, peer := range s.cfg.Node.Peers() {
 		if len(peer.Member) == len(netfile.Key{}) {
 			key := netfile.Key(peer.Member).String()
 			for _, a := range peer.Addrs {
-				told[key] = append(told[key], p2p.PeerAddr{ID: peer.ID, Addr: a}.String())
+				announced[key] = append(announced[key], p2p.PeerAddr{ID: peer.ID, Addr: a}.String())
 			}
 		}
 	}
 	for _, c := range doc.Committees {
 		for i := range c.Members {
 			m := &c.Members[i]
-			for _, a := range told[m.Key] {
+			for _, a := range announced[m.Key] {
 				if !slices.Contains(m.Addresses, a) {
 					m.Addresses = append(slices.Clip(m.Addresses), a)
 				}

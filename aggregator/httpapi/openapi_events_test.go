@@ -13,13 +13,13 @@ import (
 )
 
 // told is an event with its data as they were sent.
-type told struct{ kind, data string }
+type sentEvent struct{ kind, data string }
 
 // rest reads the events up to the end of the stream.
-func (r *reader) rest() []told {
-	var events []told
+func (r *reader) rest() []sentEvent {
+	var events []sentEvent
 	for lines := r.block(); lines != nil; lines = r.block() {
-		var e told
+		var e sentEvent
 		for _, line := range lines {
 			switch name, value, _ := strings.Cut(line, ": "); name {
 			case "event":
@@ -50,14 +50,14 @@ func playEverything(report func(httpapi.DemoEvent)) error {
 
 // requireEvents requires every event's data to be of the schema that the document names for
 // its type, and every type to have come.
-func requireEvents(t *testing.T, document *v3.Document, events []told) {
+func requireEvents(t *testing.T, document *v3.Document, events []sentEvent) {
 	t.Helper()
 	schemas := map[string]string{
 		"payment": "Payment", "head": "Head", "validator_head": "ValidatorHead", "peer": "Peer",
 		"step": "DemoStep", "chain_head": "ChainHead", "done": "DemoDone", "error": "DemoError",
 	}
 	v := schema_validation.NewSchemaValidator()
-	check := func(e told) (bool, any) {
+	check := func(e sentEvent) (bool, any) {
 		name, known := schemas[e.kind]
 		require.True(t, known, "event %s is not documented", e.kind)
 		proxy, known := document.Components.Schemas.Get(name)
@@ -66,7 +66,7 @@ func requireEvents(t *testing.T, document *v3.Document, events []told) {
 		return valid, faults
 	}
 	prose := strings.Join(strings.Fields(string(httpapi.OpenAPI)), " ")
-	came := make(map[string]told)
+	came := make(map[string]sentEvent)
 	for _, e := range events {
 		valid, faults := check(e)
 		require.True(t, valid, "%s %s: %+v", e.kind, e.data, faults)

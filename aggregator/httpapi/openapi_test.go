@@ -32,9 +32,9 @@ type exchange struct {
 // network and validates what was asked and what was answered, errors too.
 func TestEveryRouteAnswersAsDocumented(t *testing.T) {
 	var exchanges []exchange
-	var events []told
+	var events []sentEvent
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
-		w.told = func(req *http.Request, body string, a answer) { exchanges = append(exchanges, exchange{req, body, a}) }
+		w.observe = func(req *http.Request, body string, a answer) { exchanges = append(exchanges, exchange{req, body, a}) }
 		const base = "/api/v1"
 		stream := w.stream(base+"/events", nil)
 		stream.begin()

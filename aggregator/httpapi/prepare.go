@@ -179,7 +179,7 @@ func (s *Server) order(req *PrepareRequest) (from common.Address, o planner.Orde
 func (s *Server) explain(ctx context.Context, p *relay.Planned, auto bool) (stage *string, why string, err error) {
 	switch {
 	case p.Submitted:
-		doc, err := s.settled(ctx, s.cfg.Rules.TxID(&p.Envelope), nil)
+		doc, err := s.awaitArchived(ctx, s.cfg.Rules.TxID(&p.Envelope), nil)
 		if err != nil {
 			return nil, "", err
 		}

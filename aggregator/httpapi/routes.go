@@ -49,12 +49,12 @@ func (s *Server) routes() *http.ServeMux {
 		mux.Handle("GET "+at+"/metrics", s.kit.Bounded(metrics))
 	}
 	mux.Handle("/api/", s.kit.Answer(httpkit.Unknown(mux)))
-	mux.Handle("/", s.answerPage(mux))
+	mux.Handle("/", s.pageHandler(mux))
 	return mux
 }
 
 // answerPage serves the page, if there is one.
-func (s *Server) answerPage(mux *http.ServeMux) http.Handler {
+func (s *Server) pageHandler(mux *http.ServeMux) http.Handler {
 	unknown := s.kit.Answer(httpkit.Unknown(mux))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.cfg.Page == nil || !httpkit.IsRead(r.Method) || len(httpkit.MethodsOf(mux, r)) > 0 {

@@ -100,7 +100,7 @@ func New(cfg Config) (*Server, error) {
 		playing: make(chan struct{}, 1),
 	}
 	if s.cfg.Health == nil {
-		s.cfg.Health = archiveAlone(&s.cfg)
+		s.cfg.Health = archiveHealth(&s.cfg)
 	}
 	s.format = newPaymentFormat(s)
 	var ok bool
@@ -112,7 +112,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	var err error
 	s.kit, err = httpkit.New(httpkit.Config{
-		Hosts: cfg.Hosts, Origins: cfg.Origins, Limits: cfg.Limits.ofRequests(), Hints: hints, Now: cfg.Now, Registerer: cfg.Registerer,
+		Hosts: cfg.Hosts, Origins: cfg.Origins, Limits: cfg.Limits.requestLimits(), Hints: hints, Now: cfg.Now, Registerer: cfg.Registerer,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("http: %w", err)
@@ -130,7 +130,7 @@ func New(cfg Config) (*Server, error) {
 // closes the listener.
 func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return s.gather(ctx) })
+	g.Go(func() error { return s.collect(ctx) })
 	g.Go(func() error { return s.kit.Serve(ctx, listener, s.routes()) })
 	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return err

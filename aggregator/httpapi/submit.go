@@ -65,7 +65,7 @@ func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) 
 	if err := httpkit.Read(r, &req); err != nil {
 		return nil, err
 	}
-	tx, err := s.signed(ctx, &req)
+	tx, err := s.verifyRequest(ctx, &req)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) 
 	if err != nil {
 		return nil, err
 	}
-	doc, err := s.settled(ctx, tx.ID(), answers)
+	doc, err := s.awaitArchived(ctx, tx.ID(), answers)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) 
 }
 
 // signed verifies the payment of a request.
-func (s *Server) signed(ctx context.Context, req *SubmitRequest) (*fastpay.Tx, error) {
+func (s *Server) verifyRequest(ctx context.Context, req *SubmitRequest) (*fastpay.Tx, error) {
 	if len(req.ClientRequestID) > maxRequestID {
 		return nil, httpkit.BadRequestf("client_request_id has %d bytes: it must be at most %d", len(req.ClientRequestID), maxRequestID)
 	}
@@ -118,7 +118,7 @@ func (s *Server) submit(ctx context.Context, tx *fastpay.Tx, wait time.Duration)
 			return answers, err
 		}
 		next := time.NewTimer(resubmitInterval)
-		certified := s.await(waiting, next.C, tx.ID())
+		certified := s.awaitQC(waiting, next.C, tx.ID())
 		next.Stop()
 		if certified || waiting.Err() != nil {
 			return answers, ctx.Err()
@@ -138,7 +138,7 @@ func mayCertify(answers []relay.Answer) bool {
 
 // await waits until a payment is certified, which it reports, or a timer fires, or ctx
 // ends.
-func (s *Server) await(ctx context.Context, timer <-chan time.Time, id fastpay.ID) bool {
+func (s *Server) awaitQC(ctx context.Context, timer <-chan time.Time, id fastpay.ID) bool {
 	for {
 		changed := s.cfg.Chain.Changed()
 		certified := false
@@ -188,7 +188,7 @@ func refusalOf(tx *fastpay.Tx, answers []relay.Answer, rejects []Reject) error {
 
 // settled describes a payment once the archive has what was answered, so that no later
 // question gets less than this one.
-func (s *Server) settled(ctx context.Context, id fastpay.ID, answers []relay.Answer) (document.Payment, error) {
+func (s *Server) awaitArchived(ctx context.Context, id fastpay.ID, answers []relay.Answer) (document.Payment, error) {
 	for {
 		changed := s.cfg.Archive.Changed()
 		doc, known, err := s.cfg.Archive.Payment(id)

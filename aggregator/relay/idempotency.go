@@ -49,13 +49,13 @@ func (r *Relay) PlanOnce(ctx context.Context, key string, from common.Address, o
 			return Planned{}, err
 		}
 		if before != nil {
-			counts, submitted, err := r.fate(ctx, &before.Envelope)
+			live, submitted, err := r.planStatus(ctx, &before.Envelope)
 			switch {
 			case err != nil:
 				return Planned{}, err
-			case counts && before.Order != order:
+			case live && before.Order != order:
 				return Planned{}, fmt.Errorf("%w: %s", ErrOtherOrder, r.cfg.Rules.TxID(&before.Envelope))
-			case counts:
+			case live:
 				return Planned{Envelope: before.Envelope, Submitted: submitted}, nil
 			}
 		}
@@ -83,26 +83,26 @@ func digestOf(o planner.Order) (common.Hash, error) {
 
 // fate reports whether a payment that was planned before can still come to something or has, and
 // whether it was submitted.
-func (r *Relay) fate(ctx context.Context, env *fastpay.Envelope) (counts, submitted bool, err error) {
+func (r *Relay) planStatus(ctx context.Context, env *fastpay.Envelope) (live, submitted bool, err error) {
 	id := r.cfg.Rules.TxID(env)
 	committee, ok := r.cfg.Rules.Committee(env.CommitteeID)
 	if !ok {
 		return false, false, fmt.Errorf("%w: the key belongs to payment %s, whose committee is no longer in the network file: use a new key", fastpay.WrongCommittee, id)
 	}
-	if made, known, err := r.record(id); known || err != nil {
-		return !made.CameToNothing(), true, err
+	if record, known, err := r.record(id); known || err != nil {
+		return !record.CameToNothing(), true, err
 	}
 	turn, err := r.planner.Take(ctx)
 	if err != nil {
 		return false, false, err
 	}
-	stands, err := turn.Stands(ctx, env)
+	valid, err := turn.Stands(ctx, env)
 	at := turn.Block()
 	turn.Release()
 	if err != nil {
 		return false, false, err
 	}
-	if stands && r.inSlot(env, func(fastpay.Item) bool { return true }) == nil {
+	if valid && r.inSlot(env, func(fastpay.Item) bool { return true }) == nil {
 		return true, false, nil
 	}
 	// Its slot may have been used by the payment itself, which came another way.
@@ -117,17 +117,17 @@ func (r *Relay) fate(ctx context.Context, env *fastpay.Envelope) (counts, submit
 		return false, false, err
 	}
 	r.cfg.Replica.Locate(ctx, r.cfg.Node, id)
-	made, known, err := r.record(id)
+	record, known, err := r.record(id)
 	if err == nil && !known {
 		err = fmt.Errorf("%w: the key belongs to payment %s, which is on the chain, but no connected peer has its details", fastpay.TemporaryUnavailable, id)
 	}
-	return !made.CameToNothing(), true, err
+	return !record.CameToNothing(), true, err
 }
 
 // record is what is known of a payment that somebody has submitted.
 func (r *Relay) record(id fastpay.ID) (replica.Record, bool, error) {
-	if made, known := r.cfg.Replica.Record(id); known {
-		return made, true, nil
+	if record, known := r.cfg.Replica.Record(id); known {
+		return record, true, nil
 	}
 	return r.cfg.Archive.Record(id)
 }

@@ -43,20 +43,20 @@ var _ Node = (*p2p.Node)(nil)
 
 // Relay is safe for concurrent use.
 type Relay struct {
-	cfg     Config
-	planner *planner.Planner
-	courier *courier.Courier
-	places  places
-	adding  sync.Mutex // held from the look at a payment's slot until it has it
+	cfg          Config
+	planner      *planner.Planner
+	courier      *courier.Courier
+	reservations reservations
+	adding       sync.Mutex // held from the look at a payment's slot until it has it
 }
 
 // New returns a Relay that has not seen the chain.
 func New(cfg Config) *Relay {
 	return &Relay{
-		cfg:     cfg,
-		planner: planner.New(planner.Config{Rules: cfg.Rules, Replica: cfg.Replica, Chain: cfg.Chain, Now: cfg.Now}),
-		courier: courier.New(courier.Config{Replica: cfg.Replica, Now: cfg.Now}),
-		places:  places{now: cfg.Now, of: make(map[common.Hash]*place)},
+		cfg:          cfg,
+		planner:      planner.New(planner.Config{Rules: cfg.Rules, Replica: cfg.Replica, Chain: cfg.Chain, Now: cfg.Now}),
+		courier:      courier.New(courier.Config{Replica: cfg.Replica, Now: cfg.Now}),
+		reservations: reservations{now: cfg.Now, byLane: make(map[common.Hash]*reservation)},
 	}
 }
 
@@ -87,13 +87,13 @@ func (r *Relay) Funds(ctx context.Context, owner, asset common.Address) (planner
 // or for two seconds.
 func (r *Relay) Plan(ctx context.Context, from common.Address, o planner.Order) (fastpay.Envelope, fastpay.Funds, error) {
 	lane := fastpay.Lane{ChainID: r.cfg.Rules.ChainID(), Asset: o.Asset, Sender: from}.ID()
-	held, err := r.places.take(ctx, lane)
+	held, err := r.reservations.acquire(ctx, lane)
 	if err != nil {
 		return fastpay.Envelope{}, fastpay.Funds{}, err
 	}
 	env, funds, err := r.next(ctx, from, o)
 	if err != nil {
-		r.places.give(lane, held)
+		r.reservations.release(lane, held)
 	}
 	return env, funds, err
 }

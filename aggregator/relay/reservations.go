@@ -15,39 +15,39 @@ const reserveTime = 2 * time.Second
 
 // places keep the next slot of a lane for whoever asked first what to sign for it: two browser
 // windows of one account would convict it. Safe for concurrent use.
-type places struct {
+type reservations struct {
 	now func() time.Time
 
-	mu sync.Mutex // guards of
-	of map[common.Hash]*place
+	mu     sync.Mutex // guards of
+	byLane map[common.Hash]*reservation
 }
 
 // place is the next slot of a lane, for a while.
-type place struct {
+type reservation struct {
 	until time.Time
 	free  chan struct{} // closed once it is not needed any more
 }
 
 // patience is how long somebody waits for a slot at most, whoever else keeps asking for it: long enough
 // for one that came before to have it for its time.
-const patience = 2 * reserveTime
+const maxReservationWait = 2 * reserveTime
 
 // take waits until nobody else has a lane's next slot and takes it.
-func (p *places) take(ctx context.Context, lane common.Hash) (*place, error) {
-	enough := time.NewTimer(patience)
-	defer enough.Stop()
+func (p *reservations) acquire(ctx context.Context, lane common.Hash) (*reservation, error) {
+	deadline := time.NewTimer(maxReservationWait)
+	defer deadline.Stop()
 	for {
 		p.mu.Lock()
 		now := p.now()
-		for other, held := range p.of {
+		for other, held := range p.byLane {
 			if !held.until.After(now) {
-				delete(p.of, other)
+				delete(p.byLane, other)
 			}
 		}
-		held := p.of[lane]
+		held := p.byLane[lane]
 		if held == nil {
-			mine := &place{now.Add(reserveTime), make(chan struct{})}
-			p.of[lane] = mine
+			mine := &reservation{now.Add(reserveTime), make(chan struct{})}
+			p.byLane[lane] = mine
 			p.mu.Unlock()
 			return mine, nil
 		}
@@ -56,8 +56,8 @@ func (p *places) take(ctx context.Context, lane common.Hash) (*place, error) {
 		select {
 		case <-held.free:
 		case <-over.C:
-		case <-enough.C:
-			p.give(lane, nil)
+		case <-deadline.C:
+			p.release(lane, nil)
 		case <-ctx.Done():
 		}
 		over.Stop()
@@ -69,11 +69,11 @@ func (p *places) take(ctx context.Context, lane common.Hash) (*place, error) {
 
 // give lets the next one have a lane's slot, if held still is who has it; nil stands for
 // whoever that is.
-func (p *places) give(lane common.Hash, held *place) {
+func (p *reservations) release(lane common.Hash, held *reservation) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if at := p.of[lane]; at != nil && (held == nil || at == held) {
-		delete(p.of, lane)
+	if at := p.byLane[lane]; at != nil && (held == nil || at == held) {
+		delete(p.byLane, lane)
 		close(at.free)
 	}
 }

@@ -12,14 +12,14 @@ import (
 // Of those who wait for a slot that somebody keeps without signing, each has it for its time.
 func TestWhoWaitsForASlotHasItAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := places{now: time.Now, of: make(map[common.Hash]*place)}
+		p := reservations{now: time.Now, byLane: make(map[common.Hash]*reservation)}
 		lane, start := common.Hash{1}, time.Now()
-		_, err := p.take(t.Context(), lane) // whose window is closed then
+		_, err := p.acquire(t.Context(), lane) // whose window is closed then
 		require.NoError(t, err)
-		got := make(chan *place)
+		got := make(chan *reservation)
 		for range 2 {
 			go func() {
-				mine, err := p.take(t.Context(), lane)
+				mine, err := p.acquire(t.Context(), lane)
 				if err != nil {
 					mine = nil
 				}
@@ -35,7 +35,7 @@ func TestWhoWaitsForASlotHasItAlone(t *testing.T) {
 			t.Fatal("two callers hold the slot")
 		default:
 		}
-		p.give(lane, first)
+		p.release(lane, first)
 		require.NotNil(t, <-got)
 		require.Equal(t, reserveTime+reserveTime/2, time.Since(start))
 	})

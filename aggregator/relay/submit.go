@@ -32,7 +32,7 @@ func (r *Relay) Submit(ctx context.Context, tx *fastpay.Tx) ([]Answer, error) {
 	if err := r.add(tx); err != nil {
 		return nil, err
 	}
-	defer r.places.give(tx.LaneID(), nil)
+	defer r.reservations.release(tx.LaneID(), nil)
 	payment := r.cfg.Replica.Payment(tx)
 	if err := r.cfg.Node.PublishPayments(ctx, tx.CommitteeID(), []fastpay.Payment{payment}); err != nil {
 		// The submit stream is the reliable path; gossip is for those we do not reach.

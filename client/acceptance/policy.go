@@ -136,7 +136,7 @@ func (r Rule) covers(o Rule) bool {
 	return r.UpTo == nil || o.UpTo != nil && !o.UpTo.Gt(r.UpTo)
 }
 
-func (r Rule) fits(pay Payment) bool {
+func (r Rule) matches(pay Payment) bool {
 	return (r.Asset == (common.Address{}) || r.Asset == pay.Asset) && (r.UpTo == nil || !pay.Amount.Gt(r.UpTo))
 }
 
@@ -144,12 +144,12 @@ func (r Rule) fits(pay Payment) bool {
 func (p Policy) Decide(pay Payment, out Outstanding) Decision {
 	d := Decision{At: Default, Reason: "no rule matches"}
 	for i, r := range p {
-		if !r.fits(pay) {
+		if !r.matches(pay) {
 			continue
 		}
 		d = Decision{At: r.At, Rule: i + 1, Reason: fmt.Sprintf("rule %d", i+1)}
 		if r.At == fastpay.StageCertified && reached(pay.Stage, fastpay.StageCertified) && !reached(pay.Stage, fastpay.StageIncluded) {
-			if limit := r.limit(pay, out); limit != "" {
+			if limit := r.exceededLimit(pay, out); limit != "" {
 				d.At, d.Reason, d.Limited = fastpay.StageIncluded, fmt.Sprintf("rule %d, but %s", i+1, limit), true
 				d.Unread = pay.Complete && !pay.Unfunded && pay.Unread
 			}
@@ -170,7 +170,7 @@ func (p Policy) Decide(pay Payment, out Outstanding) Decision {
 func reached(stage, want fastpay.Stage) bool { return stage.Rank() >= want.Rank() }
 
 // doubt says why the chain may not execute a certified payment; empty: nothing speaks against it.
-func (pay Payment) doubt() string {
+func (pay Payment) risk() string {
 	if !pay.Complete {
 		return "it depends on a payment that is unknown or not certified"
 	}
@@ -190,9 +190,9 @@ func (pay Payment) doubt() string {
 }
 
 // limit names the limit that a payment does not keep; empty: it keeps them all.
-func (r Rule) limit(pay Payment, out Outstanding) string {
-	if doubt := pay.doubt(); doubt != "" {
-		return doubt
+func (r Rule) exceededLimit(pay Payment, out Outstanding) string {
+	if risk := pay.risk(); risk != "" {
+		return risk
 	}
 	if r.MaxDepth != nil && pay.Depth > *r.MaxDepth {
 		return fmt.Sprintf("it depends on a chain of %d unsettled payments, above max_depth %d", pay.Depth, *r.MaxDepth)

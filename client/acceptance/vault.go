@@ -45,8 +45,8 @@ func decideInVault(pay Payment, out Outstanding) Decision {
 
 // vaultLimit says why a payee could not count on settling a certified payment alone; empty: it can.
 func vaultLimit(pay Payment, out Outstanding) string {
-	if doubt := pay.doubt(); doubt != "" {
-		return doubt
+	if risk := pay.risk(); risk != "" {
+		return risk
 	}
 	if !pay.Proved {
 		return "the wallet has no QC for the payment"

@@ -18,7 +18,7 @@ const FileName = "contacts.toml"
 // Book is what the lines of a file say. The zero value has none.
 type Book struct {
 	accounts map[string]common.Address // by name, as it is written
-	alike    map[string][]string       // names by what is the same in all of them, see Key
+	similar  map[string][]string       // names by what is the same in all of them, see Key
 	names    map[common.Address]string // of several the first
 }
 
@@ -28,7 +28,7 @@ func New(accounts map[string]common.Address) Book {
 	b := Book{accounts, make(map[string][]string), make(map[common.Address]string)}
 	for _, name := range slices.Sorted(maps.Keys(accounts)) {
 		key, account := Key(name), accounts[name]
-		b.alike[key] = append(b.alike[key], name)
+		b.similar[key] = append(b.similar[key], name)
 		if _, named := b.names[account]; !named && new(netfile.Address).UnmarshalText([]byte(name)) != nil { // an address names nobody but itself
 			b.names[account] = name
 		}
@@ -54,12 +54,12 @@ func (b Book) Resolve(text string) (common.Address, error) {
 	if a, ok := b.accounts[text]; ok {
 		return a, nil
 	}
-	switch alike := b.alike[Key(text)]; {
-	case len(alike) == 1:
-		return b.accounts[alike[0]], nil
-	case len(alike) > 1:
-		lines := make([]string, len(alike))
-		for i, name := range alike {
+	switch similar := b.similar[Key(text)]; {
+	case len(similar) == 1:
+		return b.accounts[similar[0]], nil
+	case len(similar) > 1:
+		lines := make([]string, len(similar))
+		for i, name := range similar {
 			lines[i] = fmt.Sprintf("%q is %s", name, b.accounts[name])
 		}
 		return common.Address{}, fmt.Errorf("%q matches several names in %s: %s: spell it exactly like one of them", text, FileName, strings.Join(lines, ", "))
@@ -70,17 +70,17 @@ func (b Book) Resolve(text string) (common.Address, error) {
 	case len(b.accounts) == 0:
 		return common.Address{}, fmt.Errorf("%q is neither an address nor a name: use 0x and 40 hex digits, or add the name to %s", text, FileName)
 	}
-	return common.Address{}, fmt.Errorf("%q is neither an address nor a name in %s, which lists %s", text, FileName, b.some())
+	return common.Address{}, fmt.Errorf("%q is neither an address nor a name in %s, which lists %s", text, FileName, b.listNames())
 }
 
 // maxTold is how many names a message lists.
-const maxTold = 20
+const maxListed = 20
 
 // some lists names.
-func (b Book) some() string {
+func (b Book) listNames() string {
 	names := slices.Sorted(maps.Keys(b.accounts))
-	if more := len(names) - maxTold; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxTold], ", "), more)
+	if more := len(names) - maxListed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), more)
 	}
 	return strings.Join(names, ", ")
 }

@@ -39,9 +39,9 @@ func Parse(data []byte) (Book, error) {
 
 // Encode returns the file of a book. The error says that two names are alike.
 func (b Book) Encode() ([]byte, error) {
-	for _, alike := range b.alike {
-		if len(alike) > 1 {
-			return nil, fmt.Errorf("the account names %q and %q are too similar: a payment could go to the wrong one", alike[0], alike[1])
+	for _, similar := range b.similar {
+		if len(similar) > 1 {
+			return nil, fmt.Errorf("the account names %q and %q are too similar: a payment could go to the wrong one", similar[0], similar[1])
 		}
 	}
 	lines := make(map[string]string, len(b.accounts))

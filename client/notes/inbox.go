@@ -20,7 +20,7 @@ const (
 	// expectedLife is the age at which a start gives up a text: many payers send none.
 	expectedLife = 7 * 24 * time.Hour
 	// textPatience is how far a text usually is behind its payment at most: a round trip or two.
-	textPatience = 300 * time.Millisecond
+	textWait = 300 * time.Millisecond
 )
 
 // inbox has the payments to the wallet whose texts have not come.
@@ -35,7 +35,7 @@ type expected struct {
 	Hash  common.Hash
 	Since uint64 // Unix seconds
 
-	heard time.Time // zero: in an earlier run
+	seenAt time.Time // zero: in an earlier run
 }
 
 func (p *Post) openInbox() error {
@@ -64,7 +64,7 @@ func (p *Post) Expect(tx *fastpay.Tx) (soon bool, err error) {
 	defer p.in.mu.Unlock()
 	id := tx.ID()
 	if e, known := p.in.expected.Peek(id); known {
-		return time.Since(e.heard) < textPatience, nil
+		return time.Since(e.seenAt) < textWait, nil
 	}
 	if text, err := p.cfg.Store.Get([]byte(storeKey(storekey.ClientNoteText, id))); text != nil || err != nil {
 		return false, err
@@ -76,7 +76,7 @@ func (p *Post) Expect(tx *fastpay.Tx) (soon bool, err error) {
 		}
 	}
 	now := time.Now()
-	e := &expected{Payee: tx.Recipient(), Hash: tx.Envelope().Note, Since: uint64(now.Unix()), heard: now}
+	e := &expected{Payee: tx.Recipient(), Hash: tx.Envelope().Note, Since: uint64(now.Unix()), seenAt: now}
 	p.in.expected.Add(id, e)
 	for _, k := range p.keepers.list() {
 		k.expected.add(id, e)
@@ -99,7 +99,7 @@ func (p *Post) fetchFrom(ctx context.Context, k *keeper) error {
 	}
 	p.in.mu.Unlock()
 	for due := k.expected.next(ctx); due != nil; due = k.expected.next(ctx) {
-		res, _ := p.ask(ctx, k, &p2p.NotesRequest{WantNotes: slices.Collect(maps.Keys(due))}) // what is not answered is due again
+		res, _ := p.request(ctx, k, &p2p.NotesRequest{WantNotes: slices.Collect(maps.Keys(due))}) // what is not answered is due again
 		for _, note := range res.Notes {
 			e := due[note.ID]
 			// A keeper has one note for a payment, so it is not asked again after a bad one.
@@ -123,16 +123,16 @@ func (p *Post) read(note *p2p.SealedNote, e *expected) error {
 	}
 	p.in.mu.Lock()
 	defer p.in.mu.Unlock()
-	return p.keepText(note.ID, text)
+	return p.storeText(note.ID, text)
 }
 
 func (p *Post) giveUp(id fastpay.ID) error {
 	p.dropped.WithLabelValues("never_came").Inc()
-	return p.keepText(id, "")
+	return p.storeText(id, "")
 }
 
 // keepText ends the wait for a text. The caller holds mu.
-func (p *Post) keepText(id fastpay.ID, text string) error {
+func (p *Post) storeText(id fastpay.ID, text string) error {
 	p.in.expected.Remove(id)
 	for _, k := range p.keepers.list() {
 		k.expected.remove(id)

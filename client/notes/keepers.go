@@ -16,12 +16,12 @@ const requestsPerSecond = 50
 
 // keeper is a full peer, for as long as one connection to it lasts.
 type keeper struct {
-	id       p2p.PeerID
-	pace     *rate.Limiter
-	older    atomic.Bool // it does not speak the protocol
-	accounts wake.Signal // the wallet has further ones
-	letters  *errands[*letter]
-	expected *errands[*expected]
+	id          p2p.PeerID
+	limiter     *rate.Limiter
+	unsupported atomic.Bool // it does not speak the protocol
+	accounts    wake.Signal // the wallet has further ones
+	outgoing    *retryQueue[*outgoing]
+	expected    *retryQueue[*expected]
 
 	// Both are nil until the keeper is started.
 	network Network
@@ -48,8 +48,8 @@ func (p *Post) PeerEvent(e p2p.PeerEvent) {
 	if e.Joined && (e.Peer.Member != nil || e.Peer.Outbound && e.Peer.Role != p2p.RoleClient) {
 		behind := p.dropped.WithLabelValues("keeper_behind")
 		ks.byID[id] = &keeper{
-			id: id, pace: rate.NewLimiter(requestsPerSecond, requestsPerSecond), accounts: wake.NewSignal(),
-			letters: newErrands[*letter](maxLetters, behind), expected: newErrands[*expected](maxExpected, behind),
+			id: id, limiter: rate.NewLimiter(requestsPerSecond, requestsPerSecond), accounts: wake.NewSignal(),
+			outgoing: newRetryQueue[*outgoing](maxOutgoing, behind), expected: newRetryQueue[*expected](maxExpected, behind),
 		}
 		ks.joined.Notify()
 	}
@@ -74,7 +74,7 @@ func (ks *keepers) list() (list []*keeper) {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
 	for _, k := range ks.byID {
-		if !k.older.Load() {
+		if !k.unsupported.Load() {
 			list = append(list, k)
 		}
 	}
@@ -82,11 +82,11 @@ func (ks *keepers) list() (list []*keeper) {
 }
 
 // allOlder reports whether full peers are connected, and none speaks the protocol.
-func (ks *keepers) allOlder() bool {
+func (ks *keepers) allUnsupported() bool {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
 	for _, k := range ks.byID {
-		if !k.older.Load() {
+		if !k.unsupported.Load() {
 			return false
 		}
 	}
@@ -94,13 +94,13 @@ func (ks *keepers) allOlder() bool {
 }
 
 // ask sends a request and reports whether it was answered. An older peer is not asked again.
-func (p *Post) ask(ctx context.Context, k *keeper, req *p2p.NotesRequest) (res p2p.NotesResponse, answered bool) {
-	err := k.pace.Wait(ctx)
+func (p *Post) request(ctx context.Context, k *keeper, req *p2p.NotesRequest) (res p2p.NotesResponse, answered bool) {
+	err := k.limiter.Wait(ctx)
 	if err == nil {
 		res, err = k.network.AskNotes(ctx, k.id, req)
 	}
 	if errors.Is(err, p2p.ErrUnsupported) {
-		k.older.Store(true)
+		k.unsupported.Store(true)
 		k.stop()
 		p.out.changed.Notify()
 	}

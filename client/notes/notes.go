@@ -70,7 +70,7 @@ func Open(cfg Config) (*Post, error) {
 func (p *Post) Run(ctx context.Context, network Network) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return p.resume(ctx) })
-	g.Go(func() error { return p.judge(ctx) })
+	g.Go(func() error { return p.resolveOutgoing(ctx) })
 	for wake.Wait(ctx, p.keepers.joined, never) == nil {
 		p.keepers.start(ctx, network, func(ctx context.Context, k *keeper) {
 			g.Go(func() error { return p.offerTo(ctx, k) })

@@ -49,12 +49,12 @@ func TestNoteOutlivesRestartsOfBothWallets(t *testing.T) {
 func TestOlderAndDeadPeersHoldUpNoNote(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.keeper(), w.keeper()
-		w.wallet(alice, older, dead, a, b).pay("early", NoKey)
-		peers := []fullPeer{older, older, older, dead, a}
+		w.wallet(alice, unsupported, dead, a, b).pay("early", NoKey)
+		peers := []fullPeer{unsupported, unsupported, unsupported, dead, a}
 		payee := w.wallet(bob, peers...)
 		require.Equal(w, "hello", payee.receive(w.wallet(alice, peers...).pay("hello", Sent)))
 
-		payer := w.wallet(alice, older, older)
+		payer := w.wallet(alice, unsupported, unsupported)
 		payer.pay("among older peers", NoKey)
 		require.EqualValues(w, 2, payer.requests.Load(), "each is asked once")
 		require.Equal(w, 1, payer.drops("no_key"))

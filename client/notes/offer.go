@@ -19,7 +19,7 @@ const (
 	// offerRetry follows an offer that was not answered.
 	offerRetry = 2 * time.Second
 	// offerAgain is how often all keys are offered, since a full keeper drops the oldest.
-	offerAgain = time.Hour
+	offerInterval = time.Hour
 )
 
 // offers are the accounts whose note keys the wallet hands out.
@@ -41,35 +41,35 @@ func (p *Post) Offer(accounts ...common.Address) {
 	}
 }
 
-func (o *offers) from(place int) []common.Address {
+func (o *offers) from(index int) []common.Address {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.accounts[place:]
+	return o.accounts[index:]
 }
 
 // offerTo keeps a keeper supplied with keys until ctx ends. A new account goes first: it is about to be paid.
 func (p *Post) offerTo(ctx context.Context, k *keeper) error {
 	var stack []common.Address
 	for taken, began := 0, time.Now(); ctx.Err() == nil; {
-		if len(stack) == 0 && time.Since(began) >= offerAgain {
+		if len(stack) == 0 && time.Since(began) >= offerInterval {
 			taken, began = 0, time.Now()
 		}
 		added := p.offers.from(taken)
 		stack, taken = append(stack, added...), taken+len(added)
 		if len(stack) == 0 {
 			stack = nil
-			_ = wake.Wait(ctx, k.accounts, offerAgain-time.Since(began)) // the loop checks ctx
+			_ = wake.Wait(ctx, k.accounts, offerInterval-time.Since(began)) // the loop checks ctx
 			continue
 		}
 		rest := max(len(stack)-p2p.MaxNoteItems, 0)
 		offered := stack[rest:]
-		res, answered := p.ask(ctx, k, &p2p.NotesRequest{Offered: offered})
+		res, answered := p.request(ctx, k, &p2p.NotesRequest{Offered: offered})
 		keys, err := p.keysOf(offered, res.Lacking)
 		if err != nil {
 			return err
 		}
 		if len(keys) > 0 {
-			_, answered = p.ask(ctx, k, &p2p.NotesRequest{Keys: keys})
+			_, answered = p.request(ctx, k, &p2p.NotesRequest{Keys: keys})
 		}
 		if !answered {
 			_ = wake.Sleep(ctx, offerRetry) // the loop checks ctx

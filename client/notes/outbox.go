@@ -29,22 +29,22 @@ const (
 )
 
 const (
-	maxLetters = 4096
+	maxOutgoing = 4096
 	// letterLife is how long one run tries to send a text.
-	letterLife = time.Hour
+	outgoingLife = time.Hour
 	// keeperPatience is how long silent keepers are waited for once others have answered.
-	keeperPatience = 250 * time.Millisecond
+	keeperWait = 250 * time.Millisecond
 )
 
 // outbox has the texts that are pending.
 type outbox struct {
 	changed wake.Signal
 	mu      sync.Mutex // guards letters, and their fields that are not stored
-	letters map[fastpay.ID]*letter
+	pending map[fastpay.ID]*outgoing
 }
 
 // letter is a text on its way. The exported fields are stored.
-type letter struct {
+type outgoing struct {
 	Payer, Payee common.Address
 	Text         string
 
@@ -58,8 +58,8 @@ type letter struct {
 
 func (p *Post) openOutbox() (err error) {
 	p.out.changed = wake.NewSignal()
-	p.out.letters, err = load[letter](p.cfg.Store, storekey.ClientNoteLetter)
-	for _, l := range p.out.letters {
+	p.out.pending, err = load[outgoing](p.cfg.Store, storekey.ClientNoteLetter)
+	for _, l := range p.out.pending {
 		l.done = make(chan struct{})
 	}
 	return err
@@ -72,18 +72,18 @@ func (p *Post) Send(tx *fastpay.Tx, text string) error {
 	defer p.out.mu.Unlock()
 	id := tx.ID()
 	switch {
-	case p.out.letters[id] != nil:
+	case p.out.pending[id] != nil:
 		return nil
 	case !Fits(text):
 		return p.finish(id, Unfit)
-	case len(p.out.letters) >= maxLetters:
+	case len(p.out.pending) >= maxOutgoing:
 		return p.finish(id, Failed)
 	}
-	l := &letter{Payer: tx.Sender(), Payee: tx.Recipient(), Text: text, done: make(chan struct{})}
+	l := &outgoing{Payer: tx.Sender(), Payee: tx.Recipient(), Text: text, done: make(chan struct{})}
 	if err := save(p.cfg.Store, storekey.ClientNoteLetter, id, l); err != nil {
 		return err
 	}
-	p.out.letters[id] = l
+	p.out.pending[id] = l
 	p.begin(id, l)
 	return nil
 }
@@ -92,7 +92,7 @@ func (p *Post) Send(tx *fastpay.Tx, text string) error {
 // The error is the store's.
 func (p *Post) Delivery(ctx context.Context, id fastpay.ID) (Delivery, error) {
 	p.out.mu.Lock()
-	l := p.out.letters[id]
+	l := p.out.pending[id]
 	p.out.mu.Unlock()
 	if l != nil {
 		select {
@@ -112,7 +112,7 @@ func (p *Post) resume(ctx context.Context) error {
 	}
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()
-	for id, l := range p.out.letters {
+	for id, l := range p.out.pending {
 		if l.began.IsZero() && p.cfg.Key(l.Payer) != nil {
 			p.begin(id, l)
 		}
@@ -121,16 +121,16 @@ func (p *Post) resume(ctx context.Context) error {
 }
 
 // begin has all keepers asked for what a letter needs next. The caller holds mu.
-func (p *Post) begin(id fastpay.ID, l *letter) {
+func (p *Post) begin(id fastpay.ID, l *outgoing) {
 	l.began, l.answered, l.enough = time.Now(), make(map[p2p.PeerID]bool), time.Time{}
 	for _, k := range p.keepers.list() {
-		k.letters.add(id, l)
+		k.outgoing.add(id, l)
 	}
 	p.out.changed.Notify()
 }
 
 // judge ends letters as answers come and time passes, until ctx ends.
-func (p *Post) judge(ctx context.Context) (err error) {
+func (p *Post) resolveOutgoing(ctx context.Context) (err error) {
 	for wait := never; err == nil && wake.Wait(ctx, p.out.changed, wait) == nil; {
 		wait, err = p.finishDue(time.Now())
 	}
@@ -141,12 +141,12 @@ func (p *Post) judge(ctx context.Context) (err error) {
 func (p *Post) finishDue(now time.Time) (wait time.Duration, err error) {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()
-	wait, keepers, allOlder := never, p.keepers.list(), p.keepers.allOlder()
-	for id, l := range p.out.letters {
+	wait, keepers, allUnsupported := never, p.keepers.list(), p.keepers.allUnsupported()
+	for id, l := range p.out.pending {
 		if l.began.IsZero() {
 			continue
 		}
-		if d, at := l.outlook(keepers, allOlder, now); at.After(now) {
+		if d, at := l.outcome(keepers, allUnsupported, now); at.After(now) {
 			wait = min(wait, at.Sub(now))
 		} else if err := p.finish(id, d); err != nil {
 			return 0, err
@@ -156,7 +156,7 @@ func (p *Post) finishDue(now time.Time) (wait time.Duration, err error) {
 }
 
 // outlook says how a letter ends, and when, if no further keeper answers.
-func (l *letter) outlook(keepers []*keeper, allOlder bool, now time.Time) (Delivery, time.Time) {
+func (l *outgoing) outcome(keepers []*keeper, allUnsupported bool, now time.Time) (Delivery, time.Time) {
 	answers := 0
 	for _, k := range keepers {
 		if l.answered[k.id] {
@@ -164,7 +164,7 @@ func (l *letter) outlook(keepers []*keeper, allOlder bool, now time.Time) (Deliv
 		}
 	}
 	most, all := 2*answers > len(keepers), answers > 0 && answers == len(keepers)
-	d, sure, enough := NoKey, all || allOlder, most
+	d, sure, enough := NoKey, all || allUnsupported, most
 	if l.sealed != nil {
 		d, sure, enough = Sent, most, answers > 0
 	}
@@ -172,11 +172,11 @@ func (l *letter) outlook(keepers []*keeper, allOlder bool, now time.Time) (Deliv
 	case sure:
 		return d, now
 	case !enough:
-		return Failed, l.began.Add(letterLife)
+		return Failed, l.began.Add(outgoingLife)
 	case l.enough.IsZero():
 		l.enough = now
 	}
-	return d, l.enough.Add(keeperPatience)
+	return d, l.enough.Add(keeperWait)
 }
 
 // finish stores what became of a text. One that is sent still goes to the slower keepers. The caller holds mu.
@@ -187,11 +187,11 @@ func (p *Post) finish(id fastpay.ID, d Delivery) error {
 	if d != Sent {
 		p.dropped.WithLabelValues(string(d)).Inc()
 		for _, k := range p.keepers.list() {
-			k.letters.remove(id)
+			k.outgoing.remove(id)
 		}
 	}
-	if l := p.out.letters[id]; l != nil {
-		delete(p.out.letters, id)
+	if l := p.out.pending[id]; l != nil {
+		delete(p.out.pending, id)
 		close(l.done)
 	}
 	return nil

@@ -11,20 +11,20 @@ import (
 // sendTo asks a keeper for the keys of payees and leaves sealed texts with it, until ctx ends.
 func (p *Post) sendTo(ctx context.Context, k *keeper) {
 	p.out.mu.Lock()
-	for id, l := range p.out.letters {
+	for id, l := range p.out.pending {
 		if !l.began.IsZero() {
-			k.letters.add(id, l)
+			k.outgoing.add(id, l)
 		}
 	}
 	p.out.mu.Unlock()
-	for due := k.letters.next(ctx); due != nil; due = k.letters.next(ctx) {
-		res, answered := p.ask(ctx, k, p.out.request(due))
+	for due := k.outgoing.next(ctx); due != nil; due = k.outgoing.next(ctx) {
+		res, answered := p.request(ctx, k, p.out.request(due))
 		if !answered {
 			continue
 		}
 		for id, l := range due {
 			l.sealing.Lock()
-			p.takeAnswer(k, id, l, p.sealWith(res.Keys, id, l), slices.Contains(res.Kept, id))
+			p.recordResponse(k, id, l, p.sealWith(res.Keys, id, l), slices.Contains(res.Kept, id))
 			l.sealing.Unlock()
 		}
 		p.out.changed.Notify()
@@ -32,7 +32,7 @@ func (p *Post) sendTo(ctx context.Context, k *keeper) {
 }
 
 // request has the letters that are sealed, and asks for the keys of the others.
-func (o *outbox) request(letters map[fastpay.ID]*letter) *p2p.NotesRequest {
+func (o *outbox) request(letters map[fastpay.ID]*outgoing) *p2p.NotesRequest {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	req := new(p2p.NotesRequest)
@@ -48,7 +48,7 @@ func (o *outbox) request(letters map[fastpay.ID]*letter) *p2p.NotesRequest {
 
 // sealWith seals a letter if it is not sealed yet and its payee has signed one of the keys; else it returns nil.
 // It does so without the outbox's lock, which payments take.
-func (p *Post) sealWith(keys []p2p.NoteKey, id fastpay.ID, l *letter) *p2p.SealedNote {
+func (p *Post) sealWith(keys []p2p.NoteKey, id fastpay.ID, l *outgoing) *p2p.SealedNote {
 	p.out.mu.Lock()
 	already := l.sealed != nil
 	p.out.mu.Unlock()
@@ -66,15 +66,15 @@ func (p *Post) sealWith(keys []p2p.NoteKey, id fastpay.ID, l *letter) *p2p.Seale
 }
 
 // takeAnswer records what a keeper's answer has done for a letter.
-func (p *Post) takeAnswer(k *keeper, id fastpay.ID, l *letter, sealed *p2p.SealedNote, kept bool) {
+func (p *Post) recordResponse(k *keeper, id fastpay.ID, l *outgoing, sealed *p2p.SealedNote, kept bool) {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()
 	switch {
-	case l.sealed == nil && sealed != nil && p.out.letters[id] == l:
+	case l.sealed == nil && sealed != nil && p.out.pending[id] == l:
 		l.sealed = sealed
 		p.begin(id, l)
 	case l.sealed == nil || kept:
 		l.answered[k.id] = true
-		k.letters.remove(id)
+		k.outgoing.remove(id)
 	}
 }

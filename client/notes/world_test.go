@@ -50,7 +50,7 @@ func address(key *ecdsa.PrivateKey) common.Address { return crypto.PubkeyToAddre
 // fullPeer answers wallets.
 type fullPeer func(context.Context, *p2p.NotesRequest) (p2p.NotesResponse, error)
 
-func older(context.Context, *p2p.NotesRequest) (p2p.NotesResponse, error) {
+func unsupported(context.Context, *p2p.NotesRequest) (p2p.NotesResponse, error) {
 	return p2p.NotesResponse{}, p2p.ErrUnsupported
 }
 

@@ -83,44 +83,44 @@ type Requests interface {
 // Book holds the orders of a payee's accounts. Make it with [Open], run it once, and tell its
 // messages with [Book.Deliver]. Safe for concurrent use.
 type Book struct {
-	cfg       Config
-	metrics   *metrics
-	inVault   bool           // the network's money is in a vault
-	certified bool           // the policy may accept a payment before a block has it
-	sponsor   common.Address // the account that pays the chain fees of self-settlement as a sponsor; zero in a vault
-	fetcher   Fetcher
-	saver     Saver
-	queued    wake.Signal // there are new messages
-	grown     wake.Signal // there are more payees
+	cfg         Config
+	metrics     *metrics
+	inVault     bool           // the network's money is in a vault
+	certified   bool           // the policy may accept a payment before a block has it
+	sponsor     common.Address // the account that pays the chain fees of self-settlement as a sponsor; zero in a vault
+	fetcher     Fetcher
+	saver       Saver
+	queued      wake.Signal // there are new messages
+	payeesAdded wake.Signal // there are more payees
 
 	mu          sync.Mutex // guards everything below
 	payees      map[common.Address]bool
 	added       []common.Address // payees whose payments so far are to be looked at
 	open        map[fastpay.ID]*openOrder
-	over        map[fastpay.ID]struct{} // of the Board's payments, orders that were over when the book was opened, until Run has looked
+	closed      map[fastpay.ID]struct{} // of the Board's payments, orders that were over when the book was opened, until Run has looked
 	waiting     map[fastpay.ID]*waiting
 	awaiting    []laneTransfer            // bounded by what is paid, as untold is
 	outstanding map[common.Address]*tally // by asset
 	unsettled   int                       // number of the orders in outstanding
 	// untold are the messages by line. There is no bound but what is paid: none is lost.
-	untold      map[line][]untold
-	hurried     map[line]bool // lines whose messages wait no longer after failures
-	tries       map[told]try  // messages that were not taken yet
-	gone        error         // why no message is told any more
+	undelivered map[queueKey][]undelivered
+	retryNow    map[queueKey]bool              // lines whose messages wait no longer after failures
+	failures    map[messageKey]deliveryFailure // messages that were not taken yet
+	gone        error                          // why no message is told any more
 	nextWaiting uint64
 	nextOrder   uint64
 	nextMessage uint64
 	events      eventLog
 	kept        int
-	tied        uint64 // the orders below this number are listed under their requests
+	indexed     uint64 // the orders below this number are listed under their requests
 
 	// What Run has looked at.
-	cursor    uint64      // version of the Board
-	block     common.Hash // the newest
-	stale     bool        // something has changed since payments that a limit keeps waiting were looked at
-	rechecked time.Time
-	early     map[fastpay.ID]time.Time // payments that may have come before those below them, since when
-	textless  []fastpay.ID             // payments that wait a moment for the texts of notes
+	cursor       uint64      // version of the Board
+	block        common.Hash // the newest
+	stale        bool        // something has changed since payments that a limit keeps waiting were looked at
+	rechecked    time.Time
+	outOfOrder   map[fastpay.ID]time.Time // payments that may have come before those below them, since when
+	awaitingText []fastpay.ID             // payments that wait a moment for the texts of notes
 }
 
 // openOrder is an accepted order whose payment can still change.
@@ -137,19 +137,19 @@ type waiting struct {
 }
 
 // told names a message.
-type told struct {
+type messageKey struct {
 	id   fastpay.ID
 	kind Kind
 }
 
 // untold is a message that nobody has taken yet.
-type untold struct {
+type undelivered struct {
 	number uint64
-	told
+	messageKey
 }
 
 // try is how often a message was tried in this run.
-type try struct {
+type deliveryFailure struct {
 	attempts int
 	problem  string
 }
@@ -166,10 +166,10 @@ func Open(cfg Config) (*Book, error) {
 		cfg.Jitter = rand.Float64
 	}
 	b := &Book{
-		cfg: cfg, metrics: newMetrics(cfg.Registerer), queued: wake.NewSignal(), grown: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
-		open: make(map[fastpay.ID]*openOrder), over: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
-		outstanding: make(map[common.Address]*tally), untold: make(map[line][]untold),
-		hurried: make(map[line]bool), tries: make(map[told]try), early: make(map[fastpay.ID]time.Time),
+		cfg: cfg, metrics: newMetrics(cfg.Registerer), queued: wake.NewSignal(), payeesAdded: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
+		open: make(map[fastpay.ID]*openOrder), closed: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
+		outstanding: make(map[common.Address]*tally), undelivered: make(map[queueKey][]undelivered),
+		retryNow: make(map[queueKey]bool), failures: make(map[messageKey]deliveryFailure), outOfOrder: make(map[fastpay.ID]time.Time),
 	}
 	b.resolveCapabilities()
 	cfg.Replica.Read(func(board *fastpay.Board) {
@@ -178,7 +178,7 @@ func Open(cfg Config) (*Book, error) {
 		}
 	})
 	b.certified = cfg.Policy.AcceptsCertified(b.inVault)
-	if err := errors.Join(b.load(), b.loadTied(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
+	if err := errors.Join(b.load(), b.loadIndexed(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
 	return b, nil
@@ -191,7 +191,7 @@ func (b *Book) load() error {
 		b.nextOrder = number + 1
 		b.kept++
 		if len(over) > 0 {
-			b.noteOver(id)
+			b.markClosed(id)
 			return nil
 		}
 		s, known, err := b.get(id)
@@ -202,7 +202,7 @@ func (b *Book) load() error {
 			return fmt.Errorf("store is damaged: order %s is listed but missing", id)
 		}
 		if s.Over { // and noted so by an earlier version
-			b.noteOver(id)
+			b.markClosed(id)
 			return nil
 		}
 		b.open[id] = &openOrder{storedOrder: s}
@@ -221,17 +221,17 @@ func (b *Book) load() error {
 		if !known || s == nil {
 			return fmt.Errorf("store is damaged: order %s has an undelivered message but is missing", id)
 		}
-		b.queue(s.line(), untold{number, told{id, Kind(value)}})
+		b.queue(s.queue(), undelivered{number, messageKey{id, Kind(value)}})
 		b.nextMessage = number + 1
 		return nil
 	})
 }
 
 // noteOver spares the first look an order that is over.
-func (b *Book) noteOver(id fastpay.ID) {
+func (b *Book) markClosed(id fastpay.ID) {
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
 		if _, held := board.Tx(id); held {
-			b.over[id] = struct{}{}
+			b.closed[id] = struct{}{}
 		}
 	})
 }
@@ -246,7 +246,7 @@ func (b *Book) Watch(accounts ...common.Address) {
 			b.added = append(b.added, a)
 		}
 	}
-	b.grown.Notify()
+	b.payeesAdded.Notify()
 }
 
 // Run follows the payments to the accounts until ctx ends or the store fails. Call it
@@ -266,7 +266,7 @@ func (b *Book) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-changed:
-		case <-b.grown:
+		case <-b.payeesAdded:
 		case <-again:
 		}
 	}
@@ -277,35 +277,35 @@ func (b *Book) Run(ctx context.Context) error {
 func (b *Book) step() (wait time.Duration, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	g := b.look()
+	g := b.scan()
 	if err := b.awaitTexts(&g); err != nil {
 		return 0, err
 	}
-	for _, id := range g.gone {
-		if err := b.bringBack(id); err != nil {
+	for _, id := range g.evicted {
+		if err := b.restorePayment(id); err != nil {
 			return 0, err
 		}
 	}
-	t := b.newTurn()
-	for _, f := range g.facts {
-		if err := t.take(f); err != nil {
+	t := b.newBatch()
+	for _, f := range g.states {
+		if err := t.update(f); err != nil {
 			return 0, err
 		}
 	}
 	if err := t.commit(); err != nil {
 		return 0, err
 	}
-	if t.ask {
+	if t.queryNode {
 		b.cfg.Replica.AskNode()
 	}
-	if g.block {
-		err = errors.Join(b.decideAwaiting(), b.forget())
+	if g.newBlock {
+		err = errors.Join(b.decideAwaiting(), b.prune())
 	}
 	return g.wait, err
 }
 
 // queue adds a message to a line. The caller holds mu.
-func (b *Book) queue(l line, m untold) {
-	b.untold[l] = append(b.untold[l], m)
-	b.metrics.untold.Inc()
+func (b *Book) queue(l queueKey, m undelivered) {
+	b.undelivered[l] = append(b.undelivered[l], m)
+	b.metrics.undelivered.Inc()
 }

@@ -426,7 +426,7 @@ func TestOldOrdersAreForgotten(t *testing.T) {
 		require.ErrorIs(t, s.book.Redeliver(txs[0].ID()), orders.ErrUnknown)
 
 		// What nobody has taken is kept, and what was forgotten is not told again.
-		r.setRefuse(func(fastpay.ID, orders.Message) error { return errAway })
+		r.setRefuse(func(fastpay.ID, orders.Message) error { return errDown })
 		s.crash()
 		s = w.start(r)
 		s.block(0)

@@ -48,29 +48,29 @@ func (f DelivererFunc) Deliver(ctx context.Context, id fastpay.ID, m Message) er
 
 const (
 	// maxTelling is the number of lines that are told of at once.
-	maxTelling = 16
+	maxConcurrent = 16
 	// firstPause and lastPause bound how long a message waits after it was not taken: it
 	// doubles each time. Chance makes it up to half as long again, so that many messages do
 	// not come back together.
-	firstPause = time.Second
-	lastPause  = 5 * time.Minute
+	minBackoff = time.Second
+	maxBackoff = 5 * time.Minute
 	// longestBusy bounds how long a receiver can ask for quiet.
-	longestBusy = time.Hour
+	maxRetryAfter = time.Hour
 	// suspicious is the number of failures in a row, and of lines whose messages fail,
 	// after which one message at a time finds out whether anybody takes any.
-	suspicious = 8
+	outageThreshold = 8
 )
 
 // result is what came of one message.
 type result struct {
-	line  line
-	m     untold
-	err   error // of the Deliverer
-	fault error // of the store
+	queue    queueKey
+	m        undelivered
+	err      error // of the Deliverer
+	storeErr error // of the store
 }
 
 // pause is how long messages wait.
-type pause struct {
+type backoff struct {
 	failures int
 	first    time.Time // of them
 	until    time.Time
@@ -79,16 +79,16 @@ type pause struct {
 // Deliver tells the messages, those of one payer in order, until ctx ends or the store
 // fails. One call at a time.
 func (b *Book) Deliver(ctx context.Context, d Deliverer) (err error) {
-	t := &teller{book: b, to: d, results: make(chan result, maxTelling), busy: make(map[line]bool), pauses: make(map[line]*pause)}
+	t := &dispatcher{book: b, deliverer: d, results: make(chan result, maxConcurrent), busy: make(map[queueKey]bool), backoffs: make(map[queueKey]*backoff)}
 	ctx, cancel := context.WithCancel(ctx)
 	defer func() {
 		cancel()
 		for range len(t.busy) { // whoever is at it ends with ctx
-			if r := <-t.results; r.err == nil && r.fault == nil {
-				t.taken = append(t.taken, r)
+			if r := <-t.results; r.err == nil && r.storeErr == nil {
+				t.acked = append(t.acked, r)
 			}
 		}
-		err = errors.Join(err, b.acknowledge(t.taken))
+		err = errors.Join(err, b.acknowledge(t.acked))
 	}()
 	for {
 		next := t.start(ctx)
@@ -102,7 +102,7 @@ func (b *Book) Deliver(ctx context.Context, d Deliverer) (err error) {
 		case <-b.queued:
 		case <-timer:
 		case r := <-t.results:
-			if err := t.takeAll(ctx, r); err != nil {
+			if err := t.handleResults(ctx, r); err != nil {
 				return fmt.Errorf("orders: %w", err)
 			}
 		}
@@ -111,12 +111,12 @@ func (b *Book) Deliver(ctx context.Context, d Deliverer) (err error) {
 
 // takeAll notes what came of a message and of all others that have come back meanwhile. Those that were taken are
 // acknowledged with one sync: an exchange has thousands of payers.
-func (t *teller) takeAll(ctx context.Context, first result) error {
-	err := t.took(ctx, first)
+func (t *dispatcher) handleResults(ctx context.Context, first result) error {
+	err := t.handleResult(ctx, first)
 	for more := true; more && err == nil; {
 		select {
 		case r := <-t.results:
-			err = t.took(ctx, r)
+			err = t.handleResult(ctx, r)
 		default:
 			more = false
 		}
@@ -124,66 +124,66 @@ func (t *teller) takeAll(ctx context.Context, first result) error {
 	if err != nil {
 		return err // what was taken is acknowledged by who ends this
 	}
-	err = t.book.acknowledge(t.taken)
-	t.taken = t.taken[:0]
+	err = t.book.acknowledge(t.acked)
+	t.acked = t.acked[:0]
 	return err
 }
 
 // teller is one run of Deliver. Its goroutine owns it.
-type teller struct {
-	book    *Book
-	to      Deliverer
-	results chan result
-	taken   []result // messages that are not acknowledged yet
-	busy    map[line]bool
-	pauses  map[line]*pause // lines whose first message was not taken
-	all     pause           // of all of them, once so many are suspicious
+type dispatcher struct {
+	book      *Book
+	deliverer Deliverer
+	results   chan result
+	acked     []result // messages that are not acknowledged yet
+	busy      map[queueKey]bool
+	backoffs  map[queueKey]*backoff // lines whose first message was not taken
+	all       backoff               // of all of them, once so many are suspicious
 	// inARow counts failures since a message was taken, the first of which was then.
-	inARow int
-	then   time.Time
-	quiet  time.Time // until then the receiver has asked for no message
+	inARow       int
+	failingSince time.Time
+	retryAfter   time.Time // until then the receiver has asked for no message
 }
 
 // start begins to tell what is due, and returns in how long more may be; 0: nothing is
 // waited for but news.
-func (t *teller) start(ctx context.Context) (next time.Duration) {
-	for _, line := range t.book.takeHurried() {
-		delete(t.pauses, line)
-		t.quiet = time.Time{}
+func (t *dispatcher) start(ctx context.Context) (next time.Duration) {
+	for _, key := range t.book.takeRetryNow() {
+		delete(t.backoffs, key)
+		t.retryAfter = time.Time{}
 	}
 	now := t.book.cfg.Now()
 	if t.book.Gone() != nil {
 		return 0
 	}
-	if wait := t.quiet.Sub(now); wait > 0 {
+	if wait := t.retryAfter.Sub(now); wait > 0 {
 		return wait
 	}
-	room, wait := maxTelling, time.Duration(0)
+	limit, wait := maxConcurrent, time.Duration(0)
 	if t.all.failures > 0 {
-		room, wait = 1, t.all.until.Sub(now)
+		limit, wait = 1, t.all.until.Sub(now)
 	}
-	for _, due := range t.book.due(now, t.busy, t.pauses, &next) {
-		if len(t.busy) >= room {
+	for _, due := range t.book.due(now, t.busy, t.backoffs, &next) {
+		if len(t.busy) >= limit {
 			break // a result starts the others
 		}
-		if wait > 0 && t.pauses[due.line] != nil { // who has not failed is tried at once
+		if wait > 0 && t.backoffs[due.queue] != nil { // who has not failed is tried at once
 			if next == 0 || wait < next {
 				next = wait
 			}
 			break
 		}
-		t.busy[due.line] = true
-		go func() { t.results <- t.book.deliver(ctx, t.to, due) }()
+		t.busy[due.queue] = true
+		go func() { t.results <- t.book.deliver(ctx, t.deliverer, due) }()
 	}
 	return next
 }
 
 // takeHurried returns the lines whose messages wait no longer.
-func (b *Book) takeHurried() []line {
+func (b *Book) takeRetryNow() []queueKey {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	lines := slices.Collect(maps.Keys(b.hurried))
-	clear(b.hurried)
+	lines := slices.Collect(maps.Keys(b.retryNow))
+	clear(b.retryNow)
 	if len(lines) > 0 {
 		b.gone = nil
 	}
@@ -193,15 +193,15 @@ func (b *Book) takeHurried() []line {
 // due returns each line's first message, unless it is told just now or has to wait: those
 // with the fewest failures first, so that what nobody ever takes is in nobody's way, and of
 // them the oldest. next becomes the shortest wait.
-func (b *Book) due(now time.Time, busy map[line]bool, pauses map[line]*pause, next *time.Duration) []result {
+func (b *Book) due(now time.Time, busy map[queueKey]bool, backoffs map[queueKey]*backoff, next *time.Duration) []result {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var out []result
-	for line, queue := range b.untold {
-		if busy[line] {
+	for key, queue := range b.undelivered {
+		if busy[key] {
 			continue
 		}
-		if p := pauses[line]; p != nil {
+		if p := backoffs[key]; p != nil {
 			if wait := p.until.Sub(now); wait > 0 {
 				if *next == 0 || wait < *next {
 					*next = wait
@@ -209,10 +209,10 @@ func (b *Book) due(now time.Time, busy map[line]bool, pauses map[line]*pause, ne
 				continue
 			}
 		}
-		out = append(out, result{line: line, m: queue[0]})
+		out = append(out, result{queue: key, m: queue[0]})
 	}
 	failures := func(r result) int {
-		if p := pauses[r.line]; p != nil {
+		if p := backoffs[r.queue]; p != nil {
 			return p.failures
 		}
 		return 0
@@ -229,9 +229,9 @@ func (b *Book) deliver(ctx context.Context, to Deliverer, r result) result {
 	at := slices.IndexFunc(o.Messages, func(x Message) bool { return x.Kind == r.m.kind })
 	switch {
 	case err != nil:
-		r.fault = err
+		r.storeErr = err
 	case !known || at < 0:
-		r.fault = fmt.Errorf("store is damaged: undelivered message %s is missing", MessageID(r.m.id, r.m.kind))
+		r.storeErr = fmt.Errorf("store is damaged: undelivered message %s is missing", MessageID(r.m.id, r.m.kind))
 	default:
 		r.err = to.Deliver(ctx, r.m.id, o.Messages[at])
 	}
@@ -239,52 +239,52 @@ func (b *Book) deliver(ctx context.Context, to Deliverer, r result) result {
 }
 
 // took notes what came of a message. The error is the store's, or that of ctx.
-func (t *teller) took(ctx context.Context, r result) error {
-	delete(t.busy, r.line)
+func (t *dispatcher) handleResult(ctx context.Context, r result) error {
+	delete(t.busy, r.queue)
 	b := t.book
 	switch {
-	case r.fault != nil:
-		return r.fault
+	case r.storeErr != nil:
+		return r.storeErr
 	case r.err == nil:
-		delete(t.pauses, r.line)
-		for _, p := range t.pauses {
+		delete(t.backoffs, r.queue)
+		for _, p := range t.backoffs {
 			// Whoever takes them may have been away: what has failed only since is tried at
 			// once, what failed before too goes on to wait.
-			if t.all.failures > 0 && !p.first.Before(t.then) {
+			if t.all.failures > 0 && !p.first.Before(t.failingSince) {
 				p.until = time.Time{}
 			}
 		}
-		t.inARow, t.all = 0, pause{}
-		b.metrics.told.WithLabelValues("ok").Inc()
-		t.taken = append(t.taken, r)
+		t.inARow, t.all = 0, backoff{}
+		b.metrics.attempts.WithLabelValues("ok").Inc()
+		t.acked = append(t.acked, r)
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
 	}
-	b.metrics.told.WithLabelValues("error").Inc()
+	b.metrics.attempts.WithLabelValues("error").Inc()
 	now := b.cfg.Now()
 	// One message finds out whether the receiver takes any again.
 	if busy := new(BusyError); errors.As(r.err, &busy) && busy.After > 0 {
-		t.quiet = now.Add(min(busy.After, longestBusy))
+		t.retryAfter = now.Add(min(busy.After, maxRetryAfter))
 		t.all.failures = max(t.all.failures, 1)
 	}
 	if errors.Is(r.err, ErrGone) {
-		b.end(r.err)
+		b.stopDelivery(r.err)
 		t.all.failures = max(t.all.failures, 1)
 	}
-	p := t.pauses[r.line]
+	p := t.backoffs[r.queue]
 	if p == nil {
-		p = new(pause)
-		t.pauses[r.line] = p
+		p = new(backoff)
+		t.backoffs[r.queue] = p
 	}
 	p.failed(now, b.cfg.Jitter())
 	if t.inARow++; t.inARow == 1 {
-		t.then = now
+		t.failingSince = now
 	}
-	if t.inARow >= suspicious && len(t.pauses) >= suspicious {
+	if t.inARow >= outageThreshold && len(t.backoffs) >= outageThreshold {
 		t.all.failed(now, b.cfg.Jitter())
 	}
-	attempts := b.noteFailure(r.m, r.err)
+	attempts := b.recordFailure(r.m, r.err)
 	if attempts == 1 || attempts%10 == 0 {
 		logger.Warnw("order message not acknowledged; will retry", "tx", r.m.id, "kind", r.m.kind, "attempts", attempts, "error", r.err)
 	}
@@ -292,17 +292,17 @@ func (t *teller) took(ctx context.Context, r result) error {
 }
 
 // failed lengthens a pause. chance is in [0,1).
-func (p *pause) failed(now time.Time, chance float64) {
+func (p *backoff) failed(now time.Time, jitter float64) {
 	if p.failures == 0 {
 		p.first = now
 	}
-	length := min(firstPause<<min(p.failures, 16), lastPause)
-	p.until = now.Add(length + time.Duration(chance*float64(length)/2))
+	length := min(minBackoff<<min(p.failures, 16), maxBackoff)
+	p.until = now.Add(length + time.Duration(jitter*float64(length)/2))
 	p.failures++
 }
 
 // end notes that the receiver wants no message any more.
-func (b *Book) end(reason error) {
+func (b *Book) stopDelivery(reason error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.gone == nil {
@@ -319,23 +319,23 @@ func (b *Book) Gone() error {
 }
 
 // noteFailure remembers a failed attempt and returns how many there were.
-func (b *Book) noteFailure(m untold, problem error) int {
+func (b *Book) recordFailure(m undelivered, problem error) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	attempts := b.tries[m.told].attempts + 1
-	b.tries[m.told] = try{attempts, problem.Error()}
+	attempts := b.failures[m.messageKey].attempts + 1
+	b.failures[m.messageKey] = deliveryFailure{attempts, problem.Error()}
 	return attempts
 }
 
 // acknowledge makes durable that messages were taken, of each line one at most.
-func (b *Book) acknowledge(taken []result) error {
-	if len(taken) == 0 {
+func (b *Book) acknowledge(acked []result) error {
+	if len(acked) == 0 {
 		return nil
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	w := make(changes)
-	for _, r := range taken {
+	for _, r := range acked {
 		m := r.m
 		s, known, err := b.stored(m.id)
 		if err != nil {
@@ -357,13 +357,13 @@ func (b *Book) acknowledge(taken []result) error {
 	if err := b.cfg.Store.Put(w, true); err != nil {
 		return err
 	}
-	for _, r := range taken {
-		b.untold[r.line] = b.untold[r.line][1:]
-		if len(b.untold[r.line]) == 0 {
-			delete(b.untold, r.line)
+	for _, r := range acked {
+		b.undelivered[r.queue] = b.undelivered[r.queue][1:]
+		if len(b.undelivered[r.queue]) == 0 {
+			delete(b.undelivered, r.queue)
 		}
-		delete(b.tries, r.m.told)
-		b.metrics.untold.Dec()
+		delete(b.failures, r.m.messageKey)
+		b.metrics.undelivered.Dec()
 	}
 	return nil
 }

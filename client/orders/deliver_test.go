@@ -23,8 +23,8 @@ import (
 
 // moment is what there was as the shop's peer was killed.
 type moment struct {
-	disk *vfs.MemFS
-	told []string
+	disk     *vfs.MemFS
+	received []string
 }
 
 // isLogSync reports whether an operation makes a commit durable.
@@ -93,8 +93,8 @@ func TestNothingIsLostOrNewOverAnyCrash(t *testing.T) {
 
 		for i, m := range k.moments {
 			again := newReceiver()
-			again.told = slices.Clone(m.told)
-			for _, name := range m.told {
+			again.received = slices.Clone(m.received)
+			for _, name := range m.received {
 				again.bodies[name] = bodies[name]
 			}
 			w.disk, w.height = m.disk, 0
@@ -107,13 +107,13 @@ func TestNothingIsLostOrNewOverAnyCrash(t *testing.T) {
 			time.Sleep(time.Minute)
 			synctest.Wait()
 			once := again.once()
-			place := func(tx *fastpay.Tx, kind orders.Kind) int { return slices.Index(once, message(tx, kind)) }
+			position := func(tx *fastpay.Tx, kind orders.Kind) int { return slices.Index(once, message(tx, kind)) }
 			for _, tx := range []*fastpay.Tx{good, more} {
-				require.Less(t, -1, place(tx, orders.KindAccepted), "moment %d", i)
-				require.Less(t, place(tx, orders.KindAccepted), place(tx, orders.KindFinal), "moment %d", i)
+				require.Less(t, -1, position(tx, orders.KindAccepted), "moment %d", i)
+				require.Less(t, position(tx, orders.KindAccepted), position(tx, orders.KindFinal), "moment %d", i)
 			}
 			if slices.Contains(once, message(bad, orders.KindAccepted)) {
-				require.Less(t, place(bad, orders.KindAccepted), place(bad, orders.KindReversed), "moment %d", i)
+				require.Less(t, position(bad, orders.KindAccepted), position(bad, orders.KindReversed), "moment %d", i)
 				require.Len(t, once, 6, "moment %d", i)
 			} else {
 				require.Len(t, once, 4, "moment %d: a payment that fails before acceptance is not an order", i)
@@ -154,7 +154,7 @@ func TestOnePayersMessagesKeepTheirOrder(t *testing.T) {
 		second, other := w.next(1, first, 5), w.tx(2, 5, "")
 		r.setRefuse(func(id fastpay.ID, _ orders.Message) error {
 			if id == first.ID() {
-				return errAway
+				return errDown
 			}
 			return nil
 		})
@@ -167,7 +167,7 @@ func TestOnePayersMessagesKeepTheirOrder(t *testing.T) {
 		require.Equal(t, []string{message(other, orders.KindAccepted)}, r.list())
 		m := s.show(first).Messages[0]
 		require.Equal(t, 1, m.Attempts)
-		require.Equal(t, errAway.Error(), m.Problem)
+		require.Equal(t, errDown.Error(), m.Problem)
 		require.True(t, m.Delivered.IsZero())
 		require.EqualValues(t, 4, s.gauge("allegro_orders_untold"))
 
@@ -267,7 +267,7 @@ func TestAReceiverThatIsAwayIsNotFlooded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		var attempts atomic.Int64
-		r.setRefuse(func(fastpay.ID, orders.Message) error { attempts.Add(1); return errAway })
+		r.setRefuse(func(fastpay.ID, orders.Message) error { attempts.Add(1); return errDown })
 		s := w.start(r)
 		s.block(0)
 		var txs []*fastpay.Tx
@@ -297,7 +297,7 @@ func TestBusyReceiverIsLeftAlone(t *testing.T) {
 			var attempts atomic.Int64
 			r.setRefuse(func(fastpay.ID, orders.Message) error {
 				attempts.Add(1)
-				return fmt.Errorf("told: %w", &orders.BusyError{Err: errAway, After: asked})
+				return fmt.Errorf("told: %w", &orders.BusyError{Err: errDown, After: asked})
 			})
 			s := w.start(r)
 			s.block(0)
@@ -329,7 +329,7 @@ func TestAttemptsAreSpread(t *testing.T) {
 		began := time.Now()
 		r.setRefuse(func(fastpay.ID, orders.Message) error {
 			at = append(at, time.Since(began))
-			return errAway
+			return errDown
 		})
 		s := w.start(r)
 		s.block(0)
@@ -349,7 +349,7 @@ func TestOneMessageThatIsNeverTakenHoldsUpNobodyElse(t *testing.T) {
 		poison := w.tx(0, 5, "")
 		r.setRefuse(func(id fastpay.ID, _ orders.Message) error {
 			if id == poison.ID() {
-				return errAway
+				return errDown
 			}
 			return nil
 		})
@@ -375,7 +375,7 @@ func TestMessagesThatAreNeverTakenHoldUpNobody(t *testing.T) {
 		r.setRefuse(func(id fastpay.ID, _ orders.Message) error {
 			if poison[id] {
 				attempts.Add(1)
-				return errAway
+				return errDown
 			}
 			return nil
 		})
@@ -415,7 +415,7 @@ func TestRedeliver(t *testing.T) {
 		require.Equal(t, append(both, both...), r.list(), "their bytes are the same, or the receiver had refused them")
 
 		// What is on its way is not doubled, also not by a crash.
-		r.setRefuse(func(fastpay.ID, orders.Message) error { return errAway })
+		r.setRefuse(func(fastpay.ID, orders.Message) error { return errDown })
 		require.NoError(t, s.book.Redeliver(tx.ID()))
 		synctest.Wait()
 		require.NoError(t, s.book.Redeliver(tx.ID()))
@@ -429,7 +429,7 @@ func TestRedeliver(t *testing.T) {
 		s.close()
 
 		// Whoever has mended the receiver waits no longer.
-		r.setRefuse(func(fastpay.ID, orders.Message) error { return errAway })
+		r.setRefuse(func(fastpay.ID, orders.Message) error { return errDown })
 		s = w.start(r)
 		require.NoError(t, s.book.Redeliver(tx.ID()))
 		time.Sleep(20 * time.Minute)

@@ -11,5 +11,5 @@ func (b *Book) WaitingCount() int {
 func (b *Book) Look() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.look().facts)
+	return len(b.scan().states)
 }

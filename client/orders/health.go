@@ -5,7 +5,7 @@ package orders
 func (b *Book) Untaken(attempts int) (messages int, problem string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, t := range b.tries {
+	for _, t := range b.failures {
 		if t.attempts >= attempts {
 			messages, problem = messages+1, t.problem
 		}

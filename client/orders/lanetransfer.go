@@ -20,9 +20,9 @@ import (
 
 const (
 	// paymentPatience is how long a transfer in a lane waits for its payment.
-	paymentPatience = 30 * time.Second
+	paymentWait = 30 * time.Second
 	// longPatience is the same while there is reason to expect that payment's order.
-	longPatience = 10 * time.Minute
+	longPaymentWait = 10 * time.Minute
 )
 
 // laneTransfer is a transfer that waits for its payment.
@@ -53,7 +53,7 @@ func (r *Received) effect() effect {
 	return effect{r.Memo, r.Payer, r.Payee, r.Asset, *r.Amount, *r.Seq}
 }
 
-func standInKey(e effect) []byte {
+func transferOrderKey(e effect) []byte {
 	hash := crypto.Keccak256(e.id[:], e.payer[:], e.payee[:], e.asset[:], e.amount.PaddedBytes(32), binary.BigEndian.AppendUint64(nil, e.seq))
 	return slices.Concat([]byte(storekey.ClientTransferOrder), hash)
 }
@@ -84,7 +84,7 @@ func (b *Book) loadAwaiting() error {
 }
 
 // awaitPayment lets a transfer wait, unless it does so already or its payment's end is known.
-func (t *turn) awaitPayment(r Received) error {
+func (t *batch) awaitPayment(r Received) error {
 	b := t.book
 	if waits, err := b.cfg.Store.Get(awaitingKey(&r)); waits != nil || err != nil {
 		return err
@@ -99,7 +99,7 @@ func (t *turn) awaitPayment(r Received) error {
 
 // decideAwaiting looks at all transfers that wait. The caller holds mu.
 func (b *Book) decideAwaiting() error {
-	t := b.newTurn()
+	t := b.newBatch()
 	var left []laneTransfer
 	for _, l := range b.awaiting {
 		switch decided, err := t.decide(&l); {
@@ -117,7 +117,7 @@ func (b *Book) decideAwaiting() error {
 
 // decide finds that a transfer is the order of its payment, or makes it an order of its own. It reports false
 // if the transfer has to wait.
-func (t *turn) decide(l *laneTransfer) (decided bool, err error) {
+func (t *batch) decide(l *laneTransfer) (decided bool, err error) {
 	b, r := t.book, &l.Received
 	s, known, err := b.stored(r.Memo)
 	if err != nil || known && s == nil { // an order whose details were let go must not be told again
@@ -131,10 +131,10 @@ func (t *turn) decide(l *laneTransfer) (decided bool, err error) {
 		return s.Over, nil
 	}
 	note, expected := b.paymentOf(r)
-	if waited := b.cfg.Now().Sub(l.since); waited < paymentPatience || expected && waited < longPatience {
+	if waited := b.cfg.Now().Sub(l.since); waited < paymentWait || expected && waited < longPaymentWait {
 		return false, nil
 	}
-	if err := t.write.putReceived(standInKey(r.effect()), r); err != nil {
+	if err := t.write.putReceived(transferOrderKey(r.effect()), r); err != nil {
 		return false, err
 	}
 	return true, t.acceptTransfer(r, note)
@@ -154,9 +154,9 @@ func (b *Book) paymentOf(r *Received) (note common.Hash, expected bool) {
 
 // joinStandIn reports whether a payment's transfer has become an order in its place. That order learns the note
 // now, and so counts for its request.
-func (t *turn) joinStandIn(tx *fastpay.Tx) (joined bool, err error) {
+func (t *batch) joinTransferOrder(tx *fastpay.Tx) (joined bool, err error) {
 	b := t.book
-	value, err := b.cfg.Store.Get(standInKey(effectOf(tx)))
+	value, err := b.cfg.Store.Get(transferOrderKey(effectOf(tx)))
 	if value == nil || err != nil {
 		return false, err
 	}
@@ -169,11 +169,11 @@ func (t *turn) joinStandIn(tx *fastpay.Tx) (joined bool, err error) {
 		return true, err
 	}
 	s.Note = tx.Envelope().Note
-	o, f := &openOrder{storedOrder: s}, b.factOfTransfer(&r)
-	if err := t.tie(o, f); err != nil {
+	o, f := &openOrder{storedOrder: s}, b.stateOfTransfer(&r)
+	if err := t.matchRequest(o, f); err != nil {
 		return true, err
 	}
-	if err := t.tellIfPaidInFull(o, f); err != nil {
+	if err := t.checkPaidInFull(o, f); err != nil {
 		return true, err
 	}
 	return true, t.write.put(f.id, s)

@@ -55,27 +55,27 @@ func (b *Book) List(state State, max int) ([]Order, error) {
 
 // waitingPlace is where those that wait begin in the list, above all that were accepted. An order's
 // place is the one behind its number.
-const waitingPlace = 1 << 63
+const waitingPosition = 1 << 63
 
 // Page returns a page of orders. The error is the store's.
 func (b *Book) Page(f Filter) (page Page, err error) {
-	add := func(o Order, place uint64) (more bool) {
+	add := func(o Order, position uint64) (more bool) {
 		if len(page.Orders) == f.Limit {
 			page.Next = f.Before
 			return false
 		}
-		page.Orders, f.Before = append(page.Orders, o), place
+		page.Orders, f.Before = append(page.Orders, o), position
 		return true
 	}
 	if f.Before == 0 {
 		f.Before = 1<<64 - 1
 	}
-	if f.Before > waitingPlace && (f.State == "" || f.State == Waiting) && f.Until.IsZero() {
+	if f.Before > waitingPosition && (f.State == "" || f.State == Waiting) && f.Until.IsZero() {
 		for _, w := range b.listWaiting(f.Before) {
 			if err := b.addText(&w.order); err != nil {
 				return page, err
 			}
-			if f.fits(&w.order) && !add(w.order, w.place) {
+			if f.fits(&w.order) && !add(w.order, w.position) {
 				return page, nil
 			}
 		}
@@ -129,8 +129,8 @@ func (b *Book) acceptedBefore(until time.Time) (number uint64, err error) {
 
 // listed is an order with its place in the list.
 type listed struct {
-	order Order
-	place uint64
+	order    Order
+	position uint64
 }
 
 // listWaiting returns the payments that are no order yet and stand before a place, the newest first.
@@ -139,13 +139,13 @@ func (b *Book) listWaiting(before uint64) (out []listed) {
 	defer b.mu.Unlock()
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
 		for id, w := range b.waiting {
-			place := waitingPlace + w.number + 1
-			if tx, held := board.Tx(id); held && place < before {
-				out = append(out, listed{waitingOrder(board, tx, w.decision), place})
+			position := waitingPosition + w.number + 1
+			if tx, held := board.Tx(id); held && position < before {
+				out = append(out, listed{waitingOrder(board, tx, w.decision), position})
 			}
 		}
 	})
-	slices.SortFunc(out, func(x, y listed) int { return cmp.Compare(y.place, x.place) })
+	slices.SortFunc(out, func(x, y listed) int { return cmp.Compare(y.position, x.position) })
 	return out
 }
 
@@ -189,7 +189,7 @@ func (b *Book) show(id fastpay.ID) (Order, bool, error) {
 	}
 	for i := range o.Messages {
 		m := &o.Messages[i]
-		tried := b.tries[told{id, m.Kind}]
+		tried := b.failures[messageKey{id, m.Kind}]
 		m.Attempts, m.Problem = tried.attempts, tried.problem
 	}
 	err = b.addText(&o)

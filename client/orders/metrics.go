@@ -9,9 +9,9 @@ var logger = log.Logger("allegro/orders")
 
 // metrics are the series of a book.
 type metrics struct {
-	orders *prometheus.CounterVec
-	told   *prometheus.CounterVec
-	untold prometheus.Gauge
+	orders      *prometheus.CounterVec
+	attempts    *prometheus.CounterVec
+	undelivered prometheus.Gauge
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -19,15 +19,15 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		orders: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_orders_total", Help: "Orders that reached a state: accepted, reversed or final.",
 		}, []string{"state"}),
-		told: prometheus.NewCounterVec(prometheus.CounterOpts{
+		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "allegro_orders_told_total", Help: "Attempts to deliver an order message, by result.",
 		}, []string{"result"}),
-		untold: prometheus.NewGauge(prometheus.GaugeOpts{
+		undelivered: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_orders_untold", Help: "Order messages that the receiver has not acknowledged yet.",
 		}),
 	}
 	if reg != nil {
-		reg.MustRegister(m.orders, m.told, m.untold)
+		reg.MustRegister(m.orders, m.attempts, m.undelivered)
 	}
 	return m
 }

@@ -21,29 +21,29 @@ const textInterval = 10 * time.Millisecond
 
 // awaitTexts has the texts of new payments fetched. A message never changes, so where a program is told, a payment
 // whose text is about to come is left for a later look, with those above it in its lane. The caller holds mu.
-func (b *Book) awaitTexts(g *glance) error {
-	b.textless = nil
+func (b *Book) awaitTexts(result *scanResult) error {
+	b.awaitingText = nil
 	held := make(map[common.Hash]bool) // lanes
-	ready := g.facts[:0]
-	for _, f := range g.facts {
+	ready := result.states[:0]
+	for _, f := range result.states {
 		if b.open[f.id] == nil {
 			soon, err := b.expectText(f)
 			if err != nil {
 				return err
 			}
 			if soon && b.cfg.Told || held[f.tx.LaneID()] {
-				held[f.tx.LaneID()], b.textless, g.wait = true, append(b.textless, f.id), textInterval
+				held[f.tx.LaneID()], b.awaitingText, result.wait = true, append(b.awaitingText, f.id), textInterval
 				continue
 			}
 		}
 		ready = append(ready, f)
 	}
-	g.facts = ready
+	result.states = ready
 	return nil
 }
 
 // expectText has a payment's text fetched, unless the payee has it from a request of its own.
-func (b *Book) expectText(f fact) (soon bool, err error) {
+func (b *Book) expectText(f paymentState) (soon bool, err error) {
 	note, payee := f.tx.Envelope().Note, f.tx.Recipient()
 	if b.cfg.Notes == nil || note == (common.Hash{}) || f.payment.Stage.Rank() < fastpay.StageAccepted.Rank() {
 		return false, nil

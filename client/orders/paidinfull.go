@@ -8,7 +8,7 @@ import (
 
 // tellIfPaidInFull makes the message [KindPaidInFull] if an order that has just been counted for its
 // request has paid the rest of it.
-func (t *turn) tellIfPaidInFull(o *openOrder, f fact) error {
+func (t *batch) checkPaidInFull(o *openOrder, f paymentState) error {
 	cfg := &t.book.cfg
 	if !cfg.PaidInFull || o.Match == nil || slices.ContainsFunc(o.Messages, func(m storedMessage) bool { return m.Kind == KindPaidInFull }) {
 		return nil
@@ -33,5 +33,5 @@ func (t *turn) tellIfPaidInFull(o *openOrder, f fact) error {
 	if paid.Lt(&due) || !paid.Lt(new(uint256.Int).Add(&due, o.Amount)) {
 		return nil // something is still open, or nothing was without this order
 	}
-	return t.tell(o, f, KindPaidInFull)
+	return t.addMessage(o, f, KindPaidInFull)
 }

@@ -7,7 +7,7 @@ import (
 
 // forget lets go of the details of the oldest orders that are over and told, if more are
 // kept than should be. The caller holds mu.
-func (b *Book) forget() error {
+func (b *Book) prune() error {
 	excess := b.kept - b.cfg.Keep
 	if b.cfg.Keep == 0 || excess <= 0 {
 		return nil
@@ -16,25 +16,25 @@ func (b *Book) forget() error {
 	for id := range b.open {
 		needed[id] = true
 	}
-	for _, queue := range b.untold {
+	for _, queue := range b.undelivered {
 		for _, m := range queue {
 			needed[m.id] = true
 		}
 	}
-	w, gone := make(changes), 0
+	w, pruned := make(changes), 0
 	err := b.cfg.Store.Range([]byte{storekey.ClientOrderPosition}, []byte{storekey.ClientOrderPosition + 1}, false, func(key, _ []byte) (bool, error) {
 		id := fastpay.ID(key[9:])
 		if needed[id] {
 			return true, nil
 		}
-		gone++
+		pruned++
 		w.set(orderKey(id), nil)
 		w.remove(key)
-		return gone < excess, nil
+		return pruned < excess, nil
 	})
 	if err != nil || len(w) == 0 {
 		return err
 	}
-	b.kept -= gone
+	b.kept -= pruned
 	return b.cfg.Store.Put(w, false) // a crash forgets later
 }

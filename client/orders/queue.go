@@ -4,9 +4,9 @@ import "github.com/ethereum/go-ethereum/common"
 
 // line names messages that are told one after the other. A payer has one for its payments and one for its
 // transfers: a receiver that wants a QC refuses every transfer, and that must hold up no payment.
-type line struct {
+type queueKey struct {
 	payer     common.Address
 	transfers bool
 }
 
-func (s *storedOrder) line() line { return line{s.Payer, s.Transfer != nil} }
+func (s *storedOrder) queue() queueKey { return queueKey{s.Payer, s.Transfer != nil} }

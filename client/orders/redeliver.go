@@ -76,9 +76,9 @@ func (b *Book) RedeliverAll(ctx context.Context, r Redelivery) (messages int, er
 
 // redeliver sends the selected messages of some orders on their way, and counts them. The caller holds mu.
 func (b *Book) redeliver(ids []fastpay.ID, r Redelivery) (messages int, err error) {
-	t := b.newTurn()
+	t := b.newBatch()
 	for _, id := range ids {
-		n, err := t.retell(id, r)
+		n, err := t.requeue(id, r)
 		if err != nil {
 			return 0, err
 		}
@@ -92,7 +92,7 @@ func (b *Book) redeliver(ids []fastpay.ID, r Redelivery) (messages int, err erro
 }
 
 // retell adds the selected messages of an order to a turn, and counts them.
-func (t *turn) retell(id fastpay.ID, r Redelivery) (messages int, err error) {
+func (t *batch) requeue(id fastpay.ID, r Redelivery) (messages int, err error) {
 	b := t.book
 	s, _, err := b.stored(id)
 	if err != nil || s == nil {
@@ -118,12 +118,12 @@ func (t *turn) retell(id fastpay.ID, r Redelivery) (messages int, err error) {
 		messages++
 		if !waits[i] {
 			m.Delivered = 0
-			t.enqueue(s.line(), id, m)
+			t.enqueue(s.queue(), id, m)
 		}
 	}
 	if messages == 0 {
 		return 0, nil
 	}
-	b.hurried[s.line()] = true
+	b.retryNow[s.queue()] = true
 	return messages, t.write.put(id, s)
 }

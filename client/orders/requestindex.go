@@ -13,14 +13,14 @@ import (
 
 // tiedKey lists an order under its request. A note can be used again, so the key also says when the
 // request was made.
-func tiedKey(note common.Hash, made time.Time, number uint64) []byte {
+func requestIndexKey(note common.Hash, made time.Time, number uint64) []byte {
 	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{storekey.ClientRequestOrder}, note[:]), uint64(made.UnixMicro()))
 	return binary.BigEndian.AppendUint64(key, number)
 }
 
 // OfRequest returns the orders that were accepted for a request, the oldest first. made is [Asked.Made].
 func (b *Book) OfRequest(note common.Hash, made time.Time) (list []Order, err error) {
-	err = b.cfg.Store.Range(tiedKey(note, made, 0), tiedKey(note, made, waitingPlace), false, func(_, id []byte) (bool, error) {
+	err = b.cfg.Store.Range(requestIndexKey(note, made, 0), requestIndexKey(note, made, waitingPosition), false, func(_, id []byte) (bool, error) {
 		o, known, err := b.Show(common.BytesToHash(id))
 		if known {
 			list = append(list, o)
@@ -33,7 +33,7 @@ func (b *Book) OfRequest(note common.Hash, made time.Time) (list []Order, err er
 // TieEarlier lets [Book.OfRequest] find the orders that an earlier version has accepted. madeOf says when
 // the request was made that had a note at a time; zero if it is not known. Call it before [Book.Run].
 func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time, error)) error {
-	return b.inBatches(b.tied, b.nextOrder, func(ids []fastpay.ID) error {
+	return b.inBatches(b.indexed, b.nextOrder, func(ids []fastpay.ID) error {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		w := make(changes)
@@ -45,7 +45,7 @@ func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time
 			if s == nil {
 				continue
 			}
-			b.noteTied(w, s.Number)
+			b.markIndexed(w, s.Number)
 			if s.Match == nil {
 				continue
 			}
@@ -54,7 +54,7 @@ func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time
 				return err
 			}
 			if !made.IsZero() {
-				w.set(tiedKey(s.Note, made, s.Number), id[:])
+				w.set(requestIndexKey(s.Note, made, s.Number), id[:])
 			}
 		}
 		return b.cfg.Store.Put(w, false) // after a crash they are tied again
@@ -62,13 +62,13 @@ func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time
 }
 
 // noteTied notes that all orders up to a number are listed under their requests. The caller holds mu.
-func (b *Book) noteTied(w changes, number uint64) {
-	b.tied = number + 1
-	w.set([]byte{storekey.ClientRequestOrderEnd}, binary.BigEndian.AppendUint64(nil, b.tied))
+func (b *Book) markIndexed(w changes, number uint64) {
+	b.indexed = number + 1
+	w.set([]byte{storekey.ClientRequestOrderEnd}, binary.BigEndian.AppendUint64(nil, b.indexed))
 }
 
 // loadTied reads what noteTied has written.
-func (b *Book) loadTied() error {
+func (b *Book) loadIndexed() error {
 	value, err := b.cfg.Store.Get([]byte{storekey.ClientRequestOrderEnd})
 	if err != nil || value == nil {
 		return err
@@ -76,6 +76,6 @@ func (b *Book) loadTied() error {
 	if len(value) != 8 {
 		return fmt.Errorf("store is damaged: the position of the request index has %d bytes, expected 8", len(value))
 	}
-	b.tied = binary.BigEndian.Uint64(value)
+	b.indexed = binary.BigEndian.Uint64(value)
 	return nil
 }

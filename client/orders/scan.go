@@ -13,7 +13,7 @@ import (
 )
 
 // fact is what the Board says of a payment to one of the accounts.
-type fact struct {
+type paymentState struct {
 	id      fastpay.ID
 	payee   common.Address
 	tx      *fastpay.Tx // nil for a transfer
@@ -31,10 +31,10 @@ type fact struct {
 const recheckInterval = 50 * time.Millisecond
 
 // glance is what one look at the Board has found.
-type glance struct {
-	facts []fact
-	gone  []fastpay.ID // open orders whose payment is not held
-	block bool         // the height has changed
+type scanResult struct {
+	states   []paymentState
+	evicted  []fastpay.ID // open orders whose payment is not held
+	newBlock bool         // the height has changed
 	// wait is in how long it is time to look at the payments that a limit keeps waiting;
 	// 0: not before the Board changes.
 	wait time.Duration
@@ -43,16 +43,16 @@ type glance struct {
 // look reads the payments that have changed, and those that wait for a limit if anything
 // has. After a new block it reads every open order, since the Board may let go of what is
 // over, and forgets who waits for nothing any more. The caller holds mu.
-func (b *Book) look() (g glance) {
+func (b *Book) scan() (result scanResult) {
 	now := b.cfg.Now()
 	behind := b.fetcher.Behind()
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
 		ids, upTo := board.Since(b.cursor, board.Len())
 		latest := board.Latest()
-		g.block = latest.Hash != b.block
-		b.stale = b.stale || g.block || upTo != b.cursor
+		result.newBlock = latest.Hash != b.block
+		b.stale = b.stale || result.newBlock || upTo != b.cursor
 		b.cursor, b.block = upTo, latest.Hash
-		if g.block {
+		if result.newBlock {
 			for id := range b.open {
 				ids = append(ids, id)
 			}
@@ -62,91 +62,91 @@ func (b *Book) look() (g glance) {
 				}
 			}
 		}
-		if b.certified || g.block { // else they wait for a block in any case, and are thousands in a wallet with many accounts
-			ids = slices.AppendSeq(ids, maps.Keys(b.early))
+		if b.certified || result.newBlock { // else they wait for a block in any case, and are thousands in a wallet with many accounts
+			ids = slices.AppendSeq(ids, maps.Keys(b.outOfOrder))
 		}
 		for _, account := range b.added {
 			ids = append(ids, board.Account(account, board.Len())...)
 		}
 		b.added = nil
-		ids = append(ids, b.textless...)
+		ids = append(ids, b.awaitingText...)
 		if b.stale {
-			g.wait = recheckInterval - now.Sub(b.rechecked)
-			if g.wait <= 0 {
+			result.wait = recheckInterval - now.Sub(b.rechecked)
+			if result.wait <= 0 {
 				ids = append(ids, b.limited()...)
-				g.wait, b.stale, b.rechecked = 0, false, now
+				result.wait, b.stale, b.rechecked = 0, false, now
 			}
 		}
 		seen := make(map[fastpay.ID]bool, len(ids))
 		for _, id := range ids {
-			if _, over := b.over[id]; over || seen[id] {
+			if _, over := b.closed[id]; over || seen[id] {
 				continue
 			}
 			seen[id] = true
 			tx, held := board.Tx(id)
 			switch {
 			case !held:
-				delete(b.early, id)
-				g.gone = append(g.gone, id)
+				delete(b.outOfOrder, id)
+				result.evicted = append(result.evicted, id)
 			case b.payees[tx.Recipient()] || b.open[id] != nil:
-				g.facts = append(g.facts, b.factOf(board, tx))
+				result.states = append(result.states, b.stateOf(board, tx))
 			}
 		}
 		// In the same look: what came since is not among the facts, and nothing may overtake it.
-		b.sort(g.facts)
-		g.facts = b.inTurn(board, g.facts, behind, now)
+		b.sort(result.states)
+		result.states = b.deferOutOfOrder(board, result.states, behind, now)
 	})
-	b.over = nil // the first look is at all that the Board holds: whoever has just paid must not wait for that
-	return g
+	b.closed = nil // the first look is at all that the Board holds: whoever has just paid must not wait for that
+	return result
 }
 
 // sort brings payments into the order in which they are decided on. What is settled makes room for
 // what waits, which has come before what is new; and those of a lane keep its order, whichever of
 // them came first.
-func (b *Book) sort(facts []fact) {
+func (b *Book) sort(states []paymentState) {
 	lanes := make(map[common.Hash]uint64) // the first rank of each
-	for _, f := range facts {
+	for _, f := range states {
 		lane, rank := f.tx.LaneID(), b.rank(f.id)
 		if first, known := lanes[lane]; rank > 0 && (!known || rank < first) {
 			lanes[lane] = rank
 		}
 	}
-	rank := func(f fact) uint64 { return min(b.rank(f.id), lanes[f.tx.LaneID()]) }
-	slices.SortStableFunc(facts, func(x, y fact) int {
+	rank := func(f paymentState) uint64 { return min(b.rank(f.id), lanes[f.tx.LaneID()]) }
+	slices.SortStableFunc(states, func(x, y paymentState) int {
 		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(x.tx.Seq(), y.tx.Seq()))
 	})
 }
 
 // turnPatience bounds how long a payment waits for those below it: nobody may hold up a payer for good.
-const turnPatience = 30 * time.Second
+const orderingWait = 30 * time.Second
 
 // inTurn leaves out, for later looks, what would overtake a payment below it in its lane: one that the
 // node has yet to say the end of, or, while a wallet that was away has not heard what it missed, one that
 // is not known.
-func (b *Book) inTurn(board *fastpay.Board, facts []fact, behind bool, now time.Time) []fact {
+func (b *Book) deferOutOfOrder(board *fastpay.Board, states []paymentState, behind bool, now time.Time) []paymentState {
 	left := make(map[common.Hash]bool) // lanes of payments that are left out
-	looked := make(map[fastpay.ID]bool, len(facts))
-	for _, f := range facts {
-		looked[f.id] = true
+	scanned := make(map[fastpay.ID]bool, len(states))
+	for _, f := range states {
+		scanned[f.id] = true
 	}
-	return slices.DeleteFunc(facts, func(f fact) bool {
+	return slices.DeleteFunc(states, func(f paymentState) bool {
 		if b.open[f.id] != nil || f.tx.Seq() == 0 {
 			return false
 		}
 		below, known := board.Tx(f.tx.Envelope().Prev)
 		early := !known && behind
 		if known && b.payees[below.Recipient()] && b.open[below.ID()] == nil {
-			_, waits := b.early[below.ID()]
-			early = board.Unread(below.ID()) || waits && !looked[below.ID()]
+			_, waits := b.outOfOrder[below.ID()]
+			early = board.Unread(below.ID()) || waits && !scanned[below.ID()]
 		}
 		if !early && !left[f.tx.LaneID()] {
 			return false
 		}
-		since, waits := b.early[f.id]
+		since, waits := b.outOfOrder[f.id]
 		if !waits {
-			since, b.early[f.id] = now, now
+			since, b.outOfOrder[f.id] = now, now
 		}
-		left[f.tx.LaneID()] = now.Sub(since) < turnPatience
+		left[f.tx.LaneID()] = now.Sub(since) < orderingWait
 		return left[f.tx.LaneID()]
 	})
 }
@@ -174,7 +174,7 @@ func (b *Book) rank(id fastpay.ID) uint64 {
 
 // bringBack gives the Board an open order's payment again, which it has let go. What
 // became of it is then asked of the chain. The error is the store's.
-func (b *Book) bringBack(id fastpay.ID) error {
+func (b *Book) restorePayment(id fastpay.ID) error {
 	o := b.open[id]
 	if o == nil {
 		return nil // it waited, and waits no more
@@ -191,9 +191,9 @@ func (b *Book) bringBack(id fastpay.ID) error {
 }
 
 // factOf describes a payment.
-func (b *Book) factOf(board *fastpay.Board, tx *fastpay.Tx) fact {
+func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	env, latest := tx.Envelope(), board.Latest()
-	f := fact{
+	f := paymentState{
 		id: tx.ID(), payee: env.Recipient, tx: tx, final: board.Final(tx.ID()), height: latest.Number, time: latest.Time,
 		payment: acceptance.Payment{
 			Asset: env.Asset, Amount: env.Amount, Stage: board.Stage(tx.ID()),

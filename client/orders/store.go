@@ -15,7 +15,7 @@ import (
 )
 
 // placeOver says that nothing can happen to an order any more, so that a start need not read it.
-const placeOver = 1
+const closedMarker = 1
 
 // storedOrder is an order on disk.
 type storedOrder struct {

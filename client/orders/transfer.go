@@ -42,7 +42,7 @@ type Received struct {
 func (b *Book) Receive(transfers []Received, progress map[string][]byte) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	t := b.newTurn()
+	t := b.newBatch()
 	maps.Copy(t.write, progress)
 	for _, r := range transfers {
 		if err := t.receive(r); err != nil {
@@ -52,7 +52,7 @@ func (b *Book) Receive(transfers []Received, progress map[string][]byte) error {
 	return t.commit()
 }
 
-func (t *turn) receive(r Received) error {
+func (t *batch) receive(r Received) error {
 	if _, known, err := t.book.get(r.ID()); known || err != nil {
 		return err
 	}
@@ -63,16 +63,16 @@ func (t *turn) receive(r Received) error {
 }
 
 // acceptTransfer makes an order that is final at once.
-func (t *turn) acceptTransfer(r *Received, note common.Hash) error {
+func (t *batch) acceptTransfer(r *Received, note common.Hash) error {
 	o := &storedOrder{
 		Payer: r.Payer, Payee: r.Payee, Asset: r.Asset, Amount: r.Amount, Note: note, Transfer: &r.Transfer,
 		At: fastpay.StageFinalized, Reason: "a transfer on the chain is accepted when it is final",
 	}
-	return t.accept(&openOrder{storedOrder: o}, t.book.factOfTransfer(r))
+	return t.accept(&openOrder{storedOrder: o}, t.book.stateOfTransfer(r))
 }
 
-func (b *Book) factOfTransfer(r *Received) fact {
-	f := fact{id: r.ID(), payee: r.Payee, final: true, time: r.Time, payment: acceptance.Payment{Stage: fastpay.StageFinalized}}
+func (b *Book) stateOfTransfer(r *Received) paymentState {
+	f := paymentState{id: r.ID(), payee: r.Payee, final: true, time: r.Time, payment: acceptance.Payment{Stage: fastpay.StageFinalized}}
 	b.cfg.Replica.Read(func(board *fastpay.Board) { f.height = board.Latest().Number })
 	return f
 }

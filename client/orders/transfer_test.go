@@ -117,7 +117,7 @@ func TestAReceiverThatWantsAQCStillHearsOfPayments(t *testing.T) {
 		w, till := newWorld(t), newReceiver()
 		till.setRefuse(func(_ fastpay.ID, m orders.Message) error {
 			if bytes.Contains(m.Body, []byte(`"qc":null`)) {
-				return errAway
+				return errDown
 			}
 			return nil
 		})

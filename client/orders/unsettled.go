@@ -21,7 +21,7 @@ func (b *Book) Unsettled() map[fastpay.ID]time.Time {
 
 // unsettleable reports whether nobody could pay the chain's fees for a payment's closure, in addition to those of the
 // payments that are already accepted.
-func (t *turn) unsettleable(f fact) bool {
+func (t *batch) unsettleable(f paymentState) bool {
 	b := t.book
 	if f.closure == 0 || b.cfg.Capacity == nil {
 		return false

@@ -353,15 +353,15 @@ func (s *shop) gauge(name string) float64 {
 
 // receiver is a payee's program. It remembers what it was told, in order.
 type receiver struct {
-	mu     sync.Mutex
-	told   []string          // message ids
-	bodies map[string][]byte // by message id
-	refuse func(id fastpay.ID, m orders.Message) error
+	mu       sync.Mutex
+	received []string          // message ids
+	bodies   map[string][]byte // by message id
+	refuse   func(id fastpay.ID, m orders.Message) error
 }
 
 func newReceiver() *receiver { return &receiver{bodies: make(map[string][]byte)} }
 
-var errAway = errors.New("receiver is down")
+var errDown = errors.New("receiver is down")
 
 // Deliver implements [orders.Deliverer].
 func (r *receiver) Deliver(_ context.Context, id fastpay.ID, m orders.Message) error {
@@ -376,7 +376,7 @@ func (r *receiver) Deliver(_ context.Context, id fastpay.ID, m orders.Message) e
 	if before, again := r.bodies[name]; again && !bytes.Equal(before, m.Body) {
 		return fmt.Errorf("message %s has changed", name)
 	}
-	r.told, r.bodies[name] = append(r.told, name), bytes.Clone(m.Body)
+	r.received, r.bodies[name] = append(r.received, name), bytes.Clone(m.Body)
 	return nil
 }
 
@@ -391,7 +391,7 @@ func (r *receiver) setRefuse(refuse func(id fastpay.ID, m orders.Message) error)
 func (r *receiver) list() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.told)
+	return slices.Clone(r.received)
 }
 
 // once is what was told, each the first time.

@@ -65,25 +65,25 @@ func checkHost(protocol, host string) error {
 // each peer, the first that is not loopback, of the first MaxPeers that have such; or
 // loopback ones if there are no others. What a request cannot name is left out.
 func ChoosePeers(addrs []string) []string {
-	var far, near []address.Peer
+	var remote, loopback []address.Peer
 	for _, text := range addrs {
 		peer, err := parsePeer(text)
 		if err != nil {
 			continue
 		}
-		list := &far
+		list := &remote
 		if peer.Loopback() {
-			list = &near
+			list = &loopback
 		}
 		if !slices.ContainsFunc(*list, func(other address.Peer) bool { return other.ID == peer.ID }) {
 			*list = append(*list, peer)
 		}
 	}
-	if len(far) == 0 {
-		far = near
+	if len(remote) == 0 {
+		remote = loopback
 	}
 	var chosen []string
-	for _, peer := range far[:min(len(far), MaxPeers)] {
+	for _, peer := range remote[:min(len(remote), MaxPeers)] {
 		chosen = append(chosen, peer.String())
 	}
 	return chosen

@@ -68,7 +68,7 @@ func (c *Command) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 	var out tail
 	cmd.Stdout, cmd.Stderr = &out, &out
 	cmd.WaitDelay = outputGrace
-	err := runApart(cmd)
+	err := runIsolated(cmd)
 	// It may have ended well as it was about to be killed, or have left something behind
 	// that holds its output: its exit code is what counts.
 	if cmd.ProcessState != nil && cmd.ProcessState.Success() {
@@ -78,7 +78,7 @@ func (c *Command) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause
 	}
-	if out.whole == 0 {
+	if out.total == 0 {
 		return fmt.Errorf("order command: %w", err)
 	}
 	return fmt.Errorf("order command: %w: %s", err, &out)

@@ -16,10 +16,10 @@ import (
 // What a command leaves running is its own business, and does not undo that it took the
 // message.
 func TestCommandMayLeaveSomethingBehind(t *testing.T) {
-	c, dir := script(t, "echo $$ >session; "+brood+"exit 0")
+	c, dir := script(t, "echo $$ >session; "+spawnChild+"exit 0")
 	require.NoError(t, unix.Mkfifo(filepath.Join(dir, "alive"), 0o600))
 	ended := make(chan error, 1)
-	go func() { ended <- c.Deliver(t.Context(), fastpay.ID{1}, told) }()
+	go func() { ended <- c.Deliver(t.Context(), fastpay.ID{1}, accepted) }()
 	child := alive(t, dir)
 	result := <-ended
 	var session int

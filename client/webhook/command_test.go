@@ -36,14 +36,14 @@ func read(t *testing.T, dir, name string) string {
 func TestCommandIsGivenTheMessage(t *testing.T) {
 	c, dir := script(t, `cat >body; printf '%s\n' "$ALLEGRO_MESSAGE_ID" "$ALLEGRO_TX_ID" "$ALLEGRO_KIND" "$@" >words; [ "$PATH" ]`, "two words", "$HOME;*")
 	id := fastpay.ID{0xab}
-	require.NoError(t, c.Deliver(t.Context(), id, told))
-	require.Equal(t, string(told.Body), read(t, dir, "body"))
+	require.NoError(t, c.Deliver(t.Context(), id, accepted))
+	require.Equal(t, string(accepted.Body), read(t, dir, "body"))
 	require.Equal(t, strings.Join([]string{id.Hex() + "-accepted", id.Hex(), "accepted", "two words", "$HOME;*", ""}, "\n"), read(t, dir, "words"))
 }
 
 func TestOnlyExitCode0Acknowledges(t *testing.T) {
 	for text, says := range map[string]string{
-		"exit 0":                       "", // without reading what it is told
+		"exit 0":                       "", // without reading what it is accepted
 		"echo fine":                    "",
 		"exit 3":                       "order command: exit status 3",
 		"echo no such order; exit 4":   `order command: exit status 4: "no such order\n"`,
@@ -54,7 +54,7 @@ func TestOnlyExitCode0Acknowledges(t *testing.T) {
 	} {
 		t.Run(text, func(t *testing.T) {
 			c, _ := script(t, text)
-			err := c.Deliver(t.Context(), fastpay.ID{1}, told)
+			err := c.Deliver(t.Context(), fastpay.ID{1}, accepted)
 			if says == "" {
 				require.NoError(t, err)
 				return
@@ -67,7 +67,7 @@ func TestOnlyExitCode0Acknowledges(t *testing.T) {
 
 // brood is a script that starts a child, which writes into alive, a FIFO, and holds it and
 // the script's output open as long as it lives.
-const brood = `{ echo born; exec sleep 600; } 3>alive >&3 & `
+const spawnChild = `{ echo born; exec sleep 600; } 3>alive >&3 & `
 
 // alive is opened once the child is there, and ends with it.
 func alive(t *testing.T, dir string) *os.File {
@@ -82,11 +82,11 @@ func alive(t *testing.T, dir string) *os.File {
 }
 
 func TestCommandIsKilledWithWhatItStarted(t *testing.T) {
-	c, dir := script(t, brood+"wait")
+	c, dir := script(t, spawnChild+"wait")
 	require.NoError(t, unix.Mkfifo(filepath.Join(dir, "alive"), 0o600))
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- c.Deliver(ctx, fastpay.ID{1}, told) }()
+	go func() { ended <- c.Deliver(ctx, fastpay.ID{1}, accepted) }()
 	child := alive(t, dir)
 	cancel()
 	require.ErrorIs(t, <-ended, context.Canceled)
@@ -99,7 +99,7 @@ func TestSlowCommandIsKilled(t *testing.T) {
 	c, _ := script(t, "echo busy; exec sleep 600")
 	require.Equal(t, Timeout, c.timeout)
 	c.timeout = 100 * time.Millisecond
-	require.ErrorContains(t, c.Deliver(t.Context(), fastpay.ID{1}, told), "order command: it did not exit within 100ms and was killed")
+	require.ErrorContains(t, c.Deliver(t.Context(), fastpay.ID{1}, accepted), "order command: it did not exit within 100ms and was killed")
 }
 
 func TestCommandMustExist(t *testing.T) {
@@ -117,5 +117,5 @@ func TestCommandMustExist(t *testing.T) {
 	c, err := NewCommand([]string{"./program"})
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
-	require.NoError(t, c.Deliver(t.Context(), fastpay.ID{1}, told))
+	require.NoError(t, c.Deliver(t.Context(), fastpay.ID{1}, accepted))
 }

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// runApart runs a command in a process group and a job of its own: Ctrl-C at this console is not for
+// runIsolated runs a command in a process group and a job of its own: Ctrl-C at this console is not for
 // it, and its children are killed with it.
-func runApart(cmd *exec.Cmd) error {
+func runIsolated(cmd *exec.Cmd) error {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
 		return fmt.Errorf("creating a job object: %w", err)

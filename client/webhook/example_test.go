@@ -87,7 +87,7 @@ func ExampleVerifier_Verify() {
 		return
 	}
 	for _, amount := range []string{"10000000", "99000000"} {
-		message, err := told(qc, amount)
+		message, err := messageOf(qc, amount)
 		if err != nil {
 			fmt.Println(err)
 			return
@@ -102,7 +102,7 @@ func ExampleVerifier_Verify() {
 }
 
 // told is what a peer's book of orders tells of the payment of a QC, but for the amount.
-func told(qc *fastpay.QC, amount string) (m orders.Message, err error) {
+func messageOf(qc *fastpay.QC, amount string) (m orders.Message, err error) {
 	id, env, file := qc.Tx().ID(), qc.Tx().Envelope(), qc.File()
 	m.Kind = orders.KindAccepted
 	m.Body, err = json.Marshal(orders.Document{

@@ -36,29 +36,29 @@ func TestSignatureVectors(t *testing.T) {
 }
 
 // letter is a message as it arrives.
-type letter struct {
+type delivery struct {
 	header http.Header
 	body   []byte
 }
 
 // letterOf signs a body.
-func letterOf(s Secret, id, timestamp string, body []byte) letter {
+func signedDelivery(s Secret, id, timestamp string, body []byte) delivery {
 	h := make(http.Header)
 	h.Set(HeaderID, id)
 	h.Set(HeaderTimestamp, timestamp)
 	h.Set(HeaderSignature, sign(s, id, timestamp, body))
-	return letter{h, body}
+	return delivery{h, body}
 }
 
 // letterFrom is what a webhook with a secret sends at some time.
-func letterFrom(t *testing.T, s Secret, at time.Time, id fastpay.ID, m orders.Message) (l letter) {
+func deliveryFrom(t *testing.T, s Secret, at time.Time, id fastpay.ID, m orders.Message) (l delivery) {
 	t.Helper()
 	server := answering(t, func(_ http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
 			t.Error(err)
 		}
-		l = letter{r.Header.Clone(), body}
+		l = delivery{r.Header.Clone(), body}
 	})
 	w, err := New(Config{URL: server.URL, Secret: s, Now: func() time.Time { return at }})
 	require.NoError(t, err)
@@ -80,7 +80,7 @@ func TestReceiverReadsWhatThePeerHasSigned(t *testing.T) {
 	for _, kind := range []orders.Kind{orders.KindAccepted, orders.KindPaidInFull, orders.KindReversed, orders.KindFinal} {
 		qc := w.qc(shop, 50)
 		id, m := messageOf(t, qc, kind)
-		l := letterFrom(t, secretOf("shop"), now, id, m)
+		l := deliveryFrom(t, secretOf("shop"), now, id, m)
 		d, err := verifierOf(t, secretOf("shop")).Verify(l.header, l.body)
 		require.NoError(t, err)
 		require.Equal(t, documentOf(qc, kind), *d)
@@ -91,9 +91,9 @@ func TestReceiverReadsWhatThePeerHasSigned(t *testing.T) {
 // sender may sign with both, too.
 func TestSecretsAreReplaced(t *testing.T) {
 	id, m := messageOf(t, newWorld(t, "home").qc(shop, 50), orders.KindAccepted)
-	before, after := letterFrom(t, secretOf("before"), now, id, m), letterFrom(t, secretOf("after"), now, id, m)
+	before, after := deliveryFrom(t, secretOf("before"), now, id, m), deliveryFrom(t, secretOf("after"), now, id, m)
 	both := verifierOf(t, secretOf("after"), secretOf("before"))
-	for _, l := range []letter{before, after} {
+	for _, l := range []delivery{before, after} {
 		_, err := both.Verify(l.header, l.body)
 		require.NoError(t, err)
 	}
@@ -111,7 +111,7 @@ func TestSecretsAreReplaced(t *testing.T) {
 }
 
 func TestEveryFlippedBitOfAMessageIsRefused(t *testing.T) {
-	l := letterOf(secretOf("shop"), "0x01-accepted", "1700000000", []byte(`{"schema":"allegro.order/v1"}`))
+	l := signedDelivery(secretOf("shop"), "0x01-accepted", "1700000000", []byte(`{"schema":"allegro.order/v1"}`))
 	v := verifierOf(t, secretOf("shop"))
 	_, err := v.Verify(l.header, l.body)
 	require.ErrorIs(t, err, ErrDocument) // it is signed, and has no id
@@ -156,7 +156,7 @@ func TestMessageIsOfNow(t *testing.T) {
 	for off, good := range map[time.Duration]bool{
 		0: true, -Tolerance: true, Tolerance: true, -Tolerance - time.Second: false, Tolerance + time.Second: false, -24 * time.Hour: false,
 	} {
-		l := letterFrom(t, secretOf("shop"), now.Add(off), id, m)
+		l := deliveryFrom(t, secretOf("shop"), now.Add(off), id, m)
 		_, err := verifierOf(t, secretOf("shop")).Verify(l.header, l.body)
 		if good {
 			require.NoError(t, err, off)
@@ -165,7 +165,7 @@ func TestMessageIsOfNow(t *testing.T) {
 		require.ErrorIs(t, err, ErrTimestamp, off)
 	}
 	for _, timestamp := range []string{"", "now", "-1700000000", "1700000000.5", "0x6553f100", "9223372036854775808", "9223372036854775807"} {
-		l := letterOf(secretOf("shop"), orders.MessageID(id, m.Kind), timestamp, m.Body)
+		l := signedDelivery(secretOf("shop"), orders.MessageID(id, m.Kind), timestamp, m.Body)
 		_, err := verifierOf(t, secretOf("shop")).Verify(l.header, l.body)
 		require.ErrorIs(t, err, ErrTimestamp, timestamp)
 	}
@@ -193,14 +193,14 @@ func TestSignedMessageOfAnotherFormIsRefused(t *testing.T) {
 			c.change(&d)
 			body, err := json.Marshal(d)
 			require.NoError(t, err)
-			l := letterOf(secretOf("shop"), c.id, "1700000000", body)
+			l := signedDelivery(secretOf("shop"), c.id, "1700000000", body)
 			_, err = verifierOf(t, secretOf("shop")).Verify(l.header, l.body)
 			require.ErrorIs(t, err, ErrDocument)
 			require.ErrorContains(t, err, c.says)
 		})
 	}
 	for _, body := range []string{"", "null", "[]", "{}", `{"schema":"allegro.order/v1"} more`} {
-		l := letterOf(secretOf("shop"), name, "1700000000", []byte(body))
+		l := signedDelivery(secretOf("shop"), name, "1700000000", []byte(body))
 		_, err := verifierOf(t, secretOf("shop")).Verify(l.header, l.body)
 		require.ErrorIs(t, err, ErrDocument, body)
 	}

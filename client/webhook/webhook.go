@@ -138,7 +138,7 @@ func (w *Webhook) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 	// It is read also if nobody looks at it, so that the connection serves again. An
 	// answer that breaks off is an answer.
 	answer, _ := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
-	err = judge(response, answer)
+	err = checkResponse(response, answer)
 	if after := w.retryAfter(response.Header); err != nil && after > 0 {
 		err = &orders.BusyError{Err: err, After: after}
 	}
@@ -159,7 +159,7 @@ func (w *Webhook) retryAfter(header http.Header) time.Duration {
 }
 
 // judge returns nil for an answer that acknowledges.
-func judge(response *http.Response, answer []byte) error {
+func checkResponse(response *http.Response, answer []byte) error {
 	status := fmt.Sprintf("%d %s", response.StatusCode, http.StatusText(response.StatusCode))
 	switch class := response.StatusCode / 100; {
 	case class == 2:

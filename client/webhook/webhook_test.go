@@ -33,7 +33,7 @@ func answering(t *testing.T, f http.HandlerFunc) *httptest.Server {
 	return s
 }
 
-var told = orders.Message{Kind: orders.KindAccepted, Body: []byte(`{"a":1}`), At: now}
+var accepted = orders.Message{Kind: orders.KindAccepted, Body: []byte(`{"a":1}`), At: now}
 
 func TestMessageIsPostedAsTheStandardSays(t *testing.T) {
 	type request struct {
@@ -52,15 +52,15 @@ func TestMessageIsPostedAsTheStandardSays(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	id := fastpay.ID{0xab}
-	require.NoError(t, newWebhook(t, server.URL+"/orders?shop=7", server.Client().Transport).Deliver(t.Context(), id, told))
+	require.NoError(t, newWebhook(t, server.URL+"/orders?shop=7", server.Client().Transport).Deliver(t.Context(), id, accepted))
 	r := <-got
 	require.Equal(t, http.MethodPost, r.method)
 	require.Equal(t, "/orders?shop=7", r.path)
-	require.Equal(t, told.Body, r.body)
+	require.Equal(t, accepted.Body, r.body)
 	require.Equal(t, "application/json", r.header.Get("Content-Type"))
 	require.Equal(t, id.Hex()+"-accepted", r.header.Get("webhook-id"))
 	require.Equal(t, "1700000000", r.header.Get("webhook-timestamp"))
-	require.Equal(t, []string{sign(secretOf("shop"), id.Hex()+"-accepted", "1700000000", told.Body)}, r.header.Values("webhook-signature"))
+	require.Equal(t, []string{sign(secretOf("shop"), id.Hex()+"-accepted", "1700000000", accepted.Body)}, r.header.Values("webhook-signature"))
 }
 
 func TestOnlyA2xxAcknowledges(t *testing.T) {
@@ -83,7 +83,7 @@ func TestOnlyA2xxAcknowledges(t *testing.T) {
 			w.WriteHeader(c.status)
 			_, _ = io.WriteString(w, c.answer) // a 204 has none
 		})
-		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, told)
+		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, accepted)
 		if c.says == "" {
 			require.NoError(t, err, c.status)
 			continue
@@ -109,7 +109,7 @@ func TestAnswerSaysWhenToComeAgain(t *testing.T) {
 			w.Header().Set("Retry-After", text)
 			w.WriteHeader(http.StatusServiceUnavailable)
 		})
-		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, told)
+		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, accepted)
 		require.EqualError(t, err, "webhook: the receiver answered 503 Service Unavailable")
 		busy := new(orders.BusyError)
 		require.Equal(t, after > 0, errors.As(err, &busy), text)
@@ -120,7 +120,7 @@ func TestAnswerSaysWhenToComeAgain(t *testing.T) {
 func TestOnly410EndsDelivery(t *testing.T) {
 	for _, status := range []int{400, 404, 410, 451, 500} {
 		server := answering(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
-		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, told)
+		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, accepted)
 		require.Equal(t, status == http.StatusGone, errors.Is(err, orders.ErrGone), status)
 	}
 }
@@ -133,7 +133,7 @@ func TestRedirectIsNotFollowed(t *testing.T) {
 		server := answering(t, func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, elsewhere.URL+"/?token=hunter2", status)
 		})
-		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, told)
+		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, accepted)
 		require.ErrorContains(t, err, "redirects are not followed; configure the final URL")
 		require.NotContains(t, err.Error(), "hunter2")
 	}
@@ -152,7 +152,7 @@ func TestAnswerWithoutEndIsLeft(t *testing.T) {
 				}
 			}
 		})
-		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, told)
+		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, accepted)
 		<-stopped
 		if says == "" {
 			require.NoError(t, err)
@@ -185,21 +185,21 @@ func TestSlowReceiverIsLeft(t *testing.T) {
 			return nil, r.Context().Err()
 		}))
 		began := time.Now()
-		err := silent.Deliver(t.Context(), fastpay.ID{1}, told)
+		err := silent.Deliver(t.Context(), fastpay.ID{1}, accepted)
 		require.EqualError(t, err, "webhook: the receiver did not answer within 20s")
 		require.Equal(t, Timeout, time.Since(began)) // in the bubble's time
 
 		// The book's end is no fault of the receiver's.
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		require.ErrorIs(t, silent.Deliver(ctx, fastpay.ID{1}, told), context.Canceled)
+		require.ErrorIs(t, silent.Deliver(ctx, fastpay.ID{1}, accepted), context.Canceled)
 
 		// A status is the answer, also if its text never comes.
 		for status, says := range map[int]string{200: "", 500: "answered 500"} {
 			mumbling := newWebhook(t, "https://shop.example", transportFunc(func(r *http.Request) (*http.Response, error) {
 				return &http.Response{StatusCode: status, Body: stalled{r.Context()}, Request: r}, nil
 			}))
-			err := mumbling.Deliver(t.Context(), fastpay.ID{1}, told)
+			err := mumbling.Deliver(t.Context(), fastpay.ID{1}, accepted)
 			if says == "" {
 				require.NoError(t, err)
 				continue
@@ -212,7 +212,7 @@ func TestSlowReceiverIsLeft(t *testing.T) {
 func TestUnreachableReceiverIsNamedWithoutItsURL(t *testing.T) {
 	broken := errors.New("no route to host")
 	w := newWebhook(t, "https://shop.example/orders?token=hush", transportFunc(func(*http.Request) (*http.Response, error) { return nil, broken }))
-	err := w.Deliver(t.Context(), fastpay.ID{1}, told)
+	err := w.Deliver(t.Context(), fastpay.ID{1}, accepted)
 	require.EqualError(t, err, "webhook: cannot reach the receiver: no route to host")
 	require.ErrorIs(t, err, broken)
 }

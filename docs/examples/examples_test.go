@@ -31,10 +31,10 @@ import (
 )
 
 // patience bounds the whole: blocks take a second, building the programs what it takes.
-const patience = 5 * time.Minute
+const testTimeout = 5 * time.Minute
 
 // place is a running network with what an integrator has of it.
-type place struct {
+type env struct {
 	t        *testing.T
 	ctx      context.Context
 	dir      string // with network.toml, programs and keys
@@ -46,11 +46,11 @@ type place struct {
 }
 
 // newPlace starts a network and builds the programs.
-func newPlace(t *testing.T) *place {
+func newEnv(t *testing.T) *env {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
-	p := &place{t: t, ctx: ctx, dir: t.TempDir(), accounts: make(map[string]string)}
+	p := &env{t: t, ctx: ctx, dir: t.TempDir(), accounts: make(map[string]string)}
 	for _, program := range []string{"./wallet", "./sign", "./receiver", "./shop", "../../cmd/allegro"} {
 		out, err := exec.CommandContext(ctx, "go", "run", "-exec", "cp", program, p.dir).CombinedOutput() // what go run links it keeps
 		require.NoError(t, err, string(out))
@@ -85,14 +85,14 @@ func newPlace(t *testing.T) *place {
 	return p
 }
 
-func (p *place) path(name string) string { return filepath.Join(p.dir, name) }
+func (p *env) path(name string) string { return filepath.Join(p.dir, name) }
 
-func (p *place) write(name, text string) {
+func (p *env) write(name, text string) {
 	p.t.Helper()
 	require.NoError(p.t, os.WriteFile(p.path(name), []byte(text), 0o600))
 }
 
-func (p *place) get(path string, into any) {
+func (p *env) get(path string, into any) {
 	p.t.Helper()
 	request, err := http.NewRequestWithContext(p.ctx, http.MethodGet, p.url+path, nil)
 	require.NoError(p.t, err)
@@ -105,7 +105,7 @@ func (p *place) get(path string, into any) {
 
 // command is a program with the built ones in its PATH. What it prints goes to out. Node compiles
 // what it runs again only once.
-func (p *place) command(out *bytes.Buffer, name string, args ...string) *exec.Cmd {
+func (p *env) command(out *bytes.Buffer, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(p.ctx, name, args...)
 	cmd.Env = append(os.Environ(), "PATH="+p.dir+string(os.PathListSeparator)+os.Getenv("PATH"), "NODE_COMPILE_CACHE="+p.path("compiled"))
 	cmd.Stdout, cmd.Stderr = out, out
@@ -113,7 +113,7 @@ func (p *place) command(out *bytes.Buffer, name string, args ...string) *exec.Cm
 }
 
 // run runs a program that must succeed, and returns what it prints.
-func (p *place) run(name string, args ...string) string {
+func (p *env) run(name string, args ...string) string {
 	p.t.Helper()
 	var out bytes.Buffer
 	require.NoError(p.t, p.command(&out, name, args...).Run(), "%s", &out)
@@ -139,14 +139,14 @@ func start(t *testing.T, program *exec.Cmd) <-chan string {
 }
 
 // home makes the home of an account's peer.
-func (p *place) home(name string) {
+func (p *env) home(name string) {
 	p.t.Helper()
 	p.run(p.path("allegro"), "init", "--role", "client", "--home", p.path(name), "--network", p.path("network.toml"), "--chain", p.node)
 	p.run(p.path("allegro"), "account", "import", p.path(name+".hex"), "--home", p.path(name), "--use", "--light-kdf")
 }
 
 // wallet is the command line of the example peer of an account.
-func (p *place) wallet(name string, args ...string) []string {
+func (p *env) wallet(name string, args ...string) []string {
 	return append([]string{p.path(name)}, args...)
 }
 
@@ -159,7 +159,7 @@ func need(t *testing.T, path, remedy string) string {
 }
 
 func TestExamples(t *testing.T) {
-	p := newPlace(t)
+	p := newEnv(t)
 	t.Run("Peers", func(t *testing.T) {
 		t.Parallel()
 		testPeers(t, p)
@@ -171,7 +171,7 @@ func TestExamples(t *testing.T) {
 }
 
 // testPeers runs what alice pays bob as a peer.
-func testPeers(t *testing.T, p *place) {
+func testPeers(t *testing.T, p *env) {
 	t.Run("Receiver", func(t *testing.T) { testReceiver(t, p) })
 
 	// Each account has one wallet at a time: those of the network's own process end first.
@@ -228,7 +228,7 @@ func testPeers(t *testing.T, p *place) {
 }
 
 // testAPI runs what carol pays erin over HTTP.
-func testAPI(t *testing.T, p *place) {
+func testAPI(t *testing.T, p *env) {
 	t.Run("HTTP", func(t *testing.T) {
 		need(t, "curl", "install the Debian package curl")
 		need(t, "jq", "install the Debian package jq")
@@ -307,7 +307,7 @@ func testAPI(t *testing.T, p *place) {
 
 // busyOnce is the URL of the aggregator, which is too busy for the first event stream that
 // somebody asks for there. Before it says so it calls meanwhile.
-func (p *place) busyOnce(meanwhile func()) string {
+func (p *env) busyOnce(meanwhile func()) string {
 	target, err := url.Parse(p.url)
 	require.NoError(p.t, err)
 	forward := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }, ErrorLog: log.New(io.Discard, "", 0)}
@@ -361,7 +361,7 @@ func TestScriptsRefuse(t *testing.T) {
 }
 
 // plan asks the aggregator for a payment to sign.
-func (p *place) plan(from, to, amount string) string {
+func (p *env) plan(from, to, amount string) string {
 	p.t.Helper()
 	body, err := json.Marshal(map[string]string{"from": from, "to": to, "amount": amount, "asset": "pathUSD"})
 	require.NoError(p.t, err)

@@ -23,7 +23,7 @@ func TestPackages(t *testing.T) {
 	for _, program := range []string{"npm", "git", "curl", "jq"} {
 		need(t, program, "install the Debian package "+program)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*testTimeout)
 	defer cancel()
 	program := filepath.Join(t.TempDir(), "allegro")
 	out, err := exec.CommandContext(ctx, "go", "run", "-exec", "cp", "../../cmd/allegro", program).CombinedOutput() // what go run links it keeps

@@ -34,7 +34,7 @@ type receiver struct {
 }
 
 // startReceiver starts it at an address, and returns the URL at which it listens.
-func (p *place) startReceiver(t *testing.T, address string) (r *receiver, url string) {
+func (p *env) startReceiver(t *testing.T, address string) (r *receiver, url string) {
 	t.Helper()
 	var problems bytes.Buffer
 	cmd := p.command(&problems, p.path("receiver"), "-network", p.path("network.toml"), "-secret", p.path("webhook.secret"),
@@ -62,7 +62,7 @@ func (r *receiver) kill() (rest []string) {
 }
 
 // next is what comes next.
-func next[T any](t *testing.T, p *place, from <-chan T) (v T) {
+func next[T any](t *testing.T, p *env, from <-chan T) (v T) {
 	t.Helper()
 	select {
 	case v = <-from:
@@ -88,7 +88,7 @@ const (
 )
 
 // pay pays a cent in the network's own process, and waits until the chain has it for good.
-func (p *place) pay(t *testing.T, from, to string) fastpay.ID {
+func (p *env) pay(t *testing.T, from, to string) fastpay.ID {
 	t.Helper()
 	payer := p.network.Peer(from).Client
 	id, err := payer.Pay(p.ctx, client.Order{
@@ -103,7 +103,7 @@ func (p *place) pay(t *testing.T, from, to string) fastpay.ID {
 
 // Bob's peer accepts a payment and tells the receiver, which notes each message once, also
 // across a kill -9. Then others tell it lies.
-func testReceiver(t *testing.T, p *place) {
+func testReceiver(t *testing.T, p *env) {
 	require.NoError(t, os.WriteFile(p.path("webhook.secret"), []byte(shopSecret+"\n"), 0o600))
 	r, url := p.startReceiver(t, "127.0.0.1:0")
 	hook := webhookOf(t, url, shopSecret, time.Now)
@@ -153,16 +153,16 @@ func testReceiver(t *testing.T, p *place) {
 	require.Equal(t, orders.KindAccepted, next(t, p, taken))
 	require.Equal(t, orders.KindFinal, next(t, p, taken))
 
-	tellLies(t, p, url, book, id)
+	deliverForgeries(t, p, url, book, id)
 	require.Empty(t, r.kill())
 	after, err := os.ReadFile(p.path("orders.log"))
 	require.NoError(t, err)
 	require.Equal(t, string(noted), string(after))
-	tellATransfer(t, p)
+	deliverTransfer(t, p)
 }
 
 // tellATransfer sends the receiver an ordinary transfer, which it believes only as the chain has it.
-func tellATransfer(t *testing.T, p *place) {
+func deliverTransfer(t *testing.T, p *env) {
 	r, url := p.startReceiver(t, "127.0.0.1:0")
 	hook, bob := webhookOf(t, url, shopSecret, time.Now), p.network.Peer("bob").Client
 	nodes, err := testnet.DialNodes(p.ctx, []string{p.node})
@@ -187,7 +187,7 @@ func tellATransfer(t *testing.T, p *place) {
 
 // tellLies sends the receiver what it must not believe, about an order that it knows and
 // others that are none.
-func tellLies(t *testing.T, p *place, url string, book *orders.Book, id fastpay.ID) {
+func deliverForgeries(t *testing.T, p *env, url string, book *orders.Book, id fastpay.ID) {
 	order, known, err := book.Show(id)
 	require.NoError(t, err)
 	require.True(t, known)

@@ -116,7 +116,7 @@ func (c *Counter) advance(ctx context.Context, q Query, p progress, finalized ui
 			return p.Sum, nil
 		}
 		last := min(finalized, p.next+stepBlocks-1)
-		more, err := c.within(ctx, q, p.next, last)
+		more, err := c.sumRange(ctx, q, p.next, last)
 		if err != nil {
 			return Sum{}, err
 		}
@@ -124,7 +124,7 @@ func (c *Counter) advance(ctx context.Context, q Query, p progress, finalized ui
 		p.next = last + 1
 		c.known.Add(q, p)
 	}
-	if p.Included, err = c.within(ctx, q, p.next, min(latest.Number, p.next+stepBlocks-1)); err != nil {
+	if p.Included, err = c.sumRange(ctx, q, p.next, min(latest.Number, p.next+stepBlocks-1)); err != nil {
 		return Sum{}, err
 	}
 	p.Complete, p.latest = true, latest.Hash
@@ -133,7 +133,7 @@ func (c *Counter) advance(ctx context.Context, q Query, p progress, finalized ui
 }
 
 // within adds up the blocks first..last.
-func (c *Counter) within(ctx context.Context, q Query, first, last uint64) (sum uint256.Int, err error) {
+func (c *Counter) sumRange(ctx context.Context, q Query, first, last uint64) (sum uint256.Int, err error) {
 	found, err := c.chain.Received(ctx, tempo.ReceivedFilter{
 		Payees: []common.Address{q.Payee}, Tokens: []common.Address{q.Asset}, Memos: q.Memos[:], First: first, Last: last,
 	})

@@ -55,7 +55,7 @@ func syncFolder(dir string) error {
 
 // note makes a message durable, and reports false for one that is known. What the disk does
 // not take ends the program: after the next start it is told again.
-func (l *orderLog) note(d *orders.Document) (isNew bool) {
+func (l *orderLog) record(d *orders.Document) (isNew bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.has[d.MessageID] {

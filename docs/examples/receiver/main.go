@@ -58,7 +58,7 @@ func run(args []string, out io.Writer) error {
 	if !common.IsHexAddress(*payee) {
 		return fmt.Errorf("payee %q is not an address: expected 0x and 40 hex digits", *payee)
 	}
-	told, err := openLog(*ordersPath)
+	received, err := openLog(*ordersPath)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func run(args []string, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "listening at http://%s\n", listener.Addr())
-	server := &http.Server{ReadTimeout: webhook.Timeout, Handler: &shop{verifier, rules, chain, common.HexToAddress(*payee), told, out}}
+	server := &http.Server{ReadTimeout: webhook.Timeout, Handler: &shop{verifier, rules, chain, common.HexToAddress(*payee), received, out}}
 	return server.Serve(listener)
 }
 
@@ -84,7 +84,7 @@ type shop struct {
 	rules    *fastpay.Rules
 	chain    *tempo.Chain // nil: there is none
 	payee    common.Address
-	told     *orderLog
+	log      *orderLog
 	out      io.Writer
 }
 
@@ -104,7 +104,7 @@ func (s *shop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusUnauthorized)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusUnprocessableEntity)
-	case s.told.note(d):
+	case s.log.record(d):
 		// accepted and exact, or over: hand over the goods
 		fmt.Fprintln(s.out, d.Kind, d.TxID, d.Amount, verdictOf(d))
 	}

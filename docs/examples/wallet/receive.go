@@ -15,7 +15,7 @@ import (
 // leastLeft is how long, in seconds, a payment must have to go when a shop hands over its
 // goods: the validators need some blocks to bring it onto the chain. The payment's network
 // demands at least this much when it is signed.
-func leastLeft(rules *fastpay.Rules) uint64 { return rules.MinSettle() / 2 }
+func minTimeLeft(rules *fastpay.Rules) uint64 { return rules.MinSettle() / 2 }
 
 // receive waits until an invoice is certified, which is enough for a coffee, and then until
 // the chain has it for good, which a car is worth waiting for.
@@ -71,7 +71,7 @@ func (w *wallet) handOver(out io.Writer, id fastpay.ID) error {
 		return err
 	}
 	var now, least uint64
-	w.Replica().Read(func(b *fastpay.Board) { now, least = b.Finalized().Time, leastLeft(b.Rules()) })
+	w.Replica().Read(func(b *fastpay.Board) { now, least = b.Finalized().Time, minTimeLeft(b.Rules()) })
 	if validBefore := qc.Tx().Envelope().ValidBefore; validBefore < now+least {
 		return fmt.Errorf("payment %s expires at chain time %d and the chain time is %d: do not hand over goods until it is FINALIZED", id, validBefore, now)
 	}
@@ -85,13 +85,13 @@ func (w *wallet) handOver(out io.Writer, id fastpay.ID) error {
 
 // mostLooked is how many payments of the account are looked at for an invoice. A program
 // with more of them keeps the tx id of each invoice itself.
-const mostLooked = 1 << 16
+const maxScanned = 1 << 16
 
 // findIn returns the payment of an invoice, the earliest slot first if there are several. The
 // payment has the SHA-256 of the invoice's text as its note.
 func findIn(b *fastpay.Board, account common.Address, invoice string, fits func(*fastpay.Tx) bool) (id fastpay.ID, found bool) {
 	var slot uint64
-	for _, candidate := range b.Account(account, mostLooked) {
+	for _, candidate := range b.Account(account, maxScanned) {
 		tx, ok := b.Tx(candidate)
 		if !ok || tx.Envelope().Note != sha256.Sum256([]byte(invoice)) || !fits(tx) {
 			continue
