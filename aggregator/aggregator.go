@@ -23,32 +23,32 @@ import (
 
 var logger = log.Logger("allegro/aggregator")
 
-// Config is what an aggregator needs.
+// Config configures an [Aggregator].
 type Config struct {
 	Rules *fastpay.Rules
-	// Node says how the peer takes part in the network: identity, addresses,
-	// members, digest. Role, sink and responder are filled in.
+	// Node configures the network node: identity, addresses, validators and network digest. [New] sets its role, sink
+	// and responder.
 	Node  p2p.Config
 	Store *replica.Store
-	// Limits bound what is kept in memory and served by sync.
+	// Limits bound the payments that are kept in memory and served to syncing peers.
 	Limits fastpay.BoardLimits
-	// Retention bounds what is kept on disk and shown.
+	// Retention bounds the payments that are kept on disk.
 	Retention archive.Retention
 
 	Chain    Chain
 	Follower Follower
 
-	// Now is the clock, which the follower has too: see [archive.Clock].
+	// Now is the clock, which the follower must share. See [archive.Clock].
 	Now        func() time.Time
 	Jitter     func() float64
-	Boot       [8]byte // tells this run from earlier ones
+	Boot       [8]byte // distinguishes this run from earlier ones
 	Registerer prometheus.Registerer
-	Tracer     *tracing.Tracer  // nil: nothing is traced
-	Health     *health.Registry // gets the aggregator's conditions; nil: it has one of its own
+	Tracer     *tracing.Tracer  // nil disables tracing
+	Health     *health.Registry // receives the aggregator's health conditions; if nil, a private registry is used
 }
 
-// ConfigOn is the config of an aggregator that is made of a peer, with the usual limits. The peer has
-// [archive.Clock] as its clock.
+// ConfigOn returns the configuration of an aggregator that runs on p, with the default limits. The peer's clock must be
+// an [archive.Clock].
 func ConfigOn(p *peer.Peer) Config {
 	return Config{
 		Rules: p.Rules, Node: p.Node, Store: p.Store, Limits: DefaultLimits(), Retention: archive.DefaultRetention(),
@@ -57,27 +57,26 @@ func ConfigOn(p *peer.Peer) Config {
 	}
 }
 
-// Chain is what an aggregator asks of its own node. Its page sees ordinary transfers if that
-// implements httpapi.Transfers too, as [tempo.Chain] does.
+// Chain is the aggregator's chain node. The page shows ordinary transfers only if it also implements
+// [httpapi.Transfers], as [tempo.Chain] does; otherwise [New] logs a warning.
 type Chain interface {
 	planner.Chain
 	replica.LaneReader
 }
 
-// Follower reports the chain step by step until ctx ends or handle fails.
+// Follower passes each chain update to handle until ctx ends or handle fails.
 type Follower interface {
 	Run(ctx context.Context, handle func(tempo.Update) error) error
 }
 
-// DefaultLimits let an aggregator hold few payments that are over: the archive has them, and
-// answers for them.
+// DefaultLimits returns Board limits that keep few settled payments in memory, because the archive serves those.
 func DefaultLimits() fastpay.BoardLimits {
 	l := fastpay.DefaultBoardLimits()
 	l.Settled = 4_096
 	return l
 }
 
-// Validate reports the first thing in c that an aggregator cannot run with.
+// Validate returns the first problem in c.
 func (c *Config) Validate() error {
 	switch {
 	case c.Rules == nil:
@@ -95,7 +94,7 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-// Aggregator is a mirror as a peer. Make it with [New] and run it once.
+// Aggregator is a peer that mirrors the network's payments. Create it with [New] and run it once.
 type Aggregator struct {
 	cfg       Config
 	assembly  *peer.Assembly
@@ -104,7 +103,7 @@ type Aggregator struct {
 	transfers httpapi.Transfers // nil if Config.Chain lacks the capability
 }
 
-// New returns an aggregator with what its store holds. Nothing runs yet.
+// New restores an aggregator from its store. It starts nothing.
 func New(cfg Config) (*Aggregator, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -137,24 +136,24 @@ func New(cfg Config) (*Aggregator, error) {
 	return a, nil
 }
 
-// Node is the peer, for commands and tests that look at the network.
+// Node returns the network node, for commands and tests that inspect the network.
 func (a *Aggregator) Node() *p2p.Node { return a.assembly.Node }
 
-// Replica is what the aggregator knows now.
+// Replica returns the aggregator's in-memory store of verified payments and votes.
 func (a *Aggregator) Replica() *replica.Replica { return a.assembly.Replica }
 
-// Archive is what the aggregator has on disk, and may show.
+// Archive returns the payments on disk, which are the ones that the aggregator serves.
 func (a *Aggregator) Archive() *archive.Archive { return a.archive }
 
-// Relay plans payments and hands them on for programs that are no peers.
+// Relay returns the component that plans and submits payments for HTTP clients.
 func (a *Aggregator) Relay() *relay.Relay { return a.relay }
 
-// Run mirrors the network until ctx ends, and returns why it ended.
+// Run mirrors the network until ctx ends or a component fails. It returns nil if ctx was canceled.
 func (a *Aggregator) Run(ctx context.Context) error {
 	return a.assembly.Run(ctx, a.archive.Run, a.followChain)
 }
 
-// followChain feeds what the node shows to the Board and the relay.
+// followChain passes chain updates to the Board and the relay.
 func (a *Aggregator) followChain(ctx context.Context) error {
 	return a.cfg.Follower.Run(ctx, func(u tempo.Update) error {
 		peer.Advance(a.Replica(), u)

@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 )
 
-// Bulletin is the archive in the words of people and programs. Safe for concurrent use.
+// Bulletin presents the archive as JSON documents. It is safe for concurrent use, and its errors come from the store.
 type Bulletin struct {
 	*archive.Archive
 	describer *document.Describer
@@ -16,11 +16,10 @@ type Bulletin struct {
 
 var _ httpapi.Archive = (*Bulletin)(nil)
 
-// NewBulletin returns a Bulletin.
+// NewBulletin returns a Bulletin that reads from a.
 func NewBulletin(a *archive.Archive, d *document.Describer) *Bulletin { return &Bulletin{a, d} }
 
-// Payment describes a payment, also one that has left the memory. The error is the
-// disk's.
+// Payment describes an archived payment, even if it is no longer in memory.
 func (b *Bulletin) Payment(id fastpay.ID) (document.Payment, bool, error) {
 	rec, known, err := b.Record(id)
 	if err != nil || !known {
@@ -30,7 +29,7 @@ func (b *Bulletin) Payment(id fastpay.ID) (document.Payment, bool, error) {
 	return doc, known, nil
 }
 
-// Payments returns a page of payments, the newest first. The error is the disk's.
+// Payments returns a page of payments, newest first.
 func (b *Bulletin) Payments(f httpapi.Filter) (httpapi.Page, error) {
 	page, err := b.Records(archive.Filter(f))
 	if err != nil {
@@ -39,14 +38,13 @@ func (b *Bulletin) Payments(f httpapi.Filter) (httpapi.Page, error) {
 	return httpapi.Page{Payments: b.describe(page.Records), Next: page.Next}, nil
 }
 
-// Certificates returns the votes held for a payment, by signer index. The error is the
-// disk's.
+// Certificates returns the votes for a payment, sorted by signer index.
 func (b *Bulletin) Certificates(id fastpay.ID) ([]*fastpay.Certificate, error) {
 	rec, _, err := b.Record(id)
 	return rec.Certificates, err
 }
 
-// QC returns the QC of a payment, nil if there is none. The error is the disk's.
+// QC returns the QC of a payment, or nil.
 func (b *Bulletin) QC(id fastpay.ID) (*fastpay.QC, error) {
 	rec, _, err := b.Record(id)
 	return rec.QC, err

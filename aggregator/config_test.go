@@ -12,8 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestConfigNamesWhatIsMissing: a mirror is not made with a part missing, and the
-// error says which.
 func TestConfigNamesWhatIsMissing(t *testing.T) {
 	good := Config{
 		Rules: new(fastpay.Rules), Store: new(replica.Store), Chain: new(tempo.Chain), Follower: noFollower{},
@@ -41,8 +39,7 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 	}
 }
 
-// TestLimitsAreOthers: a mirror promises no more room than others to what anybody can make for
-// free, and leaves what is over to its archive.
+// An aggregator keeps fewer settled payments in memory than other peers, and has the same limits otherwise.
 func TestLimitsAreOthers(t *testing.T) {
 	mirror, other := DefaultLimits(), fastpay.DefaultBoardLimits()
 	require.Less(t, mirror.Settled, other.Settled)

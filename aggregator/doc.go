@@ -1,6 +1,6 @@
-// Package aggregator is an ordinary peer that mirrors what the network has said,
-// verifies it, keeps it (package archive) and serves it: to other peers by sync, to
-// people and programs over HTTP (package httpapi). Nobody needs it and nobody trusts
-// it: whatever it hands out can be checked by who receives it. It must not know
-// validators or clients.
+// Package aggregator implements a peer that mirrors the network's payments and votes. It verifies them, stores them
+// (package archive), and serves them to other peers by sync and to other clients over HTTP (package httpapi).
+//
+// An aggregator is optional and untrusted: recipients can verify everything that it serves. The package must not import
+// validator or client.
 package aggregator

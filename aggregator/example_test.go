@@ -13,8 +13,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Alice pays Bob, and nobody tells the aggregator, which shows all of it nevertheless. Who
-// reads that verifies the QC.
+// Alice pays Bob. The aggregator learns of the payment by gossip and serves it, and the reader verifies the QC.
 func ExampleBulletin() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -53,7 +52,7 @@ func ExampleBulletin() {
 	bulletin := aggregator.NewBulletin(mirror.Archive(), document.NewDescriber(network.File(), rules, mirror.Node(), mirror.Replica()))
 	for ctx.Err() == nil {
 		changed := bulletin.Changed()
-		payment, _, err := bulletin.Payment(id) // not known at first
+		payment, _, err := bulletin.Payment(id) // unknown at first
 		if err != nil {
 			fmt.Println(err)
 			return

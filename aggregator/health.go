@@ -2,11 +2,10 @@ package aggregator
 
 import "github.com/allegro-p2p/allegro/p2p/health"
 
-// Health returns how the aggregator is: its own conditions and, if a [peer.Peer] runs it, those
-// that all peers have.
+// Health returns the aggregator's health conditions. If a [peer.Peer] runs it, they include those common to all peers.
 func (a *Aggregator) Health() []health.Condition { return a.cfg.Health.Conditions() }
 
-// watch registers the condition that an aggregator alone has.
+// registerHealth registers the condition that only aggregators have.
 func (a *Aggregator) registerHealth() {
 	if a.cfg.Health == nil {
 		a.cfg.Health = health.New(a.cfg.Now, nil)

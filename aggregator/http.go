@@ -12,20 +12,20 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// HTTPConfig is what an aggregator's page and API need beside the aggregator.
+// HTTPConfig configures an aggregator's page and API.
 type HTTPConfig struct {
 	File    *netfile.File
 	Version string // of the program
-	// Hosts and Origins are who may ask beside this machine itself; see
+	// Hosts and Origins are the host names and origins that are allowed in addition to the local machine. See
 	// [httpapi.Config].
 	Hosts, Origins []string
-	// Demo plays the scene again; nil outside a demo.
+	// Demo replays the demo scene. It is nil outside a demo.
 	Demo     httpapi.Demo
 	Gatherer prometheus.Gatherer
 }
 
-// HTTP returns a server of the page and the API of this aggregator, which must run while
-// that serves. It can be made once.
+// HTTP returns the server for the aggregator's page and API. Call it at most once, and keep the aggregator running
+// while the server is.
 func (a *Aggregator) HTTP(cfg HTTPConfig) (*httpapi.Server, error) {
 	page, err := web.Handler()
 	if err != nil {
@@ -39,5 +39,5 @@ func (a *Aggregator) HTTP(cfg HTTPConfig) (*httpapi.Server, error) {
 	})
 }
 
-// URL is where a browser on this machine finds what is served at an address.
+// URL returns the URL at which a local browser reaches a listening address.
 func URL(addr net.Addr) string { return httpkit.URL(addr) }

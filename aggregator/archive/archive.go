@@ -21,34 +21,33 @@ import (
 var logger = log.Logger("allegro/archive")
 
 const (
-	// maxCommit is the number of payments in one synced commit: about 1 MB.
+	// maxCommit is the maximum number of payments in one synced commit, about 1 MB.
 	maxCommit = 512
-	// maxCached is the number of payments that need not be read and verified again
-	// when they change or are shown: those of the last minute of a busy network. They
-	// share what is large with the Board.
+	// maxCached is the number of verified payments that are cached, about a minute's worth on a busy network. They
+	// share their large parts with the Board.
 	maxCached = 8_192
-	// maxRecent is the number of payments whose last changes [Archive.Since] tells.
+	// maxRecent is the number of payments whose latest change [Archive.Since] can return.
 	maxRecent = 16_384
-	// retainInterval is the time between two looks at what is too old.
+	// retainInterval is the time between retention checks while nothing changes.
 	retainInterval = time.Minute
 )
 
-// Config is what an Archive needs.
+// Config configures an [Archive].
 type Config struct {
 	Rules *fastpay.Rules
 	Store *replica.Store
-	// Source is what is archived.
+	// Source provides the payments to archive.
 	Source Source
-	// Limits are those of the source's Board.
+	// Limits are the limits of the source's Board.
 	Limits    fastpay.BoardLimits
 	Retention Retention
-	// Now is the clock that the source has too; see [Clock].
+	// Now is the clock, which the source must share. See [Clock].
 	Now        func() time.Time
 	Registerer prometheus.Registerer
 }
 
-// Source is what one peer knows. [replica.Replica] is one, and says what its methods
-// mean.
+// Source is a peer's in-memory store of payments. [replica.Replica] implements it and documents the methods. See also
+// [Committer].
 type Source interface {
 	Since(version uint64, max int) replica.Changes
 	Record(id fastpay.ID) (replica.Record, bool)
@@ -63,37 +62,37 @@ type Committer interface {
 	Commit(more *replica.Write) error
 }
 
-// Archive keeps payments. Make it with [Open] and run it once; it can be asked from
-// the start. Safe for concurrent use.
+// Archive stores payments on disk. Create it with [Open] and run it once. It can be queried before it runs, and is safe
+// for concurrent use.
 type Archive struct {
 	cfg     Config
 	metrics *metrics
 	store   func(*replica.Write) error // makes a write durable
 
-	// Run alone uses these, and open before it.
+	// Only Open and Run use these fields.
 	state           state
-	archivedVersion uint64                  // version of the Board up to which all is archived
-	height          uint64                  // the newest one at the last look
-	unarchived      []fastpay.ID            // of the Board's first payments, those not archived
-	awaitingBlock   map[fastpay.ID]struct{} // certified, next height not seen
-	uncertified     map[fastpay.ID]struct{} // archived, neither certified nor final
-	dropped         int                     // payments under storekey.AggregatorDropped
+	archivedVersion uint64                  // Board version up to which all changes are archived
+	height          uint64                  // latest block height at the last step
+	unarchived      []fastpay.ID            // payments that the Board had at startup and the archive lacks
+	awaitingBlock   map[fastpay.ID]struct{} // certified payments for which no block has been seen since the QC
+	uncertified     map[fastpay.ID]struct{} // archived payments that are neither certified nor final
+	dropped         int                     // number of keys under storekey.AggregatorDropped
 
-	maxUncertified, maxDropped int // beyond which they are swept
+	maxUncertified, maxDropped int // sizes that trigger a sweep
 
-	// visible is held for writing while a commit is not on disk, so that nobody sees
-	// what a crash could take back, and guards everything below.
+	// visible guards the fields below. It is write-locked until a commit is on disk, so that readers never see data
+	// that a crash could undo.
 	visible     sync.RWMutex
 	cache       *lru.Cache[fastpay.ID, *entry]
 	recent      recent
-	indexed     uint64 // the place up to which all payments have their terms
-	unsubmitted int    // planned payments that are not known to be submitted
+	indexed     uint64 // position up to which the search index is complete
+	unsubmitted int    // number of planned payments that are not known to be submitted
 	changed     wake.Broadcast
 	failed      error
 }
 
-// Open returns the archive in a store, and gives the source's Board back what an
-// earlier run knew of the chain. The source must not run yet.
+// Open opens the archive in a store and restores the chain state of the previous run to the source's Board. The source
+// must not be running yet.
 func Open(cfg Config) (*Archive, error) {
 	cache, err := lru.New[fastpay.ID, *entry](maxCached)
 	if err != nil {
@@ -123,8 +122,7 @@ func Open(cfg Config) (*Archive, error) {
 	return a, nil
 }
 
-// Run archives what changes until ctx ends. A store that fails ends the archiving, not
-// the peer: see [Archive.Failed].
+// Run archives changes until ctx ends. A store failure stops the archiving but not the peer: see [Archive.Failed].
 func (a *Archive) Run(ctx context.Context) error {
 	ticker := time.NewTicker(retainInterval)
 	defer ticker.Stop()
@@ -138,7 +136,7 @@ func (a *Archive) Run(ctx context.Context) error {
 			more, err = a.indexOlder()
 		}
 		if err == nil {
-			err = a.cfg.Store.Failed() // while there was nothing to archive
+			err = a.cfg.Store.Failed() // detects a failure while there is nothing to archive
 		}
 		if err != nil {
 			a.fail(err)
@@ -161,7 +159,7 @@ func (a *Archive) Run(ctx context.Context) error {
 	}
 }
 
-// Failed returns why nothing more is archived or shown, or nil.
+// Failed returns the error that stopped the archive, or nil. A stopped archive answers no queries.
 func (a *Archive) Failed() error {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
@@ -176,7 +174,7 @@ func (a *Archive) fail(err error) {
 	a.changed.Notify()
 }
 
-// step archives some of what has changed, and reports whether there is more.
+// step archives one batch of changes and reports whether more remain.
 func (a *Archive) step() (more bool, err error) {
 	changes := a.cfg.Source.Since(a.archivedVersion, maxCommit)
 	c := a.newCommit()
@@ -186,7 +184,7 @@ func (a *Archive) step() (more bool, err error) {
 			return false, err
 		}
 	}
-	// A new height tells how early the QCs before it were, and changes no payment.
+	// A new block determines the lead of earlier QCs, but the Board does not count that as a change.
 	if changes.Latest.Number != a.height {
 		a.height = changes.Latest.Number
 		for id := range a.awaitingBlock {
@@ -211,21 +209,21 @@ func (a *Archive) step() (more bool, err error) {
 	return changes.More || len(a.unarchived) > 0, nil
 }
 
-// commit is a set of changes of the archive that become durable and visible together.
+// commit is a set of changes that become durable and visible together.
 type commit struct {
 	a       *Archive
 	write   *replica.Write
 	at      time.Time
 	state   state
-	entries map[fastpay.ID]*entry // changed; nil for those that are dropped
-	order   []fastpay.ID          // of entries
+	entries map[fastpay.ID]*entry // changed entries; nil for dropped ones
+	order   []fastpay.ID          // keys of entries, in insertion order
 }
 
 func (a *Archive) newCommit() *commit {
 	return &commit{a: a, write: a.cfg.Store.NewWrite(), at: a.cfg.Now(), state: a.state, entries: make(map[fastpay.ID]*entry)}
 }
 
-// putID archives what is known of a payment, if it still is.
+// putID archives a payment if the source still has it.
 func (c *commit) putID(id fastpay.ID) error {
 	r, known := c.a.cfg.Source.Record(id)
 	if !known {
@@ -234,8 +232,7 @@ func (c *commit) putID(id fastpay.ID) error {
 	return c.put(r)
 }
 
-// put archives what is known of a payment. The first record of a payment counts in one
-// commit: what has changed since comes with the next.
+// put archives a record. Only the first record of a payment in a commit is used; later changes go into the next commit.
 func (c *commit) put(r replica.Record) error {
 	id := r.Tx.ID()
 	if _, twice := c.entries[id]; twice {
@@ -272,7 +269,7 @@ func (c *commit) put(r replica.Record) error {
 	return errors.Join(c.write.Set(keyOf(storekey.AggregatorEntry, id), value), c.index(old, e))
 }
 
-// load returns the entry of a payment whose stored form is given.
+// load returns a payment's entry from the cache, or else by verifying its stored form.
 func (a *Archive) load(id fastpay.ID, stored []byte) (*entry, error) {
 	if e, ok := a.cache.Get(id); ok {
 		return e, nil
@@ -288,7 +285,7 @@ func (a *Archive) load(id fastpay.ID, stored []byte) (*entry, error) {
 	return e, nil
 }
 
-// index keeps the ways to an entry up to date. old is nil if it is new.
+// index updates the secondary indexes of an entry. old is nil for a new entry.
 func (c *commit) index(old, e *entry) error {
 	tx := e.record.Tx
 	id := tx.ID()
@@ -318,7 +315,7 @@ func (c *commit) index(old, e *entry) error {
 	return errors.Join(errs...)
 }
 
-// certifiedFlag is the value under storekey.AggregatorOpen.
+// certifiedFlag returns the value to store under storekey.AggregatorOpen.
 func certifiedFlag(e *entry) byte {
 	if e.record.QC != nil {
 		return 1
@@ -326,7 +323,7 @@ func certifiedFlag(e *entry) byte {
 	return 0
 }
 
-// run makes the changes durable, and then visible.
+// run syncs the changes to disk and then publishes them.
 func (c *commit) run() error {
 	if c.write.Empty() {
 		return nil
@@ -334,7 +331,7 @@ func (c *commit) run() error {
 	a := c.a
 	c.state.Clock = micros(c.at)
 	indexed := a.indexed
-	if indexed == a.state.Positions { // new payments come with their terms
+	if indexed == a.state.Positions { // new payments are indexed as they are written
 		indexed = c.state.Positions
 	}
 	value, err := c.state.encode()
@@ -368,7 +365,7 @@ func (c *commit) run() error {
 	return nil
 }
 
-// show makes a changed entry visible; nil: it was dropped. The caller holds visible.
+// publish makes a changed entry visible, or removes it if e is nil. The caller holds visible.
 func (a *Archive) publish(id fastpay.ID, e *entry) {
 	delete(a.awaitingBlock, id)
 	delete(a.uncertified, id)

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestListIsStable: the newest payment comes first, pages neither miss nor repeat one
-// while payments come and change, and filters see payer, payee and stage.
+// Payments are listed newest first. Pages neither skip nor repeat one while payments arrive and change, and filters
+// select by payer, payee and stage.
 func TestListIsStable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -40,8 +40,8 @@ func TestListIsStable(t *testing.T) {
 	})
 }
 
-// TestListsBeginAtAnyDate: by when a payment was first seen, also after a restart and where retention has
-// made gaps, and together with the other filters.
+// Lists filter by the time at which a payment was first seen, also after a restart, across gaps left by retention, and
+// together with other filters.
 func TestListsBeginAtAnyDate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -68,7 +68,7 @@ func TestListsBeginAtAnyDate(t *testing.T) {
 	})
 }
 
-// TestAQCBehindABlockIsShownBehindIt: it was archived before its peer had read what the block did.
+// A QC that formed after a block keeps that order, even if it was archived before the peer had read the block.
 func TestAQCBehindABlockIsShownBehindIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -94,8 +94,7 @@ func TestAQCBehindABlockIsShownBehindIt(t *testing.T) {
 	})
 }
 
-// TestChangesComeOnceAndInOrder: who follows the archive sees every payment that
-// changed, with what it has become, and is woken for it.
+// A subscriber is woken for every changed payment and sees its latest state.
 func TestChangesComeOnceAndInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -126,8 +125,7 @@ func TestChangesComeOnceAndInOrder(t *testing.T) {
 	})
 }
 
-// TestReorganisationIsShown: a payment that was thrown out of its block is not in it any
-// more.
+// A reorganization removes a payment from its block.
 func TestReorganisationIsShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

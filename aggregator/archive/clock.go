@@ -6,11 +6,9 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 )
 
-// Clock returns a clock for an aggregator whose store this is: it starts at what now
-// shows, but not before the last time that an earlier run has stored, and then runs
-// evenly whatever is done to the machine's clock. Its times can be compared and
-// subtracted over restarts, though nothing tells how long the peer was down. Safe for
-// concurrent use if now is.
+// Clock returns a monotonic clock for the aggregator that owns store. It starts at now, or at the last stored time if
+// that is later, and ignores later adjustments of the system clock. Its times can be compared and subtracted across
+// restarts, although a difference may not reflect the downtime. It is safe for concurrent use if now is.
 func Clock(store *replica.Store, now func() time.Time) (func() time.Time, error) {
 	state, err := loadState(store)
 	if err != nil {

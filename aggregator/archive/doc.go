@@ -1,11 +1,10 @@
-// Package archive keeps what an aggregator has verified, longer than its Board does
-// and over restarts: each payment with its votes, its QC, its outcome and one
-// timeline. It shows nothing that is not on disk, so whatever it has shown once it
-// shows after a crash too.
+// Package archive stores the payments that an aggregator has verified, each with its votes, QC, outcome and timeline.
+// It keeps them longer than the Board does, and across restarts. It serves only data that is on disk, so a crash never
+// undoes a response.
 //
-// An Archive follows a [replica.Replica]: what changes there is written in groups,
-// one sync for each, and becomes visible then. It gives back to the Board what an
-// earlier run knew of the chain. A retention in time and in size drops payments whose
-// fate is final, the oldest first, and never others, beside uncertified ones that the
-// Board's own limits have evicted: those anybody can make for free.
+// An [Archive] follows a [replica.Replica]. It writes changes in batches, with one sync per batch, and then publishes
+// them. At startup it restores the previous run's chain state to the Board.
+//
+// Retention by age and size drops payments whose outcome is final, oldest first. The only other payments that are
+// dropped are uncertified ones that the Board has evicted, because anyone can create those for free.
 package archive

@@ -14,31 +14,30 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// entry is a payment as the archive keeps it. It is not changed once it is made.
+// entry is an archived payment. It is immutable once built.
 type entry struct {
-	position uint64 // in the list: the order in which payments came, from 1
+	position uint64 // order of arrival, from 1
 	record   replica.Record
-	// finalAt is when the payment became final here; zero if it is not.
+	// finalAt is when this peer saw the payment become final, or zero.
 	finalAt time.Time
 }
 
-// entryBytes is what a stored entry of n bytes takes with its keys and places.
+// entryBytes estimates the size of a stored entry of n bytes, including its index keys.
 func entryBytes(n int) uint64 { return uint64(n) + 256 }
 
-// merge is what an entry becomes by what the Replica knows now. old is nil for a
-// payment that is new.
+// merge combines an entry with the replica's current record. old is nil for a new payment.
 func merge(old *entry, now replica.Record, at time.Time) *entry {
 	e := &entry{record: now}
 	var known replica.Timeline
 	if old != nil {
 		e.position, e.finalAt, known = old.position, old.finalAt, old.record.Timeline
-		// What is final stays so. And what an earlier run saw in a block holds until
-		// the node has been asked again.
+		// A final outcome never changes. An inclusion that an earlier run saw is kept until the lane has been read from
+		// the node again.
 		if was := &old.record; was.Final || was.Outcome != nil && now.Outcome == nil && now.Unread {
 			e.record.Stage, e.record.Final, e.record.Outcome, e.record.Evidence = was.Stage, was.Final, was.Outcome, was.Evidence
 		}
 		if old.record.QC != nil {
-			e.record.QC = old.record.QC // one is as good as another, but this one was shown
+			e.record.QC = old.record.QC // any QC would do, but clients have already seen this one
 		}
 	}
 	if e.record.Final && e.finalAt.IsZero() {
@@ -48,12 +47,12 @@ func merge(old *entry, now replica.Record, at time.Time) *entry {
 	return e
 }
 
-// mergeTimelines adds to what an earlier run saw what this one has seen. Whatever was
-// seen first counts, at the height that the peer last named for it.
+// mergeTimelines adds this run's events to those of earlier runs. The first occurrence of an event is kept, with the
+// latest height that the replica reports for it.
 func mergeTimelines(known, now replica.Timeline, stage fastpay.Stage) replica.Timeline {
 	var events []replica.Event
 	for _, e := range slices.Concat(known.Events, now.Events) {
-		e.At = fromMicros(micros(e.At)) // as it is stored
+		e.At = fromMicros(micros(e.At)) // round to the stored precision
 		seen := slices.IndexFunc(events, func(o replica.Event) bool { return o.Kind == e.Kind && o.Signer == e.Signer })
 		switch {
 		case seen < 0 && e.Kind.Holds(stage):
@@ -63,13 +62,13 @@ func mergeTimelines(known, now replica.Timeline, stage fastpay.Stage) replica.Ti
 		}
 	}
 	t := timelineOf(events, known.NextBlock)
-	if !t.QC.IsZero() && t.QC.Equal(fromMicros(micros(now.QC))) { // it is the QC that this run saw
+	if !t.QC.IsZero() && t.QC.Equal(fromMicros(micros(now.QC))) { // this run saw the QC form
 		t.NextBlock = fromMicros(micros(now.NextBlock))
 	}
 	return t
 }
 
-// timelineOf is the timeline that events make.
+// timelineOf builds a timeline from its events.
 func timelineOf(events []replica.Event, next time.Time) replica.Timeline {
 	t := replica.Timeline{Events: events, NextBlock: next, Votes: make(map[int]time.Time)}
 	for _, e := range events {
@@ -91,7 +90,7 @@ func timelineOf(events []replica.Event, next time.Time) replica.Timeline {
 	return t
 }
 
-// chainTx is the chain transaction that executed a payment, if one has.
+// chainTx returns the hash of the chain transaction that executed a payment, if any.
 func chainTx(stage fastpay.Stage, o *tx76.Outcome) (common.Hash, bool) {
 	if !stage.Executed() {
 		return common.Hash{}, false
@@ -99,13 +98,13 @@ func chainTx(stage fastpay.Stage, o *tx76.Outcome) (common.Hash, bool) {
 	return o.TxHash, true
 }
 
-// storedEntry is the stored form of an entry. Times are Unix microseconds, 0 for none.
+// storedEntry is the stored form of an entry. Times are Unix microseconds, or 0 if unset.
 type storedEntry struct {
 	Position     uint64
 	Payer, Payee common.Address
 	Tx           []byte
 	Certificates [][]byte
-	QC           []uint64 // indices in Certificates; empty: none is held
+	QC           []uint64 // indexes into Certificates; empty without a QC
 	Stage        string
 	Final        bool
 	FinalAt      uint64
@@ -116,7 +115,7 @@ type storedEntry struct {
 	NextBlock    uint64
 }
 
-// storedOutcome is a [tx76.Outcome].
+// storedOutcome is the stored form of a [tx76.Outcome].
 type storedOutcome struct {
 	Sender      common.Address
 	NonceKey    *uint256.Int
@@ -135,14 +134,14 @@ type storedOutcome struct {
 	Blocked     []storedBlocked `rlp:"optional"`
 }
 
-// storedBlocked is a [tx76.Blocked].
+// storedBlocked is the stored form of a [tx76.Blocked].
 type storedBlocked struct {
 	Transfer storedTransfer
 	Claimant common.Address
 	Receipt  string
 }
 
-// storedEvidence is a [fastpay.StageEvidence].
+// storedEvidence is the stored form of a [fastpay.StageEvidence].
 type storedEvidence struct {
 	Cause       string
 	BlockNumber uint64
@@ -175,7 +174,6 @@ type storedEvent struct {
 	Signer uint64
 }
 
-// encode returns the stored form.
 func (e *entry) encode() ([]byte, error) {
 	r := &e.record
 	env := r.Tx.Envelope()
@@ -203,7 +201,7 @@ func (e *entry) encode() ([]byte, error) {
 	return value, nil
 }
 
-// decodeStored reads the stored form without looking at what it says.
+// decodeStored decodes the stored form without verifying it.
 func decodeStored(value []byte) (*storedEntry, error) {
 	s := new(storedEntry)
 	if err := rlp.DecodeBytes(value, s); err != nil {
@@ -212,8 +210,7 @@ func decodeStored(value []byte) (*storedEntry, error) {
 	return s, nil
 }
 
-// entry verifies the stored form. The error is about what does not verify under the
-// rules, which may have changed.
+// entry verifies the stored form. It can fail because the rules may have changed since the payment was stored.
 func (s *storedEntry) entry(rules *fastpay.Rules) (*entry, error) {
 	tx, err := rules.ParseTx(s.Tx)
 	if err != nil {
@@ -247,7 +244,7 @@ func (s *storedEntry) entry(rules *fastpay.Rules) (*entry, error) {
 	return e, nil
 }
 
-// rejects are the members' refusals, by signer.
+// rejects returns the validators' refusals by signer index.
 func (s *storedEntry) rejects() map[int]fastpay.Reject {
 	out := make(map[int]fastpay.Reject)
 	for _, r := range s.Rejects {
@@ -282,7 +279,6 @@ func (t *storedTransfer) transfer() tx76.MemoTransfer {
 	return tx76.MemoTransfer{Token: t.Token, From: t.From, To: t.To, Amount: *t.Amount, Memo: t.Memo}
 }
 
-// outcome is the outcome of its stored form; nil of nil.
 func (s *storedOutcome) outcome() *tx76.Outcome {
 	if s == nil {
 		return nil
@@ -302,7 +298,7 @@ func (s *storedOutcome) outcome() *tx76.Outcome {
 	return o
 }
 
-// micros are a time's Unix microseconds, 0 of the zero time.
+// micros converts a time to Unix microseconds, and the zero time to 0.
 func micros(t time.Time) uint64 {
 	if t.IsZero() {
 		return 0
@@ -310,7 +306,7 @@ func micros(t time.Time) uint64 {
 	return uint64(t.UnixMicro())
 }
 
-// moment is the time of Unix microseconds, the zero time of 0.
+// fromMicros is the inverse of micros.
 func fromMicros(micros uint64) time.Time {
 	if micros == 0 {
 		return time.Time{}
@@ -325,7 +321,6 @@ func storeEvidence(e *fastpay.StageEvidence) *storedEvidence {
 	return &storedEvidence{string(e.Cause), e.Block.Number, e.Block.Hash, e.Block.Time, e.ChainTx, e.Outflow, e.Parent, e.Claimant, e.Receipt}
 }
 
-// evidence is the evidence of its stored form; nil of nil.
 func (s *storedEvidence) evidence() *fastpay.StageEvidence {
 	if s == nil {
 		return nil

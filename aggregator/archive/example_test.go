@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// What a replica learns is archived, and shown once it is on disk.
+// A replica's payments are archived, and become visible once they are on disk.
 func ExampleArchive() {
 	network, err := netfile.Load("../../p2p/netfile/testdata/network.toml")
 	if err != nil {
@@ -38,7 +38,7 @@ func ExampleArchive() {
 		return
 	}
 
-	store, err := replica.OpenStore("aggregator", vfs.NewMem()) // vfs.Default is the machine's
+	store, err := replica.OpenStore("aggregator", vfs.NewMem()) // use vfs.Default for a real disk
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -70,7 +70,7 @@ func ExampleArchive() {
 
 	changed := payments.Changed()
 	var added error
-	if err := source.Update(func(b *fastpay.Board) { added = b.AddQC(qc) }); err != nil { // as gossip comes
+	if err := source.Update(func(b *fastpay.Board) { added = b.AddQC(qc) }); err != nil { // as if received by gossip
 		fmt.Println(err)
 		return
 	}

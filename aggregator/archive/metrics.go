@@ -2,16 +2,15 @@ package archive
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// Why retention drops a payment, as metrics name it.
+// Values of the metric label for the reason of a drop.
 const (
 	tooOld   = "age"
 	tooLarge = "size"
-	evicted  = "uncertified" // the Board's limits have evicted it
+	evicted  = "uncertified" // the Board evicted the payment
 
-	withPayment = "payment" // of a key: its payment was dropped
+	withPayment = "payment" // an idempotency key was dropped together with its payment
 )
 
-// metrics are the series of an archive. No label has unbounded values.
 type metrics struct {
 	payments    prometheus.Gauge
 	bytes       prometheus.Gauge
@@ -45,7 +44,6 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// observe copies what the archive counts.
 func (m *metrics) observe(s *state) {
 	m.payments.Set(float64(s.Payments))
 	m.bytes.Set(float64(s.Bytes))

@@ -13,16 +13,16 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// Parts of the key space of planned payments.
+// Sub-prefixes under storekey.AggregatorPlanned.
 const (
 	planByKey = 'k' // key → storedPlan
 	planByTx  = 't' // tx id → key
-	planByAge = 'u' // when it was planned ‖ tx id → nothing, until it is known to be submitted
+	planByAge = 'u' // planning time ‖ tx id → empty, until retention has checked whether it was submitted
 )
 
-// Planned is a payment that was planned for a key, by which its payer asks for it again.
+// Planned is a payment that was planned for an idempotency key.
 type Planned struct {
-	Order    common.Hash // stands for what was asked for
+	Order    common.Hash // digest of the payment order
 	Envelope fastpay.Envelope
 }
 
@@ -31,14 +31,14 @@ type storedPlan struct {
 	Envelope []byte
 }
 
-// Planned returns what was planned for a key, nil if nothing was. The error is the store's.
+// Planned returns the payment that was planned for a key, or nil. Errors come from the store.
 func (a *Archive) Planned(key common.Hash) (*Planned, error) {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
 	return a.planned(key)
 }
 
-// planned is Planned for who holds visible.
+// planned implements Planned. The caller holds visible.
 func (a *Archive) planned(key common.Hash) (*Planned, error) {
 	value, err := a.get(keyPlan(planByKey, key))
 	if value == nil || err != nil {
@@ -55,9 +55,9 @@ func (a *Archive) planned(key common.Hash) (*Planned, error) {
 	return &Planned{s.Order, env}, nil
 }
 
-// Remember makes durable what was planned for a key, in place of what [Archive.Planned] told
-// before, and reports false if that is no longer so. A payment is one key's alone: the new one
-// ends some seconds earlier if it would be another key's too. The error is the store's.
+// Remember durably stores p as the plan for a key. It is a compare-and-swap: it returns false if the key's current plan
+// is not before. A tx id belongs to one key only, so Remember lowers p's ValidBefore by a second at a time until its id
+// is unique. Errors come from the store.
 func (a *Archive) Remember(key common.Hash, before, p *Planned) (kept bool, err error) {
 	a.visible.Lock()
 	defer a.visible.Unlock()
@@ -92,7 +92,6 @@ func (a *Archive) Remember(key common.Hash, before, p *Planned) (kept bool, err 
 	return true, nil
 }
 
-// countUnsent counts the planned payments that are not known to be submitted.
 func (a *Archive) countUnsubmitted() error {
 	return a.cfg.Store.Each([]byte{storekey.AggregatorPlanned, planByAge}, func(_, _ []byte) error {
 		a.unsubmitted++
@@ -100,9 +99,8 @@ func (a *Archive) countUnsubmitted() error {
 	})
 }
 
-// retainPlans drops planned payments that nobody has submitted: those planned before a time, and
-// the oldest beyond as many as the Board holds of signed ones without a QC. One that was submitted goes
-// with its payment. It reports whether there may be more to drop.
+// retainPlans drops unsubmitted plans that are older than until, and the oldest ones beyond the Board's limit of open
+// payments. A submitted plan is dropped together with its payment. It reports whether more may remain.
 func (a *Archive) retainPlans(until time.Time) (more bool, err error) {
 	a.visible.Lock()
 	defer a.visible.Unlock()
@@ -136,8 +134,7 @@ func (a *Archive) retainPlans(until time.Time) (more bool, err error) {
 	return more, a.cfg.Store.Commit(c.write, false)
 }
 
-// forgetPlan drops what is remembered of a payment that was planned for a key, if it was. The
-// caller holds visible.
+// dropPlan deletes a payment's plan and idempotency key, if it has them. The caller holds visible.
 func (c *commit) dropPlan(id fastpay.ID, reason string) error {
 	key, err := c.a.get(keyPlan(planByTx, id))
 	if key == nil || err != nil {

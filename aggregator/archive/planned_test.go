@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// remember keeps a payment for a key that stands for nothing yet.
+// remember stores a plan for an unused key.
 func (r *run) remember(key byte, tx *fastpay.Tx) fastpay.ID {
 	r.w.t.Helper()
 	p := &archive.Planned{Order: common.Hash{9}, Envelope: tx.Envelope()}
@@ -21,7 +21,7 @@ func (r *run) remember(key byte, tx *fastpay.Tx) fastpay.ID {
 	return p.Envelope.ID()
 }
 
-// plannedFor is the payment that a key stands for, nil if there is none.
+// plannedFor returns a key's plan, or nil.
 func (r *run) plannedFor(key byte) *archive.Planned {
 	r.w.t.Helper()
 	p, err := r.Planned(common.Hash{key})
@@ -29,7 +29,7 @@ func (r *run) plannedFor(key byte) *archive.Planned {
 	return p
 }
 
-// TestWhatWasPlannedForAKeySurvivesACrash: it is on disk before anybody is told.
+// A plan is on disk before Remember returns.
 func TestWhatWasPlannedForAKeySurvivesACrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -43,7 +43,7 @@ func TestWhatWasPlannedForAKeySurvivesACrash(t *testing.T) {
 	})
 }
 
-// TestAKeyIsTakenOver: only by who knows what it stands for; and no two keys stand for one payment.
+// Replacing a plan requires the current one, and no two keys share a payment.
 func TestAKeyIsTakenOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -70,8 +70,8 @@ func TestAKeyIsTakenOver(t *testing.T) {
 	})
 }
 
-// TestKeysGoWithTheArchive: what nobody has submitted goes by age and beyond a number, the oldest
-// first, and what was submitted with its payment; all of it is counted.
+// Unsubmitted plans are dropped by age and by number, oldest first. Submitted ones are dropped with their payment.
+// Metrics count all of them.
 func TestKeysGoWithTheArchive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -85,7 +85,7 @@ func TestKeysGoWithTheArchive(t *testing.T) {
 			time.Sleep(time.Second)
 			r.remember(byte(i), w.tx(i))
 		}
-		time.Sleep(2 * time.Minute) // the archive looks every minute
+		time.Sleep(2 * time.Minute) // retention runs every minute
 		synctest.Wait()
 		require.NotNil(t, r.plannedFor(0), "it was submitted")
 		require.Nil(t, r.plannedFor(1), "the oldest of three")
@@ -93,7 +93,7 @@ func TestKeysGoWithTheArchive(t *testing.T) {
 		require.EqualValues(t, 1, r.metric("allegro_archive_keys_dropped_total"))
 		r.stop()
 
-		r = w.start() // counts them anew
+		r = w.start() // recounts the plans
 		defer r.stop()
 		time.Sleep(10 * time.Minute)
 		r.remember(4, w.tx(4))

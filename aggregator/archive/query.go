@@ -13,41 +13,41 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxScan is the number of payments that one page of a filtered list looks at: a few
-// milliseconds. A page may be short, or empty, and yet have a next one.
+// maxScan bounds the payments that are scanned for one page, which takes a few milliseconds. A page can therefore be
+// short or empty and still have a successor.
 const maxScan = 4_096
 
 // Filter selects payments.
 type Filter struct {
-	Stage   fastpay.Stage   // empty: all
-	Address *common.Address // payer or payee; nil: all
-	// Since and Until bound when a payment was first seen, the second from above; zero: no bound.
+	Stage   fastpay.Stage   // empty for all
+	Address *common.Address // payer or payee; nil for all
+	// Since (inclusive) and Until (exclusive) bound the time at which a payment was first seen. Zero means no bound.
 	Since, Until time.Time
 	Limit        int // at least 1
-	// Before continues a list behind a [Page.Next]. 0 begins with the newest.
+	// Before is the [Page.Next] of the previous page, or 0 to start with the newest payment.
 	Before uint64
-	// Hash is that of a payment's note, of the chain transaction that used its slot, or of that one's block; nil: all.
+	// Hash, if not nil, must be the hash of a payment's note, of the chain transaction that used its slot, or of that
+	// transaction's block.
 	Hash *common.Hash
-	// Block is the height of that block; 0: all.
+	// Block, if not 0, must be the height of that block.
 	Block uint64
 }
 
-// Page is a part of a list of payments. The order is that in which they were archived
-// first, which never changes, so that no page misses or repeats one.
+// Page is one page of payments. They are sorted by the order in which they were first archived. That order never
+// changes, so paging neither skips nor repeats a payment.
 type Page struct {
 	Records []replica.Record
-	// Next is the place of the last one that was looked at, at least 1; 0: the list
-	// ends.
+	// Next is the position of the last payment scanned, or 0 at the end of the list.
 	Next uint64
 }
 
-// found is a payment as it is stored, still to be verified unless it is cached.
+// candidate is a payment that a query has read: either a cached entry, or a stored form that is not verified yet.
 type candidate struct {
 	entry  *entry
 	stored *storedEntry
 }
 
-// Record returns what is known of a payment. The error is the store's.
+// Record returns an archived payment. Errors come from the store.
 func (a *Archive) Record(id fastpay.ID) (replica.Record, bool, error) {
 	a.visible.RLock()
 	f, err := a.find(id)
@@ -59,8 +59,8 @@ func (a *Archive) Record(id fastpay.ID) (replica.Record, bool, error) {
 	return r, ok, nil
 }
 
-// Resolve returns the tx id of the payment that a hash names: its tx id, or the hash of
-// the chain transaction that executed it. The error is the store's.
+// Resolve returns the tx id for a hash, which is either a tx id or the hash of the chain transaction that executed a
+// payment. Errors come from the store.
 func (a *Archive) Resolve(hash common.Hash) (fastpay.ID, bool, error) {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
@@ -74,7 +74,7 @@ func (a *Archive) Resolve(hash common.Hash) (fastpay.ID, bool, error) {
 	return fastpay.ID(id), true, nil
 }
 
-// Records returns a page of payments, the newest first. The error is the store's.
+// Records returns a page of payments, newest first. Errors come from the store.
 func (a *Archive) Records(f Filter) (Page, error) {
 	list, next, err := a.list(f)
 	if err != nil {
@@ -89,7 +89,7 @@ func (a *Archive) Records(f Filter) (Page, error) {
 	return page, nil
 }
 
-// list returns the payments of a page as they are stored.
+// list returns the unverified payments of a page.
 func (a *Archive) list(f Filter) (list []*candidate, next uint64, err error) {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
@@ -130,11 +130,10 @@ func (a *Archive) list(f Filter) (list []*candidate, next uint64, err error) {
 	return list, next, err
 }
 
-// placeAt returns the place from which on payments were first seen at a time or later. The caller holds
-// visible.
+// positionAt returns the first position whose payment was first seen at or after t. The caller holds visible.
 func (a *Archive) positionAt(t time.Time) (position uint64, err error) {
 	n := sort.Search(int(a.state.Positions), func(n int) bool {
-		later := true // if there is none from here on
+		later := true // if no payment follows
 		err = cmp.Or(err, a.cfg.Store.Range(keyPosition(uint64(n)+1), []byte{storekey.AggregatorPosition + 1}, false, func(_, id []byte) (bool, error) {
 			found, err := a.find(fastpay.ID(id))
 			if found != nil {
@@ -147,7 +146,7 @@ func (a *Archive) positionAt(t time.Time) (position uint64, err error) {
 	return uint64(n) + 1, err
 }
 
-// get returns a value, unless the archive has failed. The caller holds visible.
+// get reads a key, unless the archive has failed. The caller holds visible.
 func (a *Archive) get(key []byte) ([]byte, error) {
 	if a.failed != nil {
 		return nil, a.failed
@@ -155,7 +154,7 @@ func (a *Archive) get(key []byte) ([]byte, error) {
 	return a.cfg.Store.Get(key)
 }
 
-// find returns a payment, nil if it is not archived. The caller holds visible.
+// find returns a payment, or nil if it is not archived. The caller holds visible.
 func (a *Archive) find(id fastpay.ID) (*candidate, error) {
 	if a.failed != nil {
 		return nil, a.failed
@@ -174,7 +173,6 @@ func (a *Archive) find(id fastpay.ID) (*candidate, error) {
 	return &candidate{stored: s}, nil
 }
 
-// stage is the payment's stage.
 func (f *candidate) stage() fastpay.Stage {
 	if f.entry != nil {
 		return f.entry.record.Stage
@@ -182,7 +180,7 @@ func (f *candidate) stage() fastpay.Stage {
 	return fastpay.Stage(f.stored.Stage)
 }
 
-// seen is when the payment was first seen, zero if that is not known.
+// firstSeen returns the zero time if the payment's timeline lacks the event.
 func (f *candidate) firstSeen() time.Time {
 	if f.entry != nil {
 		return f.entry.record.Timeline.FirstSeen
@@ -195,8 +193,7 @@ func (f *candidate) firstSeen() time.Time {
 	return time.Time{}
 }
 
-// verify returns the payment if it verifies under the rules, which may have changed since
-// it was archived.
+// verify returns the payment if it is valid under the current rules, which may have changed since it was archived.
 func (a *Archive) verify(f *candidate) (replica.Record, bool) {
 	if f.entry != nil {
 		return f.entry.record, true
@@ -208,16 +205,15 @@ func (a *Archive) verify(f *candidate) (replica.Record, bool) {
 	return e.record, true
 }
 
-// Version is the number of the last change of this run. It rises with each.
+// Version returns the number of the latest change in this run. Every change increases it.
 func (a *Archive) Version() uint64 {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
 	return a.recent.version
 }
 
-// Since returns up to max payments that changed after a version, the earliest change
-// first, and the version up to which the answer is complete. It knows the last changes
-// of the 16,384 payments that changed last, in this run. The error is the store's.
+// Since returns up to max payments that changed after a version, earliest change first, and the version up to which the
+// result is complete. It covers the 16,384 most recently changed payments of this run. Errors come from the store.
 func (a *Archive) Since(version uint64, max int) (records []replica.Record, upTo uint64, err error) {
 	a.visible.RLock()
 	ids, upTo := a.recent.since(version, max)
@@ -239,6 +235,5 @@ func (a *Archive) Since(version uint64, max int) (records []replica.Record, upTo
 	return records, upTo, nil
 }
 
-// Changed is closed at the next change. Take it before reading, so that no change is
-// missed.
+// Changed returns a channel that is closed at the next change. Call it before reading, so that no change is missed.
 func (a *Archive) Changed() <-chan struct{} { return a.changed.Next() }

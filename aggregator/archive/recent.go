@@ -6,14 +6,13 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// recent are the last payments that changed, each once, in the order of their changes.
+// recent lists the most recently changed payments, each once, in the order of their latest change.
 type recent struct {
 	version  uint64
-	order    *list.List // of change, the earliest first
+	order    *list.List // of change values, earliest first
 	elements map[fastpay.ID]*list.Element
 }
 
-// change is the last one of a payment.
 type change struct {
 	id      fastpay.ID
 	version uint64
@@ -23,7 +22,7 @@ func newRecent() recent {
 	return recent{order: list.New(), elements: make(map[fastpay.ID]*list.Element)}
 }
 
-// touch notes a change of a payment.
+// touch records a change of a payment.
 func (r *recent) touch(id fastpay.ID) {
 	r.version++
 	r.remove(id)
@@ -33,7 +32,6 @@ func (r *recent) touch(id fastpay.ID) {
 	}
 }
 
-// remove forgets a payment.
 func (r *recent) remove(id fastpay.ID) {
 	if e, ok := r.elements[id]; ok {
 		r.order.Remove(e)
@@ -41,8 +39,8 @@ func (r *recent) remove(id fastpay.ID) {
 	}
 }
 
-// since returns up to max payments that changed after a version, the earliest change
-// first, and the version up to which that is complete.
+// since returns up to max payments that changed after a version, earliest change first, and the version up to which the
+// result is complete.
 func (r *recent) since(version uint64, max int) (ids []fastpay.ID, upTo uint64) {
 	e := r.order.Back()
 	if e == nil || e.Value.(change).version <= version {

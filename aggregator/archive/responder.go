@@ -9,9 +9,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 )
 
-// Responder answers other peers' syncs: from the archive where they are about single payments
-// or about all that an account ever did, else as every peer does. So the Board need not hold
-// what is over.
+// Responder answers other peers' sync requests. It uses the archive for requests by tx id or by account, so that the
+// Board need not keep settled payments, and the replica for all others.
 type Responder struct {
 	*replica.Replica
 	Archive *Archive
@@ -46,7 +45,7 @@ func (p *Responder) Sync(ctx context.Context, from p2p.PeerID, req p2p.SyncReque
 	return resp, nil
 }
 
-// account returns a page of an account's payments, the newest first.
+// account returns a page of an account's payments, newest first.
 func (p *Responder) account(req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	f := Filter{Address: &req.Account, Limit: req.Limit}
 	if len(req.Cursor) == 8 {

@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPastIsAnsweredFromTheArchive: payments that the Board has let go of are told to who asks
-// for them, and to who asks for all of an account, page by page.
+// Payments that the Board has evicted are still served by tx id, and by account in pages.
 func TestPastIsAnsweredFromTheArchive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

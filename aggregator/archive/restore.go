@@ -8,9 +8,9 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
-// restore gives the Board back what the archive has and it does not: final outcomes, so
-// that the node need not be asked about every lane, refusals, which only who heard them
-// knows, and payments that are not final. What of the Board is not archived is to be.
+// restore gives the Board the archived data that it lacks: payments that are not final, refusals, which no peer could
+// resend, and final outcomes, which saves querying the node for every lane. It also queues the Board's payments that
+// the archive lacks.
 func (a *Archive) restore() error {
 	missing, err := a.loadOpen()
 	if err != nil {
@@ -33,7 +33,7 @@ func (a *Archive) restore() error {
 			return err
 		}
 		if value == nil {
-			a.unarchived = append(a.unarchived, id) // or dropped, which putting it finds
+			a.unarchived = append(a.unarchived, id) // put skips it if it was dropped
 			continue
 		}
 		s, err := decodeStored(value)
@@ -56,21 +56,21 @@ func (a *Archive) restore() error {
 	})
 }
 
-// restoreEntry gives a Board a payment that is not final.
+// restoreEntry adds a payment that is not final to a Board.
 func restoreEntry(b *fastpay.Board, e *entry) {
 	r := &e.record
 	if r.QC != nil {
-		_ = b.AddQC(r.QC) // known if the Board has it
+		_ = b.AddQC(r.QC) // fails only if the Board already has it
 	} else if err := b.AddTx(r.Tx); err != nil && !errors.Is(err, fastpay.ErrKnown) {
-		return // no room: it goes when the archive is swept
+		return // the Board is full; a sweep will drop the payment
 	}
 	for _, c := range r.Certificates {
-		_ = b.AddCertificate(c) // the same
+		_ = b.AddCertificate(c) // likewise
 	}
 }
 
-// loadOpen returns the payments that are not final and that the Board does not have,
-// and counts what is bounded.
+// loadOpen returns the payments that are not final and that the Board lacks. It also initializes uncertified and
+// dropped.
 func (a *Archive) loadOpen() (missing []*entry, err error) {
 	skipped := 0
 	err = a.cfg.Store.Each([]byte{storekey.AggregatorOpen}, func(key, flag []byte) error {

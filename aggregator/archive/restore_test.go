@@ -16,8 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTimelineSurvivesPowerLoss: each step of a payment's way is kept with its time and
-// height, on one clock, and a crash in between loses none and adds none.
+// Each event of a payment is stored with its time and height, on one clock. A crash neither loses nor adds events.
 func TestTimelineSurvivesPowerLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -87,8 +86,8 @@ func TestTimelineSurvivesPowerLoss(t *testing.T) {
 	})
 }
 
-// TestNothingIsShownThatACrashTakesBack takes the power at every moment of a busy
-// minute: whatever was shown by then is shown after the restart, as far as it had come.
+// The test simulates a power loss at every moment of a busy minute. Everything that was visible before is visible after
+// the restart, in at least the same stage.
 func TestNothingIsShownThatACrashTakesBack(t *testing.T) {
 	for seed := range int(suite.Seeds(12)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -96,7 +95,7 @@ func TestNothingIsShownThatACrashTakesBack(t *testing.T) {
 				w := newWorld(t)
 				r := w.start()
 				r.block(1, 1)
-				// Not waited for: the archive writes while payments come.
+				// Do not wait, so that the archive writes while payments arrive.
 				for i := range 40 {
 					tx := w.tx(i)
 					require.NoError(t, r.board.AddPayment(fastpay.Payment{Tx: tx}))
@@ -109,7 +108,7 @@ func TestNothingIsShownThatACrashTakesBack(t *testing.T) {
 				}
 				page, err := r.Records(archive.Filter{Limit: 100})
 				require.NoError(t, err)
-				// Half of the disks also have some of what was not synced.
+				// Half of the disks also keep some unsynced data.
 				lost := vfs.CrashCloneCfg{UnsyncedDataPercent: 60 * (seed % 2), RNG: rand.New(rand.NewPCG(uint64(seed), 1))}
 				disk := w.disk.(*vfs.MemFS).CrashClone(lost)
 				r.stop()
@@ -130,8 +129,7 @@ func TestNothingIsShownThatACrashTakesBack(t *testing.T) {
 	}
 }
 
-// TestClockGoesOnOverRestarts: a machine's clock that was set back moves no time of the
-// archive back.
+// Setting the system clock back does not move the archive's clock back.
 func TestClockGoesOnOverRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -154,8 +152,7 @@ func TestClockGoesOnOverRestarts(t *testing.T) {
 	})
 }
 
-// TestIncludedStaysUntilTheNodeWasAsked: after a restart a payment that was in a block
-// does not look as if it were not, until the node says so.
+// After a restart, an included payment stays included until the node reports otherwise.
 func TestIncludedStaysUntilTheNodeWasAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -171,7 +168,7 @@ func TestIncludedStaysUntilTheNodeWasAsked(t *testing.T) {
 		r.block(5, 4)
 		require.NoError(t, r.board.Update(func(b *fastpay.Board) {
 			require.Equal(t, fastpay.StageCertified, b.Stage(tx.ID()))
-			b.NoteNonce(tx.Lane(), 1, fastpay.Block{Number: 4, Time: 4}) // used, by what is asked next
+			b.NoteNonce(tx.Lane(), 1, fastpay.Block{Number: 4, Time: 4}) // the slot is used, but its outcome is not read yet
 		}))
 		synctest.Wait()
 		require.Equal(t, fastpay.StageIncluded, r.record(tx).Stage)
@@ -182,7 +179,7 @@ func TestIncludedStaysUntilTheNodeWasAsked(t *testing.T) {
 	})
 }
 
-// TestRefusalsSurviveARestart: a payment shown as rejected stays so, with the reasons.
+// A rejected payment stays rejected, with the validators' reasons.
 func TestRefusalsSurviveARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -206,7 +203,7 @@ func TestRefusalsSurviveARestart(t *testing.T) {
 	})
 }
 
-// TestBrokenDiskShowsNothing: what may not be on disk is not shown, and who asks is told.
+// After a disk failure, queries return an error instead of data that may not be on disk.
 func TestBrokenDiskShowsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -223,7 +220,7 @@ func TestBrokenDiskShowsNothing(t *testing.T) {
 		require.NoError(t, r.Failed())
 		broken = true
 		changed := r.Changed()
-		_ = r.board.AddPayment(fastpay.Payment{Tx: w.tx(1)}) // it may be the first to know
+		_ = r.board.AddPayment(fastpay.Payment{Tx: w.tx(1)}) // the replica may notice the failure first
 		<-changed
 		require.ErrorIs(t, r.Failed(), replica.ErrStoreFailed)
 		_, _, err := r.Record(tx.ID())
@@ -241,8 +238,7 @@ func TestBrokenDiskShowsNothing(t *testing.T) {
 	})
 }
 
-// TestStricterNetworkFileHidesPayments: what no longer verifies is not shown, and keeps
-// nothing else from being.
+// Payments that no longer verify are hidden, and do not affect the others.
 func TestStricterNetworkFileHidesPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

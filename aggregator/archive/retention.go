@@ -12,17 +12,16 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Retention bounds what is kept. Whatever is not final is kept regardless.
+// Retention bounds the archive. It never drops a payment that is not final.
 type Retention struct {
-	Time  time.Duration // since a payment became final here
-	Bytes uint64        // of all payments with their indices; the database takes a few times as much
+	Time  time.Duration // counted from when this peer saw a payment become final
+	Bytes uint64        // total of all payments and their indexes; the database uses a few times as much
 }
 
-// DefaultRetention is a month of payments and 10 GB: about three million payments in
-// a committee of four.
+// DefaultRetention returns 30 days and 10 GB, which is about three million payments with four validators.
 func DefaultRetention() Retention { return Retention{Time: 30 * 24 * time.Hour, Bytes: 10_000_000_000} }
 
-// Validate reports the first fault of r.
+// Validate returns the first problem in r.
 func (r Retention) Validate() error {
 	switch {
 	case r.Time <= 0:
@@ -33,8 +32,8 @@ func (r Retention) Validate() error {
 	return nil
 }
 
-// retain drops some of what the retention no longer covers, what was final first first,
-// and reports whether there may be more.
+// retain drops one batch of payments that exceed the retention, in the order in which they became final. It reports
+// whether more may remain.
 func (a *Archive) retain() (more bool, err error) {
 	until := a.cfg.Now().Add(-a.cfg.Retention.Time)
 	if more, err := a.retainPlans(until); more || err != nil {
@@ -62,8 +61,8 @@ func (a *Archive) retain() (more bool, err error) {
 	return more, c.run()
 }
 
-// drop forgets a payment. If the Board has it, that it was dropped is remembered, so that
-// it does not come back as a new one.
+// drop deletes a payment. If the Board still has it, drop leaves a marker so that it is not archived again as a new
+// payment.
 func (c *commit) drop(id fastpay.ID, reason string) error {
 	stored, err := c.a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))
 	if err != nil {
@@ -95,15 +94,13 @@ func (c *commit) drop(id fastpay.ID, reason string) error {
 	return errors.Join(errs...)
 }
 
-// held reports whether the Board has a payment.
 func (a *Archive) onBoard(id fastpay.ID) (held bool) {
 	a.cfg.Source.Read(func(b *fastpay.Board) { _, held = b.Tx(id) })
 	return held
 }
 
-// sweep drops the uncertified payments that the Board's limits have evicted, and the
-// marks of dropped payments that it no longer has. It looks when there are an eighth
-// more than after the last look, or than the Board may hold.
+// sweep drops the uncertified payments and the drop markers of payments that the Board has evicted. Each set is swept
+// when it exceeds both its size after the last sweep and the Board's limit by an eighth.
 func (c *commit) sweep() error {
 	a := c.a
 	if len(a.uncertified) > a.maxUncertified {

@@ -10,9 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRetentionDropsTheOldestFinal: by age and by size what was final first goes first,
-// and nothing else however old; what went does not come back as new, not even when the
-// Board still has it or after a restart.
+// Retention by age and by size drops final payments, oldest first, and never others. A dropped payment is not archived
+// again, even if the Board still has it or after a restart.
 func TestRetentionDropsTheOldestFinal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -55,7 +54,7 @@ func TestRetentionDropsTheOldestFinal(t *testing.T) {
 	})
 }
 
-// TestWhatTheBoardForgotIsStillShown: the archive is larger than the memory.
+// The archive serves payments that the Board has evicted.
 func TestWhatTheBoardForgotIsStillShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -69,7 +68,7 @@ func TestWhatTheBoardForgotIsStillShown(t *testing.T) {
 		r.certify(txs...)
 		r.block(2, 1, txs...)
 		require.NoError(t, r.board.Update(func(b *fastpay.Board) {
-			for _, tx := range txs { // no longer the last of their lanes
+			for _, tx := range txs { // so that they are no longer the last of their lanes
 				b.NoteNonce(tx.Lane(), 2, fastpay.Block{Number: 2, Time: 2})
 			}
 		}))
@@ -87,8 +86,7 @@ func TestWhatTheBoardForgotIsStillShown(t *testing.T) {
 	})
 }
 
-// TestUncertifiedPaymentsAreBounded: what anybody can make for free does not fill the
-// disk.
+// Uncertified payments cost nothing to create, so they must not fill the disk.
 func TestUncertifiedPaymentsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

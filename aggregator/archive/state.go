@@ -12,16 +12,16 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// state is what the archive knows of itself. It is written with every commit.
+// state is the archive's metadata. Every commit writes it.
 type state struct {
-	Positions uint64 // given so far; the first one is 1
-	Payments  uint64 // held
-	Bytes     uint64 // that they take, see entryBytes
-	Clock     uint64 // Unix microseconds of the commit
+	Positions uint64 // last position assigned; the first is 1
+	Payments  uint64 // number of stored payments
+	Bytes     uint64 // their total size; see entryBytes
+	Clock     uint64 // time of the commit, in Unix microseconds
 	Finalized fastpay.Block
 }
 
-// loadState reads the state; a new store has the zero state.
+// loadState reads the state. A new store has the zero state.
 func loadState(store *replica.Store) (state, error) {
 	var s state
 	value, err := store.Get([]byte{storekey.AggregatorState})

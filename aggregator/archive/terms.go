@@ -13,8 +13,8 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// A term is what the index knows of a hash or a height that payments are searched by. Eight bytes keep the
-// index small. Different things may share a term, so [Filter.matches] has the last word.
+// term is a key of the search index: a block height, or the first eight bytes of a hash. Short terms keep the index
+// small but can collide, so Filter.matches checks every hit.
 type term uint64
 
 func termOf(hash common.Hash) term { return term(binary.BigEndian.Uint64(hash[:])) }
@@ -23,7 +23,7 @@ func keyTerm(t term, position uint64) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte{storekey.AggregatorTerm}, uint64(t)), position)
 }
 
-// mentions returns the hashes that [Filter.Hash] finds a payment by, and the height of its block, 0 if it has none.
+// searchKeys returns the hashes that match [Filter.Hash] for a payment, and its block height or 0.
 func searchKeys(note common.Hash, e *fastpay.StageEvidence) (hashes []common.Hash, height uint64) {
 	if note != (common.Hash{}) {
 		hashes = append(hashes, note)
@@ -34,7 +34,7 @@ func searchKeys(note common.Hash, e *fastpay.StageEvidence) (hashes []common.Has
 	return append(hashes, e.ChainTx, e.Block.Hash), e.Block.Number
 }
 
-// mentions is that of the payment. No signature is checked for it.
+// searchKeys returns the payment's search keys without checking any signature.
 func (f *candidate) searchKeys() (hashes []common.Hash, height uint64, err error) {
 	if f.entry != nil {
 		hashes, height = searchKeys(f.entry.record.Tx.Envelope().Note, f.entry.record.Evidence)
@@ -51,7 +51,7 @@ func (f *candidate) searchKeys() (hashes []common.Hash, height uint64, err error
 	return hashes, height, nil
 }
 
-// eachTerm calls do with every key that a payment at a place has in the index.
+// eachTerm calls do with each of the payment's keys in the search index.
 func (f *candidate) eachTerm(position uint64, do func(key []byte) error) error {
 	hashes, height, err := f.searchKeys()
 	for _, hash := range hashes {
@@ -63,7 +63,7 @@ func (f *candidate) eachTerm(position uint64, do func(key []byte) error) error {
 	return err
 }
 
-// matches reports whether a payment is one that the filter selects, whenever it was seen.
+// matches applies all of the filter except its time bounds.
 func (f *Filter) matches(p *candidate) (bool, error) {
 	if f.Stage != "" && p.stage() != f.Stage || f.Address != nil && !p.involves(*f.Address) {
 		return false, nil
@@ -75,7 +75,7 @@ func (f *Filter) matches(p *candidate) (bool, error) {
 	return (f.Hash == nil || slices.Contains(hashes, *f.Hash)) && (f.Block == 0 || f.Block == height), err
 }
 
-// concerns reports whether an account is the payer or the payee.
+// involves reports whether an account is the payer or the payee.
 func (f *candidate) involves(account common.Address) bool {
 	if f.entry != nil {
 		env := f.entry.record.Tx.Envelope()
@@ -84,7 +84,7 @@ func (f *candidate) involves(account common.Address) bool {
 	return account == f.stored.Payer || account == f.stored.Payee
 }
 
-// keyIn returns the key of a place in the narrowest index that has all payments of a filter. The caller holds visible.
+// keyIn returns the key of a position in the most selective index that covers a filter. The caller holds visible.
 func (a *Archive) keyIn(f *Filter, position uint64) []byte {
 	switch complete := a.indexed == a.state.Positions; {
 	case f.Hash != nil && complete:
@@ -97,7 +97,7 @@ func (a *Archive) keyIn(f *Filter, position uint64) []byte {
 	return keyPosition(position)
 }
 
-// loadIndexed reads the place up to which the index has the terms of all payments.
+// loadIndexed reads the position up to which the search index is complete.
 func loadIndexed(store *replica.Store) (uint64, error) {
 	value, err := store.Get([]byte{storekey.AggregatorIndexed})
 	if value == nil || err != nil {
@@ -113,7 +113,8 @@ func saveIndexed(w *replica.Write, position uint64) error {
 	return w.Set([]byte{storekey.AggregatorIndexed}, binary.BigEndian.AppendUint64(nil, position))
 }
 
-// indexOlder adds the terms of some payments that an earlier version archived, and reports whether there are more.
+// indexOlder indexes one batch of payments that were archived by a version without the search index. It reports whether
+// more remain.
 func (a *Archive) indexOlder() (more bool, err error) {
 	if a.indexed == a.state.Positions {
 		return false, nil
@@ -131,7 +132,7 @@ func (a *Archive) indexOlder() (more bool, err error) {
 	if err := errors.Join(err, saveIndexed(w, upTo)); err != nil {
 		return false, err
 	}
-	if err := a.cfg.Store.Commit(w, false); err != nil { // what a crash loses is done again
+	if err := a.cfg.Store.Commit(w, false); err != nil { // unsynced: a crash only repeats the work
 		return false, err
 	}
 	a.visible.Lock()

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// noted is the first payment of a payer, with a note.
+// noted returns a payer's first payment, with a note.
 func (w *world) noted(payer int, note common.Hash) *fastpay.Tx {
 	env := w.tx(payer).Envelope()
 	env.Note = note
@@ -21,7 +21,7 @@ func (w *world) noted(payer int, note common.Hash) *fastpay.Tx {
 	return tx
 }
 
-// terms are the keys of the index of hashes and heights.
+// terms returns the keys of the search index.
 func (r *run) terms() (keys [][]byte) {
 	require.NoError(r.w.t, r.store.Each([]byte{'T'}, func(key, _ []byte) error {
 		keys = append(keys, bytes.Clone(key))
@@ -30,8 +30,8 @@ func (r *run) terms() (keys [][]byte) {
 	return keys
 }
 
-// TestPaymentsAreFoundByHashAndBlock: also after a crash and in the store of a version without that index,
-// before and after it is made. Retention leaves nothing of it.
+// Search works after a crash, and in a store without the index both before and after the index is built. Retention
+// leaves no index keys behind.
 func TestPaymentsAreFoundByHashAndBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

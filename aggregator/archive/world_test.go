@@ -23,7 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// world is a network of two members with an aggregator's disk, without connections.
+// world is an unconnected network of two validators, and an aggregator's disk.
 type world struct {
 	t         *testing.T
 	rules     *fastpay.Rules
@@ -36,7 +36,7 @@ type world struct {
 
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
 
-// newWorld makes a world; it is the same at every run.
+// newWorld returns a deterministic world.
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{t: t, limits: fastpay.DefaultBoardLimits(), retention: archive.DefaultRetention(), disk: vfs.NewCrashableMem()}
@@ -56,7 +56,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// rulesOf are rules that take payments of at least an amount.
+// rulesOf returns rules with a minimum amount.
 func (w *world) rulesOf(least uint64) *fastpay.Rules {
 	w.t.Helper()
 	rules, err := fastpay.NewRules(fastpay.Config{
@@ -75,7 +75,7 @@ func (w *world) payer(i int) *ecdsa.PrivateKey {
 	return key
 }
 
-// tx is the first payment of a payer.
+// tx returns a payer's first payment.
 func (w *world) tx(payer int) *fastpay.Tx {
 	w.t.Helper()
 	key := w.payer(payer)
@@ -89,7 +89,6 @@ func (w *world) tx(payer int) *fastpay.Tx {
 	return tx
 }
 
-// vote is a member's vote for a payment.
 func (w *world) vote(signer int, tx *fastpay.Tx) *fastpay.Batch {
 	w.t.Helper()
 	ids := []fastpay.ID{tx.ID()}
@@ -101,7 +100,7 @@ func (w *world) vote(signer int, tx *fastpay.Tx) *fastpay.Batch {
 	return batch
 }
 
-// settles is a payment's effect in a block.
+// settles returns the outcome of a payment that succeeds in a block.
 func settles(committee *fastpay.Committee, tx *fastpay.Tx, block uint64) tx76.Outcome {
 	env := tx.Envelope()
 	return tx76.Outcome{
@@ -124,7 +123,7 @@ type run struct {
 	ended    bool
 }
 
-// start opens the archive on the world's disk and runs it. It must be in a bubble.
+// start opens the archive on the world's disk and runs it. It must be called in a synctest bubble.
 func (w *world) start() *run {
 	w.t.Helper()
 	r := &run{w: w, registry: prometheus.NewRegistry(), done: make(chan error, 1)}
@@ -144,7 +143,7 @@ func (w *world) start() *run {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	r.cancel = cancel
 	go func() { r.done <- r.Run(ctx) }()
-	w.t.Cleanup(func() { // of a test that has failed
+	w.t.Cleanup(func() { // a failed test may not have stopped the run
 		if !r.ended {
 			r.stop()
 		}
@@ -153,7 +152,7 @@ func (w *world) start() *run {
 	return r
 }
 
-// stop ends the run well.
+// stop ends the run cleanly.
 func (r *run) stop() {
 	r.w.t.Helper()
 	r.ended = true
@@ -162,7 +161,7 @@ func (r *run) stop() {
 	require.NoError(r.w.t, r.store.Close())
 }
 
-// crash ends the run and leaves what the disk had synced.
+// crash ends the run and keeps only the synced data.
 func (r *run) crash() {
 	r.w.t.Helper()
 	left := r.w.disk.(*vfs.MemFS).CrashClone(vfs.CrashCloneCfg{})
@@ -170,7 +169,7 @@ func (r *run) crash() {
 	r.w.disk = left
 }
 
-// pay brings payments.
+// pay adds payments to the replica.
 func (r *run) pay(txs ...*fastpay.Tx) {
 	r.w.t.Helper()
 	for _, tx := range txs {
@@ -179,14 +178,14 @@ func (r *run) pay(txs ...*fastpay.Tx) {
 	synctest.Wait()
 }
 
-// vote brings a member's vote.
+// vote adds a validator's vote.
 func (r *run) vote(signer int, tx *fastpay.Tx) {
 	r.w.t.Helper()
 	require.NoError(r.w.t, r.board.GossipBatch("peer", r.w.vote(signer, tx)))
 	synctest.Wait()
 }
 
-// certify brings both members' votes.
+// certify adds both validators' votes.
 func (r *run) certify(txs ...*fastpay.Tx) {
 	r.w.t.Helper()
 	for _, tx := range txs {
@@ -195,7 +194,7 @@ func (r *run) certify(txs ...*fastpay.Tx) {
 	}
 }
 
-// block brings a block with payments. final is the finalized height.
+// block adds a block with payments. final is the finalized height.
 func (r *run) block(n, final uint64, txs ...*fastpay.Tx) {
 	view := fastpay.ChainView{Latest: fastpay.Block{Number: n, Hash: common.Hash{byte(n)}, Time: n}}
 	view.Finalized = fastpay.Block{Number: final, Hash: common.Hash{byte(final)}, Time: final}
@@ -206,7 +205,7 @@ func (r *run) block(n, final uint64, txs ...*fastpay.Tx) {
 	synctest.Wait()
 }
 
-// record is what is shown of a payment.
+// record returns an archived payment, which must exist.
 func (r *run) record(tx *fastpay.Tx) replica.Record {
 	r.w.t.Helper()
 	rec, ok, err := r.Record(tx.ID())
@@ -215,7 +214,6 @@ func (r *run) record(tx *fastpay.Tx) replica.Record {
 	return rec
 }
 
-// shows reports whether a payment is shown.
 func (r *run) has(tx *fastpay.Tx) bool {
 	r.w.t.Helper()
 	_, ok, err := r.Record(tx.ID())
@@ -223,7 +221,7 @@ func (r *run) has(tx *fastpay.Tx) bool {
 	return ok
 }
 
-// list are the ids of a list.
+// list returns the ids that a filter selects.
 func (r *run) list(f archive.Filter) (ids []fastpay.ID) {
 	r.w.t.Helper()
 	if f.Limit == 0 {
@@ -241,7 +239,6 @@ func (r *run) list(f archive.Filter) (ids []fastpay.ID) {
 	}
 }
 
-// metric is the value of a series.
 func (r *run) metric(name string) float64 {
 	r.w.t.Helper()
 	families, err := r.registry.Gather()
@@ -257,7 +254,6 @@ func (r *run) metric(name string) float64 {
 	return sum
 }
 
-// ids are the ids of payments.
 func ids(txs ...*fastpay.Tx) (out []fastpay.ID) {
 	for _, tx := range txs {
 		out = append(out, tx.ID())
@@ -265,7 +261,7 @@ func ids(txs ...*fastpay.Tx) (out []fastpay.ID) {
 	return out
 }
 
-// shown is what is compared of a record over a restart.
+// snapshot holds the parts of a record that are compared across a restart.
 type snapshot struct {
 	stage   fastpay.Stage
 	final   bool

@@ -10,7 +10,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Account is what an account holds and may spend, in every asset of the network.
+// Account lists an account's balances in every asset of the network.
 type Account struct {
 	Schema   string           `json:"schema"`
 	Account  string           `json:"account"`
@@ -20,7 +20,7 @@ type Account struct {
 // AccountSchema names the format of Account.
 const AccountSchema = "allegro.account/v1"
 
-// AccountBalance is a balance with the lane's next nonce on the chain.
+// AccountBalance is a balance together with the lane's next nonce on the chain.
 type AccountBalance struct {
 	document.Balance
 	Nonce string `json:"nonce"`

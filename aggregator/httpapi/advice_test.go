@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWhoAsksAsTheErrorSaysIsAnswered: each request that is refused for how it is written is
-// written as its error says, and then it is not.
+// Each malformed request succeeds once it is corrected as its error advises.
 func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 	f := newFakes(t)
 	alice, bob := common.Address{1}, common.Address{2}
@@ -36,7 +35,7 @@ func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 		require.Equal(t, http.StatusOK, a.StatusCode, "%s: %s", tt.right, a.body)
 	}
 
-	// The relay of this test plans nothing: an order that is understood gets as far as to it.
+	// This test's relay cannot plan, so a valid order fails there with 503.
 	order := func(change map[string]any) (int, string) {
 		o := map[string]any{"from": alice.Hex(), "to": bob.Hex(), "asset": "pathUSD", "amount": "1500000"}
 		for key, value := range change {
@@ -66,8 +65,7 @@ func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 	}
 }
 
-// TestWhoIsListedAsTheHintSaysIsAnswered: a host and an origin that are refused are answered once
-// they are in the lists that the hints name.
+// A refused host or origin is accepted once it is in the list that the hint names.
 func TestWhoIsListedAsTheHintSaysIsAnswered(t *testing.T) {
 	const host, origin = "board.example", "https://wallet.example"
 	f := newFakes(t)
@@ -86,5 +84,5 @@ func TestWhoIsListedAsTheHintSaysIsAnswered(t *testing.T) {
 	listed.config.Hosts, listed.config.Origins = []string{host}, []string{origin}
 	v = serveFakes(t, listed)
 	require.Equal(t, http.StatusOK, v.do(http.MethodGet, "/version", "", asHost).StatusCode)
-	requireError(t, v.do(http.MethodPost, "/api/v1/submit-raw-tx", "{}", asPage), http.StatusBadRequest, "INVALID_FORMAT") // the body's fault
+	requireError(t, v.do(http.MethodPost, "/api/v1/submit-raw-tx", "{}", asPage), http.StatusBadRequest, "INVALID_FORMAT") // only the body is wrong now
 }

@@ -11,28 +11,26 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// ChainHead is the newest block. Height and time are numbers for the original
-// system's clients; the other fields are added.
+// ChainHead is the latest block. Unlike elsewhere in the API, its height and time are JSON numbers, for compatibility.
 type ChainHead struct {
 	BlockHeight    uint64  `json:"block_height"`
 	BlockHash      string  `json:"block_hash"`
-	UnixMillis     uint64  `json:"unix_millis"` // the block's own time
+	UnixMillis     uint64  `json:"unix_millis"` // the block's timestamp
 	ObservedMicros *string `json:"observed_unix_micros"`
-	// NextBlockETAMillis is when the next block is due, negative if it is late; null
-	// before a block was seen come.
+	// NextBlockETAMillis is the time until the next block is due, negative if it is late. It is null until the
+	// aggregator has seen a block arrive.
 	NextBlockETAMillis *int64 `json:"next_block_eta_ms"`
-	Source             string `json:"source"` // the peer whose node has shown it
+	Source             string `json:"source"` // id of the peer whose chain node reported the block
 }
 
-// Head is a new height, as an event tells it.
+// Head is a new block, as sent in events.
 type Head struct {
 	Height     string `json:"height"`
 	Hash       string `json:"hash"`
-	Time       string `json:"time"`             // the block's own, in chain seconds
-	SeenMicros string `json:"seen_unix_micros"` // when the aggregator saw it first
+	Time       string `json:"time"`             // the block's timestamp, in chain seconds
+	SeenMicros string `json:"seen_unix_micros"` // when the aggregator first saw it
 }
 
-// headOf describes a height.
 func headOf(b replica.BlockSeen) Head {
 	return Head{
 		Height: *document.Decimal(b.Block.Number), Hash: b.Block.Hash.Hex(), Time: *document.Decimal(b.Block.Time),
@@ -40,8 +38,8 @@ func headOf(b replica.BlockSeen) Head {
 	}
 }
 
-// latest is the newest block that the aggregator's node has shown, and the moment it was
-// first seen; false before any was.
+// latest returns the latest block of the aggregator's chain node and when it was first seen. It returns false before
+// the first block.
 func (s *Server) latest() (fastpay.Block, time.Time, bool) {
 	var latest fastpay.Block
 	s.cfg.Chain.Read(func(b *fastpay.Board) { latest = b.Latest() })
@@ -55,7 +53,6 @@ func (s *Server) latest() (fastpay.Block, time.Time, bool) {
 	return latest, seen, true
 }
 
-// blockTime is the usual time between two blocks.
 func (s *Server) blockTime() time.Duration {
 	return time.Duration(s.cfg.File.Chain.BlockTimeSeconds) * time.Second
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// gatherPage is the number of changed payments read at once.
+// collectPage is the number of changed payments read at once.
 const collectPage = 256
 
-// gatherer turns what the aggregator learns into events. It is owned by one goroutine.
+// collector turns changes of the archive, the chain and the peers into events. One goroutine owns it.
 type collector struct {
 	*Server
 	version uint64                   // of the archive
@@ -23,7 +23,7 @@ type collector struct {
 	peers   map[string]document.Peer // by peer id
 }
 
-// gather writes events until ctx ends. What was there before it began is no news.
+// collect publishes events until ctx ends. The initial state produces no events.
 func (s *Server) collect(ctx context.Context) error {
 	g := &collector{Server: s, version: s.cfg.Archive.Version(), heads: make(map[string]document.Head), peers: s.currentPeers()}
 	if latest, _, known := s.latest(); known {
@@ -47,7 +47,7 @@ func (s *Server) collect(ctx context.Context) error {
 	}
 }
 
-// look writes what is new.
+// poll publishes the changes since the last call.
 func (g *collector) poll() error {
 	for _, b := range g.cfg.Chain.BlocksAfter(g.height) {
 		g.height = b.Block.Number
@@ -88,8 +88,7 @@ func (g *collector) pollPayments() error {
 	}
 }
 
-// lookPeers writes the peers that came, changed or went; measures that always move do not
-// count.
+// pollPeers publishes the peers that joined, changed or left. It ignores latency and score, which change constantly.
 func (g *collector) pollPeers() error {
 	now := g.currentPeers()
 	for id, peer := range now {
@@ -113,7 +112,7 @@ func (g *collector) pollPeers() error {
 	return nil
 }
 
-// currentPeers are the peers that the node knows, by id.
+// currentPeers returns the node's known peers by id.
 func (s *Server) currentPeers() map[string]document.Peer {
 	peers := make(map[string]document.Peer)
 	for _, p := range s.cfg.Describer.Peers().Peers {
@@ -122,7 +121,7 @@ func (s *Server) currentPeers() map[string]document.Peer {
 	return peers
 }
 
-// same reports whether two descriptions of a peer differ in measures only.
+// samePeer reports whether two descriptions are equal apart from latency and score.
 func samePeer(a, b document.Peer) bool {
 	a.LatencyMicros, a.Score, b.LatencyMicros, b.Score = nil, 0, nil, 0
 	x, errX := json.Marshal(a)
@@ -130,7 +129,7 @@ func samePeer(a, b document.Peer) bool {
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
-// write adds an event about some accounts, or about none.
+// write publishes an event, with the accounts that it concerns, if any.
 func (g *collector) write(kind EventType, doc any, accounts ...common.Address) error {
 	var line bytes.Buffer
 	encoder := json.NewEncoder(&line)

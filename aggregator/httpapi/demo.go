@@ -8,13 +8,12 @@ import (
 	"sync"
 )
 
-// Demo plays the demo's scene again, on behalf of its own clients. It is nil outside a
-// demo.
+// Demo replays the demo scene with the demo's own wallets. See also [VaultDemo].
 type Demo interface {
-	// Accounts are the demo's, if their keys are public; else none.
+	// Accounts returns the demo's accounts, or none if their keys are not public.
 	Accounts() []DemoAccount
-	// Play runs the scene once and tells each step as it happens, in order. An error says why it cannot be played now, such as money that
-	// has run short.
+	// Play runs the scene once and reports each step as it happens, in order. An error explains why the scene cannot
+	// run now, for example because an account is short of money.
 	Play(ctx context.Context, report func(DemoEvent)) error
 }
 
@@ -25,14 +24,14 @@ type DemoAccount struct {
 	PrivateKey string `json:"private_key"` // 0x-hex; public
 }
 
-// DemoEvent is one of Step, Head and Done.
+// DemoEvent has exactly one of its fields set.
 type DemoEvent struct {
 	Step *DemoStep
 	Head *ChainHead
 	Done *DemoDone
 }
 
-// DemoStep is a step of the scene. Hashes are tx ids: a QC has no other identity.
+// DemoStep is a step of the scene. All hashes are tx ids, because a QC has no id of its own.
 type DemoStep struct {
 	Step         DemoStepName `json:"step"`
 	Label        string       `json:"label"`
@@ -44,10 +43,10 @@ type DemoStep struct {
 	TimestampMS  int64        `json:"timestamp_ms"` // since the start of the scene
 }
 
-// DemoStepName names a step, as the original system did.
+// DemoStepName identifies a step.
 type DemoStepName string
 
-// The steps, in their order.
+// The steps, in order.
 const (
 	StepAliceSubmit DemoStepName = "alice_submit_started"
 	StepAliceQC     DemoStepName = "alice_qc_formed"
@@ -56,7 +55,7 @@ const (
 	StepBobQC       DemoStepName = "bob_qc_formed"
 )
 
-// DemoDone ends a scene that went well.
+// DemoDone is the last event of a successful scene.
 type DemoDone struct {
 	Success          bool        `json:"success"`
 	TotalMS          int64       `json:"total_ms"`
@@ -64,20 +63,20 @@ type DemoDone struct {
 	Verdict          DemoVerdict `json:"verdict"`
 }
 
-// DemoVerdict says whether the QCs came before the block, once that was seen.
+// DemoVerdict reports whether the QCs formed before the next block.
 type DemoVerdict struct {
-	QC1MarginMS *int64 `json:"qc1_margin_ms"` // QC to the next block; null before it was seen
+	QC1MarginMS *int64 `json:"qc1_margin_ms"` // time from the QC to the next block; null until that block is seen
 	QC2MarginMS *int64 `json:"qc2_margin_ms"`
-	HeightAtQC  uint64 `json:"height_at_qc"` // when the last QC formed
-	Proved      bool   `json:"proved"`       // both QCs formed before the height moved
+	HeightAtQC  uint64 `json:"height_at_qc"` // block height when the last QC formed
+	Proved      bool   `json:"proved"`       // both QCs formed before the next block
 }
 
-// DemoAccounts are the accounts of a demo.
+// DemoAccounts lists the accounts of a demo.
 type DemoAccounts struct {
 	Accounts []DemoAccount `json:"accounts"`
 }
 
-// noDemo is the error of the demo's routes elsewhere.
+// noDemo returns the error of the demo routes outside a demo.
 func noDemo() error {
 	return &Error{
 		Status: http.StatusNotFound, Code: NoDemo, Message: "this network is not a demo, so its account keys are private",
@@ -96,13 +95,13 @@ func (s *Server) serveDemoAccounts(context.Context, *http.Request) (any, error) 
 	return DemoAccounts{accounts}, nil
 }
 
-// demoError ends a scene that could not be played to its end.
+// demoError is the last event of a failed scene.
 type demoError struct {
 	Message string `json:"message"`
 }
 
-// serveChainedFlow plays the scene once more and streams its steps. One is played at a
-// time; its context ends when the reader goes.
+// serveChainedFlow replays the scene and streams its steps. Only one scene runs at a time, and its context ends when
+// the client disconnects.
 func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 	if s.cfg.Demo == nil {
 		s.kit.Tell(w, noDemo())
@@ -121,7 +120,7 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out := s.kit.NewStream(w)
-	var mu sync.Mutex // guards out and failed: the scene reports from its own goroutines
+	var mu sync.Mutex // guards out and failed, because the scene reports from several goroutines
 	var failed error
 	write := func(kind string, doc any) {
 		mu.Lock()
@@ -134,7 +133,7 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 		failed = errors.Join(failed, err)
 	}
 	if err := out.Comment("the scene starts right after a new block, once its accounts are funded"); err != nil {
-		return // the reader has gone
+		return // the client has disconnected
 	}
 	err := s.cfg.Demo.Play(r.Context(), func(e DemoEvent) {
 		switch {

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// scene is a demo that plays what a test wants.
+// scene is a demo that the test scripts.
 type scene struct {
 	play func(report func(httpapi.DemoEvent)) error
 }
@@ -30,8 +30,7 @@ func (s *scene) TakeBack() httpapi.DemoTakeBack {
 	}
 }
 
-// TestTheSceneIsPlayedAgain: its steps are streamed in the original system's words, one
-// scene at a time, and what kept it from being played is told.
+// Steps are streamed, only one scene runs at a time, and a failure is reported as an event.
 func TestTheSceneIsPlayedAgain(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		goOn := make(chan struct{})
@@ -62,7 +61,6 @@ func TestTheSceneIsPlayedAgain(t *testing.T) {
 	})
 }
 
-// TestElsewhereThereIsNoDemo: its routes say so.
 func TestElsewhereThereIsNoDemo(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	requireError(t, v.get("/api/v1/demo/accounts"), http.StatusNotFound, httpapi.NoDemo)

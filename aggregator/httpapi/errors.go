@@ -2,12 +2,12 @@ package httpapi
 
 import "github.com/allegro-p2p/allegro/internal/httpkit"
 
-// Error is an answer that is no success:
+// Error is an error response. It has these fields:
 //
 //	type Error struct {
-//		Status  int            `json:"-"`     // of HTTP
-//		Message string         `json:"error"` // for people
-//		Code    string         `json:"code"`  // a reject code of the protocol or one of the constants here
+//		Status  int            `json:"-"`     // HTTP status
+//		Message string         `json:"error"` // human-readable
+//		Code    string         `json:"code"`  // a reject code of the protocol or one of this package's constants
 //		Hint    string         `json:"hint,omitempty"`
 //		Details map[string]any `json:"details,omitempty"`
 //		Fields  *fastpay.Fields `json:"fields,omitempty"`
@@ -17,10 +17,10 @@ type Error httpkit.Error
 // Error implements error.
 func (e *Error) Error() string { return e.Message }
 
-// Unwrap gives the server the error in the form in which it answers.
+// Unwrap returns the error in the form that the server writes.
 func (e *Error) Unwrap() error { return (*httpkit.Error)(e) }
 
-// Codes beside the protocol's reject codes.
+// Error codes in addition to the protocol's reject codes.
 const (
 	BadRequest       = httpkit.BadRequest
 	NotFound         = httpkit.NotFound

@@ -9,23 +9,22 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// chunk is the number of events written to a reader at once.
+// chunk is the number of events written to a client at once.
 const chunk = 64
 
-// interest is what a reader wants of the events.
+// eventFilter selects the events of one client.
 type eventFilter struct {
 	types   []EventType
 	account *common.Address
 }
 
-// wants reports whether an event is of interest. What concerns no account is, whichever
-// is asked for.
+// matches reports whether the filter selects an event. Events that concern no account pass any account filter.
 func (i *eventFilter) matches(e *event) bool {
 	return slices.Contains(i.types, e.kind) &&
 		(i.account == nil || e.accounts == nil || slices.Contains(e.accounts, *i.account))
 }
 
-// parseInterest reads ?types= and ?address=.
+// parseEventFilter reads ?types= and ?address=.
 func parseEventFilter(r *http.Request) (eventFilter, error) {
 	i := eventFilter{types: eventTypes}
 	q := r.URL.Query()
@@ -48,16 +47,16 @@ func parseEventFilter(r *http.Request) (eventFilter, error) {
 	return i, nil
 }
 
-// feed is one reader's way through the ring.
+// feed is one client's cursor in the ring.
 type feed struct {
 	server *Server
 	filter eventFilter
 	seq    uint64
-	missed uint64 // events of the time that it was away, until they are counted
+	missed uint64 // events missed while disconnected, until they are added to the metric
 }
 
-// openFeed finds where a reader goes on. known is false if that place is of another run
-// or does not exist: the reader starts at the newest event.
+// openFeed resumes a client's stream. known is false if its event id is from another run or no longer in the ring; the
+// feed then starts at the newest event.
 func (s *Server) openFeed(r *http.Request) (_ httpkit.Feed, known bool, err error) {
 	if err := httpkit.CheckQuery(r, []string{"types", "address", "since"}); err != nil {
 		return nil, false, err

@@ -33,7 +33,7 @@ func inBubble(t *testing.T, change func(*fakes), run func(t *testing.T, f *fakes
 			change(f)
 		}
 		v := serve(t, f.server(t))
-		synctest.Wait() // it gathers events from here on
+		synctest.Wait() // wait until it collects events
 		run(t, f, v)
 		require.NoError(t, v.stop())
 		synctest.Wait()
@@ -66,7 +66,7 @@ func newReader(t *testing.T, resp *http.Response) *reader {
 	return &reader{t, resp, bufio.NewScanner(resp.Body)}
 }
 
-// block returns the lines up to the next empty one; nil at the end of the stream.
+// block returns the lines up to the next empty one, or nil at the end of the stream.
 func (r *reader) block() []string {
 	var lines []string
 	for r.lines.Scan() {
@@ -88,7 +88,7 @@ func (r *reader) event(kind string) (id string, data map[string]any) {
 	return strings.TrimPrefix(lines[0], "id: "), data
 }
 
-// begin reads what every stream begins with, and returns the reader's place.
+// begin reads the start of a stream and returns its first event id.
 func (r *reader) begin() string {
 	r.t.Helper()
 	lines := r.block()
@@ -99,8 +99,7 @@ func (r *reader) begin() string {
 
 func (r *reader) close() { _ = r.resp.Body.Close() }
 
-// TestEventsTellWhatChanges: payments, heights and peers as they come, each with the id
-// of this run and its place.
+// Payments, blocks and peers are streamed as they change. Each event id has the run and a position.
 func TestEventsTellWhatChanges(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, f *fakes, v *served) {
 		r := v.stream("/api/v1/events", nil)
@@ -134,8 +133,8 @@ func TestEventsTellWhatChanges(t *testing.T) {
 	})
 }
 
-// TestReadersComeBack: with the last id a reader gets what it missed, by header or query;
-// an id of another run, of the future, or of what the ring has lost resets it.
+// A client that reconnects with its last id, in the header or the query, receives the missed events. An id from another
+// run, from the future or evicted from the ring causes a reset.
 func TestReadersComeBack(t *testing.T) {
 	inBubble(t, func(f *fakes) { f.config.Limits.Events = 3 }, func(t *testing.T, f *fakes, v *served) {
 		for range 5 {
@@ -167,8 +166,7 @@ func TestReadersComeBack(t *testing.T) {
 	})
 }
 
-// TestReadersChoose: types of events, and payments of an account; what concerns no account
-// is told to all.
+// Clients filter by event type and by account. Events without an account pass the account filter.
 func TestReadersChoose(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, f *fakes, v *served) {
 		of := v.stream("/api/v1/events?types=payment,head&address="+carol.Hex(), nil)
@@ -192,8 +190,7 @@ func TestReadersChoose(t *testing.T) {
 	})
 }
 
-// TestAQuietStreamSaysThatItIsAlive: every 15 seconds, with the reader's place, also for
-// one that wants none of what happened.
+// A keep-alive with the current id is sent every 15 seconds, even if the filter excludes all events.
 func TestAQuietStreamSaysThatItIsAlive(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, f *fakes, v *served) {
 		r := v.stream("/api/v1/events?types=peer", nil)
@@ -208,11 +205,10 @@ func TestAQuietStreamSaysThatItIsAlive(t *testing.T) {
 	})
 }
 
-// TestSlowReadersAreDropped: one that does not receive is not waited for, is counted, and
-// keeps nobody else from anything.
+// A client that stops reading is dropped and counted, and does not block others.
 func TestSlowReadersAreDropped(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, f *fakes, v *served) {
-		slow := v.stream("/api/v1/events", nil) // nobody reads it
+		slow := v.stream("/api/v1/events", nil) // never read
 		defer slow.close()
 		good := v.stream("/api/v1/events", nil)
 		good.begin()
@@ -224,7 +220,7 @@ func TestSlowReadersAreDropped(t *testing.T) {
 				received.Add(1)
 			}
 		}()
-		const many = 4_000 // more than buffers between here and there hold
+		const many = 4_000 // more than the buffers in between can hold
 		begun := time.Now()
 		for range many {
 			f.pay(alice, bob)
@@ -245,8 +241,7 @@ func TestSlowReadersAreDropped(t *testing.T) {
 	})
 }
 
-// TestReadersThatAreOvertakenAreDropped: one that the ring has overtaken while it was
-// written to comes back and is reset.
+// A client that the ring overtakes during a write is dropped, and gets a reset when it reconnects.
 func TestReadersThatAreOvertakenAreDropped(t *testing.T) {
 	inBubble(t, func(f *fakes) { f.config.Limits.Events = 100 }, func(t *testing.T, f *fakes, v *served) {
 		r := v.stream("/api/v1/events", nil)
@@ -266,7 +261,7 @@ func TestReadersThatAreOvertakenAreDropped(t *testing.T) {
 	})
 }
 
-// TestHeadsOfValidatorsAreEvents: whose node has shown what, whenever one moves.
+// Each change of a validator's head is an event.
 func TestHeadsOfValidatorsAreEvents(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, f *fakes, v *served) {
 		r := v.stream("/api/v1/events?types=validator_head", nil)

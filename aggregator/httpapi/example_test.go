@@ -15,8 +15,8 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
-// A program that is no peer asks an aggregator for a payment to sign, and makes sure that
-// it got the one it wanted. docs/examples/sign goes on from there.
+// A client without a peer requests a payment to sign and checks that it is the intended one. docs/examples/sign shows
+// the next steps.
 func ExamplePrepared() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

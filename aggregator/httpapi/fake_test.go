@@ -27,21 +27,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// fakes is an aggregator that says what a test wants. Its chain is a real replica.
+// fakes is an aggregator that the test controls. Its chain is a real replica.
 type fakes struct {
 	replica  *replica.Replica
 	registry *prometheus.Registry
 	config   httpapi.Config
 
-	mu       sync.Mutex // guards what is below
+	mu       sync.Mutex // guards the fields below
 	payments []document.Payment
 	peers    []p2p.PeerInfo
 	changed  chan struct{}
 	failed   error
-	funds    func(ctx context.Context) error // what reading funds does
+	funds    func(ctx context.Context) error // called by Funds
 }
 
-// newFakes returns an aggregator of a network of two that knows nothing.
+// newFakes returns an empty aggregator in a network of two validators.
 func newFakes(t *testing.T) *fakes {
 	t.Helper()
 	f := &fakes{registry: prometheus.NewRegistry(), changed: make(chan struct{})}
@@ -67,7 +67,6 @@ func newFakes(t *testing.T) *fakes {
 	return f
 }
 
-// server makes the server.
 func (f *fakes) server(t *testing.T) *httpapi.Server {
 	t.Helper()
 	s, err := httpapi.New(f.config)
@@ -75,13 +74,13 @@ func (f *fakes) server(t *testing.T) *httpapi.Server {
 	return s
 }
 
-// block shows a height.
+// block adds a block.
 func (f *fakes) block(number uint64) {
 	b := fastpay.Block{Number: number, Hash: common.Hash{byte(number)}, Time: 1_000 + 5*number}
 	f.replica.Advance(fastpay.ChainView{Latest: b, Finalized: b}, f.config.Now())
 }
 
-// change lets the archive or the peers change.
+// change modifies the archive or the peers and notifies the server.
 func (f *fakes) change(how func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -90,7 +89,7 @@ func (f *fakes) change(how func()) {
 	f.changed = make(chan struct{})
 }
 
-// pay adds a payment between two accounts, whose number is its place.
+// pay adds a payment between two accounts. Its id is its position.
 func (f *fakes) pay(from, to common.Address) {
 	f.change(func() {
 		f.payments = append(f.payments, document.Payment{
@@ -99,7 +98,6 @@ func (f *fakes) pay(from, to common.Address) {
 	})
 }
 
-// counter is the value of a series.
 func (f *fakes) counter(t *testing.T, name, label string) (sum float64) {
 	t.Helper()
 	families, err := f.registry.Gather()
@@ -159,7 +157,7 @@ func (f *fakes) Failed() error {
 	return f.failed
 }
 
-// node is the aggregator in its network, and its relay.
+// node fakes the aggregator's network node and relay.
 type node struct{ f *fakes }
 
 func (n node) ID() p2p.PeerID           { return p2p.IdentityFromSeed("olivia").PeerID() }
@@ -186,7 +184,7 @@ func (n node) Submit(context.Context, *fastpay.Tx) ([]relay.Answer, error) {
 	return nil, fmt.Errorf("%w: nobody is connected", fastpay.TemporaryUnavailable)
 }
 
-// requireError requires an error document with a status and a code.
+// requireError requires an error response with a status and a code.
 func requireError(t *testing.T, a answer, status int, code string) map[string]any {
 	t.Helper()
 	require.Equal(t, status, a.StatusCode, "%s", a.body)
@@ -198,12 +196,11 @@ func requireError(t *testing.T, a answer, status int, code string) map[string]an
 	return doc
 }
 
-// header sets one.
 func header(name, value string) func(*http.Request) {
 	return func(r *http.Request) { r.Header.Set(name, value) }
 }
 
-// head lets a validator tell its view of the chain.
+// head adds a validator's signed view of the chain.
 func (f *fakes) head(t *testing.T, name string, view fastpay.HeadView) {
 	t.Helper()
 	seed := sha256.Sum256([]byte(name))

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// serveFakes runs a server of fakes for the length of a test.
+// serveFakes runs a server of fakes until the test ends.
 func serveFakes(t *testing.T, f *fakes) *served {
 	t.Helper()
 	v := serve(t, f.server(t))
@@ -22,8 +22,7 @@ func serveFakes(t *testing.T, f *fakes) *served {
 	return v
 }
 
-// TestOnlyKnownHostsAreAnswered: a page elsewhere that makes its own name point here gets
-// nothing, whatever it asks for.
+// Unknown host names are refused on every route, which prevents DNS rebinding.
 func TestOnlyKnownHostsAreAnswered(t *testing.T) {
 	f := newFakes(t)
 	f.config.Hosts = []string{"Wallet.example.org"}
@@ -39,8 +38,7 @@ func TestOnlyKnownHostsAreAnswered(t *testing.T) {
 	require.Equal(t, 16.0, f.counter(t, "allegro_http_refused_total", httpapi.WrongHost))
 }
 
-// TestWhoSendsNoHostIsAnswered: load balancers ask in HTTP/1.0, and no browser leaves the
-// header out.
+// Load balancers use HTTP/1.0 without a Host header, which no browser omits.
 func TestWhoSendsNoHostIsAnswered(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	for path, status := range map[string]int{"/healthz": http.StatusOK, "/readyz": http.StatusServiceUnavailable} {
@@ -55,8 +53,7 @@ func TestWhoSendsNoHostIsAnswered(t *testing.T) {
 	}
 }
 
-// TestOnlyListedOriginsReadAndWrite: a browser is told of a listed origin, never of any,
-// and a page of another one cannot write.
+// CORS headers name only a listed origin, never *, and pages of other origins cannot write.
 func TestOnlyListedOriginsReadAndWrite(t *testing.T) {
 	f := newFakes(t)
 	f.config.Origins = []string{"https://wallet.example.org"}
@@ -96,7 +93,7 @@ func TestOnlyListedOriginsReadAndWrite(t *testing.T) {
 	}
 }
 
-// TestAnOriginIsListedInAnySpelling: browsers leave out the port that a scheme has anyway.
+// Browsers omit a scheme's default port, so a listed origin matches with or without it.
 func TestAnOriginIsListedInAnySpelling(t *testing.T) {
 	f := newFakes(t)
 	f.config.Origins = []string{"https://wallet.example.org:443", "http://Shop.example.org:80", "https://example.org:8443"}
@@ -110,8 +107,7 @@ func TestAnOriginIsListedInAnySpelling(t *testing.T) {
 	requireError(t, a, http.StatusForbidden, httpapi.WrongOrigin)
 }
 
-// TestAPageReadsWhyItIsRefused: who may read the answers reads a refusal too, and when to come
-// back; its browser's question beforehand is no request of its own.
+// An allowed origin can also read refusals and Retry-After. Its preflight does not count as a request.
 func TestAPageReadsWhyItIsRefused(t *testing.T) {
 	f := newFakes(t)
 	f.config.Origins = []string{"https://wallet.example.org"}
@@ -131,8 +127,7 @@ func TestAPageReadsWhyItIsRefused(t *testing.T) {
 	require.Equal(t, http.StatusNoContent, a.StatusCode)
 }
 
-// TestAnswersCannotBeMadeMoreOf: every answer has the headers that keep a browser from
-// running, framing or guessing it.
+// Every response has the headers that stop a browser from executing, framing or sniffing it.
 func TestAnswersCannotBeMadeMoreOf(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	for _, path := range []string{"/version", "/nothing", "/api/v1/payments", "/openapi.yaml", "/metrics"} {
@@ -144,8 +139,7 @@ func TestAnswersCannotBeMadeMoreOf(t *testing.T) {
 	}
 }
 
-// TestAnAddressHasARate: who asks too often is told to wait, and nobody else waits; reads
-// do not use up what writes may.
+// The rate limit applies per address, and reads do not use up the limit for writes.
 func TestAnAddressHasARate(t *testing.T) {
 	f := newFakes(t)
 	f.config.Limits.Requests, f.config.Limits.Burst = 1e-6, 3
@@ -173,8 +167,7 @@ func TestAnAddressHasARate(t *testing.T) {
 	requireError(t, v.get("/version"), http.StatusTooManyRequests, httpapi.RateLimited)
 }
 
-// TestBodiesAreRefused: a body that is too large, of another type, no JSON, or has a
-// member that nobody reads.
+// A body is refused if it is too large, has another media type, is not JSON or has an unknown field.
 func TestBodiesAreRefused(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	const submit, prepare = "/api/v1/submit-raw-tx", "/api/v1/payments/prepare"
@@ -189,11 +182,11 @@ func TestBodiesAreRefused(t *testing.T) {
 		doc = requireError(t, v.do(http.MethodPost, path, "{\"\xff\":1}", nil), http.StatusBadRequest, httpapi.BadRequest)
 		require.Contains(t, doc["error"], "is not saved as UTF-8")
 	}
-	// What an editor puts before a file is no fault of it.
+	// A byte-order mark is tolerated.
 	requireError(t, v.do(http.MethodPost, submit, "\ufeff{}", nil), http.StatusBadRequest, "INVALID_FORMAT")
 }
 
-// TestRefusalsDoNotWaitForTheBody: whoever asks first whether to send a body is refused at once without it.
+// A request with Expect: 100-continue is refused before it sends its body.
 func TestRefusalsDoNotWaitForTheBody(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, _ *fakes, v *served) {
 		conn, err := v.listener.Dial(t.Context(), "127.0.0.1:4000")
@@ -210,7 +203,7 @@ func TestRefusalsDoNotWaitForTheBody(t *testing.T) {
 	})
 }
 
-// TestWhatTheAPIDoesNotHave: another path and another method are told apart, in JSON.
+// An unknown path and a wrong method have different JSON errors.
 func TestWhatTheAPIDoesNotHave(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	requireError(t, v.get("/api/v1/nothing"), http.StatusNotFound, httpapi.NotFound)
@@ -226,7 +219,7 @@ func TestWhatTheAPIDoesNotHave(t *testing.T) {
 	}
 }
 
-// TestThePageIsBehindTheAPI: what is no route is the page's, with a policy of its own.
+// The page serves all paths outside the API, with its own content security policy.
 func TestThePageIsBehindTheAPI(t *testing.T) {
 	f := newFakes(t)
 	f.config.Page = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -244,7 +237,7 @@ func TestThePageIsBehindTheAPI(t *testing.T) {
 	requireError(t, v.do(http.MethodPost, "/healthz", "{}", nil), http.StatusMethodNotAllowed, httpapi.MethodNotAllowed)
 }
 
-// TestRequestsAreCounted: by route as the table has it, so that nobody can make series.
+// Metrics are labeled by route pattern, so that clients cannot create series.
 func TestRequestsAreCounted(t *testing.T) {
 	f := newFakes(t)
 	v := serveFakes(t, f)
@@ -257,8 +250,7 @@ func TestRequestsAreCounted(t *testing.T) {
 	require.Contains(t, string(v.get("/metrics").body), "allegro_http_request_seconds_bucket")
 }
 
-// TestConfigNamesWhatIsMissing: a server is not made with a part missing, or with a host
-// or an origin that would never match.
+// New fails if a field is missing, or if a host or origin could never match.
 func TestConfigNamesWhatIsMissing(t *testing.T) {
 	for _, tc := range []struct {
 		want string
@@ -288,8 +280,7 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 	}
 }
 
-// TestHealthAndReadinessSayWhy: a disk that failed wants a restart; what is late or not
-// reached is told with its cause.
+// A failed disk requires a restart. A late block or an unreachable validator is reported with its cause.
 func TestHealthAndReadinessSayWhy(t *testing.T) {
 	f := newFakes(t)
 	v := serveFakes(t, f)
@@ -316,10 +307,10 @@ func TestHealthAndReadinessSayWhy(t *testing.T) {
 	requireError(t, v.get("/api/v1/payments"), http.StatusInternalServerError, httpapi.Internal)
 }
 
-// TestANodeThatDoesNotAnswerIsNotWaitedForForEver: the request ends in time and says so.
+// A request to an unresponsive node times out with its own error.
 func TestANodeThatDoesNotAnswerIsNotWaitedForForEver(t *testing.T) {
 	f := newFakes(t)
-	f.config.Limits.Request = 1 // at once
+	f.config.Limits.Request = 1 // times out at once
 	f.funds = func(ctx context.Context) error {
 		<-ctx.Done()
 		return ctx.Err()

@@ -8,10 +8,10 @@ import (
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
 
-// defaultHeads and maxHeads are how many heights one answer has.
+// defaultHeads and maxHeads are the default and maximum number of blocks in a response.
 const defaultHeads, maxHeads = 100, 1024
 
-// Heads are heights that the aggregator saw come and still remembers, the lowest first.
+// Heads lists recent blocks that the aggregator saw arrive, lowest first.
 type Heads struct {
 	Heads []Head `json:"heads"`
 }

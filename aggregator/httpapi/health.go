@@ -10,13 +10,13 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/health"
 )
 
-// Health says whether the process is of any use as it is.
+// Health is the response of the liveness check.
 type Health struct {
 	Status string  `json:"status"` // "ok" or "failed"
-	Reason *string `json:"reason"` // of "failed"
+	Reason *string `json:"reason"` // set if Status is "failed"
 }
 
-// serveHealth fails only for what a restart may cure.
+// serveHealth fails only for problems that a restart may fix.
 func (s *Server) serveHealth(context.Context, *http.Request) (any, error) {
 	if err := s.cfg.Archive.Failed(); err != nil {
 		return httpkit.Status{Code: http.StatusServiceUnavailable, Doc: Health{"failed", new(err.Error())}}, nil
@@ -24,13 +24,13 @@ func (s *Server) serveHealth(context.Context, *http.Request) (any, error) {
 	return Health{Status: "ok"}, nil
 }
 
-// Readiness says whether what the server tells is up to date.
+// Readiness reports whether the served data is up to date.
 type Readiness struct {
 	Ready   bool               `json:"ready"`
-	Reasons []string           `json:"reasons"` // why it is not, each with its remedy or its cause
+	Reasons []string           `json:"reasons"` // why it is not ready, each with a cause or remedy
 	Network document.Readiness `json:"network"`
 	Chain   document.Chain     `json:"chain"`
-	// HeadAgeMicros is the time since the height last moved here; null before that.
+	// HeadAgeMicros is the time since the last new block, or null before the first.
 	HeadAgeMicros *string `json:"head_age_micros"`
 }
 
@@ -55,8 +55,8 @@ func (s *Server) serveReady(context.Context, *http.Request) (any, error) {
 	return doc, nil
 }
 
-// conditions are those of the aggregator. Who has none of its chain node, since no [peer.Peer] runs
-// it, is given that one.
+// conditions returns the aggregator's health conditions. It adds the chain condition if that is missing, as it is when
+// no [peer.Peer] runs the aggregator.
 func (s *Server) conditions() []health.Condition {
 	all := s.cfg.Health()
 	if !slices.ContainsFunc(all, func(c health.Condition) bool { return c.Name == "chain" }) {
@@ -65,7 +65,7 @@ func (s *Server) conditions() []health.Condition {
 	return all
 }
 
-// archiveAlone is what is known of an aggregator that says nothing of its health.
+// archiveHealth is the default for Config.Health.
 func archiveHealth(cfg *Config) func() []health.Condition {
 	return func() []health.Condition {
 		if err := cfg.Archive.Failed(); err != nil {
@@ -75,7 +75,7 @@ func archiveHealth(cfg *Config) func() []health.Condition {
 	}
 }
 
-// judgeChain judges what the aggregator's chain node shows.
+// checkChain evaluates the health of the aggregator's chain node.
 func (s *Server) checkChain() health.Finding {
 	latest, seen, known := s.latest()
 	if !known {
@@ -91,7 +91,7 @@ func (s *Server) serveConditions(context.Context, *http.Request) (any, error) {
 	return document.HealthOf(s.conditions()), nil
 }
 
-// Version names the program and its API.
+// Version identifies the program and its API.
 type Version struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`

@@ -18,7 +18,7 @@ import (
 
 const prepare = "/api/v1/payments/prepare"
 
-// prepareOnce asks for a payment with a key.
+// prepareOnce prepares a payment with an idempotency key.
 func (w *world) prepareOnce(key string, order map[string]any) answer {
 	w.t.Helper()
 	body, err := json.Marshal(order)
@@ -26,8 +26,8 @@ func (w *world) prepareOnce(key string, order map[string]any) answer {
 	return w.do(http.MethodPost, prepare, string(body), header("Idempotency-Key", key))
 }
 
-// TestWhoCrashesPaysOnce: whether payer or aggregator went down, and before or after the payment
-// was submitted, the same key has the same payment, and says whether it is still to be signed.
+// A key returns the same payment after a crash of the payer or the aggregator, before or after submission. The response
+// shows whether it still has to be signed.
 func TestWhoCrashesPaysOnce(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		order := w.order("alice", "bob", 10)
@@ -76,7 +76,7 @@ func TestAPaymentWithoutAVoteIsSubmittedAgain(t *testing.T) {
 	})
 }
 
-// TestAKeyIsReadOrRefused: in quotes, as the draft has it, or without, but never as another one.
+// A key may be quoted, as in the IETF draft, or bare. An ambiguous one is refused.
 func TestAKeyIsReadOrRefused(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		order := w.order("alice", "bob", 10)
@@ -104,7 +104,7 @@ func TestAKeyIsReadOrRefused(t *testing.T) {
 	})
 }
 
-// remembering is a relay by which every key stands for a payment that was submitted.
+// remembering is a relay that returns a submitted payment for every key.
 type remembering struct {
 	node
 	env fastpay.Envelope
@@ -114,8 +114,7 @@ func (r remembering) PlanOnce(context.Context, string, common.Address, planner.O
 	return relay.Planned{Envelope: r.env, Submitted: true}, nil
 }
 
-// TestWhoWasRefusedLearnsUntilWhen: the slot of a payment that the validators refused is free
-// again once it has expired, and its key with it.
+// The response for a rejected payment states its expiry, at which its slot and key become free.
 func TestWhoWasRefusedLearnsUntilWhen(t *testing.T) {
 	f := newFakes(t)
 	env := fastpay.Envelope{CommitteeID: f.config.Rules.Committees()[0].ID(), ValidBefore: 4_600}
@@ -126,10 +125,9 @@ func TestWhoWasRefusedLearnsUntilWhen(t *testing.T) {
 	require.Contains(t, doc.Explain, "is REJECTED: there is nothing new to sign until it expires at chain time 4600")
 }
 
-// someOrder is a request to prepare a payment.
 const someOrder = `{"from":"0x00000000000000000000000000000000000a11ce","to":"0x0000000000000000000000000000000000000b0b","amount":"1","asset":"pathUSD"}`
 
-// TestAKeyIsNotIgnored: a relay that remembers nothing cannot keep what a key promises.
+// A relay without PlanOnce cannot honor a key, so the request is refused.
 func TestAKeyIsNotIgnored(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	doc := requireError(t, v.do(http.MethodPost, prepare, someOrder, header("Idempotency-Key", "a")), http.StatusBadRequest, httpapi.BadRequest)

@@ -7,32 +7,32 @@ import (
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
 
-// Limits bound what others can make a server hold and do.
+// Limits bound the memory and work that clients can cause.
 type Limits struct {
-	// Body is the largest body of a request, in bytes. A raw transaction with its
-	// envelope takes at most 12 kB of hex.
+	// Body is the maximum size of a request body, in bytes. A raw transaction with its envelope needs at most 12 kB of
+	// hex.
 	Body int64
-	// Streams is the number of requests that stay open: event streams, submits that
-	// wait, and scenes of the demo. One takes about 20 kB.
+	// Streams is the maximum number of long-lived requests: event streams, waiting submits and demo scenes. Each uses
+	// about 20 kB.
 	Streams int
-	// Requests is the number of requests per second from one address, and Burst how
-	// many of them may come at once: a page that loads makes about twenty.
+	// Requests is the rate limit per IP address, in requests per second, and Burst is its burst size. Loading the page
+	// makes about twenty requests.
 	Requests float64
 	Burst    int
-	// Writes and WriteBurst are the same for requests that are not reads: each makes
-	// work for the validators.
+	// Writes and WriteBurst are the corresponding limits for requests other than reads, which cause work for the
+	// validators.
 	Writes     float64
 	WriteBurst int
-	// Events and EventBytes bound the events kept for readers that come back.
+	// Events and EventBytes bound the events that are kept for clients that reconnect.
 	Events     int
 	EventBytes int
-	// Slow is how long a reader may take to receive what was sent to it.
+	// Slow is the time that a client may take to receive a write.
 	Slow time.Duration
-	// Request bounds the work on a request that does not stay open.
+	// Request is the timeout of a request that is not long-lived.
 	Request time.Duration
 }
 
-// DefaultLimits are those of an aggregator for some hundred readers.
+// DefaultLimits returns limits for an aggregator with a few hundred clients.
 func DefaultLimits() Limits {
 	return Limits{
 		Body: 64 << 10, Streams: 4_096, Requests: 100, Burst: 400, Writes: 20, WriteBurst: 60,
@@ -40,7 +40,6 @@ func DefaultLimits() Limits {
 	}
 }
 
-// validate reports the first limit that nothing can be served with.
 func (l *Limits) validate() error {
 	switch {
 	case l.Body < 1 || l.Streams < 1 || l.Events < 1 || l.EventBytes < 1:
@@ -53,7 +52,7 @@ func (l *Limits) validate() error {
 	return nil
 }
 
-// ofRequests are the limits without those of the events that are kept.
+// requestLimits returns the limits that httpkit enforces.
 func (l *Limits) requestLimits() httpkit.Limits {
 	return httpkit.Limits{
 		Body: l.Body, Streams: l.Streams, Requests: l.Requests, Burst: l.Burst, Writes: l.Writes, WriteBurst: l.WriteBurst,

@@ -2,7 +2,6 @@ package httpapi
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// metrics are the series of the events that a server keeps.
 type metrics struct {
 	events   *prometheus.CounterVec
 	replayed prometheus.Counter

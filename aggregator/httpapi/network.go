@@ -14,16 +14,16 @@ func (s *Server) serveCommittee(context.Context, *http.Request) (any, error) {
 	return s.cfg.Describer.Committee(s.committee()), nil
 }
 
-// Network is the network file, and who serves it.
+// Network is the network file together with the identity of this aggregator.
 type Network struct {
 	document.Network
-	Demo   bool     `json:"demo"` // its accounts' keys are public
+	Demo   bool     `json:"demo"` // the network is a demo
 	Role   p2p.Role `json:"role"`
 	PeerID string   `json:"peer_id"`
 }
 
-// serveNetwork tells the network file. Members' addresses are those of the file and
-// those that the members themselves tell: browsers need some that no file has.
+// serveNetwork returns the network file. It adds the addresses that the validators announce, because browsers need some
+// that the file does not list.
 func (s *Server) serveNetwork(context.Context, *http.Request) (any, error) {
 	doc := Network{document.NetworkOf(s.cfg.File), s.cfg.Demo != nil, p2p.RoleAggregator, s.cfg.Node.ID().String()}
 	announced := make(map[string][]string)
@@ -48,7 +48,7 @@ func (s *Server) serveNetwork(context.Context, *http.Request) (any, error) {
 	return doc, nil
 }
 
-// Self is where the aggregator can be dialed.
+// Self is the aggregator's peer id and dialable addresses.
 type Self struct {
 	PeerID    string   `json:"peer_id"`
 	Addresses []string `json:"addresses"` // multiaddrs with /p2p/

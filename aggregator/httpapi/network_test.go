@@ -26,8 +26,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// world is a whole network in virtual time, with its aggregator's HTTP API. Tests pay for
-// its clients over HTTP.
+// world is a whole network in virtual time, with its aggregator's HTTP API. Tests pay from its accounts over HTTP.
 type world struct {
 	*served
 	network *testnet.Network
@@ -86,7 +85,7 @@ func (w *world) open(t *testing.T) {
 	w.served = serve(t, server)
 }
 
-// crash starts the aggregator again with what its disk had synced.
+// crash restarts the aggregator with only its synced data.
 func (w *world) crash(t *testing.T, ctx context.Context) {
 	t.Helper()
 	left := w.disk.CrashClone(vfs.CrashCloneCfg{})
@@ -99,12 +98,11 @@ func (w *world) crash(t *testing.T, ctx context.Context) {
 	w.open(t)
 }
 
-// address is the account of a client.
 func (w *world) address(name string) common.Address {
 	return crypto.PubkeyToAddress(w.keys[name].PublicKey)
 }
 
-// into decodes an answer of 200.
+// into decodes a 200 response.
 func into[T any](t *testing.T, a answer) T {
 	t.Helper()
 	require.Equal(t, http.StatusOK, a.StatusCode, "%s", a.body)
@@ -120,12 +118,12 @@ func (w *world) post(path string, body any) answer {
 	return w.do(http.MethodPost, path, string(text), nil)
 }
 
-// order is a request to prepare a payment of dollars.
+// order returns a prepare request for whole dollars.
 func (w *world) order(from, to string, dollars uint64) map[string]any {
 	return map[string]any{"from": w.address(from).Hex(), "to": w.address(to).Hex(), "amount": fmt.Sprint(dollars * testnet.Dollar), "asset": "pathUSD"}
 }
 
-// prepared is the envelope of a plan, checked as a wallet checks it before it signs.
+// prepared returns a plan and its envelope, after the checks that a wallet makes before signing.
 func (w *world) prepared(a answer) (httpapi.Prepared, fastpay.Envelope) {
 	w.t.Helper()
 	doc := into[httpapi.Prepared](w.t, a)
@@ -138,7 +136,7 @@ func (w *world) prepared(a answer) (httpapi.Prepared, fastpay.Envelope) {
 	return doc, env
 }
 
-// sign is the signed transaction of an envelope.
+// sign returns the signed transaction of an envelope.
 func (w *world) sign(name string, env fastpay.Envelope) string {
 	w.t.Helper()
 	tx := env.Transaction(w.network.Committee())
@@ -150,13 +148,13 @@ func (w *world) sign(name string, env fastpay.Envelope) string {
 
 func hexText(b []byte) string { return "0x" + hex.EncodeToString(b) }
 
-// submit hands a signed payment over and waits for its quorum.
+// submit signs and submits a payment, and waits for its QC.
 func (w *world) submit(name string, env fastpay.Envelope) answer {
 	w.t.Helper()
 	return w.post("/api/v1/submit-raw-tx?wait=certified", map[string]any{"signed_tx": w.sign(name, env), "envelope": hexText(env.Encode())})
 }
 
-// waitStage waits until the API shows a payment in a stage or beyond.
+// waitStage waits until the API shows that a payment has reached a stage.
 func (w *world) waitStage(ctx context.Context, id fastpay.ID, want fastpay.Stage) {
 	w.t.Helper()
 	for ctx.Err() == nil {

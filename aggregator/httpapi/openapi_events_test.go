@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// told is an event with its data as they were sent.
+// sentEvent is an event with its raw data.
 type sentEvent struct{ kind, data string }
 
 // rest reads the events up to the end of the stream.
@@ -35,7 +35,7 @@ func (r *reader) rest() []sentEvent {
 	return events
 }
 
-// playEverything tells one event of each kind that a scene has.
+// playEverything reports one demo event of each kind.
 func playEverything(report func(httpapi.DemoEvent)) error {
 	hash := common.Hash{1}.Hex()
 	for _, step := range []httpapi.DemoStepName{
@@ -48,8 +48,7 @@ func playEverything(report func(httpapi.DemoEvent)) error {
 	return errors.New("and then it broke")
 }
 
-// requireEvents requires every event's data to be of the schema that the document names for
-// its type, and every type to have come.
+// requireEvents requires that each event matches its documented schema, and that every type occurs.
 func requireEvents(t *testing.T, document *v3.Document, events []sentEvent) {
 	t.Helper()
 	schemas := map[string]string{

@@ -21,15 +21,15 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// exchange is a request with its answer, to be checked outside of virtual time.
+// exchange is a request and its response, which are validated outside virtual time.
 type exchange struct {
 	req  *http.Request
 	body string
 	answer
 }
 
-// TestEveryRouteAnswersAsDocumented drives every operation of openapi.yaml against a real
-// network and validates what was asked and what was answered, errors too.
+// TestEveryRouteAnswersAsDocumented calls every operation of openapi.yaml on a real network and validates the requests
+// and responses, including errors.
 func TestEveryRouteAnswersAsDocumented(t *testing.T) {
 	var exchanges []exchange
 	var events []sentEvent
@@ -81,7 +81,7 @@ func TestEveryRouteAnswersAsDocumented(t *testing.T) {
 		}
 		requireError(t, w.get(base+"/events?types=none"), http.StatusBadRequest, httpapi.BadRequest)
 		require.NotEmpty(t, into[httpapi.Heads](t, w.get(base+"/chain/heads?from=1&limit=5")).Heads)
-		// A payment is a transfer with its tx id as the memo, and no ordinary one.
+		// A payment's transfer has its tx id as the memo, but does not count as an ordinary transfer.
 		received := base + "/accounts/" + w.address("carol").Hex() + "/received?"
 		require.Equal(t, httpapi.Received{Schema: httpapi.ReceivedSchema, Finalized: "0", Included: "0", Complete: true},
 			into[httpapi.Received](t, w.get(received+"asset=pathUSD&since=1970-01-01&memo="+id)))
@@ -116,7 +116,7 @@ func TestEveryRouteAnswersAsDocumented(t *testing.T) {
 	require.True(t, valid, "%v", faults)
 	model, err := document.BuildV3Model()
 	require.NoError(t, err)
-	left := make(map[string]bool) // operations not driven
+	left := make(map[string]bool) // operations that were not called
 	for path, item := range model.Model.Paths.PathItems.FromOldest() {
 		for method := range item.GetOperations().FromOldest() {
 			left[strings.ToUpper(method)+" "+path] = true
@@ -141,7 +141,7 @@ func TestEveryRouteAnswersAsDocumented(t *testing.T) {
 	requireEvents(t, &model.Model, events)
 }
 
-// template is the path of openapi.yaml that a path is one of.
+// template returns the path template of openapi.yaml that matches a path.
 func template(path string) string {
 	parts := strings.Split(path, "/")
 	for name, at := range map[string]string{"payments": "{id}", "tx": "{hash}", "accounts": "{address}"} {
@@ -152,8 +152,8 @@ func template(path string) string {
 	return strings.Join(parts, "/")
 }
 
-// requireStrict requires that the validation means something: an answer with a member more
-// or less, or an amount that is a number, is no answer of the document.
+// requireStrict checks the validator itself: it must reject a response with an extra or missing field, or with a
+// numeric amount.
 func requireStrict(t *testing.T, v validator.Validator, exchanges []exchange) {
 	t.Helper()
 	at := slices.IndexFunc(exchanges, func(e exchange) bool {

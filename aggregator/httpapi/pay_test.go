@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAWalletPaysOverHTTP: plan, sign, submit, and spend what was certified before any
-// block has it; everything about it is told, with the bytes that prove it.
+// A wallet plans, signs and submits a payment, and the payee spends it before any block includes it. The API returns
+// all details with their signed bytes.
 func TestAWalletPaysOverHTTP(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		events := w.stream("/api/v1/events?types=payment&address="+w.address("carol").Hex(), nil)
@@ -37,7 +37,7 @@ func TestAWalletPaysOverHTTP(t *testing.T) {
 		require.Equal(t, []string{"5000000", "10000000", "0", "15000000", "15000000", "0"},
 			[]string{bob.Confirmed, bob.CertifiedIn, bob.CertifiedOut, bob.Spendable, bob.SpendableInAll, bob.Nonce})
 
-		// Without its envelope, which this aggregator would plan the same way.
+		// Omit the envelope, which the aggregator can reconstruct.
 		a := w.post("/api/v1/submit-raw-tx?wait=certified", map[string]any{
 			"signed_tx": w.sign("bob", second), "parent_qc_hash": first.ID().Hex(), "expiry": second.ValidBefore, "client_request_id": "mine",
 		})
@@ -91,9 +91,8 @@ func TestAWalletPaysOverHTTP(t *testing.T) {
 	})
 }
 
-// TestAPaymentWithoutAQuorumHasNoQC: with one of two validators away the payment is
-// ACCEPTED after the time to wait, the same bytes may be sent again, and it certifies
-// when the other one is back.
+// With one of two validators down, the payment is only ACCEPTED when the wait ends. The same bytes can be resent, and
+// it is certified when the validator returns.
 func TestAPaymentWithoutAQuorumHasNoQC(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		edgar := w.network.Peer("edgar")

@@ -15,11 +15,11 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
-// Payments is a page of a list of payments, the newest first.
+// Payments is a page of payments, newest first.
 type Payments struct {
 	Schema     string             `json:"schema"`
 	Payments   []document.Payment `json:"payments"`
-	NextCursor *string            `json:"next_cursor"` // of the next page; null: the list ends
+	NextCursor *string            `json:"next_cursor"` // cursor of the next page; null at the end
 }
 
 // PaymentsSchema names the format of Payments.
@@ -67,7 +67,7 @@ func (s *Server) servePayments(_ context.Context, r *http.Request) (any, error) 
 	return doc, nil
 }
 
-// resolve finds the payment that a path names.
+// resolve returns the tx id of the payment that a path parameter identifies.
 func (s *Server) resolve(r *http.Request, name string) (fastpay.ID, error) {
 	hash, err := httpkit.ParseHash(name, r.PathValue(name))
 	if err != nil {
@@ -83,7 +83,7 @@ func (s *Server) resolve(r *http.Request, name string) (fastpay.ID, error) {
 	return id, err
 }
 
-// payment finds and describes the payment that a path names.
+// payment describes the payment that a path parameter identifies.
 func (s *Server) payment(r *http.Request, name string) (document.Payment, error) {
 	id, err := s.resolve(r, name)
 	if err != nil {
@@ -100,7 +100,7 @@ func (s *Server) servePayment(_ context.Context, r *http.Request) (any, error) {
 	return s.payment(r, "id")
 }
 
-// Certificates are the votes held for a payment.
+// Certificates lists the known votes for a payment.
 type Certificates struct {
 	Schema       string        `json:"schema"`
 	TxID         string        `json:"tx_id"`
@@ -111,10 +111,10 @@ type Certificates struct {
 // CertificatesSchema names the format of Certificates.
 const CertificatesSchema = "allegro.certificates/v1"
 
-// Certificate is one member's vote with the bytes that prove it.
+// Certificate is one validator's vote with its signed bytes.
 type Certificate struct {
 	document.Vote
-	Key         string `json:"key"`         // of the member's votes
+	Key         string `json:"key"`         // the validator's public key
 	Certificate string `json:"certificate"` // canonical RLP, 0x-hex
 }
 
@@ -141,18 +141,17 @@ func (s *Server) serveCertificates(_ context.Context, r *http.Request) (any, err
 }
 
 const (
-	// maxDepth is how many payments one may ask to follow from a payment to what funds
-	// it: a chain of credits is no longer.
+	// maxDepth is the maximum number of parent levels in a request. No chain of credits is longer.
 	maxDepth = fastpay.MaxDepth
-	// maxQCs bounds the QCs of one answer, of up to 512 KiB each but usually of 1.
+	// maxQCs bounds the QCs in one response. A QC usually has 1 KiB and at most 512 KiB.
 	maxQCs = 64
 )
 
-// QCs are the QC of a payment and those of the payments that it relies on.
+// QCs lists the QC of a payment and those of the payments that it depends on.
 type QCs struct {
 	Schema  string           `json:"schema"`
 	QCs     []fastpay.QCFile `json:"qcs"`     // the payment's own first, then level by level
-	Missing []string         `json:"missing"` // tx ids of parents whose QC is not held or that there was no room for
+	Missing []string         `json:"missing"` // tx ids of parents whose QC is unknown or did not fit
 }
 
 // QCsSchema names the format of QCs.
@@ -190,7 +189,7 @@ func (s *Server) serveQC(_ context.Context, r *http.Request) (any, error) {
 	return s.closure(qc, depth)
 }
 
-// closure is a QC with those of the payments that it relies on, down to a depth.
+// closure returns a QC and the QCs of its ancestors, down to a depth.
 func (s *Server) closure(qc *fastpay.QC, depth int) (QCs, error) {
 	doc := QCs{Schema: QCsSchema, QCs: []fastpay.QCFile{qc.File()}, Missing: []string{}}
 	seen := map[fastpay.ID]bool{qc.Tx().ID(): true}
@@ -219,7 +218,7 @@ func (s *Server) closure(qc *fastpay.QC, depth int) (QCs, error) {
 	return doc, nil
 }
 
-// accepts reports whether a request asks for a media type by name.
+// accepts reports whether a request's Accept header lists a media type explicitly.
 func accepts(r *http.Request, kind string) bool {
 	for _, header := range r.Header.Values("Accept") {
 		for part := range strings.SplitSeq(header, ",") {

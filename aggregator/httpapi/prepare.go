@@ -16,24 +16,24 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
-// PrepareRequest asks for the payment that a wallet is to sign.
+// PrepareRequest requests a payment for a wallet to sign.
 type PrepareRequest struct {
 	From    string  `json:"from"`
 	To      string  `json:"to"`
 	Amount  string  `json:"amount"`  // token units, decimal
 	Asset   string  `json:"asset"`   // address or symbol
-	Parents Parents `json:"parents"` // "auto", also if left out, or tx ids
-	Note    string  `json:"note"`    // the payment has its SHA-256
+	Parents Parents `json:"parents"` // "auto" (the default) or tx ids
+	Note    string  `json:"note"`    // the payment carries its SHA-256
 }
 
-// maxNote bounds a note, in bytes: it is hashed and not kept.
+// maxNote bounds a note, in bytes. The note is only hashed, not stored.
 const maxNote = 1 << 10
 
-// Parents are what a payment cites, in JSON "auto" or a list of tx ids. If none are
-// given, not even an empty list, they are "auto".
+// Parents selects the incoming payments that a payment cites. In JSON it is "auto" or a list of tx ids. A nil list
+// means "auto"; an empty list cites none.
 type Parents struct{ planner.Parents }
 
-// MarshalJSON writes them.
+// MarshalJSON implements [json.Marshaler].
 func (p Parents) MarshalJSON() ([]byte, error) {
 	if p.Auto || p.IDs == nil {
 		return json.Marshal("auto")
@@ -41,7 +41,7 @@ func (p Parents) MarshalJSON() ([]byte, error) {
 	return json.Marshal(p.IDs)
 }
 
-// UnmarshalJSON reads them.
+// UnmarshalJSON implements [json.Unmarshaler].
 func (p *Parents) UnmarshalJSON(data []byte) error {
 	var word string
 	if json.Unmarshal(data, &word) == nil {
@@ -66,22 +66,22 @@ func (p *Parents) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Prepared is a payment that a wallet can sign. The wallet recomputes tx_id from the
-// envelope, and the transaction from both, before it does.
+// Prepared is a payment for a wallet to sign. Before signing, the wallet recomputes tx_id from the envelope, and the
+// transaction from both.
 type Prepared struct {
 	TxID        string         `json:"tx_id"`
 	Envelope    string         `json:"envelope"` // canonical RLP, 0x-hex
 	Fields      EnvelopeFields `json:"envelope_fields"`
 	Fee         string         `json:"fee"`          // token units that the payer pays in addition to the amount
-	SigningHash string         `json:"signing_hash"` // keccak256 of transaction, or tx_id where the money is in a vault
-	Transaction string         `json:"transaction"`  // empty in a vault, else the Tempo transaction in the form that its sender signs, a sponsor paying the gas
-	// Stage is null while the payment waits to be signed. If it was submitted before, by its
-	// idempotency key, this is how far it came: STAGE_UNSPECIFIED before a vote was seen.
+	SigningHash string         `json:"signing_hash"` // keccak256 of transaction, or tx_id on a vault network
+	Transaction string         `json:"transaction"`  // the sponsored Tempo transaction, encoded for the sender's signature; empty on a vault network
+	// Stage is null if the payment still has to be signed. If it was already submitted with the same idempotency key,
+	// Stage is its stage, or STAGE_UNSPECIFIED before the first vote.
 	Stage   *string `json:"stage"`
-	Explain string  `json:"explain"` // why these parents, or that the payment was prepared before
+	Explain string  `json:"explain"` // reason for the choice of parents, or the status of an earlier plan
 }
 
-// EnvelopeFields are an envelope's, by the names of the specification.
+// EnvelopeFields are the fields of an envelope, named as in the specification.
 type EnvelopeFields struct {
 	ChainID     string   `json:"chain_id"`
 	CommitteeID string   `json:"committee_id"`
@@ -132,7 +132,7 @@ func (s *Server) servePrepare(ctx context.Context, r *http.Request) (any, error)
 	}, nil
 }
 
-// plan plans a payment, or finds the one that was planned for a key before.
+// plan plans a payment, or returns the earlier plan of an idempotency key.
 func (s *Server) plan(ctx context.Context, key string, from common.Address, o planner.Order) (relay.Planned, error) {
 	if key == "" {
 		env, funds, err := s.cfg.Relay.Plan(ctx, from, o)
@@ -151,7 +151,7 @@ func (s *Server) plan(ctx context.Context, key string, from common.Address, o pl
 	return planned, err
 }
 
-// order checks what is to be paid.
+// order validates a request and converts it to a payment order.
 func (s *Server) order(req *PrepareRequest) (from common.Address, o planner.Order, err error) {
 	if from, err = httpkit.ParseAddress("from", req.From); err != nil {
 		return from, o, err
@@ -174,8 +174,7 @@ func (s *Server) order(req *PrepareRequest) (from common.Address, o planner.Orde
 	return from, o, nil
 }
 
-// explain says how far a payment has come, nil if it waits to be signed, and for people why it is
-// the one to sign, or that there is nothing to sign.
+// explain returns [Prepared.Stage] and [Prepared.Explain].
 func (s *Server) explain(ctx context.Context, p *relay.Planned, auto bool) (stage *string, why string, err error) {
 	switch {
 	case p.Submitted:
@@ -197,7 +196,7 @@ func (s *Server) explain(ctx context.Context, p *relay.Planned, auto bool) (stag
 	return nil, explainParents(&p.Envelope, p.Funds, auto), nil
 }
 
-// explainParents says why a payment cites what it cites.
+// explainParents describes how a payment's parents were chosen.
 func explainParents(env *fastpay.Envelope, f *fastpay.Funds, auto bool) string {
 	switch n := len(env.Parents); {
 	case !auto && n == 0:

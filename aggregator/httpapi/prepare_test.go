@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A program asks with the struct, as others do with JSON of their own.
+// Go clients marshal PrepareRequest, so it must survive a round trip.
 func TestPrepareRequestIsReadAsItWasWritten(t *testing.T) {
 	for _, c := range []struct {
 		parents, read planner.Parents

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestBehindAPathOfAProxy: a proxy may serve all routes below a path that it takes off, with the
-// slash behind it or without, and the description of the API leads to them there.
+// A proxy may serve all routes under a path prefix that it strips, with or without the trailing slash. The served
+// OpenAPI document still leads to them.
 func TestBehindAPathOfAProxy(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	proxy := &httputil.ReverseProxy{

@@ -13,8 +13,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// rawTx is a Tempo transaction that pays as payments do: one transferWithMemo whose memo
-// is a tx id, and one transfer of the fee if there is a fee.
+// rawTx is a Tempo transaction in the shape of a payment: one transferWithMemo whose memo is a tx id, and one transfer
+// of the fee if there is a fee.
 type rawTx struct {
 	*tx76.Transaction
 	sender common.Address
@@ -24,8 +24,8 @@ type rawTx struct {
 	memo   common.Hash
 }
 
-// parseRawTx decodes a signed transaction. The error wraps [fastpay.InvalidFormat] if
-// it is none, [fastpay.NotPaymentTx] if it is no payment.
+// parseRawTx decodes a signed transaction. The error wraps [fastpay.InvalidFormat] if it is malformed, and
+// [fastpay.NotPaymentTx] if it is not a payment.
 func parseRawTx(raw []byte) (*rawTx, error) {
 	if raw[0] != tx76.Type {
 		return nil, fmt.Errorf("%w: the transaction has type 0x%02x: expected a Tempo transaction of type 0x%02x, from /payments/prepare", fastpay.NotPaymentTx, raw[0], tx76.Type)
@@ -54,8 +54,7 @@ func parseRawTx(raw []byte) (*rawTx, error) {
 	return tx, nil
 }
 
-// paymentOf is the payment that the transaction and its envelope are. Without an envelope
-// it is looked for: the one that is held, else the one that this aggregator would plan.
+// paymentOf checks a transaction against its envelope and returns the payment. If envelope is nil, it is rebuilt.
 func (s *Server) paymentOf(ctx context.Context, raw *rawTx, envelope []byte, parent *fastpay.ID) (*fastpay.Tx, error) {
 	var env fastpay.Envelope
 	var err error
@@ -83,8 +82,8 @@ func (s *Server) paymentOf(ctx context.Context, raw *rawTx, envelope []byte, par
 	return s.cfg.Rules.NewTx(env, raw.Signature)
 }
 
-// rebuild finds the envelope of a transaction. What the transaction does not say, its
-// place in the lane and its parents, is that of the aggregator's own view.
+// rebuild returns the envelope of a known payment, or else reconstructs it. A transaction lacks the lane position and
+// the parents, so they come from the aggregator's own plan.
 func (s *Server) rebuild(ctx context.Context, raw *rawTx, parent *fastpay.ID) (fastpay.Envelope, error) {
 	var held *fastpay.Tx
 	s.cfg.Chain.Read(func(b *fastpay.Board) { held, _ = b.Tx(raw.memo) })
@@ -99,7 +98,7 @@ func (s *Server) rebuild(ctx context.Context, raw *rawTx, parent *fastpay.ID) (f
 		order := planner.Order{To: raw.to, Asset: *raw.Calls[0].To, Amount: raw.amount, Parents: cited}
 		env, _, err := s.cfg.Relay.Plan(ctx, raw.sender, order)
 		if errors.Is(err, fastpay.InsufficientFunds) {
-			continue // another try cites what is needed, or the memo differs anyway
+			continue // a later attempt may cite enough; otherwise no memo can match
 		}
 		if err != nil {
 			return env, err

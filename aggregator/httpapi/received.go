@@ -14,15 +14,15 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Transfers is a chain node that tells of ordinary transfers, as tempo.Chain does.
+// Transfers is a chain node that can list ordinary transfers. tempo.Chain implements it.
 type Transfers = received.Chain
 
-// Received is what ordinary transfers with a memo have brought an account, in token units.
+// Received is the total of the ordinary transfers that an account has received with a memo, in token units.
 type Received struct {
 	Schema    string `json:"schema"`
 	Finalized string `json:"finalized"`
 	Included  string `json:"included"` // in blocks that are not final yet
-	Complete  bool   `json:"complete"` // false: there are more blocks, ask again
+	Complete  bool   `json:"complete"` // false if blocks remain: repeat the request
 }
 
 // ReceivedSchema names the format of Received.

@@ -15,8 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRefusalsReachTheCaller: with the code, the text, and the status that the one table
-// has for the code, whoever refuses.
+// Every refusal has its code, its text and the code's HTTP status, whether it comes from the aggregator or a validator.
 func TestRefusalsReachTheCaller(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		_, good := w.prepared(w.post("/api/v1/payments/prepare", w.order("alice", "bob", 1)))
@@ -50,7 +49,7 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 		for _, tc := range []struct {
 			name, path string
 			body       any
-			code       fastpay.Code // empty: BAD_REQUEST
+			code       fastpay.Code // empty for BAD_REQUEST
 			text       string
 		}{
 			{"no hex", submit, raw("0xzz"), fastpay.InvalidFormat, "signed_tx is no hex"},
@@ -93,7 +92,7 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 			require.Contains(t, doc["error"], tc.text, tc.name)
 		}
 
-		// What only the validators know of, each in its own words.
+		// Only the validators can detect these faults.
 		for _, tc := range []struct {
 			name string
 			env  fastpay.Envelope
@@ -115,7 +114,7 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 			require.Equal(t, string(tc.code), status.Rejects[0].Code)
 		}
 
-		// Whoever signed for a slot is not planned a second payment for it.
+		// No second payment is planned for a slot that already has a signed one.
 		doc := requireError(t, w.post(prepare, w.order("alice", "bob", 1)), http.StatusServiceUnavailable, string(fastpay.TemporaryUnavailable))
 		require.Contains(t, doc["error"], "is waiting for a quorum")
 
@@ -139,8 +138,7 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 	})
 }
 
-// TestAQueryIsUnderstoodOrRefused: a filter that is misspelt, or lost its value, would be answered
-// with everybody's payments.
+// A misspelled or empty filter must be refused, because ignoring it would return everyone's payments.
 func TestAQueryIsUnderstoodOrRefused(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		bob := w.address("bob").Hex()

@@ -11,34 +11,33 @@ import (
 // EventType is the type of a server-sent event.
 type EventType string
 
-// The types of events.
+// The event types.
 const (
 	EventPayment       EventType = "payment"        // a [document.Payment] that changed
 	EventHead          EventType = "head"           // a [Head]
 	EventValidatorHead EventType = "validator_head" // a [document.Head]
-	EventPeer          EventType = "peer"           // a [document.Peer] that came, went or changed
+	EventPeer          EventType = "peer"           // a [document.Peer] that joined, left or changed
 )
 
-// eventTypes are all that a reader can ask for. A reset reaches everybody.
+// eventTypes are the types that a client can select. Every client receives reset events.
 var eventTypes = []EventType{EventPayment, EventHead, EventValidatorHead, EventPeer}
 
-// event is one event as readers get it.
 type event struct {
 	seq      uint64 // from 1, without gaps
 	kind     EventType
 	data     []byte           // JSON on one line
-	accounts []common.Address // that it concerns; nil: all
+	accounts []common.Address // accounts that it concerns; nil for all
 }
 
-// ring keeps the last events, bounded in number and in bytes, for readers that come late
-// or back. Writing never waits for a reader. Safe for concurrent use.
+// ring keeps the latest events, bounded in number and size, for clients that lag or reconnect. Writers never wait for
+// readers. It is safe for concurrent use.
 type ring struct {
 	maxEvents, maxBytes int
 
-	mu      sync.Mutex // guards what is below
+	mu      sync.Mutex // guards the fields below
 	events  []event    // ascending by seq
-	bytes   int        // of their data
-	last    uint64     // seq of the newest event ever
+	bytes   int        // total size of their data
+	last    uint64     // seq of the newest event
 	changed wake.Broadcast
 }
 
@@ -53,19 +52,18 @@ func (r *ring) add(kind EventType, data []byte, accounts []common.Address) {
 	r.bytes += len(data)
 	for len(r.events) > r.maxEvents || r.bytes > r.maxBytes && len(r.events) > 1 {
 		r.bytes -= len(r.events[0].data)
-		r.events[0] = event{} // lets go of the data
+		r.events[0] = event{} // frees the data
 		r.events = r.events[1:]
 	}
 	r.changed.Notify()
 }
 
-// after returns up to limit events behind one, and a channel that is closed when there
-// are more than the ring holds now. ok is false if some between are lost, or seq has not
-// been yet.
+// after returns up to limit events after seq, and a channel that is closed at the next add. ok is false if some events
+// after seq were evicted, or if seq is in the future.
 func (r *ring) after(seq uint64, limit int) (events []event, more <-chan struct{}, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	first := r.last - uint64(len(r.events)) + 1 // seq of the oldest one held
+	first := r.last - uint64(len(r.events)) + 1 // seq of the oldest event in the ring
 	if seq > r.last || seq+1 < first {
 		return nil, r.changed.Next(), false
 	}
@@ -73,7 +71,6 @@ func (r *ring) after(seq uint64, limit int) (events []event, more <-chan struct{
 	return slices.Clone(rest[:min(limit, len(rest))]), r.changed.Next(), true
 }
 
-// newest is the seq of the last event.
 func (r *ring) newest() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -6,8 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTheRingIsBounded: in number and in bytes; what has left it is told from what has
-// not been yet and from what is there.
+// The ring is bounded in number and size. Evicted and future positions are both reported as missing.
 func TestTheRingIsBounded(t *testing.T) {
 	r := newRing(3, 10)
 	seqs := func(after uint64) []uint64 {

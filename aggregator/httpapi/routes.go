@@ -7,10 +7,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// base is where the API begins.
+// base is the path prefix of the API.
 const base = "/api/v1"
 
-// routes are the API, and the page behind it.
+// routes returns the API's routes, with the page as the fallback.
 func (s *Server) routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	get := func(path string, h httpkit.Handler, parameters ...string) {
@@ -53,7 +53,7 @@ func (s *Server) routes() *http.ServeMux {
 	return mux
 }
 
-// answerPage serves the page, if there is one.
+// pageHandler serves the page, if one is configured.
 func (s *Server) pageHandler(mux *http.ServeMux) http.Handler {
 	unknown := s.kit.Answer(httpkit.Unknown(mux))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

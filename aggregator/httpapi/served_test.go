@@ -13,13 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// served is a server that runs.
+// served is a running server.
 type served struct {
 	listener *httpapitest.Listener
 	t        *testing.T
 	client   *http.Client
 	stop     func() error
-	// told is called with every request, its body and its answer; nil for nobody.
+	// observe, if not nil, is called with every request, its body and its response.
 	observe func(req *http.Request, body string, a answer)
 }
 
@@ -40,13 +40,13 @@ func serve(t *testing.T, s *httpapi.Server) *served {
 	return v
 }
 
-// answer is what came back.
+// answer is a response with its body.
 type answer struct {
 	*http.Response
 	body []byte
 }
 
-// do makes a request. change may set headers.
+// do sends a request. change may set headers.
 func (v *served) do(method, path, body string, change func(*http.Request)) answer {
 	v.t.Helper()
 	req, err := http.NewRequestWithContext(v.t.Context(), method, "http://localhost:8080"+path, strings.NewReader(body))
@@ -68,7 +68,6 @@ func (v *served) do(method, path, body string, change func(*http.Request)) answe
 	return answer{resp, data}
 }
 
-// get reads a path.
 func (v *served) get(path string) answer {
 	v.t.Helper()
 	return v.do(http.MethodGet, path, "", nil)

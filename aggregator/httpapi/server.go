@@ -22,7 +22,7 @@ import (
 
 var logger = log.Logger("allegro/httpapi")
 
-// Config is what a Server needs.
+// Config configures a [Server].
 type Config struct {
 	File      *netfile.File
 	Rules     *fastpay.Rules
@@ -31,22 +31,20 @@ type Config struct {
 	Node      Node
 	Relay     Relay
 	Describer *document.Describer
-	// Health returns the aggregator's conditions; nil: only its archive and its chain are judged.
+	// Health returns the aggregator's health conditions. If nil, only the archive and the chain are checked.
 	Health func() []health.Condition
-	// Transfers is asked for ordinary transfers; nil: none are told.
+	// Transfers provides ordinary transfers. If nil, their route returns 404.
 	Transfers Transfers
-	// Demo plays the scene again; nil outside a demo.
+	// Demo replays the demo scene. It is nil outside a demo.
 	Demo Demo
-	// Page answers what is no route of the API; nil: nothing does.
+	// Page serves all paths outside the API. It may be nil.
 	Page http.Handler
 
 	Version string  // of the program
-	Boot    [8]byte // tells this run from earlier ones, in the ids of events
-	// Hosts are names in Host headers that are answered beside localhost and IP
-	// addresses, without a port.
+	Boot    [8]byte // distinguishes this run from earlier ones in event ids
+	// Hosts are the names, without a port, that a Host header may have in addition to localhost and IP addresses.
 	Hosts []string
-	// Origins are the origins of pages elsewhere, such as https://example.org, that
-	// browsers may let read and submit.
+	// Origins are the other origins, such as https://example.org, whose pages may read and submit.
 	Origins []string
 	Limits  Limits
 
@@ -56,7 +54,7 @@ type Config struct {
 	Gatherer   prometheus.Gatherer
 }
 
-// Validate reports the first thing in c that a server cannot run with.
+// Validate returns the first problem in c.
 func (c *Config) Validate() error {
 	switch {
 	case c.File == nil || c.Rules == nil:
@@ -74,13 +72,13 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-// Server answers HTTP requests about one aggregator. Make it with [New] and serve once.
+// Server serves the HTTP API of one aggregator. Create it with [New] and call [Server.Serve] once.
 type Server struct {
 	cfg     Config
-	boot    string // in ids of events
+	boot    string // part of every event id
 	metrics *metrics
 	ring    *ring
-	playing chan struct{} // holds one while a scene is played
+	playing chan struct{} // holds a token while a scene runs
 	kit     *httpkit.Kit
 
 	received   *received.Counter // nil without Config.Transfers
@@ -89,7 +87,8 @@ type Server struct {
 	format     paymentFormat
 }
 
-// New returns a server. Nothing listens yet.
+// New returns a server that is not listening yet. It logs a warning if the relay is not a [Rememberer] or the demo is
+// not a [VaultDemo].
 func New(cfg Config) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -126,8 +125,7 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// Serve answers on a listener until ctx ends, then lets requests finish for a moment. It
-// closes the listener.
+// Serve serves on a listener until ctx ends, then gives open requests a moment to finish. It closes the listener.
 func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.collect(ctx) })
@@ -138,7 +136,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	return nil
 }
 
-// committee is the one in office.
+// committee returns the active committee.
 func (s *Server) committee() *fastpay.Committee {
 	var now uint64
 	s.cfg.Chain.Read(func(b *fastpay.Board) { now = b.Finalized().Time })

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// TestAThousandIdleReadersOnSockets: the system's own connections carry them too. Each is
-// told what happens, others are answered, and all end with the server.
+// A thousand streams also work on real sockets. Each receives the events, other requests are served, and all streams
+// end with the server.
 func TestAThousandIdleReadersOnSockets(t *testing.T) {
 	const readers = 1_000
 	needFiles(t, 2*readers+200)
@@ -67,7 +67,7 @@ func TestAThousandIdleReadersOnSockets(t *testing.T) {
 	}
 }
 
-// announced is an archive that tells when somebody begins to follow it.
+// announced is an archive that signals when the server subscribes to it.
 type announced struct {
 	httpapi.Archive
 	once  sync.Once
@@ -80,8 +80,8 @@ func (a *announced) Version() uint64 {
 	return version
 }
 
-// needFiles fails the test if the process may not open that many files.
-// The limit is as high as this process may raise it: the Go runtime does so at start.
+// needFiles fails the test if the process cannot open that many files. The Go runtime has already raised the limit to
+// its maximum.
 func needFiles(t *testing.T, files uint64) {
 	t.Helper()
 	var limit syscall.Rlimit

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// resubmitInterval is how often validators that have not voted are asked again
-	// meanwhile: a refusal that may end usually does so with the next block or QC.
+	// resubmitInterval is how often a waiting submit is resent to the validators that have not voted. A temporary
+	// refusal usually ends with the next block or QC.
 	resubmitInterval = time.Second
 	// maxRequestID bounds client_request_id, in bytes.
 	maxRequestID = 128
@@ -23,37 +23,35 @@ const (
 // SubmitRequest is a signed payment.
 type SubmitRequest struct {
 	SignedTx string `json:"signed_tx"` // Tempo transaction of type 0x76 with its sender's signature, 0x-hex
-	Envelope string `json:"envelope"`  // what it stands for; empty: the aggregator's own view decides
-	// Expiry, in chain seconds, and ParentQCHash, a tx id, must be those of the envelope
-	// if they are given.
+	Envelope string `json:"envelope"`  // the payment's envelope; if empty, the aggregator reconstructs it
+	// Expiry, in chain seconds, and ParentQCHash, a tx id, are optional. If set, they must match the envelope.
 	Expiry          *uint64 `json:"expiry"`
 	ParentQCHash    string  `json:"parent_qc_hash"`
-	ClientRequestID string  `json:"client_request_id"` // returned as it is: the same bytes are the same payment anyway
+	ClientRequestID string  `json:"client_request_id"` // only echoed; resending the same bytes is idempotent anyway
 }
 
-// Submitted says how far a payment came. Its first four members are the original
-// system's.
+// Submitted is the response to a submit: the payment's stage and votes.
 type Submitted struct {
 	TxHash          string   `json:"tx_hash"` // tx id
-	Stage           string   `json:"stage"`   // STAGE_UNSPECIFIED before a vote was seen
+	Stage           string   `json:"stage"`   // STAGE_UNSPECIFIED before the first vote
 	CertCount       int      `json:"cert_count"`
 	QCFormed        bool     `json:"qc_formed"`
 	TxID            string   `json:"tx_id"`
-	TempoTxHash     *string  `json:"tempo_tx_hash"` // of the chain transaction; null until the chain has it
-	Weight          uint64   `json:"weight"`        // of the votes
-	Threshold       uint64   `json:"threshold"`     // that a QC needs
+	TempoTxHash     *string  `json:"tempo_tx_hash"` // hash of the chain transaction; null until a block includes it
+	Weight          uint64   `json:"weight"`        // total weight of the votes
+	Threshold       uint64   `json:"threshold"`     // weight that a QC requires
 	Rejects         []Reject `json:"rejects"`
 	ClientRequestID *string  `json:"client_request_id"`
 }
 
-// Reject is a member's refusal.
+// Reject is a validator's refusal.
 type Reject struct {
 	Validator string `json:"validator"`
 	Code      string `json:"code"`
 	Message   string `json:"message"`
 }
 
-// stageUnspecified is the original system's word for a payment without a vote.
+// stageUnspecified is the stage that Submitted, Status and Prepared report for a payment without a vote.
 const stageUnspecified = "STAGE_UNSPECIFIED"
 
 func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) {
@@ -95,7 +93,7 @@ func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) 
 	return out, nil
 }
 
-// signed verifies the payment of a request.
+// verifyRequest returns the verified payment of a request.
 func (s *Server) verifyRequest(ctx context.Context, req *SubmitRequest) (*fastpay.Tx, error) {
 	if len(req.ClientRequestID) > maxRequestID {
 		return nil, httpkit.BadRequestf("client_request_id has %d bytes: it must be at most %d", len(req.ClientRequestID), maxRequestID)
@@ -107,8 +105,7 @@ func (s *Server) verifyRequest(ctx context.Context, req *SubmitRequest) (*fastpa
 	return s.format.parse(ctx, bytes, req)
 }
 
-// submit hands a payment to the validators, once, or again and again until a quorum has
-// voted or the time to wait is over.
+// submit sends a payment to the validators, and repeats that until it is certified or wait has passed.
 func (s *Server) submit(ctx context.Context, tx *fastpay.Tx, wait time.Duration) ([]relay.Answer, error) {
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -126,7 +123,7 @@ func (s *Server) submit(ctx context.Context, tx *fastpay.Tx, wait time.Duration)
 	}
 }
 
-// mayCertify reports whether it is worth to wait: not all answers are refusals for good.
+// mayCertify reports whether waiting can help, which it cannot if every answer is a permanent refusal.
 func mayCertify(answers []relay.Answer) bool {
 	for _, a := range answers {
 		if a.Certificate != nil || a.Reject.Retryable {
@@ -136,8 +133,7 @@ func mayCertify(answers []relay.Answer) bool {
 	return len(answers) == 0
 }
 
-// await waits until a payment is certified, which it reports, or a timer fires, or ctx
-// ends.
+// awaitQC reports whether a payment is certified before the timer fires or ctx ends.
 func (s *Server) awaitQC(ctx context.Context, timer <-chan time.Time, id fastpay.ID) bool {
 	for {
 		changed := s.cfg.Chain.Changed()
@@ -156,7 +152,6 @@ func (s *Server) awaitQC(ctx context.Context, timer <-chan time.Time, id fastpay
 	}
 }
 
-// rejectsOf are the refusals among answers.
 func (s *Server) rejectsOf(tx *fastpay.Tx, answers []relay.Answer) []Reject {
 	rejects := []Reject{}
 	for _, a := range answers {
@@ -168,8 +163,8 @@ func (s *Server) rejectsOf(tx *fastpay.Tx, answers []relay.Answer) []Reject {
 	return rejects
 }
 
-// refusalOf is the error of a payment that nobody voted for: the first refusal's, with
-// all of them in its details.
+// refusalOf returns an error if a payment has refusals and no vote. It has the code of the first refusal, and all
+// refusals in its details.
 func refusalOf(tx *fastpay.Tx, answers []relay.Answer, rejects []Reject) error {
 	for _, a := range answers {
 		if a.Certificate != nil {
@@ -186,8 +181,8 @@ func refusalOf(tx *fastpay.Tx, answers []relay.Answer, rejects []Reject) error {
 	}
 }
 
-// settled describes a payment once the archive has what was answered, so that no later
-// question gets less than this one.
+// awaitArchived describes a payment once the archive has all the answers, so that no later request returns an older
+// state.
 func (s *Server) awaitArchived(ctx context.Context, id fastpay.ID, answers []relay.Answer) (document.Payment, error) {
 	for {
 		changed := s.cfg.Archive.Changed()
@@ -206,7 +201,7 @@ func (s *Server) awaitArchived(ctx context.Context, id fastpay.ID, answers []rel
 	}
 }
 
-// rejectsIn are the refusals that a payment's document tells.
+// rejectsIn returns the refusals in a payment's document.
 func rejectsIn(doc *document.Payment) []Reject {
 	rejects := []Reject{}
 	for _, w := range doc.Waiting {
@@ -217,14 +212,13 @@ func rejectsIn(doc *document.Payment) []Reject {
 	return rejects
 }
 
-// Status says how far a payment has come. Its first five members are the original
-// system's.
+// Status is a summary of a payment's progress.
 type Status struct {
 	TxHash      string           `json:"tx_hash"` // tx id
 	Stage       string           `json:"stage"`
 	CertCount   int              `json:"cert_count"`
 	QCFormed    bool             `json:"qc_formed"`
-	QCHash      *string          `json:"qc_hash,omitempty"` // tx id: a QC has no other identity; left out before there is one
+	QCHash      *string          `json:"qc_hash,omitempty"` // the tx id, because a QC has no id of its own; omitted until there is a QC
 	TempoTxHash *string          `json:"tempo_tx_hash"`
 	Weight      uint64           `json:"weight"`
 	Threshold   uint64           `json:"threshold"`
@@ -247,7 +241,6 @@ func (s *Server) serveStatus(_ context.Context, r *http.Request) (any, error) {
 	return out, nil
 }
 
-// stageOf is a payment's stage in the original system's words.
 func stageOf(doc *document.Payment) string {
 	if doc.Stage == nil {
 		return stageUnspecified
@@ -255,5 +248,4 @@ func stageOf(doc *document.Payment) string {
 	return *doc.Stage
 }
 
-// qcFormed reports whether the QC of a payment is held.
 func qcFormed(doc *document.Payment) bool { return len(doc.Signers) > 0 }

@@ -5,37 +5,37 @@ import (
 	"net/http"
 )
 
-// VaultDemo is a [Demo] whose first payer may try to take its money back from a vault.
+// VaultDemo is an optional capability of a [Demo] whose first payer may try to take its money back from a vault.
 type VaultDemo interface {
 	Demo
-	// TakeBack tells of the latest scene in which it did.
+	// TakeBack returns the attempts of the latest scene that had any.
 	TakeBack() DemoTakeBack
 }
 
-// DemoTakeBack is what the first payer of a demo tried in the latest scene, and how it goes on.
+// DemoTakeBack describes the first payer's attempts to take its money back in the latest scene, and their consequences.
 type DemoTakeBack struct {
-	TxID     *string       `json:"tx_id"` // of the payment that it wanted back; null if it has not tried
+	TxID     *string       `json:"tx_id"` // the payment that it tried to take back; null if there was no attempt
 	Attempts []DemoAttempt `json:"attempts"`
-	// NewAccount replaces the account that asked for an exit; null until the scene has ended.
+	// NewAccount replaces the account that requested an exit. It is null until the scene has ended.
 	NewAccount *DemoNewAccount `json:"new_account"`
-	// FormerAccounts are the latest of those that were replaced, the oldest first.
+	// FormerAccounts are the most recently replaced accounts, oldest first.
 	FormerAccounts []string `json:"former_accounts"`
 }
 
-// DemoAttempt is one way to take the money back.
+// DemoAttempt is one attempt to take the money back.
 type DemoAttempt struct {
 	How         string  `json:"how"`
 	TempoTxHash string  `json:"tempo_tx_hash"`
-	Became      *string `json:"became"`          // null until the chain has told
-	Included    *string `json:"included_height"` // null while no block has it
+	Became      *string `json:"became"`          // the outcome; null until it is known
+	Included    *string `json:"included_height"` // null until a block includes it
 	Ahead       bool    `json:"ahead"`           // the chain executed it before the payment
 }
 
-// DemoNewAccount is the account with which the first payer goes on.
+// DemoNewAccount is the account that the first payer uses in later scenes.
 type DemoNewAccount struct {
 	Address string `json:"address"`
-	Amount  string `json:"amount"` // what the exit pays out, and the development account puts into this one
-	Ready   bool   `json:"ready"`  // it can spend that
+	Amount  string `json:"amount"` // amount of the exit, which the development account also deposits for this account
+	Ready   bool   `json:"ready"`  // the amount is spendable
 }
 
 func (s *Server) serveTakeBack(context.Context, *http.Request) (any, error) {
@@ -46,7 +46,7 @@ func (s *Server) serveTakeBack(context.Context, *http.Request) (any, error) {
 	if s.vaultDemo != nil {
 		doc = s.vaultDemo.TakeBack()
 	}
-	// An empty list is not written as null.
+	// Encode empty lists as [] instead of null.
 	doc.Attempts, doc.FormerAccounts = append([]DemoAttempt{}, doc.Attempts...), append([]string{}, doc.FormerAccounts...)
 	return doc, nil
 }

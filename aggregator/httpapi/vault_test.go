@@ -16,8 +16,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// A wallet pays over HTTP where the money is in a vault: it signs the tx id, and sends the payment itself. The same key pays
-// once there too.
+// On a vault network, a wallet signs the tx id and submits a FastPayTx. Idempotency keys work there too.
 func TestPayingInAVault(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		plan := func() (httpapi.Prepared, *fastpay.Tx) {

@@ -1,5 +1,4 @@
-// Package relay plans payments for accounts and hands signed ones to the validators,
-// for programs that are no peers of the network. It has no key and decides nothing:
-// whoever signs what it plans recomputes the tx id first, and validators check all of
-// it again.
+// Package relay plans payments and submits signed ones to the validators, on behalf of clients that do not run a peer.
+// It has no key and needs no trust: a wallet recomputes the tx id before it signs a plan, and validators check every
+// payment themselves.
 package relay

@@ -16,8 +16,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// A wallet that is no peer signs what an aggregator plans, and gets the validators'
-// answers from it.
+// A wallet without a peer signs an aggregator's plan and receives the validators' answers.
 func ExampleRelay() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -44,7 +43,7 @@ func ExampleRelay() {
 		fmt.Println(err)
 		return
 	}
-	// The first development account's key, which everybody has.
+	// The well-known key of the first development account.
 	wallet, err := crypto.HexToECDSA("ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80")
 	if err != nil {
 		fmt.Println(err)
@@ -70,7 +69,7 @@ func pay(ctx context.Context, r *relay.Relay, rules *fastpay.Rules, wallet *ecds
 	if err != nil {
 		return nil, err
 	}
-	tx, err := rules.SignTx(envelope, wallet) // after it has compared the envelope with what it wanted
+	tx, err := rules.SignTx(envelope, wallet) // a real wallet first compares the envelope with its order
 	if err != nil {
 		return nil, err
 	}

@@ -15,28 +15,27 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// ErrOtherOrder means that a key stands for another payment, which can still be made or was.
+// ErrOtherOrder means that an idempotency key belongs to a different payment, which has succeeded or still can.
 var ErrOtherOrder = errors.New("the key belongs to another payment")
 
-// Archive keeps payments, and which one was planned for a key. [archive.Archive] is one.
+// Archive stores payments and the plan of each idempotency key. [archive.Archive] implements it.
 type Archive interface {
 	Record(id fastpay.ID) (replica.Record, bool, error)
 	Planned(key common.Hash) (*archive.Planned, error)
 	Remember(key common.Hash, before, p *archive.Planned) (kept bool, err error)
 }
 
-// Planned is the payment that a key stands for.
+// Planned is the payment that belongs to an idempotency key.
 type Planned struct {
 	Envelope  fastpay.Envelope
-	Funds     *fastpay.Funds // what its payer has; nil if the payment was planned before
-	Submitted bool           // it was signed and is on its way, or has arrived
+	Funds     *fastpay.Funds // the payer's funds; nil if an earlier call planned the payment
+	Submitted bool           // the payment was already signed and submitted
 }
 
-// PlanOnce is [Relay.Plan] for who may ask twice, after a crash or because somebody clicked
-// again. key is the payer's own name for what is paid. A later call with the same key, also after
-// a restart, returns the same payment while that can still come to something, or if it has: to
-// sign and to submit it again pays nothing twice. [ErrOtherOrder] means that it is not what is
-// asked for now.
+// PlanOnce is an idempotent [Relay.Plan], for callers that may repeat a request after a crash or a double click. The
+// payer chooses key. A later call with the same key returns the same payment, even after a restart, unless that payment
+// has failed or expired. Signing and submitting it again does not pay twice. The error wraps [ErrOtherOrder] if the
+// key's payment was planned for a different order.
 func (r *Relay) PlanOnce(ctx context.Context, key string, from common.Address, o planner.Order) (Planned, error) {
 	name := common.Hash(sha256.Sum256(append(from.Bytes(), key...)))
 	order, err := digestOf(o)
@@ -70,7 +69,7 @@ func (r *Relay) PlanOnce(ctx context.Context, key string, from common.Address, o
 	}
 }
 
-// digestOf stands for an order, however its parents are sorted.
+// digestOf hashes a payment order, ignoring the order of its parents.
 func digestOf(o planner.Order) (common.Hash, error) {
 	parents := slices.Clone(o.Parents.IDs)
 	slices.SortFunc(parents, fastpay.ID.Cmp)
@@ -81,8 +80,8 @@ func digestOf(o planner.Order) (common.Hash, error) {
 	return sha256.Sum256(text), nil
 }
 
-// fate reports whether a payment that was planned before can still come to something or has, and
-// whether it was submitted.
+// planStatus reports whether an earlier plan is live, meaning that it has succeeded or still can, and whether it was
+// submitted.
 func (r *Relay) planStatus(ctx context.Context, env *fastpay.Envelope) (live, submitted bool, err error) {
 	id := r.cfg.Rules.TxID(env)
 	committee, ok := r.cfg.Rules.Committee(env.CommitteeID)
@@ -105,7 +104,7 @@ func (r *Relay) planStatus(ctx context.Context, env *fastpay.Envelope) (live, su
 	if valid && r.inSlot(env, func(fastpay.Item) bool { return true }) == nil {
 		return true, false, nil
 	}
-	// Its slot may have been used by the payment itself, which came another way.
+	// The payment itself may have used its slot after being submitted elsewhere.
 	lane := env.Lane()
 	nonceKey := lane.NonceKey(committee)
 	nonce, err := r.cfg.Lanes.NonceAt(ctx, at.Number, at.Hash, env.Sender, nonceKey)
@@ -124,7 +123,7 @@ func (r *Relay) planStatus(ctx context.Context, env *fastpay.Envelope) (live, su
 	return !record.CameToNothing(), true, err
 }
 
-// record is what is known of a payment that somebody has submitted.
+// record looks up a submitted payment in the replica, then in the archive.
 func (r *Relay) record(id fastpay.ID) (replica.Record, bool, error) {
 	if record, known := r.cfg.Replica.Record(id); known {
 		return record, true, nil

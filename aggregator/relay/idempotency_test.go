@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// withKeys runs a test of a relay that remembers what keys stand for.
+// withKeys runs a test with a relay that has an archive for idempotency keys.
 func withKeys(t *testing.T, run func(t *testing.T, w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -33,13 +33,13 @@ func withKeys(t *testing.T, run func(t *testing.T, w *world)) {
 	})
 }
 
-// once asks for the payment of a key: that an account pays bob.
+// once plans a payment to bob with a key.
 func (w *world) once(key string, i byte, amount uint64) (Planned, error) {
 	_, from := account(i)
 	return w.PlanOnce(w.t.Context(), key, from, planner.Order{To: bob, Asset: asset, Amount: *uint256.NewInt(amount), Parents: planner.Parents{Auto: true}})
 }
 
-// planned is a payment of a key that must be there.
+// planned is like once, but requires success.
 func (w *world) planned(key string, i byte, amount uint64) Planned {
 	w.t.Helper()
 	p, err := w.once(key, i, amount)
@@ -47,8 +47,7 @@ func (w *world) planned(key string, i byte, amount uint64) Planned {
 	return p
 }
 
-// TestAKeyStandsForOnePayment: who asks again gets what was planned before, whether it was
-// submitted or not, and nobody else does.
+// A repeated key returns the earlier plan, submitted or not. Keys are separate for each payer.
 func TestAKeyStandsForOnePayment(t *testing.T) {
 	withKeys(t, func(t *testing.T, w *world) {
 		first := w.planned("INV-7", 1, 60)
@@ -70,7 +69,7 @@ func TestAKeyStandsForOnePayment(t *testing.T) {
 	})
 }
 
-// TestTwoKeysAreTwoPayments: also if the same is paid to the same payee in the same second.
+// Two keys get different payments, even for identical orders in the same second.
 func TestTwoKeysAreTwoPayments(t *testing.T) {
 	withKeys(t, func(t *testing.T, w *world) {
 		frozen := time.Now()
@@ -88,7 +87,7 @@ func TestTwoKeysAreTwoPayments(t *testing.T) {
 	})
 }
 
-// TestTheSameKeyAtTheSameTime: both callers get one payment.
+// Concurrent calls with one key get the same payment.
 func TestTheSameKeyAtTheSameTime(t *testing.T) {
 	withKeys(t, func(t *testing.T, w *world) {
 		got := make(chan Planned)
@@ -105,8 +104,8 @@ func TestTheSameKeyAtTheSameTime(t *testing.T) {
 	})
 }
 
-// TestWhatCameToNothingIsPlannedAnew: nobody has signed it in time, or nobody can execute it any
-// more. The key is then free for another order too.
+// A payment that was not signed in time, or can no longer execute, is planned again. Its key is then free for another
+// order too.
 func TestWhatCameToNothingIsPlannedAnew(t *testing.T) {
 	for name, end := range map[string]func(w *world, env fastpay.Envelope){
 		"never signed":              func(w *world, env fastpay.Envelope) { w.block(2, env.ValidBefore) },
@@ -141,7 +140,7 @@ func TestWhatCameToNothingIsPlannedAnew(t *testing.T) {
 	}
 }
 
-// execute lets a finalized block have a payment of account 1 that nobody here has heard of.
+// execute finalizes a payment of account 1 that this aggregator has not received.
 func (w *world) execute(env fastpay.Envelope) {
 	nonceKey := env.Lane().NonceKey(w.committee)
 	w.used = &tx76.Outcome{
@@ -151,8 +150,7 @@ func (w *world) execute(env fastpay.Envelope) {
 	w.Pin(fastpay.Block{Number: 2, Hash: common.Hash{2}, Time: 1_005}, []common.Address{env.Sender}, false, time.Now())
 }
 
-// TestWhatTheChainHasIsNotPaidAgain: the payment came another way, and this aggregator has missed
-// it.
+// A payment that was submitted elsewhere and missed by this aggregator is not planned again.
 func TestWhatTheChainHasIsNotPaidAgain(t *testing.T) {
 	withKeys(t, func(t *testing.T, w *world) {
 		env := w.planned("INV-7", 1, 60).Envelope

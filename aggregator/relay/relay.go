@@ -18,39 +18,39 @@ import (
 
 var logger = log.Logger("allegro/relay")
 
-// Config is what a Relay needs.
+// Config configures a [Relay].
 type Config struct {
 	Rules   *fastpay.Rules
 	Replica *replica.Replica
 	Node    Node
 	Chain   planner.Chain
-	// Now is the peer's clock. Only differences matter.
+	// Now is the peer's clock. It is used only for durations.
 	Now func() time.Time
-	// Archive and Lanes are needed by [Relay.PlanOnce] alone.
+	// Only [Relay.PlanOnce] requires Archive and Lanes.
 	Archive Archive
 	Lanes   replica.LaneReader
 }
 
-// Node is the aggregator in its network. [p2p.Node] is one.
+// Node is the aggregator's network node. [p2p.Node] implements it.
 type Node interface {
 	replica.Network
-	// Submit hands payments to a validator; what comes back is verified.
+	// Submit sends payments to a validator and returns its verified responses.
 	Submit(ctx context.Context, peer p2p.PeerID, items []fastpay.Payment) ([]p2p.SubmitResult, error)
 	PublishPayments(ctx context.Context, committeeID common.Hash, payments []fastpay.Payment) error
 }
 
 var _ Node = (*p2p.Node)(nil)
 
-// Relay is safe for concurrent use.
+// Relay plans and submits payments. It is safe for concurrent use.
 type Relay struct {
 	cfg          Config
 	planner      *planner.Planner
 	courier      *courier.Courier
 	reservations reservations
-	adding       sync.Mutex // held from the look at a payment's slot until it has it
+	adding       sync.Mutex // makes checking a slot and adding its payment atomic
 }
 
-// New returns a Relay that has not seen the chain.
+// New returns a Relay. It cannot plan until [Relay.Pin] or [Relay.Follow] gives it a block.
 func New(cfg Config) *Relay {
 	return &Relay{
 		cfg:          cfg,
@@ -65,13 +65,12 @@ func (r *Relay) Pin(block fastpay.Block, touched []common.Address, policiesChang
 	r.planner.Pin(block, touched, policiesChanged, seen)
 }
 
-// Follow is [Relay.Pin] for who knows what the blocks between did; see
-// [planner.Planner.Follow].
+// Follow is like [Relay.Pin], for callers that know the effects of the blocks in between. See [planner.Planner.Follow].
 func (r *Relay) Follow(block fastpay.Block, step tx76.Progress, seen time.Time) {
 	r.planner.Follow(block, step, seen)
 }
 
-// Funds returns what an account holds and may spend in an asset.
+// Funds returns an account's confirmed and spendable balance of an asset.
 func (r *Relay) Funds(ctx context.Context, owner, asset common.Address) (planner.Funds, error) {
 	turn, err := r.planner.Take(ctx)
 	if err != nil {
@@ -81,10 +80,9 @@ func (r *Relay) Funds(ctx context.Context, owner, asset common.Address) (planner
 	return turn.Funds(ctx, owner, asset)
 }
 
-// Plan returns the envelope of an account's next payment, for its wallet to sign, and
-// what the account has. An error that wraps a [fastpay.Code] says why there is none now. Who
-// asks for the same account and asset at the same time waits until the payment was submitted,
-// or for two seconds.
+// Plan returns the envelope of an account's next payment, for its wallet to sign, and the account's funds. If no
+// payment is possible now, the error wraps a [fastpay.Code]. A concurrent call for the same account and asset waits
+// until this payment is submitted, or for two seconds.
 func (r *Relay) Plan(ctx context.Context, from common.Address, o planner.Order) (fastpay.Envelope, fastpay.Funds, error) {
 	lane := fastpay.Lane{ChainID: r.cfg.Rules.ChainID(), Asset: o.Asset, Sender: from}.ID()
 	held, err := r.reservations.acquire(ctx, lane)
@@ -101,7 +99,7 @@ func (r *Relay) Plan(ctx context.Context, from common.Address, o planner.Order) 
 func (r *Relay) next(ctx context.Context, from common.Address, o planner.Order) (fastpay.Envelope, fastpay.Funds, error) {
 	env, funds, err := r.plan(ctx, from, o)
 	if errors.Is(err, fastpay.InsufficientFunds) && o.Parents.Auto {
-		// Gossip may have lost the payment that this one is to be made of.
+		// Gossip may have lost the incoming payment that would fund this one.
 		if ferr := r.cfg.Replica.FetchAccount(ctx, r.cfg.Node, from); ferr != nil {
 			logger.Debugw("fetching an account's payments failed", "error", ferr)
 		}
@@ -129,9 +127,9 @@ func (r *Relay) plan(ctx context.Context, from common.Address, o planner.Order) 
 	return env, funds, r.checkSlot(&env, &o)
 }
 
-// checkSlot refuses a slot that a payment is under way for: the payer signed it, and a
-// second one would be its equivocation. Whoever orders the same again most likely means that one:
-// to order it once more when that is certified would pay twice.
+// checkSlot refuses a slot for which the payer has already signed a payment, because a second one would be an
+// equivocation. An identical order gets its own message: it is probably a retry, and repeating it after the first is
+// certified would pay twice.
 func (r *Relay) checkSlot(env *fastpay.Envelope, o *planner.Order) error {
 	taken := r.inSlot(env, func(fastpay.Item) bool { return true })
 	if taken == nil {
@@ -147,8 +145,7 @@ func (r *Relay) checkSlot(env *fastpay.Envelope, o *planner.Order) error {
 		fastpay.TemporaryUnavailable, taken.ID(), first.Seq, until)
 }
 
-// inSlot returns a payment that counts and has not expired in the slot of an envelope, nil if
-// there is none.
+// inSlot returns an unexpired payment in the envelope's slot for which counts is true, or nil.
 func (r *Relay) inSlot(env *fastpay.Envelope, counts func(fastpay.Item) bool) (taken *fastpay.Tx) {
 	r.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, id := range b.LaneFrom(env.Lane().ID(), env.Seq, b.Len()) {

@@ -31,21 +31,20 @@ var (
 	bob   = common.HexToAddress("0xb0b")
 )
 
-// world is a relay among four members that answer as a test wants. Every account holds
-// 100 units and has paid nothing yet.
+// world is a relay with four validators that the test controls. Every account has 100 units and no payments.
 type world struct {
 	*Relay
 	t         *testing.T
 	committee *fastpay.Committee
 	keys      []ed25519.PrivateKey // by signer index
 
-	mu        sync.Mutex // guards what is below
+	mu        sync.Mutex // guards the fields below
 	connected []int      // signers
 	answer    func(ctx context.Context, signer int, tx *fastpay.Tx) (p2p.SubmitResult, error)
 	asked     []int
 	published []fastpay.Payment
-	elsewhere []*fastpay.QC // what sync brings
-	used      *tx76.Outcome // of the first slot of every lane; nil if no block has used it
+	elsewhere []*fastpay.QC // returned by sync
+	used      *tx76.Outcome // outcome of every lane's first slot; nil if it is unused
 }
 
 func newWorld(t *testing.T) *world {
@@ -80,14 +79,13 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// block shows a finalized block.
+// block adds a finalized block.
 func (w *world) block(number, at uint64) {
 	b := fastpay.Block{Number: number, Hash: common.Hash{byte(number)}, Time: at}
 	w.cfg.Replica.Advance(fastpay.ChainView{Latest: b, Finalized: b}, time.Now())
 	w.Pin(b, nil, false, time.Now())
 }
 
-// account is one of the accounts.
 func account(i byte) (*ecdsa.PrivateKey, common.Address) {
 	key, err := crypto.ToECDSA(bytes.Repeat([]byte{i}, 32))
 	if err != nil {
@@ -96,7 +94,6 @@ func account(i byte) (*ecdsa.PrivateKey, common.Address) {
 	return key, crypto.PubkeyToAddress(key.PublicKey)
 }
 
-// sign signs an envelope of an account.
 func (w *world) sign(i byte, env fastpay.Envelope) *fastpay.Tx {
 	w.t.Helper()
 	key, _ := account(i)
@@ -105,13 +102,12 @@ func (w *world) sign(i byte, env fastpay.Envelope) *fastpay.Tx {
 	return tx
 }
 
-// plan plans that an account pays bob.
+// plan plans a payment to bob.
 func (w *world) plan(i byte, amount uint64) (fastpay.Envelope, fastpay.Funds, error) {
 	_, from := account(i)
 	return w.Plan(w.t.Context(), from, planner.Order{To: bob, Asset: asset, Amount: *uint256.NewInt(amount), Parents: planner.Parents{Auto: true}})
 }
 
-// vote is a member's answer.
 func (w *world) vote(signer int, tx *fastpay.Tx) p2p.SubmitResult {
 	root, err := fastpay.BatchRoot([]fastpay.ID{tx.ID()})
 	require.NoError(w.t, err)
@@ -175,7 +171,6 @@ func (w *world) RefusalAt(context.Context, uint64, common.Hash, common.Address, 
 	return nil, nil
 }
 
-// submitTo hands a payment to the relay.
 func (w *world) submitTo(tx *fastpay.Tx) []Answer {
 	w.t.Helper()
 	answers, err := w.Relay.Submit(w.t.Context(), tx)
@@ -183,8 +178,8 @@ func (w *world) submitTo(tx *fastpay.Tx) []Answer {
 	return answers
 }
 
-// TestAQuorumIsEnough: the payment is published with the QCs it relies on, and a
-// validator that does not answer is not waited for once the others have voted.
+// The payment is published with its parents' QCs, and Submit does not wait for a silent validator once a quorum has
+// voted.
 func TestAQuorumIsEnough(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -212,7 +207,7 @@ func TestAQuorumIsEnough(t *testing.T) {
 	})
 }
 
-// TestSilentValidatorsAreNotWaitedForForEver: what the others said is returned in time.
+// Submit times out and returns the answers of the other validators.
 func TestSilentValidatorsAreNotWaitedForForEver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -231,8 +226,7 @@ func TestSilentValidatorsAreNotWaitedForForEver(t *testing.T) {
 	})
 }
 
-// TestWhoHasAnsweredIsNotAskedAgain: votes and refusals for good stand and are told again,
-// a refusal that may end is asked for anew.
+// Votes and permanent refusals are returned from memory. Only a temporary refusal causes a new request.
 func TestWhoHasAnsweredIsNotAskedAgain(t *testing.T) {
 	w := newWorld(t)
 	rejects := map[int]*fastpay.Reject{
@@ -257,7 +251,7 @@ func TestWhoHasAnsweredIsNotAskedAgain(t *testing.T) {
 	require.Equal(t, []int{2}, w.asked)
 }
 
-// TestNobodyToSubmitTo: the caller is told, and may send the same bytes again.
+// Without a connected validator, Submit fails with a retryable error.
 func TestNobodyToSubmitTo(t *testing.T) {
 	w := newWorld(t)
 	w.connected = nil
@@ -271,8 +265,7 @@ func TestNobodyToSubmitTo(t *testing.T) {
 	require.Len(t, w.submitTo(tx), 3)
 }
 
-// TestASlotIsPlannedOnce: a payment that was signed and has no quorum yet keeps its slot
-// until it expires.
+// A signed payment without a quorum keeps its slot until it expires.
 func TestASlotIsPlannedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -291,8 +284,7 @@ func TestASlotIsPlannedOnce(t *testing.T) {
 	})
 }
 
-// TestMoneyThatGossipLostIsAskedFor: a payment to the payer that this aggregator has not
-// heard of is found before the payer is told that money is short.
+// The relay fetches incoming payments that gossip lost before it reports insufficient funds.
 func TestMoneyThatGossipLostIsAskedFor(t *testing.T) {
 	w := newWorld(t)
 	_, payer := account(2)
@@ -313,8 +305,7 @@ func TestMoneyThatGossipLostIsAskedFor(t *testing.T) {
 	require.Equal(t, int64(150), funds.Spendable.Int64())
 }
 
-// TestOnlyWhatIsWorthSigningIsPlanned: a payment that no validator would take is refused
-// before a wallet is asked to sign it.
+// A payment that no validator would accept is refused before a wallet signs it.
 func TestOnlyWhatIsWorthSigningIsPlanned(t *testing.T) {
 	w := newWorld(t)
 	_, from := account(1)
@@ -324,8 +315,8 @@ func TestOnlyWhatIsWorthSigningIsPlanned(t *testing.T) {
 	require.ErrorIs(t, err, fastpay.InvalidFormat)
 }
 
-// TestTwoWindowsStandOnEachOther: who prepares a payment while another one of the account is
-// being signed gets the slot after it, and who signs too late is told before anybody else is.
+// A plan that is requested while another payment is being signed gets the next slot. A payment that is signed too late
+// is refused and never forwarded.
 func TestTwoWindowsStandOnEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -349,7 +340,7 @@ func TestTwoWindowsStandOnEachOther(t *testing.T) {
 		require.Zero(t, time.Since(begun))
 		require.Equal(t, first.Seq+1, next.Seq)
 
-		// This window takes its time, as the owner of a hardware wallet does.
+		// This window signs slowly, like a hardware wallet.
 		third, _, err := w.plan(1, 30)
 		require.NoError(t, err)
 		require.Equal(t, reserveTime, time.Since(begun))
@@ -358,6 +349,6 @@ func TestTwoWindowsStandOnEachOther(t *testing.T) {
 		_, err = w.Relay.Submit(t.Context(), w.sign(1, next))
 		require.ErrorIs(t, err, fastpay.NonceSeqTooLow)
 		require.Len(t, w.published, 2)
-		w.submitTo(w.sign(1, third)) // the same one again
+		w.submitTo(w.sign(1, third)) // resubmitting is allowed
 	})
 }

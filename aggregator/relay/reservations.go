@@ -8,31 +8,29 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// reserveTime is how long a lane waits for the payment that was planned for it: for as long as
-// a browser takes to sign, and no longer, since anybody can have a payment planned. One that is
-// signed later is refused if another one has its slot.
+// reserveTime is how long a lane's next slot is reserved for a planned payment. It is just long enough for a browser to
+// sign, because anyone can request a plan. A payment that is signed later is refused if another one has taken its slot.
 const reserveTime = 2 * time.Second
 
-// places keep the next slot of a lane for whoever asked first what to sign for it: two browser
-// windows of one account would convict it. Safe for concurrent use.
+// reservations give a lane's next slot to the first caller that plans a payment for it. Otherwise two browser windows
+// could make an account equivocate. It is safe for concurrent use.
 type reservations struct {
 	now func() time.Time
 
-	mu     sync.Mutex // guards of
+	mu     sync.Mutex // guards byLane
 	byLane map[common.Hash]*reservation
 }
 
-// place is the next slot of a lane, for a while.
 type reservation struct {
 	until time.Time
-	free  chan struct{} // closed once it is not needed any more
+	free  chan struct{} // closed on release
 }
 
-// patience is how long somebody waits for a slot at most, whoever else keeps asking for it: long enough
-// for one that came before to have it for its time.
+// maxReservationWait bounds a caller's wait, however many others compete for the slot. It is long enough for one
+// earlier caller to use its full reservation.
 const maxReservationWait = 2 * reserveTime
 
-// take waits until nobody else has a lane's next slot and takes it.
+// acquire waits until a lane's next slot is free and reserves it.
 func (p *reservations) acquire(ctx context.Context, lane common.Hash) (*reservation, error) {
 	deadline := time.NewTimer(maxReservationWait)
 	defer deadline.Stop()
@@ -67,8 +65,7 @@ func (p *reservations) acquire(ctx context.Context, lane common.Hash) (*reservat
 	}
 }
 
-// give lets the next one have a lane's slot, if held still is who has it; nil stands for
-// whoever that is.
+// release ends a lane's reservation if it is still held. If held is nil, it ends any reservation.
 func (p *reservations) release(lane common.Hash, held *reservation) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

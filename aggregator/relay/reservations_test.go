@@ -9,12 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Of those who wait for a slot that somebody keeps without signing, each has it for its time.
+// When a holder never signs, the waiting callers get the slot one at a time.
 func TestWhoWaitsForASlotHasItAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := reservations{now: time.Now, byLane: make(map[common.Hash]*reservation)}
 		lane, start := common.Hash{1}, time.Now()
-		_, err := p.acquire(t.Context(), lane) // whose window is closed then
+		_, err := p.acquire(t.Context(), lane) // this caller never releases the slot
 		require.NoError(t, err)
 		got := make(chan *reservation)
 		for range 2 {
@@ -29,7 +29,7 @@ func TestWhoWaitsForASlotHasItAlone(t *testing.T) {
 		first := <-got
 		require.NotNil(t, first)
 		require.Equal(t, reserveTime, time.Since(start))
-		time.Sleep(reserveTime / 2) // it signs
+		time.Sleep(reserveTime / 2) // signing takes a while
 		select {
 		case <-got:
 			t.Fatal("two callers hold the slot")

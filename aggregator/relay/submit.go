@@ -10,21 +10,19 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// submitTimeout bounds the validators' answers: a decision takes milliseconds.
+// submitTimeout bounds the wait for the validators, which normally decide in milliseconds.
 const submitTimeout = 5 * time.Second
 
-// Answer is what a validator said of a payment: exactly one of Certificate and Reject is
-// set.
+// Answer is a validator's response to a payment. Exactly one of Certificate and Reject is set.
 type Answer struct {
 	Signer      int // index in the committee
 	Certificate *fastpay.Certificate
 	Reject      *fastpay.Reject
 }
 
-// Submit publishes a payment and hands it to the connected validators that have neither
-// voted nor refused for good. It returns once a quorum has voted, or all have answered
-// or run out of time, with every answer that is known, by signer. The error wraps a
-// [fastpay.Code] if the payment could not be handed to anybody.
+// Submit publishes a payment and sends it to the connected validators that have neither voted nor refused it
+// permanently. It returns all known answers, sorted by signer, once a quorum has voted or every validator has answered
+// or timed out. The error wraps a [fastpay.Code] if the payment could not be sent to any validator.
 func (r *Relay) Submit(ctx context.Context, tx *fastpay.Tx) ([]Answer, error) {
 	if _, ok := r.cfg.Rules.Committee(tx.CommitteeID()); !ok {
 		return nil, fmt.Errorf("%w: committee %s is not in the network file", fastpay.WrongCommittee, tx.CommitteeID())
@@ -35,7 +33,7 @@ func (r *Relay) Submit(ctx context.Context, tx *fastpay.Tx) ([]Answer, error) {
 	defer r.reservations.release(tx.LaneID(), nil)
 	payment := r.cfg.Replica.Payment(tx)
 	if err := r.cfg.Node.PublishPayments(ctx, tx.CommitteeID(), []fastpay.Payment{payment}); err != nil {
-		// The submit stream is the reliable path; gossip is for those we do not reach.
+		// The submit stream is the reliable path. Gossip only covers validators that are not connected.
 		logger.Debugw("payment was not gossiped", "tx", tx.ID(), "error", err)
 	}
 	asking, cancel := context.WithTimeout(ctx, submitTimeout)
@@ -48,14 +46,14 @@ func (r *Relay) Submit(ctx context.Context, tx *fastpay.Tx) ([]Answer, error) {
 	return answers, nil
 }
 
-// add takes a payment in, unless another one of its payer has its slot. Nobody is told of it
-// then: the two would convict the payer, who may have signed them in two windows.
+// add stores a payment unless another one has its slot. A conflicting payment is never forwarded: the payer may have
+// signed the two in different windows, and together they would prove an equivocation.
 func (r *Relay) add(tx *fastpay.Tx) error {
 	r.adding.Lock()
 	defer r.adding.Unlock()
 	env := tx.Envelope()
 	_, known := r.cfg.Replica.Tx(tx.ID())
-	// One that was refused and has no vote keeps nobody from another try.
+	// A refused payment without votes does not block another attempt.
 	if other := r.inSlot(&env, func(i fastpay.Item) bool { return i.Votes() > 0 || len(i.Rejects()) == 0 }); other != nil && !known {
 		return fmt.Errorf("%w: payment %s was signed for slot %d first, perhaps in another window: this payment was not sent; prepare it again",
 			fastpay.NonceSeqTooLow, other.ID(), env.Seq)
@@ -67,7 +65,7 @@ func (r *Relay) add(tx *fastpay.Tx) error {
 	return err
 }
 
-// answers are what is known of the members' answers to a payment, by signer.
+// answers returns the validators' known answers to a payment, sorted by signer.
 func (r *Relay) answers(id fastpay.ID) []Answer {
 	var out []Answer
 	r.cfg.Replica.Read(func(b *fastpay.Board) {

@@ -1,11 +1,11 @@
-// Package web is the aggregator's page and the handler that serves it. The page is
-// written in TypeScript and built into dist:
+// Package web contains the aggregator's web page and the handler that serves it. The page is written in TypeScript and
+// built into dist from these directories:
 //
-//   - src: the page, and carol.html, which is the page as one file without an aggregator,
-//   - peer: the libp2p peer that a browser tab can be,
-//   - verifier: what checks payments, votes and QCs in the browser,
-//   - e2e: the page in a real browser, against real networks.
+//   - src: the page, and carol.html, a single-file version that needs no aggregator
+//   - peer: the libp2p peer that runs in a browser tab
+//   - verifier: verification of payments, votes and QCs in the browser
+//   - packages: the npm packages
+//   - e2e: browser tests against real networks
 //
-// Nothing is decided here: the page shows what an aggregator says, and what it checked
-// itself.
+// The page has no authority: it shows the aggregator's data and the results of its own checks.
 package web

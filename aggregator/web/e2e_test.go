@@ -23,17 +23,15 @@ var (
 	readmeShots = flag.String("readme-shots", "", "write the screenshots of the README to `DIR`")
 )
 
-// browserTimeout bounds all tests in the browser, on a machine that does other things too:
-// alone they take a few minutes.
+// browserTimeout bounds all browser tests on a busy machine. On an idle one they take a few minutes.
 const browserTimeout = 15 * time.Minute
 
-// chromium is the browser: ALLEGRO_CHROMIUM, or that of Debian's package without windows, which draws the
-// same pages in two thirds of the time.
+// chromium is the browser: ALLEGRO_CHROMIUM, or Debian's headless shell, which takes two thirds of the time of the full
+// browser.
 var chromium = cmp.Or(os.Getenv("ALLEGRO_CHROMIUM"), "/usr/bin/chromium-headless-shell")
 
-// TestPageInABrowser drives the page in a real browser: on a real demo, on a testnet of
-// processes whose aggregator is killed, and on a fake aggregator for the states that a
-// sound network does not get into. The tests themselves are in e2e.
+// TestPageInABrowser runs the tests in e2e, which drive the page in a real browser. They use a real demo, a testnet of
+// processes whose aggregator is killed, and a fake aggregator for states that a healthy network does not reach.
 func TestPageInABrowser(t *testing.T) {
 	node := need(t, "node_modules/.bin/node", "run npm ci in aggregator/web")
 	need(t, "node_modules/playwright-core", "run npm ci in aggregator/web")
@@ -42,7 +40,7 @@ func TestPageInABrowser(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), browserTimeout)
 	defer cancel()
 	program := filepath.Join(t.TempDir(), "allegro")
-	out, err := exec.CommandContext(ctx, "go", "run", "-exec", "cp", "../../cmd/allegro", program).CombinedOutput() // what go run links it keeps
+	out, err := exec.CommandContext(ctx, "go", "run", "-exec", "cp", "../../cmd/allegro", program).CombinedOutput() // go run caches the linked program
 	require.NoError(t, err, string(out))
 
 	tls := t.TempDir()
@@ -51,21 +49,21 @@ func TestPageInABrowser(t *testing.T) {
 	scripts, err := filepath.Glob("e2e/*.e2e.ts")
 	require.NoError(t, err)
 	require.NotEmpty(t, scripts)
-	// Three at a time: each has a browser and a network, and time in them is real.
+	// Run three at a time: each has its own browser and network, and uses real time.
 	cmd := exec.CommandContext(ctx, node, append([]string{"--test", "--test-reporter=spec", "--test-concurrency=3"}, scripts...)...)
 	cmd.Env = append(os.Environ(), "NODE_COMPILE_CACHE="+t.TempDir(), "ALLEGRO="+program, "ALLEGRO_TLS="+tls, "ALLEGRO_CHROMIUM="+chromium, "ALLEGRO_SHOTS="+absolute(t, *shots), "ALLEGRO_README_SHOTS="+absolute(t, *readmeShots))
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops what it has started
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops its children
 	cmd.WaitDelay = 10 * time.Second
 	out, err = cmd.CombinedOutput()
 	results, failures, _ := strings.Cut(string(out), "✖ failing tests:")
-	if err != nil { // first, since a long log may be cut off
+	if err != nil { // print failures first, because a long log may be truncated
 		t.Errorf("tests in the browser failed: %v%s", cmp.Or(ctx.Err(), err), noise.ReplaceAllString(failures, ""))
 	}
 	t.Log(results)
 }
 
-// noise matches what node prints of a failure beside its message and its place: empty lines, stack
-// frames outside the tests, and the fields of the error, which repeat the message.
+// noise matches the parts of node's failure output that add nothing: empty lines, stack frames outside the tests, and
+// error fields that repeat the message.
 var noise = regexp.MustCompile(`(?m)\n *$|(\n +at .*(node:|node_modules|<anonymous>\)).*)? \{\n    (generatedMessage|log|name):(?s:.*?)\n  \}$|\n +at .*(node:|node_modules|<anonymous>\)).*`)
 
 // need returns the absolute path of a required file, and fails the test if it is missing.
@@ -78,7 +76,7 @@ func need(t *testing.T, path, remedy string) string {
 	return path
 }
 
-// absolute keeps the empty path, which means none.
+// absolute returns an absolute path, or "" for "".
 func absolute(t *testing.T, path string) string {
 	t.Helper()
 	if path == "" {

@@ -13,20 +13,20 @@ import (
 	"sync"
 )
 
-// dist is what `npm run build` makes of the sources beside it. It is committed, so that
-// Go alone builds the program; CI builds it anew and compares.
+// dist is the output of `npm run build`. It is committed so that building the program requires only Go. CI rebuilds it
+// and compares.
+//
+// //go:embed all:dist
 //
 //go:embed all:dist
 var dist embed.FS
 
-// ContentSecurityPolicy is what the page may load and whom it may reach: itself, and
-// other peers by WebSocket, whose addresses nobody can list beforehand. WebRTC is not
-// restricted by a policy.
+// ContentSecurityPolicy lets the page load only its own files. It allows WebSocket connections to any host, because the
+// addresses of peers are not known in advance. A policy cannot restrict WebRTC.
 const ContentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
 	"connect-src 'self' ws: wss:; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// contentTypes are those of the files that a build makes. The system's table is not asked:
-// it differs between machines.
+// contentTypes covers the files of a build. The system's MIME table is not used because it differs between machines.
 var contentTypes = map[string]string{
 	".css":  "text/css; charset=utf-8",
 	".html": "text/html; charset=utf-8",
@@ -34,21 +34,21 @@ var contentTypes = map[string]string{
 	".svg":  "image/svg+xml",
 }
 
-// download is the page as one file that opens from a disk. It holds its script, which the
-// policy of what is served from here forbids, so it is only handed out.
+// download is the single-file version of the page. Its inline script violates the policy, so it is served only as an
+// attachment.
 const download = "carol.html"
 
-// file is one of the page, ready to be sent.
+// file is a file of the page with its response headers.
 type file struct {
 	plain        []byte
-	compressed   func() []byte // made when first asked for; nil where it saves nothing
+	compressed   func() []byte // computed on first use; nil if compression saves nothing
 	contentType  string
 	cacheControl string
-	disposition  string // empty for what is shown
+	disposition  string // empty unless the file is a download
 }
 
-// Handler returns what serves the page: index.html at /, and the files that it loads.
-// Any other path is not found. The handler is safe for concurrent use.
+// Handler returns a handler that serves index.html at / and the files that it loads, and 404 for any other path. It is
+// safe for concurrent use.
 func Handler() (http.Handler, error) {
 	files := make(map[string]*file)
 	err := fs.WalkDir(dist, "dist", func(name string, entry fs.DirEntry, err error) error {
@@ -76,8 +76,8 @@ func Handler() (http.Handler, error) {
 	return handler(files), nil
 }
 
-// prepare decides how long it may be kept. The name of a file in
-// assets/ changes with its content, so it never goes stale.
+// prepare sets a file's response headers. Files in assets/ have a content hash in their name, so they can be cached
+// forever.
 func prepare(name string, data []byte) (*file, error) {
 	f := &file{plain: data, contentType: contentTypes[path.Ext(name)], cacheControl: "no-cache"}
 	if name == download {
@@ -93,8 +93,7 @@ func prepare(name string, data []byte) (*file, error) {
 	return f, nil
 }
 
-// compress returns nil where nothing is saved. It writes to memory, which does not fail; if it did,
-// the file would be sent as it is.
+// compress gzips data. It returns nil if that saves nothing or fails, and the file is then sent uncompressed.
 func compress(data []byte) []byte {
 	var b bytes.Buffer
 	w, err := gzip.NewWriterLevel(&b, gzip.BestCompression)
@@ -145,10 +144,10 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodHead {
 		return
 	}
-	_, _ = w.Write(body) // the reader went away: nobody is left to tell
+	_, _ = w.Write(body) // fails only if the client has disconnected
 }
 
-// acceptsGzip reports whether a reader that sent this Accept-Encoding takes gzip.
+// acceptsGzip reports whether an Accept-Encoding header allows gzip.
 func acceptsGzip(accepted string) bool {
 	for part := range strings.SplitSeq(accepted, ",") {
 		coding, quality, _ := strings.Cut(strings.TrimSpace(part), ";")

@@ -34,7 +34,7 @@ func body(t *testing.T, r *http.Response) []byte {
 	return data
 }
 
-// assets are the paths of the files that index.html loads.
+// assets returns the paths of the files that index.html loads.
 func assets(t *testing.T) []string {
 	t.Helper()
 	index := string(body(t, ask(t, http.MethodGet, "/")))
@@ -119,7 +119,7 @@ func TestWhatIsNoFileOfThePageIsNotFound(t *testing.T) {
 	require.Equal(t, "GET, HEAD", r.Header.Get("Allow"))
 }
 
-// The page must run under its own policy: no script or style stands in the document.
+// The page's own policy forbids inline scripts and styles.
 func TestTheIndexHoldsNoScriptAndNoStyle(t *testing.T) {
 	index := string(body(t, ask(t, http.MethodGet, "/")))
 	require.NotRegexp(t, `<script[^>]*>[^<]`, index)

@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/aggregator/web"
 )
 
-// The page needs nothing beside the program, which has it inside.
+// The page is embedded in the program and needs no other files.
 func ExampleHandler() {
 	page, err := web.Handler()
 	if err != nil {

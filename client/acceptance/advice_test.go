@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever moves, removes or changes rules as the errors say comes to a policy that is taken.
+// Following the advice of each error leads to a valid policy.
 func TestAPolicyIsMendedAsItsErrorsSay(t *testing.T) {
 	any, small := acceptance.Rule{At: fastpay.StageIncluded}, acceptance.Rule{UpTo: units(5), At: fastpay.StageCertified}
 	limited := acceptance.Rule{Asset: dollar, UpTo: units(5), At: fastpay.StageFinalized, Total: units(9)}

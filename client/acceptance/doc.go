@@ -1,7 +1,5 @@
-// Package acceptance says when a payee takes a payment for good: a coffee when it is
-// CERTIFIED, a car when it is FINALIZED. A [Policy] is a list of rules, and each
-// [Decision] names the rule that made it.
+// Package acceptance decides when a payee treats a payment as received: for example, a coffee at CERTIFIED and a car at
+// FINALIZED. A [Policy] is a list of rules, and each [Decision] names the rule that produced it.
 //
-// It is pure: it knows neither the network nor the clock nor what was decided before.
-// Package orders asks it.
+// The package is pure: it has no network access, clock or state. Package orders calls it.
 package acceptance

@@ -9,8 +9,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// A shop hands over a coffee in milliseconds, up to 50 of one customer's before the chain
-// has any of them, and a car only once the chain cannot take the payment back.
+// A shop hands over a coffee in milliseconds, with up to 50 outstanding per customer, and a car only once the payment
+// is final.
 func ExamplePolicy_Decide() {
 	const dollar = 1_000_000
 	policy := acceptance.Policy{

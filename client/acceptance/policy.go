@@ -10,88 +10,83 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Rule says at which stage payments of an asset, up to an amount, are accepted. The
-// limits apply to acceptance at CERTIFIED, where the payee bears a risk; a payment that
-// does not keep them waits for INCLUDED. A nil or zero limit is none.
+// Rule sets the stage at which payments of an asset, up to an amount, are accepted. Its limits apply only to acceptance
+// at CERTIFIED, where the payee bears a risk. A payment that exceeds one waits for INCLUDED. A nil limit, or a zero
+// MinMargin, is not applied.
 type Rule struct {
-	Asset common.Address // zeros: any asset
-	UpTo  *uint256.Int   // largest amount, in token units; nil: any
+	Asset common.Address // zero for any asset
+	UpTo  *uint256.Int   // largest amount, in token units; nil for any
 	At    fastpay.Stage  // CERTIFIED, INCLUDED or FINALIZED
 
-	PerPayer  *uint256.Int  // most that one payer may have outstanding, this payment included
-	Total     *uint256.Int  // the same of all payers together
-	MaxDepth  *int          // most payments, one upon the other, that have to execute before this one
-	MinMargin time.Duration // least time to the first expiry; below LeastMargin, that holds
+	PerPayer  *uint256.Int  // maximum outstanding amount of one payer, including this payment
+	Total     *uint256.Int  // maximum outstanding amount of all payers together
+	MaxDepth  *int          // longest chain of payments that must execute before this one
+	MinMargin time.Duration // minimum time to the payment's deadline; at least LeastMargin always applies
 }
 
-// Policy is a list of rules, of which the first that fits a payment decides. A payment
-// that none fits waits for INCLUDED. So does every payment under the empty policy. Where
-// the money is in a vault, such a payment is accepted at CERTIFIED if its payee could settle
-// it alone in time.
+// Policy is a list of rules. The first rule that matches a payment decides. With ordinary accounts, a payment that
+// matches no rule waits for INCLUDED. In a vault, it is accepted at CERTIFIED if the payee has time to settle it alone.
 type Policy []Rule
 
-// Default is what holds where no rule fits and the money is in ordinary accounts.
+// Default is the required stage if no rule matches and the money is in ordinary accounts.
 const Default = fastpay.StageIncluded
 
-// LeastMargin is asked of every payment that is accepted at CERTIFIED: the chain takes none
-// in the last seconds before its expiry, and a payment needs a block.
+// LeastMargin is the minimum time to its deadline for any payment that is accepted at CERTIFIED. The chain refuses a
+// payment in the last seconds before its expiry, and settlement needs a block.
 const LeastMargin = 10 * time.Second
 
-// Payment is what a decision depends on.
+// Payment holds the facts that a decision depends on.
 type Payment struct {
 	Asset  common.Address
 	Amount uint256.Int
 	Stage  fastpay.Stage
-	// Proved reports that a QC is held, which whoever is told of the payment can verify.
-	// Unprovable reports that its votes were waited for in vain: only then is a payment
-	// accepted without one, once it is FINALIZED.
+	// Proved reports that the wallet has a QC, which the receiver of the order can verify. Unprovable reports that
+	// waiting for the votes has timed out. Only then is a payment accepted without a QC, once it is FINALIZED.
 	Proved, Unprovable bool
-	// What follows matters at CERTIFIED only. Depth is the number of payments, one upon the
-	// other, that the chain has to execute first. Complete reports whether all of them are
-	// known and certified.
+	// The remaining fields matter only at CERTIFIED. Depth is the length of the longest chain of payments that must
+	// execute first. Complete reports whether all of those ancestors are known and certified.
 	Depth    int
 	Complete bool
-	// Unfunded reports that one of them, or the payment itself, names one that came to nothing.
+	// Unfunded reports that the payment or an ancestor cites a payment that failed or expired.
 	Unfunded bool
-	// Unread reports that the payee's node has yet to say what the chain has made of one of
-	// them, or of the payment itself.
+	// Unread reports that the lane of the payment or of an ancestor has not been read from the payee's chain node yet.
 	Unread bool
-	// OwnParent reports that one of them is a payment between ordinary accounts from the account that pays the payee's
+	// OwnParent reports that an ancestor is a payment between ordinary accounts from the account that pays the payee's
 	// chain fees. The payee could not settle it alone, because no account can sponsor itself.
 	OwnParent bool
-	// Unsettleable reports that no validator can pay the chain's fees for them, and that the payee cannot either.
+	// Unsettleable reports that neither a validator nor the payee can pay the chain's fees for the payment and its
+	// ancestors.
 	Unsettleable bool
 	// Margin is the time until the payment's deadline: see [fastpay.Board.Deadline].
 	Margin time.Duration
 
-	// InVault reports that the money is in a vault, and Payout that the payment takes it out.
+	// InVault reports that the money is in a vault, and Payout that the payment withdraws it.
 	InVault, Payout bool
-	// MinSettle is the time that the network gives a payment to get into a block. It matters in a vault only.
+	// MinSettle is the time that the network allows for settling a payment. It matters only in a vault.
 	MinSettle time.Duration
 }
 
-// Outstanding is what has been accepted of an asset at CERTIFIED and is in no block
-// yet, in token units.
+// Outstanding is the amount of an asset that was accepted at CERTIFIED and is not in a block yet, in token units.
 type Outstanding struct {
 	Payer, Total uint256.Int
 }
 
-// Decision says whether a payment is accepted now, and why.
+// Decision states whether a payment is accepted now, and why.
 type Decision struct {
 	Accepted bool
-	// At is the stage that is asked of the payment.
+	// At is the stage that the payment must reach.
 	At fastpay.Stage
-	// Rule is the place of the rule in the policy, from 1; 0 if none fits.
+	// Rule is the number of the matching rule, from 1, or 0 if none matches.
 	Rule int
-	// Reason names the rule, and the limit that the payment does not keep, for people.
+	// Reason is a human-readable description of the rule and of any limit that the payment exceeds.
 	Reason string
-	// Limited reports that the payment waits for a limit, which may have room later.
+	// Limited reports that the payment waits because of a limit, which may allow it later.
 	Limited bool
-	// Unread reports that it waits for the payee's node, which is to be asked.
+	// Unread reports that the payment waits for the payee's chain node, which the caller should query.
 	Unread bool
 }
 
-// Validate reports the first rule that makes no sense.
+// Validate returns an error for the first rule that is invalid or unreachable.
 func (p Policy) Validate() error {
 	for i, r := range p {
 		if err := r.validate(); err != nil {
@@ -128,7 +123,7 @@ func (r Rule) validate() error {
 	return nil
 }
 
-// covers reports whether a rule takes every payment that another one would.
+// covers reports whether r matches every payment that o matches.
 func (r Rule) covers(o Rule) bool {
 	if r.Asset != (common.Address{}) && r.Asset != o.Asset {
 		return false
@@ -140,7 +135,7 @@ func (r Rule) matches(pay Payment) bool {
 	return (r.Asset == (common.Address{}) || r.Asset == pay.Asset) && (r.UpTo == nil || !pay.Amount.Gt(r.UpTo))
 }
 
-// Decide says whether a payment is accepted as it stands.
+// Decide decides on a payment in its current state.
 func (p Policy) Decide(pay Payment, out Outstanding) Decision {
 	d := Decision{At: Default, Reason: "no rule matches"}
 	for i, r := range p {
@@ -166,10 +161,10 @@ func (p Policy) Decide(pay Payment, out Outstanding) Decision {
 	return d
 }
 
-// reached reports whether a stage is one on the good way, and at least the wanted one.
+// reached reports whether stage is want or a later successful stage.
 func reached(stage, want fastpay.Stage) bool { return stage.Rank() >= want.Rank() }
 
-// doubt says why the chain may not execute a certified payment; empty: nothing speaks against it.
+// risk returns a reason why the chain may not execute a certified payment, or "".
 func (pay Payment) risk() string {
 	if !pay.Complete {
 		return "it depends on a payment that is unknown or not certified"
@@ -189,7 +184,7 @@ func (pay Payment) risk() string {
 	return ""
 }
 
-// limit names the limit that a payment does not keep; empty: it keeps them all.
+// exceededLimit describes the first limit that a payment exceeds, or returns "".
 func (r Rule) exceededLimit(pay Payment, out Outstanding) string {
 	if risk := pay.risk(); risk != "" {
 		return risk

@@ -18,7 +18,7 @@ func units(n uint64) *uint256.Int { return uint256.NewInt(n) }
 
 func depth(n int) *int { return &n }
 
-// certified is a payment of dollars that stands on nothing.
+// certified returns a certified dollar payment without ancestors.
 func certified(amount uint64) acceptance.Payment {
 	return acceptance.Payment{
 		Asset: dollar, Amount: *units(amount), Stage: fastpay.StageCertified, Proved: true, Complete: true, Margin: time.Minute,
@@ -30,8 +30,7 @@ func changed(p acceptance.Payment, change func(*acceptance.Payment)) acceptance.
 	return p
 }
 
-// shop takes coffees when they are CERTIFIED, meals when they are INCLUDED and cars when
-// they are FINALIZED.
+// shop accepts coffees at CERTIFIED, meals at INCLUDED and cars at FINALIZED.
 var shop = acceptance.Policy{
 	{UpTo: units(50), At: fastpay.StageCertified, PerPayer: units(100), Total: units(200), MaxDepth: depth(2), MinMargin: 30 * time.Second},
 	{Asset: dollar, UpTo: units(1_000), At: fastpay.StageIncluded},

@@ -18,7 +18,7 @@ const (
 	marginPerUnit = 10 * time.Microsecond
 )
 
-// AcceptsCertified reports whether the policy may accept some payment before a block has it.
+// AcceptsCertified reports whether the policy can accept any payment before a block includes it.
 func (p Policy) AcceptsCertified(inVault bool) bool {
 	if slices.ContainsFunc(p, func(r Rule) bool { return r.At == fastpay.StageCertified }) {
 		return true
@@ -26,8 +26,8 @@ func (p Policy) AcceptsCertified(inVault bool) bool {
 	return inVault && !slices.ContainsFunc(p, func(r Rule) bool { return r.covers(Rule{}) })
 }
 
-// decideInVault says what is asked of a payment in a vault that no rule fits and no block has. Its payer cannot take it back,
-// so a QC is enough if the payee could settle it without anybody's help.
+// decideInVault decides on an unsettled vault payment that matches no rule. The payer cannot take it back, so a QC is
+// enough if the payee could settle it alone.
 func decideInVault(pay Payment, out Outstanding) Decision {
 	const reason = "no rule matches and the money is in a vault"
 	if !reached(pay.Stage, fastpay.StageCertified) {
@@ -43,7 +43,7 @@ func decideInVault(pay Payment, out Outstanding) Decision {
 	return d
 }
 
-// vaultLimit says why a payee could not count on settling a certified payment alone; empty: it can.
+// vaultLimit returns a reason why the payee might be unable to settle a certified payment alone, or "".
 func vaultLimit(pay Payment, out Outstanding) string {
 	if risk := pay.risk(); risk != "" {
 		return risk
@@ -51,7 +51,8 @@ func vaultLimit(pay Payment, out Outstanding) string {
 	if !pay.Proved {
 		return "the wallet has no QC for the payment"
 	}
-	// What all payers have outstanding is at stake: one person can be many payers, and full blocks keep out all payments.
+	// The outstanding total of all payers is at stake, because one person can control many payers and full blocks delay
+	// all payments.
 	stake, overflow := new(uint256.Int).AddOverflow(&out.Total, &pay.Amount)
 	if overflow || stake.GtUint64(uint64(math.MaxInt64/2/marginPerUnit)) {
 		return "the amount at stake is too large for any expiry to be safe"

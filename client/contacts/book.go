@@ -12,39 +12,37 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// FileName is how the file is called, for messages.
+// FileName is the file's name, as used in error messages.
 const FileName = "contacts.toml"
 
-// Book is what the lines of a file say. The zero value has none.
+// Book maps names to accounts. The zero value is empty.
 type Book struct {
-	accounts map[string]common.Address // by name, as it is written
-	similar  map[string][]string       // names by what is the same in all of them, see Key
-	names    map[common.Address]string // of several the first
+	accounts map[string]common.Address // by exact name
+	similar  map[string][]string       // names by their Key
+	names    map[common.Address]string // the alphabetically first name of each account
 }
 
-// New returns a book with names. Two that are alike can both be in it, and then have to be
-// typed as they are written.
+// New returns a book of the given names. It may contain names with the same [Key], which must then be typed exactly.
 func New(accounts map[string]common.Address) Book {
 	b := Book{accounts, make(map[string][]string), make(map[common.Address]string)}
 	for _, name := range slices.Sorted(maps.Keys(accounts)) {
 		key, account := Key(name), accounts[name]
 		b.similar[key] = append(b.similar[key], name)
-		if _, named := b.names[account]; !named && new(netfile.Address).UnmarshalText([]byte(name)) != nil { // an address names nobody but itself
+		if _, named := b.names[account]; !named && new(netfile.Address).UnmarshalText([]byte(name)) != nil { // a name that looks like an address is never displayed
 			b.names[account] = name
 		}
 	}
 	return b
 }
 
-// Key is the same for names that differ in letter case, in the Unicode form of their letters,
-// or in spaces around them: people take these for one name.
+// Key normalizes a name. Names that differ only in letter case, Unicode form or surrounding spaces have the same key,
+// because people read them as the same name.
 func Key(name string) string {
 	return norm.NFKC.String(cases.Fold().String(norm.NFKC.String(strings.TrimSpace(name))))
 }
 
-// Resolve returns the account that a text means: an address, which must have its checksum,
-// since money that goes to a mistyped one is gone; the name exactly as a line has it; or the
-// only name that is alike.
+// Resolve returns the account for a text. It tries, in order: an address, an exact name, and the only name with the
+// same [Key]. An address must have its checksum, because money sent to a mistyped address is lost.
 func (b Book) Resolve(text string) (common.Address, error) {
 	var address netfile.Address
 	err := address.UnmarshalText([]byte(text))
@@ -73,10 +71,9 @@ func (b Book) Resolve(text string) (common.Address, error) {
 	return common.Address{}, fmt.Errorf("%q is neither an address nor a name in %s, which lists %s", text, FileName, b.listNames())
 }
 
-// maxTold is how many names a message lists.
+// maxListed is the number of names that an error message lists.
 const maxListed = 20
 
-// some lists names.
 func (b Book) listNames() string {
 	names := slices.Sorted(maps.Keys(b.accounts))
 	if more := len(names) - maxListed; more > 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A long book costs as much by the line as a short one, or an exchange waits for every command.
+// Parsing must take linear time, because an exchange's large book is read by every command.
 func TestALongBookIsReadAsFastAsAShortOne(t *testing.T) {
 	const short, times = 500, 40
 	took := func(lines, times int) time.Duration {
@@ -21,7 +21,7 @@ func TestALongBookIsReadAsFastAsAShortOne(t *testing.T) {
 		}
 		return time.Since(began)
 	}
-	for try := 1; ; try++ { // the machine may do something else meanwhile
+	for try := 1; ; try++ { // retry, because the machine may be busy
 		long, alone := took(short*times, 1), took(short, times)
 		if long < 3*alone {
 			return

@@ -18,13 +18,13 @@ var (
 	three = common.HexToAddress("0x70997970C51812dc3A010C7d01b50e0d17dc79C8")
 )
 
-// A name that two lines could mean is nobody's; one that is written like a line is that line's.
+// An ambiguous name is refused, unless it matches one entry exactly.
 func TestANameMeansOneAccount(t *testing.T) {
 	book := contacts.New(map[string]common.Address{"bob": one, "Bob": two, "Zo\u00eb": three, "o'neil": one, one.Hex(): two})
 	for text, want := range map[string]common.Address{
 		"bob": one, "Bob": two,
 		"Zo\u00eb": three, "zoe\u0308": three, " ZO\u00cb\t": three, "O'Neil": one,
-		one.Hex(): one, // whatever somebody has called so
+		one.Hex(): one, // an address wins over a name that looks like it
 	} {
 		got, err := book.Resolve(text)
 		require.NoError(t, err, "%q", text)
@@ -48,13 +48,13 @@ func TestANameMeansOneAccount(t *testing.T) {
 	require.Equal(t, common.Address{1}.Hex(), book.Name(common.Address{1}))
 }
 
-// What a message about an address tells to do is done, and helps.
+// Following the advice in an address error fixes the input.
 func TestAdviceOnAnAddressHelps(t *testing.T) {
 	good := one.Hex()
 	mistyped := strings.Replace(good, "D", "d", 1)
 	_, err := contacts.Book{}.Resolve(mistyped)
 	require.ErrorContains(t, err, "copy it from its source again")
-	got, err := contacts.Book{}.Resolve(" " + good + "\r\n") // as it is copied
+	got, err := contacts.Book{}.Resolve(" " + good + "\r\n") // with pasted white space
 	require.NoError(t, err)
 	require.Equal(t, one, got)
 
@@ -67,7 +67,6 @@ func TestAdviceOnAnAddressHelps(t *testing.T) {
 	require.Equal(t, one, got)
 }
 
-// A long book is not printed as a whole.
 func TestAMessageListsFewNames(t *testing.T) {
 	many := make(map[string]common.Address)
 	for i := range 1000 {
@@ -77,7 +76,6 @@ func TestAMessageListsFewNames(t *testing.T) {
 	require.ErrorContains(t, err, "c0018, c0019 and 980 more")
 }
 
-// The file is read as editors save it.
 func TestAFileIsReadAsEditorsSaveIt(t *testing.T) {
 	text := "# customers\r\n\r\nbob = \"" + one.Hex() + "\"\r\n'Zo\u00eb' = \"" + two.Hex() + "\" # since May"
 	sixteen := func(order func(uint16) []byte) []byte {
@@ -115,7 +113,7 @@ func TestFaultsOfAFileAreToldWithTheirLine(t *testing.T) {
 	}
 }
 
-// What is written can be read, and has no two names that somebody could take for one.
+// Encode's output can be parsed, and never has two confusable names.
 func TestWhatIsWrittenIsRead(t *testing.T) {
 	want := contacts.New(map[string]common.Address{"Zo\u00eb": one, "o'neil": two, `a "b" = #`: three, "alice": one})
 	data, err := want.Encode()
@@ -127,7 +125,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	require.ErrorContains(t, err, `"ALICE" and "alice" are too similar`)
 }
 
-// customers is the address book of an exchange, in lines.
+// customers returns an exchange's contacts file.
 func customers(lines int) []byte {
 	var file bytes.Buffer
 	for i := range lines {
@@ -136,7 +134,7 @@ func customers(lines int) []byte {
 	return file.Bytes()
 }
 
-// An exchange has 100,000 customers: each line costs as much as the first.
+// An exchange has 100,000 customers, so the cost per line must be constant.
 func BenchmarkParse(b *testing.B) {
 	for _, lines := range []int{1000, 100_000} {
 		file := customers(lines)

@@ -6,7 +6,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/contacts"
 )
 
-// Two lines that people take for one name are told apart only by who types them exactly.
+// Two similar names must be typed exactly.
 func Example() {
 	book, err := contacts.Parse([]byte(`
 bob = "0x099D0D53D3614b679fa6F66A3188846A999dAd7E"

@@ -10,10 +10,10 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// Parse reads a file. The error names the line.
+// Parse parses a contacts file. An error includes the line number.
 //
-// Each line is read by itself: TOML compares a key with all those before it, which takes
-// seconds for an exchange's customers.
+// It parses each line separately, because the TOML parser compares each key with all earlier ones, which takes seconds
+// for an exchange's customer list.
 func Parse(data []byte) (Book, error) {
 	data, err := strict.Text(data)
 	if err != nil {
@@ -37,7 +37,7 @@ func Parse(data []byte) (Book, error) {
 	return New(accounts), nil
 }
 
-// Encode returns the file of a book. The error says that two names are alike.
+// Encode returns the contents of the book's file. It fails if two names have the same [Key].
 func (b Book) Encode() ([]byte, error) {
 	for _, similar := range b.similar {
 		if len(similar) > 1 {

@@ -17,25 +17,25 @@ import (
 
 const (
 	maxExpected = 16_384
-	// expectedLife is the age at which a start gives up a text: many payers send none.
+	// expectedLife is the age at which Open stops waiting for a text. Many payers never send one.
 	expectedLife = 7 * 24 * time.Hour
-	// textPatience is how far a text usually is behind its payment at most: a round trip or two.
+	// textWait is the longest usual delay between a payment and its text: one or two round trips.
 	textWait = 300 * time.Millisecond
 )
 
-// inbox has the payments to the wallet whose texts have not come.
+// inbox holds the incoming payments whose text has not arrived.
 type inbox struct {
 	mu       sync.Mutex
 	expected *simplelru.LRU[fastpay.ID, *expected]
 }
 
-// expected is such a payment. It never changes, and the exported fields are stored.
+// expected is an entry of the inbox. It is immutable, and its exported fields are stored.
 type expected struct {
 	Payee common.Address
 	Hash  common.Hash
 	Since uint64 // Unix seconds
 
-	seenAt time.Time // zero: in an earlier run
+	seenAt time.Time // zero if it is from an earlier run
 }
 
 func (p *Post) openInbox() error {
@@ -57,8 +57,8 @@ func (p *Post) openInbox() error {
 	return nil
 }
 
-// Expect has the text of a payment's note fetched, and returns at once. It may be called again, and reports
-// whether the text is likely to come in a moment. The error is the store's.
+// Expect starts fetching the text of a payment's note and returns at once. It can be called repeatedly, and reports
+// whether the text is likely to arrive soon. Errors come from the store.
 func (p *Post) Expect(tx *fastpay.Tx) (soon bool, err error) {
 	p.in.mu.Lock()
 	defer p.in.mu.Unlock()
@@ -84,13 +84,13 @@ func (p *Post) Expect(tx *fastpay.Tx) (soon bool, err error) {
 	return true, save(p.cfg.Store, storekey.ClientNoteExpected, id, e)
 }
 
-// Text returns what the payer of a payment has written; empty if that has not come. The error is the store's.
+// Text returns the text of a payment's note, or "" if it has not arrived. Errors come from the store.
 func (p *Post) Text(id fastpay.ID) (string, error) {
 	text, err := p.cfg.Store.Get([]byte(storeKey(storekey.ClientNoteText, id)))
 	return string(text), err
 }
 
-// fetchFrom asks a keeper for the expected texts until ctx ends.
+// fetchFrom requests the expected texts from a keeper until ctx ends.
 func (p *Post) fetchFrom(ctx context.Context, k *keeper) error {
 	p.in.mu.Lock()
 	for _, id := range p.in.expected.Keys() {
@@ -99,10 +99,10 @@ func (p *Post) fetchFrom(ctx context.Context, k *keeper) error {
 	}
 	p.in.mu.Unlock()
 	for due := k.expected.next(ctx); due != nil; due = k.expected.next(ctx) {
-		res, _ := p.request(ctx, k, &p2p.NotesRequest{WantNotes: slices.Collect(maps.Keys(due))}) // what is not answered is due again
+		res, _ := p.request(ctx, k, &p2p.NotesRequest{WantNotes: slices.Collect(maps.Keys(due))}) // unanswered entries are retried
 		for _, note := range res.Notes {
 			e := due[note.ID]
-			// A keeper has one note for a payment, so it is not asked again after a bad one.
+			// A keeper stores one note per payment, so a bad note is not requested again.
 			if e != nil && p.cfg.Key(e.Payee) != nil && k.expected.remove(note.ID) {
 				if err := p.read(&note, e); err != nil {
 					return err
@@ -113,7 +113,7 @@ func (p *Post) fetchFrom(ctx context.Context, k *keeper) error {
 	return nil
 }
 
-// read stores the text of a note if it is the expected one. The error is the store's.
+// read decrypts a note and stores its text if it matches the expected hash. Errors come from the store.
 func (p *Post) read(note *p2p.SealedNote, e *expected) error {
 	text, err := unseal(p.cfg.ChainID, p.cfg.Key(e.Payee), note, e.Hash)
 	if err != nil {
@@ -131,7 +131,7 @@ func (p *Post) giveUp(id fastpay.ID) error {
 	return p.storeText(id, "")
 }
 
-// keepText ends the wait for a text. The caller holds mu.
+// storeText stores a text and stops fetching it. The caller holds mu.
 func (p *Post) storeText(id fastpay.ID, text string) error {
 	p.in.expected.Remove(id)
 	for _, k := range p.keepers.list() {

@@ -11,15 +11,15 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// requestsPerSecond is per keeper. What comes faster shares requests.
+// requestsPerSecond is the rate limit per keeper. Above it, more notes are batched into each request.
 const requestsPerSecond = 50
 
-// keeper is a full peer, for as long as one connection to it lasts.
+// keeper is a validator or aggregator, for the duration of one connection.
 type keeper struct {
 	id          p2p.PeerID
 	limiter     *rate.Limiter
-	unsupported atomic.Bool // it does not speak the protocol
-	accounts    wake.Signal // the wallet has further ones
+	unsupported atomic.Bool // it does not support the notes protocol
+	accounts    wake.Signal // the wallet has new accounts
 	outgoing    *retryQueue[*outgoing]
 	expected    *retryQueue[*expected]
 
@@ -28,14 +28,14 @@ type keeper struct {
 	stop    context.CancelFunc
 }
 
-// keepers are the connected ones. Safe for concurrent use.
+// keepers is the set of connected keepers. It is safe for concurrent use.
 type keepers struct {
 	joined wake.Signal
 	mu     sync.Mutex
 	byID   map[p2p.PeerID]*keeper
 }
 
-// PeerEvent tells the post who comes and goes; see [p2p.Node.OnPeer].
+// PeerEvent notifies the post that a peer has joined or left. See [p2p.Node.OnPeer].
 func (p *Post) PeerEvent(e p2p.PeerEvent) {
 	ks, id := &p.keepers, e.Peer.ID
 	ks.mu.Lock()
@@ -44,7 +44,7 @@ func (p *Post) PeerEvent(e p2p.PeerEvent) {
 		k.stop()
 	}
 	delete(ks.byID, id)
-	// A stranger who dials the wallet can claim any role, and could outvote the others.
+	// Ignore inbound peers other than validators: they can claim any role, and could outnumber the honest keepers.
 	if e.Joined && (e.Peer.Member != nil || e.Peer.Outbound && e.Peer.Role != p2p.RoleClient) {
 		behind := p.dropped.WithLabelValues("keeper_behind")
 		ks.byID[id] = &keeper{
@@ -69,7 +69,7 @@ func (ks *keepers) start(ctx context.Context, network Network, run func(context.
 	}
 }
 
-// list returns the keepers that may speak the protocol.
+// list returns the keepers that are not known to lack the protocol.
 func (ks *keepers) list() (list []*keeper) {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
@@ -81,7 +81,7 @@ func (ks *keepers) list() (list []*keeper) {
 	return list
 }
 
-// allOlder reports whether full peers are connected, and none speaks the protocol.
+// allUnsupported reports whether keepers are connected and none supports the protocol.
 func (ks *keepers) allUnsupported() bool {
 	ks.mu.Lock()
 	defer ks.mu.Unlock()
@@ -93,7 +93,7 @@ func (ks *keepers) allUnsupported() bool {
 	return len(ks.byID) > 0
 }
 
-// ask sends a request and reports whether it was answered. An older peer is not asked again.
+// request sends a request and reports whether it was answered. It stops a keeper that lacks the protocol.
 func (p *Post) request(ctx context.Context, k *keeper, req *p2p.NotesRequest) (res p2p.NotesResponse, answered bool) {
 	err := k.limiter.Wait(ctx)
 	if err == nil {

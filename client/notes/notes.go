@@ -1,6 +1,6 @@
-// Package notes takes the text of a payment's note from the payer to the payee, since the payment carries only its
-// hash. The text is sealed for a key that the payee's account has signed. Validators and aggregators, the keepers,
-// hold keys and sealed texts for whoever is away. No payment waits for any of this.
+// Package notes delivers the text of a payment's note from the payer to the payee; the payment itself carries only the
+// hash. The text is encrypted ("sealed") for a key that the payee's account has signed. Validators and aggregators act
+// as keepers: they store keys and sealed texts for wallets that are offline. Payments never wait for their notes.
 package notes
 
 import (
@@ -19,24 +19,24 @@ import (
 
 var logger = log.Logger("allegro/client")
 
-// Config is what a [Post] needs.
+// Config configures a [Post].
 type Config struct {
 	ChainID uint64
 	Store   Store
-	// Key returns the key of one of the wallet's accounts, nil for any other.
+	// Key returns the key of one of the wallet's accounts, or nil for any other address.
 	Key func(common.Address) *ecdsa.PrivateKey
-	// Connected blocks until the wallet has met most validators. Notes of an earlier run wait for that, since the
-	// first peer alone must not decide that a payee has no key.
+	// Connected blocks until the wallet is connected to most validators. Notes from an earlier run wait for it, so that
+	// the first peer alone cannot decide that a payee has no key.
 	Connected  func(context.Context) error
 	Registerer prometheus.Registerer // may be nil
 }
 
-// Network reaches the keepers. A *p2p.Node is one.
+// Network sends requests to keepers. *p2p.Node implements it.
 type Network interface {
 	AskNotes(ctx context.Context, peer p2p.PeerID, req *p2p.NotesRequest) (p2p.NotesResponse, error)
 }
 
-// Post sends and receives the notes of a wallet. Make it with [Open] and run it once. Safe for concurrent use.
+// Post sends and receives a wallet's notes. Create it with [Open] and run it once. It is safe for concurrent use.
 type Post struct {
 	cfg     Config
 	dropped *prometheus.CounterVec
@@ -46,7 +46,7 @@ type Post struct {
 	in      inbox
 }
 
-// Open returns a post that goes on with what an earlier run had yet to send and to fetch.
+// Open returns a post that resumes the sends and fetches of the previous run.
 func Open(cfg Config) (*Post, error) {
 	p := &Post{
 		cfg:     cfg,
@@ -65,8 +65,8 @@ func Open(cfg Config) (*Post, error) {
 	return p, nil
 }
 
-// Run talks to the keepers until ctx ends or the store fails. Each has goroutines of its own, so a dead one holds
-// up no other.
+// Run exchanges notes with the keepers until ctx ends or the store fails. Each keeper has its own goroutines, so an
+// unresponsive one blocks no other.
 func (p *Post) Run(ctx context.Context, network Network) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return p.resume(ctx) })

@@ -99,7 +99,7 @@ func TestForgedKeyIsRefused(t *testing.T) {
 	})
 }
 
-// sealedFor seals any text for Bob.
+// sealedFor seals an arbitrary text for Bob.
 func sealedFor(signer *ecdsa.PrivateKey, id fastpay.ID, text string) []p2p.SealedNote {
 	return []p2p.SealedNote{*must(seal(chainID, signer, new(must(signKey(chainID, bob))), id, text))}
 }

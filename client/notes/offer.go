@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	// The pauses for each account that is offered and for each key that is given keep a wallet with
-	// thousands of accounts from taking processors away from payments.
+	// These pauses, per offered account and per uploaded key, stop a wallet with thousands of accounts from taking CPU
+	// time from payments.
 	offerPause = time.Millisecond
 	keyPause   = 8 * time.Millisecond
-	// offerRetry follows an offer that was not answered.
+	// offerRetry is the delay after an unanswered offer.
 	offerRetry = 2 * time.Second
-	// offerAgain is how often all keys are offered, since a full keeper drops the oldest.
+	// offerInterval is how often all keys are offered again, because a full keeper evicts the oldest.
 	offerInterval = time.Hour
 )
 
-// offers are the accounts whose note keys the wallet hands out.
+// offers holds the accounts whose note keys the wallet publishes.
 type offers struct {
 	mu       sync.Mutex
-	accounts []common.Address // only appended to
+	accounts []common.Address // append-only
 	keys     map[common.Address]p2p.NoteKey
 }
 
-// Offer hands out the note keys of further accounts. It returns at once: a key is made when a keeper lacks it.
+// Offer publishes the note keys of more accounts. It returns at once; a key is derived only when a keeper lacks it.
 func (p *Post) Offer(accounts ...common.Address) {
 	p.offers.mu.Lock()
 	for _, account := range slices.Backward(accounts) { // the end of the list is offered first
@@ -47,7 +47,7 @@ func (o *offers) from(index int) []common.Address {
 	return o.accounts[index:]
 }
 
-// offerTo keeps a keeper supplied with keys until ctx ends. A new account goes first: it is about to be paid.
+// offerTo uploads keys to a keeper until ctx ends. New accounts go first, because they are about to be paid.
 func (p *Post) offerTo(ctx context.Context, k *keeper) error {
 	var stack []common.Address
 	for taken, began := 0, time.Now(); ctx.Err() == nil; {
@@ -96,7 +96,7 @@ func (p *Post) keysOf(offered, lacking []common.Address) (keys []p2p.NoteKey, er
 	return keys, nil
 }
 
-// keyOf makes an account's note key once for all keepers.
+// keyOf returns an account's signed note key, which is cached for all keepers.
 func (p *Post) keyOf(account common.Address) (p2p.NoteKey, error) {
 	p.offers.mu.Lock()
 	defer p.offers.mu.Unlock()

@@ -12,48 +12,49 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Delivery is what became of the text of a note. It is empty if there was no text to send.
+// Delivery is the delivery status of a note's text. It is empty if there was no text to send.
 type Delivery string
 
 const (
-	// Sent: keepers have the sealed text for the payee. Nobody tells whether the payee has read it.
+	// Sent means that keepers store the sealed text for the payee. There is no read receipt.
 	Sent Delivery = "sent"
-	// Pending: the wallet is still trying, and goes on after a restart.
+	// Pending means that the wallet is still trying, and will continue after a restart.
 	Pending Delivery = "pending"
-	// NoKey: the keepers know no note key of the payee, so only the hash travels.
+	// NoKey means that the keepers have no note key for the payee, who receives only the hash.
 	NoKey Delivery = "no_key"
-	// Unfit: the text is too long or not UTF-8, so only the hash travels. See [Fits].
+	// Unfit means that the text is too long or not UTF-8, so the payee receives only the hash. See [Fits].
 	Unfit Delivery = "unfit"
-	// Failed: no keeper took the text in time, or too many were pending, so only the hash travels.
+	// Failed means that no keeper stored the text in time, or that too many were pending. The payee receives only the
+	// hash.
 	Failed Delivery = "failed"
 )
 
 const (
 	maxOutgoing = 4096
-	// letterLife is how long one run tries to send a text.
+	// outgoingLife is how long one run tries to send a text.
 	outgoingLife = time.Hour
-	// keeperPatience is how long silent keepers are waited for once others have answered.
+	// keeperWait is how long to wait for silent keepers after others have answered.
 	keeperWait = 250 * time.Millisecond
 )
 
-// outbox has the texts that are pending.
+// outbox holds the pending texts.
 type outbox struct {
 	changed wake.Signal
-	mu      sync.Mutex // guards letters, and their fields that are not stored
+	mu      sync.Mutex // guards pending, and the unexported fields of its values
 	pending map[fastpay.ID]*outgoing
 }
 
-// letter is a text on its way. The exported fields are stored.
+// outgoing is a pending text. Its exported fields are stored.
 type outgoing struct {
 	Payer, Payee common.Address
 	Text         string
 
-	done     chan struct{}       // closed when its delivery is stored
-	sealing  sync.Mutex          // all keepers bring the key at once, and one seals
-	began    time.Time           // zero: it is of an earlier run, and waits for connections
+	done     chan struct{}       // closed when its status is stored
+	sealing  sync.Mutex          // keepers return the key concurrently; only one goroutine seals
+	began    time.Time           // zero while a text from an earlier run waits for connections
 	sealed   *p2p.SealedNote     // nil until a key is found
-	answered map[p2p.PeerID]bool // the keepers that have no key; once it is sealed, those that keep it
-	enough   time.Time           // since when these answers would do; zero: they would not
+	answered map[p2p.PeerID]bool // keepers that have no key or, once the text is sealed, that store it
+	enough   time.Time           // since when the answers have been sufficient, or zero
 }
 
 func (p *Post) openOutbox() (err error) {
@@ -65,8 +66,8 @@ func (p *Post) openOutbox() (err error) {
 	return err
 }
 
-// Send takes on the text of a payment's note and returns at once. The store's next sync makes it durable. The
-// error is the store's.
+// Send queues the text of a payment's note and returns at once. The store's next sync makes it durable. Errors come
+// from the store.
 func (p *Post) Send(tx *fastpay.Tx, text string) error {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()
@@ -88,8 +89,8 @@ func (p *Post) Send(tx *fastpay.Tx, text string) error {
 	return nil
 }
 
-// Delivery waits until it is known what became of a payment's text. It returns [Pending] if ctx ends before.
-// The error is the store's.
+// Delivery waits for the final status of a payment's text. It returns [Pending] if ctx ends first. Errors come from the
+// store.
 func (p *Post) Delivery(ctx context.Context, id fastpay.ID) (Delivery, error) {
 	p.out.mu.Lock()
 	l := p.out.pending[id]
@@ -105,7 +106,7 @@ func (p *Post) Delivery(ctx context.Context, id fastpay.ID) (Delivery, error) {
 	return Delivery(stored), err
 }
 
-// resume goes on with the letters of an earlier run, unless the wallet has no key of their payer now.
+// resume restarts the pending texts of an earlier run, except those whose payer's key the wallet no longer has.
 func (p *Post) resume(ctx context.Context) error {
 	if err := p.cfg.Connected(ctx); err != nil {
 		return err
@@ -120,7 +121,7 @@ func (p *Post) resume(ctx context.Context) error {
 	return nil
 }
 
-// begin has all keepers asked for what a letter needs next. The caller holds mu.
+// begin queues a text's next step at all keepers: fetching the key, or storing the sealed text. The caller holds mu.
 func (p *Post) begin(id fastpay.ID, l *outgoing) {
 	l.began, l.answered, l.enough = time.Now(), make(map[p2p.PeerID]bool), time.Time{}
 	for _, k := range p.keepers.list() {
@@ -129,7 +130,7 @@ func (p *Post) begin(id fastpay.ID, l *outgoing) {
 	p.out.changed.Notify()
 }
 
-// judge ends letters as answers come and time passes, until ctx ends.
+// resolveOutgoing finishes pending texts as answers arrive and timeouts pass, until ctx ends.
 func (p *Post) resolveOutgoing(ctx context.Context) (err error) {
 	for wait := never; err == nil && wake.Wait(ctx, p.out.changed, wait) == nil; {
 		wait, err = p.finishDue(time.Now())
@@ -137,7 +138,7 @@ func (p *Post) resolveOutgoing(ctx context.Context) (err error) {
 	return err
 }
 
-// finishDue ends the letters whose time has come, and returns how long the next one has.
+// finishDue finishes the texts that are due and returns the time until the next one.
 func (p *Post) finishDue(now time.Time) (wait time.Duration, err error) {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()
@@ -155,7 +156,7 @@ func (p *Post) finishDue(now time.Time) (wait time.Duration, err error) {
 	return wait, nil
 }
 
-// outlook says how a letter ends, and when, if no further keeper answers.
+// outcome returns the status that a text will have, and when, if no further keeper answers.
 func (l *outgoing) outcome(keepers []*keeper, allUnsupported bool, now time.Time) (Delivery, time.Time) {
 	answers := 0
 	for _, k := range keepers {
@@ -179,7 +180,7 @@ func (l *outgoing) outcome(keepers []*keeper, allUnsupported bool, now time.Time
 	return d, l.enough.Add(keeperWait)
 }
 
-// finish stores what became of a text. One that is sent still goes to the slower keepers. The caller holds mu.
+// finish stores a text's final status. A sent text is still uploaded to the slower keepers. The caller holds mu.
 func (p *Post) finish(id fastpay.ID, d Delivery) error {
 	if err := p.cfg.Store.Put(map[string][]byte{storeKey(storekey.ClientNoteLetter, id): nil, storeKey(storekey.ClientNoteDelivery, id): []byte(d)}, false); err != nil {
 		return err

@@ -12,14 +12,16 @@ import (
 )
 
 const (
-	// An errand is repeated after a pause that doubles from firstPause, until the pause exceeds lastPause.
+	// A request is repeated after a delay that starts at minBackoff and doubles. It is abandoned once the delay exceeds
+	// maxBackoff.
 	minBackoff = 20 * time.Millisecond
 	maxBackoff = 24 * time.Hour
 	// never is longer than any process runs.
 	never = 100 * 365 * 24 * time.Hour
 )
 
-// errands are the payments that one keeper is asked about until they are removed. Safe for concurrent use.
+// retryQueue holds the payments for which requests are sent to one keeper until they are removed. It is safe for
+// concurrent use.
 type retryQueue[V any] struct {
 	limit   int
 	dropped prometheus.Counter
@@ -38,7 +40,7 @@ func newRetryQueue[V any](limit int, dropped prometheus.Counter) *retryQueue[V] 
 	return &retryQueue[V]{limit: limit, dropped: dropped, added: wake.NewSignal(), byID: make(map[fastpay.ID]*retry[V])}
 }
 
-// add makes an errand due at once. A keeper that is too far behind leaves it to the others.
+// add makes a request due at once. If the queue is full, it leaves the payment to the other keepers.
 func (e *retryQueue[V]) add(id fastpay.ID, value V) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -58,7 +60,7 @@ func (e *retryQueue[V]) remove(id fastpay.ID) (present bool) {
 	return present
 }
 
-// next waits for errands that are due, and returns as many as fit a request; nil once ctx has ended.
+// next waits until some entries are due and returns as many as fit into one request. It returns nil once ctx has ended.
 func (e *retryQueue[V]) next(ctx context.Context) map[fastpay.ID]V {
 	for ctx.Err() == nil {
 		due, wait := e.take(time.Now())
@@ -72,7 +74,7 @@ func (e *retryQueue[V]) next(ctx context.Context) map[fastpay.ID]V {
 	return nil
 }
 
-// take returns errands that are due and sets their next time. Without any it says how long to wait.
+// take returns the entries that are due and reschedules them. If none is due, wait is the time until one is.
 func (e *retryQueue[V]) take(now time.Time) (due map[fastpay.ID]V, wait time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

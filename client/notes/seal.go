@@ -21,13 +21,13 @@ var kem, kdf, aead = hpke.DHKEM(ecdh.X25519()), hpke.HKDFSHA256(), hpke.ChaCha20
 // Fits reports whether a text can be sent: it is UTF-8 of at most [p2p.MaxNoteText] bytes.
 func Fits(text string) bool { return len(text) <= p2p.MaxNoteText && utf8.ValidString(text) }
 
-// secretOf derives an account's note key, so that there is nothing new to back up.
+// secretOf derives an account's note key from its account key, so that it needs no separate backup.
 func secretOf(chainID uint64, account *ecdsa.PrivateKey) (hpke.PrivateKey, error) {
 	seed := fastpay.H("allegro/v1/notesecret", binary.BigEndian.AppendUint64(nil, chainID), crypto.FromECDSA(account))
 	return kem.DeriveKeyPair(seed[:])
 }
 
-// signKey returns the note key that an account hands out.
+// signKey returns an account's signed public note key.
 func signKey(chainID uint64, account *ecdsa.PrivateKey) (p2p.NoteKey, error) {
 	secret, err := secretOf(chainID, account)
 	if err != nil {
@@ -42,7 +42,7 @@ func signKey(chainID uint64, account *ecdsa.PrivateKey) (p2p.NoteKey, error) {
 // info binds a sealed text to its payment.
 func info(id fastpay.ID) []byte { return fastpay.H("allegro/v1/noteseal", id[:]).Bytes() }
 
-// seal verifies a key, encrypts a text that fits for it, and signs the result.
+// seal verifies the payee's key, encrypts a text for it, and signs the result. The text must satisfy [Fits].
 func seal(chainID uint64, payer *ecdsa.PrivateKey, key *p2p.NoteKey, id fastpay.ID, text string) (*p2p.SealedNote, error) {
 	if !key.Verify(chainID) {
 		return nil, fmt.Errorf("%s has not signed the note key", key.Account)
@@ -65,7 +65,7 @@ func seal(chainID uint64, payer *ecdsa.PrivateKey, key *p2p.NoteKey, id fastpay.
 	return note, err
 }
 
-// unseal returns the text of a note if it has the hash that the payer signed in the payment.
+// unseal decrypts a note and checks its text against the hash in the signed payment.
 func unseal(chainID uint64, payee *ecdsa.PrivateKey, note *p2p.SealedNote, hash common.Hash) (string, error) {
 	secret, err := secretOf(chainID, payee)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// sendTo asks a keeper for the keys of payees and leaves sealed texts with it, until ctx ends.
+// sendTo fetches payees' keys from a keeper and uploads sealed texts to it, until ctx ends.
 func (p *Post) sendTo(ctx context.Context, k *keeper) {
 	p.out.mu.Lock()
 	for id, l := range p.out.pending {
@@ -31,7 +31,7 @@ func (p *Post) sendTo(ctx context.Context, k *keeper) {
 	}
 }
 
-// request has the letters that are sealed, and asks for the keys of the others.
+// request builds a request that uploads the sealed texts and asks for the keys of the others.
 func (o *outbox) request(letters map[fastpay.ID]*outgoing) *p2p.NotesRequest {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -46,8 +46,8 @@ func (o *outbox) request(letters map[fastpay.ID]*outgoing) *p2p.NotesRequest {
 	return req
 }
 
-// sealWith seals a letter if it is not sealed yet and its payee has signed one of the keys; else it returns nil.
-// It does so without the outbox's lock, which payments take.
+// sealWith seals a text if it is unsealed and keys contains a valid key of its payee. Otherwise it returns nil. It
+// encrypts without holding the outbox's lock, which is on the payment path.
 func (p *Post) sealWith(keys []p2p.NoteKey, id fastpay.ID, l *outgoing) *p2p.SealedNote {
 	p.out.mu.Lock()
 	already := l.sealed != nil
@@ -65,7 +65,7 @@ func (p *Post) sealWith(keys []p2p.NoteKey, id fastpay.ID, l *outgoing) *p2p.Sea
 	return sealed
 }
 
-// takeAnswer records what a keeper's answer has done for a letter.
+// recordResponse applies a keeper's response to a pending text.
 func (p *Post) recordResponse(k *keeper, id fastpay.ID, l *outgoing, sealed *p2p.SealedNote, kept bool) {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()

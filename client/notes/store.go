@@ -8,19 +8,19 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// Store is the wallet's database. A *replica.Store is one.
+// Store is the wallet's database. *replica.Store implements it.
 type Store interface {
-	// Get returns the value of a key, nil if there is none.
+	// Get returns the value of a key, or nil if it is absent.
 	Get(key []byte) ([]byte, error)
-	// Put stores values by key, all or none, and removes the keys whose value is nil.
+	// Put atomically stores values and deletes the keys whose value is nil.
 	Put(values map[string][]byte, sync bool) error
 	Each(prefix []byte, visit func(key, value []byte) error) error
 }
 
 func storeKey(prefix string, id fastpay.ID) string { return prefix + string(id[:]) }
 
-// save writes a record without a sync. A letter reaches the disk with its payment, and other records that a crash loses are
-// created again.
+// save writes a record without a sync. An outgoing text is synced with its payment, and other records that a crash
+// loses are recreated.
 func save(s Store, prefix string, id fastpay.ID, record any) error {
 	data, err := rlp.EncodeToBytes(record)
 	if err != nil {

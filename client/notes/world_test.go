@@ -47,7 +47,7 @@ func account(name string) *ecdsa.PrivateKey {
 
 func address(key *ecdsa.PrivateKey) common.Address { return crypto.PubkeyToAddress(key.PublicKey) }
 
-// fullPeer answers wallets.
+// fullPeer handles a wallet's notes requests.
 type fullPeer func(context.Context, *p2p.NotesRequest) (p2p.NotesResponse, error)
 
 func unsupported(context.Context, *p2p.NotesRequest) (p2p.NotesResponse, error) {
@@ -63,7 +63,7 @@ func always(res p2p.NotesResponse) fullPeer {
 	return func(context.Context, *p2p.NotesRequest) (p2p.NotesResponse, error) { return res, nil }
 }
 
-// world has the payments that keepers hold. Those of Mallory get no vote.
+// world holds the payments that keepers know. Mallory's payments get no vote.
 type world struct {
 	*testing.T
 	rules    *fastpay.Rules
@@ -83,7 +83,7 @@ func inWorld(t *testing.T, run func(w *world)) {
 	})
 }
 
-// payment is one to Bob.
+// payment returns a payment to Bob.
 func (w *world) payment(payer *ecdsa.PrivateKey, text string) *fastpay.Tx {
 	env := fastpay.Envelope{
 		ChainID: chainID, CommitteeID: w.rules.Committees()[0].ID(), Asset: asset, Sender: address(payer), Recipient: address(bob),
@@ -118,7 +118,7 @@ func (w *world) store() *replica.Store {
 	return s
 }
 
-// keeper is an honest one. It is slower than those that lie.
+// keeper returns an honest keeper, which is slower than the dishonest ones.
 func (w *world) keeper() fullPeer {
 	k := notekeeper.New(chainID, w, w.store(), nil)
 	return func(ctx context.Context, req *p2p.NotesRequest) (p2p.NotesResponse, error) {
@@ -169,7 +169,7 @@ func (w *world) start(store Store, keys []*ecdsa.PrivateKey, peers []fullPeer) *
 	return v
 }
 
-// settle lets enough virtual time pass for everything that is under way.
+// settle advances virtual time until all pending work is done.
 func settle() { time.Sleep(time.Minute) }
 
 func (v *wallet) restart(peers ...fullPeer) *wallet {
@@ -183,7 +183,7 @@ func (v *wallet) AskNotes(ctx context.Context, peer p2p.PeerID, req *p2p.NotesRe
 	return v.peers[peer](ctx, req)
 }
 
-// pay pays Bob, and requires what the payer is told within a third of a virtual second.
+// pay pays Bob and requires a delivery status within a third of a virtual second.
 func (v *wallet) pay(text string, want Delivery) *fastpay.Tx {
 	v.w.Helper()
 	tx := v.w.payment(v.keys[0], text)

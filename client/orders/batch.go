@@ -10,18 +10,17 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// turn is a set of changes to the book that become durable together. What it has made is
-// told only after that.
+// batch is a set of changes to the book that become durable together. Its messages are queued only after that.
 type batch struct {
 	book   *Book
 	write  changes
 	queued []queuedMessage
-	// paid is what was paid for requests, as far as this turn changes it.
+	// paid holds the totals of the requests that this batch changes.
 	paid map[paidFor]uint256.Int
-	// ask says that a payment waits for what the node says of its lane. It is asked once for
-	// each, and again after every block.
+	// queryNode is set if a payment has started to wait for its lane to be read. The node is queried once per payment,
+	// and again after every block.
 	queryNode bool
-	// relies says that a payment was accepted which its payee may have to settle alone.
+	// needsSave is set if a payment was accepted that the payee may have to settle alone.
 	needsSave bool
 	// capacity caches [Config.Capacity]; nil until it is needed.
 	capacity *int
@@ -36,13 +35,13 @@ type queuedMessage struct {
 	undelivered
 }
 
-// paidFor is a request as payments name it.
+// paidFor identifies a request by the fields that a payment has.
 type paidFor struct {
 	note  common.Hash
 	asset common.Address
 }
 
-// commit makes the changes durable, and only then lets the messages be told.
+// commit syncs the changes and then queues their messages.
 func (t *batch) commit() error {
 	b := t.book
 	if len(t.write) == 0 {
@@ -69,7 +68,7 @@ func (t *batch) commit() error {
 	return nil
 }
 
-// take brings one payment up to date.
+// update applies a payment's current state.
 func (t *batch) update(f paymentState) error {
 	if o := t.book.open[f.id]; o != nil {
 		return t.updateOrder(o, f)
@@ -77,7 +76,7 @@ func (t *batch) update(f paymentState) error {
 	return t.consider(f)
 }
 
-// consider decides on a payment that is no order yet.
+// consider decides on a payment that is not an order yet.
 func (t *batch) consider(f paymentState) error {
 	b := t.book
 	_, known, err := b.get(f.id)
@@ -87,7 +86,7 @@ func (t *batch) consider(f paymentState) error {
 	if err != nil || known {
 		delete(b.waiting, f.id)
 		delete(b.outOfOrder, f.id)
-		return err // it is over
+		return err // its order is closed
 	}
 	w := b.waiting[f.id]
 	if w == nil {
@@ -116,13 +115,13 @@ func (t *batch) consider(f paymentState) error {
 		Seq: &env.Seq, At: d.At, Rule: d.Rule, Reason: d.Reason,
 	}}
 	t.needsSave = t.needsSave || !f.payment.Stage.Executed()
-	if f.qc != nil { // else it is final, and nothing more comes of it
+	if f.qc != nil { // otherwise it is final and will not need to be restored
 		o.QC = f.qc.Encode()
 	}
 	return t.accept(o, f)
 }
 
-// accept puts a new order into the book.
+// accept adds a new order to the book.
 func (t *batch) accept(o *openOrder, f paymentState) error {
 	b := t.book
 	o.Number, o.State, o.Stage = b.nextOrder, Accepted, f.payment.Stage
@@ -131,7 +130,7 @@ func (t *batch) accept(o *openOrder, f paymentState) error {
 		return err
 	}
 	t.write.set(numberKey(storekey.ClientOrderPosition, o.Number, f.id), nil)
-	if b.indexed >= o.Number { // else TieEarlier has yet to come here
+	if b.indexed >= o.Number { // otherwise TieEarlier has not reached this order yet
 		b.markIndexed(t.write, o.Number)
 	}
 	b.open[f.id] = o
@@ -146,11 +145,11 @@ func (t *batch) accept(o *openOrder, f paymentState) error {
 	return t.updateOrder(o, f)
 }
 
-// proofPatience is how long the votes of a payment that is final are waited for, which the
-// client asks its members for meanwhile.
+// proofWait is how long a final payment waits for its votes, which the client requests from the validators in the
+// meantime.
 const proofWait = 30 * time.Second
 
-// waitedForProof reports whether a payment has been final without a QC for so long.
+// proofTimedOut reports whether a payment has been final without a QC for proofWait.
 func (w *waiting) proofTimedOut(f paymentState, now time.Time) bool {
 	switch {
 	case f.qc != nil || f.payment.Stage != fastpay.StageFinalized:
@@ -162,7 +161,7 @@ func (w *waiting) proofTimedOut(f paymentState, now time.Time) bool {
 	return now.Sub(w.unproved) >= proofWait
 }
 
-// tie finds what an order is for.
+// matchRequest finds an order's request and counts the order toward it.
 func (t *batch) matchRequest(o *openOrder, f paymentState) error {
 	b := t.book
 	if b.cfg.Requests == nil || o.Note == (common.Hash{}) {
@@ -184,7 +183,7 @@ func (t *batch) matchRequest(o *openOrder, f paymentState) error {
 	return t.pay(o)
 }
 
-// paidFor is what was paid with an order's note, in its asset.
+// paidFor returns the total paid with an order's note and asset.
 func (t *batch) paidFor(o *openOrder) (uint256.Int, error) {
 	if sum, changed := t.paid[paidFor{o.Note, o.Asset}]; changed {
 		return sum, nil
@@ -192,7 +191,7 @@ func (t *batch) paidFor(o *openOrder) (uint256.Int, error) {
 	return t.book.Paid(o.Note, o.Asset)
 }
 
-// pay counts an order as payment for its request.
+// pay adds an order to its request's total.
 func (t *batch) pay(o *openOrder) error {
 	sum, err := t.paidFor(o)
 	if _, overflow := sum.AddOverflow(&sum, o.Amount); overflow {
@@ -202,7 +201,7 @@ func (t *batch) pay(o *openOrder) error {
 	return err
 }
 
-// unpay counts it no more.
+// unpay subtracts an order from its request's total.
 func (t *batch) unpay(o *openOrder) error {
 	sum, err := t.paidFor(o)
 	if _, underflow := sum.SubOverflow(&sum, o.Amount); underflow {
@@ -212,8 +211,8 @@ func (t *batch) unpay(o *openOrder) error {
 	return err
 }
 
-// counts reports whether an order counts for the request that has its note now. If it was accepted
-// for an earlier one, what that was paid is no business of the new one.
+// counts reports whether an order counts toward the request that now has its note. An order for an earlier request with
+// that note does not.
 func (t *batch) counts(o *openOrder) bool {
 	if o.Match == nil {
 		return false
@@ -222,10 +221,10 @@ func (t *batch) counts(o *openOrder) bool {
 	return !ok || asked.Made.UnixMicro() <= o.Messages[0].At
 }
 
-// follow brings an order up to date with its payment.
+// updateOrder applies a payment's stage to its order.
 func (t *batch) updateOrder(o *openOrder, f paymentState) error {
 	b, stage := t.book, f.payment.Stage
-	o.Stage, o.Payee = stage, f.payee // which earlier versions did not store
+	o.Stage, o.Payee = stage, f.payee // older versions did not store the payee
 	o.Over = stage == fastpay.StageFinalized || stage.Terminal() && f.final
 	var err error
 	switch {
@@ -252,7 +251,7 @@ func (t *batch) updateOrder(o *openOrder, f paymentState) error {
 	return err
 }
 
-// tell makes a message of an order, and stores both.
+// addMessage creates a message for an order and stores both.
 func (t *batch) addMessage(o *openOrder, f paymentState, kind Kind) error {
 	b := t.book
 	view := b.view(f.id, o.storedOrder)
@@ -272,7 +271,7 @@ func (t *batch) addMessage(o *openOrder, f paymentState, kind Kind) error {
 	return t.write.put(f.id, o.storedOrder)
 }
 
-// enqueue puts a message behind all that wait to be told.
+// enqueue gives a message the next number and queues it when the batch commits.
 func (t *batch) enqueue(l queueKey, id fastpay.ID, m *storedMessage) {
 	m.Number = t.book.nextMessage
 	t.book.nextMessage++

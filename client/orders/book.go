@@ -18,143 +18,141 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// DefaultKeep is a bound for who cannot keep the details of all orders: with their QCs and messages
-// they are about 5 KB each.
+// DefaultKeep is a suggested value for [Config.Keep]. An order with its QC and messages uses about 5 KB.
 const DefaultKeep = 100_000
 
-// Config is what a Book needs.
+// Config configures a [Book].
 type Config struct {
 	Account common.Address // the payee; [Book.Watch] adds others
 	Policy  acceptance.Policy
 	Replica Replica
 	Store   Store
-	// Requests finds what a payment is for. nil: there are no requests.
+	// Requests finds the payment request that a payment is for. It may be nil.
 	Requests Requests
-	// Notes has the texts that payers send. nil: only hashes are known.
+	// Notes provides the note texts that payers send. If nil, only their hashes are known.
 	Notes Notes
-	// Told says that a [Deliverer] will take the messages. Otherwise none are kept for one.
+	// Told must be true if a [Deliverer] will be used. Otherwise no messages are queued for delivery.
 	Told bool
-	// PaidInFull adds messages of [KindPaidInFull].
+	// PaidInFull enables messages of [KindPaidInFull].
 	PaidInFull bool
-	// Reopened says what has to be paid again of a request before it is paid in full, because part payments
-	// were refunded. made is [Asked.Made]. nil: nothing is refunded.
+	// Reopened returns the amount of a request that is due again because partial payments were refunded. made is
+	// [Asked.Made]. It may be nil.
 	Reopened func(note common.Hash, made time.Time) (uint256.Int, error)
-	// Capacity returns the number of pending payments for which somebody can pay the chain's fees: [math.MaxInt] unless no
-	// validator can, and then the number that the payee can pay for. Further payments wait for a block. It may be nil.
+	// Capacity returns the number of pending payments whose chain fees can be paid: [math.MaxInt] unless no
+	// validator can pay, and then the number that the payee can pay for. Further payments wait for a block. It may be nil.
 	Capacity func() int
-	// Keep is how many orders' details are kept, 0 for all. The oldest that are over and told go
-	// first; that they were orders is never forgotten, so that none is told again.
+	// Keep is the number of orders whose details are kept, or 0 for all. The oldest closed and delivered orders are
+	// pruned first. Their tx ids are kept forever, so that no order is delivered again.
 	Keep int
-	// Now is the clock. Its value is compared with the expiry of payments.
+	// Now is the wall clock. It is compared with the expiry of payments.
 	Now func() time.Time
-	// Jitter returns numbers in [0,1) that spread attempts to tell messages in time. nil: chance.
+	// Jitter returns numbers in [0,1) that randomize the retry delays. If nil, math/rand is used.
 	Jitter     func() float64
 	Registerer prometheus.Registerer
 }
 
-// Replica is the evidence that decisions are made from.
+// Replica is the store of verified payments on which decisions are based. It should also implement [Fetcher] and
+// [Saver], as *replica.Replica does; [Open] logs a warning if it does not.
 type Replica interface {
 	Read(f func(*fastpay.Board))
 	Update(f func(*fastpay.Board)) error
 	Changed() <-chan struct{}
-	// AskNode has the node asked about lanes that were never read, without waiting for the
-	// next block.
+	// AskNode triggers a read of all unread lanes from the chain node, without waiting for the next block.
 	AskNode()
 }
 
-// Store is where orders are durable: a client's database, a *replica.Store, is one.
+// Store is the database in which orders are persisted. *replica.Store implements it.
 type Store interface {
-	// Get returns the value of a key, nil if there is none.
+	// Get returns the value of a key, or nil if it is absent.
 	Get(key []byte) ([]byte, error)
-	// Put stores values by key, all or none, and removes the keys whose value is nil. With sync it
-	// returns once that and all before it is on disk.
+	// Put atomically stores values and deletes the keys whose value is nil. With sync, it returns once this and all
+	// earlier writes are on disk.
 	Put(values map[string][]byte, sync bool) error
-	// Each visits the keys with a prefix in order, Range those from one on and below another one until
-	// visit wants no more. The slices are valid during the call only.
+	// Each visits the keys with a prefix in order. Range visits the keys in [lower, upper) until visit returns false.
+	// The slices are valid only during the call.
 	Each(prefix []byte, visit func(key, value []byte) error) error
 	Range(lower, upper []byte, backwards bool, visit func(key, value []byte) (more bool, err error)) error
 }
 
-// Requests finds the request that has a note, by the SHA-256 of its text.
+// Requests finds a payment request by the SHA-256 of its note.
 type Requests interface {
 	ByNote(note common.Hash) (Asked, bool)
 }
 
-// Book holds the orders of a payee's accounts. Make it with [Open], run it once, and tell its
-// messages with [Book.Deliver]. Safe for concurrent use.
+// Book holds the incoming orders of a payee's accounts. Create it with [Open], run it once, and deliver its messages
+// with [Book.Deliver]. It is safe for concurrent use.
 type Book struct {
 	cfg         Config
 	metrics     *metrics
 	inVault     bool           // the network's money is in a vault
-	certified   bool           // the policy may accept a payment before a block has it
+	certified   bool           // the policy can accept a payment before a block includes it
 	sponsor     common.Address // the account that pays the chain fees of self-settlement as a sponsor; zero in a vault
 	fetcher     Fetcher
 	saver       Saver
 	queued      wake.Signal // there are new messages
 	payeesAdded wake.Signal // there are more payees
 
-	mu          sync.Mutex // guards everything below
+	mu          sync.Mutex // guards the fields below
 	payees      map[common.Address]bool
-	added       []common.Address // payees whose payments so far are to be looked at
+	added       []common.Address // new payees whose existing payments are still to be scanned
 	open        map[fastpay.ID]*openOrder
-	closed      map[fastpay.ID]struct{} // of the Board's payments, orders that were over when the book was opened, until Run has looked
+	closed      map[fastpay.ID]struct{} // orders that were closed at startup and are still on the Board; nil after the first scan
 	waiting     map[fastpay.ID]*waiting
-	awaiting    []laneTransfer            // bounded by what is paid, as untold is
+	awaiting    []laneTransfer            // unbounded, but every entry costs its sender money
 	outstanding map[common.Address]*tally // by asset
 	unsettled   int                       // number of the orders in outstanding
-	// untold are the messages by line. There is no bound but what is paid: none is lost.
+	// undelivered holds the message queues. They are unbounded, because no message may be lost.
 	undelivered map[queueKey][]undelivered
-	retryNow    map[queueKey]bool              // lines whose messages wait no longer after failures
-	failures    map[messageKey]deliveryFailure // messages that were not taken yet
-	gone        error                          // why no message is told any more
+	retryNow    map[queueKey]bool              // queues whose backoff is to be canceled
+	failures    map[messageKey]deliveryFailure // failed attempts of undelivered messages
+	gone        error                          // why delivery has stopped
 	nextWaiting uint64
 	nextOrder   uint64
 	nextMessage uint64
 	events      eventLog
 	kept        int
-	indexed     uint64 // the orders below this number are listed under their requests
+	indexed     uint64 // the request index covers the orders below this number
 
-	// What Run has looked at.
+	// State of the scan.
 	cursor       uint64      // version of the Board
-	block        common.Hash // the newest
-	stale        bool        // something has changed since payments that a limit keeps waiting were looked at
+	block        common.Hash // hash of the latest block
+	stale        bool        // the Board has changed since the payments that wait for a limit were checked
 	rechecked    time.Time
-	outOfOrder   map[fastpay.ID]time.Time // payments that may have come before those below them, since when
-	awaitingText []fastpay.ID             // payments that wait a moment for the texts of notes
+	outOfOrder   map[fastpay.ID]time.Time // payments that may have arrived before their predecessors, and since when
+	awaitingText []fastpay.ID             // payments that are briefly deferred until their note text arrives
 }
 
-// openOrder is an accepted order whose payment can still change.
+// openOrder is an accepted order whose payment can still change its stage.
 type openOrder struct {
 	*storedOrder
-	counted bool // in outstanding
+	counted bool // included in outstanding
 }
 
-// waiting is a payment of which the policy asks more.
+// waiting is a payment that the policy has not accepted yet.
 type waiting struct {
-	number   uint64 // in the order in which they came
+	number   uint64 // order of arrival
 	decision acceptance.Decision
-	unproved time.Time // since when it is final without a QC; zero if it is not
+	unproved time.Time // since when it has been final without a QC, or zero
 }
 
-// told names a message.
 type messageKey struct {
 	id   fastpay.ID
 	kind Kind
 }
 
-// untold is a message that nobody has taken yet.
+// undelivered is a queued message that has not been acknowledged.
 type undelivered struct {
 	number uint64
 	messageKey
 }
 
-// try is how often a message was tried in this run.
+// deliveryFailure counts a message's failed attempts in this run.
 type deliveryFailure struct {
 	attempts int
 	problem  string
 }
 
-// Open returns the book of a payee with what its store holds. Nothing runs yet.
+// Open restores a payee's book from its store. It starts nothing.
 func Open(cfg Config) (*Book, error) {
 	if err := cfg.Policy.Validate(); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
@@ -184,7 +182,7 @@ func Open(cfg Config) (*Book, error) {
 	return b, nil
 }
 
-// load reads what an earlier run has left.
+// load reads the open orders and the undelivered messages.
 func (b *Book) load() error {
 	err := b.cfg.Store.Each([]byte{storekey.ClientOrderPosition}, func(key, over []byte) error {
 		number, id := binary.BigEndian.Uint64(key[1:9]), fastpay.ID(key[9:])
@@ -201,7 +199,7 @@ func (b *Book) load() error {
 		if !known || s == nil {
 			return fmt.Errorf("store is damaged: order %s is listed but missing", id)
 		}
-		if s.Over { // and noted so by an earlier version
+		if s.Over { // closed by a version that wrote no closedMarker
 			b.markClosed(id)
 			return nil
 		}
@@ -227,7 +225,7 @@ func (b *Book) load() error {
 	})
 }
 
-// noteOver spares the first look an order that is over.
+// markClosed lets the first scan skip a closed order.
 func (b *Book) markClosed(id fastpay.ID) {
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
 		if _, held := board.Tx(id); held {
@@ -236,7 +234,7 @@ func (b *Book) markClosed(id fastpay.ID) {
 	})
 }
 
-// Watch makes payments to further accounts orders too, also those that are known already.
+// Watch adds payee accounts. Payments to them that are already known become orders too.
 func (b *Book) Watch(accounts ...common.Address) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -249,8 +247,8 @@ func (b *Book) Watch(accounts ...common.Address) {
 	b.payeesAdded.Notify()
 }
 
-// Run follows the payments to the accounts until ctx ends or the store fails. Call it
-// once: after an error the book may be ahead of its store, and is opened anew.
+// Run tracks the payments to the accounts until ctx ends or the store fails. Call it once. After an error the book may
+// be ahead of its store and must be opened again.
 func (b *Book) Run(ctx context.Context) error {
 	for {
 		changed := b.cfg.Replica.Changed()
@@ -272,8 +270,7 @@ func (b *Book) Run(ctx context.Context) error {
 	}
 }
 
-// step takes in what has changed, makes it durable, and lets messages be told. wait is as
-// glance has it.
+// step processes the Board's changes, syncs the results and queues their messages. It returns scanResult.wait.
 func (b *Book) step() (wait time.Duration, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -304,7 +301,7 @@ func (b *Book) step() (wait time.Duration, err error) {
 	return g.wait, err
 }
 
-// queue adds a message to a line. The caller holds mu.
+// queue appends a message to a queue. The caller holds mu.
 func (b *Book) queue(l queueKey, m undelivered) {
 	b.undelivered[l] = append(b.undelivered[l], m)
 	b.metrics.undelivered.Inc()

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAnOrderIsAcceptedThenFinal: two messages, each with the QC, which verifies.
+// An order has two messages, each with a valid QC.
 func TestAnOrderIsAcceptedThenFinal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -56,8 +56,7 @@ func TestAnOrderIsAcceptedThenFinal(t *testing.T) {
 	})
 }
 
-// TestEveryAccountIsPaid: payments to further accounts are orders with their account, those too that were
-// made before the book heard of it.
+// Payments to added accounts become orders, including those made before Watch.
 func TestEveryAccountIsPaid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -90,7 +89,7 @@ func TestEveryAccountIsPaid(t *testing.T) {
 	})
 }
 
-// TestWhatWaitsSaysWhy: and is nobody's news.
+// A waiting payment has a reason and no message.
 func TestWhatWaitsSaysWhy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -118,8 +117,7 @@ func TestWhatWaitsSaysWhy(t *testing.T) {
 	})
 }
 
-// TestAPaymentThatFailedLongAgoIsNotAccepted: the shop was away as the chain failed it, and
-// somebody gossips it once more.
+// The payment failed on the chain while the shop was offline, and is gossiped again.
 func TestAPaymentThatFailedLongAgoIsNotAccepted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -141,15 +139,14 @@ func TestAPaymentThatFailedLongAgoIsNotAccepted(t *testing.T) {
 
 		s.replica.silent.Store(false)
 		s.replica.AskNode()
-		time.Sleep(time.Second) // past the pause between two looks
+		time.Sleep(time.Second) // longer than recheckInterval
 		require.Equal(t, []orders.State{"", orders.Final, orders.Accepted}, s.states(failed, settled, w.tx(3, 5, "")))
 		require.NotContains(t, r.list(), message(failed, orders.KindAccepted))
 		s.close()
 	})
 }
 
-// TestWhatStandsOnNothingIsNotAccepted: its parent failed on the chain, so that it stands on
-// nothing that a block has to execute first, and on no money.
+// The parent failed on the chain, so the payment has no pending ancestors, but also no funds.
 func TestWhatStandsOnNothingIsNotAccepted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -173,8 +170,8 @@ func TestWhatStandsOnNothingIsNotAccepted(t *testing.T) {
 	})
 }
 
-// TestWhatABlockHasWithoutAQC waits for its votes, and without them for finality: whoever is
-// told can verify the one, and has to believe the other.
+// An included payment without a QC waits for its votes, which the receiver can verify. If they do not arrive, it waits
+// for finality.
 func TestWhatABlockHasWithoutAQC(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -204,14 +201,13 @@ func TestWhatABlockHasWithoutAQC(t *testing.T) {
 	})
 }
 
-// TestTimeGoesOnWithoutBlocks: a payment expires also while the node shows no block, or an
-// old one to a peer that has just begun.
+// The margin also shrinks while the node reports no new block, or only an old one after a start.
 func TestTimeGoesOnWithoutBlocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		s := w.start(r)
 		s.block(0)
-		time.Sleep(3_990 * time.Second) // of the 4,000 that the payments have
+		time.Sleep(3_990 * time.Second) // of the payments' lifetime of 4,000 seconds
 		s.certify(w.tx(1, 5, ""))
 		require.Len(t, r.list(), 1)
 		time.Sleep(time.Second)
@@ -225,7 +221,7 @@ func TestTimeGoesOnWithoutBlocks(t *testing.T) {
 	})
 }
 
-// TestALimitHasRoomAgain: once a block has what was outstanding.
+// A limit is freed when a block includes the outstanding payments.
 func TestALimitHasRoomAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -240,7 +236,7 @@ func TestALimitHasRoomAgain(t *testing.T) {
 		require.Equal(t, "rule 1, but 11 units would be outstanding with it, above per_payer 10", s.show(second).Decision.Reason)
 		require.Equal(t, "rule 1, but 16 units would be outstanding with it, above total 15", s.show(fourth).Decision.Reason)
 
-		// A crash does not make room.
+		// A crash does not free the limit.
 		s.crash()
 		s = w.start(r)
 		s.certify(second, fourth)
@@ -256,7 +252,7 @@ func TestALimitHasRoomAgain(t *testing.T) {
 	})
 }
 
-// TestWhatComesToNothingIsReversed: with one message, and by each way.
+// Every kind of failure produces one reversed message.
 func TestWhatComesToNothingIsReversed(t *testing.T) {
 	for stage, end := range map[fastpay.Stage]func(w *world, s *shop, tx *fastpay.Tx){
 		fastpay.StageFailed:     func(w *world, s *shop, tx *fastpay.Tx) { s.block(1, w.fails(tx, w.height+1)) },
@@ -292,7 +288,7 @@ func TestWhatComesToNothingIsReversed(t *testing.T) {
 	}
 }
 
-// TestAReversedOrderCanBeFinal: a reorganisation takes back the failure, not the message.
+// A reorganization can undo the failure. The reversed message stays, and a final one follows.
 func TestAReversedOrderCanBeFinal(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -328,7 +324,7 @@ func TestAReversedOrderCanBeFinal(t *testing.T) {
 	}
 }
 
-// TestThePaymentOfAnOpenOrderIsBroughtBack: the Board may let go of what is settled.
+// The Board may evict the payment of an open order.
 func TestThePaymentOfAnOpenOrderIsBroughtBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -338,7 +334,7 @@ func TestThePaymentOfAnOpenOrderIsBroughtBack(t *testing.T) {
 		s.certify(tx)
 		s.crash()
 
-		// Its evidence is gone: as if the disk had been restored from before it was written.
+		// Delete the Board's data, as if an older backup had been restored.
 		s = w.open()
 		write := s.store.NewWrite()
 		require.NoError(t, write.DeleteRange([]byte{'l'}, []byte{'m'})) // the pages of the Board's log
@@ -357,7 +353,7 @@ func TestThePaymentOfAnOpenOrderIsBroughtBack(t *testing.T) {
 	})
 }
 
-// TestWhatTheBoardLetsGoWaitsNoMore: payments that nobody votes for would fill the book.
+// Evicted payments stop waiting. Otherwise payments without votes would fill the book.
 func TestWhatTheBoardLetsGoWaitsNoMore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -374,8 +370,7 @@ func TestWhatTheBoardLetsGoWaitsNoMore(t *testing.T) {
 	})
 }
 
-// TestWhatIsOverIsNotLookedAtAgain: whoever pays a shop that was just opened does not wait until
-// it has gone through its past.
+// The first scan skips closed orders, so that a shop's history does not delay new payments.
 func TestWhatIsOverIsNotLookedAtAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -398,7 +393,7 @@ func TestWhatIsOverIsNotLookedAtAgain(t *testing.T) {
 	})
 }
 
-// TestOldOrdersAreForgotten: their details, not that they were.
+// Pruning removes an order's details but keeps its id.
 func TestOldOrdersAreForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -425,7 +420,7 @@ func TestOldOrdersAreForgotten(t *testing.T) {
 		require.False(t, known)
 		require.ErrorIs(t, s.book.Redeliver(txs[0].ID()), orders.ErrUnknown)
 
-		// What nobody has taken is kept, and what was forgotten is not told again.
+		// Undelivered orders are kept, and pruned ones are not delivered again.
 		r.setRefuse(func(fastpay.ID, orders.Message) error { return errDown })
 		s.crash()
 		s = w.start(r)
@@ -453,7 +448,6 @@ func TestOldOrdersAreForgotten(t *testing.T) {
 	})
 }
 
-// TestVerdicts: what was paid is compared with what was asked.
 func TestVerdicts(t *testing.T) {
 	for name, c := range map[string]struct {
 		before  []uint64
@@ -505,8 +499,8 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// TestANoteThatIsUsedAgainBeginsAnew: what an earlier request was paid is no payment of the new one, and
-// what comes to nothing of it later takes nothing from that.
+// Payments for an earlier request with the same note do not count toward the new one, and reversing them does not
+// reduce its total.
 func TestANoteThatIsUsedAgainBeginsAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -539,7 +533,7 @@ func TestANoteThatIsUsedAgainBeginsAnew(t *testing.T) {
 	})
 }
 
-// TestOrdersArePagedToTheOldest: those that wait first, then by when they were accepted; and by date.
+// Waiting payments come first, then orders by time of acceptance. Pages can be filtered by date.
 func TestOrdersArePagedToTheOldest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -588,7 +582,7 @@ func TestOrdersArePagedToTheOldest(t *testing.T) {
 	})
 }
 
-// TestPaymentsOfOneTurnKnowEachOther: what is not on disk yet counts too.
+// Payments in the same batch count toward each other's request totals.
 func TestPaymentsOfOneTurnKnowEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -13,20 +13,19 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
-// Deliverer tells messages to the payee's programs.
+// Deliverer delivers order messages to the payee's application.
 type Deliverer interface {
-	// Deliver returns nil once the message has been taken for good: it acknowledges it.
-	// After an error the same message comes again, later. Calls for different payers may
-	// be concurrent; ctx ends with the book.
+	// Deliver acknowledges a message by returning nil, which it must do only once the message is safely processed.
+	// After an error the same message is retried later. Calls for different payers may be concurrent. ctx ends when the
+	// book stops.
 	Deliver(ctx context.Context, id fastpay.ID, m Message) error
 }
 
-// ErrGone is wrapped by the error of a [Deliverer] whose receiver wants no message any more. None is
-// told then until somebody asks for an order to be told again, or the book is opened anew: what
-// nobody has taken waits.
+// ErrGone is wrapped by the error of a [Deliverer] whose receiver refuses all further messages. Delivery then pauses
+// until an order is redelivered or the book is opened again. Undelivered messages are kept.
 var ErrGone = errors.New("the receiver has stopped delivery")
 
-// BusyError is the error of a [Deliverer] whose receiver says when it takes messages again.
+// BusyError is the error of a [Deliverer] whose receiver has asked for a retry after a delay.
 type BusyError struct {
 	Err   error
 	After time.Duration
@@ -35,10 +34,10 @@ type BusyError struct {
 // Error implements error.
 func (e *BusyError) Error() string { return e.Err.Error() }
 
-// Unwrap returns what the receiver says.
+// Unwrap returns the receiver's error.
 func (e *BusyError) Unwrap() error { return e.Err }
 
-// DelivererFunc is a function that tells messages.
+// DelivererFunc adapts a function to [Deliverer].
 type DelivererFunc func(ctx context.Context, id fastpay.ID, m Message) error
 
 // Deliver implements [Deliverer].
@@ -47,43 +46,42 @@ func (f DelivererFunc) Deliver(ctx context.Context, id fastpay.ID, m Message) er
 }
 
 const (
-	// maxTelling is the number of lines that are told of at once.
+	// maxConcurrent is the number of queues that are delivered concurrently.
 	maxConcurrent = 16
-	// firstPause and lastPause bound how long a message waits after it was not taken: it
-	// doubles each time. Chance makes it up to half as long again, so that many messages do
-	// not come back together.
+	// minBackoff and maxBackoff bound the delay after a failed attempt, which doubles each time. Jitter adds up to half
+	// of it, so that retries do not synchronize.
 	minBackoff = time.Second
 	maxBackoff = 5 * time.Minute
-	// longestBusy bounds how long a receiver can ask for quiet.
+	// maxRetryAfter bounds the delay that a receiver can request.
 	maxRetryAfter = time.Hour
-	// suspicious is the number of failures in a row, and of lines whose messages fail,
-	// after which one message at a time finds out whether anybody takes any.
+	// outageThreshold is the number of consecutive failures, and of failing queues, at which the receiver is assumed to
+	// be down. It is then probed with one message at a time.
 	outageThreshold = 8
 )
 
-// result is what came of one message.
+// result is the outcome of one delivery attempt.
 type result struct {
 	queue    queueKey
 	m        undelivered
-	err      error // of the Deliverer
-	storeErr error // of the store
+	err      error // returned by the Deliverer
+	storeErr error
 }
 
-// pause is how long messages wait.
+// backoff is the retry state of one queue, or of all.
 type backoff struct {
 	failures int
-	first    time.Time // of them
+	first    time.Time // time of the first failure
 	until    time.Time
 }
 
-// Deliver tells the messages, those of one payer in order, until ctx ends or the store
-// fails. One call at a time.
+// Deliver delivers messages until ctx ends or the store fails. Each payer's messages are delivered in order. Only one
+// call may run at a time.
 func (b *Book) Deliver(ctx context.Context, d Deliverer) (err error) {
 	t := &dispatcher{book: b, deliverer: d, results: make(chan result, maxConcurrent), busy: make(map[queueKey]bool), backoffs: make(map[queueKey]*backoff)}
 	ctx, cancel := context.WithCancel(ctx)
 	defer func() {
 		cancel()
-		for range len(t.busy) { // whoever is at it ends with ctx
+		for range len(t.busy) { // running attempts end with ctx
 			if r := <-t.results; r.err == nil && r.storeErr == nil {
 				t.acked = append(t.acked, r)
 			}
@@ -109,8 +107,8 @@ func (b *Book) Deliver(ctx context.Context, d Deliverer) (err error) {
 	}
 }
 
-// takeAll notes what came of a message and of all others that have come back meanwhile. Those that were taken are
-// acknowledged with one sync: an exchange has thousands of payers.
+// handleResults handles a result and all others that are ready. It records their acknowledgements with a single sync,
+// because an exchange has thousands of payers.
 func (t *dispatcher) handleResults(ctx context.Context, first result) error {
 	err := t.handleResult(ctx, first)
 	for more := true; more && err == nil; {
@@ -122,30 +120,30 @@ func (t *dispatcher) handleResults(ctx context.Context, first result) error {
 		}
 	}
 	if err != nil {
-		return err // what was taken is acknowledged by who ends this
+		return err // Deliver records the acknowledgements on return
 	}
 	err = t.book.acknowledge(t.acked)
 	t.acked = t.acked[:0]
 	return err
 }
 
-// teller is one run of Deliver. Its goroutine owns it.
+// dispatcher is the state of one call of Deliver. That call's goroutine owns it.
 type dispatcher struct {
 	book      *Book
 	deliverer Deliverer
 	results   chan result
-	acked     []result // messages that are not acknowledged yet
+	acked     []result // acknowledgements that are not stored yet
 	busy      map[queueKey]bool
-	backoffs  map[queueKey]*backoff // lines whose first message was not taken
-	all       backoff               // of all of them, once so many are suspicious
-	// inARow counts failures since a message was taken, the first of which was then.
+	backoffs  map[queueKey]*backoff // queues whose first message has failed
+	all       backoff               // applies to all failing queues during an outage
+	// inARow counts the failures since the last success. failingSince is the time of the first of them.
 	inARow       int
 	failingSince time.Time
-	retryAfter   time.Time // until then the receiver has asked for no message
+	retryAfter   time.Time // the receiver has asked for no messages before this time
 }
 
-// start begins to tell what is due, and returns in how long more may be; 0: nothing is
-// waited for but news.
+// start launches the attempts that are due. It returns the time until the next one, or 0 if only an event can make one
+// due.
 func (t *dispatcher) start(ctx context.Context) (next time.Duration) {
 	for _, key := range t.book.takeRetryNow() {
 		delete(t.backoffs, key)
@@ -164,9 +162,9 @@ func (t *dispatcher) start(ctx context.Context) (next time.Duration) {
 	}
 	for _, due := range t.book.due(now, t.busy, t.backoffs, &next) {
 		if len(t.busy) >= limit {
-			break // a result starts the others
+			break // the next result frees a slot
 		}
-		if wait > 0 && t.backoffs[due.queue] != nil { // who has not failed is tried at once
+		if wait > 0 && t.backoffs[due.queue] != nil { // a queue that has not failed is tried at once
 			if next == 0 || wait < next {
 				next = wait
 			}
@@ -178,7 +176,7 @@ func (t *dispatcher) start(ctx context.Context) (next time.Duration) {
 	return next
 }
 
-// takeHurried returns the lines whose messages wait no longer.
+// takeRetryNow returns and clears the queues whose backoff was canceled.
 func (b *Book) takeRetryNow() []queueKey {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -190,9 +188,9 @@ func (b *Book) takeRetryNow() []queueKey {
 	return lines
 }
 
-// due returns each line's first message, unless it is told just now or has to wait: those
-// with the fewest failures first, so that what nobody ever takes is in nobody's way, and of
-// them the oldest. next becomes the shortest wait.
+// due returns the first message of each queue that is neither busy nor backing off, and lowers next to the shortest
+// remaining backoff. It sorts by fewest failures and then by age, so that messages that always fail do not block
+// others.
 func (b *Book) due(now time.Time, busy map[queueKey]bool, backoffs map[queueKey]*backoff, next *time.Duration) []result {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -223,7 +221,7 @@ func (b *Book) due(now time.Time, busy map[queueKey]bool, backoffs map[queueKey]
 	return out
 }
 
-// deliver tells one message, and returns r with what came of it.
+// deliver attempts one message and returns r with the outcome.
 func (b *Book) deliver(ctx context.Context, to Deliverer, r result) result {
 	o, known, err := b.Show(r.m.id)
 	at := slices.IndexFunc(o.Messages, func(x Message) bool { return x.Kind == r.m.kind })
@@ -238,7 +236,7 @@ func (b *Book) deliver(ctx context.Context, to Deliverer, r result) result {
 	return r
 }
 
-// took notes what came of a message. The error is the store's, or that of ctx.
+// handleResult records the outcome of an attempt. Errors come from the store or from ctx.
 func (t *dispatcher) handleResult(ctx context.Context, r result) error {
 	delete(t.busy, r.queue)
 	b := t.book
@@ -248,8 +246,8 @@ func (t *dispatcher) handleResult(ctx context.Context, r result) error {
 	case r.err == nil:
 		delete(t.backoffs, r.queue)
 		for _, p := range t.backoffs {
-			// Whoever takes them may have been away: what has failed only since is tried at
-			// once, what failed before too goes on to wait.
+			// The outage is over. Retry the queues that began to fail during it; those that failed earlier keep their
+			// backoff.
 			if t.all.failures > 0 && !p.first.Before(t.failingSince) {
 				p.until = time.Time{}
 			}
@@ -263,7 +261,7 @@ func (t *dispatcher) handleResult(ctx context.Context, r result) error {
 	}
 	b.metrics.attempts.WithLabelValues("error").Inc()
 	now := b.cfg.Now()
-	// One message finds out whether the receiver takes any again.
+	// After a requested pause, probe the receiver with a single message.
 	if busy := new(BusyError); errors.As(r.err, &busy) && busy.After > 0 {
 		t.retryAfter = now.Add(min(busy.After, maxRetryAfter))
 		t.all.failures = max(t.all.failures, 1)
@@ -291,7 +289,7 @@ func (t *dispatcher) handleResult(ctx context.Context, r result) error {
 	return nil
 }
 
-// failed lengthens a pause. chance is in [0,1).
+// failed extends the backoff. jitter is in [0,1).
 func (p *backoff) failed(now time.Time, jitter float64) {
 	if p.failures == 0 {
 		p.first = now
@@ -301,7 +299,7 @@ func (p *backoff) failed(now time.Time, jitter float64) {
 	p.failures++
 }
 
-// end notes that the receiver wants no message any more.
+// stopDelivery records that the receiver refuses all further messages.
 func (b *Book) stopDelivery(reason error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -311,14 +309,14 @@ func (b *Book) stopDelivery(reason error) {
 	b.gone = reason
 }
 
-// Gone returns why no message is told any more, or nil. It wraps [ErrGone].
+// Gone returns the error that stopped delivery, or nil. It wraps [ErrGone].
 func (b *Book) Gone() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.gone
 }
 
-// noteFailure remembers a failed attempt and returns how many there were.
+// recordFailure records a failed attempt and returns the message's number of attempts.
 func (b *Book) recordFailure(m undelivered, problem error) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -327,7 +325,7 @@ func (b *Book) recordFailure(m undelivered, problem error) int {
 	return attempts
 }
 
-// acknowledge makes durable that messages were taken, of each line one at most.
+// acknowledge durably marks messages as delivered. It accepts at most one per queue.
 func (b *Book) acknowledge(acked []result) error {
 	if len(acked) == 0 {
 		return nil
@@ -368,8 +366,7 @@ func (b *Book) acknowledge(acked []result) error {
 	return nil
 }
 
-// stored is the one copy of an order: what is open is changed in memory first. The
-// caller holds mu.
+// stored returns the authoritative copy of an order, which is the one in memory while it is open. The caller holds mu.
 func (b *Book) stored(id fastpay.ID) (*storedOrder, bool, error) {
 	if o := b.open[id]; o != nil {
 		return o.storedOrder, true, nil

@@ -14,8 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestGoneReceiverIsToldNothing: nothing is lost meanwhile, and one order that is to be told again
-// begins anew, as a new start does.
+// No message is lost after ErrGone. A redelivery or a restart resumes delivery.
 func TestGoneReceiverIsToldNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -38,7 +37,7 @@ func TestGoneReceiverIsToldNothing(t *testing.T) {
 		synctest.Wait()
 		require.EqualValues(t, 1, attempts.Load())
 
-		require.NoError(t, s.book.Redeliver(taken.ID())) // it still wants none
+		require.NoError(t, s.book.Redeliver(taken.ID())) // the receiver still refuses
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		require.EqualValues(t, 2, attempts.Load())

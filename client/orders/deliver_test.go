@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// moment is what there was as the shop's peer was killed.
+// moment is the state at one simulated crash.
 type moment struct {
 	disk     *vfs.MemFS
 	received []string
@@ -33,7 +33,7 @@ func isLogSync(op errorfs.Op) bool {
 	return sync && strings.HasSuffix(op.Path, ".log")
 }
 
-// killer remembers the disk at every sync, and whenever a message is taken.
+// killer snapshots the disk at every sync and at every delivered message.
 type killer struct {
 	mem      *vfs.MemFS
 	receiver *receiver
@@ -45,7 +45,7 @@ type killer struct {
 func (k *killer) strike(told []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for _, unsynced := range []int{0, 100} { // a power cut, and a process that was killed
+	for _, unsynced := range []int{0, 100} { // a power loss, and a killed process
 		k.moments = append(k.moments, moment{k.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: unsynced, RNG: rand.New(rand.NewPCG(1, 1))}), told})
 	}
 }
@@ -69,8 +69,8 @@ func (k *killer) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) e
 	return nil
 }
 
-// TestNothingIsLostOrNewOverAnyCrash: killed at every sync and at every message, a shop
-// tells the rest, in order, and nothing that it had not made durable.
+// After a crash at any sync or message, the shop delivers the remaining messages in order. It has never delivered one
+// that was not durable.
 func TestNothingIsLostOrNewOverAnyCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -99,7 +99,7 @@ func TestNothingIsLostOrNewOverAnyCrash(t *testing.T) {
 			}
 			w.disk, w.height = m.disk, 0
 			s := w.start(again)
-			for _, tx := range []*fastpay.Tx{good, bad, more} { // sync brings what was lost
+			for _, tx := range []*fastpay.Tx{good, bad, more} { // sync recovers the lost payments
 				require.NoError(t, s.replica.Update(func(b *fastpay.Board) { _ = b.AddQC(w.qc(tx)) }))
 			}
 			w.height = height
@@ -124,9 +124,9 @@ func TestNothingIsLostOrNewOverAnyCrash(t *testing.T) {
 	})
 }
 
-// TestNothingIsToldThatIsNotDurable: a disk that refuses the sync ends the book first.
+// A failed sync stops the book before it delivers the message.
 func TestNothingIsToldThatIsNotDurable(t *testing.T) {
-	w := newWorld(t) // Pebble leaves goroutines behind when its disk fails: no bubble
+	w := newWorld(t) // no synctest bubble: Pebble leaks goroutines after a disk failure
 	w.now = func() time.Time { return time.Unix(genesis, 0) }
 	broken := false
 	w.disk = errorfs.Wrap(vfs.NewCrashableMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -145,8 +145,7 @@ func TestNothingIsToldThatIsNotDurable(t *testing.T) {
 	require.ErrorIs(t, s.store.Close(), replica.ErrStoreFailed)
 }
 
-// TestOnePayersMessagesKeepTheirOrder: the next waits until the one before was taken.
-// Other payers do not wait.
+// A payer's next message waits until the previous one is acknowledged. Other payers do not wait.
 func TestOnePayersMessagesKeepTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -171,7 +170,7 @@ func TestOnePayersMessagesKeepTheirOrder(t *testing.T) {
 		require.True(t, m.Delivered.IsZero())
 		require.EqualValues(t, 4, s.gauge("allegro_orders_untold"))
 
-		// Each attempt after twice the time: at 0, 1, 3 and 7 seconds.
+		// The backoff doubles: attempts are at 0, 1, 3 and 7 seconds.
 		time.Sleep(6 * time.Second)
 		synctest.Wait()
 		require.Equal(t, 3, s.show(first).Messages[0].Attempts)
@@ -189,8 +188,8 @@ func TestOnePayersMessagesKeepTheirOrder(t *testing.T) {
 	})
 }
 
-// TestALaneIsToldInItsOrder: a payment that came before the one below it does not overtake that, whether
-// it waited for it or the chain has both by now.
+// A payment that arrives before its predecessor does not overtake it, whether it waited for it or both are already on
+// the chain.
 func TestALaneIsToldInItsOrder(t *testing.T) {
 	want := func(first, second, third *fastpay.Tx) []string {
 		return []string{message(first, orders.KindAccepted), message(second, orders.KindAccepted), message(third, orders.KindAccepted)}
@@ -261,8 +260,8 @@ func TestALaneIsToldInItsOrder(t *testing.T) {
 	})
 }
 
-// TestAReceiverThatIsAwayIsNotFlooded: each payer's first message is tried once, then one at a
-// time finds out whether it is back, and all others follow at once.
+// During an outage each payer's first message is tried once. Then single messages probe the receiver, and all others
+// follow when it is back.
 func TestAReceiverThatIsAwayIsNotFlooded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -320,7 +319,7 @@ func TestBusyReceiverIsLeftAlone(t *testing.T) {
 	}
 }
 
-// TestAttemptsAreSpread: chance makes a pause up to half as long again.
+// Jitter adds up to half of the backoff.
 func TestAttemptsAreSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -341,8 +340,7 @@ func TestAttemptsAreSpread(t *testing.T) {
 	})
 }
 
-// TestOneMessageThatIsNeverTakenHoldsUpNobodyElse: what its payer does to the receiver is
-// no sign that it is away.
+// Repeated failures of one payer's message do not count as an outage.
 func TestOneMessageThatIsNeverTakenHoldsUpNobodyElse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -365,8 +363,8 @@ func TestOneMessageThatIsNeverTakenHoldsUpNobodyElse(t *testing.T) {
 	})
 }
 
-// TestMessagesThatAreNeverTakenHoldUpNobody: as many as look like a receiver that is away.
-// What others are told does not make them be tried more often.
+// Enough failing queues to look like an outage do not block other payers, and the successes of others do not shorten
+// their backoff.
 func TestMessagesThatAreNeverTakenHoldUpNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -398,7 +396,7 @@ func TestMessagesThatAreNeverTakenHoldUpNobody(t *testing.T) {
 	})
 }
 
-// TestRedeliver: the same bytes again, behind what the payer's messages are.
+// Redeliver queues the same bytes again, after the payer's other messages.
 func TestRedeliver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -414,7 +412,7 @@ func TestRedeliver(t *testing.T) {
 		synctest.Wait()
 		require.Equal(t, append(both, both...), r.list(), "their bytes are the same, or the receiver had refused them")
 
-		// What is on its way is not doubled, also not by a crash.
+		// A queued message is not duplicated, even across a crash.
 		r.setRefuse(func(fastpay.ID, orders.Message) error { return errDown })
 		require.NoError(t, s.book.Redeliver(tx.ID()))
 		synctest.Wait()
@@ -428,7 +426,7 @@ func TestRedeliver(t *testing.T) {
 		require.Zero(t, s.gauge("allegro_orders_untold"))
 		s.close()
 
-		// Whoever has mended the receiver waits no longer.
+		// Redeliver cancels the backoff.
 		r.setRefuse(func(fastpay.ID, orders.Message) error { return errDown })
 		s = w.start(r)
 		require.NoError(t, s.book.Redeliver(tx.ID()))
@@ -448,8 +446,7 @@ func TestRedeliver(t *testing.T) {
 	})
 }
 
-// TestWhoIsNotToldYetCanBeLater: a book without a receiver keeps no messages for one, but
-// the orders, which Redeliver tells.
+// A book without a receiver queues no messages, but keeps them with the orders for Redeliver.
 func TestWhoIsNotToldYetCanBeLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
@@ -471,14 +468,13 @@ func TestWhoIsNotToldYetCanBeLater(t *testing.T) {
 	})
 }
 
-// TestWhatWasTakenAsTheBookEndsIsNotToldAgain.
 func TestWhatWasTakenAsTheBookEndsIsNotToldAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		tx := w.tx(1, 5, "")
 		s := w.start(orders.DelivererFunc(func(ctx context.Context, _ fastpay.ID, _ orders.Message) error {
 			<-ctx.Done()
-			return nil // the answer comes just then
+			return nil // the acknowledgement arrives during the shutdown
 		}))
 		s.block(0)
 		s.certify(tx)
@@ -491,7 +487,6 @@ func TestWhatWasTakenAsTheBookEndsIsNotToldAgain(t *testing.T) {
 	})
 }
 
-// TestAtMostSixteenAtOnce: a receiver has that many open requests.
 func TestAtMostSixteenAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

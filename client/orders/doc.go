@@ -1,16 +1,15 @@
-// Package orders tells a payee's programs of payments that are accepted, once each and
-// in order, whatever crashes between.
+// Package orders turns accepted incoming payments into messages for the payee's application, and delivers them reliably
+// across crashes.
 //
-// The [Book] asks a policy (package acceptance) about every payment to the account. What
-// it accepts becomes an order, and each turn of an order is a message: accepted,
-// reversed if the payment came to nothing after all, final once a finalized block has
-// it. A message is on disk before anybody hears it, and stays there until a [Deliverer]
-// has taken it: it is told at least once, and who remembers its tx id and kind acts on
-// it exactly once. The messages of one payer are told in their order; payers do not wait
-// for each other.
+// A [Book] applies a policy (package acceptance) to every payment to the payee's accounts. An accepted payment becomes
+// an order, and each change of an order produces a message: accepted, reversed if the payment later fails or expires,
+// and final once a finalized block includes it.
 //
-// An ordinary Tempo transfer is an order too, accepted and final at once: see [Book.Receive].
+// A message is on disk before it is sent, and stays queued until a [Deliverer] acknowledges it. Delivery is therefore
+// at least once; a receiver that deduplicates by tx id and kind acts exactly once. Each payer's messages are delivered
+// in order, and payers do not block each other.
 //
-// The book knows neither how messages are told, which is the business of a Deliverer, nor the
-// network.
+// An ordinary Tempo transfer also becomes an order, which is accepted and final at once: see [Book.Receive].
+//
+// The package contains no transport and no network code.
 package orders

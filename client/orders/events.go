@@ -9,15 +9,15 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
-// Event is a message with its place among all messages of the book. Any number of readers can follow the
-// events, whether or not a [Deliverer] takes the messages. A message that is told again is no new event.
+// Event is a message with its position among all messages of the book. Any number of readers can follow the events,
+// with or without a [Deliverer]. Redelivering a message creates no new event.
 type Event struct {
-	Number  uint64 // from 1, and the same in every run
+	Number  uint64 // from 1; stable across restarts
 	Message Message
-	Order   Order // as it stands now
+	Order   Order // in its current state
 }
 
-// eventLog is how far the events have come. The book's mu guards it.
+// eventLog numbers the events. Book.mu guards it.
 type eventLog struct {
 	made, durable uint64
 	more          wake.Broadcast
@@ -31,13 +31,13 @@ func (l *eventLog) load(store Store) error {
 	})
 }
 
-// add puts an event among the changes that have its message.
+// add appends an event to the write that stores its message.
 func (l *eventLog) add(write changes, id fastpay.ID, kind Kind) {
 	l.made++
 	write.set(numberKey(storekey.ClientEvent, l.made, id), []byte(kind))
 }
 
-// publish lets readers have the events so far, which are on disk now.
+// publish exposes the added events to readers. They must be on disk.
 func (l *eventLog) publish() {
 	if l.durable < l.made {
 		l.durable = l.made
@@ -45,16 +45,15 @@ func (l *eventLog) publish() {
 	}
 }
 
-// LastEvent returns the number of the newest event, 0 if there is none, and a channel that is closed when
-// there is a newer one.
+// LastEvent returns the number of the newest event, or 0, and a channel that is closed when a newer one exists.
 func (b *Book) LastEvent() (number uint64, more <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.events.durable, b.events.more.Next()
 }
 
-// Events returns up to limit events behind a number, the oldest first. Those of orders whose details were let
-// go are left out. The error is the store's.
+// Events returns up to limit events after a number, oldest first. It skips the events of pruned orders. Errors come
+// from the store.
 func (b *Book) Events(after uint64, limit int) (events []Event, err error) {
 	last, _ := b.LastEvent()
 	if after >= last || limit < 1 {

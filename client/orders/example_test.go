@@ -15,8 +15,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Bob's program is told that his peer has accepted a payment, and again once the chain
-// cannot take it back. What it returns nil for is not told a second time.
+// Bob's program receives one message when his peer accepts a payment, and another when the payment is final. Returning
+// nil acknowledges a message.
 func ExampleDelivererFunc() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -24,7 +24,7 @@ func ExampleDelivererFunc() {
 	deliverer := orders.DelivererFunc(func(_ context.Context, _ fastpay.ID, m orders.Message) error {
 		var d orders.Document
 		if err := json.Unmarshal(m.Body, &d); err != nil {
-			return err // the same message comes again, later
+			return err // the message is retried later
 		}
 		told <- d
 		return nil

@@ -1,13 +1,13 @@
 package orders
 
-// WaitingCount is how many payments the book remembers that are no order yet.
+// WaitingCount returns the number of waiting payments.
 func (b *Book) WaitingCount() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.waiting)
 }
 
-// Look is how many payments the book looks at in its next step.
+// Look scans the Board and returns the number of payments found.
 func (b *Book) Look() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -1,7 +1,7 @@
 package orders
 
-// Untaken says how many messages nobody has taken in spite of so many attempts, and why the last
-// one was not.
+// Untaken returns the number of undelivered messages that have failed at least attempts times, and the last error of
+// one of them.
 func (b *Book) Untaken(attempts int) (messages int, problem string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -15,28 +15,28 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// A payment of the network is heard of twice: from peers, with its note and votes, and from the chain, as a
-// transfer in a lane whose memo is the tx id. This file makes one order of the two.
+// A wallet sees each Allegro payment twice: from peers, with its note and votes, and on the chain, as a transfer in a
+// lane whose memo is the tx id. This file merges the two into one order.
 
 const (
-	// paymentPatience is how long a transfer in a lane waits for its payment.
+	// paymentWait is how long a transfer in a lane waits for its payment.
 	paymentWait = 30 * time.Second
-	// longPatience is the same while there is reason to expect that payment's order.
+	// longPaymentWait applies instead while the payment is still expected to become an order.
 	longPaymentWait = 10 * time.Minute
 )
 
 // laneTransfer is a transfer that waits for its payment.
 type laneTransfer struct {
 	Received
-	since time.Time // in this run
+	since time.Time // start of the wait in this run
 }
 
 func awaitingKey(r *Received) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(storekey.ClientAwaitingTransfer), r.Block), r.LogIndex)
 }
 
-// effect is all that a payment and its transfer have in common. The memo alone would not do: anybody can send
-// a transfer with the tx id of somebody else's payment.
+// effect holds the fields that a payment and its transfer share. The memo alone is not enough, because anyone can send
+// a transfer with the tx id of another payment.
 type effect struct {
 	id                  fastpay.ID
 	payer, payee, asset common.Address
@@ -74,7 +74,7 @@ func (c changes) putReceived(key []byte, r *Received) error {
 	return nil
 }
 
-// loadAwaiting reads the transfers that an earlier run has left waiting.
+// loadAwaiting reads the transfers that were still waiting when the last run ended.
 func (b *Book) loadAwaiting() error {
 	return b.cfg.Store.Each([]byte(storekey.ClientAwaitingTransfer), func(_, value []byte) error {
 		r, err := parseReceived(value)
@@ -83,7 +83,7 @@ func (b *Book) loadAwaiting() error {
 	})
 }
 
-// awaitPayment lets a transfer wait, unless it does so already or its payment's end is known.
+// awaitPayment makes a transfer wait for its payment, unless it already waits or can be decided now.
 func (t *batch) awaitPayment(r Received) error {
 	b := t.book
 	if waits, err := b.cfg.Store.Get(awaitingKey(&r)); waits != nil || err != nil {
@@ -97,7 +97,7 @@ func (t *batch) awaitPayment(r Received) error {
 	return t.write.putReceived(awaitingKey(&r), &r)
 }
 
-// decideAwaiting looks at all transfers that wait. The caller holds mu.
+// decideAwaiting checks all waiting transfers. The caller holds mu.
 func (b *Book) decideAwaiting() error {
 	t := b.newBatch()
 	var left []laneTransfer
@@ -115,17 +115,17 @@ func (b *Book) decideAwaiting() error {
 	return t.commit()
 }
 
-// decide finds that a transfer is the order of its payment, or makes it an order of its own. It reports false
-// if the transfer has to wait.
+// decide either matches a transfer to its payment's order or makes it an order of its own. It returns false if the
+// transfer must keep waiting.
 func (t *batch) decide(l *laneTransfer) (decided bool, err error) {
 	b, r := t.book, &l.Received
 	s, known, err := b.stored(r.Memo)
-	if err != nil || known && s == nil { // an order whose details were let go must not be told again
+	if err != nil || known && s == nil { // a pruned order must not be delivered again
 		return true, err
 	}
-	// Earlier versions stored neither payee nor slot.
+	// Orders of older versions have neither payee nor slot.
 	if known && s.Transfer == nil && r.effect() == (effect{r.Memo, s.Payer, cmp.Or(s.Payee, r.Payee), s.Asset, *s.Amount, *cmp.Or(s.Seq, r.Seq)}) {
-		if s.Over && s.State == Reversed { // the money came, in another transaction than the certified one
+		if s.Over && s.State == Reversed { // the money arrived, but not in the certified transaction
 			return true, t.acceptTransfer(r, s.Note)
 		}
 		return s.Over, nil
@@ -140,8 +140,8 @@ func (t *batch) decide(l *laneTransfer) (decided bool, err error) {
 	return true, t.acceptTransfer(r, note)
 }
 
-// paymentOf returns the note of a transfer's payment, zeros if that is not held, and whether the payment is
-// still expected to become an order.
+// paymentOf returns the note hash of a transfer's payment, or zero if the payment is unknown. It also reports whether
+// the payment is still expected to become an order.
 func (b *Book) paymentOf(r *Received) (note common.Hash, expected bool) {
 	expected = b.fetcher.Behind()
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
@@ -152,8 +152,8 @@ func (b *Book) paymentOf(r *Received) (note common.Hash, expected bool) {
 	return note, expected
 }
 
-// joinStandIn reports whether a payment's transfer has become an order in its place. That order learns the note
-// now, and so counts for its request.
+// joinTransferOrder reports whether a payment's transfer has already become an order. If so, it adds the note to that
+// order, which then counts toward its request.
 func (t *batch) joinTransferOrder(tx *fastpay.Tx) (joined bool, err error) {
 	b := t.book
 	value, err := b.cfg.Store.Get(transferOrderKey(effectOf(tx)))

@@ -16,17 +16,17 @@ import (
 
 // Filter selects orders.
 type Filter struct {
-	State State          // empty: all
-	Payee common.Address // zeros: all
-	// Since and Until bound when an order was accepted, the second from above; zero: no bound. What
-	// waits is of now.
+	State State          // empty for all
+	Payee common.Address // zero for all
+	// Since (inclusive) and Until (exclusive) bound the time of acceptance. Zero means no bound. Waiting payments count
+	// as newer than any bound.
 	Since, Until time.Time
 	Limit        int // at least 1
-	// Before continues a list behind a [Page.Next]. 0 begins with the newest.
+	// Before is the [Page.Next] of the previous page, or 0 to start with the newest order.
 	Before uint64
 }
 
-// ParseState reads the state of a [Filter], which may be empty. The error lists the states.
+// ParseState parses the state of a [Filter], which may be empty. The error lists the valid states.
 func ParseState(text string) (State, error) {
 	switch s := State(text); s {
 	case "", Waiting, Accepted, Reversed, Final:
@@ -35,29 +35,28 @@ func ParseState(text string) (State, error) {
 	return "", fmt.Errorf("state %q: expected waiting, accepted, reversed or final", text)
 }
 
-// fits reports whether an order is selected, whenever it was accepted.
+// fits applies all of the filter except its time bounds.
 func (f *Filter) fits(o *Order) bool {
 	return (f.State == "" || f.State == o.State) && (f.Payee == (common.Address{}) || f.Payee == o.Payee)
 }
 
-// Page is a part of a list of orders: those that wait, then those that were accepted, the newest
-// first.
+// Page is one page of orders: waiting ones first, then accepted ones, each newest first.
 type Page struct {
 	Orders []Order
-	Next   uint64 // 0: the list ends
+	Next   uint64 // 0 at the end of the list
 }
 
-// List returns at most max orders of a state, or of all if that is empty: the first [Page].
+// List returns the first [Page] of at most max orders in a state, or in any state if state is empty.
 func (b *Book) List(state State, max int) ([]Order, error) {
 	page, err := b.Page(Filter{State: state, Limit: max})
 	return page.Orders, err
 }
 
-// waitingPlace is where those that wait begin in the list, above all that were accepted. An order's
-// place is the one behind its number.
+// waitingPosition is the list position above which waiting payments are numbered. An accepted order's position is its
+// number plus one.
 const waitingPosition = 1 << 63
 
-// Page returns a page of orders. The error is the store's.
+// Page returns a page of orders. Errors come from the store.
 func (b *Book) Page(f Filter) (page Page, err error) {
 	add := func(o Order, position uint64) (more bool) {
 		if len(page.Orders) == f.Limit {
@@ -104,8 +103,8 @@ func (b *Book) Page(f Filter) (page Page, err error) {
 	return page, err
 }
 
-// acceptedBefore returns the number below which the orders stand that were accepted before a time;
-// zero: all. Orders are numbered as they are accepted.
+// acceptedBefore returns the lowest order number that was not accepted before until; a zero time covers all orders.
+// Orders are numbered in the order of acceptance.
 func (b *Book) acceptedBefore(until time.Time) (number uint64, err error) {
 	b.mu.Lock()
 	next := b.nextOrder
@@ -114,7 +113,7 @@ func (b *Book) acceptedBefore(until time.Time) (number uint64, err error) {
 		return next, nil
 	}
 	return uint64(sort.Search(int(next), func(n int) bool {
-		late := true // if there is none from here on
+		late := true // if no order follows
 		from := numberKey(storekey.ClientOrderPosition, uint64(n), fastpay.ID{})
 		err = cmp.Or(err, b.cfg.Store.Range(from, []byte{storekey.ClientOrderPosition + 1}, false, func(key, _ []byte) (bool, error) {
 			s, known, err := b.get(fastpay.ID(key[9:]))
@@ -127,13 +126,12 @@ func (b *Book) acceptedBefore(until time.Time) (number uint64, err error) {
 	})), err
 }
 
-// listed is an order with its place in the list.
 type listed struct {
 	order    Order
 	position uint64
 }
 
-// listWaiting returns the payments that are no order yet and stand before a place, the newest first.
+// listWaiting returns the waiting payments below a position, newest first.
 func (b *Book) listWaiting(before uint64) (out []listed) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -157,8 +155,7 @@ func waitingOrder(board *fastpay.Board, tx *fastpay.Tx, d acceptance.Decision) O
 	}
 }
 
-// Show returns one order. It reports false for a payment that is none, and for one whose
-// details were let go.
+// Show returns an order or a waiting payment. It returns false for any other payment and for a pruned order.
 func (b *Book) Show(id fastpay.ID) (Order, bool, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

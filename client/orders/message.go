@@ -8,38 +8,37 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// Kind is what a message tells.
+// Kind is the type of a message.
 type Kind string
 
 const (
 	KindAccepted Kind = "accepted"
 	KindReversed Kind = "reversed"
 	KindFinal    Kind = "final"
-	// KindPaidInFull says that the order has paid the rest of its request. It is made only with
-	// [Config.PaidInFull], since receivers refuse a kind that they do not know.
+	// KindPaidInFull means that the order has paid the remainder of its request. It requires [Config.PaidInFull],
+	// because receivers refuse kinds that they do not know.
 	KindPaidInFull Kind = "paid_in_full"
 )
 
-// Message is one turn of an order. Its body never changes, however often it is told.
+// Message reports one change of an order. Its body is identical in every delivery attempt.
 type Message struct {
 	Kind Kind
 	Body []byte    // a Document as JSON
-	At   time.Time // when it was made, on the peer's clock
-	// Delivered is when a Deliverer had taken it; zero: not yet.
+	At   time.Time // creation time, by the peer's clock
+	// Delivered is when a Deliverer acknowledged it, or zero.
 	Delivered time.Time
-	// Attempts and Problem are of this run of the peer: how often it was tried, and what
-	// the last failure was.
+	// Attempts and Problem are the number of failed attempts in this run of the peer, and the last error.
 	Attempts int
 	Problem  string
 }
 
-// MessageID names a message for who must not act on it twice.
+// MessageID returns the id by which receivers deduplicate a message.
 func MessageID(id fastpay.ID, kind Kind) string { return fmt.Sprintf("%s-%s", id.Hex(), kind) }
 
 // Schema names the format of a message's body.
 const Schema = "allegro.order/v1"
 
-// Document is a message's body. Amounts, heights and times are decimal strings.
+// Document is a message's JSON body. Amounts, heights and times are decimal strings.
 type Document struct {
 	Schema    string `json:"schema"`
 	MessageID string `json:"message_id"`
@@ -50,25 +49,25 @@ type Document struct {
 	Asset     string `json:"asset"`
 	Amount    string `json:"amount"`
 	Note      string `json:"note"` // SHA-256 of the payer's text, or zeros
-	// Request is what the payment is for; null if its note is of no request.
+	// Request is the payment request that the note matches, or null.
 	Request *RequestDocument `json:"request"`
-	// NoteText is the payer's text, if it had come when the message was made. That of a request is in Request.
+	// NoteText is the payer's text, if it had arrived when the message was created. A request's own note is in Request.
 	NoteText string `json:"note_text,omitempty"`
-	// Stage is the payment's as the message was made.
+	// Stage is the payment's stage when the message was created.
 	Stage fastpay.Stage `json:"stage"`
-	// Rule is the place of the rule of the policy that accepted it, from 1; 0: none fits.
+	// Rule is the number of the policy rule that accepted the payment, from 1, or 0 if none matched.
 	Rule       int    `json:"rule"`
 	Reason     string `json:"reason"`
 	Height     string `json:"height"`
 	UnixMicros string `json:"unix_micros"`
-	// QC proves the payment to who has the network file, and needs to believe nobody;
-	// null if the chain has it and this peer holds no QC.
+	// QC proves the payment to anyone who has the network file. It is null if the payment is on the chain and this peer
+	// has no QC.
 	QC *fastpay.QCFile `json:"qc"`
-	// Transfer is there only if the order came as a transfer on the chain. It has no QC then.
+	// Transfer is set only if the order is an ordinary transfer, which has no QC.
 	Transfer *Transfer `json:"transfer,omitempty"`
 }
 
-// RequestDocument is a [Match] in JSON.
+// RequestDocument is the JSON form of a [Match].
 type RequestDocument struct {
 	Note       string  `json:"note"`
 	Amount     string  `json:"amount"`
@@ -77,12 +76,11 @@ type RequestDocument struct {
 	Late       bool    `json:"late"`
 }
 
-// Document is m in JSON.
+// Document returns the JSON form of m.
 func (m *Match) Document() *RequestDocument {
 	return &RequestDocument{m.Note, m.Asked.Dec(), m.PaidBefore.Dec(), m.Verdict, m.Late}
 }
 
-// document is what a message of an order says.
 func (b *Book) document(o *Order, kind Kind, qc *fastpay.QC, height uint64, now time.Time) Document {
 	d := Document{
 		Schema: Schema, MessageID: MessageID(o.ID, kind), Kind: kind, TxID: o.ID.Hex(),
@@ -100,7 +98,6 @@ func (b *Book) document(o *Order, kind Kind, qc *fastpay.QC, height uint64, now 
 	return d
 }
 
-// newMessage makes a message of an order.
 func (b *Book) newMessage(o *Order, kind Kind, qc *fastpay.QC, height uint64) (Message, error) {
 	if err := b.addText(o); err != nil {
 		return Message{}, err

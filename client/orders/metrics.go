@@ -7,7 +7,6 @@ import (
 
 var logger = log.Logger("allegro/orders")
 
-// metrics are the series of a book.
 type metrics struct {
 	orders      *prometheus.CounterVec
 	attempts    *prometheus.CounterVec

@@ -8,19 +8,19 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Notes fetches the texts that payers have sealed for the payee. A *notes.Post does.
+// Notes fetches the note texts that payers have encrypted for the payee. *notes.Post implements it.
 type Notes interface {
-	// Expect has a payment's text fetched, and reports whether it is likely to come in a moment.
+	// Expect starts fetching a payment's text and reports whether it is likely to arrive soon.
 	Expect(tx *fastpay.Tx) (soon bool, err error)
-	// Text is empty if none has come.
+	// Text returns a payment's text, or "" if it has not arrived.
 	Text(id fastpay.ID) (string, error)
 }
 
-// textInterval is the time between two looks at payments that wait for their texts.
+// textInterval is the time between checks of the payments that wait for their text.
 const textInterval = 10 * time.Millisecond
 
-// awaitTexts has the texts of new payments fetched. A message never changes, so where a program is told, a payment
-// whose text is about to come is left for a later look, with those above it in its lane. The caller holds mu.
+// awaitTexts starts fetching the texts of new payments. Messages are immutable, so if they are delivered, it defers a
+// payment whose text is about to arrive, together with its successors in the lane. The caller holds mu.
 func (b *Book) awaitTexts(result *scanResult) error {
 	b.awaitingText = nil
 	held := make(map[common.Hash]bool) // lanes
@@ -42,7 +42,7 @@ func (b *Book) awaitTexts(result *scanResult) error {
 	return nil
 }
 
-// expectText has a payment's text fetched, unless the payee has it from a request of its own.
+// expectText starts fetching a payment's text, unless the payee has it from its own request.
 func (b *Book) expectText(f paymentState) (soon bool, err error) {
 	note, payee := f.tx.Envelope().Note, f.tx.Recipient()
 	if b.cfg.Notes == nil || note == (common.Hash{}) || f.payment.Stage.Rank() < fastpay.StageAccepted.Rank() {
@@ -56,7 +56,7 @@ func (b *Book) expectText(f paymentState) (soon bool, err error) {
 	return b.cfg.Notes.Expect(f.tx)
 }
 
-// addText gives an order the text of its note, if that has come.
+// addText sets an order's note text, if it has arrived.
 func (b *Book) addText(o *Order) (err error) {
 	if b.cfg.Notes != nil && o.Note != (common.Hash{}) {
 		o.NoteText, err = b.cfg.Notes.Text(o.ID)

@@ -9,77 +9,77 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// State is how far an order has come.
+// State is the state of an order.
 type State string
 
 const (
-	// Waiting: the payment is known, and the policy asks more of it. Nobody was told.
+	// Waiting means that the payment is known but the policy has not accepted it. It has no messages yet.
 	Waiting State = "waiting"
-	// Accepted: the payee was told, or is about to be.
+	// Accepted means that the policy has accepted the payment.
 	Accepted State = "accepted"
-	// Reversed: it had been accepted, and came to nothing.
+	// Reversed means that the payment failed or expired after it was accepted.
 	Reversed State = "reversed"
-	// Final: a finalized block has it.
+	// Final means that a finalized block includes the payment.
 	Final State = "final"
 )
 
-// Order is a payment to one of the accounts, as the payee takes it.
+// Order is an incoming payment to one of the accounts, with the payee's decision on it.
 type Order struct {
 	ID     fastpay.ID
 	Payer  common.Address
-	Payee  common.Address // the account
+	Payee  common.Address
 	Asset  common.Address
 	Amount uint256.Int // in token units
 	Fee    uint256.Int // paid to the network by the payer, in addition to Amount
 	Note   common.Hash // SHA-256 of the payer's text, or zeros
 	State  State
 	Stage  fastpay.Stage
-	// Decision is why it was accepted, or why it waits.
+	// Decision explains why it was accepted or is waiting.
 	Decision acceptance.Decision
-	// Match is what the order is for; nil if its note is of no request.
+	// Match relates the order to the request that its note matches. It is nil if there is none.
 	Match *Match
-	// NoteText is what the payer wrote, if that has come. It is a stranger's text: escape it where you show it.
+	// NoteText is the payer's text, if it has arrived. It is untrusted input: escape it before displaying it.
 	NoteText string
-	// Messages are what the payee is told of it, in order.
+	// Messages are the order's messages, oldest first.
 	Messages []Message
-	// Transfer is nil for a payment of the network.
+	// Transfer is nil for an Allegro payment.
 	Transfer *Transfer
 }
 
-// Verdict compares a payment with the request that its note names.
+// Verdict compares a payment with the request that its note matches.
 type Verdict string
 
 const (
 	Exact      Verdict = "exact"
-	Under      Verdict = "under"       // with what was paid before, it is less than was asked
-	Over       Verdict = "over"        // with what was paid before, it is more
-	Double     Verdict = "double"      // all that was asked had been paid before
-	WrongAsset Verdict = "wrong_asset" // another token was asked
+	Under      Verdict = "under"       // including earlier payments, less than requested
+	Over       Verdict = "over"        // including earlier payments, more than requested
+	Double     Verdict = "double"      // the request was already paid in full
+	WrongAsset Verdict = "wrong_asset" // the request is for another token
 )
 
-// Match ties an order to a request.
+// Match relates an order to a request.
 type Match struct {
 	Note       string // the request's text
 	Asked      uint256.Int
-	PaidBefore uint256.Int // by accepted payments for the same request, in the same asset
+	PaidBefore uint256.Int // by earlier accepted payments for the same request, in the same asset
 	Verdict    Verdict
 	Late       bool // it was accepted after the request had expired
 }
 
-// Asked is a request that payments can be tied to.
+// Asked is a payment request that payments can be matched to.
 type Asked struct {
 	Note    string
-	Payee   common.Address // zeros: any of the accounts
+	Payee   common.Address // zero for any of the accounts
 	Asset   common.Address
 	Amount  uint256.Int // in token units
-	Expires uint64      // seconds; 0: never
-	// Made is when the request was made. PaidBefore is what its note had been paid by then, for
-	// an earlier request: the book counts what has come since.
+	Expires uint64      // chain seconds; 0 for never
+	// Made is the request's creation time. PaidBefore is the amount that earlier requests with the same note had
+	// received by then; the book counts only later payments.
 	Made       time.Time
 	PaidBefore uint256.Int
 }
 
-// since is what was paid for the request itself, given all that its note was paid.
+// since returns the amount paid for this request, given the total paid with its note.
 func (r *Asked) since(paid uint256.Int) uint256.Int {
 	if _, underflow := paid.SubOverflow(&paid, &r.PaidBefore); underflow {
 		paid.Clear()
@@ -87,8 +87,8 @@ func (r *Asked) since(paid uint256.Int) uint256.Int {
 	return paid
 }
 
-// match compares a payment with a request. before is what was accepted for it, now the
-// chain's time in seconds.
+// match compares a payment with a request. before is the amount already accepted for the request, and now is the chain
+// time in seconds.
 func match(r Asked, asset common.Address, amount, before uint256.Int, now uint64) *Match {
 	m := &Match{Note: r.Note, Asked: r.Amount, PaidBefore: before, Late: r.Expires > 0 && now >= r.Expires}
 	sum, overflow := new(uint256.Int).AddOverflow(&before, &amount)

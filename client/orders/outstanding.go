@@ -7,13 +7,12 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// tally is what is outstanding of an asset.
+// tally is the outstanding amount of an asset.
 type tally struct {
 	total  uint256.Int
 	payers map[common.Address]*uint256.Int
 }
 
-// outstandingOf is what a decision on a payer's payment depends on.
 func (b *Book) outstandingOf(asset, payer common.Address) (out acceptance.Outstanding) {
 	t := b.outstanding[asset]
 	if t == nil {
@@ -26,8 +25,8 @@ func (b *Book) outstandingOf(asset, payer common.Address) (out acceptance.Outsta
 	return out
 }
 
-// count keeps an order in what is outstanding while it was accepted at CERTIFIED and no
-// block has it.
+// count updates the outstanding amounts. An order counts from its acceptance at CERTIFIED until a block includes it or
+// it is reversed.
 func (b *Book) count(o *openOrder, stage fastpay.Stage) {
 	counts := o.State == Accepted && o.At == fastpay.StageCertified && stage.Rank() < fastpay.StageIncluded.Rank()
 	if counts == o.counted {

@@ -6,8 +6,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// tellIfPaidInFull makes the message [KindPaidInFull] if an order that has just been counted for its
-// request has paid the rest of it.
+// checkPaidInFull adds a [KindPaidInFull] message if an order that was just counted toward its request has paid the
+// remainder.
 func (t *batch) checkPaidInFull(o *openOrder, f paymentState) error {
 	cfg := &t.book.cfg
 	if !cfg.PaidInFull || o.Match == nil || slices.ContainsFunc(o.Messages, func(m storedMessage) bool { return m.Kind == KindPaidInFull }) {
@@ -31,7 +31,7 @@ func (t *batch) checkPaidInFull(o *openOrder, f paymentState) error {
 	}
 	paid = asked.since(paid)
 	if paid.Lt(&due) || !paid.Lt(new(uint256.Int).Add(&due, o.Amount)) {
-		return nil // something is still open, or nothing was without this order
+		return nil // the request is still unpaid, or was already paid without this order
 	}
 	return t.addMessage(o, f, KindPaidInFull)
 }

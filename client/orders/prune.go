@@ -5,8 +5,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
-// forget lets go of the details of the oldest orders that are over and told, if more are
-// kept than should be. The caller holds mu.
+// prune deletes the details of the oldest closed and delivered orders beyond Config.Keep. The caller holds mu.
 func (b *Book) prune() error {
 	excess := b.kept - b.cfg.Keep
 	if b.cfg.Keep == 0 || excess <= 0 {
@@ -36,5 +35,5 @@ func (b *Book) prune() error {
 		return err
 	}
 	b.kept -= pruned
-	return b.cfg.Store.Put(w, false) // a crash forgets later
+	return b.cfg.Store.Put(w, false) // unsynced: a crash only delays the pruning
 }

@@ -2,8 +2,8 @@ package orders
 
 import "github.com/ethereum/go-ethereum/common"
 
-// line names messages that are told one after the other. A payer has one for its payments and one for its
-// transfers: a receiver that wants a QC refuses every transfer, and that must hold up no payment.
+// queueKey identifies a queue of messages that are delivered in order. A payer has one queue for payments and one for
+// ordinary transfers, because a receiver that requires a QC refuses every transfer, and that must not block payments.
 type queueKey struct {
 	payer     common.Address
 	transfers bool

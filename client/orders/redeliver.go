@@ -10,16 +10,15 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
-// ErrUnknown means that there is no such order, or that its details were let go.
+// ErrUnknown means that an order does not exist or was pruned.
 var ErrUnknown = errors.New("there is no such order")
 
 // ErrNobody means that the book has no [Deliverer].
 var ErrNobody = errors.New("order delivery is not configured: set delivery.webhook or delivery.command and restart")
 
-// Redeliver tells all messages of an order again, behind the payer's others; those that
-// nobody has taken yet keep their place. None of its payer waits any longer after failures, and a
-// receiver that wanted no more messages is tried once more.
-// The error wraps [ErrUnknown] if there is no such order, or is [ErrNobody].
+// Redeliver queues all messages of an order again, after the payer's other messages. Messages that are still queued
+// keep their position. It cancels the payer's backoff, and resumes delivery if the receiver had stopped it. The error
+// wraps [ErrUnknown] if there is no such order, or is [ErrNobody].
 func (b *Book) Redeliver(id fastpay.ID) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -37,12 +36,12 @@ func (b *Book) Redeliver(id fastpay.ID) error {
 	return err
 }
 
-// Redelivery selects messages for [Book.RedeliverAll]. The zero value is all that were missed: those that
-// a receiver has refused, and those from a time without one.
+// Redelivery selects messages for [Book.RedeliverAll]. The zero value selects all unacknowledged messages: those that
+// the receiver refused, and those created while there was no receiver.
 type Redelivery struct {
-	// Since and Until bound when a message was made, the second from above; zero: no bound.
+	// Since (inclusive) and Until (exclusive) bound a message's creation time. Zero means no bound.
 	Since, Until time.Time
-	// Taken adds the messages that were acknowledged, for a receiver that has lost them.
+	// Taken also selects acknowledged messages, for a receiver that has lost them.
 	Taken bool
 }
 
@@ -51,8 +50,8 @@ func (r *Redelivery) selects(m *storedMessage) bool {
 	return (r.Taken || m.Delivered == 0) && !at.Before(r.Since) && (r.Until.IsZero() || at.Before(r.Until))
 }
 
-// RedeliverAll is [Book.Redeliver] for the selected messages of all orders, the oldest order first. It
-// returns how many are on their way. The error is [ErrNobody], the store's or that of ctx.
+// RedeliverAll is like [Book.Redeliver] for the selected messages of all orders, oldest order first. It returns the
+// number of messages that are now queued. The error is [ErrNobody], or comes from the store or from ctx.
 func (b *Book) RedeliverAll(ctx context.Context, r Redelivery) (messages int, err error) {
 	if !b.cfg.Told {
 		return 0, ErrNobody
@@ -74,7 +73,7 @@ func (b *Book) RedeliverAll(ctx context.Context, r Redelivery) (messages int, er
 	return messages, err
 }
 
-// redeliver sends the selected messages of some orders on their way, and counts them. The caller holds mu.
+// redeliver queues the selected messages of some orders and returns their number. The caller holds mu.
 func (b *Book) redeliver(ids []fastpay.ID, r Redelivery) (messages int, err error) {
 	t := b.newBatch()
 	for _, id := range ids {
@@ -91,7 +90,7 @@ func (b *Book) redeliver(ids []fastpay.ID, r Redelivery) (messages int, err erro
 	return messages, nil
 }
 
-// retell adds the selected messages of an order to a turn, and counts them.
+// requeue adds the selected messages of an order to the batch and returns their number.
 func (t *batch) requeue(id fastpay.ID, r Redelivery) (messages int, err error) {
 	b := t.book
 	s, _, err := b.stored(id)
@@ -110,7 +109,7 @@ func (t *batch) requeue(id fastpay.ID, r Redelivery) (messages int, err error) {
 	endFollows := r.selects(&s.Messages[last]) && (r.Taken || !waits[last])
 	for i := range s.Messages {
 		m := &s.Messages[i]
-		// A receiver that heard "accepted", and no "reversed" behind it, would hand over goods for nothing.
+		// A receiver that got "accepted" without the later "reversed" would hand over goods unpaid.
 		misleads := !endFollows && !waits[i] && (s.State == Reversed || m.Kind == KindReversed)
 		if !r.selects(m) || misleads {
 			continue

@@ -11,14 +11,14 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// tiedKey lists an order under its request. A note can be used again, so the key also says when the
-// request was made.
+// requestIndexKey returns the key that lists an order under its request. A note can be reused, so the key includes the
+// request's creation time.
 func requestIndexKey(note common.Hash, made time.Time, number uint64) []byte {
 	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{storekey.ClientRequestOrder}, note[:]), uint64(made.UnixMicro()))
 	return binary.BigEndian.AppendUint64(key, number)
 }
 
-// OfRequest returns the orders that were accepted for a request, the oldest first. made is [Asked.Made].
+// OfRequest returns the orders that were accepted for a request, oldest first. made is [Asked.Made].
 func (b *Book) OfRequest(note common.Hash, made time.Time) (list []Order, err error) {
 	err = b.cfg.Store.Range(requestIndexKey(note, made, 0), requestIndexKey(note, made, waitingPosition), false, func(_, id []byte) (bool, error) {
 		o, known, err := b.Show(common.BytesToHash(id))
@@ -30,8 +30,8 @@ func (b *Book) OfRequest(note common.Hash, made time.Time) (list []Order, err er
 	return list, err
 }
 
-// TieEarlier lets [Book.OfRequest] find the orders that an earlier version has accepted. madeOf says when
-// the request was made that had a note at a time; zero if it is not known. Call it before [Book.Run].
+// TieEarlier adds the orders of older versions to the index that [Book.OfRequest] uses. madeOf returns the creation
+// time of the request that had a note at a given time, or zero if it is unknown. Call TieEarlier before [Book.Run].
 func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time, error)) error {
 	return b.inBatches(b.indexed, b.nextOrder, func(ids []fastpay.ID) error {
 		b.mu.Lock()
@@ -57,17 +57,16 @@ func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time
 				w.set(requestIndexKey(s.Note, made, s.Number), id[:])
 			}
 		}
-		return b.cfg.Store.Put(w, false) // after a crash they are tied again
+		return b.cfg.Store.Put(w, false) // unsynced: a crash only repeats the work
 	})
 }
 
-// noteTied notes that all orders up to a number are listed under their requests. The caller holds mu.
+// markIndexed records that the request index covers all orders up to a number. The caller holds mu.
 func (b *Book) markIndexed(w changes, number uint64) {
 	b.indexed = number + 1
 	w.set([]byte{storekey.ClientRequestOrderEnd}, binary.BigEndian.AppendUint64(nil, b.indexed))
 }
 
-// loadTied reads what noteTied has written.
 func (b *Book) loadIndexed() error {
 	value, err := b.cfg.Store.Get([]byte{storekey.ClientRequestOrderEnd})
 	if err != nil || value == nil {

@@ -12,37 +12,35 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// fact is what the Board says of a payment to one of the accounts.
+// paymentState is the Board's view of a payment to one of the accounts.
 type paymentState struct {
 	id      fastpay.ID
 	payee   common.Address
 	tx      *fastpay.Tx // nil for a transfer
-	qc      *fastpay.QC // nil: none is held
+	qc      *fastpay.QC // nil if the wallet has none
 	payment acceptance.Payment
 	// closure is the number of payments that must execute for it, itself included; 0 unless a decision at CERTIFIED is due.
 	closure int
 	final   bool
-	height  uint64 // of the newest block
-	time    uint64 // the same, in seconds
+	height  uint64 // of the latest block
+	time    uint64 // of the latest block, in seconds
 }
 
-// recheckInterval is the least time between two looks at the payments that a limit keeps
-// waiting.
+// recheckInterval is the minimum time between checks of the payments that wait for a limit.
 const recheckInterval = 50 * time.Millisecond
 
-// glance is what one look at the Board has found.
+// scanResult is the result of one scan of the Board.
 type scanResult struct {
 	states   []paymentState
-	evicted  []fastpay.ID // open orders whose payment is not held
-	newBlock bool         // the height has changed
-	// wait is in how long it is time to look at the payments that a limit keeps waiting;
-	// 0: not before the Board changes.
+	evicted  []fastpay.ID // payments that the Board no longer has
+	newBlock bool         // the latest block has changed
+	// wait is the time until the next scan is due, or 0 if only a change of the Board requires one.
 	wait time.Duration
 }
 
-// look reads the payments that have changed, and those that wait for a limit if anything
-// has. After a new block it reads every open order, since the Board may let go of what is
-// over, and forgets who waits for nothing any more. The caller holds mu.
+// scan reads the payments that have changed and, after any change, those that wait for a limit. After a new block it
+// also reads every open order and drops evicted waiting payments, because the Board evicts without reporting a change.
+// The caller holds mu.
 func (b *Book) scan() (result scanResult) {
 	now := b.cfg.Now()
 	behind := b.fetcher.Behind()
@@ -62,7 +60,7 @@ func (b *Book) scan() (result scanResult) {
 				}
 			}
 		}
-		if b.certified || result.newBlock { // else they wait for a block in any case, and are thousands in a wallet with many accounts
+		if b.certified || result.newBlock { // otherwise they wait for a block anyway, and a large wallet has thousands
 			ids = slices.AppendSeq(ids, maps.Keys(b.outOfOrder))
 		}
 		for _, account := range b.added {
@@ -92,17 +90,16 @@ func (b *Book) scan() (result scanResult) {
 				result.states = append(result.states, b.stateOf(board, tx))
 			}
 		}
-		// In the same look: what came since is not among the facts, and nothing may overtake it.
+		// Order them under the same read, so that no payment can arrive in between and be overtaken.
 		b.sort(result.states)
 		result.states = b.deferOutOfOrder(board, result.states, behind, now)
 	})
-	b.closed = nil // the first look is at all that the Board holds: whoever has just paid must not wait for that
+	b.closed = nil // only the first scan covers the whole Board, and must not delay new payments
 	return result
 }
 
-// sort brings payments into the order in which they are decided on. What is settled makes room for
-// what waits, which has come before what is new; and those of a lane keep its order, whichever of
-// them came first.
+// sort puts payments into the order in which they are decided. Open orders come first, because their settlement frees
+// limits. Waiting payments follow, then new ones. Payments of one lane stay in lane order, whichever arrived first.
 func (b *Book) sort(states []paymentState) {
 	lanes := make(map[common.Hash]uint64) // the first rank of each
 	for _, f := range states {
@@ -117,14 +114,14 @@ func (b *Book) sort(states []paymentState) {
 	})
 }
 
-// turnPatience bounds how long a payment waits for those below it: nobody may hold up a payer for good.
+// orderingWait bounds how long a payment waits for its predecessors, so that a payer cannot be blocked forever.
 const orderingWait = 30 * time.Second
 
-// inTurn leaves out, for later looks, what would overtake a payment below it in its lane: one that the
-// node has yet to say the end of, or, while a wallet that was away has not heard what it missed, one that
-// is not known.
+// deferOutOfOrder removes the payments that would overtake a predecessor in their lane; a later scan picks them up.
+// That is the case if the predecessor's outcome has not been read from the node, or if the predecessor is unknown and
+// the wallet is still catching up.
 func (b *Book) deferOutOfOrder(board *fastpay.Board, states []paymentState, behind bool, now time.Time) []paymentState {
-	left := make(map[common.Hash]bool) // lanes of payments that are left out
+	left := make(map[common.Hash]bool) // lanes with a deferred payment
 	scanned := make(map[fastpay.ID]bool, len(states))
 	for _, f := range states {
 		scanned[f.id] = true
@@ -151,7 +148,7 @@ func (b *Book) deferOutOfOrder(board *fastpay.Board, states []paymentState, behi
 	})
 }
 
-// limited are the payments that a limit keeps waiting.
+// limited returns the payments that wait for a limit.
 func (b *Book) limited() (ids []fastpay.ID) {
 	for id, w := range b.waiting {
 		if w.decision.Limited {
@@ -161,7 +158,7 @@ func (b *Book) limited() (ids []fastpay.ID) {
 	return ids
 }
 
-// rank puts open orders before payments that wait, in their order, and new ones last.
+// rank sorts open orders first, then waiting payments by arrival, then new ones.
 func (b *Book) rank(id fastpay.ID) uint64 {
 	if b.open[id] != nil {
 		return 0
@@ -172,12 +169,12 @@ func (b *Book) rank(id fastpay.ID) uint64 {
 	return math.MaxUint64
 }
 
-// bringBack gives the Board an open order's payment again, which it has let go. What
-// became of it is then asked of the chain. The error is the store's.
+// restorePayment adds the evicted payment of an open order to the Board again, which then reads its outcome from the
+// chain. Errors come from the store.
 func (b *Book) restorePayment(id fastpay.ID) error {
 	o := b.open[id]
 	if o == nil {
-		return nil // it waited, and waits no more
+		return nil // it was only waiting
 	}
 	return b.cfg.Replica.Update(func(board *fastpay.Board) {
 		qc, err := board.Rules().ParseQC(o.QC)
@@ -190,7 +187,6 @@ func (b *Book) restorePayment(id fastpay.ID) error {
 	})
 }
 
-// factOf describes a payment.
 func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	env, latest := tx.Envelope(), board.Latest()
 	f := paymentState{
@@ -201,7 +197,7 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 		},
 	}
 	o := b.open[f.id]
-	if o == nil && b.mayAccept(f.payment.Stage) || o != nil && f.payment.Stage.Terminal() { // what is told has it
+	if o == nil && b.mayAccept(f.payment.Stage) || o != nil && f.payment.Stage.Terminal() { // a message will include the QC
 		f.qc = b.proofOf(board, f.id)
 	}
 	f.payment.Proved = f.qc != nil
@@ -209,7 +205,7 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 		return f
 	}
 	if o != nil || !b.certified {
-		return f // it is accepted, or waits for a block, whatever it stands on
+		return f // its ancestors do not matter: it is already accepted, or waits for a block
 	}
 	order, complete, unread := board.CoveredClosure(tx.ID(), maxClosure)
 	if !complete {
@@ -226,11 +222,11 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	f.payment.OwnParent = slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return tx.Sender() == b.sponsor })
 	f.payment.Depth, f.payment.Complete = depth, true
 	f.payment.Unfunded = board.Unfunded(order)
-	// A payment of a lane that was never read looks certified whatever the chain has made of
-	// it: it may have failed long ago, and be gossiped once more.
+	// A payment in an unread lane looks certified regardless of its state on the chain. It may have failed long ago and
+	// been gossiped again.
 	f.payment.Unread = unread || slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return board.Unread(tx.ID()) })
 	f.payment.Margin = time.Duration(int64(expires)-int64(latest.Time)) * time.Second
-	// A node that stands still shows an old time: the own clock goes on, and may be wrong.
+	// A halted node reports an old time, and the local clock may be wrong, so use the smaller margin.
 	f.payment.Margin = min(f.payment.Margin, time.Unix(int64(expires), 0).Sub(b.cfg.Now()))
 	return f
 }
@@ -238,12 +234,11 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 // mayAccept reports whether the policy can accept a payment in a stage.
 func (b *Book) mayAccept(s fastpay.Stage) bool { return b.certified || s.Executed() }
 
-// maxClosure bounds the payments that a decision at CERTIFIED looks at: what stands on more
-// waits for a block.
+// maxClosure bounds the closure that a decision at CERTIFIED examines. A payment with a larger one waits for a block.
 const maxClosure = 256
 
-// proofOf is the QC of a payment: the Board's, or that of an order whose payment the Board
-// has let go of and has heard of again; nil if neither has one.
+// proofOf returns a payment's QC from the Board, or else from its order, or nil. The Board may lack it after evicting
+// the payment and receiving it again.
 func (b *Book) proofOf(board *fastpay.Board, id fastpay.ID) *fastpay.QC {
 	qc, held := board.QC(id)
 	o := b.open[id]

@@ -14,14 +14,14 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// placeOver says that nothing can happen to an order any more, so that a start need not read it.
+// closedMarker marks an order that can no longer change, so that Open need not read it.
 const closedMarker = 1
 
 // storedOrder is an order on disk.
 type storedOrder struct {
-	Number   uint64          `json:"number"` // orders are numbered as they are accepted
+	Number   uint64          `json:"number"` // in the order of acceptance
 	Payer    common.Address  `json:"payer"`
-	Payee    common.Address  `json:"payee,omitzero"` // zeros: the first account, of a version that knew no other
+	Payee    common.Address  `json:"payee,omitzero"` // zero in orders of older versions, which had only the first account
 	Asset    common.Address  `json:"asset"`
 	Amount   *uint256.Int    `json:"amount"`
 	Fee      uint256.Int     `json:"fee,omitzero"`
@@ -33,18 +33,18 @@ type storedOrder struct {
 	Reason   string          `json:"reason"`
 	Match    *Match          `json:"match,omitempty"`
 	QC       []byte          `json:"qc,omitempty"`   // canonical bytes
-	Over     bool            `json:"over,omitempty"` // nothing can happen to it any more
-	Seq      *uint64         `json:"seq,omitempty"`  // of a payment
+	Over     bool            `json:"over,omitempty"` // the order is closed and can no longer change
+	Seq      *uint64         `json:"seq,omitempty"`  // nil for a transfer
 	Transfer *Transfer       `json:"transfer,omitempty"`
 	Messages []storedMessage `json:"messages"`
 }
 
 type storedMessage struct {
-	Number    uint64          `json:"number"` // messages are numbered as they are made
+	Number    uint64          `json:"number"` // in the order of queuing
 	Kind      Kind            `json:"kind"`
 	Body      json.RawMessage `json:"body"`
 	At        int64           `json:"at"`                  // Unix microseconds
-	Delivered int64           `json:"delivered,omitempty"` // the same; 0: not yet
+	Delivered int64           `json:"delivered,omitempty"` // Unix microseconds; 0 if undelivered
 }
 
 func orderKey(id fastpay.ID) []byte { return append([]byte{storekey.ClientOrder}, id[:]...) }
@@ -57,14 +57,13 @@ func paidKey(note common.Hash, asset common.Address) []byte {
 	return append(append([]byte{storekey.ClientPaid}, note[:]...), asset[:]...)
 }
 
-// changes are new values by key, which become durable together; nil removes the key.
+// changes is a set of writes that are applied atomically. A nil value deletes the key.
 type changes map[string][]byte
 
 func (c changes) set(key, value []byte) { c[string(key)] = append([]byte{}, value...) }
 
 func (c changes) remove(key []byte) { c[string(key)] = nil }
 
-// put adds an order.
 func (c changes) put(id fastpay.ID, s *storedOrder) error {
 	data, err := json.Marshal(s)
 	if err != nil {
@@ -74,7 +73,7 @@ func (c changes) put(id fastpay.ID, s *storedOrder) error {
 	return nil
 }
 
-// parse reads an order; nil if its details were let go.
+// parse decodes an order. It returns nil for a pruned one.
 func parse(id fastpay.ID, data []byte) (*storedOrder, error) {
 	if len(data) == 0 {
 		return nil, nil
@@ -86,7 +85,7 @@ func parse(id fastpay.ID, data []byte) (*storedOrder, error) {
 	return s, nil
 }
 
-// get reads an order. known is true also for one whose details were let go.
+// get reads an order. For a pruned order, s is nil and known is true.
 func (b *Book) get(id fastpay.ID) (s *storedOrder, known bool, err error) {
 	data, err := b.cfg.Store.Get(orderKey(id))
 	if err != nil || data == nil {
@@ -96,22 +95,22 @@ func (b *Book) get(id fastpay.ID) (s *storedOrder, known bool, err error) {
 	return s, true, err
 }
 
-// Still calls f while no payment is decided on: what [Book.Paid] says does not change meanwhile.
+// Still calls f while no payment can be accepted or reversed, so the results of [Book.Paid] do not change during f.
 func (b *Book) Still(f func() error) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return f()
 }
 
-// Paid is what accepted payments with a note have paid in an asset, without those that came to
-// nothing. The note may have been that of several requests, one after the other.
+// Paid returns the total of the accepted payments with a note in an asset, excluding reversed ones. It covers all
+// requests that have used the note.
 func (b *Book) Paid(note common.Hash, asset common.Address) (sum uint256.Int, err error) {
 	value, err := b.cfg.Store.Get(paidKey(note, asset))
 	sum.SetBytes(value)
 	return sum, err
 }
 
-// view is an order as it is shown.
+// view converts a stored order to its public form.
 func (b *Book) view(id fastpay.ID, s *storedOrder) Order {
 	o := Order{
 		ID: id, Payer: s.Payer, Payee: cmp.Or(s.Payee, b.cfg.Account), Asset: s.Asset, Amount: *s.Amount, Fee: s.Fee, Note: s.Note, State: s.State, Stage: s.Stage,

@@ -12,15 +12,15 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Transfer says where the chain has an order that came as a Tempo transfer, without a payment of the network.
+// Transfer locates an order that arrived as an ordinary Tempo transfer instead of an Allegro payment.
 type Transfer struct {
 	TxHash   common.Hash `json:"tx_hash"`
 	LogIndex uint64      `json:"log_index,string"`
 	Block    uint64      `json:"block,string"`
-	Memo     common.Hash `json:"memo"` // zeros: none
+	Memo     common.Hash `json:"memo"` // zero if there is none
 }
 
-// ID is the id of the transfer's order. No payer can choose it, and no payment of the network has it.
+// ID returns the id of the transfer's order. A payer cannot choose it, and it never equals a payment's tx id.
 func (t *Transfer) ID() fastpay.ID {
 	return fastpay.H("allegro/v1/transfer", binary.BigEndian.AppendUint64(t.TxHash.Bytes(), t.LogIndex))
 }
@@ -33,12 +33,12 @@ type Received struct {
 	Asset  common.Address `json:"asset"`
 	Amount *uint256.Int   `json:"amount"`
 	Time   uint64         `json:"time"` // of the block, in seconds
-	Seq    *uint64        `json:"seq"`  // the slot that it used in its payer's lane; nil: it used no lane
+	Seq    *uint64        `json:"seq"`  // its slot in the payer's lane; nil if it used no lane
 }
 
-// Receive makes orders of transfers, and passes over those that it was given before. One that used a lane waits
-// for its payment first. progress are the caller's own values for the store, which become durable together
-// with the orders. The error is the store's, as that of [Book.Run] is.
+// Receive turns transfers into orders and skips duplicates. A transfer that used a lane first waits for its payment.
+// progress holds the caller's own store values, which are written atomically with the orders. Errors come from the
+// store, with the same consequences as in [Book.Run].
 func (b *Book) Receive(transfers []Received, progress map[string][]byte) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -62,7 +62,7 @@ func (t *batch) receive(r Received) error {
 	return t.acceptTransfer(&r, request.NoteHashOf(r.Memo))
 }
 
-// acceptTransfer makes an order that is final at once.
+// acceptTransfer creates an order that is final at once.
 func (t *batch) acceptTransfer(r *Received, note common.Hash) error {
 	o := &storedOrder{
 		Payer: r.Payer, Payee: r.Payee, Asset: r.Asset, Amount: r.Amount, Note: note, Transfer: &r.Transfer,

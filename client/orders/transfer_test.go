@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// transferOf is a payment as the chain shows it.
+// transferOf returns a payment's transfer on the chain.
 func transferOf(tx *fastpay.Tx) orders.Received {
 	env := tx.Envelope()
 	return orders.Received{
@@ -28,7 +28,7 @@ func (s *shop) receive(r orders.Received) {
 	synctest.Wait()
 }
 
-// finalOrders are the orders that are final an hour later.
+// finalOrders returns the orders that are final an hour later.
 func (s *shop) finalOrders() (ids []fastpay.ID) {
 	time.Sleep(time.Hour)
 	s.block(0)
@@ -41,8 +41,8 @@ func (s *shop) finalOrders() (ids []fastpay.ID) {
 }
 
 func TestAPaymentAndItsTransferAreOneOrder(t *testing.T) {
-	// p: the payment comes and is settled, f: it comes and the chain has another transaction in its slot,
-	// t: the transfer is read, w: an hour passes, c: the shop crashes.
+	// Steps: p, the payment arrives and settles; f, it arrives but another transaction uses its slot; t, the transfer
+	// is read; w, an hour passes; c, the shop crashes.
 	for steps, byTransfer := range map[string]bool{"pt": false, "tp": false, "tctp": false, "pctt": false, "twp": true, "tcwcptc": true, "ttwtp": true, "ft": true, "tf": true} {
 		t.Run(steps, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

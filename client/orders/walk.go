@@ -8,11 +8,11 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 )
 
-// batchSize is how many orders a walk through the book takes at once: new payments wait for no more.
+// batchSize is the number of orders that an iteration handles at once. It bounds the delay for new payments.
 const batchSize = 256
 
-// Each visits the orders that were accepted from one time on and before another, the oldest first. A zero
-// time is no bound. The book goes on meanwhile, however slow visit is.
+// Each visits the orders that were accepted in [since, until), oldest first. A zero time means no bound. A slow visit
+// does not block the book.
 func (b *Book) Each(since, until time.Time, visit func(Order) error) error {
 	var first uint64
 	end, err := b.acceptedBefore(until)
@@ -36,7 +36,7 @@ func (b *Book) Each(since, until time.Time, visit func(Order) error) error {
 	})
 }
 
-// inBatches visits the orders from one number on and below another.
+// inBatches visits the orders with numbers in [first, end).
 func (b *Book) inBatches(first, end uint64, visit func([]fastpay.ID) error) error {
 	for first < end {
 		var ids []fastpay.ID

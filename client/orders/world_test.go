@@ -34,10 +34,10 @@ var (
 	seller = common.HexToAddress("0x5e11e5")
 )
 
-// genesis is the time of block 0, in seconds: that of a synctest bubble's beginning.
+// genesis is the time of block 0, in seconds. A synctest bubble starts at that time.
 const genesis = 946_684_800
 
-// world is a committee of one and a chain that a test moves, with a shop that can crash.
+// world is a committee of one, a chain that the test advances, and a shop that can crash.
 type world struct {
 	t         *testing.T
 	rules     *fastpay.Rules
@@ -46,11 +46,11 @@ type world struct {
 
 	disk   vfs.FS
 	limits fastpay.BoardLimits
-	cfg    orders.Config // what a test sets of it
+	cfg    orders.Config // the fields that a test sets
 	height uint64
 	now    func() time.Time
 	mu     sync.Mutex
-	chain  map[common.Hash][]tx76.Outcome // what used the lanes' slots, by lane; guarded by mu
+	chain  map[common.Hash][]tx76.Outcome // outcomes of the used slots, by lane; guarded by mu
 }
 
 func newWorld(t *testing.T) *world {
@@ -84,7 +84,7 @@ func (w *world) payer(i int) *ecdsa.PrivateKey {
 	return key
 }
 
-// envelope is a payer's first payment of an amount to the seller.
+// envelope returns a payer's first payment to the seller.
 func (w *world) envelope(payer int, amount uint64, note string) fastpay.Envelope {
 	env := fastpay.Envelope{
 		ChainID: 1337, CommitteeID: w.committee.ID(), Asset: asset, Sender: crypto.PubkeyToAddress(w.payer(payer).PublicKey),
@@ -97,7 +97,6 @@ func (w *world) envelope(payer int, amount uint64, note string) fastpay.Envelope
 	return env
 }
 
-// sign makes a payment of an envelope.
 func (w *world) sign(payer int, env fastpay.Envelope) *fastpay.Tx {
 	w.t.Helper()
 	tx, err := w.rules.SignTx(env, w.payer(payer))
@@ -110,7 +109,7 @@ func (w *world) tx(payer int, amount uint64, note string) *fastpay.Tx {
 	return w.sign(payer, w.envelope(payer, amount, note))
 }
 
-// next is the payer's payment behind another one.
+// next returns the payer's payment after prev.
 func (w *world) next(payer int, prev *fastpay.Tx, amount uint64) *fastpay.Tx {
 	w.t.Helper()
 	env := w.envelope(payer, amount, "")
@@ -129,7 +128,7 @@ func (w *world) qc(tx *fastpay.Tx) *fastpay.QC {
 	return fastpay.NewQC(w.committee, tx, []*fastpay.Certificate{b.Certificate(0)})
 }
 
-// settles is a payment's effect in a block.
+// settles returns the outcome of a payment that succeeds in a block.
 func (w *world) settles(tx *fastpay.Tx, block uint64) tx76.Outcome {
 	env := tx.Envelope()
 	return tx76.Outcome{
@@ -138,21 +137,21 @@ func (w *world) settles(tx *fastpay.Tx, block uint64) tx76.Outcome {
 	}
 }
 
-// fails is a payment that reverts in a block.
+// fails returns the outcome of a payment that reverts.
 func (w *world) fails(tx *fastpay.Tx, block uint64) tx76.Outcome {
 	o := w.settles(tx, block)
 	o.Success, o.Plain, o.Transfers, o.Attempted = false, 0, nil, tx.ID()
 	return o
 }
 
-// foreign is another transaction in a payment's slot.
+// foreign returns the outcome of another transaction in a payment's slot.
 func (w *world) foreign(tx *fastpay.Tx, block uint64) tx76.Outcome {
 	o := w.settles(tx, block)
 	o.Plain, o.Transfers = 0, nil
 	return o
 }
 
-// asked are a shop's requests.
+// asked holds a shop's requests.
 type asked map[common.Hash]orders.Asked
 
 func (a asked) ByNote(note common.Hash) (orders.Asked, bool) {
@@ -160,7 +159,7 @@ func (a asked) ByNote(note common.Hash) (orders.Asked, bool) {
 	return r, ok
 }
 
-// request makes the shop know a request.
+// request adds a payment request to the shop.
 func (w *world) request(note string, amount, expires uint64) {
 	if w.cfg.Requests == nil {
 		w.cfg.Requests = asked{}
@@ -168,7 +167,7 @@ func (w *world) request(note string, amount, expires uint64) {
 	w.cfg.Requests.(asked)[fastpay.NoteHash(note)] = orders.Asked{Note: note, Asset: asset, Amount: *uint256.NewInt(amount), Expires: expires}
 }
 
-// use lets the chain's slots be used.
+// use records outcomes on the chain.
 func (w *world) use(outcomes ...tx76.Outcome) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -177,7 +176,7 @@ func (w *world) use(outcomes ...tx76.Outcome) {
 	}
 }
 
-// laneOf is the key under which a world keeps what used a lane.
+// laneOf returns the key of an outcome's lane in world.chain.
 func laneOf(o tx76.Outcome) common.Hash {
 	return crypto.Keccak256Hash(o.Sender[:], o.NonceKey.Bytes())
 }
@@ -186,12 +185,12 @@ func laneOf(o tx76.Outcome) common.Hash {
 type node struct {
 	*replica.Replica
 	w      *world
-	silent atomic.Bool // it does not answer
+	silent atomic.Bool // the chain node does not answer
 	asked  atomic.Int64
-	behind atomic.Bool // it was away
+	behind atomic.Bool
 }
 
-// Behind reports whether the shop still has to hear what it missed.
+// Behind implements [orders.Fetcher].
 func (n *node) Behind() bool { return n.behind.Load() }
 
 // AskNode answers the Board's questions from the world's chain.
@@ -202,7 +201,7 @@ func (n *node) AskNode() {
 	}
 	go func() {
 		if err := n.Update(n.answer); err != nil && n.w.t.Context().Err() == nil {
-			n.w.t.Log("acknowledgements were not stored: ", err) // by a store that a test breaks
+			n.w.t.Log("acknowledgements were not stored: ", err) // expected if the test breaks the store
 		}
 	}()
 }
@@ -231,7 +230,7 @@ type shop struct {
 	failure  error // why Run ended
 }
 
-// open opens the book, and does not run it.
+// open opens the book without running it.
 func (w *world) open() *shop {
 	w.t.Helper()
 	s := &shop{w: w, disk: w.disk, registry: prometheus.NewRegistry()}
@@ -250,7 +249,7 @@ func (w *world) open() *shop {
 	return s
 }
 
-// start opens the book and runs it; with a deliverer, it is told.
+// start opens and runs the book, and delivers to d if it is not nil.
 func (w *world) start(d orders.Deliverer) *shop {
 	w.t.Helper()
 	s := w.open()
@@ -268,7 +267,7 @@ func (w *world) start(d orders.Deliverer) *shop {
 	return s
 }
 
-// close ends the run in order.
+// close ends the run cleanly.
 func (s *shop) close() {
 	s.w.t.Helper()
 	s.stop()
@@ -277,15 +276,15 @@ func (s *shop) close() {
 	require.NoError(s.w.t, s.store.Close())
 }
 
-// crash ends the run: what was not synced is lost.
+// crash ends the run and loses all unsynced data.
 func (s *shop) crash() {
 	s.w.t.Helper()
 	s.w.disk = s.disk.(*vfs.MemFS).CrashClone(vfs.CrashCloneCfg{})
 	s.close()
 }
 
-// certify lets the shop see QCs, again after a crash: one of which nothing durable was made
-// may be lost in it, until gossip brings it back.
+// certify gives the shop QCs. Call it again after a crash, as gossip would, because a QC that caused no sync may be
+// lost.
 func (s *shop) certify(txs ...*fastpay.Tx) {
 	s.w.t.Helper()
 	for _, tx := range txs {
@@ -298,7 +297,7 @@ func (s *shop) certify(txs ...*fastpay.Tx) {
 	synctest.Wait()
 }
 
-// block shows the next block, of which the one depth below is final.
+// block adds the next block and finalizes the one that is depth below it.
 func (s *shop) block(depth uint64, outcomes ...tx76.Outcome) {
 	s.w.t.Helper()
 	s.w.height++
@@ -306,7 +305,7 @@ func (s *shop) block(depth uint64, outcomes ...tx76.Outcome) {
 	s.advance(fastpay.ChainView{Latest: s.at(s.w.height), Finalized: s.at(s.w.height - min(depth, s.w.height)), Outcomes: outcomes})
 }
 
-// at is a block: one second each.
+// at returns a block. Blocks are one second apart.
 func (s *shop) at(number uint64) fastpay.Block {
 	return fastpay.Block{Number: number, Hash: common.Hash{1, byte(number >> 8), byte(number)}, Time: genesis + number}
 }
@@ -317,7 +316,7 @@ func (s *shop) advance(v fastpay.ChainView) {
 	synctest.Wait()
 }
 
-// states are the orders by payment.
+// states returns the order state of each payment.
 func (s *shop) states(txs ...*fastpay.Tx) (out []orders.State) {
 	s.w.t.Helper()
 	for _, tx := range txs {
@@ -328,7 +327,7 @@ func (s *shop) states(txs ...*fastpay.Tx) (out []orders.State) {
 	return out
 }
 
-// show is an order that there is.
+// show returns an order, which must exist.
 func (s *shop) show(tx *fastpay.Tx) orders.Order {
 	s.w.t.Helper()
 	o, ok, err := s.book.Show(tx.ID())
@@ -337,7 +336,6 @@ func (s *shop) show(tx *fastpay.Tx) orders.Order {
 	return o
 }
 
-// gauge is a series of the book.
 func (s *shop) gauge(name string) float64 {
 	s.w.t.Helper()
 	families, err := s.registry.Gather()
@@ -351,7 +349,7 @@ func (s *shop) gauge(name string) float64 {
 	return 0
 }
 
-// receiver is a payee's program. It remembers what it was told, in order.
+// receiver is a payee's application. It records the delivered messages in order.
 type receiver struct {
 	mu       sync.Mutex
 	received []string          // message ids
@@ -380,21 +378,20 @@ func (r *receiver) Deliver(_ context.Context, id fastpay.ID, m orders.Message) e
 	return nil
 }
 
-// setRefuse changes what is refused.
 func (r *receiver) setRefuse(refuse func(id fastpay.ID, m orders.Message) error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.refuse = refuse
 }
 
-// list is what was told so far.
+// list returns the ids of the messages received so far.
 func (r *receiver) list() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.received)
 }
 
-// once is what was told, each the first time.
+// once is like list, without duplicates.
 func (r *receiver) once() (out []string) {
 	for _, m := range r.list() {
 		if !slices.Contains(out, m) {
@@ -404,5 +401,4 @@ func (r *receiver) once() (out []string) {
 	return out
 }
 
-// message names a message.
 func message(tx *fastpay.Tx, kind orders.Kind) string { return orders.MessageID(tx.ID(), kind) }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever writes a request as its error says has it read, if with a second step.
+// Following the advice of each error fixes the request, possibly in two steps.
 func TestARequestIsMendedAsItsErrorSays(t *testing.T) {
 	const (
 		id   = "/p2p/12D3KooWJffCHfWKZJVSutW2VdijqWM3UqQzHBhwQwa6HT6NiApL"

@@ -1,5 +1,4 @@
-// Package request is what a payee asks for, as a URI that fits a QR code: who is paid,
-// how much of which token, on which network, until when, and where the network is
-// reached. Pure: it has no clock and opens no connection. The form is that of
-// docs/spec.md, "Payment request", held by the vectors in testdata.
+// Package request encodes a payment request as a URI that fits into a QR code. The URI holds the payee, the amount and
+// token, the network, an expiry and peers to connect to. The package has no clock and opens no connections. The
+// specification defines the format under "Payment request", and testdata has its test vectors.
 package request

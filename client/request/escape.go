@@ -5,14 +5,13 @@ import (
 	"strings"
 )
 
-// literal reports whether a byte stands for itself in a value: what RFC 3986 leaves
-// unreserved, and what multiaddrs are made of.
+// literal reports whether a byte is written unescaped: the unreserved characters of RFC 3986, and the separators of
+// multiaddrs.
 func literal(c byte) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("-._~/:", c) >= 0
 }
 
-// escape writes a value: every byte that is not literal as % and two upper-case hex
-// digits.
+// escape writes a value, with every other byte as % and two upper-case hex digits.
 func escape(b *strings.Builder, value string) {
 	for i := range len(value) {
 		if c := value[i]; literal(c) {
@@ -23,7 +22,7 @@ func escape(b *strings.Builder, value string) {
 	}
 }
 
-// unescape reads a value that [escape] wrote.
+// unescape is the inverse of escape. It rejects any other spelling.
 func unescape(text string) (string, error) {
 	var b strings.Builder
 	for i := 0; i < len(text); i++ {
@@ -46,7 +45,7 @@ func unescape(text string) (string, error) {
 	return b.String(), nil
 }
 
-// upperHex is the value of a hex digit, -1 of anything else.
+// upperHex returns the value of an upper-case hex digit, or -1.
 func upperHex(c byte) int {
 	switch {
 	case c >= '0' && c <= '9':

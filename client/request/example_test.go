@@ -9,8 +9,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// A shop shows its request as a QR code, and the payer's wallet checks what it has scanned
-// before it asks its user.
+// A shop shows its request as a QR code. The payer's wallet scans and checks it before asking its user to confirm.
 func ExampleParse() {
 	network := common.HexToHash("0xb5401bc1cfdfdd88e2d0369af87eef70a1bd46c10abf74f4b7a61fde5f88ef15") // digest of the network file
 	pathUSD := common.HexToAddress("0x20C0000000000000000000000000000000000000")

@@ -12,10 +12,10 @@ import (
 // maxPage bounds the URL of a page, in bytes, so that every link fits into a QR code.
 const maxPage = 256
 
-// linkStart matches what stands before the URI in a link.
+// linkStart matches the part of a link that precedes the URI.
 var linkStart = regexp.MustCompile(`^https?://[^#]+#/request/\d+/`)
 
-// CheckPage reports why a text cannot be the URL of an aggregator's page in [Link].
+// CheckPage returns an error if page cannot be used as the aggregator's URL in [Link].
 func CheckPage(page string) error {
 	u, err := url.Parse(page)
 	switch {
@@ -29,8 +29,8 @@ func CheckPage(page string) error {
 	return nil
 }
 
-// Link returns the address at which an aggregator's page shows a request, takes its payment, and counts
-// what was paid for it since a moment. It holds the whole URI, so that a payer who gets both pays once.
+// Link returns the URL at which an aggregator's page shows a request, lets a visitor pay it, and adds up the payments
+// made since a time. The link contains the whole URI, so a payer who receives both recognizes them as one request.
 func Link(page string, r *Request, since time.Time) string {
 	return fmt.Sprintf("%s/#/request/%d/%s", strings.TrimRight(page, "/"), max(since.Unix(), 0), r.String())
 }

@@ -12,15 +12,13 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// wrapping is what comes with a URI from where it is copied, and never stands in one: quotes
-// and brackets, and the byte-order mark that some editors put before a text.
+// wrapping lists the characters that surround a pasted URI and never occur in one: quotes, brackets and the byte-order
+// mark.
 const wrapping = "\ufeff\"'`<>()[]“”„‘’«»"
 
-// Parse reads a URI as people paste it: alone or in its link, with white space, quotes or brackets around it, and
-// its scheme in any letter case. Else it takes nothing that [Request.String] would not print,
-// so that two requests are the same if that prints the same, and a key that it does not know
-// is refused: paying without what the payee asks for there could be a loss. The error says
-// what is wrong.
+// Parse parses a pasted URI or its link. It tolerates surrounding white space, quotes and brackets, and any letter case
+// in the scheme. Otherwise it accepts only the output of [Request.String], so equal requests have equal URIs. It
+// refuses unknown parameters, because paying without honoring one could lose money.
 func Parse(uri string) (Request, error) {
 	r, err := parse(uri)
 	if err != nil {
@@ -48,7 +46,7 @@ func parse(uri string) (r Request, err error) {
 	if strings.Contains(query, "?") && strings.Contains(strings.ToLower(query), scheme+"0x") {
 		return r, errors.New("the text contains more than one request: paste only one")
 	}
-	last := -1 // place in keys of the key before
+	last := -1 // index in keys of the previous key
 	for pair := range strings.SplitSeq(query, "&") {
 		key, text, found := strings.Cut(pair, "=")
 		at := slices.Index(keys, key)
@@ -80,8 +78,7 @@ func parse(uri string) (r Request, err error) {
 	return r, r.check()
 }
 
-// missingBefore is the first key between two places that every request has; empty if none
-// is.
+// missingBefore returns the first required key between two indexes of keys, or "".
 func missingBefore(last, at int) string {
 	for _, key := range keys[last+1 : max(last+1, at)] {
 		if key == keyNetwork || key == keyAsset || key == keyAmount {
@@ -91,7 +88,6 @@ func missingBefore(last, at int) string {
 	return ""
 }
 
-// set stores the value of a key.
 func (r *Request) set(key, value string) (err error) {
 	switch key {
 	case keyNetwork:
@@ -121,13 +117,12 @@ func (r *Request) set(key, value string) (err error) {
 	return err
 }
 
-// canonicalDigits reports whether s is a whole number as it is printed.
+// canonicalDigits reports whether s is a decimal number without leading zeros.
 func canonicalDigits(s string) bool {
 	return s != "" && strings.Trim(s, "0123456789") == "" && (s[0] != '0' || s == "0")
 }
 
-// parseAddress reads an address with its checksum: money that goes to a mistyped one is
-// gone.
+// parseAddress parses an address and requires its checksum, because money sent to a mistyped address is lost.
 func parseAddress(what, text string) (common.Address, error) {
 	digits, ok := strings.CutPrefix(text, "0x")
 	raw, err := hex.DecodeString(digits)

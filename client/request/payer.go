@@ -9,7 +9,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Why a payer does not pay what it is asked for.
+// Errors of [Payer.Check].
 var (
 	ErrOtherNetwork = errors.New("the payment request is for another network")
 	ErrOwnAccount   = errors.New("the payment request asks an account to pay itself")
@@ -17,18 +17,17 @@ var (
 	ErrExpired      = errors.New("the payment request has expired")
 )
 
-// Payer is who is asked to pay, and what it knows.
+// Payer holds the payer's data that a request is checked against.
 type Payer struct {
 	Network   common.Hash // digest of its network file
 	Account   common.Address
-	Assets    []common.Address // of its network file
-	ChainTime uint64           // seconds, of the newest finalized block; 0 if none was seen
-	Clock     uint64           // Unix seconds of its own clock
+	Assets    []common.Address // listed in its network file
+	ChainTime uint64           // time of the latest finalized block, in seconds; 0 if unknown
+	Clock     uint64           // local time, in Unix seconds
 }
 
-// Check returns why p must not pay r, nil if nothing speaks against it. A request is void
-// by the time of the chain; the payer's own clock is asked too, for the chain's newest
-// block is a while ago.
+// Check returns an error if p must not pay r. A request expires by chain time. The local clock is checked too, because
+// the latest finalized block lags behind.
 func (p *Payer) Check(r *Request) error {
 	switch {
 	case r.Network != p.Network:
@@ -47,12 +46,11 @@ func (p *Payer) Check(r *Request) error {
 	return nil
 }
 
-// expired says by which clock a request is void.
 func expired(r *Request, clock string, now uint64) error {
 	return fmt.Errorf("%w: it was valid until %s, and it is now %s according to %s: ask the payee for a new one", ErrExpired, Time(r.Expires), Time(now), clock)
 }
 
-// Time writes Unix seconds for people, in UTC.
+// Time formats Unix seconds as RFC 3339 in UTC.
 func Time(seconds uint64) string {
 	return time.Unix(int64(seconds), 0).UTC().Format(time.RFC3339)
 }

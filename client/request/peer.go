@@ -13,13 +13,13 @@ import (
 const (
 	// maxPeer bounds a multiaddr in a request, in bytes, so that MaxPeers of them fit.
 	maxPeer = 256
-	// peerIDPrefix starts the 38 bytes of the id of an Ed25519 key, the only kind that peers
-	// have: an identity multihash of the key in libp2p's protobuf form.
+	// peerIDPrefix starts the 38-byte peer id of an Ed25519 key, the only kind that peers use. The id is an identity
+	// multihash of the key in libp2p's protobuf encoding.
 	peerIDPrefix = "\x00\x24\x08\x01\x12\x20"
 	peerIDLength = 38
 )
 
-// parsePeer refuses a multiaddr that cannot be dialed, or that could be spelled otherwise.
+// parsePeer parses a multiaddr, which must be dialable and in canonical form.
 func parsePeer(text string) (address.Peer, error) {
 	if len(text) > maxPeer {
 		return address.Peer{}, fmt.Errorf("peer has %d bytes: it must be at most %d", len(text), maxPeer)
@@ -41,7 +41,7 @@ func parsePeer(text string) (address.Peer, error) {
 	return peer, nil
 }
 
-// checkHost refuses a host that has another spelling.
+// checkHost refuses a host that is not in canonical form.
 func checkHost(protocol, host string) error {
 	if strings.HasPrefix(protocol, "dns") {
 		if strings.Trim(host, "abcdefghijklmnopqrstuvwxyz0123456789-.") != "" {
@@ -61,9 +61,8 @@ func checkHost(protocol, host string) error {
 	return nil
 }
 
-// ChoosePeers returns those of some multiaddrs with /p2p/ that a request names: one of
-// each peer, the first that is not loopback, of the first MaxPeers that have such; or
-// loopback ones if there are no others. What a request cannot name is left out.
+// ChoosePeers selects the multiaddrs for a request: the first non-loopback address of each peer, for up to [MaxPeers]
+// peers. It uses loopback addresses only if there are no others, and skips addresses that a request cannot contain.
 func ChoosePeers(addrs []string) []string {
 	var remote, loopback []address.Peer
 	for _, text := range addrs {

@@ -14,33 +14,31 @@ import (
 )
 
 const (
-	// MaxLength bounds a URI, in bytes: a QR code has room for 2,953. A valid request is
-	// never longer.
+	// MaxLength bounds a URI, in bytes. No valid request is longer, and a QR code holds 2,953.
 	MaxLength = 2048
 	// MaxNote bounds a note, in bytes of UTF-8.
 	MaxNote = 140
-	// MaxPeers bounds the peers of a request: each makes the QR code larger.
+	// MaxPeers bounds the peers of a request, because each one enlarges the QR code.
 	MaxPeers = 4
 
-	// maxAmountBits bounds an amount, as the protocol bounds every amount.
+	// maxAmountBits is the protocol's bound on amounts.
 	maxAmountBits = 128
-	// maxExpires is the end of the year 9999, the last that RFC 3339 can write.
+	// maxExpires is the end of the year 9999, the last time that RFC 3339 can represent.
 	maxExpires = 253_402_300_799
 )
 
-// Request is what a payee asks for. One that comes from [Parse] is valid; one that was
-// put together in the program is checked by [Request.Validate].
+// Request is a payment request. The results of [Parse] are valid; check any other with [Request.Validate].
 type Request struct {
 	Network common.Hash    // digest of the network file
 	Payee   common.Address // account to be paid
 	Asset   common.Address // token to be paid in
 	Amount  uint256.Int    // token units, at least 1 and below 2^128
 	Note    string         // at most MaxNote bytes of printable text; empty for none
-	Expires uint64         // chain seconds from which it is void; 0 for never
-	Peers   []string       // multiaddrs with /p2p/ at which the network is reached
+	Expires uint64         // chain time at which it expires, in seconds; 0 for never
+	Peers   []string       // multiaddrs with /p2p/ through which the payer can reach the network
 }
 
-// Keys of the query, in their order.
+// The query's keys, in their required order.
 const (
 	keyNetwork = "network"
 	keyAsset   = "asset"
@@ -55,8 +53,7 @@ var keys = []string{keyNetwork, keyAsset, keyAmount, keyNote, keyExpires, keyPee
 // scheme starts every URI.
 const scheme = "allegro:"
 
-// String returns the URI, which has one spelling: [Parse] of it returns r if r is valid,
-// and an error if it is not.
+// String returns the canonical URI. [Parse] turns it back into r if r is valid, and fails otherwise.
 func (r *Request) String() string {
 	var b strings.Builder
 	b.WriteString(scheme + r.Payee.Hex())
@@ -82,7 +79,7 @@ func (r *Request) String() string {
 	return b.String()
 }
 
-// Validate returns the first thing that r cannot ask for.
+// Validate returns the first problem in r.
 func (r *Request) Validate() error {
 	if err := r.check(); err != nil {
 		return fmt.Errorf("payment request: %w", err)
@@ -90,7 +87,7 @@ func (r *Request) Validate() error {
 	return nil
 }
 
-// check is Validate without its subject.
+// check is Validate without the error prefix.
 func (r *Request) check() error {
 	switch {
 	case r.Amount.IsZero():
@@ -118,7 +115,7 @@ func (r *Request) check() error {
 	return nil
 }
 
-// checkNote refuses what could hide or pose as something else where it is shown.
+// checkNote refuses a note that is too long or has characters that could hide or disguise text on a screen.
 func checkNote(note string) error {
 	if len(note) > MaxNote {
 		return fmt.Errorf("note has %d bytes: it must be at most %d", len(note), MaxNote)

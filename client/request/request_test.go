@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// vectors are requests as every implementation reads them. Amounts and times are decimal
-// strings; says is part of the refusal.
+// vectors are the test vectors that all implementations share. Amounts and times are decimal strings, and says is a
+// part of the expected error.
 type vectors struct {
 	Valid []struct {
 		Name     string         `json:"name"`
@@ -32,7 +32,7 @@ type vectors struct {
 	Pasted []struct {
 		Name string `json:"name"`
 		Text string `json:"text"`
-		URI  string `json:"uri"` // what it means
+		URI  string `json:"uri"` // the canonical form
 	} `json:"pasted"`
 	Invalid []struct {
 		Name string `json:"name"`
@@ -86,7 +86,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-// TestTheLongestRequestFits: whatever is valid can be written, and has room in a QR code.
+// Every valid request fits into MaxLength and into a QR code.
 func TestTheLongestRequestFits(t *testing.T) {
 	r := Request{Expires: maxExpires, Note: strings.Repeat("é", MaxNote/2)}
 	r.Amount.Sub(new(uint256.Int).Lsh(uint256.NewInt(1), maxAmountBits), uint256.NewInt(1))
@@ -101,7 +101,7 @@ func TestTheLongestRequestFits(t *testing.T) {
 	require.Equal(t, r, again)
 }
 
-// TestAnInvalidRequestIsNotRead: what a program puts together wrongly, nobody pays.
+// The URI of an invalid Request does not parse.
 func TestAnInvalidRequestIsNotRead(t *testing.T) {
 	sound := func() Request {
 		return Request{Amount: *uint256.NewInt(1), Peers: []string{"/ip4/192.0.2.1/tcp/1/p2p/12D3KooWJffCHfWKZJVSutW2VdijqWM3UqQzHBhwQwa6HT6NiApL"}}
@@ -176,7 +176,7 @@ func TestAPayerRefuses(t *testing.T) {
 	require.NoError(t, p.Check(&r), "it is valid until it expires")
 }
 
-// FuzzParse: what is read is valid, and printed as it was but for what people paste with it.
+// A parsed request is valid, and prints as the input without its pasted wrapping.
 func FuzzParse(f *testing.F) {
 	v := readVectors(f)
 	for _, seed := range v.Valid {
@@ -202,7 +202,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// FuzzString: what is valid is read back as it was, and what is not is refused.
+// A valid request survives a round trip, and an invalid one is refused.
 func FuzzString(f *testing.F) {
 	for _, seed := range readVectors(f).Valid {
 		r, err := Parse(seed.URI)

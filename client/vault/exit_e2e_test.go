@@ -38,7 +38,7 @@ func TestVaultExitSaysWhatACentLacks(t *testing.T) {
 	require.ErrorContains(t, l.exitWith(MinExitReserve, pass), "the fee can be up to 0.0143")
 }
 
-// labOnAnvil opens a vault on an anvil whose blocks all have one base fee. pass moves its clock on.
+// labOnAnvil opens a vault on an anvil with a constant base fee. pass advances its clock.
 func labOnAnvil(t *testing.T, baseFee uint64) (l *lab, pass func(time.Duration)) {
 	t.Parallel()
 	process := anviltest.Start(t, anvil.Options{Hardfork: "t4", OwnFees: true})

@@ -17,21 +17,22 @@ import (
 
 var logger = log.Logger("allegro/webhook")
 
-// What a command finds in its environment, beside the peer's own.
+// Environment variables that a command receives in addition to the peer's own.
 const (
 	EnvMessageID = "ALLEGRO_MESSAGE_ID"
 	EnvTxID      = "ALLEGRO_TX_ID"
 	EnvKind      = "ALLEGRO_KIND"
 )
 
-// outputGrace is how long a command's output is waited for once the command has ended:
-// what it leaves running may hold it open.
+// outputGrace is how long to wait for a command's output after it has exited. A child that is still running may keep
+// the pipe open.
 const outputGrace = time.Second
 
-// Command tells messages by running a program, with the message on its standard input.
-// Make it with [NewCommand]. Safe for concurrent use, and so must the program be: messages
-// of different payers are told at once. One that runs as the peer is killed goes on, and the
-// peer's next run tells the same message: it locks what it changes.
+// Command delivers each message by running a program with the message on its standard input. Create it with
+// [NewCommand]. It is safe for concurrent use.
+//
+// The program must lock the data that it changes. Messages of different payers are delivered concurrently, and a
+// program that survives a killed peer can overlap with the redelivery of its own message.
 type Command struct {
 	path    string
 	args    []string
@@ -40,8 +41,8 @@ type Command struct {
 
 var _ orders.Deliverer = (*Command)(nil)
 
-// NewCommand returns a command of a program and its arguments. No shell is asked: a word is
-// one argument whatever it holds. The error says that there is no such program.
+// NewCommand returns a Command for a program and its arguments. No shell is involved, so each word is exactly one
+// argument. It fails if the program is not found.
 func NewCommand(words []string) (*Command, error) {
 	if len(words) == 0 {
 		return nil, errors.New("order command: a program is required")
@@ -56,9 +57,8 @@ func NewCommand(words []string) (*Command, error) {
 	return &Command{path, words[1:], Timeout}, nil
 }
 
-// Deliver implements [orders.Deliverer]. Exit code 0 acknowledges the message. The error
-// says how else the program ended, and the end of what it printed. A program that takes
-// longer than [Timeout], or than ctx, is killed with what it has started.
+// Deliver implements [orders.Deliverer]. Exit code 0 acknowledges the message. Otherwise the error has the exit status
+// and the end of the output. The program and its children are killed after [Timeout] or when ctx ends.
 func (c *Command) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("it did not exit within %s and was killed", c.timeout))
 	defer cancel()
@@ -69,8 +69,8 @@ func (c *Command) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 	cmd.Stdout, cmd.Stderr = &out, &out
 	cmd.WaitDelay = outputGrace
 	err := runIsolated(cmd)
-	// It may have ended well as it was about to be killed, or have left something behind
-	// that holds its output: its exit code is what counts.
+	// Only the exit code counts. err is also set if the program succeeded just as it was about to be killed, or left a
+	// child that holds its output open.
 	if cmd.ProcessState != nil && cmd.ProcessState.Success() {
 		logger.Debugw("the order command acknowledged a message", "tx", id, "kind", m.Kind, "output", out.String())
 		return nil

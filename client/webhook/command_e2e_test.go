@@ -13,8 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What a command leaves running is its own business, and does not undo that it took the
-// message.
+// A child that the command leaves running is not killed and does not affect the acknowledgement.
 func TestCommandMayLeaveSomethingBehind(t *testing.T) {
 	c, dir := script(t, "echo $$ >session; "+spawnChild+"exit 0")
 	require.NoError(t, unix.Mkfifo(filepath.Join(dir, "alive"), 0o600))
@@ -25,7 +24,7 @@ func TestCommandMayLeaveSomethingBehind(t *testing.T) {
 	var session int
 	_, err := fmt.Sscan(read(t, dir, "session"), &session)
 	require.NoError(t, err)
-	require.NoError(t, unix.Kill(-session, unix.SIGKILL)) // it lives
+	require.NoError(t, unix.Kill(-session, unix.SIGKILL)) // succeeds only if the child is alive
 	require.NoError(t, result)
 	_, err = io.ReadAll(child)
 	require.NoError(t, err)

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// script is a command that runs a shell script in an own folder.
+// script returns a command that runs a shell script in its own directory.
 func script(t *testing.T, text string, args ...string) (c *Command, dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -32,7 +32,7 @@ func read(t *testing.T, dir, name string) string {
 	return string(data)
 }
 
-// A word stays a word: no shell looks at it.
+// Arguments are passed literally, without shell expansion.
 func TestCommandIsGivenTheMessage(t *testing.T) {
 	c, dir := script(t, `cat >body; printf '%s\n' "$ALLEGRO_MESSAGE_ID" "$ALLEGRO_TX_ID" "$ALLEGRO_KIND" "$@" >words; [ "$PATH" ]`, "two words", "$HOME;*")
 	id := fastpay.ID{0xab}
@@ -65,11 +65,11 @@ func TestOnlyExitCode0Acknowledges(t *testing.T) {
 	}
 }
 
-// brood is a script that starts a child, which writes into alive, a FIFO, and holds it and
-// the script's output open as long as it lives.
+// spawnChild is a script that starts a child. The child writes to the FIFO alive, and keeps it and the script's output
+// open until it exits.
 const spawnChild = `{ echo born; exec sleep 600; } 3>alive >&3 & `
 
-// alive is opened once the child is there, and ends with it.
+// alive opens the FIFO once the child has started. It reaches EOF when the child exits.
 func alive(t *testing.T, dir string) *os.File {
 	t.Helper()
 	f, err := os.Open(filepath.Join(dir, "alive"))
@@ -90,7 +90,7 @@ func TestCommandIsKilledWithWhatItStarted(t *testing.T) {
 	child := alive(t, dir)
 	cancel()
 	require.ErrorIs(t, <-ended, context.Canceled)
-	rest, err := io.ReadAll(child) // ends when nobody holds it
+	rest, err := io.ReadAll(child) // returns when no process holds the FIFO
 	require.NoError(t, err)
 	require.Empty(t, rest)
 }
@@ -111,7 +111,7 @@ func TestCommandMustExist(t *testing.T) {
 	_, err := NewCommand(nil)
 	require.ErrorContains(t, err, "a program is required")
 
-	// It is found once: another folder does not change what is run.
+	// The program is resolved once, so changing the directory does not affect it.
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("program", []byte("#!/bin/sh\n"), 0o700))
 	c, err := NewCommand([]string{"./program"})

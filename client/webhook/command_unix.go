@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// runApart runs a command in a session of its own: an interrupt of this terminal is not for it, and
-// its children are killed with it.
+// runIsolated runs a command in its own session, so that it does not receive the terminal's interrupts and its children
+// can be killed with it.
 func runIsolated(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

@@ -18,7 +18,7 @@ func runIsolated(cmd *exec.Cmd) error {
 		return fmt.Errorf("creating a job object: %w", err)
 	}
 	defer windows.CloseHandle(job)
-	// It starts suspended, so that it has no child before it is in the job.
+	// Start it suspended, so that it cannot create a child before it is in the job.
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.CREATE_SUSPENDED}
 	cmd.Cancel = func() error { return errors.Join(cmd.Process.Kill(), windows.TerminateJobObject(job, 1)) }
 	if err := cmd.Start(); err != nil {
@@ -30,7 +30,7 @@ func runIsolated(cmd *exec.Cmd) error {
 	return cmd.Wait()
 }
 
-// resumeIn puts a suspended process into a job and lets it run.
+// resumeIn assigns a suspended process to a job and resumes it.
 func resumeIn(job windows.Handle, pid uint32) error {
 	process, err := windows.OpenProcess(windows.PROCESS_SET_QUOTA|windows.PROCESS_TERMINATE, false, pid)
 	if err != nil {
@@ -39,7 +39,7 @@ func resumeIn(job windows.Handle, pid uint32) error {
 	if err := errors.Join(windows.AssignProcessToJobObject(job, process), windows.CloseHandle(process)); err != nil {
 		return err
 	}
-	// Go keeps no handle of the first thread, so it is looked up.
+	// Go keeps no handle to the first thread, so look it up.
 	threads, err := windows.CreateToolhelp32Snapshot(windows.TH32CS_SNAPTHREAD, 0)
 	if err != nil {
 		return err

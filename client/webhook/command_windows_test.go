@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The test's own program plays the command and its child, whose connection tells that it lives.
+// The test binary acts as the command and as its child, whose open connection shows that it is alive.
 func TestAJobIsKilledWithItsChildren(t *testing.T) {
 	self, err := os.Executable()
 	require.NoError(t, err)

@@ -1,11 +1,8 @@
-// Package webhook tells a payee's programs of orders, and is what such a program checks
-// the messages with.
+// Package webhook delivers order messages to a payee's application, and lets that application verify them.
 //
-// [Webhook] posts a message to a URL, signed as Standard Webhooks 1.0 says; [Command] runs
-// a program with it. Both tell one message once: when it is told again, and in which
-// order, is the business of package orders.
+// [Webhook] posts a message to a URL, signed according to Standard Webhooks 1.0. [Command] passes it to a program. Both
+// make a single attempt; package orders handles retries and ordering.
 //
-// On the other side a [Verifier] checks who has written a message and when, and [Prove]
-// that validators of the network stand for the payment it speaks of. Neither needs a peer.
-// The form is that of docs/spec.md, "Order messages".
+// On the receiving side, a [Verifier] checks a message's signature and timestamp, and [Prove] checks that the network's
+// validators certified its payment. Neither needs a peer. The specification defines the format under "Order messages".
 package webhook

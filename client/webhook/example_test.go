@@ -17,15 +17,15 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// shop is the receiver of a payee that trusts its network file and nobody else: not even
-// who has its secret can invent a payment. docs/examples/receiver is the whole program.
+// shop is a receiver that trusts only its network file, so even an attacker with its secret cannot invent a payment.
+// docs/examples/receiver is the complete program.
 type shop struct {
 	verifier *webhook.Verifier
 	rules    *fastpay.Rules
 	payee    common.Address
 }
 
-// ServeHTTP answers with 2xx only what it has acted on: the rest is told again.
+// ServeHTTP responds with 2xx only after it has processed a message. The peer retries all others.
 func (s *shop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, webhook.MaxBody))
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *shop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Println(message.Kind, amount.Dec(), "units, proved by weight", qc.Weight())
 }
 
-// A peer tells a shop of an accepted payment, and of one that it has made larger.
+// A peer delivers an accepted payment to a shop, and then the same payment with a forged amount.
 func ExampleVerifier_Verify() {
 	network, err := netfile.Load("../../p2p/netfile/testdata/network.toml")
 	if err != nil {
@@ -58,7 +58,7 @@ func ExampleVerifier_Verify() {
 		fmt.Println(err)
 		return
 	}
-	secret, err := webhook.ParseSecret("whsec_BwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwc=") // of both
+	secret, err := webhook.ParseSecret("whsec_BwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwc=") // shared by peer and shop
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -101,7 +101,7 @@ func ExampleVerifier_Verify() {
 	// 99000000 delivered: false
 }
 
-// told is what a peer's book of orders tells of the payment of a QC, but for the amount.
+// messageOf returns the message for a QC's payment, with the given amount.
 func messageOf(qc *fastpay.QC, amount string) (m orders.Message, err error) {
 	id, env, file := qc.Tx().ID(), qc.Tx().Envelope(), qc.File()
 	m.Kind = orders.KindAccepted

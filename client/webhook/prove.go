@@ -11,22 +11,21 @@ import (
 )
 
 var (
-	// ErrNoQC: the message has none. Its peer has seen the payment on the chain alone; so
-	// can who has a chain node, and nobody else need believe it.
+	// ErrNoQC means that the message has no QC because its peer saw the payment only on the chain. Check such a payment
+	// with a chain node.
 	ErrNoQC = errors.New("message has no QC")
-	// ErrUnproved: the QC is none of this network, or not of the payment that the message
-	// speaks of. Whoever wrote the message lies, or has another network file.
+	// ErrUnproved means that the QC is not valid in this network or is for a different payment. The message is forged,
+	// or its sender has another network file.
 	ErrUnproved = errors.New("the QC does not prove the message")
 )
 
-// Prove verifies the QC of a message with nothing but the rules of the network file, as
-// allegro qc verify does, and that it is of the payment that the message speaks of: tx id,
-// payer, payee, asset, amount and note. payee is who is to be paid: a QC of a payment to
-// somebody else is worth nothing here. Errors wrap [ErrNoQC] or [ErrUnproved].
+// Prove verifies a message's QC against the rules of the network file, as allegro qc verify does. It also checks that
+// the QC matches the message's tx id, payer, payee, asset, amount and note, and that the payment goes to payee. Errors
+// wrap [ErrNoQC] or [ErrUnproved].
 //
-// So nobody who has stolen the secret, or the peer's machine, invents a payment. What
-// became of it since, and what it was for, remains the word of the peer: the QC says
-// neither that the chain has the payment nor that it came to nothing.
+// An attacker who steals the secret or the peer's machine therefore cannot invent a payment. The receiver still trusts
+// the peer for the request match and the payment's later stage: a QC shows neither that the payment settled nor that it
+// failed.
 func Prove(rules *fastpay.Rules, payee common.Address, d *orders.Document) (*fastpay.QC, error) {
 	if d.QC == nil {
 		return nil, fmt.Errorf("%w: message %s at stage %s", ErrNoQC, d.MessageID, d.Stage)

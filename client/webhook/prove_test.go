@@ -19,7 +19,7 @@ func TestMessageIsProvedByItsQC(t *testing.T) {
 	require.Equal(t, qc.Encode(), proof.Encode())
 }
 
-// Whoever has the secret and lies is found out by the QC.
+// The QC exposes a forged message even if its signature is valid.
 func TestMessageThatItsQCDoesNotProveIsRefused(t *testing.T) {
 	w := newWorld(t, "home")
 	qc := w.qc(shop, 50)

@@ -18,12 +18,12 @@ const (
 	// minSecret and maxSecret bound a secret, in bytes, as Standard Webhooks does.
 	minSecret = 24
 	maxSecret = 64
-	// maxSecretFile bounds what is read of a file with a secret, in bytes.
+	// maxSecretFile bounds the size of a secret file, in bytes.
 	maxSecretFile = 1 << 10
 )
 
-// Secret is what a peer and a receiver share, to sign messages and to check signatures.
-// Make it with [ParseSecret] or [LoadSecret]. It never prints what it is.
+// Secret is the key that a peer and a receiver share to sign and verify messages. Create it with [ParseSecret] or
+// [LoadSecret]. Printing it never reveals the key.
 type Secret struct{ key []byte }
 
 // Format implements [fmt.Formatter], so that no verb prints the secret.
@@ -31,15 +31,14 @@ func (Secret) Format(f fmt.State, _ rune) {
 	fmt.Fprint(f, secretPrefix+"…")
 }
 
-// GenerateSecret returns a new secret as [ParseSecret] reads it.
+// GenerateSecret returns a new secret in the format of [ParseSecret].
 func GenerateSecret() string {
 	key := make([]byte, 32)
-	rand.Read(key) // which never fails
+	rand.Read(key) // never fails
 	return secretPrefix + base64.StdEncoding.EncodeToString(key)
 }
 
-// ParseSecret reads a secret: whsec_ and the base64 of 24 to 64 bytes. The error does not
-// quote it.
+// ParseSecret parses a secret: whsec_ followed by the base64 of 24 to 64 bytes. Errors do not quote the input.
 func ParseSecret(text string) (Secret, error) {
 	encoded, ok := strings.CutPrefix(text, secretPrefix)
 	if !ok {
@@ -55,8 +54,8 @@ func ParseSecret(text string) (Secret, error) {
 	return Secret{key}, nil
 }
 
-// LoadSecret reads a file with a secret as any editor saves it, white space around it aside. It refuses a file
-// that the group or others can read. The error wraps [fs.ErrNotExist] if there is no file.
+// LoadSecret reads a secret from a file, ignoring a byte-order mark and surrounding white space. It refuses a file that
+// the group or others can read. The error wraps [fs.ErrNotExist] if the file is missing.
 func LoadSecret(path string) (_ Secret, err error) {
 	f, err := os.Open(path)
 	if err != nil {

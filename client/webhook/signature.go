@@ -6,15 +6,14 @@ import (
 	"encoding/base64"
 )
 
-// The headers of a message, as Standard Webhooks names them.
+// The headers of a message, as defined by Standard Webhooks.
 const (
-	HeaderID        = "webhook-id"        // orders.MessageID: the same however often it is told
+	HeaderID        = "webhook-id"        // orders.MessageID; the same in every attempt
 	HeaderTimestamp = "webhook-timestamp" // of this attempt, in Unix seconds
-	HeaderSignature = "webhook-signature" // of both and the body
+	HeaderSignature = "webhook-signature" // covers the id, the timestamp and the body
 )
 
-// sign returns the signature of a message by a secret: "v1," and the base64 of the
-// HMAC-SHA-256 of id, timestamp and body with dots between.
+// sign returns a message's signature: "v1," and the base64 of the HMAC-SHA-256 of id.timestamp.body.
 func sign(s Secret, id, timestamp string, body []byte) string {
 	h := hmac.New(sha256.New, s.key)
 	h.Write([]byte(id + "." + timestamp + "."))

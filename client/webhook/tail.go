@@ -8,10 +8,10 @@ import (
 // maxTail is how much of a command's output is kept, in bytes.
 const maxTail = 512
 
-// tail keeps the end of what is written to it: there programs say why they fail.
+// tail keeps the end of a program's output, where errors usually are.
 type tail struct {
 	kept  []byte
-	total int // bytes written in all
+	total int // bytes written
 }
 
 func (t *tail) Write(p []byte) (int, error) {
@@ -21,7 +21,7 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// String quotes what is kept, and says how much is not.
+// String quotes the kept output and states how much was omitted.
 func (t *tail) String() string {
 	if left := t.total - len(t.kept); left > 0 {
 		return fmt.Sprintf("%q (%d earlier bytes omitted)", t.kept, left)

@@ -15,36 +15,33 @@ import (
 )
 
 const (
-	// Tolerance is how far the clocks of peer and receiver may be apart, travel included.
-	// An older message may be one that somebody has recorded; the peer signs each attempt
-	// anew.
+	// Tolerance is the maximum difference between the clocks of peer and receiver, including transit time. An older
+	// message may be a replay; the peer signs each attempt with a new timestamp.
 	Tolerance = 5 * time.Minute
-	// MaxBody bounds what a receiver has to read of a message, in bytes: a QC file takes
-	// the most of it, 1 MiB of hex and the view of up to 1,024 signers.
+	// MaxBody is the maximum size of a message, in bytes. Most of it is for the QC file: 1 MiB of hex and the list of
+	// up to 1,024 signers.
 	MaxBody = 2 << 20
 )
 
-// Why a message is not to be acted on. A receiver answers none of them with 2xx: the peer
-// then tells the message again, later, and its orders show what was answered.
+// Errors of [Verifier.Verify]. A receiver must not answer any of them with 2xx. The peer then retries the message
+// later, and shows the response with the order.
 var (
-	// ErrSignature: nobody who has a secret wrote it. Do nothing that it says.
+	// ErrSignature means that the message is not signed with any of the secrets. Do not act on it.
 	ErrSignature = errors.New("message is not signed with a known secret")
-	// ErrTimestamp: it is signed, and too old or of the future: a recording, or one of the
-	// clocks is wrong.
+	// ErrTimestamp means that a signed message is too old or from the future. It is a replay, or a clock is wrong.
 	ErrTimestamp = errors.New("message timestamp is out of range")
-	// ErrDocument: it is signed, and not in the form of this version.
+	// ErrDocument means that a signed message is not in this version's format.
 	ErrDocument = errors.New("message does not match the schema " + orders.Schema)
 )
 
-// Verifier checks messages for a receiver. Make it with [NewVerifier]. Safe for concurrent
-// use.
+// Verifier checks messages for a receiver. Create it with [NewVerifier]. It is safe for concurrent use.
 type Verifier struct {
 	secrets []Secret
 	now     func() time.Time
 }
 
-// NewVerifier returns a verifier that takes messages signed by any of the secrets. While
-// one replaces another, a receiver has both.
+// NewVerifier returns a verifier that accepts messages signed with any of the secrets. Pass both secrets during a
+// rotation.
 func NewVerifier(now func() time.Time, secrets ...Secret) (*Verifier, error) {
 	if now == nil || len(secrets) == 0 {
 		return nil, errors.New("webhook: a verifier requires a clock and at least one secret")
@@ -57,13 +54,11 @@ func NewVerifier(now func() time.Time, secrets ...Secret) (*Verifier, error) {
 	return &Verifier{secrets, now}, nil
 }
 
-// Verify returns what a message says, once it is sure that the peer wrote it, and now. The
-// body is the request's, byte for byte; read at most [MaxBody] of it. Errors wrap
-// [ErrSignature], [ErrTimestamp] or [ErrDocument].
+// Verify checks a message's signature and timestamp and returns its contents. body must be the exact request body; read
+// at most [MaxBody] bytes of it. Errors wrap [ErrSignature], [ErrTimestamp] or [ErrDocument].
 //
-// A message can come twice: because the answer to it was lost, or from somebody who saw it
-// within [Tolerance]. Who has noted its MessageID does not act on it again. It is the word
-// of the peer: see [Prove].
+// A message can arrive twice, because a response was lost or as a replay within [Tolerance], so deduplicate by
+// MessageID. Verify shows only that the peer sent the message; use [Prove] to verify the payment.
 func (v *Verifier) Verify(header http.Header, body []byte) (*orders.Document, error) {
 	id, timestamp := header.Values(HeaderID), header.Values(HeaderTimestamp)
 	if len(id) != 1 || len(timestamp) != 1 {
@@ -82,7 +77,7 @@ func (v *Verifier) Verify(header http.Header, body []byte) (*orders.Document, er
 	return parse(id[0], body)
 }
 
-// signed reports whether one of the signatures is of one of the secrets.
+// signed reports whether any signature matches any secret.
 func (v *Verifier) signed(id, timestamp string, signatures []string, body []byte) (ok bool) {
 	given := strings.Fields(strings.Join(signatures, " "))
 	for _, s := range v.secrets {
@@ -94,7 +89,7 @@ func (v *Verifier) signed(id, timestamp string, signatures []string, body []byte
 	return ok
 }
 
-// parse reads a signed body.
+// parse decodes and validates a signed body.
 func parse(id string, body []byte) (*orders.Document, error) {
 	d := new(orders.Document)
 	if err := json.Unmarshal(body, d); err != nil {
@@ -108,7 +103,7 @@ func parse(id string, body []byte) (*orders.Document, error) {
 	default:
 		return nil, fmt.Errorf("%w: unknown kind %q", ErrDocument, d.Kind)
 	}
-	// One message has one id, so that none is acted on under a second one.
+	// Accept only the canonical id, so that a message cannot bypass deduplication under another one.
 	if want := orders.MessageID(common.HexToHash(d.TxID), d.Kind); d.MessageID != want || d.TxID != common.HexToHash(d.TxID).Hex() || id != want {
 		return nil, fmt.Errorf("%w: %s is %q and message_id is %q, but the %s message of payment %q must have the id %q", ErrDocument, HeaderID, id, d.MessageID, d.Kind, d.TxID, want)
 	}

@@ -35,13 +35,12 @@ func TestSignatureVectors(t *testing.T) {
 	}
 }
 
-// letter is a message as it arrives.
+// delivery is a message as the receiver sees it.
 type delivery struct {
 	header http.Header
 	body   []byte
 }
 
-// letterOf signs a body.
 func signedDelivery(s Secret, id, timestamp string, body []byte) delivery {
 	h := make(http.Header)
 	h.Set(HeaderID, id)
@@ -50,7 +49,7 @@ func signedDelivery(s Secret, id, timestamp string, body []byte) delivery {
 	return delivery{h, body}
 }
 
-// letterFrom is what a webhook with a secret sends at some time.
+// deliveryFrom returns the request that a webhook sends with a secret at a time.
 func deliveryFrom(t *testing.T, s Secret, at time.Time, id fastpay.ID, m orders.Message) (l delivery) {
 	t.Helper()
 	server := answering(t, func(_ http.ResponseWriter, r *http.Request) {
@@ -63,11 +62,11 @@ func deliveryFrom(t *testing.T, s Secret, at time.Time, id fastpay.ID, m orders.
 	w, err := New(Config{URL: server.URL, Secret: s, Now: func() time.Time { return at }})
 	require.NoError(t, err)
 	require.NoError(t, w.Deliver(t.Context(), id, m))
-	server.Close() // the handler has ended
+	server.Close() // waits for the handler
 	return l
 }
 
-// verifierOf has the clock of the tests.
+// verifierOf returns a verifier that uses the tests' clock.
 func verifierOf(t *testing.T, secrets ...Secret) *Verifier {
 	t.Helper()
 	v, err := NewVerifier(clock, secrets...)
@@ -87,8 +86,7 @@ func TestReceiverReadsWhatThePeerHasSigned(t *testing.T) {
 	}
 }
 
-// A secret is replaced without a message lost: the receiver knows both for a while. A
-// sender may sign with both, too.
+// A rotation loses no message, because the receiver accepts both secrets for a while. A sender may also sign with both.
 func TestSecretsAreReplaced(t *testing.T) {
 	id, m := messageOf(t, newWorld(t, "home").qc(shop, 50), orders.KindAccepted)
 	before, after := deliveryFrom(t, secretOf("before"), now, id, m), deliveryFrom(t, secretOf("after"), now, id, m)
@@ -114,7 +112,7 @@ func TestEveryFlippedBitOfAMessageIsRefused(t *testing.T) {
 	l := signedDelivery(secretOf("shop"), "0x01-accepted", "1700000000", []byte(`{"schema":"allegro.order/v1"}`))
 	v := verifierOf(t, secretOf("shop"))
 	_, err := v.Verify(l.header, l.body)
-	require.ErrorIs(t, err, ErrDocument) // it is signed, and has no id
+	require.ErrorIs(t, err, ErrDocument) // the signature is valid, but the body has no id
 	refused := func(header http.Header, body []byte) {
 		t.Helper()
 		_, err := v.Verify(header, body)
@@ -150,7 +148,7 @@ func TestEveryFlippedBitOfAMessageIsRefused(t *testing.T) {
 	refused(nil, l.body)
 }
 
-// What was recorded serves for five minutes, and for the same message alone.
+// A recorded request can be replayed only for five minutes, and only for the same message.
 func TestMessageIsOfNow(t *testing.T) {
 	id, m := messageOf(t, newWorld(t, "home").qc(shop, 50), orders.KindAccepted)
 	for off, good := range map[time.Duration]bool{
@@ -171,7 +169,7 @@ func TestMessageIsOfNow(t *testing.T) {
 	}
 }
 
-// A message has one name, which is that of what it says, and the form of this version.
+// A message must have its canonical id and this version's format.
 func TestSignedMessageOfAnotherFormIsRefused(t *testing.T) {
 	qc := newWorld(t, "home").qc(shop, 50)
 	name := orders.MessageID(qc.Tx().ID(), orders.KindAccepted)

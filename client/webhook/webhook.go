@@ -17,36 +17,34 @@ import (
 )
 
 const (
-	// Timeout bounds one attempt to tell a message. A receiver notes the message and
-	// answers: what it does about the order may take longer.
+	// Timeout bounds one delivery attempt. A receiver should record the message and respond, and do any slow work
+	// afterwards.
 	Timeout = 20 * time.Second
-	// maxAnswer bounds what is read of an answer, in bytes, and maxQuote what an error
-	// quotes of it.
+	// maxAnswer bounds the bytes that are read of a response, and maxQuote those that an error quotes.
 	maxAnswer = 4 << 10
 	maxQuote  = 256
-	// maxAnswerHeader bounds the header of an answer, in bytes.
+	// maxAnswerHeader bounds the header of a response, in bytes.
 	maxAnswerHeader = 64 << 10
-	// maxIdle is how many connections wait for the next message: as many as a Book tells
-	// at once, so that each payer's does not begin with a handshake.
+	// maxIdle is the number of idle connections. It equals a Book's concurrency, so that no delivery needs a new
+	// handshake.
 	maxIdle = 16
-	// idleTime is how long they wait.
+	// idleTime is how long an idle connection is kept.
 	idleTime = 90 * time.Second
 )
 
-// Config is what a Webhook needs.
+// Config configures a [Webhook].
 type Config struct {
-	// URL is the receiver's: https, or http to this machine. A message says who pays whom
-	// how much, and only a signature is no reason to show that to a network.
+	// URL is the receiver's URL: https, or http to a loopback address. Messages contain payers and amounts, and a
+	// signature does not hide them.
 	URL    string
 	Secret Secret
-	// Transport makes the connections. nil: the usual ones, by way of the proxy that the
-	// environment names.
+	// Transport makes the connections. If nil, a default is used that honors the proxy environment variables.
 	Transport http.RoundTripper
-	// Now is the clock. The receiver compares it with its own.
+	// Now is the clock for the signed timestamps.
 	Now func() time.Time
 }
 
-// Webhook tells messages by HTTP POST. Make it with [New]. Safe for concurrent use.
+// Webhook delivers messages by HTTP POST. Create it with [New]. It is safe for concurrent use.
 type Webhook struct {
 	url    string
 	secret Secret
@@ -56,7 +54,7 @@ type Webhook struct {
 
 var _ orders.Deliverer = (*Webhook)(nil)
 
-// New returns a webhook. No connection is made yet.
+// New returns a webhook. It does not connect yet.
 func New(cfg Config) (*Webhook, error) {
 	if err := CheckURL(cfg.URL); err != nil {
 		return nil, err
@@ -75,13 +73,13 @@ func New(cfg Config) (*Webhook, error) {
 	}
 	return &Webhook{url: cfg.URL, secret: cfg.Secret, now: cfg.Now, client: &http.Client{
 		Transport: transport,
-		// What is signed for one receiver does not wander to another.
+		// Never forward a signed message to another receiver.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}, nil
 }
 
-// CheckURL refuses what messages are not sent to, see [Config]. The error quotes the host
-// alone: a query can hold a secret.
+// CheckURL returns an error if text is not a valid [Config.URL]. The error quotes only the host, because a query can
+// contain a secret.
 func CheckURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
@@ -99,17 +97,14 @@ func CheckURL(text string) error {
 	return fmt.Errorf("webhook: the URL at %s has scheme %q: use https", u.Host, u.Scheme)
 }
 
-// isLoopback reports whether a host is this machine.
 func isLoopback(host string) bool {
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
-// errSlow is why an attempt ends by itself.
 var errSlow = fmt.Errorf("the receiver did not answer within %s", Timeout)
 
-// Deliver implements [orders.Deliverer]. Whatever 2xx is the answer acknowledges the
-// message; the error says what was answered instead. It wraps [orders.ErrGone] for 410, and is an
-// [orders.BusyError] if the answer says when to come again.
+// Deliver implements [orders.Deliverer]. Any 2xx response acknowledges the message. Otherwise the error describes the
+// response. It wraps [orders.ErrGone] for 410, and is an [orders.BusyError] if the response has a Retry-After header.
 func (w *Webhook) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, Timeout, errSlow)
 	defer cancel()
@@ -130,13 +125,12 @@ func (w *Webhook) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 		}
 		var whole *url.Error
 		if errors.As(err, &whole) {
-			err = whole.Err // without the URL, whose query can hold a secret
+			err = whole.Err // omit the URL, whose query can contain a secret
 		}
 		return fmt.Errorf("webhook: cannot reach the receiver: %w", err)
 	}
 	defer response.Body.Close()
-	// It is read also if nobody looks at it, so that the connection serves again. An
-	// answer that breaks off is an answer.
+	// Always read the body, so that the connection can be reused. The status counts even if the body is cut off.
 	answer, _ := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
 	err = checkResponse(response, answer)
 	if after := w.retryAfter(response.Header); err != nil && after > 0 {
@@ -145,10 +139,10 @@ func (w *Webhook) Deliver(ctx context.Context, id fastpay.ID, m orders.Message) 
 	return err
 }
 
-// retryAfter is how long a receiver asks to be left alone: a number of seconds, or until a date.
+// retryAfter parses the Retry-After header, which is a number of seconds or a date.
 func (w *Webhook) retryAfter(header http.Header) time.Duration {
 	text := header.Get("Retry-After")
-	if seconds, _ := strconv.ParseUint(text, 10, 32); seconds > 0 { // the greatest if it is too great
+	if seconds, _ := strconv.ParseUint(text, 10, 32); seconds > 0 { // saturates on overflow
 		return time.Duration(seconds) * time.Second
 	}
 	at, err := http.ParseTime(text)
@@ -158,7 +152,7 @@ func (w *Webhook) retryAfter(header http.Header) time.Duration {
 	return at.Sub(w.now())
 }
 
-// judge returns nil for an answer that acknowledges.
+// checkResponse returns nil if a response acknowledges the message.
 func checkResponse(response *http.Response, answer []byte) error {
 	status := fmt.Sprintf("%d %s", response.StatusCode, http.StatusText(response.StatusCode))
 	switch class := response.StatusCode / 100; {
@@ -167,7 +161,7 @@ func checkResponse(response *http.Response, answer []byte) error {
 	case response.StatusCode == http.StatusGone:
 		return fmt.Errorf("webhook: the receiver answered %s: %w", status, orders.ErrGone)
 	case class == 3:
-		// Where it leads is not told: it may repeat a token in the URL's query.
+		// Omit the redirect's target: it may repeat a token from the URL's query.
 		return fmt.Errorf("webhook: the receiver answered %s: redirects are not followed; configure the final URL", status)
 	case len(answer) == 0:
 		return fmt.Errorf("webhook: the receiver answered %s", status)
@@ -175,5 +169,5 @@ func checkResponse(response *http.Response, answer []byte) error {
 	return fmt.Errorf("webhook: the receiver answered %s: %q", status, quoted(answer))
 }
 
-// quoted is the beginning of what a receiver says.
+// quoted truncates a response body for an error message.
 func quoted(text []byte) []byte { return text[:min(len(text), maxQuote)] }

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// newWebhook is a webhook to a URL with the secret "shop".
+// newWebhook returns a webhook with the secret "shop".
 func newWebhook(t *testing.T, url string, transport http.RoundTripper) *Webhook {
 	t.Helper()
 	w, err := New(Config{URL: url, Secret: secretOf("shop"), Transport: transport, Now: clock})
@@ -25,7 +25,7 @@ func newWebhook(t *testing.T, url string, transport http.RoundTripper) *Webhook 
 	return w
 }
 
-// answering is a receiver that answers all alike.
+// answering starts a receiver with one handler.
 func answering(t *testing.T, f http.HandlerFunc) *httptest.Server {
 	t.Helper()
 	s := httptest.NewServer(f)
@@ -81,7 +81,7 @@ func TestOnlyA2xxAcknowledges(t *testing.T) {
 	} {
 		server := answering(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(c.status)
-			_, _ = io.WriteString(w, c.answer) // a 204 has none
+			_, _ = io.WriteString(w, c.answer) // a 204 has no body
 		})
 		err := newWebhook(t, server.URL, nil).Deliver(t.Context(), fastpay.ID{1}, accepted)
 		if c.says == "" {
@@ -125,8 +125,8 @@ func TestOnly410EndsDelivery(t *testing.T) {
 	}
 }
 
-// What is signed for one receiver is shown to no other, and the answer names what to do. It
-// repeats no part of a URL, which can hold a token.
+// A signed message is never sent to a redirect's target. The error gives the remedy and quotes no URL, which could
+// contain a token.
 func TestRedirectIsNotFollowed(t *testing.T) {
 	elsewhere := answering(t, func(http.ResponseWriter, *http.Request) { t.Error("the message followed the redirect") })
 	for _, status := range []int{301, 302, 303, 307, 308} {
@@ -139,7 +139,7 @@ func TestRedirectIsNotFollowed(t *testing.T) {
 	}
 }
 
-// A receiver that talks without end is not listened to for long.
+// Only the start of an endless response is read.
 func TestAnswerWithoutEndIsLeft(t *testing.T) {
 	for status, says := range map[int]string{http.StatusOK: "", http.StatusTeapot: "the receiver answered 418"} {
 		stopped := make(chan struct{})
@@ -163,12 +163,11 @@ func TestAnswerWithoutEndIsLeft(t *testing.T) {
 	}
 }
 
-// transportFunc is a network of one function.
 type transportFunc func(*http.Request) (*http.Response, error)
 
 func (f transportFunc) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// stalled is a body that never comes.
+// stalled is a body that blocks forever.
 type stalled struct{ ctx context.Context }
 
 func (s stalled) Read([]byte) (int, error) {
@@ -187,14 +186,14 @@ func TestSlowReceiverIsLeft(t *testing.T) {
 		began := time.Now()
 		err := silent.Deliver(t.Context(), fastpay.ID{1}, accepted)
 		require.EqualError(t, err, "webhook: the receiver did not answer within 20s")
-		require.Equal(t, Timeout, time.Since(began)) // in the bubble's time
+		require.Equal(t, Timeout, time.Since(began)) // in virtual time
 
-		// The book's end is no fault of the receiver's.
+		// A shutdown of the book is not reported as the receiver's fault.
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		require.ErrorIs(t, silent.Deliver(ctx, fastpay.ID{1}, accepted), context.Canceled)
 
-		// A status is the answer, also if its text never comes.
+		// The status counts even if the body never arrives.
 		for status, says := range map[int]string{200: "", 500: "answered 500"} {
 			mumbling := newWebhook(t, "https://shop.example", transportFunc(func(r *http.Request) (*http.Response, error) {
 				return &http.Response{StatusCode: status, Body: stalled{r.Context()}, Request: r}, nil

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// now is the time in which the tests take place.
+// now is the tests' fixed time.
 var now = time.Unix(1_700_000_000, 0)
 
 func clock() time.Time { return now }
@@ -28,7 +28,7 @@ var (
 	shop  = common.HexToAddress("0x5409000000000000000000000000000000000001")
 )
 
-// secretOf is a secret that follows from a name.
+// secretOf derives a secret from a name.
 func secretOf(name string) Secret {
 	key := sha256.Sum256([]byte(name))
 	return Secret{key[:]}
@@ -42,7 +42,7 @@ type world struct {
 	keys      []ed25519.PrivateKey // by signer index
 }
 
-// newWorld makes a network, its members' keys from its name.
+// newWorld returns a network whose validator keys derive from its name.
 func newWorld(t *testing.T, name string) *world {
 	t.Helper()
 	w := &world{t: t}
@@ -70,7 +70,6 @@ func newWorld(t *testing.T, name string) *world {
 	return w
 }
 
-// qc is the QC of a payment of some units.
 func (w *world) qc(payee common.Address, units uint64) *fastpay.QC {
 	w.t.Helper()
 	payer, err := crypto.ToECDSA(crypto.Keccak256([]byte("payer")))
@@ -98,7 +97,7 @@ func (w *world) qc(payee common.Address, units uint64) *fastpay.QC {
 	return qc
 }
 
-// documentOf is what a peer says of the payment of a QC.
+// documentOf returns the message body for a QC's payment.
 func documentOf(qc *fastpay.QC, kind orders.Kind) orders.Document {
 	env, file := qc.Tx().Envelope(), qc.File()
 	return orders.Document{
@@ -108,7 +107,7 @@ func documentOf(qc *fastpay.QC, kind orders.Kind) orders.Document {
 	}
 }
 
-// messageOf is the same as a message.
+// messageOf wraps documentOf in a message.
 func messageOf(t *testing.T, qc *fastpay.QC, kind orders.Kind) (fastpay.ID, orders.Message) {
 	t.Helper()
 	body, err := json.Marshal(documentOf(qc, kind))

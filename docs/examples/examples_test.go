@@ -30,14 +30,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// patience bounds the whole: blocks take a second, building the programs what it takes.
+// testTimeout bounds the whole test, including building the programs. Blocks take one second.
 const testTimeout = 5 * time.Minute
 
-// place is a running network with what an integrator has of it.
+// env is a running network with the files and URLs that an integrator would have.
 type env struct {
 	t        *testing.T
 	ctx      context.Context
-	dir      string // with network.toml, programs and keys
+	dir      string // holds network.toml, the programs and the keys
 	url      string // of the aggregator
 	node     string // URL of the chain
 	digest   string // of the network file
@@ -45,14 +45,14 @@ type env struct {
 	network  *testnet.Network
 }
 
-// newPlace starts a network and builds the programs.
+// newEnv starts a network and builds the programs.
 func newEnv(t *testing.T) *env {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
 	p := &env{t: t, ctx: ctx, dir: t.TempDir(), accounts: make(map[string]string)}
 	for _, program := range []string{"./wallet", "./sign", "./receiver", "./shop", "../../cmd/allegro"} {
-		out, err := exec.CommandContext(ctx, "go", "run", "-exec", "cp", program, p.dir).CombinedOutput() // what go run links it keeps
+		out, err := exec.CommandContext(ctx, "go", "run", "-exec", "cp", program, p.dir).CombinedOutput() // go run caches the linked program
 		require.NoError(t, err, string(out))
 	}
 
@@ -103,8 +103,8 @@ func (p *env) get(path string, into any) {
 	require.NoError(p.t, json.NewDecoder(response.Body).Decode(into))
 }
 
-// command is a program with the built ones in its PATH. What it prints goes to out. Node compiles
-// what it runs again only once.
+// command returns a command that has the built programs in its PATH and writes its output to out. Node's compile cache
+// is enabled.
 func (p *env) command(out *bytes.Buffer, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(p.ctx, name, args...)
 	cmd.Env = append(os.Environ(), "PATH="+p.dir+string(os.PathListSeparator)+os.Getenv("PATH"), "NODE_COMPILE_CACHE="+p.path("compiled"))
@@ -112,7 +112,7 @@ func (p *env) command(out *bytes.Buffer, name string, args ...string) *exec.Cmd 
 	return cmd
 }
 
-// run runs a program that must succeed, and returns what it prints.
+// run runs a program that must succeed and returns its output.
 func (p *env) run(name string, args ...string) string {
 	p.t.Helper()
 	var out bytes.Buffer
@@ -121,7 +121,7 @@ func (p *env) run(name string, args ...string) string {
 	return out.String()
 }
 
-// start starts a program, and returns what it prints, by lines.
+// start starts a program and returns its output lines.
 func start(t *testing.T, program *exec.Cmd) <-chan string {
 	t.Helper()
 	program.Stdout = nil
@@ -138,14 +138,14 @@ func start(t *testing.T, program *exec.Cmd) <-chan string {
 	return lines
 }
 
-// home makes the home of an account's peer.
+// home creates the home directory of an account's peer.
 func (p *env) home(name string) {
 	p.t.Helper()
 	p.run(p.path("allegro"), "init", "--role", "client", "--home", p.path(name), "--network", p.path("network.toml"), "--chain", p.node)
 	p.run(p.path("allegro"), "account", "import", p.path(name+".hex"), "--home", p.path(name), "--use", "--light-kdf")
 }
 
-// wallet is the command line of the example peer of an account.
+// wallet returns the command line of the wallet example for an account.
 func (p *env) wallet(name string, args ...string) []string {
 	return append([]string{p.path(name)}, args...)
 }
@@ -170,11 +170,11 @@ func TestExamples(t *testing.T) {
 	})
 }
 
-// testPeers runs what alice pays bob as a peer.
+// testPeers runs the examples in which alice pays bob through her own peer.
 func testPeers(t *testing.T, p *env) {
 	t.Run("Receiver", func(t *testing.T) { testReceiver(t, p) })
 
-	// Each account has one wallet at a time: those of the network's own process end first.
+	// An account can have only one wallet at a time, so stop the network's own wallets first.
 	t.Run("Go", func(t *testing.T) {
 		for _, name := range []string{"alice", "bob"} {
 			require.NoError(t, p.network.Peer(name).Stop())
@@ -195,8 +195,7 @@ func testPeers(t *testing.T, p *env) {
 		require.Contains(t, refused.String(), "INSUFFICIENT_FUNDS")
 	})
 
-	// The wallet of above pays what the shop's request asks for. The shop has been killed
-	// meanwhile, and the same command goes on.
+	// The wallet example pays the shop's request. The shop is killed in between, and resumes when it is restarted.
 	t.Run("Shop", func(t *testing.T) {
 		var problems bytes.Buffer
 		open := func() (*exec.Cmd, *bufio.Scanner) {
@@ -227,7 +226,7 @@ func testPeers(t *testing.T, p *env) {
 	})
 }
 
-// testAPI runs what carol pays erin over HTTP.
+// testAPI runs the examples in which carol pays erin over HTTP.
 func testAPI(t *testing.T, p *env) {
 	t.Run("HTTP", func(t *testing.T) {
 		need(t, "curl", "install the Debian package curl")
@@ -242,7 +241,7 @@ func testAPI(t *testing.T, p *env) {
 		require.Regexp(t, "^CERTIFIED 0x[0-9a-f]{64}: 1000000 units from "+strings.ToLower(p.accounts["carol"])+"$", next(t, p, sold), "%s", &problems)
 		require.NoError(t, shop.Wait(), "%s", &problems)
 
-		// Who runs it again with the name of what is paid pays nothing twice.
+		// Running it again with the same idempotency key does not pay twice.
 		paid := regexp.MustCompile("VALID: the quorum certificate of payment (0x[0-9a-f]{64})")
 		var made []string
 		for range 2 {
@@ -252,14 +251,14 @@ func testAPI(t *testing.T, p *env) {
 		}
 		require.Equal(t, made[0], made[1])
 
-		// Somebody who waits misses nothing that becomes final before the first stream opens.
+		// The receiver does not miss a payment that becomes final before its first stream opens.
 		early := p.busyOnce(func() {
 			p.run("./http.sh", p.url, p.path("network.toml"), p.path("carol.hex"), p.accounts["carol"], p.accounts["erin"], "1000001")
 		})
 		require.Regexp(t, "\nCERTIFIED 0x[0-9a-f]{64}: 1000001 units from ",
 			p.run("./receive.sh", early, p.path("network.toml"), p.accounts["erin"], "1000001"))
 
-		// A plan for somebody else's money, or to somebody else, is not signed.
+		// A plan with another payer or payee is not signed.
 		plan := p.plan(p.accounts["carol"], p.accounts["erin"], "1000000")
 		for _, args := range [][]string{
 			{"-key", p.path("alice.hex"), "-to", p.accounts["erin"], "-amount", "1000000"},
@@ -279,7 +278,7 @@ func testAPI(t *testing.T, p *env) {
 		const remedy = "run npm ci --ignore-scripts in aggregator/web"
 		node := need(t, web+"node_modules/.bin/node", remedy)
 		if _, err := os.Stat(web + "node_modules/viem"); err != nil {
-			need(t, web+"node_modules/viem/package.json", remedy) // tells so
+			need(t, web+"node_modules/viem/package.json", remedy) // fails with a remedy
 		}
 		var refused bytes.Buffer
 		require.Error(t, p.command(&refused, node, web+"examples/receive.ts", p.url, p.digest, p.accounts["erin"], "10.00").Run())
@@ -305,8 +304,8 @@ func testAPI(t *testing.T, p *env) {
 	})
 }
 
-// busyOnce is the URL of the aggregator, which is too busy for the first event stream that
-// somebody asks for there. Before it says so it calls meanwhile.
+// busyOnce returns the URL of a proxy to the aggregator. For the first event stream, the proxy calls meanwhile and then
+// responds with BUSY.
 func (p *env) busyOnce(meanwhile func()) string {
 	target, err := url.Parse(p.url)
 	require.NoError(p.t, err)
@@ -329,7 +328,7 @@ func (p *env) busyOnce(meanwhile func()) string {
 	return server.URL
 }
 
-// The scripts refuse what they cannot be sure of before they ask anybody.
+// The scripts validate their arguments before they send any request.
 func TestScriptsRefuse(t *testing.T) {
 	const usage = "UNITS are the token's smallest units"
 	empty := filepath.Join(t.TempDir(), "network.toml")
@@ -360,7 +359,7 @@ func TestScriptsRefuse(t *testing.T) {
 	}
 }
 
-// plan asks the aggregator for a payment to sign.
+// plan requests a payment to sign from the aggregator.
 func (p *env) plan(from, to, amount string) string {
 	p.t.Helper()
 	body, err := json.Marshal(map[string]string{"from": from, "to": to, "amount": amount, "asset": "pathUSD"})

@@ -26,7 +26,7 @@ func TestPackages(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*testTimeout)
 	defer cancel()
 	program := filepath.Join(t.TempDir(), "allegro")
-	out, err := exec.CommandContext(ctx, "go", "run", "-exec", "cp", "../../cmd/allegro", program).CombinedOutput() // what go run links it keeps
+	out, err := exec.CommandContext(ctx, "go", "run", "-exec", "cp", "../../cmd/allegro", program).CombinedOutput() // go run caches the linked program
 	require.NoError(t, err, string(out))
 
 	cmd := exec.CommandContext(ctx, node, "--test", web+"packages/installed.e2e.ts")

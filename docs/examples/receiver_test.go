@@ -26,14 +26,14 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// receiver is the example receiver of bob's shop, running.
+// receiver is the running example receiver of bob's shop.
 type receiver struct {
 	t     *testing.T
 	cmd   *exec.Cmd
 	lines <-chan string // of its standard output
 }
 
-// startReceiver starts it at an address, and returns the URL at which it listens.
+// startReceiver starts the receiver at an address and returns its URL.
 func (p *env) startReceiver(t *testing.T, address string) (r *receiver, url string) {
 	t.Helper()
 	var problems bytes.Buffer
@@ -49,7 +49,7 @@ func (p *env) startReceiver(t *testing.T, address string) (r *receiver, url stri
 	return r, url
 }
 
-// kill ends it as a power cut would, and returns what it printed since.
+// kill kills the receiver and returns its remaining output.
 func (r *receiver) kill() (rest []string) {
 	r.t.Helper()
 	require.NoError(r.t, r.cmd.Process.Kill())
@@ -61,7 +61,7 @@ func (r *receiver) kill() (rest []string) {
 	return rest
 }
 
-// next is what comes next.
+// next receives one value, or fails the test at its timeout.
 func next[T any](t *testing.T, p *env, from <-chan T) (v T) {
 	t.Helper()
 	select {
@@ -72,7 +72,6 @@ func next[T any](t *testing.T, p *env, from <-chan T) (v T) {
 	return v
 }
 
-// webhookOf tells the receiver at a URL, with a secret, by a clock.
 func webhookOf(t *testing.T, url, secret string, now func() time.Time) *webhook.Webhook {
 	t.Helper()
 	s, err := webhook.ParseSecret(secret)
@@ -87,7 +86,7 @@ const (
 	thiefSecret = "whsec_dGhpZWZ0aGllZnRoaWVmdGhpZWZ0aGllZg=="
 )
 
-// pay pays a cent in the network's own process, and waits until the chain has it for good.
+// pay pays a cent from an in-process wallet and waits until it is finalized.
 func (p *env) pay(t *testing.T, from, to string) fastpay.ID {
 	t.Helper()
 	payer := p.network.Peer(from).Client
@@ -101,8 +100,8 @@ func (p *env) pay(t *testing.T, from, to string) fastpay.ID {
 	return id
 }
 
-// Bob's peer accepts a payment and tells the receiver, which notes each message once, also
-// across a kill -9. Then others tell it lies.
+// Bob's peer accepts a payment and delivers it to the receiver, which records each message once, even across a kill -9.
+// Then the receiver gets forged messages.
 func testReceiver(t *testing.T, p *env) {
 	require.NoError(t, os.WriteFile(p.path("webhook.secret"), []byte(shopSecret+"\n"), 0o600))
 	r, url := p.startReceiver(t, "127.0.0.1:0")
@@ -144,8 +143,7 @@ func testReceiver(t *testing.T, p *env) {
 	require.NoError(t, err)
 	require.Equal(t, 2, bytes.Count(noted, []byte("\n")))
 
-	// A crash tears the line that it was about to write. What had been noted is told again,
-	// and changes nothing.
+	// Simulate a crash in the middle of a line. Redelivering the recorded messages changes nothing.
 	require.Empty(t, r.kill())
 	require.NoError(t, os.WriteFile(p.path("orders.log"), append(bytes.Clone(noted), "0x12"...), 0o600))
 	r, _ = p.startReceiver(t, strings.TrimPrefix(url, "http://"))
@@ -161,7 +159,7 @@ func testReceiver(t *testing.T, p *env) {
 	deliverTransfer(t, p)
 }
 
-// tellATransfer sends the receiver an ordinary transfer, which it believes only as the chain has it.
+// deliverTransfer sends the receiver an ordinary transfer, which it accepts only if it matches the chain.
 func deliverTransfer(t *testing.T, p *env) {
 	r, url := p.startReceiver(t, "127.0.0.1:0")
 	hook, bob := webhookOf(t, url, shopSecret, time.Now), p.network.Peer("bob").Client
@@ -185,8 +183,7 @@ func deliverTransfer(t *testing.T, p *env) {
 	require.Equal(t, []string{"accepted " + order.ID.Hex() + " 7 none"}, r.kill())
 }
 
-// tellLies sends the receiver what it must not believe, about an order that it knows and
-// others that are none.
+// deliverForgeries sends the receiver forged messages about a real order and about invented ones.
 func deliverForgeries(t *testing.T, p *env, url string, book *orders.Book, id fastpay.ID) {
 	order, known, err := book.Show(id)
 	require.NoError(t, err)
@@ -200,7 +197,7 @@ func deliverForgeries(t *testing.T, p *env, url string, book *orders.Book, id fa
 	recorded := webhookOf(t, url, shopSecret, func() time.Time { return time.Now().Add(-webhook.Tolerance - time.Minute) })
 	require.ErrorContains(t, recorded.Deliver(p.ctx, id, right), "401 Unauthorized")
 
-	// The secret is stolen: only the QC is left to say what is true.
+	// With a stolen secret, only the QC exposes a forgery.
 	stolen := webhookOf(t, url, shopSecret, time.Now)
 	for name, c := range map[string]struct {
 		lie  func(*orders.Document)

@@ -1,5 +1,5 @@
-// Package httpapitest connects to a server of [httpapi] without sockets, for tests in
-// virtual time and with a thousand connections.
+// Package httpapitest connects clients to an [httpapi] server without sockets, for tests that use virtual time or
+// thousands of connections.
 package httpapitest
 
 import (
@@ -9,8 +9,7 @@ import (
 	"sync"
 )
 
-// Listener takes connections from within the process: see [Listener.Dial]. Safe for
-// concurrent use.
+// Listener accepts in-process connections from [Listener.Dial]. It is safe for concurrent use.
 type Listener struct {
 	conns  chan net.Conn
 	closed chan struct{}
@@ -33,18 +32,17 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends the listening. Connections that were taken stay.
+// Close stops listening. Accepted connections stay open.
 func (l *Listener) Close() error {
 	l.close()
 	return nil
 }
 
-// Addr is an address of no meaning.
+// Addr returns a placeholder address.
 func (l *Listener) Addr() net.Addr { return address("127.0.0.1:1") }
 
-// Dial connects from an address, of the form host:port, and returns once the listener has
-// taken the connection. Nothing is buffered between the two ends: who does not read stops
-// who writes. The error is [net.ErrClosed] or that of ctx.
+// Dial connects from a host:port address and returns once the listener has accepted. The connection is unbuffered, so a
+// write blocks until the other end reads. The error is [net.ErrClosed] or ctx.Err().
 func (l *Listener) Dial(ctx context.Context, from string) (net.Conn, error) {
 	ours, theirs := net.Pipe()
 	select {
@@ -57,21 +55,20 @@ func (l *Listener) Dial(ctx context.Context, from string) (net.Conn, error) {
 	}
 }
 
-// Client returns an HTTP client at an address, which reaches the listener whatever host a
-// URL names.
+// Client returns an HTTP client with the source address from. It connects to the listener regardless of a URL's host.
 func (l *Listener) Client(from string) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return l.Dial(ctx, from) },
 	}}
 }
 
-// conn is an end of a connection that says where the other one is.
+// conn overrides a connection's remote address.
 type conn struct {
 	net.Conn
 	from address
 }
 
-// RemoteAddr is the address that was dialled from.
+// RemoteAddr returns the address that was passed to Dial.
 func (c conn) RemoteAddr() net.Addr { return c.from }
 
 // address is a TCP address as text.

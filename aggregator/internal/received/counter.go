@@ -13,52 +13,52 @@ import (
 )
 
 const (
-	// maxQueries is how many queries are remembered, at some 600 bytes each. A forgotten one is read again.
+	// maxQueries is the number of cached queries, about 600 bytes each. An evicted query starts over.
 	maxQueries = 16_384
-	// maxReading queries read from the node at once, of maxAdmitted that read or wait.
+	// At most maxReading queries read from the node at once, and at most maxAdmitted read or wait.
 	maxReading, maxAdmitted = 4, 256
-	// A call reads at most maxSteps times stepBlocks. One that runs out of time keeps its finished steps.
+	// A call reads at most maxSteps ranges of stepBlocks blocks. Finished ranges are cached even if the call times out.
 	stepBlocks, maxSteps = 10_000, 10
 )
 
-// Why there is no sum.
+// Errors of [Counter.Sum].
 var (
 	ErrBusy   = errors.New("too many concurrent transfer queries")
 	ErrPruned = errors.New("the chain node has pruned the logs of that period")
 )
 
-// Chain is what a Counter asks of a node. [tempo.Chain] is one.
+// Chain is the chain node that a [Counter] reads. [tempo.Chain] implements it.
 type Chain interface {
 	HeaderByNumber(ctx context.Context, number uint64) (tempo.Header, error)
 	KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
 	Received(ctx context.Context, f tempo.ReceivedFilter) ([]tempo.Received, error)
 }
 
-// Lanes knows the transactions that are payments of the network. [fastpay.Rules] does.
+// Lanes recognizes the transactions that are Allegro payments. [fastpay.Rules] implements it.
 type Lanes interface {
 	LaneOf(sender common.Address, nonceKey uint256.Int) (fastpay.Lane, bool)
 }
 
-// MaxMemos is in how many ways a memo can name a note: as text with zeros behind or before it, and as its hash.
+// MaxMemos is the number of ways in which a memo can encode a note: left-padded text, right-padded text, or its hash.
 const MaxMemos = 3
 
 // Query selects transfers.
 type Query struct {
 	Payee, Asset common.Address
-	Memos        [MaxMemos]common.Hash // repeat one to ask for fewer
-	Least        uint256.Int           // a smaller transfer is no order for the payee
+	Memos        [MaxMemos]common.Hash // repeat a value to query fewer
+	Least        uint256.Int           // smaller transfers are ignored, as the payee's wallet ignores them
 	Since        uint64                // chain seconds
 }
 
-// Sum is what the selected transfers have brought, in token units. It is no list, which anybody could fill
-// with tiny transfers.
+// Sum is the total of the selected transfers, in token units. It is not a list because anyone could flood a list with
+// tiny transfers.
 type Sum struct {
 	Finalized uint256.Int
 	Included  uint256.Int // in blocks that are not final yet
-	Complete  bool        // false: there are more blocks, which the next call reads
+	Complete  bool        // false if blocks remain, which the next call reads
 }
 
-// Counter answers queries. Safe for concurrent use.
+// Counter answers queries. It is safe for concurrent use.
 type Counter struct {
 	chain             Chain
 	lanes             Lanes
@@ -66,14 +66,14 @@ type Counter struct {
 	admitted, reading *semaphore.Weighted
 }
 
-// progress is how far a query has been read. Calls work on copies, so two at once count nothing twice.
+// progress is the cached state of a query. Each call works on a copy, so concurrent calls count nothing twice.
 type progress struct {
 	Sum
-	next   uint64      // the first block that is not in Finalized
-	latest common.Hash // the last block of Included, if the sum is complete
+	next   uint64      // first block that is not counted in Finalized
+	latest common.Hash // last block counted in Included, if the sum is complete
 }
 
-// NewCounter returns a counter that has read nothing yet.
+// NewCounter returns a counter with an empty cache.
 func NewCounter(chain Chain, lanes Lanes) (*Counter, error) {
 	known, err := lru.New[Query, progress](maxQueries)
 	if err != nil {
@@ -85,7 +85,7 @@ func NewCounter(chain Chain, lanes Lanes) (*Counter, error) {
 	}, nil
 }
 
-// Sum adds up the transfers up to the latest block. The error is [ErrBusy], [ErrPruned] or the node's.
+// Sum adds up the transfers up to the latest block. The error is [ErrBusy], [ErrPruned] or an error of the node.
 func (c *Counter) Sum(ctx context.Context, q Query, finalized, latest fastpay.Block) (Sum, error) {
 	p, known := c.known.Get(q)
 	if p.Complete && p.latest == latest.Hash && p.next > finalized.Number {
@@ -108,7 +108,7 @@ func (c *Counter) Sum(ctx context.Context, q Query, finalized, latest fastpay.Bl
 	return c.advance(ctx, q, p, finalized.Number, latest)
 }
 
-// advance reads on from where a query was left.
+// advance continues a query from its cached progress.
 func (c *Counter) advance(ctx context.Context, q Query, p progress, finalized uint64, latest fastpay.Block) (_ Sum, err error) {
 	p.Sum = Sum{Finalized: p.Finalized}
 	for step := 0; p.next <= finalized; step++ {
@@ -132,7 +132,7 @@ func (c *Counter) advance(ctx context.Context, q Query, p progress, finalized ui
 	return p.Sum, nil
 }
 
-// within adds up the blocks first..last.
+// sumRange adds up the blocks from first to last, inclusive.
 func (c *Counter) sumRange(ctx context.Context, q Query, first, last uint64) (sum uint256.Int, err error) {
 	found, err := c.chain.Received(ctx, tempo.ReceivedFilter{
 		Payees: []common.Address{q.Payee}, Tokens: []common.Address{q.Asset}, Memos: q.Memos[:], First: first, Last: last,
@@ -145,8 +145,8 @@ func (c *Counter) sumRange(ctx context.Context, q Query, first, last uint64) (su
 	return sum, err
 }
 
-// firstBlock finds the first final block of a time or later, else the first that is not final. It searches
-// backwards in growing strides, since most requests are young.
+// firstBlock returns the first finalized block at or after since, or else the first block that is not finalized. It
+// searches backwards in growing steps, because most requests are recent.
 func (c *Counter) firstBlock(ctx context.Context, since uint64, finalized fastpay.Block) (uint64, error) {
 	if finalized.Time < since {
 		return finalized.Number + 1, nil

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// node has two blocks a second. Every nonce key but 0 is a lane's.
+// node is a chain with two blocks a second. Every nonce key except 0 belongs to a lane.
 type node struct {
 	transfers []tempo.Received
 	pruned    bool

@@ -1,4 +1,3 @@
-// Package received adds up the ordinary Tempo transfers that have reached an account with a note, for the
-// page of a payment request. Anybody may ask, so it remembers how far it has read and bounds what it asks of
-// the chain's node.
+// Package received adds up the ordinary Tempo transfers that an account has received with a given memo, for the page of
+// a payment request. The query is public, so the package caches its progress and limits its load on the chain node.
 package received

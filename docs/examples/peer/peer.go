@@ -1,6 +1,6 @@
-// Package peer makes a client of a key file and a folder, without a home.
+// Package peer builds a client from a key file and a data directory, without a home directory.
 //
-// Deprecated: client.Open and client.Create are all that a program needs.
+// Deprecated: Use client.Open or client.Create.
 package peer
 
 import (
@@ -18,16 +18,15 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// Peer is a client with what it is made of.
+// Peer is a client together with the peer that it runs on.
 type Peer struct {
 	*client.Client
 	Network *netfile.File
 	own     *peer.Peer
 }
 
-// Open makes a peer from a network file, a chain node, the file of an account's private key
-// and a folder, which is made if it is not there. edit changes the client's config before
-// it is used; nil: nothing is changed. End the peer with Close.
+// Open creates a peer from a network file, a chain node, a private key file and a data directory, which is created if
+// necessary. edit, if not nil, can change the client's configuration. The caller must call Close.
 func Open(ctx context.Context, networkPath, nodeURL, keyPath, dir string, edit func(*client.Config)) (*Peer, error) {
 	network, err := netfile.Load(networkPath)
 	if err != nil {
@@ -61,13 +60,13 @@ func Open(ctx context.Context, networkPath, nodeURL, keyPath, dir string, edit f
 	return &Peer{c, network, own}, nil
 }
 
-// Run takes part in the network until ctx ends, and returns why it ended.
+// Run participates in the network until ctx ends or the peer fails.
 func (p *Peer) Run(ctx context.Context) error { return p.own.Run(ctx, p.Client) }
 
-// Close frees what Open took.
+// Close releases the peer's resources.
 func (p *Peer) Close() error { return errors.Join(p.Client.Close(), p.own.Close()) }
 
-// identityIn is the transport key of a folder, made at the first start.
+// identityIn loads the transport key in a directory, or generates it on the first start.
 func identityIn(dir string) (p2p.Identity, error) {
 	path := filepath.Join(dir, "p2p.key")
 	identity, err := p2p.LoadIdentity(path)

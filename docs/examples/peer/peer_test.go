@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Programs that were written with this package keep working: the same folder is the same peer.
+// Existing users of this package keep working: the same directory gives the same peer identity.
 func TestOpen(t *testing.T) {
 	chain, err := devchain.New(devchain.DefaultConfig())
 	require.NoError(t, err)

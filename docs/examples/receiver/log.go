@@ -14,16 +14,16 @@ import (
 	"github.com/allegro-p2p/allegro/client/orders"
 )
 
-// orderLog is the shop's book: a line for each message, never changed. A line is what hands
-// over the goods, or takes them back: whatever acts on orders follows the file.
+// orderLog is the shop's append-only log, with one line per message. The rest of the shop follows this file to hand
+// over or reclaim goods.
 type orderLog struct {
-	mu   sync.Mutex // guards everything below
+	mu   sync.Mutex // guards the fields below
 	file *os.File
 	has  map[string]bool // by message id: tx id and kind
 }
 
-// openLog reads what an earlier run has noted. A line that a crash has torn was not
-// acknowledged, so that its message comes again: it is cut off.
+// openLog opens the log and reads its message ids. It truncates a line that a crash left incomplete: that message was
+// not acknowledged and will be delivered again.
 func openLog(path string) (_ *orderLog, err error) {
 	data, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -37,14 +37,14 @@ func openLog(path string) (_ *orderLog, err error) {
 	if l.file, err = os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
 		return nil, err
 	}
-	// What an earlier run has written and not synced is no reason to acknowledge it now.
+	// Sync the previous run's lines before any of them is acknowledged.
 	return l, errors.Join(os.Truncate(path, int64(len(whole))), l.file.Sync(), syncFolder(filepath.Dir(path)))
 }
 
-// syncFolder makes sure that a new file is there after a crash.
+// syncFolder makes a new file's directory entry durable.
 func syncFolder(dir string) error {
 	if runtime.GOOS == "windows" {
-		return nil // it syncs the name with the file
+		return nil // Windows syncs the entry with the file
 	}
 	folder, err := os.Open(dir)
 	if err != nil {
@@ -53,8 +53,8 @@ func syncFolder(dir string) error {
 	return errors.Join(folder.Sync(), folder.Close())
 }
 
-// note makes a message durable, and reports false for one that is known. What the disk does
-// not take ends the program: after the next start it is told again.
+// record appends a message durably, and returns false for a duplicate. A write error ends the program; the message is
+// delivered again after the restart.
 func (l *orderLog) record(d *orders.Document) (isNew bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -69,8 +69,8 @@ func (l *orderLog) record(d *orders.Document) (isNew bool) {
 	return true
 }
 
-// verdictOf says how the payment compares with what was asked for; none: nothing was. The
-// QC does not prove it, so that it may be any text: in the log stands one of these words.
+// verdictOf returns how the payment compares with its request, or "none". The QC does not cover the verdict, so only
+// known values are logged.
 func verdictOf(d *orders.Document) orders.Verdict {
 	if d.Request != nil {
 		switch v := d.Request.Verdict; v {

@@ -1,5 +1,5 @@
-// Command receiver is an example: the shop's program that is told of orders by webhook. It
-// believes the network file alone, and about ordinary transfers the node that -chain names.
+// Command receiver is an example of a shop's webhook receiver. It trusts only the network file and, for ordinary
+// transfers, the node given by -chain.
 //
 //	receiver -network network.toml -secret webhook.secret -payee 0x… -orders orders.log -listen 127.0.0.1:8080
 //
@@ -27,7 +27,6 @@ import (
 
 func main() { log.Fatal("receiver: ", run(os.Args[1:], os.Stdout)) }
 
-// run is the program.
 func run(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("receiver", flag.ContinueOnError)
 	networkPath := flags.String("network", "network.toml", "network `FILE` from a trusted source")
@@ -78,17 +77,17 @@ func run(args []string, out io.Writer) error {
 	return server.Serve(listener)
 }
 
-// shop decides about what it is told.
+// shop verifies and records order messages.
 type shop struct {
 	verifier *webhook.Verifier
 	rules    *fastpay.Rules
-	chain    *tempo.Chain // nil: there is none
+	chain    *tempo.Chain // nil without -chain
 	payee    common.Address
 	log      *orderLog
 	out      io.Writer
 }
 
-// ServeHTTP takes a message. 2xx says that the peer need not tell it again.
+// ServeHTTP handles one message. A 2xx response acknowledges it.
 func (s *shop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, webhook.MaxBody))
 	if err != nil {
@@ -105,7 +104,7 @@ func (s *shop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusUnprocessableEntity)
 	case s.log.record(d):
-		// accepted and exact, or over: hand over the goods
+		// If it is accepted, and exact or over, hand over the goods.
 		fmt.Fprintln(s.out, d.Kind, d.TxID, d.Amount, verdictOf(d))
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// prove checks a payment by its QC. A transfer has none, and is looked up on the chain.
+// prove verifies a payment by its QC. An ordinary transfer has no QC and is looked up on the chain.
 func (s *shop) prove(ctx context.Context, d *orders.Document) error {
 	if d.Transfer == nil {
 		_, err := webhook.Prove(s.rules, s.payee, d)
@@ -26,7 +26,7 @@ func (s *shop) prove(ctx context.Context, d *orders.Document) error {
 	for _, r := range found {
 		t := orders.Transfer{TxHash: r.TxHash, LogIndex: r.LogIndex, Block: r.Block.Number, Memo: r.Memo}
 		if t == *d.Transfer && t.ID().Hex() == d.TxID && r.From.Hex() == d.Payer && r.Token.Hex() == d.Asset && r.Amount.Dec() == d.Amount {
-			if _, inLane := s.rules.LaneOf(r.Sender, r.NonceKey); inLane { // else its QC could be shown for a second order
+			if _, inLane := s.rules.LaneOf(r.Sender, r.NonceKey); inLane { // otherwise its QC could be presented as a second order
 				return errors.New("an Allegro payment must come with its QC")
 			}
 			return nil

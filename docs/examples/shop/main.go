@@ -1,6 +1,6 @@
-// Command shop is an example: it asks for 2.50 with the invoice's text as the note, and
-// hands over the coffee once that is CERTIFIED. It runs until it is interrupted; after a
-// crash the same command goes on. HOME is one that `allegro init --role client` has made.
+// Command shop is an example that requests 2.50 with INVOICE as the note, and hands over a coffee once the payment is
+// CERTIFIED. It runs until it is interrupted, and resumes if it is restarted after a crash. Create HOME with `allegro
+// init --role client`.
 //
 //	shop HOME INVOICE
 package main
@@ -30,15 +30,15 @@ func main() {
 	defer stop()
 	asset := fastpay.Asset{}
 	shop, err := client.Open(ctx, os.Args[1], func(cfg *client.Config) {
-		// Up to 5.00 a QC is enough, if it has half a minute to go; more waits for a block.
+		// Up to 5.00, a QC is enough if 30 seconds remain to settle. Larger payments wait for a block.
 		asset = cfg.Rules.Assets()[0]
 		cfg.Policy = acceptance.Policy{{Asset: asset.Address, UpTo: uint256.NewInt(5_000_000), At: fastpay.StageCertified, MinMargin: 30 * time.Second}}
-		// nil acknowledges a message; after an error or a crash it comes again.
+		// Returning nil acknowledges a message. After an error or a crash it is delivered again.
 		cfg.Deliverer = orders.DelivererFunc(func(_ context.Context, id fastpay.ID, m orders.Message) error {
 			var d orders.Document
 			if err := json.Unmarshal(m.Body, &d); err != nil || d.Request == nil {
-				return err // it was not asked for
-			} // accepted, and exact or over: hand over the coffee
+				return err // nil if the payment matches no request
+			} // If it is accepted, and exact or over, hand over the coffee.
 			_, err := fmt.Printf("%s %s %s %q\n", m.Kind, id, d.Request.Verdict, d.Request.Note)
 			return err
 		})

@@ -1,6 +1,6 @@
-// Command sign is an example: the wallet's part of a payment over HTTP. It reads what an
-// aggregator planned from standard input, refuses it if it is not the order, signs it, and
-// writes the body of the submit request to standard output.
+// Command sign is an example of the wallet's part in a payment over HTTP. It reads an aggregator's plan from standard
+// input, checks it against the intended payment, signs it, and writes the body of the submit request to standard
+// output.
 //
 //	curl … /api/v1/payments/prepare | sign -network network.toml -key KEYFILE -to PAYEE -amount UNITS [-max-fee UNITS]
 //
@@ -31,8 +31,7 @@ func main() {
 	}
 }
 
-// plan is the part of an answer to /payments/prepare that a wallet uses. It recomputes the
-// rest.
+// plan is the part of a /payments/prepare response that a wallet uses. It recomputes the rest.
 type plan struct {
 	TxID     fastpay.ID    `json:"tx_id"`
 	Envelope hexutil.Bytes `json:"envelope"`
@@ -44,7 +43,6 @@ type submit struct {
 	Envelope hexutil.Bytes `json:"envelope"`
 }
 
-// run is the program.
 func run(args []string, in io.Reader, out io.Writer) error {
 	flags := flag.NewFlagSet("sign", flag.ContinueOnError)
 	networkPath := flags.String("network", "network.toml", "network `FILE` from a trusted source, not from the aggregator")
@@ -89,14 +87,14 @@ func run(args []string, in io.Reader, out io.Writer) error {
 	return json.NewEncoder(out).Encode(signed)
 }
 
-// order is what the payer wants to pay.
+// order is the payment that the payer intends.
 type order struct {
 	to, asset common.Address
 	amount    uint256.Int
 	maxFee    uint64
 }
 
-// sign signs a plan that is the order. What a wallet must check before it signs is all here.
+// sign signs a plan if it matches the order. It contains every check that a wallet must make before signing.
 func sign(rules *fastpay.Rules, key *ecdsa.PrivateKey, p *plan, want *order) (*submit, error) {
 	env, err := fastpay.ParseEnvelope(p.Envelope)
 	if err != nil {
@@ -117,7 +115,7 @@ func sign(rules *fastpay.Rules, key *ecdsa.PrivateKey, p *plan, want *order) (*s
 	if err := checkFee(&env.Fee, committee.Fees(), want.maxFee); err != nil {
 		return nil, err
 	}
-	// Chain, gas price and form; and with the signature what any peer verifies.
+	// SignTx checks the chain, the gas price and the format, as every peer does.
 	tx, err := rules.SignTx(env, key)
 	if err != nil {
 		return nil, err

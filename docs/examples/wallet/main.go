@@ -1,10 +1,10 @@
-// Command wallet is an example: a peer of its own that pays an invoice or is paid for one,
-// with the packages of this module and nothing else.
+// Command wallet is an example that runs its own peer to pay an invoice or to receive the payment for one. It uses only
+// this module's packages.
 //
 //	wallet HOME pay PAYEE AMOUNT INVOICE
 //	wallet HOME receive AMOUNT INVOICE
 //
-// HOME is one that `allegro init --role client` has made. docs/integrators.md explains it.
+// Create HOME with `allegro init --role client`. docs/integrators.md explains it.
 package main
 
 import (
@@ -28,7 +28,6 @@ func main() {
 	}
 }
 
-// run is the program.
 func run(ctx context.Context, args []string, out io.Writer) (err error) {
 	usage := errors.New("usage: wallet HOME pay PAYEE AMOUNT INVOICE, or wallet HOME receive AMOUNT INVOICE")
 	if len(args) == 0 {
@@ -53,7 +52,7 @@ func run(ctx context.Context, args []string, out io.Writer) (err error) {
 	}
 }
 
-// wallet is a peer that pays and is paid in one asset.
+// wallet is a client that pays and receives one asset.
 type wallet struct {
 	*client.Client
 	asset netfile.Asset

@@ -31,7 +31,7 @@ func (w *wallet) pay(ctx context.Context, out io.Writer, payee, amount, invoice 
 	case before:
 		fmt.Fprintf(out, "paid already as %s\n", id)
 	default:
-		// From here on the payment is in the journal: after a crash it goes on by itself.
+		// The payment is in the journal now, and resumes automatically after a crash.
 		fmt.Fprintf(out, "signed %s\n", id)
 	}
 	stage, err := w.Wait(ctx, id, fastpay.StageCertified)
@@ -45,7 +45,7 @@ func (w *wallet) pay(ctx context.Context, out io.Writer, payee, amount, invoice 
 	return nil
 }
 
-// explained adds what a payer can do about a refusal.
+// explained adds a remedy to a refusal.
 func explained(err error) error {
 	switch {
 	case errors.Is(err, fastpay.InsufficientFunds):

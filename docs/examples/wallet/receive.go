@@ -12,19 +12,18 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// leastLeft is how long, in seconds, a payment must have to go when a shop hands over its
-// goods: the validators need some blocks to bring it onto the chain. The payment's network
-// demands at least this much when it is signed.
+// minTimeLeft returns the seconds that must remain until a payment expires when the shop hands over its goods.
+// Validators need a few blocks to settle it. The network requires twice as much when the payment is signed.
 func minTimeLeft(rules *fastpay.Rules) uint64 { return rules.MinSettle() / 2 }
 
-// receive waits until an invoice is certified, which is enough for a coffee, and then until
-// the chain has it for good, which a car is worth waiting for.
+// receive waits until an invoice's payment is certified, which is enough for a coffee, and then until it is finalized,
+// which a car is worth waiting for.
 func (w *wallet) receive(ctx context.Context, out io.Writer, amount, invoice string) error {
 	units, err := netfile.ParseAmount(amount, w.asset.Decimals)
 	if err != nil {
 		return err
 	}
-	// What is asked for: this account, this token, at least this much.
+	// The payment must go to this account, in this token, and cover the amount.
 	fits := func(tx *fastpay.Tx) bool {
 		has := tx.Amount()
 		return tx.Recipient() == w.Address() && tx.Envelope().Asset == common.Address(w.asset.Address) && !has.Lt(&units)
@@ -34,7 +33,7 @@ func (w *wallet) receive(ctx context.Context, out io.Writer, amount, invoice str
 	var proved bool
 	err = w.Replica().Wait(ctx, func(b *fastpay.Board) (certified bool) {
 		found, ok := findIn(b, w.Address(), invoice, func(tx *fastpay.Tx) bool {
-			// On a slow line the chain can have a payment before its votes are here.
+			// On a slow connection, a payment can be finalized before its votes arrive.
 			_, held := b.QC(tx.ID())
 			return (held || b.Stage(tx.ID()) == fastpay.StageFinalized) && fits(tx)
 		})
@@ -62,10 +61,10 @@ func (w *wallet) receive(ctx context.Context, out io.Writer, amount, invoice str
 	return nil
 }
 
-// handOver hands over what a QC is enough for.
+// handOver hands over the goods for which a QC is enough.
 func (w *wallet) handOver(out io.Writer, id fastpay.ID) error {
-	// The peer verified every vote that it counted. The QC is verified once more from its
-	// bytes: whoever has the committee can do the same with the file.
+	// The peer has verified every vote. QC verifies them again from the encoded bytes, as anyone with the network file
+	// can.
 	qc, err := w.QC(id)
 	if err != nil {
 		return err
@@ -83,12 +82,12 @@ func (w *wallet) handOver(out io.Writer, id fastpay.ID) error {
 	return err
 }
 
-// mostLooked is how many payments of the account are looked at for an invoice. A program
-// with more of them keeps the tx id of each invoice itself.
+// maxScanned is the number of the account's payments that are searched for an invoice. A program with more must store
+// each invoice's tx id itself.
 const maxScanned = 1 << 16
 
-// findIn returns the payment of an invoice, the earliest slot first if there are several. The
-// payment has the SHA-256 of the invoice's text as its note.
+// findIn returns an invoice's payment, or the one with the lowest slot if there are several. Its note is the SHA-256 of
+// the invoice text.
 func findIn(b *fastpay.Board, account common.Address, invoice string, fits func(*fastpay.Tx) bool) (id fastpay.ID, found bool) {
 	var slot uint64
 	for _, candidate := range b.Account(account, maxScanned) {
