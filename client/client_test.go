@@ -377,13 +377,13 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 		want string
 		edit func(*Config)
 	}{
-		{"no rules", func(c *Config) { c.Rules = nil }},
-		{"no account key", func(c *Config) { c.Key = nil }},
-		{"no store", func(c *Config) { c.Store = nil }},
-		{"no chain", func(c *Config) { c.Chain = nil }},
-		{"no chain", func(c *Config) { c.Follower = nil }},
-		{"no clock", func(c *Config) { c.Now = nil }},
-		{"no jitter", func(c *Config) { c.Jitter = nil }},
+		{"Config.Rules", func(c *Config) { c.Rules = nil }},
+		{"Config.Key", func(c *Config) { c.Key = nil }},
+		{"Config.Store", func(c *Config) { c.Store = nil }},
+		{"Config.Chain", func(c *Config) { c.Chain = nil }},
+		{"Config.Follower", func(c *Config) { c.Follower = nil }},
+		{"Config.Now", func(c *Config) { c.Now = nil }},
+		{"Config.Jitter", func(c *Config) { c.Jitter = nil }},
 	} {
 		cfg := good
 		tc.edit(&cfg)

@@ -25,7 +25,7 @@ func TestPaymentOnDiskAfterAFailureGoesOn(t *testing.T) {
 	w.see(c, 1, 1_000)
 	disk.broken.Store(true)
 	_, said := c.Pay(t.Context(), w.order(5))
-	require.ErrorContains(t, said, "whether the disk has it is not known")
+	require.ErrorContains(t, said, "it may be on disk")
 	_ = store.Close()
 
 	store = w.store(mem)
