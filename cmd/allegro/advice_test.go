@@ -4,8 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/inspect"
+	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/why"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -83,8 +84,8 @@ func TestNobodyPaysAgainWhatSomebodyCanClaim(t *testing.T) {
 }
 
 // adviceOn words an explanation of some steps, for the payer's home or another one.
-func adviceOn(payer bool, doc document.Why) inspect.Advice {
-	a := inspect.Adviser{Home: " --home h"}
+func adviceOn(payer bool, doc document.Why) why.Advice {
+	a := why.Adviser{Name: cli.Printer{}.Name, Home: " --home h"}
 	if payer {
 		a.Account = payerAddress
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/contacts"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/format"
+	"github.com/allegro-p2p/allegro/internal/why"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -123,7 +124,7 @@ func (p Printer) Details(doc *document.Payment) error {
 		row("finalized", "%s", format.Clock(doc.FinalizedMicros))
 	}
 	if e := doc.StageEvidence; e != nil {
-		row("evidence", "%s", EvidenceText(e))
+		row("evidence", "%s", why.EvidenceText(e))
 		row("block", "%s  %s of %s", e.Block, e.BlockHash, format.Date(e.BlockTime))
 		if e.ChainTxHash != nil {
 			row("transaction", "%s", *e.ChainTxHash)
@@ -142,31 +143,6 @@ func (p Printer) Details(doc *document.Payment) error {
 		row("head", "%s is at height %s, finalized %s", h.Validator, h.Height, h.FinalizedHeight)
 	}
 	return t.Flush()
-}
-
-// EvidenceText says in words what of the chain a stage rests on.
-func EvidenceText(e *document.StageEvidence) string {
-	switch fastpay.Cause(e.Cause) {
-	case fastpay.CauseSettled:
-		return "executed, with exactly this transfer"
-	case fastpay.CauseBeforeParent:
-		return "reverted: a payment that it depends on had not been executed"
-	case fastpay.CauseReverted:
-		return "reverted"
-	case fastpay.CauseOutOfGas:
-		return "reverted: it ran out of gas"
-	case fastpay.CauseReceivePolicy:
-		return "the payee's receive policy refused the funds, which the chain's guard contract now holds"
-	case fastpay.CauseOutflow:
-		return "reverted: another transaction had moved the funds"
-	case fastpay.CauseSlotTaken:
-		return "another transaction took its slot"
-	case fastpay.CauseRedirected:
-		return "a transaction carries its ID but makes a different transfer"
-	case fastpay.CauseUnused:
-		return "its slot was still unused when chain time reached valid_before"
-	}
-	return e.Cause
 }
 
 // seenAt is when a payment was first seen, or else the time of the block that has it.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/why"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -46,7 +47,7 @@ func explain(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool)
 	if err != nil {
 		return err
 	}
-	found := Adviser{Printer: p, Home: cli.HomeArg(s.Home.Dir()), Account: common.Address(s.Home.Config().Client.Account)}.On(&doc.Why)
+	found := why.Adviser{Name: p.Name, Home: cli.HomeArg(s.Home.Dir()), Account: common.Address(s.Home.Config().Client.Account)}.On(&doc.Why)
 	doc.Because, doc.Next, doc.Command = found.Because, found.Next, document.OrNull(found.Command)
 	if asJSON {
 		err = cli.WriteJSON(cmd.Root().Writer, &doc)

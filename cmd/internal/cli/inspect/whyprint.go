@@ -10,6 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/format"
+	"github.com/allegro-p2p/allegro/internal/why"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
@@ -45,7 +46,7 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 		format.Or(d.Stage, "no vote seen"), d.Weight, d.Total, d.Threshold)
 	fmt.Fprintf(p.Out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, format.Date(d.ValidBefore), timeLeft(doc, d, d.ValidBefore))
 	if s.DeadlineOf != "" {
-		fmt.Fprintf(p.Out, "  deadline %s%s: payment %s expires then\n", deadlineOf(d), timeLeft(doc, d, d.Deadline), s.DeadlineOf)
+		fmt.Fprintf(p.Out, "  deadline %s%s: payment %s expires then\n", why.DeadlineOf(d), timeLeft(doc, d, d.Deadline), s.DeadlineOf)
 	}
 	for _, parent := range d.Parents {
 		fmt.Fprintf(p.Out, "  relies on payment %s\n", parent)
@@ -155,7 +156,7 @@ func printContext(p cli.Printer, doc *document.Why) error {
 	root := &doc.Steps[len(doc.Steps)-1]
 	if root.Payment != nil && root.Payment.StageEvidence != nil {
 		e := root.Payment.StageEvidence
-		row("evidence", "%s, block %s of %s", cli.EvidenceText(e), e.Block, format.Date(e.BlockTime))
+		row("evidence", "%s, block %s of %s", why.EvidenceText(e), e.Block, format.Date(e.BlockTime))
 	}
 	for _, c := range doc.Convictions {
 		who := c.Offender

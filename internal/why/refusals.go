@@ -1,13 +1,12 @@
-package inspect
+package why
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/shell"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
@@ -47,7 +46,7 @@ func (a Adviser) refused(doc *document.Why, s *document.WhyStep) Advice {
 		out.Next = fmt.Sprintf("Pay %s what is missing: the payment is then certified by itself, before %s.", a.Name(s.Payment.From), format.Date(s.Payment.ValidBefore))
 		if doc.Funds != nil {
 			f := doc.Funds
-			out.Next = fmt.Sprintf("By this peer's own node %s can spend %s at block %s. %s", a.Name(f.Account), cli.Amount(f.Spendable, &f.Decimals, &f.Symbol), f.Height, out.Next)
+			out.Next = fmt.Sprintf("By this peer's own node %s can spend %s at block %s. %s", a.Name(f.Account), format.Amount(f.Spendable, &f.Decimals, &f.Symbol), f.Height, out.Next)
 		}
 		out.Command = "allegro balance " + shell.Word(a.Name(s.Payment.From)) + a.Home
 	case fastpay.MissingParentQC:
@@ -84,9 +83,6 @@ func said(s *document.WhyStep, code fastpay.Code) string {
 		}
 		seen[*p.Text] = true
 		text := strings.TrimPrefix(*p.Text, string(code)+": ")
-		if s.Payment != nil {
-			text = cli.ShortfallInTokens(text, s.Payment.Decimals, s.Payment.Symbol)
-		}
 		texts = append(texts, format.Printable(text))
 	}
 	return strings.Join(texts, "; ")

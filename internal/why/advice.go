@@ -1,4 +1,4 @@
-package inspect
+package why
 
 import (
 	"cmp"
@@ -6,13 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/allegro-p2p/allegro/cmd/internal/cli"
-	"github.com/allegro-p2p/allegro/cmd/internal/format"
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/internal/shell"
+	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/health"
-	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -26,9 +23,9 @@ type Advice struct {
 
 // Adviser words advice for one home.
 type Adviser struct {
-	cli.Printer                // names accounts
-	Home        string         // the --home flag, as inHome has it
-	Account     common.Address // of the home; zero if it has none
+	Name    func(address string) string // names accounts
+	Home    string                      // the --home flag, as inHome has it
+	Account common.Address              // of the home; zero if it has none
 }
 
 // On returns what a diagnosis means. It judges nothing: the reason is the document's.
@@ -54,18 +51,18 @@ func (a Adviser) On(doc *document.Why) Advice {
 		out.Because = fmt.Sprintf("it waits for payment %s: %s", root.TxID, out.Because)
 	}
 	if certified && first.DeadlineOf != "" && root.Reason != fastpay.ReasonEnded {
-		out.Because += fmt.Sprintf("; its deadline is %s, when payment %s expires, on which it depends", deadlineOf(first.Payment), first.DeadlineOf)
+		out.Because += fmt.Sprintf("; its deadline is %s, when payment %s expires, on which it depends", DeadlineOf(first.Payment), first.DeadlineOf)
 	}
 	return out
 }
 
 // awaitsBlock reports whether a payment is certified and not executed. p may be nil.
 func awaitsBlock(p *document.Payment) bool {
-	return p != nil && (cli.StageOf(p) == fastpay.StageCertified || cli.StageOf(p) == fastpay.StageQueuedOnchain)
+	return p != nil && (stageOf(p) == fastpay.StageCertified || stageOf(p) == fastpay.StageQueuedOnchain)
 }
 
-// deadlineOf formats a payment's deadline. A peer of an older version reports only its expiry.
-func deadlineOf(p *document.Payment) string { return format.Date(cmp.Or(p.Deadline, p.ValidBefore)) }
+// DeadlineOf formats a payment's deadline. A peer of an older version reports only its expiry.
+func DeadlineOf(p *document.Payment) string { return format.Date(cmp.Or(p.Deadline, p.ValidBefore)) }
 
 // of returns what the reason of the last step means.
 func (a Adviser) of(doc *document.Why, s *document.WhyStep) Advice {
@@ -94,7 +91,7 @@ func (a Adviser) of(doc *document.Why, s *document.WhyStep) Advice {
 	case fastpay.ReasonHome:
 		return Advice{
 			fmt.Sprintf("it is certified and settles only through the node of one validator, and %s", notReached(s)),
-			fmt.Sprintf("Start %s, or mend its connection, before %s: then the payment expires unexecuted.", strings.Join(s.About, ", "), deadlineOf(s.Payment)),
+			fmt.Sprintf("Start %s, or mend its connection, before %s: then the payment expires unexecuted.", strings.Join(s.About, ", "), DeadlineOf(s.Payment)),
 			"allegro tx show " + s.TxID + " --wait included" + a.Home,
 		}
 	case fastpay.ReasonStale:
@@ -112,7 +109,7 @@ func (a Adviser) of(doc *document.Why, s *document.WhyStep) Advice {
 	case fastpay.ReasonClosure:
 		return Advice{
 			"it is certified, but its closure is incomplete: this peer lacks a payment that it depends on, that payment's QC, or its chain node's answer about it",
-			fmt.Sprintf("Check that this peer reaches the validators and its chain node. Until then it cannot settle the payment, and the deadline may be earlier than %s.", deadlineOf(s.Payment)),
+			fmt.Sprintf("Check that this peer reaches the validators and its chain node. Until then it cannot settle the payment, and the deadline may be earlier than %s.", DeadlineOf(s.Payment)),
 			"allegro doctor" + a.Home,
 		}
 	case fastpay.ReasonEpoch:
@@ -162,7 +159,7 @@ func (a Adviser) unknown(doc *document.Why) Advice {
 func (a Adviser) unreached(s *document.WhyStep) Advice {
 	have := fmt.Sprintf("it has %d of %d votes and needs %d", s.Payment.Weight, s.Payment.Total, s.Payment.Threshold)
 	wait, becomes := "certified", "votes"
-	if cli.StageOf(s.Payment).Rank() >= fastpay.StageCertified.Rank() {
+	if stageOf(s.Payment).Rank() >= fastpay.StageCertified.Rank() {
 		have, wait, becomes = "it is certified, and nobody is there to put it on the chain", "included", "puts it on the chain"
 	}
 	return Advice{
@@ -183,7 +180,7 @@ func (a Adviser) orSettleAlone(doc *document.Why, out Advice) Advice {
 	out.Next += " The payee's running wallet settles it automatically if the validators do not, provided that it holds the fee token."
 	if p.Guarantee == "secured" {
 		out.Next += fmt.Sprintf(" You can also settle it without the validators, before %s: allegro qc get %s --out qc.json%s, then allegro vault settle qc.json%[3]s",
-			deadlineOf(p), p.TxID, a.Home)
+			DeadlineOf(p), p.TxID, a.Home)
 	}
 	return out
 }
@@ -196,7 +193,7 @@ func notReached(s *document.WhyStep) string {
 		text := name + " has not been reached since this peer started"
 		for _, p := range s.Validators {
 			if p.Validator == name && p.SinceMicros != nil {
-				text = fmt.Sprintf("%s is not reached since %s", name, cli.Clock(p.SinceMicros))
+				text = fmt.Sprintf("%s is not reached since %s", name, format.Clock(p.SinceMicros))
 			}
 		}
 		parts = append(parts, text)
@@ -239,12 +236,12 @@ func (a Adviser) rival(s *document.WhyStep) Advice {
 // settling is about a certified payment that is on its way to the chain.
 func (a Adviser) settling(doc *document.Why, s *document.WhyStep) Advice {
 	out := Advice{
-		"it is certified, and on its way to the chain", fmt.Sprintf("Wait for a block. It must have it before %s.", deadlineOf(s.Payment)),
+		"it is certified, and on its way to the chain", fmt.Sprintf("Wait for a block. It must have it before %s.", DeadlineOf(s.Payment)),
 		"allegro tx show " + s.TxID + " --wait included" + a.Home,
 	}
 	if blocks := blocksSinceQC(doc, s.Payment); blocks >= health.LateBlocks {
 		out.Because = fmt.Sprintf("it is certified, but none of the %d blocks since then has executed it", blocks)
-		out.Next = fmt.Sprintf("Ask the validators' operators: allegro why in their homes shows what fails. A block must have it before %s.", deadlineOf(s.Payment))
+		out.Next = fmt.Sprintf("Ask the validators' operators: allegro why in their homes shows what fails. A block must have it before %s.", DeadlineOf(s.Payment))
 	}
 	if doc.Settlement != nil && doc.Settlement.Turn != nil {
 		out.Because += fmt.Sprintf(": %s is to hand it to its node now", *doc.Settlement.Turn)
@@ -276,81 +273,4 @@ func attemptFailed(doc *document.Why) string {
 		return fmt.Sprintf("; this validator's last attempt failed: %s", format.Printable(*s.Own.Problem))
 	}
 	return ""
-}
-
-// ended is about a payment that the chain has decided against.
-func (a Adviser) ended(doc *document.Why, s *document.WhyStep) Advice {
-	again := a.payAgain(s)
-	e := s.Payment.StageEvidence
-	if e == nil {
-		return Advice{"it is " + format.Or(s.Payment.Stage, "over"), again.Next, again.Command}
-	}
-	out := Advice{fmt.Sprintf("it is %s: %s, as block %s shows", format.Or(s.Payment.Stage, "over"), cli.EvidenceText(e), e.Block), again.Next, again.Command}
-	switch fastpay.Cause(e.Cause) {
-	case fastpay.CauseOutflow:
-		out.Because += ", by transaction " + format.Or(e.OutflowTxHash, "unknown")
-		out.Next = "The payer moved the money past Allegro: the payment does not come again by itself. " + out.Next
-	case fastpay.CauseReceivePolicy:
-		return a.receivePolicy(s, out.Because)
-	case fastpay.CauseOutOfGas:
-		out.Next = "Payments have gas enough for all but the first one of a payer to a payee whose receive policy refuses it. Ask the payee to take your money, or for another account, before you pay again. " + out.Next
-	case fastpay.CauseRedirected:
-		out.Because += ", transaction " + format.Or(e.ChainTxHash, "unknown")
-		out.Next = "The money may have left the payer, if not as it was meant. Find out where it is before you pay again."
-		out.Command = "allegro tx show " + s.TxID + a.Home
-	case fastpay.CauseSlotTaken:
-		out.Because += ", transaction " + format.Or(e.ChainTxHash, "unknown")
-		out.Next = "The payer's key was used past Allegro. " + out.Next
-	case fastpay.CauseBeforeParent:
-		out.Because += ": payment " + format.Or(e.Parent, "unknown")
-	case fastpay.CauseReverted:
-		out.Next = "Ask the issuer of the token whether payer and payee may move it. " + out.Next
-	case fastpay.CauseUnused:
-		if len(s.Payment.Signers) > 0 {
-			out.Because += "; it was certified, and no validator put it on the chain"
-			failed := attemptFailed(doc)
-			if failed == "" {
-				out.Next = "Look whether the validators' sponsor accounts have money. " + out.Next
-				break
-			}
-			out.Because += failed
-			out.Next = "Mend what failed, for the payments to come. " + out.Next
-			if out.Command == "" {
-				out.Command = "allegro doctor" + a.Home
-			}
-		}
-	}
-	return out
-}
-
-// receivePolicy is about a payment whose payee refused the money when the chain executed it. Who
-// pays again while somebody can claim that money may pay twice.
-func (a Adviser) receivePolicy(s *document.WhyStep, because string) Advice {
-	p, e := s.Payment, s.Payment.StageEvidence
-	claimant, guard := format.Or(e.Claimant, "unknown"), "the guard "+tempo.ReceivePolicyGuard.Hex()
-	how := fmt.Sprintf("call claim(address,bytes) of %s from %s, with the account to pay and the receipt that allegro tx show prints with -o json", guard, a.Name(claimant))
-	out := Advice{Because: because + ", in transaction " + format.Or(e.ChainTxHash, "unknown"), Command: "allegro tx show " + s.TxID + " -o json" + a.Home}
-	switch common.HexToAddress(claimant) {
-	case common.HexToAddress(p.From):
-		out.Next = fmt.Sprintf("Only the payer, %s, can claim the money: %s. Then ask %s to take it, or for another account, and pay again.", a.Name(p.From), how, a.Name(p.To))
-	case common.HexToAddress(p.To):
-		out.Next = fmt.Sprintf("Do not pay again: %s can still claim the money, and nobody else. To have it, %s. Else agree with it how you get the money back.", a.Name(p.To), how)
-	default:
-		out.Next = fmt.Sprintf("Do not pay again: %s, whom %s named for it, can still claim the money, and nobody else. To hand it out, %s.", a.Name(claimant), a.Name(p.To), how)
-	}
-	return out
-}
-
-// payAgain is what is left of a payment that never settles.
-func (a Adviser) payAgain(s *document.WhyStep) Advice {
-	p := s.Payment
-	if a.Account == (common.Address{}) || common.HexToAddress(p.From) != a.Account {
-		return Advice{Next: fmt.Sprintf("The money is still %s's, who has to pay again.", a.Name(p.From))}
-	}
-	if p.Note != nil { // which is the hash of a text that only the payer and the payee have
-		return Advice{Next: "The money is still yours: pay again, with the --note or the payment request of this one, by which the payee knows it."}
-	}
-	units := cli.Amount(p.Amount, p.Decimals, p.Symbol)
-	value, symbol, _ := strings.Cut(units, " ")
-	return Advice{Next: "The money is still yours: pay again.", Command: fmt.Sprintf("allegro pay --to %s --amount %s --asset %s%s", shell.Word(a.Name(p.To)), value, shell.Word(symbol), a.Home)}
 }
