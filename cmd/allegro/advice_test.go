@@ -11,11 +11,10 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// payerAddress is the account that pays in the explanations of the tests.
+// payerAddress is the payer in the tests' explanations.
 var payerAddress = common.Address{0xa1}
 
-// stepOf is a step of an explanation: a payment of two validators of which the first has
-// voted.
+// stepOf returns a step for a payment in a network of two validators, of which the first has voted.
 func stepOf(reason fastpay.Reason, stage fastpay.Stage, change ...func(*document.WhyStep)) document.WhyStep {
 	decimals, symbol, since := uint8(6), "pathUSD", "1900000000000000"
 	s := document.WhyStep{
@@ -35,7 +34,7 @@ func stepOf(reason fastpay.Reason, stage fastpay.Stage, change ...func(*document
 	return s
 }
 
-// about says whom a reason is about.
+// about sets the validators that a reason refers to.
 func about(names ...string) func(*document.WhyStep) {
 	return func(s *document.WhyStep) { s.About = names }
 }
@@ -48,7 +47,7 @@ func refusing(code fastpay.Code, text string) func(*document.WhyStep) {
 	}
 }
 
-// decided is what the chain says of a payment.
+// decided sets the payment's outcome on the chain.
 func decided(cause fastpay.Cause) func(*document.WhyStep) {
 	return func(s *document.WhyStep) {
 		s.Payment.StageEvidence = &document.StageEvidence{
@@ -57,33 +56,33 @@ func decided(cause fastpay.Cause) func(*document.WhyStep) {
 	}
 }
 
-// claimant says who can claim what a payee refused.
+// claimant sets the account that can claim a refused amount.
 func claimant(who common.Address) func(*document.WhyStep) {
 	return func(s *document.WhyStep) { s.Payment.StageEvidence.Claimant = new(who.Hex()) }
 }
 
-// Who can pay twice is told not to.
+// The advice warns against paying again if that could pay twice.
 func TestNobodyPaysAgainWhatSomebodyCanClaim(t *testing.T) {
 	payee, other := common.Address{0xb0}, common.Address{0xc0}
 	for who, next := range map[common.Address]string{
 		payee: "Do not pay again: " + payee.Hex() + " can still claim the money",
-		other: "Do not pay again: " + other.Hex() + ", whom " + payee.Hex() + " named for it, can still claim the money",
+		other: "Do not pay again: " + other.Hex() + ", which " + payee.Hex() + " has designated, can still claim the money",
 	} {
 		root := stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseReceivePolicy), claimant(who))
 		if got := adviceOn(true, document.Why{Steps: []document.WhyStep{root}}); !strings.HasPrefix(got.Next, next) {
 			t.Errorf("next %q, want %q", got.Next, next)
 		}
-		// Who was paid with that money is paid again by its own payer.
+		// A payment that depended on that money must be repeated by its own payer.
 		child := stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseBeforeParent))
 		child.TxID = "0x2e"
 		got := adviceOn(false, document.Why{Steps: []document.WhyStep{child, root}})
-		if !strings.HasPrefix(got.Because, "it is FAILED, since it relied on payment 0x1d: it is CONFLICTED: ") || !strings.HasPrefix(got.Next, "The money is still ") {
+		if !strings.HasPrefix(got.Because, "it is FAILED, because it depends on payment 0x1d: it is CONFLICTED: ") || !strings.HasPrefix(got.Next, "The money is still ") {
 			t.Errorf("because %q\nnext %q", got.Because, got.Next)
 		}
 	}
 }
 
-// adviceOn words an explanation of some steps, for the payer's home or another one.
+// adviceOn returns the advice for the payer's home or for another one.
 func adviceOn(payer bool, doc document.Why) why.Advice {
 	a := why.Adviser{Name: cli.Printer{}.Name, Home: " --home h"}
 	if payer {
@@ -92,8 +91,7 @@ func adviceOn(payer bool, doc document.Why) why.Advice {
 	return a.On(&doc)
 }
 
-// Each reason, each reject code and each cause of the chain has a sentence of its own
-// that names what it is about, and says what to do; whatever can be typed is a command.
+// Every reason, reject code and on-chain cause has its own text and next step, and every suggested command is valid.
 func TestEveryReasonHasItsAdvice(t *testing.T) {
 	rival := func(certified bool) func(*document.WhyStep) {
 		return func(s *document.WhyStep) {
@@ -113,38 +111,38 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 		command string
 	}
 	rows := []row{
-		{"votes", stepOf(fastpay.ReasonVotes, voted), "no answer has come from edgar", "Wait", "allegro tx show 0x1d --wait certified --home h"},
-		{"unreached", stepOf(fastpay.ReasonUnreached, voted, about("edgar")), "it has 1 of 2 votes and needs 2: edgar is not reached since ", "Start edgar again", "allegro tx show 0x1d --wait certified --home h"},
-		{"unreached settlers", stepOf(fastpay.ReasonUnreached, later, about("dave", "edgar")), "nobody is there to put it on the chain: dave is not reached", "Start dave or edgar again", "allegro tx show 0x1d --wait included --home h"},
+		{"votes", stepOf(fastpay.ReasonVotes, voted), "there is no response from edgar", "Wait", "allegro tx show 0x1d --wait certified --home h"},
+		{"unreached", stepOf(fastpay.ReasonUnreached, voted, about("edgar")), "it has 1 of 2 votes and needs 2: edgar has been unreachable since ", "Start edgar again", "allegro tx show 0x1d --wait certified --home h"},
+		{"unreached settlers", stepOf(fastpay.ReasonUnreached, later, about("dave", "edgar")), "no validator is available to submit it to the chain: dave has been unreachable", "Start dave or edgar again", "allegro tx show 0x1d --wait included --home h"},
 		{"never reached", stepOf(fastpay.ReasonUnreached, voted, about("edgar"), func(s *document.WhyStep) { s.Validators[1].SinceMicros = nil }), "needs 2: edgar has not been reached since this peer started", "Start edgar again", "allegro tx show"},
 		{"rival", stepOf(fastpay.ReasonRival, voted, rival(false)), "another payment for slot 3, 0x2e, for which edgar voted", "Both expire unexecuted, this one at 2030-03-17T18:46:40Z", "allegro why 0x2e --home h"},
-		{"certified rival", stepOf(fastpay.ReasonRival, voted, rival(true)), "0x2e, which is certified", "never will be", "allegro why 0x2e --home h"},
-		{"predecessor", stepOf(fastpay.ReasonPredecessor, voted, onOther), "it waits for payment 0x2e", "Ask", "allegro why 0x2e --home h"},
-		{"overdue", stepOf(fastpay.ReasonOverdue, voted), "valid before 2030-03-17T18:46:40Z, and the chain has come to 2030-03-17T19:46:40Z", "Ask again", "allegro why 0x1d --home h"},
-		{"home", stepOf(fastpay.ReasonHome, later, about("edgar")), "settles only through the node of one validator, and edgar is not reached", "Start edgar", "allegro tx show 0x1d --wait included --home h"},
+		{"certified rival", stepOf(fastpay.ReasonRival, voted, rival(true)), "0x2e, which is certified", "will never be certified", "allegro why 0x2e --home h"},
+		{"predecessor", stepOf(fastpay.ReasonPredecessor, voted, onOther), "it waits for payment 0x2e", "Find out", "allegro why 0x2e --home h"},
+		{"overdue", stepOf(fastpay.ReasonOverdue, voted), "valid before 2030-03-17T18:46:40Z, and chain time is now 2030-03-17T19:46:40Z", "Check again", "allegro why 0x1d --home h"},
+		{"home", stepOf(fastpay.ReasonHome, later, about("edgar")), "settles only through the node of one validator, and edgar has been unreachable", "Start edgar", "allegro tx show 0x1d --wait included --home h"},
 		{"stale", stepOf(fastpay.ReasonStale, later), "shows no new blocks", "chain.rpc", "allegro doctor --home h"},
-		{"settling", stepOf(fastpay.ReasonSettling, later), "on its way to the chain: dave is to hand it", "Wait for a block", "allegro tx show 0x1d --wait included --home h"},
+		{"settling", stepOf(fastpay.ReasonSettling, later), "being submitted to the chain: it is dave's turn", "Wait for a block", "allegro tx show 0x1d --wait included --home h"},
 		{"closure", stepOf(fastpay.ReasonClosure, later), "its closure is incomplete", "may be earlier than 2030-03-17T18:46:40Z", "allegro doctor --home h"},
 		{"unfunded", stepOf(fastpay.ReasonUnfunded, later, about("dave", "edgar")), "can pay the chain's fees: dave, edgar", "settles it automatically", "allegro committee show --home h"},
 		{"epoch", stepOf(fastpay.ReasonEpoch, fastpay.StageRejected), "beyond the end of their committee's epoch", "Deliver nothing", "allegro committee show --home h"},
 		{"included", stepOf(fastpay.ReasonIncluded, fastpay.StageIncluded, included), "block 9", "finality", "allegro tx show 0x1d --wait finalized --home h"},
 		{"finalized", stepOf(fastpay.ReasonFinalized, fastpay.StageFinalized, included), "finalized block 9", "Nothing", ""},
-		{"ended", stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseBeforeParent)), "not executed before, as block 7 shows: payment 0x0fa7", "still yours", "allegro pay"},
+		{"ended", stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseBeforeParent)), "had not been executed, as block 7 shows: payment 0x0fa7", "still yours", "allegro pay"},
 		{"reverted", stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseReverted)), "FAILED: reverted", "issuer", "allegro pay"},
-		{"outflow", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseOutflow)), "by transaction 0x77bb", "past Allegro", "allegro pay"},
+		{"outflow", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseOutflow)), "by transaction 0x77bb", "outside Allegro", "allegro pay"},
 		{"slot taken", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseSlotTaken)), "took its slot, as block 7 shows, transaction 0x76aa", "key was used", "allegro pay"},
-		{"redirected", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseRedirected)), "is not this payment", "Find out where it is before you pay again", "allegro tx show 0x1d --home h"},
-		{"out of gas", stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseOutOfGas)), "ran out of gas", "Ask the payee to take your money", "allegro pay"},
+		{"redirected", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseRedirected)), "makes a different transfer", "Find out where it is before you pay again", "allegro tx show 0x1d --home h"},
+		{"out of gas", stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseOutOfGas)), "ran out of gas", "ask the payee to allow your payments", "allegro pay"},
 		{"claimed by the payer", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseReceivePolicy), claimant(payerAddress)), "guard holds, as block 7 shows, in transaction 0x76aa", "Only the payer, ", "allegro tx show 0x1d -o json --home h"},
-		{"expired without a quorum", stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused)), "EXPIRED: the slot was unused", "still yours", "allegro pay --to 0xB000000000000000000000000000000000000000 --amount 10.00 --asset pathUSD --home h"},
-		{"expired with a QC", stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused), signed), "it was certified, and no validator put it on the chain", "sponsor", "allegro pay"},
+		{"expired without a quorum", stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused)), "EXPIRED: its slot was still unused", "still yours", "allegro pay --to 0xB000000000000000000000000000000000000000 --amount 10.00 --asset pathUSD --home h"},
+		{"expired with a QC", stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused), signed), "it was certified, but no validator submitted it to the chain", "sponsor", "allegro pay"},
 		{"a later version's reason", stepOf("moon", voted), "moon", "Update", "allegro version"},
 	}
 	for code, next := range map[fastpay.Code]string{
 		fastpay.InvalidFormat: "never be certified", fastpay.WrongChain: "never be certified", fastpay.NotPaymentTx: "never be certified",
-		fastpay.WrongCommittee: "not in office", fastpay.Expired: "any more", fastpay.NonceSeqTooLow: "any more", fastpay.NonceSeqTooHigh: "lack payments",
+		fastpay.WrongCommittee: "not active", fastpay.Expired: "no longer", fastpay.NonceSeqTooLow: "no longer", fastpay.NonceSeqTooHigh: "lack payments",
 		fastpay.Equivocation: "promised to another payment", fastpay.InsufficientFunds: "can spend 4.00 pathUSD at block 8", fastpay.MissingParentQC: "no QC",
-		fastpay.InvalidParentQC: "never fund", fastpay.ReceivePolicy: "to take your money", fastpay.TemporaryUnavailable: "passes", "MOON": "operators",
+		fastpay.InvalidParentQC: "never fund", fastpay.ReceivePolicy: "to allow your payments", fastpay.TemporaryUnavailable: "is temporary", "MOON": "operators",
 		fastpay.FeeTooLow: "cannot be raised", fastpay.SponsorUnfunded: "fund the sponsor accounts", fastpay.BudgetExhausted: "hourly gas budget",
 		fastpay.PayerLimit: "sponsored_per_payer_per_hour", fastpay.SettlementBacklog: "backlog",
 	} {
@@ -163,7 +161,7 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 		}
 		if got.Command != "" {
 			if err := understood(got.Command); err != nil {
-				t.Errorf("%s: who types %q is told: %v", tt.name, got.Command, err)
+				t.Errorf("%s: the command %q is rejected: %v", tt.name, got.Command, err)
 			}
 		}
 		if other, double := advised[got.Because]; double {
@@ -171,11 +169,11 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 		}
 		advised[got.Because], met[tt.step.Reason] = tt.name, true
 
-		// Who cannot pay again is not told to.
+		// Only the payer is advised to pay again.
 		if got := adviceOn(false, doc); strings.HasPrefix(got.Command, "allegro pay") {
-			t.Errorf("%s: a home that is not the payer's is told %q", tt.name, got.Command)
+			t.Errorf("%s: a home that is not the payer's gets the command %q", tt.name, got.Command)
 		}
-		// As the root of another payment's trouble it is named.
+		// The payment is named when it holds up another one.
 		doc.Steps = []document.WhyStep{stepOf(fastpay.ReasonParent, voted), tt.step}
 		if got := adviceOn(true, doc); !strings.HasPrefix(got.Because, "it waits for payment 0x1d: ") {
 			t.Errorf("%s as a root: %q", tt.name, got.Because)
@@ -197,10 +195,10 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 	}
 }
 
-// A payment that nobody has is told with who was asked.
+// The advice on an unknown payment lists the peers that were asked.
 func TestAdviceOnAnUnknownPayment(t *testing.T) {
 	doc := document.Why{Steps: []document.WhyStep{{TxID: "0x1d", Reason: fastpay.ReasonUnknown}}}
-	if got := adviceOn(true, doc); !strings.Contains(got.Because, "connected to nobody") || got.Command != "allegro doctor --home h" {
+	if got := adviceOn(true, doc); !strings.Contains(got.Because, "no connected peer") || got.Command != "allegro doctor --home h" {
 		t.Errorf("alone: %+v", got)
 	}
 	mute := document.AskedPeer{PeerID: "12D3KooWabcdef", Problem: new("timeout")}
@@ -209,16 +207,16 @@ func TestAdviceOnAnUnknownPayment(t *testing.T) {
 		t.Errorf("not answered: %+v", got)
 	}
 	doc.Asked = []document.AskedPeer{{Name: new("dave")}, mute}
-	if got := adviceOn(true, doc); got.Because != "this peer does not have it, nor has dave; …abcdef could not be asked" || !strings.HasPrefix(got.Next, "Ask again when") || got.Command != "allegro tx list --home h" {
-		t.Errorf("asked, one in vain: %+v", got)
+	if got := adviceOn(true, doc); got.Because != "this peer does not have it, nor does dave; …abcdef could not be asked" || !strings.HasPrefix(got.Next, "Try again when") || got.Command != "allegro tx list --home h" {
+		t.Errorf("one peer unreachable: %+v", got)
 	}
 	doc.Asked = doc.Asked[:1]
-	if got := adviceOn(true, doc); got.Because != "this peer does not have it, nor has dave" || !strings.HasPrefix(got.Next, "Compare") {
+	if got := adviceOn(true, doc); got.Because != "this peer does not have it, nor does dave" || !strings.HasPrefix(got.Next, "Compare") {
 		t.Errorf("asked: %+v", got)
 	}
 }
 
-// A validator whose own attempts fail is told so, also when it is too late.
+// The advice includes a validator's own failed attempt, even after the payment has expired.
 func TestAdviceOnAFailedAttempt(t *testing.T) {
 	doc := document.Why{
 		Steps:      []document.WhyStep{stepOf(fastpay.ReasonSettling, fastpay.StageCertified)},
@@ -228,13 +226,13 @@ func TestAdviceOnAFailedAttempt(t *testing.T) {
 	for _, step := range []document.WhyStep{doc.Steps[0], stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused), signed)} {
 		doc.Steps[0] = step
 		got := adviceOn(false, doc)
-		if !strings.Contains(got.Because, "last attempt failed: the sponsor is dry") || !strings.Contains(got.Next, "Mend what failed") || got.Command != "allegro doctor --home h" {
+		if !strings.Contains(got.Because, "last attempt failed: the sponsor is dry") || !strings.Contains(got.Next, "Fix that failure") || got.Command != "allegro doctor --home h" {
 			t.Errorf("%s: %+v", step.Reason, got)
 		}
 	}
 }
 
-// Without its note a payment would not be what its payee asked for.
+// A repeated payment needs the original note, or the payee could not match it.
 func TestAPaymentWithANoteIsPaidAgainWithIt(t *testing.T) {
 	noted := func(s *document.WhyStep) { s.Payment.Note = new("0x98e3") }
 	got := adviceOn(true, document.Why{Steps: []document.WhyStep{stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseBeforeParent), noted)}})
@@ -265,7 +263,7 @@ func TestAdviceNamesTheObstacleOfACertifiedPayment(t *testing.T) {
 		},
 		"a predecessor has expired": {
 			[]document.WhyStep{secured("1900000060", true), stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused))},
-			"it cannot be executed, since it depends on payment 0x1d: it is EXPIRED", "Deliver nothing",
+			"it cannot be executed, because it depends on payment 0x1d: it is EXPIRED", "Deliver nothing",
 		},
 		"a predecessor is unknown": {
 			[]document.WhyStep{secured("1900003600", false), {TxID: "0x1d", Reason: fastpay.ReasonUnknown}},

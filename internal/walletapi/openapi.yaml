@@ -6,43 +6,43 @@ info:
     name: MIT
     identifier: MIT
   description: |
-    The invoices, orders and payments of one wallet. `allegro client api` switches this API on and prints its tokens.
+    The invoices, orders and payments of one wallet. `allegro client api` enables this API and prints its tokens.
 
-    Amounts are token units. Amounts, heights and times are decimal strings: `*_unix_micros` are of the wallet's clock,
-    chain times are seconds. Unknown query parameters and members of a body are refused.
+    Amounts are token units. Amounts, heights and times are decimal strings: `*_unix_micros` fields use the wallet's clock,
+    and chain times are in seconds. Unknown query parameters and unknown body fields are rejected.
 
-    A request without a token is answered 401 UNAUTHORIZED, and one with too weak a token 403 FORBIDDEN. A `Host` header
-    must be an IP address, localhost or a name in api.hosts. Pages in browsers cannot use this API.
+    A request without a token gets 401 UNAUTHORIZED, and one with an insufficient token gets 403 FORBIDDEN. A `Host` header
+    must be an IP address, localhost or a name in api.hosts. Web pages cannot use this API.
 servers:
   - url: /
 security: [{payToken: []}]
 tags:
-  - {name: invoices, description: Asking for money}
-  - {name: orders, description: Payments to the wallet}
+  - {name: invoices, description: Requesting payments}
+  - {name: orders, description: Incoming payments}
   - {name: payments, description: Paying and refunding}
-  - {name: events, description: 'What changes, as it happens'}
+  - {name: events, description: Live updates}
   - {name: operation, description: This document}
 paths:
   /api/v1/invoices:
     post:
       operationId: makeInvoice
       tags: [invoices]
-      summary: Makes an invoice
+      summary: Creates an invoice
       description: |
-        A number is taken while its invoice is open, and for good once that has an order: 409 NUMBER_TAKEN.
+        A number cannot be reused while its invoice is open, or ever again once the invoice has an order: 409 NUMBER_TAKEN.
       security: [{invoiceToken: []}, {payToken: []}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/InvoiceRequest'}}}
       responses:
         '200':
-          description: The invoice is on disk.
+          description: The invoice, which has been stored durably.
           content: {application/json: {schema: {$ref: '#/components/schemas/Invoice'}}}
         default: {$ref: '#/components/responses/Error'}
     get:
       operationId: listInvoices
       tags: [invoices]
-      summary: Lists invoices, the newest first
+      summary: Lists invoices, newest first
       security: [{invoiceToken: []}, {payToken: []}]
       parameters:
         - {$ref: '#/components/parameters/Limit'}
@@ -73,9 +73,9 @@ paths:
     post:
       operationId: refund
       tags: [payments]
-      summary: Gives back what was paid for an invoice
+      summary: Refunds the payments for an invoice
       description: |
-        It waits up to 45 seconds for the orders to be final. Refusals are 403 DAILY_LIMIT, 422 KEY_REUSED, and 409 with
+        Waits up to 45 seconds for the invoice's orders to become final. Possible errors are 403 DAILY_LIMIT, 422 KEY_REUSED, and 409 with
         NOT_REFUNDABLE, NEEDS_PAYER or NEEDS_ADDRESS.
       parameters:
         - {$ref: '#/components/parameters/Number'}
@@ -88,7 +88,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/RefundRequest'}}}
       responses:
         '200':
-          description: The payment is on disk. Its stage says how far it has come.
+          description: The payment, which has been stored durably. Its stage shows its progress.
           content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/payments:
@@ -97,7 +97,7 @@ paths:
       tags: [payments]
       summary: Pays an account or a payment request
       description: |
-        The same key again returns the first payment, unless that came to nothing. Refusals are 403 DAILY_LIMIT,
+        Repeating a key returns the first payment, unless that failed or expired. Possible errors are 403 DAILY_LIMIT,
         422 KEY_REUSED and reject codes of the protocol, such as 402 INSUFFICIENT_FUNDS.
       parameters:
         - {$ref: '#/components/parameters/PayKey'}
@@ -108,7 +108,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/PayRequest'}}}
       responses:
         '200':
-          description: The payment is on disk. Its stage says how far it has come.
+          description: The payment, which has been stored durably. Its stage shows its progress.
           content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/payments/{id}:
@@ -122,14 +122,14 @@ paths:
         - {$ref: '#/components/parameters/TimeoutMS'}
       responses:
         '200':
-          description: The payment as it stands.
+          description: The current state of the payment.
           content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/daily-limit:
     get:
       operationId: getDailyLimit
       tags: [payments]
-      summary: Returns what can still be paid and refunded
+      summary: Returns the remaining daily limit for payments and refunds
       responses:
         '200':
           description: The limit of each asset.
@@ -139,7 +139,7 @@ paths:
     get:
       operationId: listOrders
       tags: [orders]
-      summary: Lists the orders that wait, then the others, the newest first
+      summary: Lists the waiting orders, then the others, newest first
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -161,7 +161,7 @@ paths:
         - {$ref: '#/components/parameters/ID'}
       responses:
         '200':
-          description: The order as it stands.
+          description: The current state of the order.
           content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/events:
@@ -170,9 +170,9 @@ paths:
       tags: [events]
       summary: Streams server-sent events
       description: |
-        Each message of an order makes an event `order` with a Message, for the pay token alone. If the order is for an
-        invoice, `invoice` with an Invoice follows, as that stands when it is sent. Ids hold over restarts. An id that this
-        wallet does not know is answered with the event `reset`, and the stream goes on from now.
+        Each message of an order produces an `order` event with a Message, for the pay token only. If the order is for an
+        invoice, an `invoice` event follows with the Invoice's current state. Event ids stay valid across restarts. If the
+        wallet does not know an id, it sends the event `reset` and continues with new events.
       security: [{invoiceToken: []}, {payToken: []}]
       parameters:
         - {$ref: '#/components/parameters/Types'}
@@ -191,7 +191,7 @@ paths:
       security: []
       responses:
         '200':
-          description: The description.
+          description: The OpenAPI document.
           content: {application/yaml: {schema: {type: string}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/openapi.yaml:
@@ -202,38 +202,38 @@ paths:
       security: []
       responses:
         '200':
-          description: The description.
+          description: The OpenAPI document.
           content: {application/yaml: {schema: {type: string}}}
         default: {$ref: '#/components/responses/Error'}
 components:
   securitySchemes:
-    invoiceToken: {type: http, scheme: bearer, description: 'Makes and reads invoices; keys/invoice-token in the home'}
-    payToken: {type: http, scheme: bearer, description: 'Does everything, within the daily limit; keys/pay-token in the home'}
+    invoiceToken: {type: http, scheme: bearer, description: 'Creates and reads invoices. Stored in keys/invoice-token in the home directory'}
+    payToken: {type: http, scheme: bearer, description: 'Allows all operations, within the daily limit. Stored in keys/pay-token in the home directory'}
   parameters:
     ID: {name: id, in: path, required: true, description: 'Tx id', schema: {$ref: '#/components/schemas/Hash'}}
-    Number: {name: number, in: path, required: true, description: 'Of the invoice, percent-encoded', schema: {type: string}}
+    Number: {name: number, in: path, required: true, description: 'Invoice number, percent-encoded', schema: {type: string}}
     Limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 200, default: 50}}
-    Cursor: {name: cursor, in: query, description: 'next_cursor of the page before', schema: {type: string}}
-    SinceDate: {name: since, in: query, description: 'Made or accepted then or later: a date in UTC, or a date and time with its zone', schema: {type: string}}
-    UntilDate: {name: until, in: query, description: 'Made or accepted before then', schema: {type: string}}
+    Cursor: {name: cursor, in: query, description: 'next_cursor of the previous page', schema: {type: string}}
+    SinceDate: {name: since, in: query, description: 'Earliest time of creation or acceptance: a date in UTC, or a date and time with its zone', schema: {type: string}}
+    UntilDate: {name: until, in: query, description: 'Only entries that were created or accepted before this time', schema: {type: string}}
     InvoiceState: {name: state, in: query, schema: {$ref: '#/components/schemas/InvoiceState'}}
     OrderState: {name: state, in: query, schema: {$ref: '#/components/schemas/OrderState'}}
     Payee: {name: payee, in: query, schema: {$ref: '#/components/schemas/Address'}}
-    Wait: {name: wait, in: query, description: 'Answer when the payment has come so far, has ended, or the time is over', schema: {type: string, enum: [certified, included, finalized]}}
-    TimeoutMS: {name: timeout_ms, in: query, description: 'The time to wait', schema: {type: integer, minimum: 1, maximum: 30000, default: 5000}}
-    Types: {name: types, in: query, description: 'order, invoice or both with a comma; by default all that the token may read', schema: {type: string}}
+    Wait: {name: wait, in: query, description: 'Respond when the payment reaches this stage or a terminal one, or when timeout_ms has passed', schema: {type: string, enum: [certified, included, finalized]}}
+    TimeoutMS: {name: timeout_ms, in: query, description: 'Maximum time to wait, in milliseconds', schema: {type: integer, minimum: 1, maximum: 30000, default: 5000}}
+    Types: {name: types, in: query, description: 'order, invoice, or both separated by a comma; by default all types that the token may read', schema: {type: string}}
     Since: {name: since, in: query, description: 'Id of the last event received; 0-0 for all events', schema: {type: string}}
-    LastEventID: {name: Last-Event-ID, in: header, description: 'The same as since, and wins over it', schema: {type: string}}
-    PayKey: {name: Idempotency-Key, in: header, description: 'Your name for this payment, 1 to 128 bytes of printable ASCII. Only a payment request can go without, and is its own key then', schema: {type: string}}
-    RefundKey: {name: Idempotency-Key, in: header, required: true, description: 'Your name for this refund among those of the invoice', schema: {type: string}}
+    LastEventID: {name: Last-Event-ID, in: header, description: 'Same as since, and takes precedence over it', schema: {type: string}}
+    PayKey: {name: Idempotency-Key, in: header, description: 'Unique key for this payment, 1 to 128 bytes of printable ASCII. Optional only for a payment request, which then serves as its own key', schema: {type: string}}
+    RefundKey: {name: Idempotency-Key, in: header, required: true, description: 'Key that is unique among the refunds of this invoice', schema: {type: string}}
   responses:
     Error:
-      description: A refusal or a failure.
+      description: The request was rejected or failed.
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
   schemas:
     InvoiceState: {type: string, enum: [open, part_paid, paid, part_refunded, refunded, expired, removed]}
     OrderState: {type: string, enum: [waiting, accepted, reversed, final]}
-    MessageKind: {enum: [accepted, reversed, final, paid_in_full], description: 'paid_in_full only with delivery.paid_in_full'}
+    MessageKind: {enum: [accepted, reversed, final, paid_in_full], description: 'paid_in_full occurs only if delivery.paid_in_full is set'}
     StageOrEmpty: {oneOf: [{$ref: '#/components/schemas/Stage'}, {const: ''}], description: 'Empty while no vote is known'}
     InvoiceRequest:
       type: object
@@ -254,7 +254,7 @@ components:
         number: {type: string}
         state: {$ref: '#/components/schemas/InvoiceState'}
         uri: {type: string, description: 'The payment request, for the customer''s wallet'}
-        link: {$ref: '#/components/schemas/TextOrNull', description: 'Its page, for the customer''s browser; null without client.page'}
+        link: {$ref: '#/components/schemas/TextOrNull', description: 'The checkout page, for the customer''s browser; null unless client.page is set'}
         payee: {$ref: '#/components/schemas/Address'}
         asset: {$ref: '#/components/schemas/Address'}
         symbol: {$ref: '#/components/schemas/TextOrNull'}
@@ -298,15 +298,15 @@ components:
         decimals: {type: [integer, 'null'], minimum: 0}
         amount: {$ref: '#/components/schemas/Decimal'}
         note_hash: {$ref: '#/components/schemas/HashOrNull'}
-        request: {oneOf: [{$ref: '#/components/schemas/Match'}, {type: 'null'}], description: 'The invoice that it is for; null for none, and while it waits'}
+        request: {oneOf: [{$ref: '#/components/schemas/Match'}, {type: 'null'}], description: 'The invoice that the order pays; null if there is none, and while the order is waiting'}
         state: {$ref: '#/components/schemas/OrderState'}
         stage: {$ref: '#/components/schemas/StageOrEmpty'}
-        at: {$ref: '#/components/schemas/Stage', description: 'What the policy asks of it'}
-        rule: {type: integer, description: 'The rule of the policy that decides, from 1; 0 if none fits'}
+        at: {$ref: '#/components/schemas/Stage', description: 'The stage that the acceptance policy requires'}
+        rule: {type: integer, description: 'Number of the matching policy rule, starting at 1; 0 if none matches'}
         reason: {type: string}
         messages: {type: array, items: {$ref: '#/components/schemas/OrderMessage'}}
-        transfer: {$ref: '#/components/schemas/Transfer', description: 'Only if it came as an ordinary transfer on the chain'}
-        note_text: {$ref: '#/components/schemas/TextOrNull', description: 'What the payer wrote; null if that has not come'}
+        transfer: {$ref: '#/components/schemas/Transfer', description: 'Present only if the order arrived as an ordinary transfer on the chain'}
+        note_text: {$ref: '#/components/schemas/TextOrNull', description: 'The payer''s note; null if its text has not arrived'}
     Match:
       type: object
       additionalProperties: false
@@ -325,7 +325,7 @@ components:
         message_id: {type: string}
         kind: {$ref: '#/components/schemas/MessageKind'}
         made_unix_micros: {$ref: '#/components/schemas/Decimal'}
-        delivered_unix_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'When the webhook or command took it; streams do not count'}
+        delivered_unix_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'When the webhook or command acknowledged it; event streams do not count'}
         attempts: {$ref: '#/components/schemas/Decimal'}
         problem: {$ref: '#/components/schemas/TextOrNull'}
     Message:
@@ -349,8 +349,8 @@ components:
         height: {$ref: '#/components/schemas/Decimal'}
         unix_micros: {$ref: '#/components/schemas/Decimal'}
         qc: {oneOf: [{$ref: '#/components/schemas/QCFile'}, {type: 'null'}]}
-        transfer: {$ref: '#/components/schemas/Transfer', description: 'Only if it came as an ordinary transfer on the chain'}
-        note_text: {type: string, description: 'What the payer wrote, if it had come when the message was made'}
+        transfer: {$ref: '#/components/schemas/Transfer', description: 'Present only if the order arrived as an ordinary transfer on the chain'}
+        note_text: {type: string, description: 'The payer''s note, if its text had arrived when the message was created'}
     Transfer:
       type: object
       additionalProperties: false
@@ -374,10 +374,10 @@ components:
       type: object
       additionalProperties: false
       properties:
-        amount: {$ref: '#/components/schemas/Decimal', description: 'By default all that is left'}
+        amount: {$ref: '#/components/schemas/Decimal', description: 'By default the whole refundable amount'}
         asset: {type: string, description: 'Address or symbol; by default the invoice''s'}
-        payer: {$ref: '#/components/schemas/Address', description: 'Whose money goes back; needed if several have paid'}
-        to: {$ref: '#/components/schemas/Address', description: 'By default the payer; needed if that has paid by an ordinary transfer'}
+        payer: {$ref: '#/components/schemas/Address', description: 'The payer to refund; required if several accounts have paid'}
+        to: {$ref: '#/components/schemas/Address', description: 'Destination, by default the payer; required if the invoice was paid by an ordinary transfer'}
     Refund:
       type: object
       additionalProperties: false
@@ -410,9 +410,9 @@ components:
         asset: {$ref: '#/components/schemas/Address'}
         symbol: {type: string}
         decimals: {type: integer}
-        limit: {$ref: '#/components/schemas/Decimal', description: 'In any 24 hours'}
+        limit: {$ref: '#/components/schemas/Decimal', description: 'Maximum for any period of 24 hours'}
         left: {$ref: '#/components/schemas/Decimal'}
-    # An aggregator's API has these too.
+    # The following schemas are shared with the aggregator's API.
     Payment:
       type: object
       additionalProperties: false
@@ -435,8 +435,8 @@ components:
         restart: {$ref: '#/components/schemas/Decimal'}
         note: {$ref: '#/components/schemas/HashOrNull', description: 'SHA-256 of the payer''s text'}
         committee_id: {$ref: '#/components/schemas/Hash'}
-        raw: {$ref: '#/components/schemas/Bytes', description: 'FastPayTx: what the payer signed, with the signature'}
-        home: {$ref: '#/components/schemas/TextOrNull', description: 'Validator through whose node alone it settles, with sub-block lanes'}
+        raw: {$ref: '#/components/schemas/Bytes', description: 'FastPayTx: the signed envelope and the payer''s signature'}
+        home: {$ref: '#/components/schemas/TextOrNull', description: 'With sub-block lanes, the only validator whose node can settle the payment'}
         stage: {oneOf: [{$ref: '#/components/schemas/Stage'}, {type: 'null'}]}
         guarantee: {type: string, description: 'none, conditional, secured (in a vault: lost only if no block executes it before its deadline, or if the issuer freezes a payer in its closure) or final'}
         why: {type: string}
@@ -444,7 +444,7 @@ components:
         certified_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         latency_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         height_at_qc: {$ref: '#/components/schemas/DecimalOrNull'}
-        lead_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'QC to the next height; null before that was seen, and for good if it came while the wallet did not run'}
+        lead_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'Time from the QC to the next block; null until that block is seen, and permanently if the wallet was not running then'}
         queued_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         included_unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
         included_height: {$ref: '#/components/schemas/DecimalOrNull'}
@@ -459,8 +459,8 @@ components:
         signers: {type: array, items: {type: string}}
         waiting: {type: array, items: {$ref: '#/components/schemas/Waiting'}}
         heads: {type: array, items: {$ref: '#/components/schemas/ValidatorHead'}}
-        paid_before: {type: boolean, description: 'Only in the answer to a POST: an earlier request has made the payment, and nothing was signed now'}
-        note_delivery: {enum: [sent, pending, no_key, unfit, failed], description: 'Only if this wallet had the text of a note to send. With the last three the payee gets its hash alone'}
+        paid_before: {type: boolean, description: 'Only in the response to a POST. True if an earlier request made the payment, and nothing was signed now'}
+        note_delivery: {enum: [sent, pending, no_key, unfit, failed], description: 'Present only if this wallet had the text of a note to send. With the last three values the payee receives only its hash'}
     Hash: {type: string, pattern: '^0x[0-9a-f]{64}$'}
     Address: {type: string, pattern: '^0x[0-9a-fA-F]{40}$'}
     Error:
@@ -468,9 +468,9 @@ components:
       additionalProperties: false
       required: [error, code]
       properties:
-        error: {type: string, description: 'For people'}
+        error: {type: string, description: 'Human-readable message'}
         code: {type: string, description: 'A reject code of the protocol or one of this API, in capitals'}
-        hint: {type: string, description: 'What to do'}
+        hint: {type: string, description: 'Suggested remedy'}
         details: {type: object}
         fields: {$ref: '#/components/schemas/ErrorFields'}
     ErrorFields:
@@ -500,18 +500,18 @@ components:
     StageEvidence:
       type: object
       additionalProperties: false
-      description: What of the chain the stage rests on
+      description: The on-chain facts that determine the stage
       required: [cause, block, block_hash, block_time, chain_tx_hash, outflow_tx_hash, parent, claimant, receipt]
       properties:
         cause: {enum: [settled, before_parent, reverted, out_of_gas, outflow, slot_taken, receive_policy, redirected, unused]}
-        block: {$ref: '#/components/schemas/Decimal', description: 'It used the slot or, if none has, is the finalized one at which that was read'}
+        block: {$ref: '#/components/schemas/Decimal', description: 'The block that used the slot or, if none has, the finalized block at which the slot was found unused'}
         block_hash: {$ref: '#/components/schemas/Hash'}
         block_time: {$ref: '#/components/schemas/Decimal'}
-        chain_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: What used the slot}
-        outflow_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'What moved the money away, of outflow'}
-        parent: {$ref: '#/components/schemas/HashOrNull', description: 'The payment that was not executed before, of before_parent; the expired predecessor, of unused'}
-        claimant: {$ref: '#/components/schemas/TextOrNull', description: 'Who alone can claim the money, of receive_policy'}
-        receipt: {$ref: '#/components/schemas/TextOrNull', description: 'What the claim has to show, as 0x-hex, of receive_policy'}
+        chain_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: The transaction that used the slot}
+        outflow_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'For outflow, the transaction that moved the money away'}
+        parent: {$ref: '#/components/schemas/HashOrNull', description: 'For before_parent, the payment that had not been executed; for unused, the expired predecessor'}
+        claimant: {$ref: '#/components/schemas/TextOrNull', description: 'For receive_policy, the only account that can claim the money'}
+        receipt: {$ref: '#/components/schemas/TextOrNull', description: 'For receive_policy, the receipt that the claim requires, as 0x-hex'}
     TimelineEvent:
       type: object
       additionalProperties: false
@@ -519,8 +519,8 @@ components:
       properties:
         event: {enum: [first_seen, vote, certified, queued, included, finalized, rejected, expired, failed, conflicted]}
         unix_micros: {$ref: '#/components/schemas/DecimalOrNull'}
-        height: {$ref: '#/components/schemas/DecimalOrNull', description: That the node had shown by then}
-        validator: {$ref: '#/components/schemas/TextOrNull', description: Of a vote}
+        height: {$ref: '#/components/schemas/DecimalOrNull', description: Chain height at that time}
+        validator: {$ref: '#/components/schemas/TextOrNull', description: Set for a vote}
     Vote:
       type: object
       additionalProperties: false
@@ -536,7 +536,7 @@ components:
       required: [validator, code, problem]
       properties:
         validator: {type: string}
-        code: {$ref: '#/components/schemas/TextOrNull', description: 'Its last refusal'}
+        code: {$ref: '#/components/schemas/TextOrNull', description: 'Code of the validator''s last refusal'}
         problem: {$ref: '#/components/schemas/TextOrNull'}
     ValidatorHead:
       type: object
@@ -546,7 +546,7 @@ components:
         validator: {type: string}
         height: {$ref: '#/components/schemas/Decimal'}
         finalized_height: {$ref: '#/components/schemas/Decimal'}
-        time: {$ref: '#/components/schemas/Decimal', description: 'Its now, in chain seconds'}
+        time: {$ref: '#/components/schemas/Decimal', description: 'The validator''s current time, in chain seconds'}
     QCView:
       type: object
       additionalProperties: false
