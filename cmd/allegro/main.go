@@ -23,19 +23,19 @@ import (
 // collectAt is how far the heap grows, in percent of what is in use, before it is collected.
 // A busy peer makes much that it needs for a moment: with Go's own 100 it would spend a tenth
 // of its time on that.
-const collectAt = 400
+const gcPercent = 400
 
 // atOnce is how much Go code runs at a time for each processor. Go looks whether a message has
 // come or the disk is done once nothing else is left to do: with more than one, that is sooner
 // while the peer is busy, and the system shares the processors out.
-const atOnce = 2
+const procsPerCPU = 2
 
 func main() {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(collectAt)
+		debug.SetGCPercent(gcPercent)
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(atOnce * runtime.GOMAXPROCS(0))
+		runtime.GOMAXPROCS(procsPerCPU * runtime.GOMAXPROCS(0))
 	}
 	ctx, cancel := interruptible()
 	err := cli.Execute(ctx, newApp(), os.Args)

@@ -23,7 +23,7 @@ func TestDeliveryIsTold(t *testing.T) {
 		{api.OrderMessage{}, true, not},
 		{api.OrderMessage{}, false, nobody},
 	} {
-		if got := wallet.DeliveryOf(&tt.m, tt.receiver); !strings.HasPrefix(got, tt.want) {
+		if got := wallet.DeliveryText(&tt.m, tt.receiver); !strings.HasPrefix(got, tt.want) {
 			t.Errorf("%+v, receiver %t: %q, want %q", tt.m, tt.receiver, got, tt.want)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // NoArgs refuses arguments.
-func NoArgs(cmd *Command) error {
+func noArgs(cmd *Command) error {
 	if cmd.Args().Present() {
 		return Usagef("%s takes no arguments, got %q", cmd.FullName(), cmd.Args().First())
 	}

@@ -34,9 +34,9 @@ func Execute(ctx context.Context, app *Command, args []string) error {
 	if !ok {
 		return FinalError(ctx, args, app.Run(ctx, args))
 	}
-	out := &results{File: file}
+	out := &stdout{File: file}
 	app.Writer = out
-	return FinalError(ctx, args, out.explain(app.Run(ctx, args)))
+	return FinalError(ctx, args, out.annotate(app.Run(ctx, args)))
 }
 
 // Prepare installs the handlers and settings that all commands share, and returns app.
@@ -57,7 +57,7 @@ func setDefaults(cmd *Command) {
 	}
 	action := cmd.Action
 	if action == nil {
-		cmd.Action = needsCommand
+		cmd.Action = requireSubcommand
 		return
 	}
 	// Subcommands inherit flags only from a command that merely groups them. Flag has no setter for Local.
@@ -69,7 +69,7 @@ func setDefaults(cmd *Command) {
 		return
 	}
 	cmd.Action = func(ctx context.Context, cmd *Command) error {
-		if err := NoArgs(cmd); err != nil {
+		if err := noArgs(cmd); err != nil {
 			return err
 		}
 		return action(ctx, cmd)
@@ -82,7 +82,7 @@ func FinalError(ctx context.Context, args []string, err error) error {
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = WithCode(ExitInterrupted, &interruptedError{err})
 	}
-	return asAsked(noHelpFor(err), args)
+	return jsonIfRequested(fixHelpError(err), args)
 }
 
 // interruptedError is what an interrupted command ended in.
@@ -90,13 +90,13 @@ type interruptedError struct{ err error }
 
 // Error says so, and what went wrong beside it.
 func (e *interruptedError) Error() string {
-	said := []string{"interrupted"}
+	lines := []string{"interrupted"}
 	for line := range strings.Lines(e.err.Error()) {
 		if line = strings.TrimSpace(line); !strings.Contains(line, context.Canceled.Error()) {
-			said = append(said, line)
+			lines = append(lines, line)
 		}
 	}
-	return strings.Join(said, "\n")
+	return strings.Join(lines, "\n")
 }
 
 func (e *interruptedError) Unwrap() error { return e.err }

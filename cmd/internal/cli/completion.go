@@ -10,7 +10,7 @@ func showCompletion(c *Command) {
 		"fish: allegro completion fish > ~/.config/fish/completions/allegro.fish\n" +
 		"pwsh: allegro completion pwsh > allegro.ps1, and add to $PROFILE: . PATH/TO/allegro.ps1"
 	c.OnUsageError = usageError
-	c.Action = needsCommand
+	c.Action = requireSubcommand
 	for _, shell := range c.Commands {
 		shell.Usage = "print the script for " + shell.Name
 		shell.HideHelpCommand = true

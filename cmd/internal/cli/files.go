@@ -25,7 +25,7 @@ func WriteNew(path string, data []byte) error {
 }
 
 // ReadInput does that for any file, and stops one byte behind a limit.
-func ReadInput(cmd *Command, name string, limit int64) (data []byte, called string, err error) {
+func ReadInput(cmd *Command, name string, limit int64) (data []byte, label string, err error) {
 	in := cmd.Root().Reader
 	if name == "-" {
 		name = "standard input"

@@ -84,13 +84,13 @@ func WithHome(run func(ctx context.Context, cmd *Command, h *home.Home, asJSON b
 // user's fault, all else can be put right by a flag or in the home. nil and an
 // interrupt stay what they are.
 func HomeError(err error) error {
-	machine := func(fault error) bool { return errors.Is(err, fault) }
+	is := func(fault error) bool { return errors.Is(err, fault) }
 	switch {
 	case err == nil, HasCode(err), errors.Is(err, context.Canceled):
 		return err
 	case errors.Is(err, home.ErrWrongPassword):
 		return WithCode(ExitVerify, err)
-	case slices.ContainsFunc(machineFaults, machine):
+	case slices.ContainsFunc(machineFaults, is):
 		return WithCode(ExitInternal, err)
 	}
 	hint := ""

@@ -71,7 +71,7 @@ func manualSections() []man.Section {
 
 // writeManual is the action of man.
 func writeManual(_ context.Context, cmd *Command) error {
-	v := thisVersion()
+	v := currentVersion()
 	date := ""
 	if v.VCS != nil {
 		date, _, _ = strings.Cut(v.VCS.Time, "T")

@@ -75,7 +75,7 @@ func WithHint(err error, hint string) error {
 
 // wantsJSON reports whether a command line asks for JSON. It is for errors about the
 // line itself, of which no command has read the flags.
-func wantsJSON(args []string) bool {
+func requestsJSON(args []string) bool {
 	for i, arg := range args {
 		switch arg {
 		case "--":
@@ -92,8 +92,8 @@ func wantsJSON(args []string) bool {
 }
 
 // asAsked makes an error JSON if the command line asked for that.
-func asAsked(err error, args []string) error {
-	if j := new(jsonError); err == nil || errors.As(err, &j) || !wantsJSON(args) {
+func jsonIfRequested(err error, args []string) error {
+	if j := new(jsonError); err == nil || errors.As(err, &j) || !requestsJSON(args) {
 		return err
 	}
 	return &jsonError{err}

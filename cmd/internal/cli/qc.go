@@ -8,11 +8,11 @@ import (
 )
 
 // ReadQC reads a QC file, or standard input for -, and returns it with a name for messages.
-func ReadQC(cmd *Command, name string) (data []byte, called string, err error) {
-	if data, called, err = ReadInput(cmd, name, qcfile.MaxSize); err != nil {
+func ReadQC(cmd *Command, name string) (data []byte, label string, err error) {
+	if data, label, err = ReadInput(cmd, name, qcfile.MaxSize); err != nil {
 		return nil, "", Usagef("QC file: %w", err)
 	}
-	return data, called, nil
+	return data, label, nil
 }
 
 // VerifyQC verifies the content of a QC file. name identifies the file in the error.

@@ -26,7 +26,7 @@ type Session struct {
 	Home *home.Home
 	stop func() error // ends the peer that was started; nil if it runs by itself
 	// passing: it is another command's peer, which ends with that command.
-	passing bool
+	borrowed bool
 }
 
 const (
@@ -55,14 +55,14 @@ func openSession(ctx context.Context, cmd *Command) (*Session, error) {
 // open connects to the peer that runs, or starts it. Another command may do the same at
 // that moment.
 func (s *Session) open(ctx context.Context) (err error) {
-	for range reopens {
+	for range maxReconnects {
 		client, derr := DialRunning(ctx, s.Home)
 		if derr != nil {
 			return derr
 		}
 		if client != nil {
 			holder, _, err := s.Home.Holder()
-			s.Client, s.stop, s.passing = client, nil, holder.Momentary
+			s.Client, s.stop, s.borrowed = client, nil, holder.Momentary
 			return err
 		}
 		if s.Home.Config().Node.Role == p2p.RoleValidator {
@@ -76,12 +76,12 @@ func (s *Session) open(ctx context.Context) (err error) {
 }
 
 // reopens is how often a session looks for a peer again that is gone.
-const reopens = 5
+const maxReconnects = 5
 
 // Retry runs an exchange, and runs it again with another peer where the one that another
 // command had started is gone, as long as retry finds its error harmless.
 func (s *Session) Retry(ctx context.Context, retry error, exchange func() error) error {
-	for range reopens {
+	for range maxReconnects {
 		err := exchange()
 		if !errors.Is(err, retry) || s.stop != nil || ctx.Err() != nil {
 			return err
@@ -119,7 +119,7 @@ func (s *Session) Lines(ctx context.Context, route string, query url.Values, eac
 		}
 		first = false
 		err := s.Client.Lines(ctx, route, query, each)
-		if err == nil && s.passing {
+		if err == nil && s.borrowed {
 			err = api.ErrUnreachable
 		}
 		return err
@@ -129,22 +129,22 @@ func (s *Session) Lines(ctx context.Context, route string, query url.Values, eac
 // Watch runs what only looks at the home's peer, which people do for hours. A peer that was started
 // for that gives way to one that is to stay, and at is run again with that one. So it is where the
 // command has ended whose peer it was.
-func (s *Session) Watch(ctx context.Context, at func(ctx context.Context) error) error {
+func (s *Session) Watch(ctx context.Context, watch func(ctx context.Context) error) error {
 	for {
-		looking, end := context.WithCancel(ctx)
-		own, wanted := s.stop != nil, make(chan bool, 1)
+		watching, end := context.WithCancel(ctx)
+		own, requested := s.stop != nil, make(chan bool, 1)
 		go func() {
-			givesWay := own && awaitWanted(looking, s.Home)
-			if givesWay {
+			takeover := own && awaitTakeover(watching, s.Home)
+			if takeover {
 				end()
 			}
-			wanted <- givesWay
+			requested <- takeover
 		}()
-		err := at(looking)
+		err := watch(watching)
 		end()
-		gaveWay := <-wanted && errors.Is(err, context.Canceled)
-		left := s.passing && errors.Is(err, api.ErrUnreachable)
-		if ctx.Err() != nil || !gaveWay && !left {
+		takenOver := <-requested && errors.Is(err, context.Canceled)
+		peerGone := s.borrowed && errors.Is(err, api.ErrUnreachable)
+		if ctx.Err() != nil || !takenOver && !peerGone {
 			return err
 		}
 		if err := s.close(); err != nil {
@@ -157,13 +157,13 @@ func (s *Session) Watch(ctx context.Context, at func(ctx context.Context) error)
 }
 
 // awaitWanted returns true once a peer waits to have a home for good, or false at the end of ctx.
-func awaitWanted(ctx context.Context, h *home.Home) bool {
+func awaitTakeover(ctx context.Context, h *home.Home) bool {
 	for {
-		if wanted, err := h.Wanted(); wanted && err == nil {
+		if requested, err := h.Wanted(); requested && err == nil {
 			return true
 		}
 		select {
-		case <-time.After(filePause):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			return false
 		}
@@ -179,18 +179,18 @@ func DialRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 		if err != nil {
 			return nil, WithCode(ExitInternal, err)
 		}
-		wanted, err := h.Wanted()
+		requested, err := h.Wanted()
 		if err != nil {
 			return nil, WithCode(ExitInternal, err)
 		}
-		if !running && !wanted {
+		if !running && !requested {
 			return nil, nil
 		}
 		if client := DialNow(ctx, h); client != nil {
 			return client, nil
 		}
 		select {
-		case <-time.After(filePause):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			if !running {
 				return nil, Fail(ExitUnreachable, "a peer is starting in home %s but does not respond", h.Dir())
@@ -207,7 +207,7 @@ func AwaitRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 			return client, nil
 		}
 		select {
-		case <-time.After(filePause):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -216,7 +216,7 @@ func AwaitRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 
 // filePause is how often the files of a home are looked at: nothing tells when another
 // process changes them.
-const filePause = 50 * time.Millisecond
+const pollInterval = 50 * time.Millisecond
 
 // DialNow connects to the API of the peer that runs in a home; nil if it does not answer.
 func DialNow(ctx context.Context, h *home.Home) *api.Client {
@@ -247,8 +247,8 @@ func (s *Session) start(ctx context.Context) error {
 	go func() { done <- d.Run(running) }()
 	s.stop = func() error {
 		// Other commands may have found this peer.
-		drained, over := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
-		defer over()
+		drained, cancelDrain := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+		defer cancelDrain()
 		err := d.Drain(drained)
 		cancel()
 		return errors.Join(ignoreDeadline(err), <-done)
@@ -324,12 +324,12 @@ func RunSession(ctx context.Context, cmd *Command, run func(s *Session) error) (
 
 // APIError gives an error of the API its exit code and hint, unless it has a code.
 func APIError(err error) error {
-	var told *api.Error
+	var apiErr *api.Error
 	switch {
 	case HasCode(err):
 		return err
-	case errors.As(err, &told):
-		return WithHint(WithCode(exitOf(told), err), told.Hint)
+	case errors.As(err, &apiErr):
+		return WithHint(WithCode(apiExitCode(apiErr), err), apiErr.Hint)
 	case errors.Is(err, api.ErrUnreachable):
 		return WithCode(ExitUnreachable, err)
 	}
@@ -337,7 +337,7 @@ func APIError(err error) error {
 }
 
 // exitOf is the exit code of an error of the API.
-func exitOf(e *api.Error) int {
+func apiExitCode(e *api.Error) int {
 	switch e.Code {
 	case api.CodeUsage, api.CodeWrongRole, api.CodeNotFound, api.CodeNeedsAddress:
 		return ExitUsage

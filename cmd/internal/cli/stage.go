@@ -19,28 +19,28 @@ func ParseStage(text string) (fastpay.Stage, error) {
 }
 
 // StageError is how a command ends that waited for a stage of a payment.
-func StageError(doc *document.Payment, want fastpay.Stage, timeout time.Duration, inHome string) error {
-	at := StageOf(doc)
+func StageError(doc *document.Payment, target fastpay.Stage, timeout time.Duration, homeArg string) error {
+	stage := StageOf(doc)
 	switch {
-	case at.Rank() >= want.Rank():
+	case stage.Rank() >= target.Rank():
 		return nil
-	case at == fastpay.StageExpired:
+	case stage == fastpay.StageExpired:
 		return Fail(ExitDeadline, "payment %s is EXPIRED: %s", doc.TxID, doc.Why)
-	case at == fastpay.StageConflicted:
+	case stage == fastpay.StageConflicted:
 		return Fail(ExitConflict, "payment %s is CONFLICTED: %s", doc.TxID, doc.Why)
-	case at.Terminal():
-		return Fail(ExitRejected, "payment %s is %s: %s%s", doc.TxID, at, doc.Why, waitingText(doc))
+	case stage.Terminal():
+		return Fail(ExitRejected, "payment %s is %s: %s%s", doc.TxID, stage, doc.Why, missingVotes(doc))
 	}
-	have := fmt.Sprintf("%d of %d votes, %d needed", doc.Weight, doc.Total, doc.Threshold)
-	if at.Rank() >= fastpay.StageCertified.Rank() {
-		have = "it is " + string(at)
+	progress := fmt.Sprintf("%d of %d votes, %d needed", doc.Weight, doc.Total, doc.Threshold)
+	if stage.Rank() >= fastpay.StageCertified.Rank() {
+		progress = "it is " + string(stage)
 	}
-	return WithHint(Fail(ExitDeadline, "payment %s is not %s after %s: %s%s", doc.TxID, want, timeout, have, waitingText(doc)),
-		fmt.Sprintf("do not pay again: the payment continues while this home's peer is running; see allegro why %s%s", doc.TxID, inHome))
+	return WithHint(Fail(ExitDeadline, "payment %s is not %s after %s: %s%s", doc.TxID, target, timeout, progress, missingVotes(doc)),
+		fmt.Sprintf("do not pay again: the payment continues while this home's peer is running; see allegro why %s%s", doc.TxID, homeArg))
 }
 
 // waitingText says who has not voted, and why.
-func waitingText(doc *document.Payment) string {
+func missingVotes(doc *document.Payment) string {
 	var parts []string
 	for _, w := range doc.Waiting {
 		text := w.Validator

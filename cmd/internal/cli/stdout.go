@@ -12,21 +12,21 @@ import (
 )
 
 // maxUntold bounds what is kept of a result that cannot be written.
-const maxUntold = 64 << 10
+const maxUnwritten = 64 << 10
 
 // results is standard output. What it does not take is kept: it may name a payment that was
 // signed, or an account that was made, and whoever does not learn of that does it again.
-type results struct {
+type stdout struct {
 	*os.File
 
-	mu     sync.Mutex
-	secret bool  // what is written may hold a secret, see noSecretsInErrors
-	failed error // the first
-	untold strings.Builder
+	mu        sync.Mutex
+	secret    bool  // what is written may hold a secret, see noSecretsInErrors
+	failed    error // the first
+	unwritten strings.Builder
 }
 
 // Write implements [io.Writer].
-func (r *results) Write(p []byte) (int, error) {
+func (r *stdout) Write(p []byte) (int, error) {
 	n, err := r.File.Write(p)
 	if err == nil {
 		return n, nil
@@ -38,45 +38,45 @@ func (r *results) Write(p []byte) (int, error) {
 	}
 	if !r.secret {
 		rest := p[n:]
-		r.untold.Write(rest[:min(len(rest), maxUntold-r.untold.Len())])
+		r.unwritten.Write(rest[:min(len(rest), maxUnwritten-r.unwritten.Len())])
 	}
 	return n, err
 }
 
 // explain adds to a command's error that its result was not written, with that result.
-func (r *results) explain(err error) error {
+func (r *stdout) annotate(err error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.failed == nil {
 		return err
 	}
-	told := WithCode(ExitOutcomeUnknown, &untoldError{r.failed, r.untold.String(), r.secret})
+	writeErr := WithCode(ExitOutcomeUnknown, &unwrittenError{r.failed, r.unwritten.String(), r.secret})
 	if err == nil || errors.Is(err, r.failed) {
-		return told
+		return writeErr
 	}
-	return errors.Join(err, told)
+	return errors.Join(err, writeErr)
 }
 
 // untoldError is a result that standard output did not take.
-type untoldError struct {
+type unwrittenError struct {
 	err    error
 	result string
 	secret bool // the result is left out
 }
 
-func (e *untoldError) Error() string {
+func (e *unwrittenError) Error() string {
 	if e.secret {
 		return fmt.Sprintf("the command ran, but its result could not be written: %v; it may contain a secret and is not repeated here", e.err)
 	}
 	return fmt.Sprintf("the command ran, but its result could not be written: %v; the missing output is:\n%s", e.err, e.result)
 }
 
-func (e *untoldError) Unwrap() error { return e.err }
+func (e *unwrittenError) Unwrap() error { return e.err }
 
 // KeepOutputOutOfErrors lets what a command writes to standard output stay out of its error, which ends
 // up in logs: a config may hold the access token of a chain node. Who misses it can read it again.
 func KeepOutputOutOfErrors(cmd *Command) {
-	if r, ok := cmd.Root().Writer.(*results); ok {
+	if r, ok := cmd.Root().Writer.(*stdout); ok {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.secret = true
@@ -86,7 +86,7 @@ func KeepOutputOutOfErrors(cmd *Command) {
 // RawStdout is what a program that this one runs writes to: standard output itself, which it
 // may ask whether it is a terminal.
 func RawStdout(w io.Writer) io.Writer {
-	if r, ok := w.(*results); ok {
+	if r, ok := w.(*stdout); ok {
 		return r.File
 	}
 	return w

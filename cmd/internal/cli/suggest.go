@@ -9,14 +9,14 @@ import (
 )
 
 // proposingError is an error whose text proposes commands for the home that it is about.
-type proposingError struct {
+type rewrittenError struct {
 	error
 	text string
 }
 
-func (e *proposingError) Error() string { return e.text }
+func (e *rewrittenError) Error() string { return e.text }
 
-func (e *proposingError) Unwrap() error { return e.error }
+func (e *rewrittenError) Unwrap() error { return e.error }
 
 // AddHomeToError completes the commands that the error of a command proposes, see [AddCommandHome].
 func AddHomeToError(cmd *Command, err error) error {
@@ -24,7 +24,7 @@ func AddHomeToError(cmd *Command, err error) error {
 		return nil
 	}
 	if text := AddCommandHome(cmd, err.Error()); text != err.Error() {
-		err = &proposingError{err, text}
+		err = &rewrittenError{err, text}
 	}
 	if h := new(hintError); errors.As(err, &h) {
 		err = WithHint(err, AddCommandHome(cmd, h.hint))
@@ -52,7 +52,7 @@ func hasHome(cmd *Command) bool {
 
 // AddHomeFlag puts a --home flag behind each command of a text that takes one and has none, but for
 // the one that the text is about, and for those in brackets, which say what runs.
-func AddHomeFlag(root *Command, text, flag, about string) string {
+func AddHomeFlag(root *Command, text, flag, except string) string {
 	const program = "allegro "
 	parts := strings.Split(text, program)
 	for i, part := range parts {
@@ -71,7 +71,7 @@ func AddHomeFlag(root *Command, text, flag, about string) string {
 			}
 			cmd, end = named, at+len(word)
 		}
-		if hasHome(cmd) && program+part[:end] != about {
+		if hasHome(cmd) && program+part[:end] != except {
 			parts[i] = part[:end] + flag + part[end:]
 		}
 	}

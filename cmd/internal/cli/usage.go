@@ -11,7 +11,7 @@ import (
 )
 
 // needsCommand is the action of a command that only groups others.
-func needsCommand(_ context.Context, cmd *Command) error {
+func requireSubcommand(_ context.Context, cmd *Command) error {
 	hint := fmt.Sprintf("%s --help lists the commands", cmd.FullName())
 	name := cmd.Args().First()
 	if name == "" {
@@ -30,9 +30,9 @@ func usageError(ctx context.Context, cmd *Command, err error, _ bool) error {
 	hint := fmt.Sprintf("%s --help lists the flags", cmd.FullName())
 	if given, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: -"); unknown {
 		if name := cmd.Args().First(); name != "" && len(cmd.VisibleCommands()) > 0 {
-			return needsCommand(ctx, cmd) // it is the flag of a command that there is not
+			return requireSubcommand(ctx, cmd) // it is the flag of a command that there is not
 		}
-		hint = didYouMean(meantFlag(cmd, strings.TrimLeft(given, "-")), hint)
+		hint = didYouMean(closestFlag(cmd, strings.TrimLeft(given, "-")), hint)
 	}
 	if strings.Contains(err.Error(), ": time: ") { // of Go's parser, which names no example
 		hint = "write a duration like 30s, 10m or 24h; " + hint
@@ -42,7 +42,7 @@ func usageError(ctx context.Context, cmd *Command, err error, _ bool) error {
 
 // meantFlag is what was probably meant by a flag that a command does not have; "" if
 // nothing is alike. The version is a command.
-func meantFlag(cmd *Command, given string) string {
+func closestFlag(cmd *Command, given string) string {
 	if cmd.Root() == cmd && (given == "version" || given == "v") {
 		return "allegro version"
 	}
@@ -67,7 +67,7 @@ func didYouMean(guess, hint string) string {
 
 // noHelpFor gives the library's only error of its own, help for a command that there is
 // not, the form of the others.
-func noHelpFor(err error) error {
+func fixHelpError(err error) error {
 	var library urfave.ExitCoder
 	if !errors.As(err, &library) {
 		return err

@@ -14,7 +14,7 @@ func VersionCommand() *Command {
 		Usage: "print the version of this program",
 		Flags: []Flag{OutputFlag()},
 		Action: WithOutput(func(_ context.Context, cmd *Command, asJSON bool) error {
-			v := thisVersion()
+			v := currentVersion()
 			if asJSON {
 				return WriteJSON(cmd.Root().Writer, v)
 			}
@@ -85,7 +85,7 @@ func (v VersionDocument) Text() string {
 }
 
 // thisVersion describes the build that runs.
-func thisVersion() VersionDocument {
+func currentVersion() VersionDocument {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		info = &debug.BuildInfo{GoVersion: runtime.Version()}
@@ -94,4 +94,4 @@ func thisVersion() VersionDocument {
 }
 
 // BuildVersion is the version that a peer tells others.
-func BuildVersion() string { return thisVersion().Version }
+func BuildVersion() string { return currentVersion().Version }

@@ -22,19 +22,19 @@ const (
 // New encodes a text. Of the levels of error correction it takes the lowest: on a screen
 // nothing is scratched, and a larger code is harder to read.
 func New(text string) (Code, error) {
-	made, err := qrcode.NewWith(text, qrcode.WithEncodingMode(qrcode.EncModeByte), qrcode.WithErrorCorrectionLevel(qrcode.ErrorCorrectionLow))
+	encoded, err := qrcode.NewWith(text, qrcode.WithEncodingMode(qrcode.EncModeByte), qrcode.WithErrorCorrectionLevel(qrcode.ErrorCorrectionLow))
 	if err != nil {
 		return nil, err
 	}
-	var taken matrix
-	if err := made.Save(&taken); err != nil {
+	var modules matrix
+	if err := encoded.Save(&modules); err != nil {
 		return nil, err
 	}
-	code := make(Code, len(taken)+2*quietZone)
+	code := make(Code, len(modules)+2*quietZone)
 	for y := range code {
 		code[y] = make([]bool, len(code))
 	}
-	for y, row := range taken {
+	for y, row := range modules {
 		copy(code[y+quietZone][quietZone:], row)
 	}
 	return code, nil

@@ -20,26 +20,26 @@ const (
 
 // What was done with a key.
 const (
-	keyMade     = "created"
+	keyCreated  = "created"
 	keyExported = "exported"
 	keyImported = "imported"
 )
 
 // twoVoters is what the owner of a second copy of a vote key must know.
-const twoVoters = "use a vote key in only one process: two processes can cast conflicting votes, and proof of that " +
+const sharedVoteKeyWarning = "use a vote key in only one process: two processes can cast conflicting votes, and proof of that " +
 	"costs the validator its seat; stop the old process before you start the new one"
 
 // twoPeers is what the owner of a second copy of a transport key must know.
-const twoPeers = "two peers with the same transport key receive each other's connections: run only one of them"
+const sharedTransportKeyWarning = "two peers with the same transport key receive each other's connections: run only one of them"
 
 // keyNotes has what the owner of a key must know, by what was done and its kind.
 var keyNotes = map[string]map[string]string{
-	keyMade: {
+	keyCreated: {
 		kindP2P:       "the peer id has changed: update this peer's address wherever it is configured",
 		kindValidator: "the key cannot vote until a committee includes it: see allegro committee propose",
 	},
-	keyExported: {kindP2P: twoPeers, kindValidator: twoVoters},
-	keyImported: {kindP2P: twoPeers, kindValidator: twoVoters},
+	keyExported: {kindP2P: sharedTransportKeyWarning, kindValidator: sharedVoteKeyWarning},
+	keyImported: {kindP2P: sharedTransportKeyWarning, kindValidator: sharedVoteKeyWarning},
 }
 
 // KeyCommand works on the keys of a home, not on its accounts.
@@ -126,7 +126,7 @@ func showKeys(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool) er
 
 // newKey is the action of key new.
 func newKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
-	return changeKey(cmd, asJSON, keyMade, func(h *home.Home, kind string) error {
+	return changeKey(cmd, asJSON, keyCreated, func(h *home.Home, kind string) error {
 		if kind == kindValidator {
 			return h.NewVoteKey()
 		}
@@ -151,7 +151,7 @@ func importKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 }
 
 // changeKey puts a key into a home in which nothing runs.
-func changeKey(cmd *cli.Command, asJSON bool, done string, change func(h *home.Home, kind string) error) (err error) {
+func changeKey(cmd *cli.Command, asJSON bool, verb string, change func(h *home.Home, kind string) error) (err error) {
 	h, kind, err := openForKey(cmd)
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func changeKey(cmd *cli.Command, asJSON bool, done string, change func(h *home.H
 	if err != nil {
 		return err
 	}
-	return d.print(cmd, asJSON, done)
+	return d.print(cmd, asJSON, verb)
 }
 
 // exportKey is the action of key export.
@@ -245,11 +245,11 @@ func newKeyDocument(h *home.Home, kind string) (*keyDocument, error) {
 }
 
 // print writes the document, and what the owner must know to standard error.
-func (d *keyDocument) print(cmd *cli.Command, asJSON bool, done string) error {
-	cli.Note(cmd, "%s", keyNotes[done][d.Kind])
+func (d *keyDocument) print(cmd *cli.Command, asJSON bool, verb string) error {
+	cli.Note(cmd, "%s", keyNotes[verb][d.Kind])
 	if asJSON {
 		return cli.WriteJSON(cmd.Root().Writer, d)
 	}
-	what := map[string]string{kindP2P: "peer id", kindValidator: "vote key"}[d.Kind]
-	return format.PrintRows(cmd.Root().Writer, fmt.Sprintf("%s the %s key", done, d.Kind), []format.Row{{what, d.Public}, {"file", d.File}})
+	label := map[string]string{kindP2P: "peer id", kindValidator: "vote key"}[d.Kind]
+	return format.PrintRows(cmd.Root().Writer, fmt.Sprintf("%s the %s key", verb, d.Kind), []format.Row{{label, d.Public}, {"file", d.File}})
 }

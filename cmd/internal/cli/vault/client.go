@@ -29,7 +29,7 @@ type vaultClient struct {
 }
 
 // inVault runs an action on the vault of a home's network. budget may be nil.
-func inVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, action func(v *vaultClient) error) error {
+func withVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, action func(v *vaultClient) error) error {
 	v := &vaultClient{cmd: cmd}
 	var err error
 	if v.home, err = cli.OpenHome(cmd); err != nil {

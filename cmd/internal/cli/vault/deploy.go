@@ -7,7 +7,7 @@ import (
 )
 
 func deployVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	return inVault(ctx, cmd, nil, func(v *vaultClient) error {
+	return withVault(ctx, cmd, nil, func(v *vaultClient) error {
 		hash, err := v.Deploy(ctx)
 		if err != nil {
 			return err

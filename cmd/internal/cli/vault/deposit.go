@@ -16,7 +16,7 @@ func depositVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	return inVault(ctx, cmd, nil, func(v *vaultClient) error {
+	return withVault(ctx, cmd, nil, func(v *vaultClient) error {
 		asset, err := v.asset()
 		if err != nil {
 			return err

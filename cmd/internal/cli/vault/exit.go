@@ -12,7 +12,7 @@ import (
 )
 
 func exitVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	return inVault(ctx, cmd, nil, func(v *vaultClient) error {
+	return withVault(ctx, cmd, nil, func(v *vaultClient) error {
 		asset, err := v.asset()
 		if err != nil {
 			return err

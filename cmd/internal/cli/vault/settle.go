@@ -34,7 +34,7 @@ func settleVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if !cmd.Args().Present() {
 		return cli.Usagef("vault settle requires at least one FILE from allegro qc get")
 	}
-	return inVault(ctx, cmd, nil, func(v *vaultClient) error {
+	return withVault(ctx, cmd, nil, func(v *vaultClient) error {
 		var qcs []*fastpay.QC
 		for _, path := range cmd.Args().Slice() {
 			data, name, err := cli.ReadQC(cmd, path)

@@ -27,7 +27,7 @@ func sponsorVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		return cli.WithHint(cli.Fail(cli.ExitVerify, "%s is not a sponsor file: %w", name, err),
 			"vault deposit, exit and settle write such a file with --out; pass a QC file to vault settle")
 	}
-	return inVault(ctx, cmd, vault.NewBudget(budget), func(v *vaultClient) error {
+	return withVault(ctx, cmd, vault.NewBudget(budget), func(v *vaultClient) error {
 		own := v.homeQCs()
 		defer own.close()
 		done, err := v.Sponsor(ctx, request, own.get)

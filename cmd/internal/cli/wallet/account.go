@@ -102,7 +102,7 @@ func importAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 }
 
 // addAccount puts an account into a home and lets the peer use it if --use says so.
-func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, done string, key func() (*ecdsa.PrivateKey, error)) error {
+func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, verb string, key func() (*ecdsa.PrivateKey, error)) error {
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
 		return err
@@ -131,11 +131,11 @@ func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, done string,
 		cli.NoteIfNotInEffect(cmd, h, setting)
 	} else if h.Config().UsesAllAccounts() {
 		use = true
-		useNow(ctx, cmd, h, address)
+		activateAccount(ctx, cmd, h, address)
 	} else if setting != "" {
 		cli.Note(cmd, "to make the peer use it, run allegro config set%s %s %s", cli.HomeArg(h.Dir()), setting, address)
 	}
-	return cli.Result(cmd, asJSON, accountDocument{"allegro.account/v1", netfile.Address(address), use}, "%s account %s", done, address)
+	return cli.Result(cmd, asJSON, accountDocument{"allegro.account/v1", netfile.Address(address), use}, "%s account %s", verb, address)
 }
 
 // readAccount reads the key to import, and asks for the password of a keystore file.

@@ -38,7 +38,7 @@ func ownAccount(ctx context.Context, s *cli.Session, text string) (string, error
 }
 
 // useNow lets the running peer of a home use an account that was just put there.
-func useNow(ctx context.Context, cmd *cli.Command, h *home.Home, account common.Address) {
+func activateAccount(ctx context.Context, cmd *cli.Command, h *home.Home, account common.Address) {
 	peer := cli.DialNow(ctx, h)
 	if peer == nil {
 		return // the next one does

@@ -59,7 +59,7 @@ func showBalance(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 
 // PrintBalance writes what an account holds and may spend.
 func PrintBalance(p cli.Printer, doc *document.Balance) error {
-	type row struct{ label, units, says string }
+	type row struct{ label, units, meaning string }
 	place, pending := "on the chain", "incoming, conditional until the chain includes it"
 	var outside []row
 	if doc.Outside != "" {
@@ -85,7 +85,7 @@ func PrintBalance(p cli.Printer, doc *document.Balance) error {
 	fmt.Fprintf(p.Out, "%s in finalized block %s\n", p.Name(doc.Account), doc.Height)
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	for _, r := range append(rows, outside...) {
-		fmt.Fprintf(t, "  %s\t%s\t  %s\n", r.label, format.Amount(r.units, &doc.Decimals, &doc.Symbol), r.says)
+		fmt.Fprintf(t, "  %s\t%s\t  %s\n", r.label, format.Amount(r.units, &doc.Decimals, &doc.Symbol), r.meaning)
 	}
 	return t.Flush()
 }

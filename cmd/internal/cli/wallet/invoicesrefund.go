@@ -37,7 +37,7 @@ func invoicesRefundCommand() *cli.Command {
 }
 
 func refundInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
-	want, err := cli.ParseStage(cmd.String("wait"))
+	target, err := cli.ParseStage(cmd.String("wait"))
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func refundInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON
 	if err != nil {
 		return err
 	}
-	show, err := cli.NewPrinter(cmd, s)
+	printer, err := cli.NewPrinter(cmd, s)
 	if err != nil {
 		return err
 	}
@@ -53,20 +53,20 @@ func refundInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON
 	if err != nil {
 		return err
 	}
-	req, err := refundRequest(cmd, inv, show.Contacts)
+	req, err := refundRequest(cmd, inv, printer.Contacts)
 	if err != nil {
 		return err
 	}
-	p := paying{cmd: cmd, s: s, want: want, asJSON: asJSON, show: show, met: meet(ctx, s.Client, nil)}
-	defer p.met.end()
+	p := paymentFlow{cmd: cmd, session: s, target: target, asJSON: asJSON, printer: printer, dialer: dialPeers(ctx, s.Client, nil)}
+	defer p.dialer.stop()
 	err = p.refund(ctx, req, timeout)
-	if told, ok := errors.AsType[*api.Error](err); !ok || told.Code != api.CodeNeedsAddress {
+	if reply, ok := errors.AsType[*api.Error](err); !ok || reply.Code != api.CodeNeedsAddress {
 		return err
 	}
 	if in, ok := cmd.Root().Reader.(*os.File); asJSON || !ok || !term.IsTerminal(int(in.Fd())) {
 		return err
 	}
-	if req.To, err = askRefundAddress(ctx, cmd, show.Contacts); err != nil {
+	if req.To, err = askRefundAddress(ctx, cmd, printer.Contacts); err != nil {
 		return err
 	}
 	return p.refund(ctx, req, timeout)
@@ -98,23 +98,23 @@ func askRefundAddress(ctx context.Context, cmd *cli.Command, names contacts.Book
 }
 
 // refund orders a refund and follows its payment.
-func (p *paying) refund(ctx context.Context, req *api.RefundRequest, timeout time.Duration) error {
-	cmd, s := p.cmd, p.s
+func (p *paymentFlow) refund(ctx context.Context, req *api.RefundRequest, timeout time.Duration) error {
+	cmd, s := p.cmd, p.session
 	deadline := time.Now().Add(timeout)
-	asked, cancel := context.WithDeadline(ctx, deadline)
+	submitting, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	var paid api.Paid
-	if err := s.Post(asked, api.RouteRefunds, "", req, &paid); err != nil {
-		if ctx.Err() == nil && asked.Err() != nil {
+	if err := s.Post(submitting, api.RouteRefunds, "", req, &paid); err != nil {
+		if ctx.Err() == nil && submitting.Err() != nil {
 			return cli.WithHint(cli.Fail(cli.ExitDeadline, "no refund within %s: a payment for the invoice is not final yet, or the peer cannot reach any validator", timeout),
 				"run the same command again: it will not refund twice")
 		}
-		return Unpaid(p.inTokens(err, &api.PayRequest{Asset: req.Asset}), ctx.Err() != nil, cli.HomeArg(s.Home.Dir()))
+		return SubmitError(p.inTokens(err, &api.PayRequest{Asset: req.Asset}), ctx.Err() != nil, cli.HomeArg(s.Home.Dir()))
 	}
 	if paid.Before {
 		cli.Note(cmd, "already refunded by payment %s: nothing was signed; to refund again, use a new --key", paid.TxID)
 	}
-	return p.follow(ctx, paid.Payment, deadline)
+	return p.track(ctx, paid.Payment, deadline)
 }
 
 // refundRequest is what the flags ask for. An empty one is refused: an amount that a script forgot to set

@@ -69,7 +69,7 @@ func listOrders(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 	fmt.Fprintf(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tDELIVERED\tACCEPTED\tTXID\n")
 	for i := range doc.Orders {
 		o := &doc.Orders[i]
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.Name(o.Payer), format.Amount(o.Amount, o.Decimals, o.Symbol), requestOf(o), toldOf(o), acceptedAt(o), o.TxID)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.Name(o.Payer), format.Amount(o.Amount, o.Decimals, o.Symbol), purposeText(o), lastDelivered(o), acceptedAt(o), o.TxID)
 	}
 	return t.Flush()
 }
@@ -83,14 +83,14 @@ func acceptedAt(o *api.Order) string {
 }
 
 // onOrder makes the action of a command about the order of a payment, which ask asks for.
-func onOrder(ask func(ctx context.Context, s *cli.Session, id string, doc *api.Order) error) cli.ActionFunc {
+func onOrder(call func(ctx context.Context, s *cli.Session, id string, doc *api.Order) error) cli.ActionFunc {
 	return cli.WithSession(func(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 		id, err := cli.OneArg(cmd, "TXID")
 		if err != nil {
 			return err
 		}
 		var doc api.Order
-		if err := ask(ctx, s, id, &doc); err != nil {
+		if err := call(ctx, s, id, &doc); err != nil {
 			return err
 		}
 		if asJSON {
@@ -110,18 +110,18 @@ func printOrder(p cli.Printer, o *api.Order, receiver bool) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "order %s\n", o.TxID)
 	fmt.Fprintf(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.Name(o.Payer), p.Name(o.Payee), format.Amount(o.Amount, o.Decimals, o.Symbol), o.State)
-	fmt.Fprintf(t, "  stage\t%s, %s required (%s)\n  for\t%s\n", o.Stage, o.At, format.Printable(o.Reason), requestOf(o))
+	fmt.Fprintf(t, "  stage\t%s, %s required (%s)\n  for\t%s\n", o.Stage, o.At, format.Printable(o.Reason), purposeText(o))
 	if o.Transfer != nil {
 		fmt.Fprintf(t, "  transfer\ttransaction %s in block %d\n", o.Transfer.TxHash, o.Transfer.Block)
 	}
 	for _, m := range o.Messages {
-		fmt.Fprintf(t, "  %s\t%s, %s\n", m.Kind, format.DateMicros(m.Made), DeliveryOf(&m, receiver))
+		fmt.Fprintf(t, "  %s\t%s, %s\n", m.Kind, format.DateMicros(m.Made), DeliveryText(&m, receiver))
 	}
 	return t.Flush()
 }
 
 // requestOf says what an order is for.
-func requestOf(o *api.Order) string {
+func purposeText(o *api.Order) string {
 	switch {
 	case o.Request == nil && o.NoteText != nil:
 		return strconv.Quote(*o.NoteText) // in quotes, a payer's text cannot pass for a request that was paid
@@ -134,18 +134,18 @@ func requestOf(o *api.Order) string {
 }
 
 // toldOf is the last message of an order that was taken.
-func toldOf(o *api.Order) string {
-	told := orders.Kind("–")
+func lastDelivered(o *api.Order) string {
+	last := orders.Kind("–")
 	for _, m := range o.Messages {
 		if m.Delivered != nil {
-			told = m.Kind
+			last = m.Kind
 		}
 	}
-	return string(told)
+	return string(last)
 }
 
-// DeliveryOf says whether a message was taken, and if not, why.
-func DeliveryOf(m *api.OrderMessage, receiver bool) string {
+// DeliveryText says whether a message was taken, and if not, why.
+func DeliveryText(m *api.OrderMessage, receiver bool) string {
 	switch {
 	case m.Delivered != nil:
 		return "delivered at " + format.DateMicros(*m.Delivered)

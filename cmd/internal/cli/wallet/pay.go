@@ -48,7 +48,7 @@ func PayCommand() *cli.Command {
 
 // pay checks everything that can be checked before a peer is asked or started.
 func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	want, err := cli.ParseStage(cmd.String("wait"))
+	target, err := cli.ParseStage(cmd.String("wait"))
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	asked := false
+	submitting := false
 	err = cli.RunSession(ctx, cmd, func(s *cli.Session) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -75,12 +75,12 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		if req.From, err = ownAccount(ctx, s, cmd.String("from")); err != nil {
 			return err
 		}
-		asked = true
-		p := paying{cmd: cmd, s: s, want: want, asJSON: asJSON, show: cli.Printer{Out: cmd.Root().Writer, Contacts: contacts}, met: meet(ctx, s.Client, peers)}
-		defer p.met.end()
-		return p.run(ctx, req)
+		submitting = true
+		p := paymentFlow{cmd: cmd, session: s, target: target, asJSON: asJSON, printer: cli.Printer{Out: cmd.Root().Writer, Contacts: contacts}, dialer: dialPeers(ctx, s.Client, peers)}
+		defer p.dialer.stop()
+		return p.pay(ctx, req)
 	})
-	if ctx.Err() != nil && !asked {
+	if ctx.Err() != nil && !submitting {
 		return cli.WithHint(err, "nothing was signed")
 	}
 	return err
@@ -128,106 +128,106 @@ func payRequest(cmd *cli.Command, h *home.Home, contacts contacts.Book) (*api.Pa
 }
 
 // paying is one payment on its way.
-type paying struct {
-	cmd    *cli.Command
-	s      *cli.Session
-	want   fastpay.Stage
-	asJSON bool
-	show   cli.Printer
-	met    *meeting
+type paymentFlow struct {
+	cmd     *cli.Command
+	session *cli.Session
+	target  fastpay.Stage
+	asJSON  bool
+	printer cli.Printer
+	dialer  *peerDialer
 }
 
-func (p *paying) run(ctx context.Context, req *api.PayRequest) error {
+func (p *paymentFlow) pay(ctx context.Context, req *api.PayRequest) error {
 	timeout := p.cmd.Duration("timeout")
 	deadline := time.Now().Add(timeout)
 	var paid api.Paid
-	asked, cancel := context.WithDeadline(ctx, deadline)
+	submitting, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	if err := p.s.Post(asked, api.RoutePayments, "", req, &paid); err != nil {
-		if ctx.Err() == nil && asked.Err() != nil {
+	if err := p.session.Post(submitting, api.RoutePayments, "", req, &paid); err != nil {
+		if ctx.Err() == nil && submitting.Err() != nil {
 			return cli.Fail(cli.ExitDeadline, "nothing was signed within %s: the peer has not seen a block yet, or cannot reach any validator", timeout)
 		}
-		return Unpaid(p.inTokens(err, req), ctx.Err() != nil, cli.HomeArg(p.s.Home.Dir()))
+		return SubmitError(p.inTokens(err, req), ctx.Err() != nil, cli.HomeArg(p.session.Home.Dir()))
 	}
 	doc := paid.Payment
 	if paid.Before {
-		cli.Note(p.cmd, "%s", beforeText(&doc))
+		cli.Note(p.cmd, "%s", repeatedText(&doc))
 	}
-	return p.follow(ctx, doc, deadline)
+	return p.track(ctx, doc, deadline)
 }
 
 // follow tells the stages of a payment that is signed, up to the one that is wanted.
-func (p *paying) follow(ctx context.Context, doc document.Payment, deadline time.Time) error {
+func (p *paymentFlow) track(ctx context.Context, doc document.Payment, deadline time.Time) error {
 	timeout := p.cmd.Duration("timeout")
 	if !p.asJSON {
-		p.show.Heading(&doc)
+		p.printer.Heading(&doc)
 	}
 	for _, stage := range []fastpay.Stage{fastpay.StageAccepted, fastpay.StageCertified, fastpay.StageIncluded, fastpay.StageFinalized} {
-		if stage.Rank() > p.want.Rank() {
+		if stage.Rank() > p.target.Rank() {
 			break
 		}
 		left := max(time.Until(deadline), time.Millisecond)
 		query := url.Values{"wait": {string(stage)}, "timeout": {left.String()}}
-		if err := p.s.Get(ctx, api.RoutePayment, doc.TxID, query, &doc); err != nil {
-			look := "allegro tx show " + doc.TxID + cli.HomeArg(p.s.Home.Dir())
+		if err := p.session.Get(ctx, api.RoutePayment, doc.TxID, query, &doc); err != nil {
+			check := "allegro tx show " + doc.TxID + cli.HomeArg(p.session.Home.Dir())
 			if ctx.Err() != nil {
-				return cli.WithHint(ctx.Err(), fmt.Sprintf("do not pay again: payment %s is signed and continues while this home's peer is running; see %s", doc.TxID, look))
+				return cli.WithHint(ctx.Err(), fmt.Sprintf("do not pay again: payment %s is signed and continues while this home's peer is running; see %s", doc.TxID, check))
 			}
 			return cli.WithHint(cli.Fail(cli.ExitOutcomeUnknown, "payment %s is signed and continues while this home's peer is running, but its stage is unknown: %w", doc.TxID, err),
-				"do not pay again: "+look)
+				"do not pay again: "+check)
 		}
 		if cli.StageOf(&doc).Rank() < stage.Rank() {
 			break
 		}
 		if !p.asJSON {
-			p.show.Reached(&doc, stage)
+			p.printer.Reached(&doc, stage)
 		}
 	}
 	result := struct {
 		document.Payment
 		api.NoteDelivery
-	}{doc, p.tellNote(ctx, &doc, deadline)}
+	}{doc, p.awaitNote(ctx, &doc, deadline)}
 	if p.asJSON {
 		if err := cli.WriteJSON(p.cmd.Root().Writer, &result); err != nil {
 			return err
 		}
 	}
-	return p.met.explain(cli.StageError(&doc, p.want, timeout, cli.HomeArg(p.s.Home.Dir())), cli.StageOf(&doc))
+	return p.dialer.annotate(cli.StageError(&doc, p.target, timeout, cli.HomeArg(p.session.Home.Dir())), cli.StageOf(&doc))
 }
 
-// Unpaid is how a command ends that has heard of no payment: there may be one all the same
+// SubmitError is how a command ends that has heard of no payment: there may be one all the same
 // if it was interrupted, or its peer was, before the answer came.
-func Unpaid(err error, interrupted bool, inHome string) error {
-	look := "the payment may have been signed: check allegro tx list" + inHome + " before you pay again"
-	told := new(api.Error)
+func SubmitError(err error, interrupted bool, homeArg string) error {
+	check := "the payment may have been signed: check allegro tx list" + homeArg + " before you pay again"
+	reply := new(api.Error)
 	switch {
 	case interrupted:
-		return cli.WithHint(err, look)
+		return cli.WithHint(err, check)
 	case errors.Is(err, api.ErrUnreachable) && !errors.Is(err, api.ErrNotSent):
-		return cli.WithHint(cli.WithCode(cli.ExitOutcomeUnknown, err), look)
-	case errors.As(err, &told) && told.Code == strings.ToLower(string(fastpay.InsufficientFunds)):
-		return cli.WithHint(cli.APIError(err), "allegro balance"+inHome+" shows the spendable amount")
+		return cli.WithHint(cli.WithCode(cli.ExitOutcomeUnknown, err), check)
+	case errors.As(err, &reply) && reply.Code == strings.ToLower(string(fastpay.InsufficientFunds)):
+		return cli.WithHint(cli.APIError(err), "allegro balance"+homeArg+" shows the spendable amount")
 	}
 	return err
 }
 
 // beforeText tells of the payment that a request has already. One that is on its way is not
 // to be made again.
-func beforeText(doc *document.Payment) string {
-	at := cli.StageOf(doc)
-	if at.Rank() >= fastpay.StageCertified.Rank() {
+func repeatedText(doc *document.Payment) string {
+	stage := cli.StageOf(doc)
+	if stage.Rank() >= fastpay.StageCertified.Rank() {
 		return fmt.Sprintf("this request was already paid by payment %s: nothing was signed; use --again to pay it again", doc.TxID)
 	}
 	state := "pending"
-	if at.Terminal() {
-		state = string(at)
+	if stage.Terminal() {
+		state = string(stage)
 	}
 	return fmt.Sprintf("this request already has a payment, %s, which is %s: nothing new was signed", doc.TxID, state)
 }
 
 // inTokens restates an INSUFFICIENT_FUNDS refusal in tokens of the payment's asset. Peers count in units, because the
 // protocol has no decimals. An older peer's refusal has no fields and is returned unchanged.
-func (p *paying) inTokens(err error, req *api.PayRequest) error {
+func (p *paymentFlow) inTokens(err error, req *api.PayRequest) error {
 	refusal, ok := errors.AsType[*api.Error](err)
 	if !ok || refusal.Fields == nil || !errors.Is(refusal, fastpay.InsufficientFunds) {
 		return err
@@ -236,7 +236,7 @@ func (p *paying) inTokens(err error, req *api.PayRequest) error {
 	if r, parseErr := request.Parse(req.Request); parseErr == nil {
 		name = r.Asset.Hex()
 	}
-	file, fileErr := p.s.Home.Network()
+	file, fileErr := p.session.Home.Network()
 	if fileErr != nil {
 		return err // the refusal matters more than its units
 	}

@@ -27,19 +27,19 @@ var noteDeliveries = map[notes.Delivery]string{
 
 // tellNote waits for the text of a payment's note to leave, since the peer may end with this command, and says what
 // became of it. It returns no error: a script must not pay again because of a note.
-func (p *paying) tellNote(ctx context.Context, doc *document.Payment, deadline time.Time) (told api.NoteDelivery) {
+func (p *paymentFlow) awaitNote(ctx context.Context, doc *document.Payment, deadline time.Time) (reply api.NoteDelivery) {
 	if doc.Note == nil {
-		return told
+		return reply
 	}
 	wait := time.Millisecond
-	if cli.StageOf(doc).Rank() >= p.want.Rank() {
+	if cli.StageOf(doc).Rank() >= p.target.Rank() {
 		wait = max(wait, min(time.Until(deadline), noteTimeout))
 	}
-	if err := p.s.Get(ctx, api.RouteNote, doc.TxID, url.Values{"timeout": {wait.String()}}, &told); err != nil {
+	if err := p.session.Get(ctx, api.RouteNote, doc.TxID, url.Values{"timeout": {wait.String()}}, &reply); err != nil {
 		cli.Note(p.cmd, "could not check whether the note was sent: %s", format.Printable(err.Error()))
 	}
-	if told.Delivery != "" && !p.asJSON {
-		fmt.Fprintf(p.show.Out, "  %-10s  %s\n", "note", noteDeliveries[told.Delivery])
+	if reply.Delivery != "" && !p.asJSON {
+		fmt.Fprintf(p.printer.Out, "  %-10s  %s\n", "note", noteDeliveries[reply.Delivery])
 	}
-	return told
+	return reply
 }

@@ -45,7 +45,7 @@ func readRequest(cmd *cli.Command, h *home.Home, uri string) (*request.Request, 
 		return nil, cli.Usage(err)
 	}
 	if cmd.IsSet("amount") {
-		return &r, sameAmount(file, &r, cmd.String("amount"))
+		return &r, checkAmount(file, &r, cmd.String("amount"))
 	}
 	return &r, nil
 }
@@ -60,7 +60,7 @@ func requestHint(arg string) string {
 }
 
 // sameAmount refuses an amount that is not the one that a request asks for.
-func sameAmount(file *netfile.File, r *request.Request, text string) error {
+func checkAmount(file *netfile.File, r *request.Request, text string) error {
 	asset, _ := file.AssetByAddress(r.Asset) // it was found before
 	units, err := netfile.ParseAmount(text, asset.Decimals)
 	if err != nil {
@@ -75,7 +75,7 @@ func sameAmount(file *netfile.File, r *request.Request, text string) error {
 
 // meeting dials the peers that a request names while its payment is on its way: what is
 // signed goes to whoever comes.
-type meeting struct {
+type peerDialer struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
@@ -84,9 +84,9 @@ type meeting struct {
 }
 
 // meet starts to dial peers through the home's own. End it with [meeting.end].
-func meet(ctx context.Context, peer *api.Client, addrs []string) *meeting {
+func dialPeers(ctx context.Context, peer *api.Client, addrs []string) *peerDialer {
 	ctx, cancel := context.WithCancel(ctx)
-	m := &meeting{cancel: cancel}
+	m := &peerDialer{cancel: cancel}
 	for _, addr := range addrs {
 		m.done.Go(func() {
 			if err := peer.Post(ctx, api.RoutePeers, "", api.ConnectRequest{Address: addr}, new(document.Peers)); err != nil && ctx.Err() == nil {
@@ -100,14 +100,14 @@ func meet(ctx context.Context, peer *api.Client, addrs []string) *meeting {
 }
 
 // end gives up what is still dialed.
-func (m *meeting) end() {
+func (m *peerDialer) stop() {
 	m.cancel()
 	m.done.Wait()
 }
 
 // explain adds to the error of a payment that has no quorum which peers of its request
 // could not be reached.
-func (m *meeting) explain(err error, stage fastpay.Stage) error {
+func (m *peerDialer) annotate(err error, stage fastpay.Stage) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err == nil || len(m.failed) == 0 || stage.Rank() >= fastpay.StageCertified.Rank() {

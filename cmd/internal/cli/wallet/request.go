@@ -16,7 +16,7 @@ import (
 )
 
 func RequestCommand() *cli.Command {
-	show := func(more ...cli.Flag) []cli.Flag {
+	withQRFlags := func(more ...cli.Flag) []cli.Flag {
 		return append(more, QRFlag(), pngFlag(), cli.HomeFlag(), cli.OutputFlag())
 	}
 	return &cli.Command{
@@ -28,7 +28,7 @@ func RequestCommand() *cli.Command {
 			"any phone, accepts payment in the browser or by a Tempo transfer, and shows when the request is paid.\n\n" +
 			"Anyone who sees the payment can guess a short note from its hash, so keep names and secrets out of the note.",
 		UsageText: "allegro request --amount AMOUNT --note TEXT [options]\nallegro request [command [command options]]",
-		Flags: show(
+		Flags: withQRFlags(
 			&cli.StringFlag{Name: "amount", Usage: "`AMOUNT` of tokens, such as 10 or 10.50"},
 			&cli.StringFlag{Name: "note", Usage: "invoice number or reference, such as INV-7: `TEXT` of up to 140 bytes, unique among open requests"},
 			cli.AssetFlag(),
@@ -43,7 +43,7 @@ func RequestCommand() *cli.Command {
 			},
 			{
 				Name: "show", Usage: "show a request again", ArgsUsage: "NOTE",
-				Flags: show(),
+				Flags: withQRFlags(),
 				Action: onRequest(func(ctx context.Context, cmd *cli.Command, s *cli.Session, id string, asJSON bool) error {
 					var doc api.PaymentRequest
 					if err := s.Get(ctx, api.RouteRequest, id, nil, &doc); err != nil {
@@ -59,7 +59,7 @@ func RequestCommand() *cli.Command {
 			},
 		},
 		HideHelpCommand: true,
-		Action:          cli.WithOutput(makeRequest),
+		Action:          cli.WithOutput(createRequest),
 	}
 }
 
@@ -75,7 +75,7 @@ func onRequest(run func(ctx context.Context, cmd *cli.Command, s *cli.Session, i
 }
 
 // makeRequest checks what can be checked before a peer is asked or started.
-func makeRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
+func createRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	for _, name := range []string{"amount", "note"} {
 		if cmd.String(name) == "" {
 			return cli.Usagef("--%s is missing", name)
@@ -93,12 +93,12 @@ func makeRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		if err != nil {
 			return err
 		}
-		ask := api.AskRequest{
+		req := api.AskRequest{
 			Payee: payee, Asset: cmd.String("asset"), Amount: cmd.String("amount"), Note: cmd.String("note"),
 			Seconds: strconv.FormatInt(int64(life/time.Second), 10),
 		}
 		var doc api.PaymentRequest
-		if err := s.Post(ctx, api.RouteRequests, "", ask, &doc); err != nil {
+		if err := s.Post(ctx, api.RouteRequests, "", req, &doc); err != nil {
 			return err
 		}
 		return printRequest(cmd, s, &doc, asJSON)
@@ -130,7 +130,7 @@ func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest,
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(p.Out, "%s to %s, note %s, %s\n%s\n", format.Amount(doc.Amount, doc.Decimals, doc.Symbol), p.Name(doc.Payee), doc.Note, stateOf(doc), doc.URI)
+	fmt.Fprintf(p.Out, "%s to %s, note %s, %s\n%s\n", format.Amount(doc.Amount, doc.Decimals, doc.Symbol), p.Name(doc.Payee), doc.Note, requestState(doc), doc.URI)
 	if doc.Link != nil {
 		fmt.Fprintf(p.Out, "%s\n", *doc.Link)
 	}
@@ -138,20 +138,20 @@ func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest,
 }
 
 // stateOf says what was paid of a request, and how long it is good unless that is all.
-func stateOf(doc *api.PaymentRequest) string {
+func requestState(doc *api.PaymentRequest) string {
 	switch {
 	case doc.InFull && doc.Removed:
 		return "paid, removed"
 	case doc.InFull:
 		return "paid"
 	case doc.Paid != "0":
-		return format.Amount(doc.Paid, doc.Decimals, doc.Symbol) + " paid, " + untilOf(doc)
+		return format.Amount(doc.Paid, doc.Decimals, doc.Symbol) + " paid, " + expiryText(doc)
 	}
-	return untilOf(doc)
+	return expiryText(doc)
 }
 
 // untilOf says how long a request is good.
-func untilOf(doc *api.PaymentRequest) string {
+func expiryText(doc *api.PaymentRequest) string {
 	switch {
 	case doc.Removed:
 		return "removed"
@@ -179,7 +179,7 @@ func listRequests(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON 
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "NOTE\tAMOUNT\tCREATED\tSTATE\n")
 	for _, r := range doc.Requests {
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.Note, format.Amount(r.Amount, r.Decimals, r.Symbol), format.DateMicros(r.Made), stateOf(&r))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", r.Note, format.Amount(r.Amount, r.Decimals, r.Symbol), format.DateMicros(r.Made), requestState(&r))
 	}
 	return t.Flush()
 }

@@ -24,8 +24,8 @@ func Withdraw(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) 
 	}
 	req := &api.PayRequest{To: h.Config().Client.Account.String(), Amount: amount, Asset: cmd.String("asset"), Auto: true, Payout: true}
 	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
-		p := paying{cmd: cmd, s: s, want: fastpay.StageIncluded, asJSON: asJSON, show: cli.Printer{Out: cmd.Root().Writer, Contacts: contacts}, met: meet(ctx, s.Client, nil)}
-		defer p.met.end()
-		return p.run(ctx, req)
+		p := paymentFlow{cmd: cmd, session: s, target: fastpay.StageIncluded, asJSON: asJSON, printer: cli.Printer{Out: cmd.Root().Writer, Contacts: contacts}, dialer: dialPeers(ctx, s.Client, nil)}
+		defer p.dialer.stop()
+		return p.pay(ctx, req)
 	})
 }
