@@ -1,6 +1,5 @@
-// Command allegro is every role of the Allegro payment network in one binary.
-// Each file here is one command: it turns flags into the configuration of a
-// package and calls its Run; no decision of the protocol is made here.
+// Command allegro runs every role of the Allegro payment network, and the tools that operate it. This package only
+// assembles the command tree. The commands are in cmd/internal/cli, and the tests that need the whole tree are here.
 package main
 
 import (
@@ -20,14 +19,12 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 )
 
-// collectAt is how far the heap grows, in percent of what is in use, before it is collected.
-// A busy peer makes much that it needs for a moment: with Go's own 100 it would spend a tenth
-// of its time on that.
+// gcPercent is the default for GOGC. A busy peer allocates much short-lived memory, and with Go's default of 100 it
+// would spend a tenth of its time collecting it.
 const gcPercent = 400
 
-// atOnce is how much Go code runs at a time for each processor. Go looks whether a message has
-// come or the disk is done once nothing else is left to do: with more than one, that is sooner
-// while the peer is busy, and the system shares the processors out.
+// procsPerCPU multiplies GOMAXPROCS. The Go scheduler checks for network and disk events mostly when a processor is
+// idle. With more processors than CPUs, a busy peer notices them sooner, and the operating system shares out the CPUs.
 const procsPerCPU = 2
 
 func main() {
@@ -46,8 +43,8 @@ func main() {
 	os.Exit(cli.ExitCode(err))
 }
 
-// interruptible returns a context that ends with the first signal to stop, of which the
-// end of the terminal is one: a demo leaves no process behind. The second one finds no handler and ends the process at once.
+// interruptible returns a context that is canceled by the first SIGINT, SIGTERM or SIGHUP. SIGHUP is included so that a
+// demo stops its child processes when the terminal closes. A second signal has no handler and kills the process.
 func interruptible() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
 	signals := make(chan os.Signal, 1)

@@ -7,7 +7,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/format"
 )
 
-// NoArgs refuses arguments.
+// noArgs returns a usage error if the command has arguments.
 func noArgs(cmd *Command) error {
 	if cmd.Args().Present() {
 		return Usagef("%s takes no arguments, got %q", cmd.FullName(), cmd.Args().First())
@@ -15,7 +15,7 @@ func noArgs(cmd *Command) error {
 	return nil
 }
 
-// Args returns a command's arguments, of which there must be one for each name.
+// Args returns a command's arguments. It requires exactly one for each name.
 func Args(cmd *Command, names ...string) ([]string, error) {
 	if n := cmd.Args().Len(); n != len(names) {
 		return nil, Usagef("%s requires %s, got %s", cmd.FullName(), strings.Join(names, " "), format.Plural(n, "argument"))

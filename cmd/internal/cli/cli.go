@@ -76,8 +76,8 @@ func setDefaults(cmd *Command) {
 	}
 }
 
-// FinalError is the error of a command line as it is told: an interrupt is one, wherever it
-// met the command, and JSON is JSON.
+// FinalError converts a command's error to the form in which it is reported. An interrupt gets [ExitInterrupted]
+// wherever it happened, and the error is marked as JSON if args request JSON output.
 func FinalError(ctx context.Context, args []string, err error) error {
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = WithCode(ExitInterrupted, &interruptedError{err})
@@ -85,10 +85,10 @@ func FinalError(ctx context.Context, args []string, err error) error {
 	return jsonIfRequested(fixHelpError(err), args)
 }
 
-// interruptedError is what an interrupted command ended in.
+// interruptedError is the error of an interrupted command.
 type interruptedError struct{ err error }
 
-// Error says so, and what went wrong beside it.
+// Error returns "interrupted", followed by the lines of the cause that are not about the cancellation.
 func (e *interruptedError) Error() string {
 	lines := []string{"interrupted"}
 	for line := range strings.Lines(e.err.Error()) {
@@ -101,7 +101,7 @@ func (e *interruptedError) Error() string {
 
 func (e *interruptedError) Unwrap() error { return e.err }
 
-// UnixOnly refuses a command and those below it on Windows.
+// UnixOnly is a Before hook that refuses a command and its subcommands on Windows.
 func UnixOnly(ctx context.Context, cmd *Command) (context.Context, error) {
 	return ctx, NeedsUnix(cmd.FullName())
 }

@@ -1,7 +1,6 @@
 package cli
 
-// showCompletion makes the library's command for shell completion one like the
-// others.
+// showCompletion unhides the library's completion command, and gives it the same help style and handlers as the others.
 func showCompletion(c *Command) {
 	c.Hidden = false
 	c.Usage = "print a shell completion script"

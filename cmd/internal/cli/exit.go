@@ -6,22 +6,22 @@ import (
 	"fmt"
 )
 
-// Exit codes, held by tests. Scripts rely on them.
+// Exit codes. Scripts depend on these values. [ExitMeanings] describes them for users.
 const (
 	ExitOK             = 0
 	ExitInternal       = 1
-	ExitUsage          = 2 // bad flags, configuration or input
+	ExitUsage          = 2 // invalid flags, configuration or input
 	ExitVerify         = 3 // a QC, signature or committee did not verify
-	ExitDeadline       = 4 // no quorum in time; demo: a block came first
-	ExitRejected       = 5 // validators refused
-	ExitUnreachable    = 6 // no peer or API answered
-	ExitConflict       = 7 // equivocation seen
-	ExitOutcomeUnknown = 8 // something was signed, made or stored, and what became of it is not known, or not written
-	ExitInUse          = 9 // the home in which a peer was to run has one
+	ExitDeadline       = 4 // no quorum in time; in the demo, a block arrived before the QCs
+	ExitRejected       = 5 // the validators refused the payment
+	ExitUnreachable    = 6 // no peer or API responded
+	ExitConflict       = 7 // a conflicting transaction or signer was detected
+	ExitOutcomeUnknown = 8 // the command had an effect, but its result is unknown or could not be printed
+	ExitInUse          = 9 // another peer is running in the home
 	ExitInterrupted    = 130
 )
 
-// exitError carries the exit code that a command's error ends in.
+// exitError attaches an exit code to an error.
 type exitError struct {
 	code int
 	err  error
@@ -62,5 +62,5 @@ func ExitCode(err error) int {
 	return ExitUsage
 }
 
-// ErrReported is an error that a command which this one ran has told of itself.
+// ErrReported means that a child process has already printed the error, so [PrintError] prints nothing.
 var ErrReported = errors.New("")

@@ -12,7 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/home"
 )
 
-// WriteNew writes a private file of a command that never overwrites one.
+// WriteNew writes a file that only its owner can read. It never overwrites an existing file.
 func WriteNew(path string, data []byte) error {
 	err := home.WriteNew(path, data)
 	switch {
@@ -24,7 +24,8 @@ func WriteNew(path string, data []byte) error {
 	return HomeError(err)
 }
 
-// ReadInput does that for any file, and stops one byte behind a limit.
+// ReadInput reads the named file, or standard input for "-", and returns it with a label for messages. It reads at most
+// limit+1 bytes, so that the caller can detect an oversized file.
 func ReadInput(cmd *Command, name string, limit int64) (data []byte, label string, err error) {
 	in := cmd.Root().Reader
 	if name == "-" {

@@ -18,7 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// HomeFlag says which home a command works on; openHome and homeDir read it.
+// HomeFlag returns the flag --home, which [OpenHome] and [HomeDir] read.
 func HomeFlag() Flag {
 	return &StringFlag{
 		Name:        "home",
@@ -31,7 +31,7 @@ func HomeFlag() Flag {
 // HomeFlags returns flags followed by --home and --output.
 func HomeFlags(flags ...Flag) []Flag { return append(flags, HomeFlag(), OutputFlag()) }
 
-// HomeDir is the absolute path of the home that a command works on.
+// HomeDir returns the absolute path of the command's home directory.
 func HomeDir(cmd *Command) (string, error) {
 	dir := cmd.String("home")
 	if dir == "" {
@@ -47,9 +47,8 @@ func HomeDir(cmd *Command) (string, error) {
 	return dir, nil
 }
 
-// OpenHome opens the home that a command works on, with what the environment sets
-// over its config. The config is not validated: a command may repair it. The error
-// carries its exit code.
+// OpenHome opens the command's home directory and applies overrides from the environment. It does not validate the
+// configuration, because the command may be about to repair it. The error carries an exit code.
 func OpenHome(cmd *Command) (*home.Home, error) {
 	dir, err := HomeDir(cmd)
 	if err != nil {
@@ -80,9 +79,9 @@ func WithHome(run func(ctx context.Context, cmd *Command, h *home.Home, asJSON b
 	})
 }
 
-// HomeError gives an error about a home its exit code: what the machine does is not the
-// user's fault, all else can be put right by a flag or in the home. nil and an
-// interrupt stay what they are.
+// HomeError attaches an exit code to an error from a home directory. A failure of the system, such as a full disk, is
+// an internal error. Anything else is a usage error, because the user can fix it. nil, an interrupt, and an error that
+// already has a code are returned unchanged.
 func HomeError(err error) error {
 	is := func(fault error) bool { return errors.Is(err, fault) }
 	switch {
@@ -100,9 +99,8 @@ func HomeError(err error) error {
 	return WithHint(Usage(err), hint)
 }
 
-// HomeArg is the --home flag for a command that is shown to be typed; empty if the
-// command finds the home by itself. ALLEGRO_HOME does not count: allegro testnet exec
-// sets it for one command, and whoever types the next one does not have it.
+// HomeArg returns " --home DIR" for a suggested command line, or "" if dir is the default home. It ignores
+// ALLEGRO_HOME, because allegro testnet exec sets that for a single command, and the user's shell does not have it.
 func HomeArg(dir string) string {
 	unset := func(name string) string {
 		if name == "ALLEGRO_HOME" {
@@ -116,8 +114,8 @@ func HomeArg(dir string) string {
 	return " --home " + shell.Word(dir)
 }
 
-// LastArg writes the last argument of a command that is shown to be typed: one that starts with a
-// dash would be read as a flag.
+// LastArg quotes the last argument of a suggested command line. It prefixes "--" if the argument would be parsed as a
+// flag.
 func LastArg(text string) string {
 	if strings.HasPrefix(text, "-") {
 		return "-- " + shell.Word(text)
@@ -125,12 +123,12 @@ func LastArg(text string) string {
 	return shell.Word(text)
 }
 
-// Note tells people what is no part of a command's result.
+// Note prints a remark to standard error, and adds --home to the commands that it suggests.
 func Note(cmd *Command, text string, args ...any) {
 	fmt.Fprintln(cmd.Root().ErrWriter, "note:", format.Printable(AddCommandHome(cmd, fmt.Sprintf(text, args...))))
 }
 
-// SettingOf is a key of a home's config that exists.
+// SettingOf returns the setting for a configuration key. It panics if there is no such key.
 func SettingOf(h *home.Home, key string) home.Setting {
 	for _, s := range h.Settings() {
 		if s.Key == key {
@@ -140,7 +138,7 @@ func SettingOf(h *home.Home, key string) home.Setting {
 	panic("config has a key without a setting: " + key)
 }
 
-// NoteIfNotInEffect says why a key that was changed in the file is not in force yet.
+// NoteIfNotInEffect prints a note if a change to a key in config.toml has no effect yet.
 func NoteIfNotInEffect(cmd *Command, h *home.Home, key string) {
 	if s := SettingOf(h, key); s.Origin != home.OriginDefault && s.Origin != home.OriginFile {
 		Note(cmd, "%s is set in the environment and overrides the file", s.Origin)
@@ -150,7 +148,7 @@ func NoteIfNotInEffect(cmd *Command, h *home.Home, key string) {
 	}
 }
 
-// VotePublicKey is the public part of a home's vote key.
+// VotePublicKey returns the public half of the home's vote key.
 func VotePublicKey(h *home.Home) (*netfile.Key, error) {
 	key, err := h.VoteKey()
 	if err != nil {
@@ -160,7 +158,7 @@ func VotePublicKey(h *home.Home) (*netfile.Key, error) {
 	return &public, nil
 }
 
-// WithArticle is a role in a sentence: "a client", "an aggregator".
+// WithArticle returns a role with its indefinite article: "a client", "an aggregator".
 func WithArticle(role p2p.Role) string {
 	if role == p2p.RoleAggregator {
 		return "an " + string(role)
@@ -168,13 +166,13 @@ func WithArticle(role p2p.Role) string {
 	return "a " + string(role)
 }
 
-// NotRunningError is the error about a home in which no peer answers.
+// NotRunningError returns the error for a home whose peer did not respond within timeout.
 func NotRunningError(h *home.Home, timeout time.Duration) error {
 	return WithHint(Fail(ExitUnreachable, "no peer responded in home %s within %s", h.Dir(), timeout),
 		RunHint(h))
 }
 
-// RunHint is the command that runs the peer of a home.
+// RunHint returns the command line that starts the home's peer.
 func RunHint(h *home.Home) string {
 	return fmt.Sprintf("allegro %s run%s", h.Config().Node.Role, HomeArg(h.Dir()))
 }

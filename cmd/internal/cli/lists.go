@@ -5,8 +5,8 @@ import (
 	"net/url"
 )
 
-// ListFlags are those of a command that lists, before its home's and its output's. limit is the number of
-// lines unless another one is given; 0: the peer knows.
+// ListFlags returns the flags of a list command: the given filters, the period, paging, --home and --output. limit is
+// the default page size; 0 leaves it to the peer.
 func ListFlags(limit int, filters ...Flag) []Flag {
 	return append(append(filters, PeriodFlags()...),
 		&IntFlag{Name: "limit", Value: limit, Usage: "list at most `N` entries", HideDefault: limit == 0},
@@ -15,7 +15,7 @@ func ListFlags(limit int, filters ...Flag) []Flag {
 	)
 }
 
-// PeriodFlags select by date.
+// PeriodFlags returns the flags --since and --until.
 func PeriodFlags() []Flag {
 	return []Flag{
 		&StringFlag{Name: "since", Usage: "only entries from `DATE` on, such as 2026-12-24 (UTC) or 2026-12-24T18:30:00+01:00"},
@@ -23,12 +23,12 @@ func PeriodFlags() []Flag {
 	}
 }
 
-// ListQuery asks for what the flags of a command say: those of every list, and its own filters.
+// ListQuery returns the query for the paging and period flags of [ListFlags] and for the named filters.
 func ListQuery(cmd *Command, filters ...string) (url.Values, error) {
 	return FlagValues(cmd, append(filters, "since", "until", "limit", "cursor")...)
 }
 
-// FlagValues returns those of some flags that are set, and refuses an empty one.
+// FlagValues returns the values of the named flags that are set. It refuses an empty value.
 func FlagValues(cmd *Command, names ...string) (url.Values, error) {
 	query := make(url.Values)
 	for _, name := range names {
@@ -44,7 +44,7 @@ func FlagValues(cmd *Command, names ...string) (url.Values, error) {
 	return query, nil
 }
 
-// PrintCursor tells people how a list goes on.
+// PrintCursor prints the flag that fetches the next page of a list, if there is one.
 func PrintCursor(cmd *Command, next *string) {
 	if next != nil {
 		fmt.Fprintf(cmd.Root().ErrWriter, "there are more entries: continue with --cursor %s\n", *next)

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/term"
 )
 
-// SetupLog sends logs to standard error as a home's config wants them. Libraries log
-// warnings only, unless they are named.
+// SetupLog sends logs to standard error with the configured levels and format. Libraries log only warnings and errors,
+// unless the configuration names them.
 func SetupLog(l home.Log, w io.Writer) {
 	all, parts, err := l.Levels()
 	if err != nil {
@@ -31,15 +31,13 @@ func SetupLog(l home.Log, w io.Writer) {
 	}
 }
 
-// Bounds of a log file: at debug level of everything, 64 MB are minutes of a busy
-// validator's life; at info, months.
+// Limits of the log file. 64 MB hold minutes of a busy validator's debug logs, or months at info level.
 const (
 	maxLogFile  = 64 // MB
 	oldLogFiles = 3
 )
 
-// SetupLogFile sends logs to the home's log file too, if it wants one, until the
-// returned function is called.
+// SetupLogFile copies logs to the home's log file, if one is configured, until the returned function is called.
 func SetupLogFile(h *home.Home, problems io.Writer) (func() error, error) {
 	path, err := h.MakeLog()
 	if err != nil {
@@ -57,7 +55,7 @@ func SetupLogFile(h *home.Home, problems io.Writer) (func() error, error) {
 	go func() {
 		_, err := io.Copy(file, logs)
 		if err != nil {
-			// Whoever logs waits for who reads: the peer goes on without its file.
+			// Loggers block until the pipe is read, so keep draining it.
 			fmt.Fprintf(problems, "allegro: stopped logging to %s: %v\n", path, err)
 			_, _ = io.Copy(io.Discard, logs)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/man"
 )
 
-// ManCommand writes the manual.
+// ManCommand returns the command man.
 func ManCommand() *Command {
 	return &Command{
 		Name:      "man",
@@ -24,7 +24,7 @@ func ManCommand() *Command {
 	}
 }
 
-// ExitMeanings explains the exit codes.
+// ExitMeanings describes each exit code for the manual.
 var ExitMeanings = []struct {
 	Code    int
 	Meaning string
@@ -42,7 +42,7 @@ var ExitMeanings = []struct {
 	{ExitInterrupted, "interrupted"},
 }
 
-// manualSections is what no single command says.
+// manualSections returns the sections of the main page that belong to no single command.
 func manualSections() []man.Section {
 	var codes []man.Term
 	for _, e := range ExitMeanings {
@@ -69,7 +69,6 @@ func manualSections() []man.Section {
 	}
 }
 
-// writeManual is the action of man.
 func writeManual(_ context.Context, cmd *Command) error {
 	v := currentVersion()
 	date := ""

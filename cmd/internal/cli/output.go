@@ -12,13 +12,13 @@ import (
 	"github.com/allegro-p2p/allegro/internal/format"
 )
 
-// Forms of a command's result.
+// Values of --output.
 const (
 	OutputText = "text"
 	OutputJSON = "json"
 )
 
-// OutputFlag is the -o flag of a command whose action is made by withOutput.
+// OutputFlag returns the flag --output, which [WithOutput] reads.
 func OutputFlag() Flag {
 	return &StringFlag{
 		Name:    "output",
@@ -28,9 +28,8 @@ func OutputFlag() Flag {
 	}
 }
 
-// WithOutput makes the action of a command that has outputFlag. run writes its
-// result to cmd.Root().Writer, exactly one document if asJSON is set. Its error
-// then becomes JSON too (see printError).
+// WithOutput adapts run to the action of a command that has [OutputFlag]. run writes its result to cmd.Root().Writer:
+// exactly one JSON value if asJSON is set. In that case [PrintError] prints the error as JSON too.
 func WithOutput(run func(ctx context.Context, cmd *Command, asJSON bool) error) ActionFunc {
 	return func(ctx context.Context, cmd *Command) error {
 		switch format := cmd.String("output"); format {
@@ -47,15 +46,14 @@ func WithOutput(run func(ctx context.Context, cmd *Command, asJSON bool) error) 
 	}
 }
 
-// jsonError is an error of a command that was asked for JSON.
+// jsonError marks an error to be printed as JSON.
 type jsonError struct{ err error }
 
 func (e *jsonError) Error() string { return e.err.Error() }
 
 func (e *jsonError) Unwrap() error { return e.err }
 
-// hintError is an error with advice that is no part of the sentence about what
-// went wrong.
+// hintError attaches advice to an error. The advice is printed on a line of its own.
 type hintError struct {
 	err  error
 	hint string
@@ -65,7 +63,7 @@ func (e *hintError) Error() string { return e.err.Error() }
 
 func (e *hintError) Unwrap() error { return e.err }
 
-// WithHint adds advice to an error. An empty hint adds none.
+// WithHint attaches advice to an error, unless hint is empty.
 func WithHint(err error, hint string) error {
 	if hint == "" {
 		return err
@@ -73,8 +71,8 @@ func WithHint(err error, hint string) error {
 	return &hintError{err, hint}
 }
 
-// wantsJSON reports whether a command line asks for JSON. It is for errors about the
-// line itself, of which no command has read the flags.
+// requestsJSON reports whether a command line asks for JSON output. It scans the raw arguments, because the error may
+// have prevented the flags from being parsed.
 func requestsJSON(args []string) bool {
 	for i, arg := range args {
 		switch arg {
@@ -91,7 +89,7 @@ func requestsJSON(args []string) bool {
 	return false
 }
 
-// asAsked makes an error JSON if the command line asked for that.
+// jsonIfRequested marks err to be printed as JSON if the command line asks for JSON output.
 func jsonIfRequested(err error, args []string) error {
 	if j := new(jsonError); err == nil || errors.As(err, &j) || !requestsJSON(args) {
 		return err
@@ -99,21 +97,20 @@ func jsonIfRequested(err error, args []string) error {
 	return &jsonError{err}
 }
 
-// ErrorDocument is what a failed command prints to standard error if it was
-// asked for JSON.
+// ErrorDocument is the JSON form of a command's error.
 type ErrorDocument struct {
 	Error ErrorBody `json:"error"`
 }
 
+// ErrorBody is the content of an [ErrorDocument].
 type ErrorBody struct {
-	Code    string `json:"code"` // see codeOf
+	Code    string `json:"code"` // see ErrorName
 	Message string `json:"message"`
 	Hint    string `json:"hint,omitempty"`
 }
 
-// PrintError writes the error that a command ended in: its text and a line of
-// advice, or one JSON document if the command was asked for that. Lines of the text
-// after the first are indented, so that none of them poses as another message.
+// PrintError prints a command's error and its hint, as text or as JSON. Continuation lines of the text are indented, so
+// that they cannot be mistaken for separate messages.
 func PrintError(w io.Writer, err error) {
 	if errors.Is(err, ErrReported) {
 		return
@@ -123,7 +120,7 @@ func PrintError(w io.Writer, err error) {
 		hint = h.hint
 	}
 	if j := new(jsonError); errors.As(err, &j) {
-		// Nothing is left to do about a standard error that is closed.
+		// A failure to write to standard error cannot be reported anywhere.
 		_ = WriteJSON(w, ErrorDocument{ErrorBody{ErrorName(err), err.Error(), hint}})
 		return
 	}
@@ -139,8 +136,8 @@ func PrintError(w io.Writer, err error) {
 	}
 }
 
-// ErrorName names an error for programs: the protocol's reject code in lower case,
-// else the meaning of the exit code.
+// ErrorName returns the machine-readable name of an error: the protocol's reject code in lower case if it has one, and
+// otherwise a name for its exit code.
 func ErrorName(err error) string {
 	var code fastpay.Code
 	if errors.As(err, &code) {
@@ -180,7 +177,7 @@ func Result(cmd *Command, asJSON bool, doc any, text string, args ...any) error 
 	return err
 }
 
-// WriteJSON writes one indented JSON document.
+// WriteJSON writes one indented JSON value.
 func WriteJSON(w io.Writer, document any) error {
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)

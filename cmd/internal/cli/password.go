@@ -12,17 +12,17 @@ import (
 	"golang.org/x/term"
 )
 
-// PasswordFileFlag names a file with the password of a home's accounts.
+// PasswordFileFlag returns the flag --password-file with the given help text.
 func PasswordFileFlag(usage string) Flag {
 	return &StringFlag{Name: "password-file", Usage: usage}
 }
 
-// LightKDFFlag makes the encryption of an account cheap.
+// LightKDFFlag returns the flag --light-kdf, which selects a cheaper key derivation.
 func LightKDFFlag() Flag {
 	return &BoolFlag{Name: "light-kdf", Usage: "encrypt in about 0.1 s instead of 1 s; this also makes a password that you chose faster to guess"}
 }
 
-// KDF is what lightKDFFlag asks for.
+// KDF returns the key derivation cost that [LightKDFFlag] selects.
 func KDF(cmd *Command) home.KDF {
 	if cmd.Bool("light-kdf") {
 		return home.LightKDF
@@ -30,9 +30,9 @@ func KDF(cmd *Command) home.KDF {
 	return home.StandardKDF
 }
 
-// AccountPassword returns the password of a home's accounts: from --password-file,
-// else from the file that the config names, else from the terminal. isNew: it is to
-// encrypt something, so it is asked for twice.
+// AccountPassword returns the password of the home's accounts from the first available source: --password-file, the
+// file that the configuration names, or a prompt. If isNew is set, the password will encrypt a new key, so the prompt
+// is repeated.
 func AccountPassword(ctx context.Context, cmd *Command, h *home.Home, isNew bool) (string, error) {
 	if path := cmd.String("password-file"); path != "" {
 		password, err := home.ReadPassword(path)
@@ -56,8 +56,7 @@ func AccountPassword(ctx context.Context, cmd *Command, h *home.Home, isNew bool
 	return password, nil
 }
 
-// AskPassword asks for a password at the terminal. flag is the one that names a file
-// instead, for whoever has no terminal.
+// AskPassword prompts for a password on the terminal. flag names the alternative for users without a terminal.
 func AskPassword(ctx context.Context, cmd *Command, question, flag string) (string, error) {
 	in, isFile := cmd.Root().Reader.(*os.File)
 	if !isFile || !term.IsTerminal(int(in.Fd())) {
@@ -77,7 +76,7 @@ func AskPassword(ctx context.Context, cmd *Command, question, flag string) (stri
 	return password, nil
 }
 
-// ReadHidden reads a line from a terminal without showing it.
+// ReadHidden reads a line from a terminal without echoing it.
 func ReadHidden(ctx context.Context, in *os.File, prompt io.Writer, question string) (string, error) {
 	fd := int(in.Fd())
 	state, err := term.GetState(fd)
@@ -89,7 +88,7 @@ func ReadHidden(ctx context.Context, in *os.File, prompt io.Writer, question str
 		text []byte
 		err  error
 	}
-	read := make(chan line, 1) // so that nobody waits for an answer that came too late
+	read := make(chan line, 1) // buffered, so that the reader does not block after a cancellation
 	go func() {
 		text, err := term.ReadPassword(fd)
 		read <- line{text, err}
@@ -99,8 +98,7 @@ func ReadHidden(ctx context.Context, in *os.File, prompt io.Writer, question str
 		fmt.Fprintln(prompt)
 		return string(l.text), l.err
 	case <-ctx.Done():
-		// A read of a terminal cannot be broken off: it ends with the program,
-		// which must leave a terminal that shows what is typed.
+		// A terminal read cannot be canceled and lasts until the process exits, so restore the echo here.
 		fmt.Fprintln(prompt)
 		return "", errors.Join(ctx.Err(), term.Restore(fd, state))
 	}

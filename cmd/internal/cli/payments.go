@@ -15,18 +15,18 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Printer writes payments for people.
+// Printer prints payments as text, with account names from an address book.
 type Printer struct {
 	Out      io.Writer
 	Contacts contacts.Book
 }
 
-// Name is an account as its owner knows it.
+// Name returns the contact name of an address, or the address itself.
 func (p Printer) Name(address string) string {
 	return p.Contacts.Name(common.HexToAddress(address))
 }
 
-// Heading names a payment.
+// Heading prints a payment's parties, amount and ID, followed by its fee and parents.
 func (p Printer) Heading(doc *document.Payment) {
 	fmt.Fprintf(p.Out, "%s → %s   %s   %s\n", p.Name(doc.From), p.Name(doc.To), format.Amount(doc.Amount, doc.Decimals, doc.Symbol), doc.TxID)
 	if hasFee(doc) {
@@ -40,7 +40,7 @@ func (p Printer) Heading(doc *document.Payment) {
 // hasFee reports whether a payment carries a fee. A peer of an earlier release leaves the field out.
 func hasFee(doc *document.Payment) bool { return doc.Fee != "" && doc.Fee != "0" }
 
-// Reached writes a line about a stage that a payment has reached.
+// Reached prints the line for a stage that a payment has reached.
 func (p Printer) Reached(doc *document.Payment, stage fastpay.Stage) {
 	line := fmt.Sprintf("  %-10s", stage)
 	switch stage {
@@ -74,7 +74,7 @@ func (p Printer) Reached(doc *document.Payment, stage fastpay.Stage) {
 	fmt.Fprintf(p.Out, "%s\n", line)
 }
 
-// Details writes all that is known of a payment.
+// Details prints everything that is known about a payment.
 func (p Printer) Details(doc *document.Payment) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	row := func(label, text string, args ...any) {
@@ -145,7 +145,8 @@ func (p Printer) Details(doc *document.Payment) error {
 	return t.Flush()
 }
 
-// seenAt is when a payment was first seen, or else the time of the block that has it.
+// seenAt returns when a payment was first seen. If that is unknown, it returns the time of the block that decided its
+// stage.
 func seenAt(d *document.Payment) string {
 	if d.FirstSeenMicros == nil && d.StageEvidence != nil {
 		return format.Date(d.StageEvidence.BlockTime)
@@ -153,7 +154,7 @@ func seenAt(d *document.Payment) string {
 	return format.Clock(d.FirstSeenMicros)
 }
 
-// Table writes one line a payment.
+// Table prints one line for each payment.
 func (p Printer) Table(docs []document.Payment) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "SEEN\tFROM\tTO\tAMOUNT\tSTAGE\tVOTES\tHEIGHT AT QC\tIN BLOCK\tTX ID\n")
@@ -165,7 +166,7 @@ func (p Printer) Table(docs []document.Payment) error {
 	return t.Flush()
 }
 
-// Line writes a payment with each validator's height, for watching.
+// Line prints a payment's state and each validator's chain height on one line, for tx watch.
 func (p Printer) Line(doc *document.Payment) {
 	var heads []string
 	for _, h := range doc.Heads {
@@ -190,13 +191,13 @@ func (p Printer) Line(doc *document.Payment) {
 	fmt.Fprintf(p.Out, "%s\n", text)
 }
 
-// SplitSpendsMore reports whether an account can spend more by several payments than by its next
-// one. A peer of an older version does not tell.
+// SplitSpendsMore reports whether an account can spend more in several payments than in one. Older peers do not report
+// this.
 func SplitSpendsMore(b *document.Balance) bool {
 	return b.SpendableInAll != "" && b.SpendableInAll != b.Spendable
 }
 
-// NewPrinter writes payments with the names of the session's home.
+// NewPrinter returns a printer for the command's output that uses the contacts of the session's home.
 func NewPrinter(cmd *Command, s *Session) (Printer, error) {
 	contacts, err := s.Home.Contacts()
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// ReadQC reads a QC file, or standard input for -, and returns it with a name for messages.
+// ReadQC is [ReadInput] for a QC file.
 func ReadQC(cmd *Command, name string) (data []byte, label string, err error) {
 	if data, label, err = ReadInput(cmd, name, qcfile.MaxSize); err != nil {
 		return nil, "", Usagef("QC file: %w", err)
@@ -24,7 +24,7 @@ func VerifyQC(rules *fastpay.Rules, data []byte, name string) (*fastpay.QC, erro
 	return qc, nil
 }
 
-// InvalidQCHint says what the holder of a QC that does not verify can do.
+// InvalidQCHint returns advice for the holder of a QC that failed verification with err.
 func InvalidQCHint(err error) string {
 	switch {
 	case errors.Is(err, fastpay.ErrOutlivesEpoch):

@@ -18,31 +18,29 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Session is a command's connection to the peer of a home: the running one, or one
-// that was started for the moment.
+// Session is a command's connection to the peer of a home. If no peer is running, the session starts a temporary one in
+// this process. It reconnects when another command's temporary peer stops.
 type Session struct {
 	*api.Client
 	cmd  *Command
 	Home *home.Home
-	stop func() error // ends the peer that was started; nil if it runs by itself
-	// passing: it is another command's peer, which ends with that command.
+	stop func() error // stops the session's temporary peer; nil if another process owns the peer
+	// borrowed is set if the peer is another command's temporary peer, which stops when that command ends.
 	borrowed bool
 }
 
 const (
-	// startingTimeout is how long a peer may take from its lock to its API.
+	// startingTimeout limits the time between a peer locking its home and serving its API.
 	startingTimeout = 10 * time.Second
-	// meshTimeout is how long a peer that was started for the moment may look for
-	// the others before the command goes on with whom it has.
+	// meshTimeout limits how long a temporary peer waits for the validators before the command continues without some.
 	meshTimeout = 15 * time.Second
-	// drainTimeout is how long a peer that was started for the moment stays for other
-	// commands that have found it.
+	// drainTimeout limits how long a temporary peer keeps serving other commands after its own has ended.
 	drainTimeout = 30 * time.Second
 )
 
-// openSession connects to the peer of the home that --home names, or starts it for
-// this command and waits until it has met the others. It starts no validator: who stopped
-// one does not expect it to vote and to settle because somebody looks at it.
+// openSession connects to the peer in the command's home, or starts a temporary peer and waits for it to join the
+// network. It never starts a validator: an operator who has stopped one does not expect a query to make it vote and
+// settle.
 func openSession(ctx context.Context, cmd *Command) (*Session, error) {
 	h, err := OpenHome(cmd)
 	if err != nil {
@@ -52,8 +50,7 @@ func openSession(ctx context.Context, cmd *Command) (*Session, error) {
 	return s, s.open(ctx)
 }
 
-// open connects to the peer that runs, or starts it. Another command may do the same at
-// that moment.
+// open connects to the running peer or starts one. It retries if another command starts a peer at the same moment.
 func (s *Session) open(ctx context.Context) (err error) {
 	for range maxReconnects {
 		client, derr := DialRunning(ctx, s.Home)
@@ -75,11 +72,11 @@ func (s *Session) open(ctx context.Context) (err error) {
 	return err
 }
 
-// reopens is how often a session looks for a peer again that is gone.
+// maxReconnects limits how often a session reconnects after losing its peer.
 const maxReconnects = 5
 
-// Retry runs an exchange, and runs it again with another peer where the one that another
-// command had started is gone, as long as retry finds its error harmless.
+// Retry calls exchange. While that fails with the error retry and the session does not own the peer, it reconnects and
+// calls exchange again.
 func (s *Session) Retry(ctx context.Context, retry error, exchange func() error) error {
 	for range maxReconnects {
 		err := exchange()
@@ -94,23 +91,22 @@ func (s *Session) Retry(ctx context.Context, retry error, exchange func() error)
 	return exchange()
 }
 
-// Get is [api.Client.Get] with whoever is the home's peer.
+// Get is [api.Client.Get], retried if the peer is replaced.
 func (s *Session) Get(ctx context.Context, route, id string, query url.Values, into any) error {
 	return s.Retry(ctx, api.ErrUnreachable, func() error { return s.Client.Get(ctx, route, id, query, into) })
 }
 
-// Post is [api.Client.Post] with whoever is the home's peer. What a peer may have seen is
-// not sent to another.
+// Post is [api.Client.Post], retried only if the previous peer cannot have received the request.
 func (s *Session) Post(ctx context.Context, route, id string, body, into any) error {
 	return s.Retry(ctx, api.ErrNotSent, func() error { return s.Client.Post(ctx, route, id, body, into) })
 }
 
-// Delete is [api.Client.Delete] with whoever is the home's peer.
+// Delete is [api.Client.Delete], retried like [Session.Post].
 func (s *Session) Delete(ctx context.Context, route, id string, into any) error {
 	return s.Retry(ctx, api.ErrNotSent, func() error { return s.Client.Delete(ctx, route, id, into) })
 }
 
-// Lines is [api.Client.Lines] with whoever is the home's peer, see look.
+// Lines is [api.Client.Lines] under [Session.Watch].
 func (s *Session) Lines(ctx context.Context, route string, query url.Values, each func(line []byte) error) error {
 	first := true
 	return s.Watch(ctx, func(ctx context.Context) error {
@@ -126,9 +122,9 @@ func (s *Session) Lines(ctx context.Context, route string, query url.Values, eac
 	})
 }
 
-// Watch runs what only looks at the home's peer, which people do for hours. A peer that was started
-// for that gives way to one that is to stay, and at is run again with that one. So it is where the
-// command has ended whose peer it was.
+// Watch calls watch, a read-only operation that may last for hours. If the session's temporary peer blocks a permanent
+// one from starting, Watch stops it, connects to the permanent peer and calls watch again. It does the same when
+// another command's temporary peer stops.
 func (s *Session) Watch(ctx context.Context, watch func(ctx context.Context) error) error {
 	for {
 		watching, end := context.WithCancel(ctx)
@@ -156,7 +152,7 @@ func (s *Session) Watch(ctx context.Context, watch func(ctx context.Context) err
 	}
 }
 
-// awaitWanted returns true once a peer waits to have a home for good, or false at the end of ctx.
+// awaitTakeover returns true once a permanent peer is waiting for the home's lock, or false when ctx ends.
 func awaitTakeover(ctx context.Context, h *home.Home) bool {
 	for {
 		if requested, err := h.Wanted(); requested && err == nil {
@@ -170,7 +166,7 @@ func awaitTakeover(ctx context.Context, h *home.Home) bool {
 	}
 }
 
-// DialRunning connects to the peer that runs in a home, or is about to; nil if none does.
+// DialRunning connects to the peer that is running or starting in a home. It returns nil if there is none.
 func DialRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, startingTimeout)
 	defer cancel()
@@ -200,7 +196,7 @@ func DialRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 	}
 }
 
-// AwaitRunning waits until a peer runs in a home and answers.
+// AwaitRunning waits until the home's peer responds, and returns the connection.
 func AwaitRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 	for {
 		if client := DialNow(ctx, h); client != nil {
@@ -214,11 +210,10 @@ func AwaitRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 	}
 }
 
-// filePause is how often the files of a home are looked at: nothing tells when another
-// process changes them.
+// pollInterval is the time between checks of a home's lock and socket, which other processes change without notice.
 const pollInterval = 50 * time.Millisecond
 
-// DialNow connects to the API of the peer that runs in a home; nil if it does not answer.
+// DialNow connects to the home's peer without waiting. It returns nil if the peer does not respond.
 func DialNow(ctx context.Context, h *home.Home) *api.Client {
 	r, err := h.Running()
 	if err != nil {
@@ -232,11 +227,11 @@ func DialNow(ctx context.Context, h *home.Home) *api.Client {
 	return c
 }
 
-// start runs the peer in this process until the session ends.
+// start runs a temporary peer in this process until the session is closed.
 func (s *Session) start(ctx context.Context) error {
 	cmd := s.cmd
 	SetupLog(home.Log{Level: "error", Format: s.Home.Config().Log.Format}, cmd.Root().ErrWriter)
-	// Nobody reads them in a moment.
+	// A temporary peer serves neither metrics nor the aggregator's page.
 	s.Home.Config().Metrics.Listen, s.Home.Config().Aggregator.Listen = "", ""
 	d, err := NewDaemon(ctx, cmd, s.Home, true)
 	if err != nil {
@@ -246,7 +241,7 @@ func (s *Session) start(ctx context.Context) error {
 	done := make(chan error, 1)
 	go func() { done <- d.Run(running) }()
 	s.stop = func() error {
-		// Other commands may have found this peer.
+		// Other commands may be using this peer.
 		drained, cancelDrain := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 		defer cancelDrain()
 		err := d.Drain(drained)
@@ -276,7 +271,7 @@ func (s *Session) start(ctx context.Context) error {
 	return nil
 }
 
-// meshTimeout is how long the start of a peer may take: not longer than the command has.
+// meshTimeout returns how long a temporary peer may wait for the network: at most the command's --timeout.
 func (s *Session) meshTimeout() time.Duration {
 	if own := s.cmd.Duration("timeout"); own > 0 {
 		return min(own, meshTimeout)
@@ -284,7 +279,7 @@ func (s *Session) meshTimeout() time.Duration {
 	return meshTimeout
 }
 
-// ignoreDeadline drops the error of a wait that was given up.
+// ignoreDeadline returns nil for a timeout, and any other error unchanged.
 func ignoreDeadline(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil
@@ -292,7 +287,7 @@ func ignoreDeadline(err error) error {
 	return err
 }
 
-// close ends the session.
+// close disconnects, and stops the peer if the session started it.
 func (s *Session) close() error {
 	s.Client.Close()
 	stop := s.stop
@@ -305,14 +300,14 @@ func (s *Session) close() error {
 	return nil
 }
 
-// WithSession makes the action of a command that talks to the peer of a home.
+// WithSession is [WithOutput] for an action that needs the home's peer.
 func WithSession(run func(ctx context.Context, cmd *Command, s *Session, asJSON bool) error) ActionFunc {
 	return WithOutput(func(ctx context.Context, cmd *Command, asJSON bool) error {
 		return RunSession(ctx, cmd, func(s *Session) error { return run(ctx, cmd, s, asJSON) })
 	})
 }
 
-// RunSession runs what talks to the peer of a home.
+// RunSession opens a session, calls run and closes the session. It applies [APIError] to the error of run.
 func RunSession(ctx context.Context, cmd *Command, run func(s *Session) error) (err error) {
 	s, err := openSession(ctx, cmd)
 	if err != nil {
@@ -322,7 +317,7 @@ func RunSession(ctx context.Context, cmd *Command, run func(s *Session) error) (
 	return APIError(run(s))
 }
 
-// APIError gives an error of the API its exit code and hint, unless it has a code.
+// APIError attaches an exit code and a hint to an error from a peer's API, unless it already has a code.
 func APIError(err error) error {
 	var apiErr *api.Error
 	switch {
@@ -336,7 +331,6 @@ func APIError(err error) error {
 	return err
 }
 
-// exitOf is the exit code of an error of the API.
 func apiExitCode(e *api.Error) int {
 	switch e.Code {
 	case api.CodeUsage, api.CodeWrongRole, api.CodeNotFound, api.CodeNeedsAddress:
@@ -355,8 +349,8 @@ func apiExitCode(e *api.Error) int {
 	return fastpay.Classify(e).Exit
 }
 
-// NewDaemon builds the peer of a home, for this command alone if it is momentary. A fault of
-// the home ends the command as a usage error.
+// NewDaemon creates the peer of a home. A momentary peer lives only as long as the command. Errors get their exit code
+// from [HomeError].
 func NewDaemon(ctx context.Context, cmd *Command, h *home.Home, momentary bool) (*daemon.Daemon, error) {
 	d, err := daemon.New(ctx, h, daemon.Options{
 		Version: BuildVersion(), Command: home.CommandName(os.Args), Momentary: momentary, Now: time.Now, FS: vfs.Default,

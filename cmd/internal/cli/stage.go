@@ -9,7 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// ParseStage reads a stage that one can wait for.
+// ParseStage parses the value of --wait.
 func ParseStage(text string) (fastpay.Stage, error) {
 	stage := fastpay.Stage(strings.ToUpper(text))
 	if stage.Rank() == 0 || stage == fastpay.StageQueuedOnchain {
@@ -18,7 +18,8 @@ func ParseStage(text string) (fastpay.Stage, error) {
 	return stage, nil
 }
 
-// StageError is how a command ends that waited for a stage of a payment.
+// StageError returns the error for a payment that has not reached the target stage, or nil if it has. homeArg is the
+// result of [HomeArg].
 func StageError(doc *document.Payment, target fastpay.Stage, timeout time.Duration, homeArg string) error {
 	stage := StageOf(doc)
 	switch {
@@ -39,7 +40,7 @@ func StageError(doc *document.Payment, target fastpay.Stage, timeout time.Durati
 		fmt.Sprintf("do not pay again: the payment continues while this home's peer is running; see allegro why %s%s", doc.TxID, homeArg))
 }
 
-// waitingText says who has not voted, and why.
+// missingVotes lists the validators that have not voted, with their reasons.
 func missingVotes(doc *document.Payment) string {
 	var parts []string
 	for _, w := range doc.Waiting {
@@ -55,7 +56,7 @@ func missingVotes(doc *document.Payment) string {
 	return "; " + strings.Join(parts, "; ")
 }
 
-// StageOf is a payment's stage.
+// StageOf returns a payment's stage.
 func StageOf(doc *document.Payment) fastpay.Stage {
 	if doc.Stage == nil {
 		return fastpay.StageUnknown

@@ -11,17 +11,18 @@ import (
 	"golang.org/x/term"
 )
 
-// maxUntold bounds what is kept of a result that cannot be written.
+// maxUnwritten limits the output that is kept after a failed write, in bytes.
 const maxUnwritten = 64 << 10
 
-// results is standard output. What it does not take is kept: it may name a payment that was
-// signed, or an account that was made, and whoever does not learn of that does it again.
+// stdout wraps standard output and keeps the text that could not be written, so that it can be included in the error.
+// That text may identify a payment that was signed or an account that was created, and a user who misses it would
+// repeat the command.
 type stdout struct {
 	*os.File
 
 	mu        sync.Mutex
-	secret    bool  // what is written may hold a secret, see noSecretsInErrors
-	failed    error // the first
+	secret    bool  // set by KeepOutputOutOfErrors
+	failed    error // the first write error
 	unwritten strings.Builder
 }
 
@@ -43,7 +44,7 @@ func (r *stdout) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// explain adds to a command's error that its result was not written, with that result.
+// annotate adds a failed write, and the text that was lost, to a command's error.
 func (r *stdout) annotate(err error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,11 +58,11 @@ func (r *stdout) annotate(err error) error {
 	return errors.Join(err, writeErr)
 }
 
-// untoldError is a result that standard output did not take.
+// unwrittenError reports a result that could not be written to standard output.
 type unwrittenError struct {
 	err    error
 	result string
-	secret bool // the result is left out
+	secret bool // omit the result
 }
 
 func (e *unwrittenError) Error() string {
@@ -73,8 +74,8 @@ func (e *unwrittenError) Error() string {
 
 func (e *unwrittenError) Unwrap() error { return e.err }
 
-// KeepOutputOutOfErrors lets what a command writes to standard output stay out of its error, which ends
-// up in logs: a config may hold the access token of a chain node. Who misses it can read it again.
+// KeepOutputOutOfErrors stops a command's unwritten output from being copied into its error, which may end up in logs.
+// It is for output that is sensitive and can be read again, such as a configuration with a chain node's access token.
 func KeepOutputOutOfErrors(cmd *Command) {
 	if r, ok := cmd.Root().Writer.(*stdout); ok {
 		r.mu.Lock()
@@ -83,8 +84,7 @@ func KeepOutputOutOfErrors(cmd *Command) {
 	}
 }
 
-// RawStdout is what a program that this one runs writes to: standard output itself, which it
-// may ask whether it is a terminal.
+// RawStdout returns the file behind the command's writer, so that a child process can detect a terminal.
 func RawStdout(w io.Writer) io.Writer {
 	if r, ok := w.(*stdout); ok {
 		return r.File
@@ -92,7 +92,7 @@ func RawStdout(w io.Writer) io.Writer {
 	return w
 }
 
-// Terminal returns the terminal that something is written to.
+// Terminal returns the file descriptor of w, and whether it is a terminal.
 func Terminal(w io.Writer) (fd int, ok bool) {
 	file, ok := w.(interface{ Fd() uintptr })
 	if !ok {

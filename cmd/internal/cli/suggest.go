@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/api"
 )
 
-// proposingError is an error whose text proposes commands for the home that it is about.
+// rewrittenError replaces the text of an error.
 type rewrittenError struct {
 	error
 	text string
@@ -18,7 +18,7 @@ func (e *rewrittenError) Error() string { return e.text }
 
 func (e *rewrittenError) Unwrap() error { return e.error }
 
-// AddHomeToError completes the commands that the error of a command proposes, see [AddCommandHome].
+// AddHomeToError applies [AddCommandHome] to an error's text and hint.
 func AddHomeToError(cmd *Command, err error) error {
 	if err == nil {
 		return nil
@@ -32,26 +32,26 @@ func AddHomeToError(cmd *Command, err error) error {
 	return err
 }
 
-// AddCommandHome completes the commands that a text of a command proposes. Who wrote "allegro key new"
-// did not know how the home is typed, and without it the command would work on another one.
+// AddCommandHome adds the --home of cmd to the commands that text suggests. Libraries suggest commands such as "allegro
+// key new" without knowing the home, and without the flag these would act on the default home.
 func AddCommandHome(cmd *Command, text string) string {
 	if !hasHome(cmd) {
 		return text
 	}
 	dir, err := HomeDir(cmd)
 	if err != nil {
-		return text // which is about that
+		return text // the text is the report of this same failure
 	}
 	return AddHomeFlag(cmd.Root(), text, HomeArg(dir), cmd.FullName())
 }
 
-// hasHome reports whether a command works on a home.
+// hasHome reports whether a command has the flag --home.
 func hasHome(cmd *Command) bool {
 	return slices.ContainsFunc(cmd.Flags, func(f Flag) bool { return slices.Contains(f.Names(), "home") })
 }
 
-// AddHomeFlag puts a --home flag behind each command of a text that takes one and has none, but for
-// the one that the text is about, and for those in brackets, which say what runs.
+// AddHomeFlag inserts flag after each command in text that accepts --home and lacks it. It skips the command named
+// except, and commands in parentheses, which describe a running process.
 func AddHomeFlag(root *Command, text, flag, except string) string {
 	const program = "allegro "
 	parts := strings.Split(text, program)
@@ -78,8 +78,8 @@ func AddHomeFlag(root *Command, text, flag, except string) string {
 	return strings.Join(parts, program)
 }
 
-// Problems are a running peer's conditions, the worst first, and what it still waits for. The commands that they
-// propose are for its home.
+// Problems returns a running peer's failing health conditions, worst first, followed by the reasons why it is not
+// ready. It adds the peer's home to the commands that they suggest.
 func Problems(cmd *Command, self *api.Self) []string {
 	all := slices.Concat(self.Running.Problems, self.Running.Ready.Waiting)
 	for i, text := range all {

@@ -4,14 +4,14 @@ package cli
 
 import "syscall"
 
-// machineFaults are what a disk or a busy machine does: it may be over when a peer is started
-// again.
+// machineFaults are failures of the disk or shortages of resources. They may be temporary, so restarting a peer can
+// help.
 var machineFaults = []error{
 	syscall.ENOSPC, syscall.EDQUOT, syscall.EIO, syscall.EROFS, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EAGAIN,
 }
 
-// NeedsUnix refuses what Windows cannot do.
+// NeedsUnix returns an error on Windows, naming the unsupported feature.
 func NeedsUnix(string) error { return nil }
 
-// EnableColours makes a terminal follow escape sequences, and reports whether it does.
+// EnableColours enables escape sequences on a terminal, and reports whether it supports them.
 func EnableColours(int) bool { return true }

@@ -10,7 +10,7 @@ import (
 	urfave "github.com/urfave/cli/v3"
 )
 
-// needsCommand is the action of a command that only groups others.
+// requireSubcommand is the action of a command that only groups others.
 func requireSubcommand(_ context.Context, cmd *Command) error {
 	hint := fmt.Sprintf("%s --help lists the commands", cmd.FullName())
 	name := cmd.Args().First()
@@ -24,24 +24,23 @@ func requireSubcommand(_ context.Context, cmd *Command) error {
 	return WithHint(Usagef("%s has no command %q", cmd.Name, name), didYouMean(strict.Nearest(name, names), hint))
 }
 
-// usageError ends a command whose flags cannot be read, without the page of help
-// that the library would mix into the output.
+// usageError handles invalid flags. It replaces the library's handler, which would print the whole help page.
 func usageError(ctx context.Context, cmd *Command, err error, _ bool) error {
 	hint := fmt.Sprintf("%s --help lists the flags", cmd.FullName())
 	if given, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: -"); unknown {
 		if name := cmd.Args().First(); name != "" && len(cmd.VisibleCommands()) > 0 {
-			return requireSubcommand(ctx, cmd) // it is the flag of a command that there is not
+			return requireSubcommand(ctx, cmd) // the flag belongs to a mistyped subcommand
 		}
 		hint = didYouMean(closestFlag(cmd, strings.TrimLeft(given, "-")), hint)
 	}
-	if strings.Contains(err.Error(), ": time: ") { // of Go's parser, which names no example
+	if strings.Contains(err.Error(), ": time: ") { // time.ParseDuration gives no example
 		hint = "write a duration like 30s, 10m or 24h; " + hint
 	}
 	return WithHint(Usage(err), hint)
 }
 
-// meantFlag is what was probably meant by a flag that a command does not have; "" if
-// nothing is alike. The version is a command.
+// closestFlag returns the flag that the user probably meant, or "" if none is similar. For --version it returns the
+// command.
 func closestFlag(cmd *Command, given string) string {
 	if cmd.Root() == cmd && (given == "version" || given == "v") {
 		return "allegro version"
@@ -57,7 +56,7 @@ func closestFlag(cmd *Command, given string) string {
 	return "--" + near
 }
 
-// didYouMean puts a guess before a hint.
+// didYouMean prefixes a hint with a guess, if there is one.
 func didYouMean(guess, hint string) string {
 	if guess == "" {
 		return hint
@@ -65,8 +64,8 @@ func didYouMean(guess, hint string) string {
 	return fmt.Sprintf("did you mean %s? %s", guess, hint)
 }
 
-// noHelpFor gives the library's only error of its own, help for a command that there is
-// not, the form of the others.
+// fixHelpError converts the library's error for help on an unknown command to a usage error. It is the only error that
+// the library creates with an exit code.
 func fixHelpError(err error) error {
 	var library urfave.ExitCoder
 	if !errors.As(err, &library) {

@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 )
 
-// VersionCommand prints which build this is.
+// VersionCommand returns the command version.
 func VersionCommand() *Command {
 	return &Command{
 		Name:  "version",
@@ -24,7 +24,7 @@ func VersionCommand() *Command {
 	}
 }
 
-// VersionDocument describes a build.
+// VersionDocument is the JSON output of version.
 type VersionDocument struct {
 	Schema  string       `json:"schema"`
 	Module  string       `json:"module"`
@@ -35,7 +35,7 @@ type VersionDocument struct {
 	VCS     *VCSDocument `json:"vcs,omitempty"` // absent if the build did not record it
 }
 
-// VCSDocument is the state of the working copy that was built.
+// VCSDocument describes the revision that was built.
 type VCSDocument struct {
 	System   string `json:"system"`
 	Revision string `json:"revision"`
@@ -43,7 +43,7 @@ type VCSDocument struct {
 	Modified bool   `json:"modified"`
 }
 
-// VersionOf describes the build that info is about.
+// VersionOf converts Go's build information.
 func VersionOf(info *debug.BuildInfo) VersionDocument {
 	v := VersionDocument{
 		Schema:  "allegro.version/v1",
@@ -71,7 +71,7 @@ func VersionOf(info *debug.BuildInfo) VersionDocument {
 	return v
 }
 
-// Text is the description for people.
+// Text returns the text output of version.
 func (v VersionDocument) Text() string {
 	s := fmt.Sprintf("allegro %s\n  built with %s for %s/%s\n", v.Version, v.Go, v.OS, v.Arch)
 	if v.VCS == nil {
@@ -84,7 +84,6 @@ func (v VersionDocument) Text() string {
 	return s + fmt.Sprintf("  %s revision %s of %s%s\n", v.VCS.System, v.VCS.Revision, v.VCS.Time, modified)
 }
 
-// thisVersion describes the build that runs.
 func currentVersion() VersionDocument {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -93,5 +92,5 @@ func currentVersion() VersionDocument {
 	return VersionOf(info)
 }
 
-// BuildVersion is the version that a peer tells others.
+// BuildVersion returns the version that a peer reports to other peers.
 func BuildVersion() string { return currentVersion().Version }

@@ -11,16 +11,16 @@ import (
 	"github.com/yeqown/go-qrcode/v2"
 )
 
-// Code is a QR code, true where it is dark, with the light edge that readers need.
+// Code is a square of modules, true where dark. It includes the light border that scanners need.
 type Code [][]bool
 
 const (
-	quietZone = 4 // modules, of ISO/IEC 18004
+	quietZone = 4 // width of the border in modules, as ISO/IEC 18004 requires
 	pngScale  = 8 // pixels per module
 )
 
-// New encodes a text. Of the levels of error correction it takes the lowest: on a screen
-// nothing is scratched, and a larger code is harder to read.
+// New encodes text with the lowest level of error correction. A code on a screen is not damaged, and a larger code is
+// harder to scan.
 func New(text string) (Code, error) {
 	encoded, err := qrcode.NewWith(text, qrcode.WithEncodingMode(qrcode.EncModeByte), qrcode.WithErrorCorrectionLevel(qrcode.ErrorCorrectionLow))
 	if err != nil {
@@ -40,7 +40,7 @@ func New(text string) (Code, error) {
 	return code, nil
 }
 
-// matrix takes what the library draws.
+// matrix receives the library's output.
 type matrix [][]bool
 
 func (m *matrix) Write(mat qrcode.Matrix) error {
@@ -50,8 +50,8 @@ func (m *matrix) Write(mat qrcode.Matrix) error {
 
 func (m *matrix) Close() error { return nil }
 
-// Blocks draws the code with two modules in a character, one above the other: black on
-// white whatever a terminal's colours are, or as text.
+// Blocks draws the code as text, with two rows of modules in each line. If colours is set, escape sequences force black
+// on white.
 func (q Code) Blocks(colours bool) string {
 	var b strings.Builder
 	for y := 0; y < len(q); y += 2 {
@@ -79,7 +79,7 @@ func (q Code) Blocks(colours bool) string {
 	return b.String()
 }
 
-// PNG writes the code as a picture.
+// PNG returns the code as a PNG image.
 func (q Code) PNG() ([]byte, error) {
 	picture := image.NewPaletted(image.Rect(0, 0, pngScale*len(q), pngScale*len(q)), color.Palette{color.White, color.Black})
 	for y := range picture.Rect.Dy() {

@@ -12,27 +12,25 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// Kinds of keys in keys/.
+// Values of --kind.
 const (
 	kindP2P       = "p2p"
 	kindValidator = "validator"
 )
 
-// What was done with a key.
+// Operations on a key, as the output names them.
 const (
 	keyCreated  = "created"
 	keyExported = "exported"
 	keyImported = "imported"
 )
 
-// twoVoters is what the owner of a second copy of a vote key must know.
 const sharedVoteKeyWarning = "use a vote key in only one process: two processes can cast conflicting votes, and proof of that " +
 	"costs the validator its seat; stop the old process before you start the new one"
 
-// twoPeers is what the owner of a second copy of a transport key must know.
 const sharedTransportKeyWarning = "two peers with the same transport key receive each other's connections: run only one of them"
 
-// keyNotes has what the owner of a key must know, by what was done and its kind.
+// keyNotes holds the note to print after each operation, by kind of key.
 var keyNotes = map[string]map[string]string{
 	keyCreated: {
 		kindP2P:       "the peer id has changed: update this peer's address wherever it is configured",
@@ -42,7 +40,8 @@ var keyNotes = map[string]map[string]string{
 	keyImported: {kindP2P: sharedTransportKeyWarning, kindValidator: sharedVoteKeyWarning},
 }
 
-// KeyCommand works on the keys of a home, not on its accounts.
+// KeyCommand returns the command group key. It manages the transport key and the vote key; accounts have their own
+// group.
 func KeyCommand() *cli.Command {
 	kind := func() cli.Flag {
 		return &cli.StringFlag{Name: "kind", Usage: "`KIND` of key: p2p (the transport key, which determines the peer id) or validator (the vote key)"}
@@ -85,24 +84,23 @@ func KeyCommand() *cli.Command {
 	}
 }
 
-// keysDocument says which keys a home has. It has no secrets.
+// keysDocument is the JSON output of key show. It contains no secrets.
 type keysDocument struct {
 	Schema        string       `json:"schema"`
 	PeerID        string       `json:"peer_id"`
 	PeerKeyFile   string       `json:"peer_key_file"`
 	ValidatorKey  *netfile.Key `json:"validator_key"`      // null unless the peer is a validator
-	ValidatorFile *string      `json:"validator_key_file"` // likewise
+	ValidatorFile *string      `json:"validator_key_file"` // null unless the peer is a validator
 }
 
-// keyDocument says what was done with one key. It has no secrets.
+// keyDocument is the JSON output of key new, export and import. It contains no secrets.
 type keyDocument struct {
 	Schema string `json:"schema"`
 	Kind   string `json:"kind"`
 	Public string `json:"public"` // peer id, or public vote key
-	File   string `json:"file"`   // with the private key
+	File   string `json:"file"`   // path of the private key
 }
 
-// showKeys is the action of key show.
 func showKeys(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	identity, err := h.Identity()
 	if err != nil {
@@ -124,7 +122,6 @@ func showKeys(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool) er
 	return format.PrintRows(cmd.Root().Writer, fmt.Sprintf("keys of %s %s", h.Config().Node.Role, format.Printable(h.Config().Node.Name)), rows)
 }
 
-// newKey is the action of key new.
 func newKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	return changeKey(cmd, asJSON, keyCreated, func(h *home.Home, kind string) error {
 		if kind == kindValidator {
@@ -135,7 +132,6 @@ func newKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	})
 }
 
-// importKey is the action of key import.
 func importKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	path, err := cli.OneArg(cmd, "FILE")
 	if err != nil {
@@ -150,13 +146,13 @@ func importKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	})
 }
 
-// changeKey puts a key into a home in which nothing runs.
+// changeKey locks the home, so that its peer cannot be running, calls change and prints the resulting key.
 func changeKey(cmd *cli.Command, asJSON bool, verb string, change func(h *home.Home, kind string) error) (err error) {
 	h, kind, err := openForKey(cmd)
 	if err != nil {
 		return err
 	}
-	// A process that started in the middle would run with either key.
+	// Without the lock, a peer that starts now could load either key.
 	lock, err := h.Lock(cmd.FullName())
 	if err != nil {
 		return cli.HomeError(err)
@@ -172,7 +168,6 @@ func changeKey(cmd *cli.Command, asJSON bool, verb string, change func(h *home.H
 	return d.print(cmd, asJSON, verb)
 }
 
-// exportKey is the action of key export.
 func exportKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	out, err := cli.OutFile(cmd)
 	if err != nil {
@@ -182,7 +177,7 @@ func exportKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	d, err := newKeyDocument(h, kind) // also: what is exported can be read
+	d, err := newKeyDocument(h, kind) // also checks that the key is valid
 	if err != nil {
 		return err
 	}
@@ -197,7 +192,7 @@ func exportKey(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	return d.print(cmd, asJSON, keyExported)
 }
 
-// openForKey opens the home of a command and reads the kind of key it is about.
+// openForKey opens the command's home and returns it with the validated value of --kind.
 func openForKey(cmd *cli.Command) (*home.Home, string, error) {
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
@@ -225,7 +220,7 @@ func requireVoteKey(h *home.Home) error {
 	return nil
 }
 
-// newKeyDocument describes a key that a home has.
+// newKeyDocument describes the home's key of the given kind.
 func newKeyDocument(h *home.Home, kind string) (*keyDocument, error) {
 	d := &keyDocument{Schema: "allegro.key/v1", Kind: kind}
 	if kind == kindValidator {
@@ -244,7 +239,7 @@ func newKeyDocument(h *home.Home, kind string) (*keyDocument, error) {
 	return d, nil
 }
 
-// print writes the document, and what the owner must know to standard error.
+// print prints the result of an operation, and its note on standard error.
 func (d *keyDocument) print(cmd *cli.Command, asJSON bool, verb string) error {
 	cli.Note(cmd, "%s", keyNotes[verb][d.Kind])
 	if asJSON {

@@ -14,12 +14,12 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// fileDocument says what the next committee is, and which one it follows.
+// fileDocument is the JSON output of committee new.
 type fileDocument struct {
 	Schema   string         `json:"schema"`
 	Network  string         `json:"network"`
 	File     string         `json:"file"`
-	Digest   string         `json:"digest"` // of the network file as it is now
+	Digest   string         `json:"digest"` // of the updated network file
 	Epoch    epochDocument  `json:"epoch"`
 	Previous *epochDocument `json:"previous"` // null in a new network
 }
@@ -34,13 +34,12 @@ type epochDocument struct {
 	EndTime     string           `json:"end_time"`
 	Threshold   uint64           `json:"threshold"` // weight that a QC needs
 	Total       uint64           `json:"total"`
-	MayMiss     int              `json:"may_miss"`      // how many members, whichever, can be missing without stopping payments
+	MayMiss     int              `json:"may_miss"`      // number of validators, even the heaviest, that can fail without stopping payments
 	Members     []memberDocument `json:"members"`       // by signer index
 	Fee         string           `json:"fee,omitempty"` // in units; left out with Surcharge if both are zero
 	Surcharge   string           `json:"surcharge,omitempty"`
 }
 
-// memberDocument describes a member of a committee.
 type memberDocument struct {
 	Name      string          `json:"name"`
 	Key       netfile.Key     `json:"key"`

@@ -50,7 +50,7 @@ func proposeCommand() *cli.Command {
 	}
 }
 
-// draftProposal starts a draft from the home's network file and the proposals that its peer knows. If the peer is not
+// draftProposal starts a draft from the home's network file and the proposals that its peer has received. If the peer is not
 // running, the flags can still be checked against the draft before propose fails.
 func draftProposal(ctx context.Context, h *home.Home) (*draft.Draft, error) {
 	network, err := h.Network()

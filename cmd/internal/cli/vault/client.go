@@ -18,7 +18,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// vaultClient is the vault client of a home's account, with the command that uses it.
+// vaultClient combines the vault client for a home's account with the command that uses it.
 type vaultClient struct {
 	*vault.Client
 	cmd   *cli.Command
@@ -28,7 +28,7 @@ type vaultClient struct {
 	owner common.Address
 }
 
-// inVault runs an action on the vault of a home's network. budget may be nil.
+// withVault calls action with a client for the vault of the home's network. budget may be nil.
 func withVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, action func(v *vaultClient) error) error {
 	v := &vaultClient{cmd: cmd}
 	var err error
@@ -63,7 +63,7 @@ func withVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, actio
 	return v.exitError(err)
 }
 
-// unlock opens the key of the home's account.
+// unlock decrypts the key of the home's account.
 func (v *vaultClient) unlock(ctx context.Context) (*ecdsa.PrivateKey, error) {
 	password, err := cli.AccountPassword(ctx, v.cmd, v.home, false)
 	if err != nil {
@@ -138,7 +138,7 @@ type vaultDocument struct {
 	Exit    *string         `json:"exit_time"`     // chain seconds from which an exit pays out; null if none was requested
 
 	Reserve  string           `json:"exit_reserve,omitempty"` // token units that a deposit left outside for the fees of an exit
-	File     string           `json:"file,omitempty"`         // written for a sponsor: nothing was sent
+	File     string           `json:"file,omitempty"`         // the request written for a sponsor; if set, nothing was sent
 	Payments []settledPayment `json:"payments,omitempty"`
 }
 

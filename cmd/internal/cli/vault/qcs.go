@@ -17,8 +17,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// homeQCs reads QCs from a home's running peer, or else from its store. It contacts no other peer. A home that cannot be
-// read is reported by close and stops nothing, because the QCs on the command line may suffice.
+// homeQCs reads QCs from the home's running peer, or else from its store. It contacts no other peer. A read error is
+// not fatal, because the QCs on the command line may suffice; close reports it.
 type homeQCs struct {
 	client *vaultClient
 	opened bool

@@ -63,7 +63,8 @@ func settleVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	})
 }
 
-// printSettlement prints s, which may be nil, and returns the command's error. stopped is the error that came with s.
+// printSettlement prints s, which may be nil, and returns the command's error. stopped is the error that was returned
+// with s.
 func (v *vaultClient) printSettlement(s *vault.Settlement, stopped error, asJSON bool) error {
 	if s == nil {
 		return stopped

@@ -8,8 +8,8 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/wallet"
 )
 
-// Command works on the vault that a network's money is in. But for withdraw, its commands are transactions of the
-// home's account: they need its chain node, and no peer and no validator.
+// Command returns the command group vault. Except for withdraw, its commands send transactions from the home's account,
+// so they need only a chain node, and no peer or validator.
 func Command() *cli.Command {
 	out := func() cli.Flag {
 		return &cli.StringFlag{Name: "out", Usage: "write a request to `FILE` instead of sending it, so that another account can pay the gas with allegro vault sponsor"}

@@ -14,7 +14,7 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// AccountCommand works on the accounts of a home.
+// AccountCommand returns the command group account.
 func AccountCommand() *cli.Command {
 	use := func() cli.Flag {
 		return &cli.BoolFlag{Name: "use", Usage: "make it the peer's account: a client pays from it, a validator pays gas from it"}
@@ -64,33 +64,31 @@ func AccountCommand() *cli.Command {
 	}
 }
 
-// accountDocument describes one account.
+// accountDocument is the JSON output of account new and account import.
 type accountDocument struct {
 	Schema  string          `json:"schema"`
 	Address netfile.Address `json:"address"`
-	InUse   bool            `json:"in_use"` // by the peer, once it is started again
+	InUse   bool            `json:"in_use"` // by the peer, after a restart at the latest
 }
 
-// accountsDocument lists the accounts of a home.
+// accountsDocument is the JSON output of account show.
 type accountsDocument struct {
 	Schema   string            `json:"schema"`
 	Accounts []netfile.Address `json:"accounts"` // ascending
-	InUse    *netfile.Address  `json:"in_use"`   // null if none is; it may be missing in the list
+	InUse    *netfile.Address  `json:"in_use"`   // null if none is configured; may be missing from Accounts
 }
 
-// exportedDocument says where an account was copied to.
+// exportedDocument is the JSON output of account export.
 type exportedDocument struct {
 	Schema  string          `json:"schema"`
 	Address netfile.Address `json:"address"`
 	File    string          `json:"file"`
 }
 
-// newAccount is the action of account new.
 func newAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return addAccount(ctx, cmd, asJSON, "created", crypto.GenerateKey)
 }
 
-// importAccount is the action of account import.
 func importAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	path, err := cli.OneArg(cmd, "FILE")
 	if err != nil {
@@ -101,7 +99,7 @@ func importAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	})
 }
 
-// addAccount puts an account into a home and lets the peer use it if --use says so.
+// addAccount stores the account whose key the callback returns. With --use it also configures the peer to use it.
 func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, verb string, key func() (*ecdsa.PrivateKey, error)) error {
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
@@ -155,7 +153,6 @@ func readAccount(ctx context.Context, cmd *cli.Command, path string) (*ecdsa.Pri
 	return key, err
 }
 
-// showAccounts is the action of account show.
 func showAccounts(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	accounts, err := h.Accounts()
 	if err != nil {
@@ -196,7 +193,6 @@ func showAccounts(_ context.Context, cmd *cli.Command, h *home.Home, asJSON bool
 	return nil
 }
 
-// exportAccount is the action of account export.
 func exportAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	arg, err := cli.OneArg(cmd, "ADDRESS")
 	if err != nil {

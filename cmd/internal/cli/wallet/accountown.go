@@ -11,8 +11,8 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// ownAccount returns which of the peer's accounts a text means, an address or a name of contacts.toml;
-// empty for empty, which is the first one.
+// ownAccount resolves an address or contact name, and checks that the peer uses that account. It returns "" for "",
+// which requests interpret as the peer's first account.
 func ownAccount(ctx context.Context, s *cli.Session, text string) (string, error) {
 	if text == "" {
 		return "", nil
@@ -25,7 +25,7 @@ func ownAccount(ctx context.Context, s *cli.Session, text string) (string, error
 	if err != nil {
 		return "", cli.Usage(err)
 	}
-	// A peer of an earlier version would take the first account, whatever it is asked for.
+	// Check here, because an older peer ignores the account in a request and uses its first one.
 	var own api.Accounts
 	if err := s.Get(ctx, api.RouteAccounts, "", nil, &own); err != nil {
 		return "", err
@@ -37,11 +37,11 @@ func ownAccount(ctx context.Context, s *cli.Session, text string) (string, error
 	return account.Hex(), nil
 }
 
-// useNow lets the running peer of a home use an account that was just put there.
+// activateAccount makes the home's running peer use a newly added account.
 func activateAccount(ctx context.Context, cmd *cli.Command, h *home.Home, account common.Address) {
 	peer := cli.DialNow(ctx, h)
 	if peer == nil {
-		return // the next one does
+		return // the peer loads the account when it starts
 	}
 	defer peer.Close()
 	if err := peer.Post(ctx, api.RouteAccounts, "", api.UseAccount{Account: netfile.Address(account)}, new(api.Accounts)); err != nil {

@@ -19,7 +19,6 @@ func accountResumeCommand() *cli.Command {
 	}
 }
 
-// resumeAccount is the action of account resume.
 func resumeAccount(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 	name, err := cli.OptionalArg(cmd, "ACCOUNT")
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
+// BalanceCommand returns the command balance.
 func BalanceCommand() *cli.Command {
 	return &cli.Command{
 		Name: "balance", Usage: "show an account's confirmed, pending and spendable balances", ArgsUsage: "[ACCOUNT]",
@@ -57,7 +58,7 @@ func showBalance(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 	return PrintBalance(p, &doc)
 }
 
-// PrintBalance writes what an account holds and may spend.
+// PrintBalance prints the text output of balance.
 func PrintBalance(p cli.Printer, doc *document.Balance) error {
 	type row struct{ label, units, meaning string }
 	place, pending := "on the chain", "incoming, conditional until the chain includes it"

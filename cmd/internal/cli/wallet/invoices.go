@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/format"
 )
 
+// InvoicesCommand returns the command group invoices.
 func InvoicesCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "invoices",
@@ -59,7 +60,7 @@ func listInvoices(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON 
 	return t.Flush()
 }
 
-// namedInvoice asks for the invoice that a command names.
+// namedInvoice fetches the invoice that the command's argument names.
 func namedInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session) (*api.Invoice, error) {
 	number, err := cli.OneArg(cmd, "NUMBER")
 	if err != nil {

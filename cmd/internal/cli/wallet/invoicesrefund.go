@@ -72,11 +72,11 @@ func refundInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON
 	return p.refund(ctx, req, timeout)
 }
 
-// askRefundAddress asks at the terminal where the refund of an ordinary transfer goes.
+// askRefundAddress prompts for the address that receives the refund of an ordinary transfer.
 func askRefundAddress(ctx context.Context, cmd *cli.Command, names contacts.Book) (string, error) {
 	fmt.Fprintf(cmd.Root().ErrWriter, "This invoice was paid by an ordinary transfer, whose sender may be an exchange.\nThe customer's address for the refund: ")
 	lines := bufio.NewScanner(cmd.Root().Reader)
-	read := make(chan bool, 1) // a read of a terminal cannot be broken off: it ends with the program
+	read := make(chan bool, 1) // a terminal read cannot be canceled, and lasts until the process exits
 	go func() { read <- lines.Scan() }()
 	select {
 	case <-ctx.Done():
@@ -97,7 +97,7 @@ func askRefundAddress(ctx context.Context, cmd *cli.Command, names contacts.Book
 	return account.Hex(), nil
 }
 
-// refund orders a refund and follows its payment.
+// refund requests a refund and tracks its payment.
 func (p *paymentFlow) refund(ctx context.Context, req *api.RefundRequest, timeout time.Duration) error {
 	cmd, s := p.cmd, p.session
 	deadline := time.Now().Add(timeout)
@@ -117,8 +117,8 @@ func (p *paymentFlow) refund(ctx context.Context, req *api.RefundRequest, timeou
 	return p.track(ctx, paid.Payment, deadline)
 }
 
-// refundRequest is what the flags ask for. An empty one is refused: an amount that a script forgot to set
-// must not mean everything.
+// refundRequest builds the request from the flags. It refuses empty values, so that an unset variable in a script does
+// not refund everything.
 func refundRequest(cmd *cli.Command, inv *api.Invoice, names contacts.Book) (*api.RefundRequest, error) {
 	flags, err := cli.FlagValues(cmd, "amount", "payer", "to", "asset", "key", "until")
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/format"
 )
 
+// OrdersCommand returns the command group orders.
 func OrdersCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "orders",
@@ -74,7 +75,7 @@ func listOrders(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 	return t.Flush()
 }
 
-// acceptedAt is when an order was accepted, which its first message tells.
+// acceptedAt returns when an order was accepted, which is the time of its first message.
 func acceptedAt(o *api.Order) string {
 	if len(o.Messages) == 0 {
 		return "–"
@@ -82,7 +83,7 @@ func acceptedAt(o *api.Order) string {
 	return format.DateMicros(o.Messages[0].Made)
 }
 
-// onOrder makes the action of a command about the order of a payment, which ask asks for.
+// onOrder returns an action that obtains the order with the given TXID through call and prints it.
 func onOrder(call func(ctx context.Context, s *cli.Session, id string, doc *api.Order) error) cli.ActionFunc {
 	return cli.WithSession(func(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 		id, err := cli.OneArg(cmd, "TXID")
@@ -105,7 +106,7 @@ func onOrder(call func(ctx context.Context, s *cli.Session, id string, doc *api.
 	})
 }
 
-// printOrder writes all about an order. receiver says that the home names one of messages.
+// printOrder prints an order in detail. receiver reports whether the home has a webhook or command configured.
 func printOrder(p cli.Printer, o *api.Order, receiver bool) error {
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "order %s\n", o.TxID)
@@ -120,11 +121,11 @@ func printOrder(p cli.Printer, o *api.Order, receiver bool) error {
 	return t.Flush()
 }
 
-// requestOf says what an order is for.
+// purposeText returns the request or note that an order refers to.
 func purposeText(o *api.Order) string {
 	switch {
 	case o.Request == nil && o.NoteText != nil:
-		return strconv.Quote(*o.NoteText) // in quotes, a payer's text cannot pass for a request that was paid
+		return strconv.Quote(*o.NoteText) // quoted, so that a payer's note cannot imitate a paid request
 	case o.Request == nil:
 		return "–"
 	case o.Request.Late:
@@ -133,7 +134,7 @@ func purposeText(o *api.Order) string {
 	return format.Printable(o.Request.Note) + " (" + string(o.Request.Verdict) + ")"
 }
 
-// toldOf is the last message of an order that was taken.
+// lastDelivered returns the kind of the order's last delivered message.
 func lastDelivered(o *api.Order) string {
 	last := orders.Kind("–")
 	for _, m := range o.Messages {
@@ -144,7 +145,7 @@ func lastDelivered(o *api.Order) string {
 	return string(last)
 }
 
-// DeliveryText says whether a message was taken, and if not, why.
+// DeliveryText describes when a message was delivered, or why it was not.
 func DeliveryText(m *api.OrderMessage, receiver bool) string {
 	switch {
 	case m.Delivered != nil:

@@ -25,7 +25,7 @@ func ordersExportCommand() *cli.Command {
 }
 
 func exportOrders(ctx context.Context, cmd *cli.Command) error {
-	cli.KeepOutputOutOfErrors(cmd) // nor a shop's books
+	cli.KeepOutputOutOfErrors(cmd) // a shop's accounts are confidential
 	query, err := cli.FlagValues(cmd, "since", "until")
 	if err != nil {
 		return err

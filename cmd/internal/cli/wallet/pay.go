@@ -18,6 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
+// PayCommand returns the command pay.
 func PayCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "pay",
@@ -46,7 +47,7 @@ func PayCommand() *cli.Command {
 	}
 }
 
-// pay checks everything that can be checked before a peer is asked or started.
+// pay validates its input before it contacts or starts a peer.
 func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	target, err := cli.ParseStage(cmd.String("wait"))
 	if err != nil {
@@ -86,7 +87,8 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	return err
 }
 
-// payRequest is what the home's peer is asked to pay, and the peers to dial for it.
+// payRequest builds the request for the home's peer. It also returns the peers that a payment request asks the payer to
+// dial.
 func payRequest(cmd *cli.Command, h *home.Home, contacts contacts.Book) (*api.PayRequest, []string, error) {
 	req := &api.PayRequest{Again: cmd.Bool("again"), Payout: cmd.Bool("payout")}
 	var peers []string
@@ -127,7 +129,7 @@ func payRequest(cmd *cli.Command, h *home.Home, contacts contacts.Book) (*api.Pa
 	return req, peers, nil
 }
 
-// paying is one payment on its way.
+// paymentFlow submits one payment and prints its progress up to the target stage.
 type paymentFlow struct {
 	cmd     *cli.Command
 	session *cli.Session
@@ -156,7 +158,7 @@ func (p *paymentFlow) pay(ctx context.Context, req *api.PayRequest) error {
 	return p.track(ctx, doc, deadline)
 }
 
-// follow tells the stages of a payment that is signed, up to the one that is wanted.
+// track waits for each stage of a signed payment up to the target, and prints it.
 func (p *paymentFlow) track(ctx context.Context, doc document.Payment, deadline time.Time) error {
 	timeout := p.cmd.Duration("timeout")
 	if !p.asJSON {
@@ -195,8 +197,8 @@ func (p *paymentFlow) track(ctx context.Context, doc document.Payment, deadline 
 	return p.dialer.annotate(cli.StageError(&doc, p.target, timeout, cli.HomeArg(p.session.Home.Dir())), cli.StageOf(&doc))
 }
 
-// SubmitError is how a command ends that has heard of no payment: there may be one all the same
-// if it was interrupted, or its peer was, before the answer came.
+// SubmitError adds a hint to the error of a request to pay. The payment may have been signed anyway, if the command was
+// interrupted or the peer stopped before it responded.
 func SubmitError(err error, interrupted bool, homeArg string) error {
 	check := "the payment may have been signed: check allegro tx list" + homeArg + " before you pay again"
 	reply := new(api.Error)
@@ -211,8 +213,8 @@ func SubmitError(err error, interrupted bool, homeArg string) error {
 	return err
 }
 
-// beforeText tells of the payment that a request has already. One that is on its way is not
-// to be made again.
+// repeatedText describes the payment that already exists for a request. It suggests --again only once that payment is
+// certified, because a pending one should not be repeated.
 func repeatedText(doc *document.Payment) string {
 	stage := cli.StageOf(doc)
 	if stage.Rank() >= fastpay.StageCertified.Rank() {

@@ -14,7 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// noteTimeout bounds the wait for a note: its payment has succeeded already.
+// noteTimeout limits the wait for a note to be sent. It is short because the payment has already succeeded.
 const noteTimeout = 10 * time.Second
 
 var noteDeliveries = map[notes.Delivery]string{
@@ -25,8 +25,8 @@ var noteDeliveries = map[notes.Delivery]string{
 	notes.Failed:  "only its hash was sent: no validator accepted the text",
 }
 
-// tellNote waits for the text of a payment's note to leave, since the peer may end with this command, and says what
-// became of it. It returns no error: a script must not pay again because of a note.
+// awaitNote waits until the payment's note has been sent, because a temporary peer stops with this command, and prints
+// the outcome. It returns no error, so that a script never pays again because of a note.
 func (p *paymentFlow) awaitNote(ctx context.Context, doc *document.Payment, deadline time.Time) (reply api.NoteDelivery) {
 	if doc.Note == nil {
 		return reply

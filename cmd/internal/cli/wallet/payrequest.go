@@ -18,9 +18,8 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// readRequest reads the payment request that a command line asks to pay, and refuses what
-// the home's network file, account and the machine's clock speak against. The peer looks at
-// it again, with the time of the chain.
+// readRequest parses a payment request and checks it against the home's network file and account and the local clock.
+// The peer checks it again with chain time.
 func readRequest(cmd *cli.Command, h *home.Home, uri string) (*request.Request, error) {
 	for _, name := range []string{"to", "asset", "note"} {
 		if cmd.IsSet(name) {
@@ -50,8 +49,8 @@ func readRequest(cmd *cli.Command, h *home.Home, uri string) (*request.Request, 
 	return &r, nil
 }
 
-// requestHint is what to do about an argument that is no payment request: a shell takes what
-// stands behind an & for another command, so that only the beginning has come.
+// requestHint returns advice for an argument that is not a valid payment request. The usual cause is a missing pair of
+// quotes: the shell cuts the URI at the first "&".
 func requestHint(arg string) string {
 	if !strings.Contains(strings.ToLower(arg), "allegro:") {
 		return "to pay an account, use --to ACCOUNT --amount AMOUNT"
@@ -59,9 +58,9 @@ func requestHint(arg string) string {
 	return "copy the whole request again, and put it in quotes: 'allegro:0x…'"
 }
 
-// sameAmount refuses an amount that is not the one that a request asks for.
+// checkAmount returns an error if --amount differs from the requested amount.
 func checkAmount(file *netfile.File, r *request.Request, text string) error {
-	asset, _ := file.AssetByAddress(r.Asset) // it was found before
+	asset, _ := file.AssetByAddress(r.Asset) // Payer.Check has verified the asset
 	units, err := netfile.ParseAmount(text, asset.Decimals)
 	if err != nil {
 		return cli.Usagef("--amount: %w", err)
@@ -73,8 +72,8 @@ func checkAmount(file *netfile.File, r *request.Request, text string) error {
 	return nil
 }
 
-// meeting dials the peers that a request names while its payment is on its way: what is
-// signed goes to whoever comes.
+// peerDialer connects to the peers that a payment request names, concurrently with the payment. The payment is sent to
+// each as it connects.
 type peerDialer struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -83,7 +82,7 @@ type peerDialer struct {
 	failed []string
 }
 
-// meet starts to dial peers through the home's own. End it with [meeting.end].
+// dialPeers makes the home's peer dial addrs in the background. Call [peerDialer.stop] when done.
 func dialPeers(ctx context.Context, peer *api.Client, addrs []string) *peerDialer {
 	ctx, cancel := context.WithCancel(ctx)
 	m := &peerDialer{cancel: cancel}
@@ -99,14 +98,13 @@ func dialPeers(ctx context.Context, peer *api.Client, addrs []string) *peerDiale
 	return m
 }
 
-// end gives up what is still dialed.
+// stop cancels the remaining attempts and waits for them.
 func (m *peerDialer) stop() {
 	m.cancel()
 	m.done.Wait()
 }
 
-// explain adds to the error of a payment that has no quorum which peers of its request
-// could not be reached.
+// annotate adds the failed connections to the error of a payment that has no quorum.
 func (m *peerDialer) annotate(err error, stage fastpay.Stage) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

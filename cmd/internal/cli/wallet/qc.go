@@ -2,7 +2,7 @@ package wallet
 
 import "github.com/allegro-p2p/allegro/cmd/internal/cli"
 
-// QCCommand works on quorum certificates. Only get needs a peer.
+// QCCommand returns the command group qc. Only qc get needs a peer.
 func QCCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "qc",

@@ -20,14 +20,14 @@ func getQCCommand() *cli.Command {
 	}
 }
 
-// qcGetDocument says where the QC of a payment was written.
+// qcGetDocument is the JSON output of qc get --out.
 type qcGetDocument struct {
 	Schema string `json:"schema"`
 	TxID   string `json:"tx_id"`
 	File   string `json:"file"`
 }
 
-// getQC prints the file in both forms of output: it is JSON.
+// getQC prints the QC file itself in both output formats, unless --out is set.
 func getQC(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 	id, err := cli.OneArg(cmd, "TXID")
 	if err != nil {

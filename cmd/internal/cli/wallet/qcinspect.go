@@ -11,7 +11,6 @@ import (
 	"github.com/allegro-p2p/allegro/internal/format"
 )
 
-// inspectQC is the action of qc inspect.
 func inspectQC(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	data, name, err := readQCFile(cmd)
 	if err != nil {

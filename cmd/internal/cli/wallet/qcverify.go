@@ -17,7 +17,6 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// verifyQC is the action of qc verify.
 func verifyQC(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	data, name, err := readQCFile(cmd)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/format"
 )
 
+// RequestCommand returns the command request and its subcommands.
 func RequestCommand() *cli.Command {
 	withQRFlags := func(more ...cli.Flag) []cli.Flag {
 		return append(more, QRFlag(), pngFlag(), cli.HomeFlag(), cli.OutputFlag())
@@ -63,7 +64,7 @@ func RequestCommand() *cli.Command {
 	}
 }
 
-// onRequest makes the action of a command about the request of a note.
+// onRequest returns an action for the request whose note is the command's argument.
 func onRequest(run func(ctx context.Context, cmd *cli.Command, s *cli.Session, id string, asJSON bool) error) cli.ActionFunc {
 	return cli.WithSession(func(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 		note, err := cli.OneArg(cmd, "NOTE")
@@ -74,7 +75,7 @@ func onRequest(run func(ctx context.Context, cmd *cli.Command, s *cli.Session, i
 	})
 }
 
-// makeRequest checks what can be checked before a peer is asked or started.
+// createRequest validates its input before it contacts or starts a peer.
 func createRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	for _, name := range []string{"amount", "note"} {
 		if cmd.String(name) == "" {
@@ -105,7 +106,7 @@ func createRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	})
 }
 
-// printRequest shows a request: what it asks for, the URI, the link, and a QR code of the link or else the URI.
+// printRequest prints a request's amount, URI and link, and a QR code of the link, or of the URI if there is no link.
 func printRequest(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest, asJSON bool) error {
 	code, err := qr.New(*cmp.Or(doc.Link, &doc.URI))
 	if err != nil {
@@ -137,7 +138,7 @@ func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest,
 	return PrintQR(cmd, code)
 }
 
-// stateOf says what was paid of a request, and how long it is good unless that is all.
+// requestState describes how much of a request has been paid, and its expiry unless it is paid in full.
 func requestState(doc *api.PaymentRequest) string {
 	switch {
 	case doc.InFull && doc.Removed:
@@ -150,7 +151,6 @@ func requestState(doc *api.PaymentRequest) string {
 	return expiryText(doc)
 }
 
-// untilOf says how long a request is good.
 func expiryText(doc *api.PaymentRequest) string {
 	switch {
 	case doc.Removed:

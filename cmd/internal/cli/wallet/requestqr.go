@@ -9,17 +9,16 @@ import (
 	"golang.org/x/term"
 )
 
-// QRFlag asks for the QR code.
+// QRFlag returns the flag --qr, which [PrintQR] reads.
 func QRFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "qr", Usage: "print the QR code; the default on a terminal that is wide enough"}
 }
 
-// pngFlag asks for the QR code as a picture.
 func pngFlag() cli.Flag {
 	return &cli.StringFlag{Name: "png", Usage: "write the QR code to `FILE` as a PNG image"}
 }
 
-// Print draws the code if it is wanted: see qrFlag.
+// PrintQR prints a QR code if --qr is set. Without the flag, it prints the code only on a terminal that is wide enough.
 func PrintQR(cmd *cli.Command, q qr.Code) error {
 	fd, onTerminal := cli.Terminal(cmd.Root().Writer)
 	if !cmd.Bool("qr") && (cmd.IsSet("qr") || !onTerminal) {
@@ -30,7 +29,7 @@ func PrintQR(cmd *cli.Command, q qr.Code) error {
 		if err != nil {
 			return cli.Fail(cli.ExitInternal, "reading the terminal's width: %w", err)
 		}
-		if 0 < width && width < len(q) { // 0: the terminal does not say
+		if 0 < width && width < len(q) { // 0 means unknown
 			cli.Note(cmd, "the QR code needs %d columns, this terminal has %d: widen it and run allegro request show NOTE, or use --png FILE", len(q), width)
 			return nil
 		}

@@ -10,6 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
+// Withdraw is the action of vault withdraw. It is in this package because a withdrawal is a payment to the payer's own
+// account outside the vault.
 func Withdraw(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	amount, err := cli.OneArg(cmd, "AMOUNT")
 	if err != nil {
