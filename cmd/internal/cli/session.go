@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
@@ -158,9 +159,7 @@ func awaitTakeover(ctx context.Context, h *home.Home) bool {
 		if requested, err := h.Wanted(); requested && err == nil {
 			return true
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if wake.Sleep(ctx, pollInterval) != nil {
 			return false
 		}
 	}
@@ -185,9 +184,7 @@ func DialRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 		if client := DialNow(ctx, h); client != nil {
 			return client, nil
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if wake.Sleep(ctx, pollInterval) != nil {
 			if !running {
 				return nil, Fail(ExitUnreachable, "a peer is starting in home %s but does not respond", h.Dir())
 			}
@@ -202,9 +199,7 @@ func AwaitRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 		if client := DialNow(ctx, h); client != nil {
 			return client, nil
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if wake.Sleep(ctx, pollInterval) != nil {
 			return nil, ctx.Err()
 		}
 	}
