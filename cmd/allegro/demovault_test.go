@@ -34,9 +34,9 @@ func TestDemoInAVault(t *testing.T) {
 		require.Len(t, doc.Attempts, 4, text)
 		for i, want := range []struct{ always, ahead string }{
 			{"an ordinary transfer: it reverted", ": the money is not in that account"},
-			{"an exit: it pays out", " what is left in 12 hours, long after the payment"},
-			{"T2 without what it relies on: the vault ", "skipped it, and took it when its turn came"},
-			{"a second payment in its place: all validators refused it", " (EQUIVOCATION), and the vault wants their votes"},
+			{"an exit: it pays out", " the remaining balance in 12 hours, long after the payment"},
+			{"T2 without its parent: the vault ", "skipped it, and settled it after its parent"},
+			{"a second payment for the same slot: all validators refused it", " (EQUIVOCATION), and the vault requires their votes"},
 		} {
 			if doc.Attempts[i].Ahead {
 				require.Contains(t, text, want.always+want.ahead+"\n")

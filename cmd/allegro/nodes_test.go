@@ -74,7 +74,7 @@ func TestNodeOfAValidatorDiesBetweenPayments(t *testing.T) {
 	l.read("dave", &self, "id")
 	require.Equal(t, backup.listen.Addr().String(), self.Running.Chain.Node)
 	require.True(t, self.Running.Chain.Backup)
-	require.Contains(t, strings.Join(self.Running.Problems, "\n"), "the backup at "+self.Running.Chain.Node+" is used: look at the own node")
+	require.Contains(t, strings.Join(self.Running.Problems, "\n"), "using the backup at "+self.Running.Chain.Node+": check the primary")
 	l.read("edgar", &self, "id")
 	require.False(t, self.Running.Chain.Backup)
 

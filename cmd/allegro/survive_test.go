@@ -464,7 +464,7 @@ func TestChainNodeIsAwayForTwelveBlocks(t *testing.T) {
 	l.read("dave", &self, "id")
 	require.NotNil(t, self.Running, "dave has ended")
 	require.NotEmpty(t, self.Running.Problems)
-	require.Contains(t, self.Running.Problems[0], "has shown no new block")
+	require.Contains(t, self.Running.Problems[0], "has reported no new block")
 
 	g.set(false)
 	l.reach("carol", t1.TxID, "finalized")

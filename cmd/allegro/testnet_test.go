@@ -36,7 +36,7 @@ func TestTestnetComparesBlockTimes(t *testing.T) {
 	require.NoError(t, err)
 	for blockTime, want := range map[string]string{
 		"12s": "",
-		"5s":  "note: a block comes every 12s, network.toml says every 5s: recreate the testnet with the chain's --block-time\n",
+		"5s":  "note: the block time is 12s, network.toml specifies 5s: recreate the testnet with the chain's --block-time\n",
 	} {
 		dir := filepath.Join(t.TempDir(), "net")
 		out, err := exec.CommandContext(t.Context(), program, "testnet", "--dir", dir, "init", "--chain", server.URL, "--block-time", blockTime,

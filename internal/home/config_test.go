@@ -124,7 +124,7 @@ func TestCheckUse(t *testing.T) {
 	c := DefaultConfig(p2p.RoleClient)
 	for key, want := range map[string]string{
 		"client.account":    "",
-		"keystore.password": "the keys there are password_file",
+		"keystore.password": "the valid keys are password_file",
 		"validator.sponsor": "validator.sponsor has no effect here: this peer's role is client",
 		"aggregator.cors":   "has no effect here",
 	} {
@@ -153,10 +153,10 @@ func TestConfigFileIsStrict(t *testing.T) {
 		{"key in another table", "[node]\nrpc = ''\n", "line 2: key node.rpc is unknown: did you mean chain.rpc?"},
 		{"unknown table", "[rest]\nlisten = ''\n", "line 1: key rest is unknown"},
 		{"key of a rule", "[[accept]]\nupto = '5'\n", "line 2: key accept.upto is unknown: did you mean up_to?"},
-		{"type in a rule", "[[accept]]\nmax_depth = 'x'\n", "line 2: key accept.max_depth wants a whole number from 0 to 255"},
+		{"type in a rule", "[[accept]]\nmax_depth = 'x'\n", "line 2: key accept.max_depth must be a whole number from 0 to 255"},
 		{"time in a rule", "[[accept]]\nmin_margin = 'x'\n", "is not a duration"},
-		{"type", "[p2p]\npublic = 'yes'\n", "line 2: key p2p.public wants true or false"},
-		{"list", "[p2p]\nlisten = 'x'\n", "line 2: key p2p.listen wants a list of texts in quotes"},
+		{"type", "[p2p]\npublic = 'yes'\n", "line 2: key p2p.public must be true or false"},
+		{"list", "[p2p]\nlisten = 'x'\n", "line 2: key p2p.listen must be a list of quoted strings"},
 		{"address", "[client]\naccount = '0x12'\n", "line 2: key client.account: \"0x12\" is not an address"},
 		{"syntax", "[node\n", "line 1: "},
 	} {
@@ -182,9 +182,9 @@ func TestConfigValidate(t *testing.T) {
 		{"node.name", strings.Repeat("x", 65), "must be 1 to 64 bytes"},
 		{"node.role", "sequencer", `node.role is "sequencer": must be validator, client or aggregator`},
 		{"p2p.listen", "/ip4/127.0.0.1/4001", "p2p.listen: address \"/ip4/127.0.0.1/4001\": 4001 is not a protocol: did you mean /ip4/127.0.0.1/tcp/4001?"},
-		{"p2p.listen", "/dns4/example.org/tcp/4001", "a name cannot be listened on"},
+		{"p2p.listen", "/dns4/example.org/tcp/4001", "cannot listen on a host name"},
 		{"p2p.announce", "/dns4/example.org/tcp/4001", ""},
-		{"p2p.announce", "/ip4/0.0.0.0/tcp/4001", "p2p.announce: address \"/ip4/0.0.0.0/tcp/4001\": 0.0.0.0 stands for every address"},
+		{"p2p.announce", "/ip4/0.0.0.0/tcp/4001", "p2p.announce: address \"/ip4/0.0.0.0/tcp/4001\": 0.0.0.0 is a wildcard"},
 		{"p2p.announce", "/ip4/192.0.2.1/tcp/0", "port 0 cannot be dialed"},
 		{"p2p.peers", "/ip4/192.0.2.1/tcp/4001" + id, ""},
 		{"p2p.peers", "/ip4/192.0.2.1/tcp/4001", "p2p.peers: address \"/ip4/192.0.2.1/tcp/4001\": has no peer id"},
@@ -201,7 +201,7 @@ func TestConfigValidate(t *testing.T) {
 		{"chain.backups", strings.Repeat("http://192.0.2.1:8545,", 9), "chain.backups has 9 URLs: the limit is 8"},
 		{"delivery.webhook", "https://shop.example/orders", ""},
 		{"delivery.webhook", "http://127.0.0.1:8000/orders", ""},
-		{"delivery.webhook", "http://shop.example/orders", "http to shop.example shows every order"},
+		{"delivery.webhook", "http://shop.example/orders", "http to shop.example would send orders unencrypted"},
 		{"delivery.secret_file", "", ""},
 		{"delivery.command", "order,--quiet", ""},
 		{"aggregator.listen", "", ""},

@@ -207,12 +207,12 @@ func chainState(change func(*ChainState)) ChainState {
 func TestChainIsJudged(t *testing.T) {
 	of := func(change func(*ChainState)) []Finding { return Chain(chainState(change)) }
 	verify(t, []expectation{
-		{"healthy", of(func(*ChainState) {}), Green, "chain", "at height 50, whose block came 2s ago", ""},
+		{"healthy", of(func(*ChainState) {}), Green, "chain", "at height 50; that block arrived 2s ago", ""},
 		{"no answer", of(func(s *ChainState) { s.Err = errFault }), Red, "chain", "127.0.0.1:8545 does not respond: it broke", "chain.rpc"},
 		{"another chain", of(func(s *ChainState) { s.ID = 1 }), Red, "chain", "is on chain 1, but network.toml is for chain 31337", "chain.rpc"},
 		{"an old block and no new one", of(func(s *ChainState) { s.HeadSeen, s.Head.Time = time.Time{}, uint64(now.Unix())-200 }), Red, "chain", "no new block for 3m20s", "chain node"},
-		{"pruned receipts", of(func(s *ChainState) { s.Prunes = true }), Yellow, "history", "has pruned the receipts", "--full"},
-		{"unverified finality", of(func(s *ChainState) { s.Uncertified = true }), Yellow, "finality", "is the word of the node that it follows", "--follow.nocertify"},
+		{"pruned receipts", of(func(s *ChainState) { s.Prunes = true }), Yellow, "history", "has pruned its receipts", "--full"},
+		{"unverified finality", of(func(s *ChainState) { s.Uncertified = true }), Yellow, "finality", "trusts its upstream node for finality", "--follow.nocertify"},
 		{"no finality", of(func(s *ChainState) { s.NoFinal = errFault }), Red, "finality", "it broke", "chain node"},
 	})
 }

@@ -31,10 +31,10 @@ func TestAPeerFindsItsChainAndItsCommitteeAsItsFindingsSay(t *testing.T) {
 		remedy      string
 		damage, fix func()
 	}{
-		{"whether chain.rpc in config.toml names it", func() { chain.RPC = deadURL }, func() { chain.RPC = own }},
+		{"that chain.rpc in config.toml points to it", func() { chain.RPC = deadURL }, func() { chain.RPC = own }},
 		{"set chain.rpc to a node on the network's chain", func() { chain.RPC = other }, func() { chain.RPC = own }},
 		{"remove it from chain.backups", func() { chain.Backups = []string{deadURL, other} }, func() { chain.Backups = nil }},
-		{"compare their addresses in network.toml", func() { w.edit(func() { w.member(1).Addresses = nil }) }, func() { w.edit(func() { w.member(1).Addresses = []string{w.address("edgar")} }) }},
+		{"check their addresses in network.toml", func() { w.edit(func() { w.member(1).Addresses = nil }) }, func() { w.edit(func() { w.member(1).Addresses = []string{w.address("edgar")} }) }},
 	} {
 		tt.damage()
 		require.Contains(t, remedies(), tt.remedy)

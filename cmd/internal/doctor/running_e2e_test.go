@@ -72,7 +72,7 @@ func conditionCauses() []cause {
 			require.NoError(w.t, alice.api.Post(w.t.Context(), api.RoutePayments, "", pay, new(document.Payment)))
 			w.until(dave, func(p *doctor.Peer) bool { return finding(p, "store", red) })
 		}},
-		{"chain", red, "has shown no block yet", nil, func(w *fixture) {
+		{"chain", red, "no block yet", nil, func(w *fixture) {
 			w.home.Config().Chain.RPC = deadURL
 			w.opts.Running = w.dave().peer()
 		}},
@@ -83,11 +83,11 @@ func conditionCauses() []cause {
 			expensiveGas(w)
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "sponsor", yellow) })
 		}},
-		{"block-time", yellow, "network.toml says every 5s", fastBlocks, func(w *fixture) {
+		{"block-time", yellow, "network.toml specifies 5s", fastBlocks, func(w *fixture) {
 			slowFile(w)
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "block-time", yellow) })
 		}},
-		{"backup", yellow, "is used", nil, func(w *fixture) {
+		{"backup", yellow, "using the backup at", nil, func(w *fixture) {
 			c := &w.home.Config().Chain
 			c.RPC, c.Backups = deadURL, []string{c.RPC}
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "backup", yellow) })
@@ -97,7 +97,7 @@ func conditionCauses() []cause {
 			w.edgar(url, "test")
 			w.until(w.dave(), func(p *doctor.Peer) bool { return finding(p, "fork", red) })
 		}},
-		{"gossip", yellow, "nobody forwards tx, cert, head, evidence to this peer", nil, func(w *fixture) {
+		{"gossip", yellow, "no peer forwards tx, cert, head, evidence to this peer", nil, func(w *fixture) {
 			w.opts.Running = w.dave().peer()
 		}},
 	}

@@ -118,7 +118,7 @@ func TestRunningPeerIsExamined(t *testing.T) {
 	p := w.dave()
 	w.opts.Running = p.peer()
 	require.True(t, slices.ContainsFunc(w.notGreen(), func(f doctor.Finding) bool {
-		return f.Check == "gossip" && strings.Contains(*f.Remedy, "dial one more peer that is connected to them: allegro peers connect MULTIADDR")
+		return f.Check == "gossip" && strings.Contains(*f.Remedy, "dial another peer that is connected to them: allegro peers connect MULTIADDR")
 	}))
 	require.NoError(t, p.api.Post(t.Context(), api.RoutePeers, "", api.ConnectRequest{Address: address}, new(document.Peers)))
 	w.ready(p, "quorum")

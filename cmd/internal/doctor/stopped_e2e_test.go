@@ -144,11 +144,11 @@ func shop(change func(*fixture)) func(*fixture) {
 func measuredCauses() []cause {
 	const red, yellow = doctor.Red, doctor.Yellow
 	return []cause{
-		{"term", red, "nothing is certified any more", nil, network(func(w *fixture) { w.file.Committees[0].End = uint64(time.Now().Add(-time.Minute).Unix()) })},
+		{"term", red, "no more payments can be certified", nil, network(func(w *fixture) { w.file.Committees[0].End = uint64(time.Now().Add(-time.Minute).Unix()) })},
 		{"chain", red, "refused", nil, setting(func(c *home.Config) { c.Chain.RPC = deadURL })},
-		{"chain", red, "has shown no new block for 1m", manual(time.Minute), func(*fixture) {}},
-		{"block-time", yellow, "network.toml says every 5s", fastBlocks, slowFile},
-		{"finality", yellow, "is behind the newest by", lagging(1_000, 0), func(w *fixture) {
+		{"chain", red, "has reported no new block for 1m", manual(time.Minute), func(*fixture) {}},
+		{"block-time", yellow, "network.toml specifies 5s", fastBlocks, slowFile},
+		{"finality", yellow, "is behind the latest block by", lagging(1_000, 0), func(w *fixture) {
 			w.edit(func() { w.file.Limits.MinSettleSeconds = 600 })
 			untilHeight(4)(w)
 		}},
@@ -157,7 +157,7 @@ func measuredCauses() []cause {
 		{"sponsor", red, "cannot pay for a payment", nil, setting(func(c *home.Config) { c.Validator.Sponsor = netfile.Address{8} })},
 		{"sponsor", yellow, "enough for 100 payments", nil, network(expensiveGas)},
 		{"clock", yellow, "ahead of the chain's", nil, clockOff(66 * time.Second)},
-		{"committee", yellow, "edgar (weight 1) is not reached: dial tcp", nil, func(w *fixture) { require.NoError(w.t, w.other.Close()) }},
+		{"committee", yellow, "edgar (weight 1) is unreachable: dial tcp", nil, func(w *fixture) { require.NoError(w.t, w.other.Close()) }},
 		{"committee", yellow, "no TCP address", nil, network(func(w *fixture) {
 			w.member(1).Addresses = []string{"/ip4/127.0.0.1/udp/1/quic-v1/p2p/" + p2p.IdentityFromSeed("edgar").PeerID().String()}
 		})},
