@@ -205,9 +205,3 @@ func NewPrinter(cmd *Command, s *Session) (Printer, error) {
 	}
 	return Printer{Out: cmd.Root().Writer, Contacts: contacts}, nil
 }
-
-// Forwards to internal/format.
-var (
-	Amount = format.Amount
-	Clock  = format.Clock
-)
