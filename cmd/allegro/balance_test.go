@@ -9,8 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// What several payments can move is shown with its reason, and only where it is more than what
-// the next one can.
+// The total that several payments can spend is shown only if it exceeds the limit of a single payment.
 func TestBalanceAddsUp(t *testing.T) {
 	doc := document.Balance{
 		Account: payerAddress.Hex(), Symbol: "pathUSD", Decimals: 6, Confirmed: "18550000", CertifiedIn: "140000", CertifiedOut: "0",
@@ -23,11 +22,11 @@ func TestBalanceAddsUp(t *testing.T) {
 		}
 		return strings.Join(strings.Fields(out.String()), " ")
 	}
-	const next, all = "spendable 18.63 pathUSD by the next payment", " in all 18.69 pathUSD by several payments: one can rely on 8 incoming ones at most"
+	const next, all = "spendable 18.63 pathUSD in the next payment", " in all 18.69 pathUSD in several payments: each can cite at most 8 incoming payments"
 	if shown := printed(); !strings.HasSuffix(shown, next+all) {
 		t.Errorf("%q is missing in\n%s", next+all, shown)
 	}
-	for _, same := range []string{doc.Spendable, ""} { // an older peer does not tell it
+	for _, same := range []string{doc.Spendable, ""} { // an older peer omits the field
 		doc.SpendableInAll = same
 		if shown := printed(); !strings.HasSuffix(shown, next) {
 			t.Errorf("%q is not the end of\n%s", next, shown)

@@ -13,8 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
-// result is what a command line led to. exit is the code that the program would
-// end with; errors is what it would print about its error.
+// result is the outcome of a command line. errors is the text that main would print for its error.
 type result struct {
 	exit   int
 	stdout string
@@ -43,9 +42,9 @@ func commandWithin(t *testing.T, ctx context.Context, input io.Reader, args ...s
 	return r
 }
 
-// expect checks a command's exit code and that its output says something: on
-// standard output if it succeeded, else in its error.
-func (r result) expect(t *testing.T, exit int, says ...string) {
+// expect checks the exit code, and that each string is in standard output after a success, or in the error after a
+// failure.
+func (r result) expect(t *testing.T, exit int, want ...string) {
 	t.Helper()
 	if r.exit != exit {
 		t.Errorf("exit code %d, want %d: %s", r.exit, exit, r.errors)
@@ -57,9 +56,9 @@ func (r result) expect(t *testing.T, exit int, says ...string) {
 			t.Errorf("a command that fails wrote to standard output: %s", r.stdout)
 		}
 	}
-	for _, s := range says {
+	for _, s := range want {
 		if !strings.Contains(where, s) {
-			t.Errorf("the output does not say %q:\n%s", s, where)
+			t.Errorf("the output lacks %q:\n%s", s, where)
 		}
 	}
 }

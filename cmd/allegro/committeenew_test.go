@@ -38,7 +38,7 @@ func TestMayMiss(t *testing.T) {
 		{[]uint64{1, 1, 1}, 0},
 		{[]uint64{1, 1, 1, 1}, 1},
 		{[]uint64{1, 1, 1, 1, 1, 1, 1}, 2},
-		{[]uint64{5, 1, 1, 1}, 0}, // without the heavy one there is no quorum
+		{[]uint64{5, 1, 1, 1}, 0}, // there is no quorum without the heaviest validator
 		{[]uint64{2, 2, 2, 1}, 1},
 	} {
 		if _, _, got := draft.Quorum(c.weights); got != c.want {

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// debianTool is a program of a Debian package.
+// debianTool returns the path of a program, and fails the test if its Debian package is missing.
 func debianTool(t *testing.T, name, pkg string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -25,8 +25,7 @@ func needsDebian(t *testing.T, missing error, pkg string) {
 	require.NoError(t, missing, "install the Debian package %s", pkg)
 }
 
-// Each shell completes a command, a command of a command and flags with its script.
-// Debian has no PowerShell: its script is not run.
+// Each shell's script completes commands, subcommands and flags. PowerShell is not tested, because Debian lacks it.
 func TestCompletionInShells(t *testing.T) {
 	cases := []struct{ words, want string }{
 		{"allegro ver", "version"},
@@ -34,18 +33,18 @@ func TestCompletionInShells(t *testing.T) {
 		{"allegro init --rol", "--role"},
 		{"allegro validator run --", "--listen"},
 	}
-	const bashCompletion = "/usr/share/bash-completion/bash_completion" // bash's script is written for it
+	const bashCompletion = "/usr/share/bash-completion/bash_completion" // the bash script depends on it
 	for _, shell := range []struct {
 		name, pkg string
 		args      []string
 		setup     string
-		complete  string // TYPED are the words typed, the last one unfinished
+		complete  string // TYPED stands for the typed words, of which the last is incomplete
 	}{
 		{"bash", "bash", []string{"--norc", "-c"}, ". " + bashCompletion + " && . <(allegro completion bash)", `
 			COMP_LINE="TYPED" COMP_POINT=${#COMP_LINE} COMP_WORDS=($COMP_LINE) COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
 			__allegro_bash_autocomplete
 			printf '%s\n' "${COMPREPLY[@]}"`},
-		// The menu needs a terminal: what it would show is printed.
+		// The menu needs a terminal, so print its entries instead.
 		{"zsh", "zsh", []string{"-f", "-c"}, "autoload -Uz compinit && compinit -D && . <(allegro completion zsh)", `
 			_describe() { print -l -- "${(@P)2}" }
 			words=(TYPED)

@@ -13,10 +13,10 @@ import (
 	log "github.com/ipfs/go-log/v2"
 )
 
-// The level and the format of [log] change what is logged.
+// log.level and log.format take effect.
 func TestLogConfigHasAnEffect(t *testing.T) {
 	defer cli.SetupLog(home.Log{Level: "error", Format: home.LogAuto}, &bytes.Buffer{})
-	// A level reaches only the loggers that are there when it is set.
+	// A level applies only to the loggers that exist when it is set.
 	for _, name := range []string{"client", "daemon", "devchain", "replica", "tempo", "validator"} {
 		if !slices.Contains(log.GetSubsystems(), "allegro/"+name) {
 			t.Errorf("no logger %s when levels are set", name)
@@ -41,14 +41,14 @@ func TestLogConfigHasAnEffect(t *testing.T) {
 	}
 }
 
-// log.file gets what is logged, as JSON, beside standard error.
+// log.file receives the logs as JSON, in addition to standard error.
 func TestLogFileGetsTheLogsAsJSON(t *testing.T) {
 	h, err := home.Create(t.TempDir()+"/dave", home.DefaultConfig(p2p.RoleValidator))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if closeLog, err := cli.SetupLogFile(h, t.Output()); err != nil || closeLog() != nil {
-		t.Fatalf("no file is wanted: %v", err)
+		t.Fatalf("without log.file: %v", err)
 	}
 	h.Config().Log.File = "log/allegro.ndjson"
 	defer cli.SetupLog(home.Log{Level: "error", Format: home.LogAuto}, &bytes.Buffer{})

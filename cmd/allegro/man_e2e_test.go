@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// mandoc finds nothing to warn of; only the date is missing, which a build of a release
-// has.
+// mandoc warns only about the missing date, which release builds set.
 func TestManualIsGoodRoff(t *testing.T) {
 	mandoc := debianTool(t, "mandoc", "mandoc")
 	dir, pages := manual(t)
@@ -20,7 +19,7 @@ func TestManualIsGoodRoff(t *testing.T) {
 	for name := range pages {
 		files = append(files, filepath.Join(dir, name+".1"))
 	}
-	out, _ := exec.CommandContext(t.Context(), mandoc, append([]string{"-T", "lint", "-W", "warning"}, files...)...).CombinedOutput() // its exit code tells of the dates too
+	out, _ := exec.CommandContext(t.Context(), mandoc, append([]string{"-T", "lint", "-W", "warning"}, files...)...).CombinedOutput() // the missing date also makes it fail
 	for line := range strings.Lines(string(out)) {
 		require.Contains(t, line, "missing date")
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// manual writes all pages and returns where, and each as text by its name.
+// manual writes all pages, and returns the directory and the text of each page by name.
 func manual(t *testing.T) (dir string, pages map[string]string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "man1")
@@ -28,8 +28,7 @@ func manual(t *testing.T) (dir string, pages map[string]string) {
 	return dir, pages
 }
 
-// Every command has its page, which names each of its flags under all names, what it says
-// of itself and the commands below.
+// Every command has a page with its help, its flags and their aliases, and its subcommands.
 func TestManualHasEveryCommandAndFlag(t *testing.T) {
 	_, pages := manual(t)
 	seen := 0
@@ -55,7 +54,7 @@ func TestManualHasEveryCommandAndFlag(t *testing.T) {
 	}
 	walk(newApp(), "allegro")
 	require.Greater(t, seen, 50)
-	for _, shell := range []string{"bash", "zsh", "fish", "pwsh"} { // the library adds them
+	for _, shell := range []string{"bash", "zsh", "fish", "pwsh"} { // added by the library
 		require.Contains(t, pages, "allegro-completion-"+shell)
 	}
 }
@@ -68,7 +67,7 @@ func TestManualIsCountedInTheDocuments(t *testing.T) {
 	require.Contains(t, string(shown), fmt.Sprintf("\n%d pages in share/man/man1\n", len(pages)))
 }
 
-// A page alone is the one that --dir writes.
+// A printed page equals the one that --dir writes.
 func TestManualPage(t *testing.T) {
 	dir, _ := manual(t)
 	for _, words := range []string{"", "qc verify"} {

@@ -49,7 +49,7 @@ func TestInterrupted(t *testing.T) {
 func TestInterruptedPaymentMayBeSigned(t *testing.T) {
 	var text strings.Builder
 	cli.PrintError(&text, wallet.SubmitError(context.Canceled, true, " --home alice"))
-	if want := "hint: the payment may be signed: look with allegro tx list --home alice before you pay again\n"; !strings.HasSuffix(text.String(), want) {
+	if want := "hint: the payment may have been signed: check allegro tx list --home alice before you pay again\n"; !strings.HasSuffix(text.String(), want) {
 		t.Errorf("printed %q, want %q at its end", text.String(), want)
 	}
 }

@@ -19,9 +19,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// outside lets the owner of an account use its key past Allegro, as nothing can keep an
-// owner from: outside DIR NAME drain moves $10 away, outside DIR NAME foreign uses the
-// next slot of the account's lane.
+// outside sends a chain transaction with an account's key, bypassing Allegro, as an owner always can. "outside DIR NAME
+// drain" transfers $10 away, and "outside DIR NAME foreign" uses the next slot of the account's lane.
 func outside(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: outside DIR NAME drain|foreign")
@@ -43,20 +42,20 @@ func outside(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(use(ctx, filepath.Join(dir, args[1]), "http://"+state.Chain, units))
 }
 
-// moveAway sends token units of a home's account somewhere else, past Allegro.
+// moveAway transfers units from a home's account, bypassing Allegro.
 func moveAway(ctx context.Context, homeDir, chainURL string, units uint64) error {
-	return pastAllegro(ctx, homeDir, chainURL, units, func(*fastpay.Rules, common.Address) uint256.Int { return *uint256.NewInt(77) })
+	return sendOutside(ctx, homeDir, chainURL, units, func(*fastpay.Rules, common.Address) uint256.Int { return *uint256.NewInt(77) })
 }
 
-// takeSlot does that with the next slot of the account's lane.
+// takeSlot is like moveAway, but uses the next slot of the account's lane.
 func takeSlot(ctx context.Context, homeDir, chainURL string, units uint64) error {
-	return pastAllegro(ctx, homeDir, chainURL, units, func(rules *fastpay.Rules, owner common.Address) uint256.Int {
+	return sendOutside(ctx, homeDir, chainURL, units, func(rules *fastpay.Rules, owner common.Address) uint256.Int {
 		lane := fastpay.Lane{ChainID: rules.ChainID(), Asset: testnet.Asset, Sender: owner}
 		return lane.NonceKey(rules.Committees()[0])
 	})
 }
 
-func pastAllegro(ctx context.Context, homeDir, chainURL string, units uint64, nonceKey func(*fastpay.Rules, common.Address) uint256.Int) error {
+func sendOutside(ctx context.Context, homeDir, chainURL string, units uint64, nonceKey func(*fastpay.Rules, common.Address) uint256.Int) error {
 	h, err := home.Open(homeDir, func(string) (string, bool) { return "", false })
 	if err != nil {
 		return err
@@ -81,7 +80,7 @@ func pastAllegro(ctx context.Context, homeDir, chainURL string, units uint64, no
 	asset := common.Address(testnet.Asset)
 	tx := &tx76.Transaction{
 		ChainID: rules.ChainID(), MaxFeePerGas: *uint256.NewInt(2 * testnet.BaseFee), Gas: 1_000_000, NonceKey: nonceKey(rules, owner),
-		MaxPriorityFeePerGas: *uint256.NewInt(testnet.BaseFee), // blocks have it before payments
+		MaxPriorityFeePerGas: *uint256.NewInt(testnet.BaseFee), // so that blocks include it before payments
 		Calls:                []tx76.Call{{To: &asset, Input: tempo.EncodeTransfer(common.HexToAddress("0xacc"), uint256.NewInt(units))}},
 	}
 	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), key); err != nil {

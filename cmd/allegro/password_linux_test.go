@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// terminal opens a pseudo terminal: what is written to keyboard is typed at it.
+// terminal opens a pseudo-terminal. Bytes written to keyboard arrive as its input.
 func terminal(t *testing.T) (keyboard, terminal *os.File) {
 	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -37,7 +37,7 @@ func terminal(t *testing.T) (keyboard, terminal *os.File) {
 	return keyboard, terminal
 }
 
-// echoes reports whether a terminal shows what is typed.
+// echoes reports whether a terminal echoes its input.
 func echoes(t *testing.T, terminal *os.File) bool {
 	t.Helper()
 	state, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS)
@@ -63,14 +63,14 @@ func TestReadHidden(t *testing.T) {
 	}
 }
 
-// An interrupt ends the question and leaves a terminal that shows what is typed.
+// An interrupt ends the prompt and restores the echo.
 func TestReadHiddenInterrupted(t *testing.T) {
 	_, tty := terminal(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	prompted := make(writeSignal, 8)
 	go func() {
 		<-prompted
-		// Wait until the terminal hides: then the question is really being asked.
+		// The read has started once the echo is off.
 		for echoes(t, tty) {
 			time.Sleep(time.Millisecond)
 		}
@@ -85,7 +85,7 @@ func TestReadHiddenInterrupted(t *testing.T) {
 	}
 }
 
-// writeSignal tells when something is written.
+// writeSignal signals each write.
 type writeSignal chan struct{}
 
 func (c writeSignal) Write(p []byte) (int, error) {

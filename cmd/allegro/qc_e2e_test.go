@@ -9,7 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
-// One bit that differs anywhere in the file makes it invalid.
+// Flipping a bit anywhere in the file makes it invalid.
 func TestQCVerifyFlippedBits(t *testing.T) {
 	s := newScene(t)
 	network, path := s.networkPath(t), files(t)

@@ -52,8 +52,7 @@ func TestQCVerify(t *testing.T) {
 	}
 }
 
-// An asset that the file does not list, a note, a parent and a far expiry are
-// shown as they are.
+// An unlisted asset, a note, a parent and an expiry after the year 9999 are shown in raw form.
 func TestQCVerifyUnlisted(t *testing.T) {
 	s := newScene(t)
 	e := s.tx.Envelope()
@@ -105,19 +104,19 @@ func TestQCVerifyStatesTheDeadlineAndWhatItCannotKnow(t *testing.T) {
 	command(t, nil, late...).expect(t, cli.ExitVerify)
 }
 
-// The file of the largest QC of the largest committee is read whole.
+// The largest QC of the largest committee fits within the size limit.
 func TestLargestQCFileFits(t *testing.T) {
 	f := fastpay.QCFile{QC: "0x" + strings.Repeat("00", fastpay.MaxQCSize)}
 	for i := range fastpay.MaxMembers {
 		f.View.Signers = append(f.View.Signers, fastpay.QCSigner{Index: i, Key: common.Hash{}.Hex(), Weight: fastpay.MaxWeight})
 	}
-	const rest = 4 << 10 // what does not grow with the committee
+	const rest = 4 << 10 // the fields that do not grow with the committee
 	if n := len(encodeQCFile(t, f)) + rest; n > qcfile.MaxSize {
 		t.Errorf("the largest file has %d bytes, %d are read", n, qcfile.MaxSize)
 	}
 }
 
-// Every kind of fault ends with exit code 3 and says which check failed.
+// Every kind of fault gives exit code 3 and names the check that failed.
 func TestQCVerifyFailures(t *testing.T) {
 	s := newScene(t)
 	network, path := s.networkPath(t), files(t)
@@ -168,16 +167,16 @@ func TestQCVerifyFailures(t *testing.T) {
 	}
 }
 
-// A QC of another network is valid there and not here.
+// A QC from another network does not verify.
 func TestQCVerifyOtherNetwork(t *testing.T) {
 	s := newScene(t)
 	file := write(t, "qc.json", s.file(t))
 	s.network.Committees[0].End--
 	command(t, nil, "qc", "verify", "--network", s.networkPath(t), file).
-		expect(t, cli.ExitVerify, "WRONG_COMMITTEE", "hint: get the network file of the network that the payment was made in")
+		expect(t, cli.ExitVerify, "WRONG_COMMITTEE", "hint: get the newest file of the network in which the payment was made")
 }
 
-// What is wrong before anything is verified ends with exit code 2.
+// Faults that are found before verification give exit code 2.
 func TestQCVerifyUsage(t *testing.T) {
 	s := newScene(t)
 	network, file := s.networkPath(t), write(t, "qc.json", s.file(t))
@@ -186,8 +185,8 @@ func TestQCVerifyUsage(t *testing.T) {
 		args []string
 		want string
 	}{
-		{"no file", []string{"verify", "--network", network}, "qc verify wants one FILE"},
-		{"two files", []string{"verify", "--network", network, file, file}, "it got 2 arguments"},
+		{"no file", []string{"verify", "--network", network}, "qc verify requires FILE"},
+		{"two files", []string{"verify", "--network", network, file, file}, "got 2 arguments"},
 		{"missing file", []string{"verify", "--network", network, file + ".old"}, "no such file"},
 		{"file called help", []string{"verify", "--network", network, "help"}, "open help: no such file"},
 		{"directory", []string{"verify", "--network", network, t.TempDir()}, "reading"},
@@ -195,7 +194,7 @@ func TestQCVerifyUsage(t *testing.T) {
 		{"missing network file", []string{"verify", "--network", network + ".old", file}, "name the network file with --network"},
 		{"bad network file", []string{"verify", "--network", file, file}, "network file " + file + ": line 1"},
 		{"invalid network file", []string{"verify", "--network", write(t, "n.toml", []byte("version = 2")), file}, "version is 2"},
-		{"no command", nil, "allegro: qc wants one of its commands"},
+		{"no command", nil, "allegro: qc requires a command"},
 		{"unknown command", []string{"forge"}, `allegro: qc has no command "forge"`},
 		{"unknown flag", []string{"verify", "--trust", file}, "flag provided but not defined"},
 	} {
@@ -206,7 +205,7 @@ func TestQCVerifyUsage(t *testing.T) {
 	}
 }
 
-// Inspecting shows the claims of any file, true or not, and says so.
+// qc inspect prints the claims of any file, true or false, with a warning.
 func TestQCInspect(t *testing.T) {
 	s := newScene(t)
 	file := s.qc.File()
@@ -230,7 +229,7 @@ func TestQCInspect(t *testing.T) {
 	command(t, nil, "qc", "inspect", path(encodeQCFile(t, file))).expect(t, cli.ExitOK, "NOT VERIFIED: ", "cannot be decoded: hex string without 0x prefix")
 	command(t, nil, "qc", "inspect", path([]byte("hello"))).expect(t, cli.ExitUsage, "cannot be decoded, it is not the JSON of a QC file")
 	command(t, nil, "qc", "inspect", path([]byte(`{"schema":"other/v1"}`))).expect(t, cli.ExitUsage, `has schema "other/v1": a QC file has "allegro.qc/v1"`)
-	command(t, nil, "qc", "inspect").expect(t, cli.ExitUsage, "allegro: qc inspect wants one FILE")
+	command(t, nil, "qc", "inspect").expect(t, cli.ExitUsage, "allegro qc inspect requires FILE")
 }
 
 // qcBytes is the RLP form of a QC, so that tests can forge one.
@@ -247,7 +246,7 @@ type qcBytes struct {
 	}
 }
 
-// forge returns the QC file with changed bytes. The view stays as it was.
+// forge returns the QC file with a modified encoded QC and the original view.
 func (s *scene) forge(t *testing.T, change func(*qcBytes)) []byte {
 	t.Helper()
 	var b qcBytes

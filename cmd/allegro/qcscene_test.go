@@ -26,7 +26,7 @@ type scene struct {
 	qc      *fastpay.QC
 }
 
-// Names of the validators; their keys follow from them.
+// Each validator's key is derived from its name.
 var validatorNames = []string{"dave", "edgar", "frida", "gustav"}
 
 func validatorKey(name string) ed25519.PrivateKey {
@@ -77,7 +77,7 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-// certify lets all validators vote for tx.
+// certify returns a QC for tx from the votes of all validators.
 func (s *scene) certify(t *testing.T, c *fastpay.Committee, tx *fastpay.Tx) *fastpay.QC {
 	t.Helper()
 	var votes []*fastpay.Certificate
@@ -85,7 +85,7 @@ func (s *scene) certify(t *testing.T, c *fastpay.Committee, tx *fastpay.Tx) *fas
 		key := validatorKey(name)
 		index, ok := c.Index(key.Public().(ed25519.PublicKey))
 		if !ok {
-			t.Fatalf("%s is no member", name)
+			t.Fatalf("%s is not in the committee", name)
 		}
 		ids := []fastpay.ID{tx.ID()}
 		root, err := fastpay.BatchRoot(ids)
@@ -116,7 +116,7 @@ func (s *scene) networkPath(t *testing.T) string {
 	return write(t, "network.toml", data)
 }
 
-// file is the QC file.
+// file returns the content of the QC file.
 func (s *scene) file(t *testing.T) []byte { return encodeQCFile(t, s.qc.File()) }
 
 func encodeQCFile(t *testing.T, f fastpay.QCFile) []byte {
@@ -128,8 +128,7 @@ func encodeQCFile(t *testing.T, f fastpay.QCFile) []byte {
 	return data
 }
 
-// files writes variants of a file into one directory and returns the path of
-// the i-th.
+// files returns a function that writes data to a new temporary file and returns its path.
 func files(t *testing.T) func(data []byte) string {
 	dir, n := t.TempDir(), 0
 	return func(data []byte) string {

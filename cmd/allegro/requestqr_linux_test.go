@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestAQRCodeFitsItsTerminal: it is drawn where it can be read, and where it is asked for.
+// A QR code is printed if it fits the terminal or if --qr is set.
 func TestAQRCodeFitsItsTerminal(t *testing.T) {
 	code, err := qr.New("allegro:")
 	require.NoError(t, err)
@@ -35,7 +35,7 @@ func TestAQRCodeFitsItsTerminal(t *testing.T) {
 			require.NoError(t, unix.IoctlSetWinsize(int(tty.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Col: uint16(c.columns), Row: 24}))
 			shown := make(chan []byte, 1)
 			go func() {
-				data, _ := io.ReadAll(screen) // ends in an error once nobody has the terminal
+				data, _ := io.ReadAll(screen) // fails when the terminal is closed
 				shown <- data
 			}()
 			var said bytes.Buffer

@@ -14,8 +14,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// TestScripts runs command lines as a person types them, each in a process of its
-// own. No script meets the homes of whoever runs the tests.
+// TestScripts runs the scripts in testdata, with each command in its own process. HOME is redirected, so that no script
+// touches the user's real homes.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
@@ -34,7 +34,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// exits runs a program and checks the code that it ends with: exits N PROGRAM ARGS.
+// exits runs a program and checks its exit code: exits N PROGRAM ARGS.
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits N program [args…]")
@@ -55,14 +55,13 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 const (
-	// untilPatience is when until gives up: far beyond what it waits for on any machine.
+	// untilPatience is the timeout of until, generous enough for any machine.
 	untilPatience = 2 * time.Minute
-	// untilPause leaves the machine to those that are waited for.
+	// untilPause leaves CPU time to the processes that until waits for.
 	untilPause = 250 * time.Millisecond
 )
 
-// until runs a program again until it prints what it should: until REGEXP PROGRAM ARGS.
-// How the program ends does not matter.
+// until repeats a program until its output matches: until REGEXP PROGRAM ARGS. It ignores the exit code.
 func until(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: until REGEXP program [args…]")

@@ -23,9 +23,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// Commands of scripts that work on networks of processes.
+// Script commands for testnets of real processes.
 
-// stopTestnet stops what a script has left running.
+// stopTestnet stops any testnet that a script left running.
 func stopTestnet(t *testing.T, dir string) {
 	program, err := exec.LookPath("allegro")
 	if err != nil {
@@ -34,7 +34,7 @@ func stopTestnet(t *testing.T, dir string) {
 	}
 	n, err := processes.Open(dir, program)
 	if err != nil {
-		return // the script had none
+		return // the script created no testnet
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -43,8 +43,7 @@ func stopTestnet(t *testing.T, dir string) {
 	}
 }
 
-// firstTx sets TX to the first payment of the list that the last command printed:
-// firsttx FILE, which keeps the list.
+// firstTx sets TX to the first payment in the list that the last command printed, and saves the list: firsttx FILE.
 func firstTx(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: firsttx FILE")
@@ -66,11 +65,11 @@ func flip(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	text := []byte(ts.ReadFile(args[0]))
 	at := strings.Index(string(text), `"qc": "0x`) + len(`"qc": "0x`) + 400
-	text[at] ^= 1 // a hex digit stays one
+	text[at] ^= 1 // the result is still a hex digit
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), text, 0o644))
 }
 
-// kill9 kills a peer of a testnet as a power cut would: kill9 DIR NAME.
+// kill9 kills a testnet peer with SIGKILL: kill9 DIR NAME.
 func kill9(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: kill9 DIR NAME")
@@ -84,11 +83,10 @@ func kill9(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(syscall.Kill(pid, syscall.SIGKILL))
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	ts.Check(n.Stop(ctx, args[1])) // returns when it is gone
+	ts.Check(n.Stop(ctx, args[1])) // waits until the process has exited
 }
 
-// target sets TARGET to where the file that Prometheus reads says that a peer serves its
-// metrics: target DIR NAME.
+// target sets TARGET to a peer's metrics address in the testnet's Prometheus target file: target DIR NAME.
 func target(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: target DIR NAME")
@@ -107,8 +105,9 @@ func target(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Fatalf("no target is %s in %v", args[1], entries)
 }
 
-// requested reads the payment request that the last command printed: requested. URI is what
-// it is, PASTED the same as people paste it, HASH its note's; OTHERNETWORK and OTHERTOKEN are URIs that ask for something else.
+// requested reads the payment request that the last command printed, and sets these variables: URI; PASTED, the URI
+// with the whitespace and capitals of a careless paste; HASH, the hash of its note; and OTHERNETWORK and OTHERTOKEN,
+// URIs with a different network or asset.
 func requested(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 0 {
 		ts.Fatalf("usage: requested")
@@ -128,7 +127,7 @@ func requested(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv("OTHERTOKEN", other.String())
 }
 
-// shorten makes the payments of a testnet that has not run live for seconds: shorten DIR.
+// shorten reduces the default payment lifetime of a testnet that has not started yet to seconds: shorten DIR.
 func shorten(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: shorten DIR")
@@ -146,8 +145,8 @@ func shorten(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// mute gives the validators of a testnet that has not run a chain node that takes no
-// transactions, so that nothing reaches the chain: mute DIR.
+// mute points the validators of a testnet that has not started yet at a node that refuses transactions, so that they
+// settle nothing: mute DIR.
 func mute(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: mute DIR")

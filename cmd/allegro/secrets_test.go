@@ -19,9 +19,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// secretless checks that no log of a testnet's peers tells a secret of one of them:
-// secretless DIR TEXT…, where each TEXT is one more. Each peer has what it prints, and
-// log.ndjson.
+// secretless checks that no peer's log contains any peer's secret: secretless DIR TEXT…, where each TEXT is an
+// additional secret. It reads both the captured output and log.ndjson.
 func secretless(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 {
 		ts.Fatalf("usage: secretless DIR TEXT…")
@@ -44,15 +43,14 @@ func secretless(ts *testscript.TestScript, neg bool, args []string) {
 			ts.Check(err)
 			for _, secret := range secrets {
 				if strings.Contains(string(log), secret) {
-					ts.Fatalf("%s tells the secret %s", path, secret)
+					ts.Fatalf("%s contains the secret %s", path, secret)
 				}
 			}
 		}
 	}
 }
 
-// secretsOf are the secrets of a home in all forms in which a program prints them: keys,
-// passwords and the secret of a webhook.
+// secretsOf returns a home's keys, password and webhook secret, in every form in which a program might print them.
 func secretsOf(dir string) (secrets []string, err error) {
 	h, err := home.Open(dir, func(string) (string, bool) { return "", false })
 	if err != nil {
@@ -71,7 +69,7 @@ func secretsOf(dir string) (secrets []string, err error) {
 	switch {
 	case err == nil:
 		key(vote.Seed())
-	case !errors.Is(err, home.ErrNoKey): // a validator's alone
+	case !errors.Is(err, home.ErrNoKey): // only a validator has a vote key
 		return nil, err
 	}
 	for _, path := range []string{h.PasswordPath(), h.SecretPath()} {
@@ -79,7 +77,7 @@ func secretsOf(dir string) (secrets []string, err error) {
 		switch {
 		case err == nil:
 			secrets = append(secrets, strings.TrimPrefix(strings.TrimSpace(string(text)), "whsec_"))
-		case !errors.Is(err, fs.ErrNotExist): // an aggregator has no account, and few have a webhook
+		case !errors.Is(err, fs.ErrNotExist): // an aggregator has no password, and most peers have no webhook
 			return nil, err
 		}
 	}

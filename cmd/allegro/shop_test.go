@@ -32,16 +32,15 @@ import (
 const (
 	shopPayers   = 8
 	shopPayments = shopManyPayments + 1
-	// shopManyPayments come from all payers at once.
+	// shopManyPayments is the number of payments that the payers make concurrently.
 	shopManyPayments = 1_000
-	// shopFailures are payments that the shop accepts and the chain then does not.
+	// shopFailures is the number of payments that the shop accepts and that then fail on the chain.
 	shopFailures = 3
 )
 
-// A shop is paid a thousand times by many payers over the real network. Its peer is killed
-// three times meanwhile, and the program that is told of its orders twice. Each order is
-// released exactly once; payments that fail after they were accepted are reported; all
-// others come to be final.
+// A shop receives a thousand payments from many payers over real sockets. Meanwhile its peer is killed three times and
+// its webhook receiver twice. Each order is released exactly once, payments that fail after acceptance are reported,
+// and all others become final.
 func TestShopReleasesEachOrderOnce(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -51,7 +50,7 @@ func TestShopReleasesEachOrderOnce(t *testing.T) {
 	g, ctx := errgroup.WithContext(ctx)
 	t.Cleanup(func() {
 		cancel()
-		_ = g.Wait() // what it failed with is told below
+		_ = g.Wait() // the error is checked below
 	})
 	for _, payer := range s.payers {
 		peer := s.client(payer)
@@ -61,8 +60,8 @@ func TestShopReleasesEachOrderOnce(t *testing.T) {
 	go func() { paid <- g.Wait() }()
 
 	for _, kill := range []struct {
-		at    int // orders that were released
-		whose func()
+		at     int // number of released orders
+		victim func()
 	}{
 		{shopPayments / 8, s.killPeer},
 		{shopPayments / 4, s.receiver.kill},
@@ -70,34 +69,33 @@ func TestShopReleasesEachOrderOnce(t *testing.T) {
 		{shopPayments / 2, s.receiver.kill},
 		{shopPayments * 5 / 8, s.killPeer},
 	} {
-		s.await(func(told map[orders.Kind]int) bool { return told[orders.KindAccepted] >= kill.at })
-		kill.whose()
+		s.await(func(counts map[orders.Kind]int) bool { return counts[orders.KindAccepted] >= kill.at })
+		kill.victim()
 	}
 	require.NoError(t, <-paid)
-	failing := s.payInVain()
-	s.await(func(told map[orders.Kind]int) bool {
-		return told[orders.KindFinal] == shopPayments && told[orders.KindReversed] == shopFailures
+	failing := s.payUnfunded()
+	s.await(func(counts map[orders.Kind]int) bool {
+		return counts[orders.KindFinal] == shopPayments && counts[orders.KindReversed] == shopFailures
 	})
 	s.requireReleasedOnce(failing)
 }
 
-// shop is a lab in which a client is told of its orders.
+// shop is a lab in which one client delivers its orders to a webhook receiver.
 type shop struct {
 	*lab
 	name, address string
 	payers        []string
-	drained       string // a payer who moves the money away
+	drained       string // the payer that moves its money away
 	receiver      *receiver
 }
 
 func newShop(t *testing.T) *shop {
 	t.Helper()
 	accounts := testnet.SceneAccounts(shopPayers + 1)
-	// Under the race detector a thousand payments, which each of twelve processes verifies,
-	// take minutes: these are the programs that people run.
+	// Build ordinary binaries. Under the race detector, twelve processes take minutes to verify a thousand payments.
 	dir := t.TempDir()
 	for _, program := range []string{".", "../../docs/examples/receiver"} {
-		out, err := exec.Command("go", "run", "-exec", "cp", program, dir).CombinedOutput() // what go run links it keeps
+		out, err := exec.Command("go", "run", "-exec", "cp", program, dir).CombinedOutput() // unlike go build, go run caches the linked binary
 		require.NoError(t, err, "%s", out)
 	}
 	s := &shop{lab: newLabOf(t, filepath.Join(dir, "allegro"), 10*time.Minute, 2, func(spec *processes.Spec) {
@@ -123,7 +121,7 @@ func newShop(t *testing.T) *shop {
 	return s
 }
 
-// payMany makes payments to the shop, each once the one before is certified.
+// payMany makes n payments to the shop, each after the previous one is certified.
 func (s *shop) payMany(ctx context.Context, peer *api.Client, payer string, n int) error {
 	for i := range n {
 		if _, err := s.payShop(ctx, peer, "0.01", fmt.Sprintf("%s %d", payer, i)); err != nil {
@@ -161,27 +159,27 @@ func (s *shop) client(name string) *api.Client {
 	return peer
 }
 
-// killPeer kills the shop's peer, and starts it again.
+// killPeer kills and restarts the shop's peer.
 func (s *shop) killPeer() {
 	s.t.Helper()
 	s.kill(s.name)
 	s.start(s.name)
 }
 
-// payInVain pays the shop with money that a transaction in the chain's pool moves away with
-// the next block. It returns the payments.
-func (s *shop) payInVain() []string {
+// payUnfunded pays the shop with money that a pending chain transaction moves away in the next block. It returns the
+// IDs of the payments.
+func (s *shop) payUnfunded() []string {
 	s.t.Helper()
 	accepted := func(n int) {
 		s.t.Helper()
-		s.await(func(told map[orders.Kind]int) bool { return told[orders.KindAccepted] == n })
+		s.await(func(counts map[orders.Kind]int) bool { return counts[orders.KindAccepted] == n })
 	}
 	peer := s.client(s.drained)
 	s.wait(s.name, "quorum")
 	_, err := s.payShop(s.ctx, peer, "0.01", "the last good one")
 	require.NoError(s.t, err)
 	accepted(shopPayments)     // so that the shop's peer has read this payer's lane
-	s.wait(s.drained, "block") // four seconds are left
+	s.wait(s.drained, "block") // the next block is four seconds away
 	home, err := s.Home(s.drained)
 	require.NoError(s.t, err)
 	require.NoError(s.t, moveAway(s.ctx, home, s.ChainURL(), 14*testnet.Dollar))
@@ -194,20 +192,20 @@ func (s *shop) payInVain() []string {
 	return ids
 }
 
-// await waits until what the receiver has noted is enough.
-func (s *shop) await(enough func(told map[orders.Kind]int) bool) {
+// await waits until the receiver's message counts satisfy enough.
+func (s *shop) await(enough func(counts map[orders.Kind]int) bool) {
 	s.t.Helper()
-	var told map[orders.Kind]int
-	for told = s.receiver.told(); !enough(told); told = s.receiver.told() {
-		require.NoError(s.t, s.ctx.Err(), "the receiver was told %v", told)
+	var counts map[orders.Kind]int
+	for counts = s.receiver.counts(); !enough(counts); counts = s.receiver.counts() {
+		require.NoError(s.t, s.ctx.Err(), "the receiver has logged %v", counts)
 		select {
 		case <-s.ctx.Done():
-		case <-time.After(100 * time.Millisecond): // a file that grows
+		case <-time.After(100 * time.Millisecond): // poll the log file
 		}
 	}
 }
 
-// requireReleasedOnce compares what the receiver noted with what was paid.
+// requireReleasedOnce compares the receiver's log with the payments.
 func (s *shop) requireReleasedOnce(failing []string) {
 	s.t.Helper()
 	ends := make(map[string]orders.Kind) // by tx id
@@ -228,11 +226,11 @@ func (s *shop) requireReleasedOnce(failing []string) {
 	for _, id := range failing {
 		require.Equal(s.t, orders.KindReversed, ends[id], "order %s", id)
 	}
-	// The chain agrees: what the orders that are final come to is on the account.
+	// The balance on the chain matches the total of the final orders.
 	s.requireBalances(map[string]string{s.name: fmt.Sprint(5*testnet.Dollar + shopPayments*testnet.Dollar/100)})
 }
 
-// receiver is the program of docs/examples that the shop's peer tells of its orders.
+// receiver runs the example webhook receiver from docs/examples.
 type receiver struct {
 	t       *testing.T
 	program string
@@ -248,7 +246,7 @@ func newReceiver(t *testing.T, s *shop, program, dir string) *receiver {
 	t.Helper()
 	r := &receiver{t: t, program: program, secret: filepath.Join(dir, "webhook.secret"), log: filepath.Join(t.TempDir(), "orders.log")}
 	require.NoError(t, os.WriteFile(r.secret, []byte("whsec_"+base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{7}, 32))), 0o600))
-	listener, err := net.Listen("tcp", "127.0.0.1:0") // a port that is free, also for its next run
+	listener, err := net.Listen("tcp", "127.0.0.1:0") // find a free port, which restarts reuse
 	require.NoError(t, err)
 	r.address = listener.Addr().String()
 	require.NoError(t, listener.Close())
@@ -258,7 +256,7 @@ func newReceiver(t *testing.T, s *shop, program, dir string) *receiver {
 			r.stop()
 		}
 		if t.Failed() {
-			t.Logf("the receiver says:\n%s", r.output.String()[max(0, r.output.Len()-3000):])
+			t.Logf("receiver output:\n%s", r.output.String()[max(0, r.output.Len()-3000):])
 		}
 	})
 	return r
@@ -277,20 +275,20 @@ func (r *receiver) stop() {
 	r.process = nil
 }
 
-// kill ends it as a power cut would, and starts it again.
+// kill kills and restarts the receiver.
 func (r *receiver) kill() {
 	r.t.Helper()
 	r.stop()
 	r.start()
 }
 
-// message is a line of what the receiver notes.
+// message is a line of the receiver's log.
 type message struct {
 	id   string
 	kind orders.Kind
 }
 
-// messages are what it has noted as it is now; the last line may be torn.
+// messages reads the receiver's log, ignoring an incomplete last line.
 func (r *receiver) messages() (out []message) {
 	data, err := os.ReadFile(r.log)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -305,8 +303,8 @@ func (r *receiver) messages() (out []message) {
 	return out
 }
 
-// told counts them.
-func (r *receiver) told() map[orders.Kind]int {
+// counts returns the number of logged messages of each kind.
+func (r *receiver) counts() map[orders.Kind]int {
 	counts := make(map[orders.Kind]int)
 	for _, m := range r.messages() {
 		counts[m.kind]++

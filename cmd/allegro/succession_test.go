@@ -21,12 +21,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// longestWait is how long a payment may wait for its quorum while a committee takes over.
+// longestWait is how long a payment may wait for its quorum during a committee change.
 const longestWait = 20 * time.Second
 
-// TestCommitteeChangesWhilePeoplePay does what docs/runbook.md says: of four validators one loses its disk and is
-// replaced, one gets another vote key, and two are started again, while a wallet pays every second. No payment fails,
-// and nobody carries a file to the wallet.
+// TestCommitteeChangesWhilePeoplePay follows docs/runbook.md while a wallet pays every second. Of four validators, one
+// loses its disk and is replaced, one rotates its vote key, and two restart. No payment fails, and the wallet needs no
+// new network file.
 func TestCommitteeChangesWhilePeoplePay(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 4, func(s *processes.Spec) { s.MaxLife = 30 * time.Second })
@@ -46,9 +46,9 @@ func TestCommitteeChangesWhilePeoplePay(t *testing.T) {
 	id := filepath.Join(t.TempDir(), "grace.json")
 	require.NoError(t, os.WriteFile(id, []byte(described), 0o600))
 	l.start("grace")
-	l.change("2", []string{"dave", "edgar", "frank"}, "dave", "committee", "propose", "--replace", "grace="+id)
+	l.changeCommittee("2", []string{"dave", "edgar", "frank"}, "dave", "committee", "propose", "--replace", "grace="+id)
 
-	l.change("3", []string{"dave", "edgar", "grace"}, "edgar", "key", "rotate")
+	l.changeCommittee("3", []string{"dave", "edgar", "grace"}, "edgar", "key", "rotate")
 	for _, name := range []string{"dave", "frank"} {
 		require.NoError(t, l.Stop(l.ctx, name))
 		l.start(name)
@@ -61,7 +61,7 @@ func TestCommitteeChangesWhilePeoplePay(t *testing.T) {
 	require.Equal(t, "3", c.Epoch)
 }
 
-// A proposal that is made while another one is chosen has the changes of that one, whose place it takes.
+// A proposal that replaces an already chosen one keeps its changes.
 func TestAProposalKeepsWhatWasChosen(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, func(s *processes.Spec) { s.MaxLife, s.Clients = 30*time.Second, s.Clients[:1] })
@@ -72,9 +72,9 @@ func TestAProposalKeepsWhatWasChosen(t *testing.T) {
 	l.command(0, "dave", "committee", "approve", first.Hash)
 	require.Eventually(t, func() bool {
 		shown, _ := l.command(0, "dave", "committee", "show")
-		return strings.Contains(shown, "another committee takes office at ")
+		return strings.Contains(shown, "the next committee starts at ")
 	}, patience, 200*time.Millisecond)
-	for range 2 { // typed again, the same key is proposed
+	for range 2 { // repeating the command proposes the same key
 		l.read("dave", &second, "key", "rotate", "--start", "now+11m")
 		require.Equal(t, uint64(2), second.Members[0].Weight)
 		require.NotEqual(t, first.Members[0].Key, second.Members[0].Key)
@@ -82,15 +82,15 @@ func TestAProposalKeepsWhatWasChosen(t *testing.T) {
 	l.command(0, "dave", "committee", "approve", second.Hash)
 	require.Eventually(t, func() bool {
 		shown, _ := l.command(0, "dave", "committee", "show")
-		return strings.Contains(shown, second.Hash+"\n  by dave: epoch 2, in office from "+format.Date(second.Start)+"\n  chosen\n")
+		return strings.Contains(shown, second.Hash+"\n  by dave: epoch 2, starts at "+format.Date(second.Start)+"\n  chosen\n")
 	}, patience, 200*time.Millisecond)
 	l.read("dave", &first, "key", "rotate", "--start", "now+12m")
 	require.Equal(t, second.Members, first.Members, "the key that was chosen")
 }
 
-// change has a validator propose a committee and operators approve it, and waits until the wallet knows that it is
-// in office.
-func (l *lab) change(epoch string, operators []string, by string, args ...string) {
+// changeCommittee proposes a committee through one validator, approves it through the given operators, and waits until
+// the wallet sees it active.
+func (l *lab) changeCommittee(epoch string, operators []string, by string, args ...string) {
 	l.t.Helper()
 	var p api.Proposal
 	l.read(by, &p, append(args, "--start", "now+38s")...)
@@ -105,7 +105,7 @@ func (l *lab) change(epoch string, operators []string, by string, args ...string
 	}
 }
 
-// keepPaying pays every second until it is told to end.
+// keepPaying pays every second until ended is closed.
 func (l *lab) keepPaying(to string, ended <-chan struct{}) error {
 	home, err := l.Home("alice")
 	if err != nil {

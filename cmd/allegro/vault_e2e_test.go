@@ -25,7 +25,8 @@ func fundHome(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(ts.Exec("allegro", "devchain", "fund", "--home", h.Dir(), h.Config().Client.Account.String()+"="+args[1]))
 }
 
-// makeContract lets a home's account make its first contract, which can call nobody, and sets CONTRACT to it: contract HOME.
+// makeContract deploys an empty contract with the first transaction of a home's account, and sets CONTRACT to its
+// address: contract HOME.
 func makeContract(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: contract HOME")

@@ -16,7 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The commands that change a committee know that members of a vault have a voter, which changes with the vote key.
+// In a vault, the commands that change a committee also update a validator's vault key, which is derived from its vote
+// key.
 func TestCommitteeChangesInAVault(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, func(s *processes.Spec) {
@@ -24,7 +25,7 @@ func TestCommitteeChangesInAVault(t *testing.T) {
 	})
 	l.up()
 	_, refused := l.command(cli.ExitUsage, "dave", "committee", "propose", "--tip", "1")
-	require.Contains(t, refused.Stderr, "leave out --tip")
+	require.Contains(t, refused.Stderr, "--tip and --gas-limit do not apply to a vault")
 	dir := t.TempDir()
 	running, stopped, exported := filepath.Join(dir, "running.json"), filepath.Join(dir, "stopped.json"), filepath.Join(dir, "network.toml")
 	describe := func(file string) {
@@ -55,7 +56,7 @@ func TestCommitteeChangesInAVault(t *testing.T) {
 	_, refused = l.command(cli.ExitUsage, "dave", "committee", "new", "--network", exported)
 	require.Contains(t, refused.Stderr, "let its running validators choose the next")
 
-	for _, id := range []string{running, stopped} { // the first key is new to this committee, so its proof has to hold
+	for _, id := range []string{running, stopped} { // the original key is new to this committee, so its seat proof must verify
 		l.read("dave", &p, "committee", "propose", "--replace", "dave="+id)
 		require.Equal(t, file.Committees[0].Members[0].NodeKey, p.Members[0].NodeKey)
 	}

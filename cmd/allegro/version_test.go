@@ -29,7 +29,7 @@ func TestVersionOfBuild(t *testing.T) {
 		},
 	}
 	v := cli.VersionOf(info)
-	if v.Module != "example.org/allegro" || v.Version != "v1.2.3" || v.VCS == nil || *v.VCS != (cli.VCSDocument{"git", "0f1e2d", "2026-01-02T03:04:05Z", true}) {
+	if v.Module != "example.org/allegro" || v.Version != "v1.2.3" || v.VCS == nil || *v.VCS != (cli.VCSDocument{System: "git", Revision: "0f1e2d", Time: "2026-01-02T03:04:05Z", Modified: true}) {
 		t.Errorf("document is %+v with %+v", v, v.VCS)
 	}
 	if want := "  git revision 0f1e2d of 2026-01-02T03:04:05Z with local changes\n"; v.Text()[len(v.Text())-len(want):] != want {

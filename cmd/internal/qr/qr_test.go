@@ -9,8 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAQRCodeIsDrawnAsItIs: every module of the code is in the characters and in the
-// picture, and the edge around it is light.
+// The text and the PNG image both contain every module, and the border is light.
 func TestAQRCodeIsDrawnAsItIs(t *testing.T) {
 	code, err := New("allegro:0x3C44CdDdB6a900fa2b585dd299e03d12FA4293BC?network=" + strings.Repeat("0", 64))
 	require.NoError(t, err)
@@ -52,7 +51,7 @@ func TestAQRCodeIsDrawnAsItIs(t *testing.T) {
 	}
 }
 
-// TestTheLongestRequestHasAQRCode: what a request may be has room in one.
+// The longest valid payment request fits in a QR code.
 func TestTheLongestRequestHasAQRCode(t *testing.T) {
 	code, err := New(strings.Repeat("a", 2048))
 	require.NoError(t, err)

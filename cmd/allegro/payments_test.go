@@ -11,7 +11,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// What a stage rests on is told in full: which block, which transactions, which payment.
+// tx show prints all the evidence for a stage: the block, the transactions and the parent payment.
 func TestShowTellsTheEvidence(t *testing.T) {
 	block := func(cause fastpay.Cause) document.StageEvidence {
 		return document.StageEvidence{Cause: string(cause), Block: "7", BlockHash: "0xb10c", BlockTime: "1900000000"}
@@ -57,17 +57,17 @@ func TestShowTellsTheEvidence(t *testing.T) {
 				}
 			}
 			if tt.evidence.ChainTxHash == nil && strings.Contains(shown, "transaction 0x") {
-				t.Errorf("a transaction is named that there is not:\n%s", out.String())
+				t.Errorf("the output names a transaction although there is none:\n%s", out.String())
 			}
 		})
 	}
 	var out strings.Builder
 	if err := (cli.Printer{Out: &out}).Details(&document.Payment{TxID: "0x1d"}); err != nil || strings.Contains(out.String(), "evidence") {
-		t.Errorf("evidence without any: %v\n%s", err, out.String())
+		t.Errorf("evidence is printed although there is none: %v\n%s", err, out.String())
 	}
 }
 
-// An account that moved money past Allegro may have promised more than it holds.
+// Amounts may be negative: an account that moved money outside Allegro may have promised more than it holds.
 func TestAmountsAreWrittenForPeople(t *testing.T) {
 	decimals, symbol := uint8(6), "pathUSD"
 	for units, want := range map[string]string{

@@ -24,26 +24,26 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// refused runs a command line that must end with a proposal, and returns the first text that
-// matches a pattern in what is told.
+// refused runs a command line that must fail, and returns the last submatch of a pattern in its error. The tests in
+// this file follow the remedy that an error suggests, and check that it works.
 func refused(t *testing.T, proposes string, args ...string) string {
 	t.Helper()
 	r := command(t, nil, args...)
 	require.NotEqual(t, cli.ExitOK, r.exit, "%q", args)
 	found := regexp.MustCompile(proposes).FindStringSubmatch(r.errors)
-	require.NotNil(t, found, "%q is told %s", args, r.errors)
+	require.NotNil(t, found, "%q printed %s", args, r.errors)
 	return found[len(found)-1]
 }
 
-// done runs a command line that must go well, and returns its output and its notes.
+// done runs a command line that must succeed, and returns its standard output and standard error.
 func done(t *testing.T, args ...string) string {
 	t.Helper()
 	r := command(t, nil, args...)
-	require.Equal(t, cli.ExitOK, r.exit, "%q is told %s", args, r.errors)
+	require.Equal(t, cli.ExitOK, r.exit, "%q printed %s", args, r.errors)
 	return r.stdout + r.stderr
 }
 
-// TestWhoNamesAWrongFolderFindsAHome: a folder with something in it becomes none by init.
+// The error for a non-empty directory does not suggest init, which would refuse it too.
 func TestWhoNamesAWrongFolderFindsAHome(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "notes"), nil, 0o600))
@@ -55,20 +55,20 @@ func TestWhoNamesAWrongFolderFindsAHome(t *testing.T) {
 	done(t, "id", "--home", filepath.Join(folder, "alice"))
 }
 
-// TestWhoForgetsAFlagAddsTheOneThatIsAskedFor, which the home can have.
+// The error about a missing flag suggests only values that are valid for the home.
 func TestWhoForgetsAFlagAddsTheOneThatIsAskedFor(t *testing.T) {
 	h, out := newHome(t, p2p.RoleClient), filepath.Join(t.TempDir(), "p2p.key")
 	export := []string{"key", "export", "--home", h.Dir(), "--kind", "p2p"}
-	kind := refused(t, `works on one kind of key, not "": add (.*)`, "key", "new", "--home", h.Dir())
+	kind := refused(t, `requires a kind of key, got "": add (.*)`, "key", "new", "--home", h.Dir())
 	again := append([]string{"key", "new", "--home", h.Dir()}, strings.Fields(kind)...)
 	refused(t, "p2p.key is there already: move it away first", again...)
 	require.NoError(t, os.Rename(h.IdentityPath(), out))
 	done(t, again...)
 
-	refused(t, "name a new file with --out", export...)
-	refused(t, "is there already: name a new file with --out", append(export, "--out", out)...)
+	refused(t, "requires --out FILE", export...)
+	refused(t, "already exists: name a new file with --out", append(export, "--out", out)...)
 	deeper := filepath.Join(filepath.Dir(out), "copies", "p2p.key")
-	refused(t, "make its folder first", append(export, "--out", deeper)...)
+	refused(t, "create its directory first", append(export, "--out", deeper)...)
 	require.NoError(t, os.Mkdir(filepath.Dir(deeper), 0o700))
 	done(t, append(export, "--out", deeper)...)
 
@@ -84,47 +84,47 @@ func TestWhoForgetsAFlagAddsTheOneThatIsAskedFor(t *testing.T) {
 	done(t, made("b", "--role", "aggregator", "-o", "json")...)
 }
 
-// TestACommitteeIsMadeAsItsErrorsSay: whoever starts with nothing but a name is led to a network.
+// The errors of committee new lead from a bare name to a valid network.
 func TestACommitteeIsMadeAsItsErrorsSay(t *testing.T) {
 	folder := t.TempDir()
 	id, network := filepath.Join(folder, "dave.json"), filepath.Join(folder, "network.toml")
 	made := func(more ...string) []string {
 		return append([]string{"committee", "new", "--network", network}, more...)
 	}
-	refused(t, "make one with --create NAME", made()...)
-	refused(t, "hint: --add ID.json adds a member; allegro id -o json prints", made("--create", "ours")...)
+	refused(t, "create one with --create NAME", made()...)
+	refused(t, "hint: add a validator with --add ID.json; allegro id -o json prints", made("--create", "ours")...)
 	require.NoError(t, os.WriteFile(id, []byte(command(t, nil, "id", "-o", "json", "--home", newHome(t, p2p.RoleClient).Dir()).stdout), 0o600))
-	refused(t, "only a validator can be a member", made("--create", "ours", "--add", id)...)
+	refused(t, "only a validator can join a committee", made("--create", "ours", "--add", id)...)
 	require.NoError(t, os.WriteFile(id, []byte(command(t, nil, "id", "-o", "json", "--home", newHome(t, p2p.RoleValidator).Dir()).stdout), 0o600))
-	refused(t, "use whole seconds, or a part of one", made("--create", "ours", "--add", id, "--block-time", "1500ms")...)
-	refused(t, "is over already: begin with --start now", made("--create", "ours", "--add", id, "--start", "2020-01-01T00:00:00Z")...)
+	refused(t, "use whole seconds, or a fraction of a second", made("--create", "ours", "--add", id, "--block-time", "1500ms")...)
+	refused(t, "has already ended: choose a later start, such as now", made("--create", "ours", "--add", id, "--start", "2020-01-01T00:00:00Z")...)
 	done(t, made("--create", "ours", "--add", id, "--block-time", "1s", "--start", "now")...)
 
 	refused(t, "exists: name a new file with --network", made("--create", "ours", "--add", id)...)
 	done(t, "committee", "new", "--network", network+".2", "--create", "ours", "--add", id)
 	next := func(more ...string) []string { return made(append([]string{"--out", network + ".3"}, more...)...) }
-	later := refused(t, `epoch 1 ends at (\S+) and must end before another can begin: let it start then or later`, next("--start", "now+1h")...)
+	later := refused(t, `is before the end of epoch 1: choose (\S+) or later`, next("--start", "now+1h")...)
 	done(t, next("--start", later)...)
-	for _, tt := range []struct{ flag, wrong, asks, right string }{ // ASKED is what the error asks for
-		{"--length", "1s", "want more than ([^,]+),", "ASKED1ms"},
-		{"--length", "100000h", "at most (.*) are possible", "ASKED"},
+	for _, tt := range []struct{ flag, wrong, asks, right string }{ // ASKED stands for the value that the error suggests
+		{"--length", "1s", `it must exceed (\S+)`, "ASKED1ms"},
+		{"--length", "100000h", "at most ([^,]+),", "ASKED"},
 		{"--weight", "validator=0", `want between 1 and 2\^32`, "validator=4294967296"},
-		{"--weight", "validator", "want NAME=W with a whole number", "validator=2"},
+		{"--weight", "validator", "is not NAME=W with a whole number", "validator=2"},
 		{"--weight", "validater=2", "did you mean (.*)\\?", "ASKED=2"},
-		{"--replace", id, "want NAME=ID.json", "validator=" + id},
-		{"--replace", "mallory=" + id, "there are (.*)", "ASKED=" + id},
+		{"--replace", id, "is not NAME=ID.json", "validator=" + id},
+		{"--replace", "mallory=" + id, "the committee has (.*)", "ASKED=" + id},
 	} {
 		asked := refused(t, tt.asks, next(tt.flag, tt.wrong)...)
 		done(t, next(tt.flag, strings.Replace(tt.right, "ASKED", asked, 1))...)
 	}
-	for wrong, asks := range map[string]string{"tomorrow": `want one like (\S+), Unix seconds`, "now-1h": `want now\+DURATION like (\S+)`} {
+	for wrong, asks := range map[string]string{"tomorrow": `use a date such as (\S+), Unix seconds`, "now-1h": `use now\+DURATION, such as (\S+)`} {
 		example := refused(t, asks, next("--start", wrong)...)
 		_, err := committee.ParseTime(example, time.Now())
 		require.NoError(t, err)
 	}
 }
 
-// TestADevchainStartsAsItsErrorsSay: in the words of its flags.
+// The errors of devchain name the flags that fix them.
 func TestADevchainStartsAsItsErrorsSay(t *testing.T) {
 	key := "0x" + strings.Repeat("11", 32)
 	refused(t, "leave it out, or add --fork t3", "devchain", "--validator", key)
@@ -140,7 +140,7 @@ func TestADevchainStartsAsItsErrorsSay(t *testing.T) {
 	startDevchain(t, io.Discard, kept...).end()
 }
 
-// TestABalanceIsWrittenAsItsErrorSays, in the file of --alloc and for --fund.
+// The errors about a balance in --alloc or --fund show the correct form.
 func TestABalanceIsWrittenAsItsErrorSays(t *testing.T) {
 	token := tempo.PathUSD.Hex()
 	for _, tt := range []struct{ wrong, says, right string }{
@@ -158,7 +158,7 @@ func TestABalanceIsWrittenAsItsErrorSays(t *testing.T) {
 	require.NoError(t, dev.Fund(make(dev.Allocation), aliceText+"=15"))
 }
 
-// TestWhoMistypesACommandFindsIt by the guess and by the page of help that are named.
+// The guess for a mistyped command or flag, and the suggested help page, both exist.
 func TestWhoMistypesACommandFindsIt(t *testing.T) {
 	meant := refused(t, `did you mean (\w+)\?`, "verson")
 	done(t, meant)
@@ -172,7 +172,7 @@ func TestWhoMistypesACommandFindsIt(t *testing.T) {
 	done(t, "qc", "verify", file, "--network", s.networkPath(t))
 }
 
-// TestAMetricsPageIsNamedAsTheErrorsSay: each example is understood.
+// The example addresses and filters in the errors of metrics are valid.
 func TestAMetricsPageIsNamedAsTheErrorsSay(t *testing.T) {
 	for _, wrong := range []string{"nowhere", "ftp://127.0.0.1:9460"} {
 		_, err := inspect.MetricsURL(wrong)
@@ -192,10 +192,10 @@ func TestAMetricsPageIsNamedAsTheErrorsSay(t *testing.T) {
 	}
 }
 
-// TestACommandForAFolderWithASpaceIsOneForAShell: macOS keeps homes in one.
+// Suggested commands quote paths for a shell. On macOS the default home contains a space.
 func TestACommandForAFolderWithASpaceIsOneForAShell(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "Application Support")
-	advice := refused(t, "hint: allegro (init .*) makes one there", "id", "--home", dir)
+	advice := refused(t, "hint: allegro (init .*) creates one", "id", "--home", dir)
 	run := func(line string) {
 		out, err := exec.CommandContext(t.Context(), "sh", "-c", line).CombinedOutput()
 		require.NoError(t, err, "%s: %s", line, out)
@@ -211,7 +211,7 @@ func TestACommandForAFolderWithASpaceIsOneForAShell(t *testing.T) {
 	done(t, "config", "validate", "--home", dir)
 }
 
-// TestANoteThatStartsWithADashIsTypedAsItIsShown: it is no flag.
+// A suggested command keeps a note that starts with a dash from being parsed as a flag.
 func TestANoteThatStartsWithADashIsTypedAsItIsShown(t *testing.T) {
 	for _, note := range []string{"INV-7", "-x"} {
 		require.NoError(t, understood("allegro request show --png FILE --home h "+cli.LastArg(note)))
@@ -219,7 +219,7 @@ func TestANoteThatStartsWithADashIsTypedAsItIsShown(t *testing.T) {
 	require.Error(t, understood("allegro request show --png FILE --home h -x"))
 }
 
-// TestAConfigurationIsMendedKeyByKey: what is still wrong is told each time.
+// config set reports the faults that remain after each change.
 func TestAConfigurationIsMendedKeyByKey(t *testing.T) {
 	h := newHome(t, p2p.RoleAggregator)
 	require.NoError(t, os.WriteFile(h.ConfigPath(), []byte("[node]\nrole = 'aggregator'\n[chain]\nrpc = 'node'\n[log]\nlevel = 'loud'\n"), 0o600))
@@ -228,7 +228,7 @@ func TestAConfigurationIsMendedKeyByKey(t *testing.T) {
 	require.NotContains(t, done(t, "config", "set", "log.level", "info", "--home", h.Dir()), "note")
 }
 
-// TestAProfileIsAskedForAsItsErrorsSay: all that is missing then is the peer.
+// After following the errors of profile, only the running peer is missing.
 func TestAProfileIsAskedForAsItsErrorsSay(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	profile := func(more ...string) []string {
@@ -244,13 +244,13 @@ func TestAProfileIsAskedForAsItsErrorsSay(t *testing.T) {
 	}
 }
 
-// TestAnEmptyListIsFilledAsItsNotesSay, and a list is asked for as its errors say.
+// The notes and errors of list commands suggest working commands and flags.
 func TestAnEmptyListIsFilledAsItsNotesSay(t *testing.T) {
 	h, err := home.Create(filepath.Join(t.TempDir(), "home"), home.DefaultConfig(p2p.RoleClient))
 	require.NoError(t, err)
 	require.NoError(t, h.SavePassword("secret"))
 	show := []string{"account", "show", "--home", h.Dir()}
-	advice := regexp.MustCompile("this home has no account: allegro (.*) makes one").FindStringSubmatch(done(t, show...))
+	advice := regexp.MustCompile("this home has no account: create one with allegro (.*)").FindStringSubmatch(done(t, show...))
 	require.NotNil(t, advice)
 	done(t, append(strings.Fields(advice[1]), "--light-kdf")...)
 	require.Regexp(t, `^0x\w+  in use`, done(t, show...))
@@ -267,28 +267,28 @@ func TestAnEmptyListIsFilledAsItsNotesSay(t *testing.T) {
 	require.NoError(t, ask())
 	var goesOn strings.Builder
 	cli.PrintCursor(&cli.Command{ErrWriter: &goesOn}, new("00ff"))
-	flag := regexp.MustCompile("there are more: (.*) goes on").FindStringSubmatch(goesOn.String())
+	flag := regexp.MustCompile("there are more entries: continue with (.*)").FindStringSubmatch(goesOn.String())
 	require.NotNil(t, flag)
 	require.NoError(t, ask(strings.Fields(flag[1])...))
 }
 
-// TestTheNextCommitteeIsProposedAsItsErrorsSay: all that is missing then is the validator, which is started next.
+// After following the errors of committee propose, only the running validator is missing.
 func TestTheNextCommitteeIsProposedAsItsErrorsSay(t *testing.T) {
 	h, folder := newHome(t, p2p.RoleValidator), t.TempDir()
 	id := filepath.Join(folder, "dave.json")
 	require.NoError(t, os.WriteFile(id, []byte(command(t, nil, "id", "-o", "json", "--home", h.Dir()).stdout), 0o600))
 	done(t, "committee", "new", "--network", h.NetworkPath(), "--create", "ours", "--add", id)
-	const notRunning = `does not run\s+hint: start it: (allegro validator run .*)`
+	const notRunning = `is not running\s+hint: start it: (allegro validator run .*)`
 	propose := func(more ...string) []string {
 		return append([]string{"committee", "propose", "--home", h.Dir()}, more...)
 	}
-	refused(t, "leave --start out, or let it start so long after", propose("--start", "now+1h")...)
+	refused(t, "use the default start, or one far enough after", propose("--start", "now+1h")...)
 	require.NoError(t, understood(refused(t, notRunning, propose()...)))
 	refused(t, notRunning, propose("--start", "now+48h")...)
-	for _, asks := range []string{"want more than the network's max_life, ([^,]+),", "at most (.*)"} {
+	for _, asks := range []string{"must be more than the network's max_life, ([^,]+),", "at most (.*)"} {
 		length, err := time.ParseDuration(refused(t, asks, propose("--length", "1s")...))
 		require.NoError(t, err)
-		if strings.HasPrefix(asks, "want more") {
+		if strings.HasPrefix(asks, "must be more") {
 			length += time.Second
 		}
 		refused(t, notRunning, propose("--length", length.String())...)
@@ -297,26 +297,26 @@ func TestTheNextCommitteeIsProposedAsItsErrorsSay(t *testing.T) {
 	shop := newHome(t, p2p.RoleClient)
 	require.NoError(t, os.Link(h.NetworkPath(), shop.NetworkPath()))
 	for _, args := range [][]string{{"committee", "propose"}, {"committee", "approve", "0x1d"}} {
-		refused(t, "name the home of one with --home", append(args, "--home", shop.Dir())...)
+		refused(t, "name a validator's home with --home", append(args, "--home", shop.Dir())...)
 		refused(t, notRunning, append(args, "--home", h.Dir())...)
 	}
 
 	export := []string{"committee", "export", "--home", h.Dir()}
-	refused(t, "name a new file with --out", export...)
+	refused(t, "requires --out FILE", export...)
 	done(t, append(export, "--out", filepath.Join(folder, "network.toml"))...)
 }
 
-// TestAVoteKeyWithoutASeatIsReplacedAsItsErrorSays: rotating is for one that has a seat.
+// key rotate refuses a key without a seat, and explains how to replace it instead.
 func TestAVoteKeyWithoutASeatIsReplacedAsItsErrorSays(t *testing.T) {
 	h, other := newHome(t, p2p.RoleValidator), newHome(t, p2p.RoleValidator)
 	id := write(t, "edgar.json", []byte(command(t, nil, "id", "-o", "json", "--home", other.Dir()).stdout))
 	done(t, "committee", "new", "--network", h.NetworkPath(), "--create", "ours", "--add", id)
-	advice := refused(t, "hint: allegro (.*) makes another key once the old one was moved away", "key", "rotate", "--home", h.Dir())
+	advice := refused(t, "hint: move the old key away, then create a new one with allegro (.*)", "key", "rotate", "--home", h.Dir())
 	require.NoError(t, os.Rename(h.VoteKeyPath(), h.VoteKeyPath()+".old"))
 	done(t, strings.Fields(advice)...)
 }
 
-// TestAConditionProposesCommandsForItsHome: a peer knows the command, and not how its home is typed.
+// The commands that a health condition suggests get the peer's --home, which the peer itself does not add.
 func TestAConditionProposesCommandsForItsHome(t *testing.T) {
 	rival := health.Bad(health.Down, "pay on: allegro account resume 0x1d", "somebody else pays")
 	others := health.Term(1, time.Unix(0, 0), time.Unix(1, 0), time.Time{}, time.Unix(2, 0))

@@ -22,8 +22,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// savedAs are a text as editors and shells save it, by how they do.
-func savedAs(text []byte) map[string][]byte {
+// encodings returns a text in the encodings that editors and shells produce, by name.
+func encodings(text []byte) map[string][]byte {
 	windows := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(string(text))) {
 		windows = append(windows, byte(unit), byte(unit>>8))
@@ -31,12 +31,12 @@ func savedAs(text []byte) map[string][]byte {
 	return map[string][]byte{"as it is": text, "with a byte-order mark": append([]byte("\ufeff"), text...), "as UTF-16": windows}
 }
 
-// TestFilesAreReadAsTheyAreSaved: whatever file a command takes, an editor or a shell may have
-// saved it in its own way. Contacts and payment requests have such a test in their packages.
+// Every file that a command reads is accepted in each of these encodings. Contacts and payment requests have the same
+// test in their own packages.
 func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 	s := newScene(t)
 	network := s.networkPath(t)
-	for how, data := range savedAs(s.file(t)) {
+	for how, data := range encodings(s.file(t)) {
 		path := write(t, "qc.json", data)
 		command(t, nil, "qc", "verify", "--network", network, path).expect(t, cli.ExitOK, "VALID")
 		command(t, nil, "qc", "inspect", path).expect(t, cli.ExitOK, s.tx.ID().Hex())
@@ -51,13 +51,13 @@ func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 	key, sponsor := netfile.Key{1}, netfile.Address{2}
 	self, err := json.Marshal(api.Self{Schema: api.SelfSchema, Name: "dave", Role: p2p.RoleValidator, ValidatorKey: &key, Account: &sponsor})
 	require.NoError(t, err)
-	for how, data := range savedAs(self) {
+	for how, data := range encodings(self) {
 		next, err := draft.ForProposal(&s.network, nil)
 		require.NoError(t, err)
 		require.NoError(t, next.Replace("dave", write(t, "dave.json", data)), how)
 		require.True(t, slices.ContainsFunc(next.Members, func(m netfile.Member) bool { return m.Key == key }), how)
 	}
-	for how, data := range savedAs(fmt.Appendf(nil, "{%q: {%q: \"5\"}}", tempo.PathUSD, aliceText)) {
+	for how, data := range encodings(fmt.Appendf(nil, "{%q: {%q: \"5\"}}", tempo.PathUSD, aliceText)) {
 		alloc, err := localchain.ReadAlloc(write(t, "alloc.json", data))
 		require.NoError(t, err, how)
 		require.Len(t, alloc[tempo.PathUSD], 1)
@@ -67,7 +67,7 @@ func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 	command(t, nil, "init", "--role", "client", "--home", h, "--light-kdf").expect(t, cli.ExitOK)
 	const digits = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 	for _, prefix := range []string{"", "0x"} {
-		for how, data := range savedAs([]byte(prefix + digits + "\r\n")) {
+		for how, data := range encodings([]byte(prefix + digits + "\r\n")) {
 			key, err := home.ReadAccountFile(write(t, "key.txt", data), nil)
 			require.NoError(t, err, "%s%s", prefix, how)
 			require.Equal(t, digits, fmt.Sprintf("%x", crypto.FromECDSA(key)))
@@ -78,25 +78,25 @@ func TestFilesAreReadAsTheyAreSaved(t *testing.T) {
 	require.NoError(t, err)
 	encrypted, err := home.EncryptKey(account, "secret", home.RandomKDF)
 	require.NoError(t, err)
-	passwords := savedAs([]byte("secret\r\n"))
-	for how, data := range savedAs(encrypted) {
+	passwords := encodings([]byte("secret\r\n"))
+	for how, data := range encodings(encrypted) {
 		password, err := home.ReadPassword(write(t, "password.txt", passwords[how]))
 		require.NoError(t, err, how)
 		opened, err := home.DecryptKey(data, password)
 		require.NoError(t, err, how)
 		require.True(t, account.Equal(opened), how)
 	}
-	for how, data := range savedAs([]byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\r\n")) {
+	for how, data := range encodings([]byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\r\n")) {
 		_, err := webhook.LoadSecret(write(t, "webhook.txt", data))
 		require.NoError(t, err, how)
 	}
 	file, err := os.ReadFile(network)
 	require.NoError(t, err)
-	for how, data := range savedAs(file) {
+	for how, data := range encodings(file) {
 		_, err := netfile.Load(write(t, "network.toml", data))
 		require.NoError(t, err, how)
 	}
-	for how, data := range savedAs([]byte("[node]\r\nname = 'alice'\r\nrole = 'client'\r\n[[accept]]\r\nat = 'included'\r\n")) {
+	for how, data := range encodings([]byte("[node]\r\nname = 'alice'\r\nrole = 'client'\r\n[[accept]]\r\nat = 'included'\r\n")) {
 		opened, err := home.Open(filepath.Dir(write(t, "config.toml", data)), os.LookupEnv)
 		require.NoError(t, err, how)
 		require.NoError(t, opened.Validate(), how)

@@ -9,8 +9,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// A config that cannot be printed is not told in an error instead, as other results are: it may hold
-// the access token of a chain node.
+// Unlike other results, a configuration that cannot be printed is not copied into the error, because it may contain a
+// chain node's access token.
 func TestConfigStaysOutOfErrors(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)

@@ -20,15 +20,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// understood reads a command line as the program does, without doing anything, and returns why
-// it would be refused.
+// understood parses a command line without running it, and returns the usage error, if any.
 func understood(line string) error {
 	var quiet func(c *cli.Command)
 	quiet = func(c *cli.Command) {
 		if len(c.Commands) == 0 {
 			c.Action = func(_ context.Context, c *cli.Command) error {
 				if want := strings.Fields(c.ArgsUsage); len(want) != c.Args().Len() && !strings.HasPrefix(c.ArgsUsage, "[") {
-					return fmt.Errorf("%s wants %q, it got %q", c.FullName(), want, c.Args().Slice())
+					return fmt.Errorf("%s requires %q, got %q", c.FullName(), want, c.Args().Slice())
 				}
 				return nil
 			}
@@ -42,17 +41,16 @@ func understood(line string) error {
 	return app.Run(context.Background(), strings.Fields(line))
 }
 
-// TestCommandsInMessagesExist: whatever command a text of the program tells its reader to type
-// is there, and has the flags that stand behind it.
+// Every command and flag that a string in the program suggests exists.
 func TestCommandsInMessagesExist(t *testing.T) {
 	found := 0
-	eachText(t, func(at token.Position, text string) {
+	eachString(t, func(at token.Position, text string) {
 		if filepath.Base(at.Filename) == "blocklog.go" {
-			return // its files begin with such words
+			return // its file header starts with the program's name
 		}
 		for _, words := range strings.Split(text, "allegro ")[1:] {
 			found++
-			if fault := faultOf(words); fault != "" {
+			if fault := commandFault(words); fault != "" {
 				t.Errorf("%s: %q: %s", at, text, fault)
 			}
 		}
@@ -60,10 +58,10 @@ func TestCommandsInMessagesExist(t *testing.T) {
 	require.Greater(t, found, 80)
 }
 
-// TestSettingsInMessagesExist: whatever a text of the program says to look at in config.toml can be there.
+// Every key of config.toml that a string in the program mentions exists.
 func TestSettingsInMessagesExist(t *testing.T) {
 	named, found := regexp.MustCompile(`(?:\[(\w+)\]|(\w+\.\w+)) in config\.toml`), 0
-	eachText(t, func(at token.Position, text string) {
+	eachString(t, func(at token.Position, text string) {
 		for _, names := range named.FindAllStringSubmatch(text, -1) {
 			found++
 			if !slices.ContainsFunc(home.Keys(), func(key string) bool { return key == names[2] || strings.HasPrefix(key, names[1]+".") }) {
@@ -74,8 +72,8 @@ func TestSettingsInMessagesExist(t *testing.T) {
 	require.Greater(t, found, 5)
 }
 
-// eachText visits the texts in the source of the program.
-func eachText(t *testing.T, visit func(at token.Position, text string)) {
+// eachString visits the string literals in the module's source, excluding tests.
+func eachString(t *testing.T, visit func(at token.Position, text string)) {
 	t.Helper()
 	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -96,7 +94,7 @@ func eachText(t *testing.T, visit func(at token.Position, text string)) {
 			expr, isExpr := n.(ast.Expr)
 			text, isText := "", false
 			if isExpr {
-				text, isText = textOf(expr)
+				text, isText = stringLiteral(expr)
 			}
 			if !isText {
 				return true
@@ -109,15 +107,15 @@ func eachText(t *testing.T, visit func(at token.Position, text string)) {
 	require.NoError(t, err)
 }
 
-// textOf is a text in the source, with … for what is only known when the program runs.
-func textOf(e ast.Expr) (text string, ok bool) {
+// stringLiteral returns the value of a string expression, with "…" for the parts that are not literals.
+func stringLiteral(e ast.Expr) (text string, ok bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
 		text, err := strconv.Unquote(e.Value)
 		return text, e.Kind == token.STRING && err == nil
 	case *ast.BinaryExpr:
-		left, isText := textOf(e.X)
-		right, isTextToo := textOf(e.Y)
+		left, isText := stringLiteral(e.X)
+		right, isTextToo := stringLiteral(e.Y)
 		if !isText {
 			left = "…"
 		}
@@ -129,26 +127,26 @@ func textOf(e ast.Expr) (text string, ok bool) {
 	return "", false
 }
 
-// faultOf is what is wrong with the words behind "allegro": a command or a flag that is none.
-func faultOf(words string) string {
+// commandFault describes the unknown command or flag in the words after "allegro", or returns "" if there is none.
+func commandFault(words string) string {
 	words = regexp.MustCompile(`%(\[\d\])?[sqd]|…`).ReplaceAllString(words, " … ")
-	words = regexp.MustCompile(`(?s)(\n|[.:;] ).*`).ReplaceAllString(words, "") // of the next sentence
+	words = regexp.MustCompile(`(?s)(\n|[.:;] ).*`).ReplaceAllString(words, "") // drop the next sentence
 	cmd := newApp()
 	for i, word := range strings.Fields(words) {
 		word = strings.Trim(word, ".,:;()`'?!")
 		flag, isFlag := strings.CutPrefix(word, "--")
 		at := slices.IndexFunc(cmd.Commands, func(c *cli.Command) bool { return c.Name == word })
 		switch {
-		case i == 0 && word == "…", word == "--": // what it is, or what follows, is another command line
+		case i == 0 && word == "…", word == "--": // a computed command, or a nested command line
 			return ""
-		case flag == "help", i == 0 && slices.Contains([]string{"help", "completion"}, word): // which the library adds
+		case flag == "help", i == 0 && slices.Contains([]string{"help", "completion"}, word): // added by the library
 			return ""
 		case isFlag && !slices.ContainsFunc(cmd.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), flag) }):
 			return fmt.Sprintf("%s has no flag %s", cmd.Name, word)
 		case isFlag, len(cmd.Commands) == 0, word == "…":
 		case at >= 0:
 			cmd = cmd.Commands[at]
-		case cmd.Name == "request", word == "command", word == "does": // which goes on without one, or in a sentence about it
+		case cmd.Name == "request", word == "command", word == "does": // request needs no subcommand; the other words are prose
 			return ""
 		default:
 			return fmt.Sprintf("%s has no command %q", cmd.Name, word)
@@ -157,7 +155,7 @@ func faultOf(words string) string {
 	return ""
 }
 
-// TestProposedCommandsNameTheHome: without it they would work on another one.
+// Suggested commands get --home, because they would otherwise act on the default home.
 func TestProposedCommandsNameTheHome(t *testing.T) {
 	for text, want := range map[string]string{
 		"make one with allegro key new --kind p2p, then":             "make one with allegro key new --home h --kind p2p, then",
@@ -173,15 +171,14 @@ func TestProposedCommandsNameTheHome(t *testing.T) {
 	}
 }
 
-// TestProposedCommandsHelp types what errors and notes propose, one after the other, until the
-// first command goes well.
+// Running the commands that errors and notes suggest makes the original command succeed.
 func TestProposedCommandsHelp(t *testing.T) {
 	folder := t.TempDir()
 	h := filepath.Join(folder, "dave")
 	proposed := func(text string) []string {
 		_, words, found := strings.Cut(text, "allegro ")
 		require.True(t, found, text)
-		words, _, _ = strings.Cut(words, " makes one")
+		words, _, _ = strings.Cut(words, " creates one")
 		words, _, _ = strings.Cut(words, ", ")
 		words, _, _ = strings.Cut(words, " and ")
 		words, _, _ = strings.Cut(words, "\n")
@@ -204,5 +201,5 @@ func TestProposedCommandsHelp(t *testing.T) {
 
 	made := command(t, nil, "account", "new", "--light-kdf", "--home", h)
 	command(t, nil, proposed(made.stderr)...).expect(t, cli.ExitOK)
-	command(t, nil, "account", "show", "--home", h).expect(t, cli.ExitOK, strings.TrimSpace(strings.TrimPrefix(made.stdout, "made account "))+"  in use")
+	command(t, nil, "account", "show", "--home", h).expect(t, cli.ExitOK, strings.TrimSpace(strings.TrimPrefix(made.stdout, "created account "))+"  in use")
 }

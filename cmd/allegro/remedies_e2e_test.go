@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWhoNamesAWrongAccountFindsTheRightOne, also if the config names it, or none.
+// The error about a wrong or missing account leads to the right one, whether an argument or the configuration names it.
 func TestWhoNamesAWrongAccountFindsTheRightOne(t *testing.T) {
 	h, out := newHome(t, p2p.RoleClient), filepath.Join(t.TempDir(), "key.json")
 	const other = "0x099D0D53D3614b679fa6F66A3188846A999dAd7E"
@@ -25,7 +25,7 @@ func TestWhoNamesAWrongAccountFindsTheRightOne(t *testing.T) {
 	done(t, "account", "export", "--out", out, "--home", h.Dir(), listed(advice))
 
 	done(t, "config", "set", "client.account", other, "--home", h.Dir())
-	require.Contains(t, done(t, "account", "show", "--home", h.Dir()), "let the config name another")
+	require.Contains(t, done(t, "account", "show", "--home", h.Dir()), "configure another account")
 	advice = refused(t, list, "config", "validate", "--home", h.Dir())
 	account := regexp.MustCompile(`(?m)^0x\w+`).FindString(done(t, strings.Fields(advice)...))
 	done(t, "config", "set", "client.account", account, "--home", h.Dir())
