@@ -30,12 +30,12 @@ func TestShowTellsTheEvidence(t *testing.T) {
 		want     []string
 	}{
 		{fastpay.StageFinalized, used(fastpay.CauseSettled), []string{"executed, with exactly this transfer"}},
-		{fastpay.StageFailed, late, []string{"reverted: a payment that it relies on was not executed before", "not executed before 0x0fa7"}},
+		{fastpay.StageFailed, late, []string{"reverted: a payment that it depends on had not been executed", "unexecuted parent 0x0fa7"}},
 		{fastpay.StageFailed, used(fastpay.CauseReverted), []string{"evidence reverted"}},
-		{fastpay.StageConflicted, outflow, []string{"reverted: the money had been moved by another transaction", "money moved by 0x77bb"}},
+		{fastpay.StageConflicted, outflow, []string{"reverted: another transaction had moved the funds", "money moved by 0x77bb"}},
 		{fastpay.StageConflicted, used(fastpay.CauseSlotTaken), []string{"another transaction took its slot"}},
-		{fastpay.StageConflicted, used(fastpay.CauseRedirected), []string{"a transaction that names it is not this payment"}},
-		{fastpay.StageExpired, block(fastpay.CauseUnused), []string{"the slot was unused when the chain's time had reached valid_before"}},
+		{fastpay.StageConflicted, used(fastpay.CauseRedirected), []string{"a transaction carries its ID but makes a different transfer"}},
+		{fastpay.StageExpired, block(fastpay.CauseUnused), []string{"its slot was still unused when chain time reached valid_before"}},
 	} {
 		t.Run(tt.evidence.Cause, func(t *testing.T) {
 			doc := document.Payment{

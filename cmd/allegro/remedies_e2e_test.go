@@ -20,7 +20,7 @@ func TestWhoNamesAWrongAccountFindsTheRightOne(t *testing.T) {
 	listed := func(advice string) string {
 		return strings.Fields(done(t, strings.Fields(advice)...))[0]
 	}
-	const list = "or name one that allegro (account show --home .*) lists"
+	const list = "or choose one listed by allegro (account show --home .*)"
 	advice := refused(t, list, "account", "export", "--out", out, "--home", h.Dir(), other)
 	done(t, "account", "export", "--out", out, "--home", h.Dir(), listed(advice))
 
@@ -33,7 +33,7 @@ func TestWhoNamesAWrongAccountFindsTheRightOne(t *testing.T) {
 
 	v := newHome(t, p2p.RoleValidator)
 	done(t, "config", "set", "validator.sponsor", "", "--home", v.Dir())
-	advice = refused(t, "validator.sponsor in config.toml names no account: make one with allegro (.*)", "config", "validate", "--home", v.Dir())
+	advice = refused(t, "validator.sponsor is not set in config.toml: create an account with allegro (.*)", "config", "validate", "--home", v.Dir())
 	done(t, append(strings.Fields(advice), "--light-kdf")...)
 	done(t, "config", "validate", "--home", v.Dir())
 

@@ -48,9 +48,9 @@ func TestWhoNamesAWrongFolderFindsAHome(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "notes"), nil, 0o600))
 	r := command(t, nil, "id", "--home", folder)
-	r.expect(t, cli.ExitUsage, folder+" is no home of a peer, and is not empty: name another directory with --home")
+	r.expect(t, cli.ExitUsage, folder+" is not a peer's home directory, and is not empty: choose another directory with --home")
 	require.NotContains(t, r.errors, "init")
-	refused(t, "name another directory with --home", "init", "--role", "client", "--home", folder)
+	refused(t, "choose another directory with --home", "init", "--role", "client", "--home", folder)
 	done(t, "init", "--role", "client", "--home", filepath.Join(folder, "alice"))
 	done(t, "id", "--home", filepath.Join(folder, "alice"))
 }
@@ -61,7 +61,7 @@ func TestWhoForgetsAFlagAddsTheOneThatIsAskedFor(t *testing.T) {
 	export := []string{"key", "export", "--home", h.Dir(), "--kind", "p2p"}
 	kind := refused(t, `requires a kind of key, got "": add (.*)`, "key", "new", "--home", h.Dir())
 	again := append([]string{"key", "new", "--home", h.Dir()}, strings.Fields(kind)...)
-	refused(t, "p2p.key is there already: move it away first", again...)
+	refused(t, "p2p.key already exists: move it away first", again...)
 	require.NoError(t, os.Rename(h.IdentityPath(), out))
 	done(t, again...)
 
@@ -77,9 +77,9 @@ func TestWhoForgetsAFlagAddsTheOneThatIsAskedFor(t *testing.T) {
 	}
 	refused(t, "add --role validator, client or aggregator", made("a")...)
 	refused(t, "use validator, client or aggregator", made("a", "--role", "shop")...)
-	refused(t, "a client has no page: leave out --http", made("a", "--role", "client", "--http", "127.0.0.1:0")...)
+	refused(t, "a client has no page: omit --http", made("a", "--role", "client", "--http", "127.0.0.1:0")...)
 	done(t, made("a", "--role", "client")...)
-	refused(t, "leave out --password-file", made("b", "--role", "aggregator", "--password-file", h.PasswordPath())...)
+	refused(t, "omit --password-file", made("b", "--role", "aggregator", "--password-file", h.PasswordPath())...)
 	refused(t, "use text or json", made("b", "--role", "aggregator", "-o", "yaml")...)
 	done(t, made("b", "--role", "aggregator", "-o", "json")...)
 }
@@ -108,7 +108,7 @@ func TestACommitteeIsMadeAsItsErrorsSay(t *testing.T) {
 	for _, tt := range []struct{ flag, wrong, asks, right string }{ // ASKED stands for the value that the error suggests
 		{"--length", "1s", `it must exceed (\S+)`, "ASKED1ms"},
 		{"--length", "100000h", "at most ([^,]+),", "ASKED"},
-		{"--weight", "validator=0", `want between 1 and 2\^32`, "validator=4294967296"},
+		{"--weight", "validator=0", `must be between 1 and 2\^32`, "validator=4294967296"},
 		{"--weight", "validator", "is not NAME=W with a whole number", "validator=2"},
 		{"--weight", "validater=2", "did you mean (.*)\\?", "ASKED=2"},
 		{"--replace", id, "is not NAME=ID.json", "validator=" + id},
@@ -127,15 +127,15 @@ func TestACommitteeIsMadeAsItsErrorsSay(t *testing.T) {
 // The errors of devchain name the flags that fix them.
 func TestADevchainStartsAsItsErrorsSay(t *testing.T) {
 	key := "0x" + strings.Repeat("11", 32)
-	refused(t, "leave it out, or add --fork t3", "devchain", "--validator", key)
-	refused(t, "want --fork t12, t6, t4 or t3", "devchain", "--fork", "t9")
-	refused(t, "want less than the 100000 blocks", "devchain", "--finality-lag", "100000")
+	refused(t, "omit it, or add --fork t3", "devchain", "--validator", key)
+	refused(t, "use --fork t12, t6, t4 or t3", "devchain", "--fork", "t9")
+	refused(t, "must be less than the 100000 blocks", "devchain", "--finality-lag", "100000")
 	startDevchain(t, io.Discard, "--validator", key, "--fork", "t3", "--finality-lag", "99999").end()
 
 	kept := []string{"--data", filepath.Join(t.TempDir(), "chain"), "--chain-id", "7"}
 	startDevchain(t, io.Discard, kept...).end()
 	resumed := append([]string{"devchain", "--listen", "127.0.0.1:0"}, kept[:2]...)
-	refused(t, "runs with --chain-id 7, not 31337: give it that", resumed...)
+	refused(t, "runs with --chain-id 7, not 31337: use the same value", resumed...)
 	refused(t, "only apply to a new chain: leave them out", append(resumed, "--chain-id", "7", "--fund", aliceText+"=1")...)
 	startDevchain(t, io.Discard, kept...).end()
 }
@@ -146,15 +146,15 @@ func TestABalanceIsWrittenAsItsErrorSays(t *testing.T) {
 	for _, tt := range []struct{ wrong, says, right string }{
 		{`{"` + token + `": {"` + aliceText + `": 15}}`, `write its units like "10500000"`, `{"` + token + `": {"` + aliceText + `": "10500000"}}`},
 		{`["` + token + `"]`, `write them like {"0x…": …}`, `{"` + token + `": {}}`},
-		{`{"` + token + `": {}} {}`, "something follows the balances: remove it", `{"` + token + `": {}}`},
-		{`{"` + token + `": {}, "` + token + `": {}}`, "write its accounts together", `{"` + token + `": {}}`},
+		{`{"` + token + `": {}} {}`, "unexpected data after the balances: remove it", `{"` + token + `": {}}`},
+		{`{"` + token + `": {}, "` + token + `": {}}`, "list its accounts together", `{"` + token + `": {}}`},
 	} {
 		_, err := dev.ReadAlloc(write(t, "alloc.json", []byte(tt.wrong)))
 		require.ErrorContains(t, err, tt.says)
 		_, err = dev.ReadAlloc(write(t, "alloc.json", []byte(tt.right)))
 		require.NoError(t, err)
 	}
-	require.ErrorContains(t, dev.Fund(make(dev.Allocation), aliceText), "want ACCOUNT=TOKENS")
+	require.ErrorContains(t, dev.Fund(make(dev.Allocation), aliceText), "expected ACCOUNT=TOKENS")
 	require.NoError(t, dev.Fund(make(dev.Allocation), aliceText+"=15"))
 }
 
@@ -234,11 +234,11 @@ func TestAProfileIsAskedForAsItsErrorsSay(t *testing.T) {
 	profile := func(more ...string) []string {
 		return append([]string{"profile", "--home", h.Dir(), "--out", filepath.Join(t.TempDir(), "profile")}, more...)
 	}
-	const noPeer = "no peer runs in home"
-	for _, kind := range strings.Split(refused(t, "want one of (.*)", profile("disk")...), ", ") {
+	const noPeer = "no peer is running in home"
+	for _, kind := range strings.Split(refused(t, "must be one of (.*)", profile("disk")...), ", ") {
 		refused(t, noPeer, profile(kind)...)
 	}
-	refused(t, "leave out --for", profile("heap", "--for", "2s")...)
+	refused(t, "omit --for", profile("heap", "--for", "2s")...)
 	for _, asks := range []string{"at least (\\S+) ", "at most (\\S+)"} {
 		refused(t, noPeer, profile("cpu", "--for", refused(t, asks, profile("cpu", "--for", "1500ms")...))...)
 	}
@@ -318,9 +318,9 @@ func TestAVoteKeyWithoutASeatIsReplacedAsItsErrorSays(t *testing.T) {
 
 // The commands that a health condition suggests get the peer's --home, which the peer itself does not add.
 func TestAConditionProposesCommandsForItsHome(t *testing.T) {
-	rival := health.Bad(health.Down, "pay on: allegro account resume 0x1d", "somebody else pays")
+	stopped := health.Bad(health.Down, "run allegro account resume 0x1d", "another wallet pays")
 	others := health.Term(1, time.Unix(0, 0), time.Unix(1, 0), time.Time{}, time.Unix(2, 0))
-	said := cli.Problems(newApp(), &api.Self{Home: "h", Running: &api.Running{Problems: []string{rival.String(), others.String()}}})
-	require.Equal(t, "somebody else pays: pay on: allegro account resume --home h 0x1d", said[0])
-	require.Equal(t, others.String(), said[1], "operators have homes of their own")
+	problems := cli.Problems(newApp(), &api.Self{Home: "h", Running: &api.Running{Problems: []string{stopped.String(), others.String()}}})
+	require.Equal(t, "another wallet pays: run allegro account resume --home h 0x1d", problems[0])
+	require.Equal(t, others.String(), problems[1], "each operator has a different home")
 }

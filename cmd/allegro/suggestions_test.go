@@ -158,9 +158,9 @@ func commandFault(words string) string {
 // Suggested commands get --home, because they would otherwise act on the default home.
 func TestProposedCommandsNameTheHome(t *testing.T) {
 	for text, want := range map[string]string{
-		"make one with allegro key new --kind p2p, then":             "make one with allegro key new --home h --kind p2p, then",
+		"create one with allegro key new --kind p2p, then":             "create one with allegro key new --home h --kind p2p, then",
 		"allegro request list shows them, allegro request show NOTE": "allegro request list --home h shows them, allegro request show --home h NOTE",
-		"make one with allegro init, or name one with --home":        "make one with allegro init, or name one with --home",
+		"create one with allegro init, or name one with --home":        "create one with allegro init, or name one with --home",
 		"pid 7 (allegro client run, since noon) runs":                "pid 7 (allegro client run, since noon) runs",
 		"allegro doctor": "allegro doctor --home h",
 		"see allegro committee new, allegro testnet exec NAME":       "see allegro committee new, allegro testnet exec NAME",
@@ -195,9 +195,9 @@ func TestProposedCommandsHelp(t *testing.T) {
 	}
 	follow("hint: ", "key", "show", "--home", h)
 	require.NoError(t, os.Remove(filepath.Join(h, "keys", "p2p.key")))
-	follow("make one with ", "key", "show", "--home", h)
+	follow("create one with ", "key", "show", "--home", h)
 	require.NoError(t, os.Remove(filepath.Join(h, "keys", "validator.key")))
-	follow("make one with ", "key", "show", "--home", h)
+	follow("create one with ", "key", "show", "--home", h)
 
 	made := command(t, nil, "account", "new", "--light-kdf", "--home", h)
 	command(t, nil, proposed(made.stderr)...).expect(t, cli.ExitOK)
