@@ -20,53 +20,53 @@ var ErrTooManyAccounts = fmt.Errorf("a wallet can have at most %d accounts: run 
 
 // accounts are those that pay and are paid. Safe for concurrent use.
 type accounts struct {
-	adding sync.Mutex // held while some are added
+	addMutex sync.Mutex // held while some are added
 
 	mu      sync.RWMutex // guards what follows
 	list    []common.Address
-	writers map[common.Address]*writer
+	signers map[common.Address]*accountSigner
 }
 
 // further returns the writers of those keys that are not the wallet's yet, and their addresses in order.
-func (a *accounts) further(keys []*ecdsa.PrivateKey) (map[common.Address]*writer, []common.Address, error) {
+func (a *accounts) unknown(keys []*ecdsa.PrivateKey) (map[common.Address]*accountSigner, []common.Address, error) {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
-	writers := make(map[common.Address]*writer, len(keys))
+	signers := make(map[common.Address]*accountSigner, len(keys))
 	var list []common.Address
 	for _, key := range keys {
 		address := crypto.PubkeyToAddress(key.PublicKey)
-		if a.writers[address] == nil && writers[address] == nil {
-			writers[address] = &writer{key, make(chan struct{}, 1)}
+		if a.signers[address] == nil && signers[address] == nil {
+			signers[address] = &accountSigner{key, make(chan struct{}, 1)}
 			list = append(list, address)
 		}
 	}
 	if len(a.list)+len(list) > MaxAccounts {
 		return nil, nil, ErrTooManyAccounts
 	}
-	return writers, list, nil
+	return signers, list, nil
 }
 
 // add lets accounts pay.
-func (a *accounts) add(writers map[common.Address]*writer, list []common.Address) {
+func (a *accounts) add(signers map[common.Address]*accountSigner, list []common.Address) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.writers == nil {
-		a.writers = make(map[common.Address]*writer, len(writers))
+	if a.signers == nil {
+		a.signers = make(map[common.Address]*accountSigner, len(signers))
 	}
-	maps.Copy(a.writers, writers)
+	maps.Copy(a.signers, signers)
 	a.list = append(a.list, list...)
 }
 
 // writer returns who signs for an account, nil if it is not the wallet's.
-func (a *accounts) writer(address common.Address) *writer {
+func (a *accounts) signer(address common.Address) *accountSigner {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
-	return a.writers[address]
+	return a.signers[address]
 }
 
 // has reports whether a payment is from or to one of the accounts.
-func (a *accounts) has(tx *fastpay.Tx) bool {
-	return a.writer(tx.Sender()) != nil || a.writer(tx.Recipient()) != nil
+func (a *accounts) involves(tx *fastpay.Tx) bool {
+	return a.signer(tx.Sender()) != nil || a.signer(tx.Recipient()) != nil
 }
 
 // Accounts are the accounts that pay and are paid, the first one first.
@@ -87,24 +87,24 @@ func (a *accounts) all() []common.Address {
 // It asks nobody, so that a new address can be shown at once. The first payment from an added account waits as
 // the first one of a run does, see [Client.Pay].
 func (c *Client) AddAccounts(keys ...*ecdsa.PrivateKey) error {
-	c.accounts.adding.Lock()
-	defer c.accounts.adding.Unlock()
-	writers, added, err := c.accounts.further(keys)
+	c.accounts.addMutex.Lock()
+	defer c.accounts.addMutex.Unlock()
+	signers, added, err := c.accounts.unknown(keys)
 	if err != nil || len(added) == 0 {
 		return err
 	}
-	c.rivals.await(added)
+	c.guard.markAdded(added)
 	c.replica.Watch(added...)
 	c.orders.Watch(added...)
-	c.accounts.add(writers, added) // none pays before it is known that its past is not
+	c.accounts.add(signers, added) // none pays before it is known that its past is not
 	c.node.Follow(added...)
 	c.notes.Offer(added...)
 	return nil
 }
 
 // own returns an error if an account is not the client's.
-func (c *Client) own(account common.Address) error {
-	if c.accounts.writer(account) == nil {
+func (c *Client) checkAccount(account common.Address) error {
+	if c.accounts.signer(account) == nil {
 		return fmt.Errorf("%w: %s", ErrUnknownAccount, account)
 	}
 	return nil

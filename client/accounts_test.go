@@ -16,12 +16,12 @@ import (
 )
 
 // unheard are validators that have told a wallet of all accounts but added ones, until heard is closed.
-type unheard struct {
-	silent
+type unreported struct {
+	noHistory
 	heard chan struct{}
 }
 
-func (u unheard) AwaitAccount(ctx context.Context, _ common.Address) error {
+func (u unreported) AwaitAccount(ctx context.Context, _ common.Address) error {
 	select {
 	case <-u.heard:
 		return nil
@@ -37,8 +37,8 @@ func TestAnAddedAccountPaysOnceItsPastIsKnown(t *testing.T) {
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
 	c := w.client(store)
-	members := unheard{heard: make(chan struct{})}
-	c.rivals.members = members
+	members := unreported{heard: make(chan struct{})}
+	c.guard.source = members
 	w.see(c, 1, 1_000)
 	added := crypto.PubkeyToAddress(w.account(1).PublicKey)
 	order := w.order(5)
@@ -88,7 +88,7 @@ func TestAccountsHaveABound(t *testing.T) {
 	c.accounts.list = make([]common.Address, MaxAccounts)
 	require.NoError(t, c.AddAccounts(w.account(0)), "it is known")
 	require.ErrorIs(t, c.AddAccounts(w.account(1)), ErrTooManyAccounts)
-	require.Error(t, c.own(crypto.PubkeyToAddress(w.account(1).PublicKey)))
+	require.Error(t, c.checkAccount(crypto.PubkeyToAddress(w.account(1).PublicKey)))
 }
 
 // TestWhoFollowsTheRemedyPaysOn: the command names the account that somebody else pays from, be it not the first.
@@ -98,10 +98,10 @@ func TestWhoFollowsTheRemedyPaysOn(t *testing.T) {
 	defer func() { require.NoError(t, store.Close()) }()
 	c := w.client(store)
 	require.NoError(t, c.AddAccounts(w.account(1)))
-	require.NoError(t, c.rivals.learnOf(t.Context(), c.Accounts()[1]))
+	require.NoError(t, c.guard.awaitHistoryOf(t.Context(), c.Accounts()[1]))
 	require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.incoming(1, 5, 1_500, 1))) }))
-	_, account, found := strings.Cut(c.judgeAccount(health.OK).Remedy, "pay on: allegro account resume ")
+	_, account, found := strings.Cut(c.accountHealth(health.OK).Remedy, "pay on: allegro account resume ")
 	require.True(t, found)
 	require.NoError(t, c.Resume(common.HexToAddress(account)))
-	require.Equal(t, health.OK, c.judgeAccount(health.Down).Severity)
+	require.Equal(t, health.OK, c.accountHealth(health.Down).Severity)
 }

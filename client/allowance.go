@@ -57,8 +57,8 @@ type charge struct {
 	Amount *uint256.Int
 	Micros uint64
 
-	paying bool // its payment may yet be made
-	final  bool // its money has moved for good
+	inProgress bool // its payment may yet be made
+	final      bool // its money has moved for good
 }
 
 func chargeKey(once common.Hash) string {
@@ -85,7 +85,7 @@ func loadAllowance(c *Client) (*Allowance, error) {
 // [*LimitError], wraps [ErrKeyReused] or [ErrTooManyPayments], or is one of [Client.Pay].
 func (a *Allowance) Pay(ctx context.Context, key string, o Order) (id fastpay.ID, before bool, err error) {
 	if id, before, err = a.client.payOnce(ctx, key, o, a.pay); before {
-		err = a.compare(id, &o)
+		err = a.checkSameOrder(id, &o)
 	}
 	return id, before, err
 }
@@ -93,13 +93,13 @@ func (a *Allowance) Pay(ctx context.Context, key string, o Order) (id fastpay.ID
 // Paid returns the payment that [Allowance.Pay] would answer a repeat with, and pays nothing.
 func (a *Allowance) Paid(key string, o Order) (id fastpay.ID, paid bool, err error) {
 	if id, paid, err = a.client.paidOnce(sha256.Sum256([]byte(key))); paid {
-		err = a.compare(id, &o)
+		err = a.checkSameOrder(id, &o)
 	}
 	return id, paid, err
 }
 
 // compare refuses an order that is not the one of a payment.
-func (a *Allowance) compare(id fastpay.ID, o *Order) error {
+func (a *Allowance) checkSameOrder(id fastpay.ID, o *Order) error {
 	made, held := a.client.replica.Record(id)
 	if held && !o.Matches(cmp.Or(o.From, a.client.address), new(made.Tx.Envelope())) {
 		return fmt.Errorf("%w: %s", ErrKeyReused, id)
@@ -129,9 +129,9 @@ func (a *Allowance) pay(ctx context.Context, o Order, once *common.Hash) (fastpa
 	id, err := a.client.pay(ctx, o, once)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	ch.paying = false
+	ch.inProgress = false
 	if err != nil { // now, since the client itself may pay for the key next
-		_, failed := a.review(*once, ch, a.client.cfg.Now())
+		_, failed := a.refresh(*once, ch, a.client.cfg.Now())
 		return id, errors.Join(err, failed)
 	}
 	if made, held := a.client.replica.Record(id); held && made.Tx.Debit() != *ch.Amount {
@@ -161,12 +161,12 @@ func (a *Allowance) reserve(once common.Hash, o *Order) (*charge, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case o.Amount.Gt(new(less(left, fee))):
-		return nil, &LimitError{o.Asset, less(left, fee)}
+	case o.Amount.Gt(new(saturatingSub(left, fee))):
+		return nil, &LimitError{o.Asset, saturatingSub(left, fee)}
 	case len(a.charges) >= maxCharges:
 		return nil, ErrTooManyPayments
 	}
-	ch := &charge{Asset: o.Asset, Amount: new(uint256.Int).Add(&o.Amount, &fee), Micros: uint64(a.client.cfg.Now().UnixMicro()), paying: true}
+	ch := &charge{Asset: o.Asset, Amount: new(uint256.Int).Add(&o.Amount, &fee), Micros: uint64(a.client.cfg.Now().UnixMicro()), inProgress: true}
 	if err := a.store(once, ch); err != nil {
 		return nil, fmt.Errorf("counting the payment for the daily limit: %w", err)
 	}
@@ -178,24 +178,24 @@ func (a *Allowance) reserve(once common.Hash, o *Order) (*charge, error) {
 func (a *Allowance) left(asset common.Address) (uint256.Int, error) {
 	left, now := a.client.cfg.DailyLimit[asset], a.client.cfg.Now()
 	for once, ch := range a.charges {
-		counts, err := a.review(once, ch, now)
+		counts, err := a.refresh(once, ch, now)
 		if err != nil {
 			return uint256.Int{}, err
 		}
 		if counts && ch.Asset == asset {
-			left = less(left, *ch.Amount)
+			left = saturatingSub(left, *ch.Amount)
 		}
 	}
 	return left, nil
 }
 
 // review reports whether a charge still counts, and forgets it if not. The caller holds mu.
-func (a *Allowance) review(once common.Hash, ch *charge, now time.Time) (counts bool, err error) {
-	young := now.Sub(time.UnixMicro(int64(ch.Micros))) < chargeLife
-	if ch.paying || young && ch.final {
+func (a *Allowance) refresh(once common.Hash, ch *charge, now time.Time) (counts bool, err error) {
+	recent := now.Sub(time.UnixMicro(int64(ch.Micros))) < chargeLife
+	if ch.inProgress || recent && ch.final {
 		return true, nil
 	}
-	if young {
+	if recent {
 		id, paid, err := a.client.paidOnce(once)
 		if err != nil {
 			return true, err

@@ -38,20 +38,20 @@ type Client struct {
 	metrics  *metrics
 	sender   *courier.Courier // submits own payments until a quorum has voted
 	settler  *settler
-	rivals   *rivals
+	guard    *signerGuard
 	notes    *notes.Post
 
 	running *running // nil: the caller runs it
 
 	planner   *planner.Planner // own payments are its promises
-	once      turns
+	keyLocks  keyLocks
 	allowance *Allowance
 
-	requests  *Requests
-	orders    *orders.Book
-	transfers *transferReader // nil without Config.Transfers
-	refunds   *refundStore
-	refunding turns // by the invoice's note
+	requests    *Requests
+	orders      *orders.Book
+	transfers   *transferReader // nil without Config.Transfers
+	refunds     *refundStore
+	refundLocks keyLocks // by the invoice's note
 }
 
 // New returns a client with the state that its store holds. Nothing runs until [Client.Run] is called.
@@ -79,18 +79,18 @@ func New(cfg Config) (c *Client, err error) {
 	c.node.Follow(c.accounts.all()...)
 	c.node.OnPeer(c.notes.PeerEvent)
 	c.node.OnPeer(c.sender.PeerEvent)
-	c.watch()
+	c.registerHealth()
 	return c, nil
 }
 
 // load builds the client's components from its store.
 func (c *Client) load() error {
 	cfg := &c.cfg
-	writers, accounts, err := c.accounts.further(append([]*ecdsa.PrivateKey{cfg.Key}, cfg.Accounts...))
+	signers, accounts, err := c.accounts.unknown(append([]*ecdsa.PrivateKey{cfg.Key}, cfg.Accounts...))
 	if err != nil {
 		return err
 	}
-	c.accounts.add(writers, accounts)
+	c.accounts.add(signers, accounts)
 	c.replica.Watch(accounts...)
 	if c.notes, err = c.openNotes(); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (c *Client) load() error {
 		return err
 	}
 	c.orders, err = orders.Open(orders.Config{
-		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: askedOf{c.requests},
+		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: requestLookup{c.requests},
 		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Notes: c.notes, Capacity: c.settler.capacity,
 		Told: cfg.Deliverer != nil, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
 	})
@@ -117,10 +117,10 @@ func (c *Client) load() error {
 		return err
 	}
 	c.orders.Watch(accounts...)
-	if c.rivals, err = newRivals(c); err != nil {
+	if c.guard, err = newSignerGuard(c); err != nil {
 		return err
 	}
-	if err := c.requests.countBy(c.orders); err != nil {
+	if err := c.requests.attachBook(c.orders); err != nil {
 		return err
 	}
 	if err := c.orders.TieEarlier(c.requests.history()); err != nil {
@@ -175,7 +175,7 @@ func (c *Client) Run(ctx context.Context) error {
 
 func (c *Client) run(ctx context.Context) error {
 	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.orders.Run, c.settler.run,
-		c.rivals.learn, // runs at once, so that later payments of other signers do not count as history
+		c.guard.awaitHistory, // runs at once, so that later payments of other signers do not count as history
 		func(ctx context.Context) error { return c.sender.Run(ctx, c.node) },
 		func(ctx context.Context) error { return c.notes.Run(ctx, c.node) },
 	)
@@ -195,9 +195,9 @@ func (c *Client) followChain(ctx context.Context) error {
 		c.planner.Follow(fastpay.Block(u.Finalized), u.Progress(), u.FinalizedSeen)
 		c.settler.blocks.Notify()
 		if c.transfers != nil {
-			c.transfers.news.add(&u)
+			c.transfers.hints.add(&u)
 		}
-		return c.refunds.noteEnds()
+		return c.refunds.storeOutcomes()
 	})
 }
 
@@ -207,19 +207,19 @@ func (c *Client) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (f
 	if rec, known := c.replica.Record(id); known && rec.Final {
 		return rec.Stage, nil // also of one that has left the memory
 	}
-	if !c.tellsOf(id) {
+	if !c.subscribedTo(id) {
 		asking, stop := context.WithCancel(ctx)
 		defer stop()
-		go c.inquire(asking, id)
+		go c.poll(asking, id)
 	}
 	return c.replica.Await(ctx, id, func(at fastpay.Stage) bool { return at.Rank() >= want.Rank() || at.Terminal() })
 }
 
 // tellsOf reports whether the network tells this wallet of a payment by itself: one from or
 // to its accounts.
-func (c *Client) tellsOf(id fastpay.ID) bool {
+func (c *Client) subscribedTo(id fastpay.ID) bool {
 	tx, held := c.replica.Tx(id)
-	return held && c.accounts.has(tx)
+	return held && c.accounts.involves(tx)
 }
 
 // askTimeout bounds how long a payment of others is asked for.
@@ -237,8 +237,8 @@ func (c *Client) Ask(ctx context.Context, id fastpay.ID) error {
 
 // inquire asks for a payment until ctx ends, or until it turns out to be one that the wallet
 // is told of.
-func (c *Client) inquire(ctx context.Context, id fastpay.ID) {
-	for !c.tellsOf(id) {
+func (c *Client) poll(ctx context.Context, id fastpay.ID) {
+	for !c.subscribedTo(id) {
 		if err := c.replica.Refresh(ctx, c.node, []fastpay.ID{id}); err != nil && ctx.Err() == nil {
 			logger.Debugw("fetching a payment failed", "tx", id, "error", err)
 		}
@@ -261,7 +261,7 @@ func (c *Client) WaitReady(ctx context.Context) error {
 	if _, err = c.node.Await(ctx, committee, reached); err != nil {
 		return err // which names who is missing
 	}
-	return c.rivals.learn(ctx)
+	return c.guard.awaitHistory(ctx)
 }
 
 // QC returns the QC of a payment as this client assembled or received it, after

@@ -88,12 +88,12 @@ func (w *world) config(store *replica.Store) Config {
 }
 
 // silent are validators that have nothing to tell a wallet of its accounts.
-type silent struct{}
+type noHistory struct{}
 
-func (silent) Heard(bool) bool                          { return true }
-func (silent) AwaitMembers(context.Context, bool) error { return nil }
+func (noHistory) Heard(bool) bool                          { return true }
+func (noHistory) AwaitMembers(context.Context, bool) error { return nil }
 
-func (silent) AwaitAccount(context.Context, common.Address) error { return nil }
+func (noHistory) AwaitAccount(context.Context, common.Address) error { return nil }
 
 // client is a wallet of account 0 that does not run.
 func (w *world) client(store *replica.Store) *Client {
@@ -101,7 +101,7 @@ func (w *world) client(store *replica.Store) *Client {
 	c, err := New(w.config(store))
 	require.NoError(w.t, err)
 	w.t.Cleanup(func() { require.NoError(w.t, c.node.Close()) })
-	c.rivals.members = silent{}
+	c.guard.source = noHistory{}
 	return c
 }
 
@@ -337,8 +337,8 @@ func TestOldUncertifiedPaymentsAreAskedFor(t *testing.T) {
 		require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.incoming(2+i, 5, 1_500, 1))) }))
 	}
 	r := refresher{c: c, lacking: make(map[fastpay.ID]bool)}
-	require.Empty(t, r.look(), "it may be in the middle of its way")
-	require.Equal(t, []fastpay.ID{old.ID()}, r.look())
+	require.Empty(t, r.scan(), "it may be in the middle of its way")
+	require.Equal(t, []fastpay.ID{old.ID()}, r.scan())
 }
 
 // TestFundsTellWhatIsConditional: what the chain has, what is certified to come and

@@ -18,8 +18,8 @@ var ErrFeeAboveMax = errors.New("the network's fee is above this wallet's maximu
 
 // checkFee returns an error if the wallet must not sign a fee.
 func (c *Client) checkFee(fee *uint256.Int) error {
-	if most := cmp.Or(c.cfg.MaxFee, uint256.NewInt(DefaultMaxFee)); fee.Gt(most) {
-		return fmt.Errorf("%w: %w: the payment requires %s units and client.max_fee allows %s", fastpay.FeeTooLow, ErrFeeAboveMax, fee.Dec(), most.Dec())
+	if limit := cmp.Or(c.cfg.MaxFee, uint256.NewInt(DefaultMaxFee)); fee.Gt(limit) {
+		return fmt.Errorf("%w: %w: the payment requires %s units and client.max_fee allows %s", fastpay.FeeTooLow, ErrFeeAboveMax, fee.Dec(), limit.Dec())
 	}
 	return nil
 }
@@ -27,8 +27,8 @@ func (c *Client) checkFee(fee *uint256.Int) error {
 // highestFee returns the highest fee that the wallet would sign now.
 func (c *Client) highestFee() uint256.Int {
 	fee := c.cfg.Rules.CommitteeAt(uint64(c.cfg.Now().Unix())).Fees().Max()
-	if most := cmp.Or(c.cfg.MaxFee, uint256.NewInt(DefaultMaxFee)); fee.Gt(most) {
-		return *most
+	if limit := cmp.Or(c.cfg.MaxFee, uint256.NewInt(DefaultMaxFee)); fee.Gt(limit) {
+		return *limit
 	}
 	return fee
 }

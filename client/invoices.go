@@ -114,7 +114,7 @@ func (c *Client) invoiceOf(kept KeptRequest) (inv Invoice, err error) {
 		switch {
 		case o.Asset != kept.Asset:
 		case o.State == orders.Reversed:
-			counted = less(counted, o.Amount) // the count of a request that was put aside stands still
+			counted = saturatingSub(counted, o.Amount) // the count of a request that was put aside stands still
 		default:
 			inv.Paid.Add(&inv.Paid, &o.Amount)
 		}
@@ -123,13 +123,13 @@ func (c *Client) invoiceOf(kept KeptRequest) (inv Invoice, err error) {
 		inv.Paid = counted
 	}
 	inv.Refunded = sumOf(inv.Refunds, func(r *Refund) bool { return r.Asset == kept.Asset })
-	inv.Open = less(kept.Amount, less(inv.Paid, reopenedBy(inv.Refunds)))
+	inv.Open = saturatingSub(kept.Amount, saturatingSub(inv.Paid, reopenedBy(inv.Refunds)))
 	inv.State = inv.stateAt(c.cfg.Now())
 	return inv, nil
 }
 
 func (inv *Invoice) stateAt(now time.Time) InvoiceState {
-	kept := less(inv.Paid, inv.Refunded)
+	kept := saturatingSub(inv.Paid, inv.Refunded)
 	switch {
 	case inv.Paid.IsZero() && inv.Removed:
 		return InvoiceRemoved
@@ -148,7 +148,7 @@ func (inv *Invoice) stateAt(now time.Time) InvoiceState {
 }
 
 // less is a - b, or zero if b is more.
-func less(a, b uint256.Int) uint256.Int {
+func saturatingSub(a, b uint256.Int) uint256.Int {
 	if _, underflow := a.SubOverflow(&a, &b); underflow {
 		a.Clear()
 	}

@@ -51,7 +51,7 @@ func (s *shop) start(disk *vfs.MemFS) {
 		require.NoError(s.t, c.node.Close())
 		require.NoError(s.t, store.Close())
 	})
-	c.rivals.members = silent{}
+	c.guard.source = noHistory{}
 	s.w.see(c, 1, 1_000)
 	s.Client, s.disk = c, disk
 }
@@ -101,7 +101,7 @@ func (s *shop) block(tx *fastpay.Tx, succeeds, final bool) {
 		v.Finalized, s.height = v.Latest, number
 	}
 	s.replica.Advance(v, s.now())
-	require.NoError(s.t, s.refunds.noteEnds())
+	require.NoError(s.t, s.refunds.storeOutcomes())
 	ended, end := context.WithCancel(s.t.Context())
 	end()
 	require.ErrorIs(s.t, s.orders.Run(ended), context.Canceled) // after one look

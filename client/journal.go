@@ -13,7 +13,7 @@ const (
 	// openShare is the part of the payments on their way for which the journal waits before
 	// it syncs: an eighth makes their way longer by as much at most, and a payment alone
 	// waits for nothing.
-	openShare = 8
+	batchDivisor = 8
 	// maxGather is the longest that it waits.
 	maxGather = 4 * time.Millisecond
 )
@@ -22,14 +22,14 @@ const (
 // the same time share a sync and a message. A second payment for a slot is never signed,
 // whatever crashes between. Safe for concurrent use.
 type journal struct {
-	commit func([]entry) error // makes all that is recorded durable, and these
-	send   func([]*fastpay.Tx) // what is durable
-	open   func() int          // how many payments are on their way
+	commit  func([]entry) error // makes all that is recorded durable, and these
+	send    func([]*fastpay.Tx) // what is durable
+	pending func() int          // how many payments are on their way
 
 	mu      sync.Mutex // guards what follows
 	waiting []entry
 	writing bool
-	came    wake.Signal // another entry is waiting
+	added   wake.Signal // another entry is waiting
 }
 
 // entry is a payment that waits for the disk.
@@ -40,7 +40,7 @@ type entry struct {
 }
 
 func newJournal(commit func([]entry) error, send func([]*fastpay.Tx), open func() int) *journal {
-	return &journal{commit: commit, send: send, open: open, came: wake.NewSignal()}
+	return &journal{commit: commit, send: send, pending: open, added: wake.NewSignal()}
 }
 
 // append returns once a recorded payment is durable, with the key that it was made for, and on
@@ -54,7 +54,7 @@ func (j *journal) append(tx *fastpay.Tx, key *common.Hash) error {
 		go j.write()
 	}
 	j.mu.Unlock()
-	j.came.Notify()
+	j.added.Notify()
 	return <-e.done
 }
 
@@ -86,7 +86,7 @@ func (j *journal) write() {
 
 // gather waits while more payments are to be expected than have come.
 func (j *journal) gather() {
-	enough := j.open() / openShare
+	enough := j.pending() / batchDivisor
 	if j.len() >= enough {
 		return
 	}
@@ -94,7 +94,7 @@ func (j *journal) gather() {
 	defer timer.Stop()
 	for j.len() < enough {
 		select {
-		case <-j.came:
+		case <-j.added:
 		case <-timer.C:
 			return
 		}

@@ -13,7 +13,7 @@ const linkSlack = 10 * time.Minute
 // note was paid for an earlier request does not count there.
 func (k *KeptRequest) Link(page string) string {
 	since := k.Made.Add(-linkSlack)
-	if !k.before.IsZero() {
+	if !k.paidBefore.IsZero() {
 		since = k.Made.Add(time.Second) // a link has whole seconds, and the earlier payment may be of this one
 	}
 	return request.Link(page, &k.Request, since)

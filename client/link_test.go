@@ -10,6 +10,6 @@ import (
 func TestALinkLeavesOutWhatItsNoteWasPaidBefore(t *testing.T) {
 	k := KeptRequest{Made: time.Unix(1000, 5)}
 	require.Contains(t, k.Link("https://pay.example"), "/#/request/400/")
-	k.before.SetOne()
+	k.paidBefore.SetOne()
 	require.Contains(t, k.Link("https://pay.example"), "/#/request/1001/")
 }

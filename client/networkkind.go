@@ -70,7 +70,7 @@ func (n accountNetwork) markPayees(u *tempo.Update, paid map[common.Address]bool
 		}
 	})
 	for _, change := range u.Balances {
-		if change.In != settled[holding{change.Account, change.Token}] && n.c.accounts.writer(change.Account) != nil {
+		if change.In != settled[holding{change.Account, change.Token}] && n.c.accounts.signer(change.Account) != nil {
 			paid[change.Account] = true
 		}
 	}

@@ -21,7 +21,7 @@ func (c *Client) openNotes() (*notes.Post, error) {
 		ChainID: c.cfg.Rules.ChainID(), Store: c.cfg.Store, Registerer: c.cfg.Registerer,
 		Connected: func(ctx context.Context) error { return c.replica.AwaitMembers(ctx, true) },
 		Key: func(account common.Address) *ecdsa.PrivateKey {
-			if w := c.accounts.writer(account); w != nil {
+			if w := c.accounts.signer(account); w != nil {
 				return w.key
 			}
 			return nil

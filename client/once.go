@@ -29,10 +29,10 @@ type payFunc func(ctx context.Context, o Order, key *common.Hash) (fastpay.ID, e
 
 func (c *Client) payOnce(ctx context.Context, key string, o Order, pay payFunc) (id fastpay.ID, before bool, err error) {
 	hash := common.Hash(sha256.Sum256([]byte(key)))
-	if err := c.once.take(ctx, hash); err != nil {
+	if err := c.keyLocks.lock(ctx, hash); err != nil {
 		return id, false, err
 	}
-	defer c.once.release(hash)
+	defer c.keyLocks.unlock(hash)
 	if id, before, err = c.paidOnce(hash); before || err != nil {
 		return id, before, err
 	}
@@ -43,10 +43,10 @@ func (c *Client) payOnce(ctx context.Context, key string, o Order, pay payFunc) 
 // PayAgain makes another payment for a key, which later calls of [Client.PayOnce] then return.
 func (c *Client) PayAgain(ctx context.Context, key string, o Order) (fastpay.ID, error) {
 	hash := common.Hash(sha256.Sum256([]byte(key)))
-	if err := c.once.take(ctx, hash); err != nil {
+	if err := c.keyLocks.lock(ctx, hash); err != nil {
 		return fastpay.ID{}, err
 	}
-	defer c.once.release(hash)
+	defer c.keyLocks.unlock(hash)
 	return c.pay(ctx, o, &hash)
 }
 
@@ -85,7 +85,7 @@ func KeyOf(r *request.Request) string { return "request " + r.String() }
 
 // intend notes the key of a payment before the payment is recorded. Any sync from then on may make
 // the payment durable, and after a crash it would be sent with nothing to say what it was for.
-func (c *Client) intend(key *common.Hash, id fastpay.ID) error {
+func (c *Client) recordIntent(key *common.Hash, id fastpay.ID) error {
 	if key == nil {
 		return nil
 	}
@@ -140,20 +140,20 @@ func recordOnce(w *replica.Write, entries []entry) error {
 }
 
 // turns lets one caller at a time pay for a key. The zero value is ready.
-type turns struct {
-	mu    sync.Mutex
-	taken map[common.Hash]chan struct{} // closed when it is free again
+type keyLocks struct {
+	mu   sync.Mutex
+	held map[common.Hash]chan struct{} // closed when it is free again
 }
 
-func (t *turns) take(ctx context.Context, key common.Hash) error {
+func (t *keyLocks) lock(ctx context.Context, key common.Hash) error {
 	for {
 		t.mu.Lock()
-		free, busy := t.taken[key]
+		free, busy := t.held[key]
 		if !busy {
-			if t.taken == nil {
-				t.taken = make(map[common.Hash]chan struct{})
+			if t.held == nil {
+				t.held = make(map[common.Hash]chan struct{})
 			}
-			t.taken[key] = make(chan struct{})
+			t.held[key] = make(chan struct{})
 			t.mu.Unlock()
 			return nil
 		}
@@ -166,9 +166,9 @@ func (t *turns) take(ctx context.Context, key common.Hash) error {
 	}
 }
 
-func (t *turns) release(key common.Hash) {
+func (t *keyLocks) unlock(key common.Hash) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	close(t.taken[key])
-	delete(t.taken, key)
+	close(t.held[key])
+	delete(t.held, key)
 }

@@ -86,7 +86,7 @@ func TestAnOrderIsRepeated(t *testing.T) {
 		c, err := New(cfg)
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, c.node.Close()) })
-		c.rivals.members = silent{}
+		c.guard.source = noHistory{}
 		return c
 	}
 	c := open(mem)

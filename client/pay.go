@@ -60,7 +60,7 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 	if o.From == (common.Address{}) {
 		o.From = c.address
 	}
-	w := c.accounts.writer(o.From)
+	w := c.accounts.signer(o.From)
 	if w == nil {
 		return fastpay.ID{}, fmt.Errorf("paying: %w: %s", ErrUnknownAccount, o.From)
 	}
@@ -95,24 +95,24 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 }
 
 // writer signs the payments of one account, one at a time: a lane has one writer.
-type writer struct {
+type accountSigner struct {
 	key  *ecdsa.PrivateKey
-	turn chan struct{} // holds one: somebody signs
+	lock chan struct{} // holds one: somebody signs
 }
 
 // sign plans, signs and records a payment.
-func (c *Client) sign(ctx context.Context, w *writer, o Order, key *common.Hash) (*fastpay.Tx, error) {
+func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *common.Hash) (*fastpay.Tx, error) {
 	select {
-	case w.turn <- struct{}{}:
+	case w.lock <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	defer func() { <-w.turn }()
-	if !c.rivals.quick(o.From) {
+	defer func() { <-w.lock }()
+	if !c.guard.ready(o.From) {
 		if _, _, err := c.plan(ctx, w, o); err != nil {
 			return nil, err // whatever the validators tell
 		}
-		if err := c.rivals.learnOf(ctx, o.From); err != nil {
+		if err := c.guard.awaitHistoryOf(ctx, o.From); err != nil {
 			return nil, err
 		}
 	}
@@ -120,7 +120,7 @@ func (c *Client) sign(ctx context.Context, w *writer, o Order, key *common.Hash)
 		if err := c.replica.Failed(); err != nil {
 			return nil, err
 		}
-		if err := c.rivals.check(o.From); err != nil {
+		if err := c.guard.check(o.From); err != nil {
 			return nil, err
 		}
 		tx, at, err := c.plan(ctx, w, o)
@@ -135,7 +135,7 @@ func (c *Client) sign(ctx context.Context, w *writer, o Order, key *common.Hash)
 }
 
 // plan signs the account's next payment as it stands at a block. Between two committees it waits for the second.
-func (c *Client) plan(ctx context.Context, w *writer, o Order) (tx *fastpay.Tx, at fastpay.Block, err error) {
+func (c *Client) plan(ctx context.Context, w *accountSigner, o Order) (tx *fastpay.Tx, at fastpay.Block, err error) {
 	var env fastpay.Envelope
 	err = c.planner.Bridge(ctx, func() error {
 		turn, err := c.planner.Take(ctx)
@@ -169,7 +169,7 @@ func (c *Client) record(ctx context.Context, tx *fastpay.Tx, planned fastpay.Blo
 	if err != nil {
 		return turn.Block() != planned && ctx.Err() == nil, err
 	}
-	if err = c.intend(key, tx.ID()); err == nil {
+	if err = c.recordIntent(key, tx.ID()); err == nil {
 		err = turn.Record(promise)
 	}
 	if err != nil {
@@ -193,13 +193,13 @@ func (c *Client) send(txs []*fastpay.Tx) {
 	for _, p := range c.replica.Payments(txs) {
 		payments[p.Tx.CommitteeID()] = append(payments[p.Tx.CommitteeID()], p)
 	}
-	for committee, some := range payments {
-		err := c.node.PublishPayments(context.Background(), committee, some) // which only queues
+	for committee, batch := range payments {
+		err := c.node.PublishPayments(context.Background(), committee, batch) // which only queues
 		if err != nil {
-			logger.Debugw("payments were not gossiped, submitting them directly", "payments", len(some), "error", err)
+			logger.Debugw("payments were not gossiped, submitting them directly", "payments", len(batch), "error", err)
 		}
-		sent := make([]*fastpay.Tx, len(some))
-		for i, p := range some {
+		sent := make([]*fastpay.Tx, len(batch))
+		for i, p := range batch {
 			sent[i] = p.Tx
 		}
 		c.sender.Add(sent, err == nil)

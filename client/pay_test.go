@@ -51,7 +51,7 @@ func TestManyPayAtOnce(t *testing.T) {
 	}
 	c, err := New(cfg)
 	require.NoError(t, err)
-	c.rivals.members = silent{}
+	c.guard.source = noHistory{}
 	t.Cleanup(func() { require.NoError(t, c.node.Close()) })
 	w.see(c, 1, 1_000)
 	before := syncs.count()
@@ -98,7 +98,7 @@ func TestOnlyOwnAccountsPay(t *testing.T) {
 	cfg.Accounts = []*ecdsa.PrivateKey{cfg.Key} // named twice
 	c, err := New(cfg)
 	require.NoError(t, err)
-	c.rivals.members = silent{}
+	c.guard.source = noHistory{}
 	t.Cleanup(func() { require.NoError(t, c.node.Close()) })
 	w.see(c, 1, 1_000)
 	order := w.order(1)

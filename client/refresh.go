@@ -31,7 +31,7 @@ func (c *Client) runRefresh(ctx context.Context) error {
 			return ctx.Err()
 		case <-ticker.C:
 		}
-		ids := r.look()
+		ids := r.scan()
 		if len(ids) == 0 {
 			continue
 		}
@@ -47,11 +47,11 @@ const proofBlocks = 64
 
 // look returns payments that lack a QC, and came to something or still may, from the second
 // look on: at the first one they may have been in the middle of their way.
-func (r *refresher) look() []fastpay.ID {
+func (r *refresher) scan() []fastpay.ID {
 	var ids []fastpay.ID
 	r.c.replica.Read(func(b *fastpay.Board) {
 		b.Changes(r.cursor, func(i fastpay.Item) {
-			if i.Proved() || !r.c.accounts.has(i.Tx()) {
+			if i.Proved() || !r.c.accounts.involves(i.Tx()) {
 				delete(r.lacking, i.ID())
 			} else if _, known := r.lacking[i.ID()]; !known {
 				r.lacking[i.ID()] = false
@@ -60,7 +60,7 @@ func (r *refresher) look() []fastpay.ID {
 		r.cursor = b.Version()
 		for id, before := range r.lacking {
 			switch {
-			case over(b, id):
+			case votesIrrelevant(b, id):
 				delete(r.lacking, id)
 			case !before:
 				r.lacking[id] = true
@@ -73,7 +73,7 @@ func (r *refresher) look() []fastpay.ID {
 }
 
 // over reports whether no vote for a payment matters any more.
-func over(b *fastpay.Board, id fastpay.ID) bool {
+func votesIrrelevant(b *fastpay.Board, id fastpay.ID) bool {
 	stage := b.Stage(id)
 	if at, executed := b.Outcome(id); executed && at.BlockNumber+proofBlocks < b.Finalized().Number {
 		return true

@@ -44,7 +44,7 @@ type Refund struct {
 	// Void says that the payment came to nothing for good. Until then it counts as refunded.
 	Void bool
 
-	place    uint32 // among the refunds of its invoice
+	index    uint32 // among the refunds of its invoice
 	all      bool   // it was ordered without an amount
 	reopens  bool   // it gave back a part payment
 	transfer bool   // its payer has paid by a transfer
@@ -104,19 +104,19 @@ func (c *Client) Refund(ctx context.Context, o RefundOrder) (r Refund, before bo
 
 func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r Refund, before bool, err error) {
 	note := fastpay.NoteHash(o.Invoice)
-	if err := c.refunding.take(ctx, note); err != nil {
+	if err := c.refundLocks.lock(ctx, note); err != nil {
 		return r, false, err
 	}
-	defer c.refunding.release(note)
+	defer c.refundLocks.unlock(note)
 	inv, err := c.Invoice(o.Invoice, o.Until)
 	if err != nil {
 		return r, false, err
 	}
 	o.Asset = cmp.Or(o.Asset, inv.Asset)
-	if r, before, err = o.madeIn(&inv); before || err != nil {
+	if r, before, err = o.findDuplicate(&inv); before || err != nil {
 		return r, before, err
 	}
-	paid, err := o.ordersIn(&inv)
+	paid, err := o.selectOrders(&inv)
 	if err != nil {
 		return r, false, err
 	}
@@ -142,9 +142,9 @@ func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r 
 		Made: c.cfg.Now(), all: o.Amount == nil, reopens: o.Asset == inv.Asset && !inv.Open.IsZero(), transfer: transfer,
 	}
 	if n := len(inv.Refunds); n > 0 {
-		r.place = inv.Refunds[n-1].place + 1
+		r.index = inv.Refunds[n-1].index + 1
 	}
-	r, err = c.refunds.add(refundKey(note, inv.Made, r.place), r, func(once common.Hash) error {
+	r, err = c.refunds.add(refundKey(note, inv.Made, r.index), r, func(once common.Hash) error {
 		order := Order{From: r.From, To: r.To, Asset: r.Asset, Amount: r.Amount, Note: r.note(), Parents: Parents{Auto: true}}
 		if transfer {
 			return c.kind.refundTransfer(ctx, pay, order, &once)
@@ -156,7 +156,7 @@ func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r 
 }
 
 // madeIn returns the refund that an order repeats.
-func (o *RefundOrder) madeIn(inv *Invoice) (Refund, bool, error) {
+func (o *RefundOrder) findDuplicate(inv *Invoice) (Refund, bool, error) {
 	for _, r := range inv.Refunds {
 		sameAmount := o.Amount == nil && r.all || o.Amount != nil && o.Amount.Eq(&r.Amount)
 		same := sameAmount && o.Asset == r.Asset && cmp.Or(o.Payer, r.Payer) == r.Payer
@@ -176,7 +176,7 @@ func (o *RefundOrder) madeIn(inv *Invoice) (Refund, bool, error) {
 }
 
 // ordersIn returns the orders whose money is to go back: at least one, and all of one payer.
-func (o *RefundOrder) ordersIn(inv *Invoice) ([]orders.Order, error) {
+func (o *RefundOrder) selectOrders(inv *Invoice) ([]orders.Order, error) {
 	paid := slices.DeleteFunc(slices.Clone(inv.Orders), func(p orders.Order) bool {
 		return p.State == orders.Reversed || p.Asset != o.Asset || cmp.Or(o.Payer, p.Payer) != p.Payer
 	})
@@ -203,7 +203,7 @@ func (c *Client) refundable(ctx context.Context, paid []orders.Order, refunded u
 		if stage == fastpay.StageFinalized {
 			final.Add(&final, &p.Amount)
 		}
-		if left = less(final, refunded); want != nil && !left.Lt(want) {
+		if left = saturatingSub(final, refunded); want != nil && !left.Lt(want) {
 			break
 		}
 	}

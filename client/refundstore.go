@@ -17,14 +17,14 @@ import (
 	"github.com/holiman/uint256"
 )
 
-func refundKey(note common.Hash, made time.Time, place uint32) []byte {
+func refundKey(note common.Hash, made time.Time, index uint32) []byte {
 	key := binary.BigEndian.AppendUint64(slices.Concat([]byte{storekey.ClientRefund}, note[:]), uint64(made.UnixMicro()))
-	return binary.BigEndian.AppendUint32(key, place)
+	return binary.BigEndian.AppendUint32(key, index)
 }
 
 // onceOf is the key for which a refund is paid once. The keys of callers are hashed with SHA-256, so
 // none of them is the same.
-func onceOf(refundKey []byte) common.Hash { return crypto.Keccak256Hash(refundKey) }
+func paymentKeyOf(refundKey []byte) common.Hash { return crypto.Keccak256Hash(refundKey) }
 
 // refundRecord is the stored form of a [Refund].
 type refundRecord struct {
@@ -49,17 +49,17 @@ type refundStore struct {
 	record   func(fastpay.ID) (replica.Record, bool)
 	paidOnce func(key common.Hash) (id fastpay.ID, paid bool, err error)
 
-	mu   sync.Mutex
-	open map[string]Refund // those whose end is not stored, by key
+	mu         sync.Mutex
+	unfinished map[string]Refund // those whose end is not stored, by key
 }
 
 // loadRefunds returns the refunds that a client's store holds.
 func loadRefunds(c *Client) (*refundStore, error) {
-	s := &refundStore{store: c.cfg.Store, record: c.replica.Record, paidOnce: c.paidOnce, open: make(map[string]Refund)}
+	s := &refundStore{store: c.cfg.Store, record: c.replica.Record, paidOnce: c.paidOnce, unfinished: make(map[string]Refund)}
 	err := s.store.Each([]byte{storekey.ClientRefund}, func(key, value []byte) error {
-		r, over, err := s.parse(key, value)
-		if r.ID != (fastpay.ID{}) && !over {
-			s.open[string(key)] = r
+		r, finished, err := s.parse(key, value)
+		if r.ID != (fastpay.ID{}) && !finished {
+			s.unfinished[string(key)] = r
 		}
 		return err
 	})
@@ -67,7 +67,7 @@ func loadRefunds(c *Client) (*refundStore, error) {
 }
 
 // parse reads a refund, whose ID is zero if its payment was not made. over says that its end is stored.
-func (s *refundStore) parse(key, value []byte) (r Refund, over bool, err error) {
+func (s *refundStore) parse(key, value []byte) (r Refund, finished bool, err error) {
 	var rec refundRecord
 	if err := rlp.DecodeBytes(value, &rec); err != nil {
 		return r, false, fmt.Errorf("store is damaged: refund: %w", err)
@@ -75,7 +75,7 @@ func (s *refundStore) parse(key, value []byte) (r Refund, over bool, err error) 
 	r = Refund{
 		ID: rec.ID, Invoice: rec.Invoice, Key: rec.Key, Payer: rec.Payer, From: rec.From, To: rec.To, Asset: rec.Asset, Amount: *rec.Amount, Fee: rec.Fee,
 		Made: time.UnixMicro(int64(rec.Micros)), Stage: rec.End, Void: rec.Void,
-		place: binary.BigEndian.Uint32(key[len(key)-4:]), all: rec.All, reopens: rec.Reopens, transfer: rec.Transfer,
+		index: binary.BigEndian.Uint32(key[len(key)-4:]), all: rec.All, reopens: rec.Reopens, transfer: rec.Transfer,
 	}
 	if r.ID != (fastpay.ID{}) {
 		return r, true, nil
@@ -86,14 +86,14 @@ func (s *refundStore) parse(key, value []byte) (r Refund, over bool, err error) 
 
 // findPayment fills in a refund's payment and how far it has come, if it was made.
 func (s *refundStore) findPayment(key []byte, r *Refund) (err error) {
-	if r.ID, _, err = s.paidOnce(onceOf(key)); r.ID != (fastpay.ID{}) {
+	if r.ID, _, err = s.paidOnce(paymentKeyOf(key)); r.ID != (fastpay.ID{}) {
 		s.update(r)
 	}
 	return err
 }
 
 // update fills in how far a refund's payment has come, and reports whether it stays so.
-func (s *refundStore) update(r *Refund) (over bool) {
+func (s *refundStore) update(r *Refund) (finished bool) {
 	made, held := s.record(r.ID) // one that is not known may have moved money
 	if held {
 		r.Fee = made.Tx.Fee()
@@ -117,7 +117,7 @@ func (s *refundStore) add(key []byte, r Refund, pay func(once common.Hash) error
 	if err := s.put(key, &r); err != nil {
 		return Refund{}, err
 	}
-	if err := pay(onceOf(key)); err != nil {
+	if err := pay(paymentKeyOf(key)); err != nil {
 		return Refund{}, err
 	}
 	if err := s.findPayment(key, &r); err != nil {
@@ -125,23 +125,23 @@ func (s *refundStore) add(key []byte, r Refund, pay func(once common.Hash) error
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.open[string(key)] = r
+	s.unfinished[string(key)] = r
 	return r, nil
 }
 
 // noteEnds stores how refunds have ended. The replica forgets a payment that never had a quorum, and
 // nothing would say then that its money can be refunded again.
-func (s *refundStore) noteEnds() error {
+func (s *refundStore) storeOutcomes() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, r := range s.open {
+	for key, r := range s.unfinished {
 		if !s.update(&r) {
 			continue
 		}
 		if err := s.put([]byte(key), &r); err != nil {
 			return err
 		}
-		delete(s.open, key)
+		delete(s.unfinished, key)
 	}
 	return nil
 }

@@ -41,8 +41,8 @@ type KeptRequest struct {
 	Made    time.Time
 	Removed bool // [Requests.Remove] took it back
 
-	before uint256.Int  // what its note had been paid when it was made, for an earlier request
-	paid   *uint256.Int // what it was paid before it made room or was removed; nil if it was neither
+	paidBefore uint256.Int  // what its note had been paid when it was made, for an earlier request
+	paid       *uint256.Int // what it was paid before it made room or was removed; nil if it was neither
 }
 
 // Expired reports whether the request is void at a time.
@@ -56,16 +56,16 @@ func (k *KeptRequest) Expired(now time.Time) bool {
 type Requests struct {
 	store   *replica.Store
 	dropped prometheus.Counter
-	notes   paidNotes
+	book    paymentTotals
 
-	mu      sync.Mutex // held while one is written: a note is given once
-	byNote  map[common.Hash]KeptRequest
-	moments map[int64]bool // the microseconds in which they were made
-	unsure  []common.Hash  // notes of requests of which an earlier version did not keep what they had been paid before
+	mu            sync.Mutex // held while one is written: a note is given once
+	byNote        map[common.Hash]KeptRequest
+	creationTimes map[int64]bool // the microseconds in which they were made
+	legacy        []common.Hash  // notes of requests of which an earlier version did not keep what they had been paid before
 }
 
 // paidNotes tells what notes were paid. [orders.Book] does.
-type paidNotes interface {
+type paymentTotals interface {
 	Paid(note common.Hash, asset common.Address) (uint256.Int, error)
 	Still(f func() error) error
 }
@@ -88,14 +88,14 @@ func (rec *requestRecord) parse(value []byte) (kept KeptRequest, err error) {
 	}
 	kept.Made, kept.paid = time.UnixMicro(int64(rec.Micros)), rec.Paid
 	if rec.Before != nil {
-		kept.before = *rec.Before
+		kept.paidBefore = *rec.Before
 	}
 	return kept, nil
 }
 
 // encode returns the stored form.
 func (k *KeptRequest) encode() ([]byte, error) {
-	value, err := rlp.EncodeToBytes(&requestRecord{k.String(), uint64(k.Made.UnixMicro()), &k.before, k.paid})
+	value, err := rlp.EncodeToBytes(&requestRecord{k.String(), uint64(k.Made.UnixMicro()), &k.paidBefore, k.paid})
 	if err != nil {
 		return nil, fmt.Errorf("encoding payment request: %w", err)
 	}
@@ -104,14 +104,14 @@ func (k *KeptRequest) encode() ([]byte, error) {
 
 // loadRequests returns what the store holds.
 func loadRequests(store *replica.Store, dropped prometheus.Counter) (*Requests, error) {
-	l := &Requests{store: store, dropped: dropped, byNote: make(map[common.Hash]KeptRequest), moments: make(map[int64]bool)}
+	l := &Requests{store: store, dropped: dropped, byNote: make(map[common.Hash]KeptRequest), creationTimes: make(map[int64]bool)}
 	err := store.Each([]byte{storekey.ClientRequest}, func(_, value []byte) error {
 		rec := new(requestRecord)
 		kept, err := rec.parse(value)
 		note := fastpay.NoteHash(kept.Note)
-		l.keep(note, kept)
+		l.insert(note, kept)
 		if rec.Before == nil {
-			l.unsure = append(l.unsure, note)
+			l.legacy = append(l.legacy, note)
 		}
 		return err
 	})
@@ -120,10 +120,10 @@ func loadRequests(store *replica.Store, dropped prometheus.Counter) (*Requests, 
 
 // countBy lets a book tell what was paid, and learns from it what the notes of requests that an earlier
 // version has kept had been paid before.
-func (l *Requests) countBy(book *orders.Book) error {
-	l.notes = book
+func (l *Requests) attachBook(book *orders.Book) error {
+	l.book = book
 	before := make(map[common.Hash]uint256.Int)
-	for _, note := range l.unsure {
+	for _, note := range l.legacy {
 		if sum, err := book.Paid(note, l.byNote[note].Asset); err != nil {
 			return err
 		} else if !sum.IsZero() {
@@ -149,16 +149,16 @@ func (l *Requests) countBy(book *orders.Book) error {
 		}
 	}
 	w := l.store.NewWrite()
-	for _, note := range l.unsure {
+	for _, note := range l.legacy {
 		kept := l.byNote[note]
-		kept.before = before[note]
+		kept.paidBefore = before[note]
 		l.byNote[note] = kept
 		value, err := kept.encode()
 		if err := errors.Join(err, w.Set(requestKey(note), value)); err != nil {
 			return err
 		}
 	}
-	l.unsure = nil
+	l.legacy = nil
 	if w.Empty() {
 		return nil
 	}
@@ -176,7 +176,7 @@ func (l *Requests) Add(r request.Request, now time.Time) error {
 	if r.Note == "" {
 		return ErrNoNote
 	}
-	return l.notes.Still(func() error { return l.add(r, now) })
+	return l.book.Still(func() error { return l.add(r, now) })
 }
 
 func (l *Requests) add(r request.Request, now time.Time) error {
@@ -193,22 +193,22 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 		return fmt.Errorf("%w: %s", ErrNoteTaken, r.Note)
 	}
 	w := l.store.NewWrite()
-	gone, full := note, !known && len(l.byNote) >= MaxRequests
+	evicted, full := note, !known && len(l.byNote) >= MaxRequests
 	if full {
 		var ok bool
-		if gone, ok = l.firstExpired(now); !ok {
+		if evicted, ok = l.firstExpired(now); !ok {
 			return ErrTooManyRequests
 		}
 	}
 	if known || full {
-		if err := l.putAside(w, gone, storekey.ClientOldRequest); err != nil {
+		if err := l.archive(w, evicted, storekey.ClientOldRequest); err != nil {
 			return fmt.Errorf("evicting an expired payment request: %w", err)
 		}
 	}
 	r.Peers = slices.Clone(r.Peers)
-	kept := KeptRequest{Request: r, Made: l.free(now)}
+	kept := KeptRequest{Request: r, Made: l.uniqueTime(now)}
 	var err error
-	if kept.before, err = l.notes.Paid(note, r.Asset); err != nil {
+	if kept.paidBefore, err = l.book.Paid(note, r.Asset); err != nil {
 		return err
 	}
 	value, err := kept.encode()
@@ -219,16 +219,16 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 		return fmt.Errorf("storing the payment request: %w", err)
 	}
 	if full {
-		l.drop(gone)
+		l.drop(evicted)
 		l.dropped.Inc()
 	}
-	l.keep(note, kept)
+	l.insert(note, kept)
 	return nil
 }
 
 // putAside adds to a write that no payment is tied to a request from now on, and that it is with
 // those of a prefix.
-func (l *Requests) putAside(w *replica.Write, note common.Hash, prefix byte) error {
+func (l *Requests) archive(w *replica.Write, note common.Hash, prefix byte) error {
 	old := l.byNote[note]
 	paid, err := l.Paid(&old)
 	if err != nil {
@@ -239,13 +239,13 @@ func (l *Requests) putAside(w *replica.Write, note common.Hash, prefix byte) err
 	if err != nil {
 		return err
 	}
-	return errors.Join(w.Delete(requestKey(note)), w.Set(append(asideKey(prefix, old.Made), note[:]...), value))
+	return errors.Join(w.Delete(requestKey(note)), w.Set(append(archiveKey(prefix, old.Made), note[:]...), value))
 }
 
 // free is the first microsecond from a moment on in which no other request was made: pages of the list
 // begin at one.
-func (l *Requests) free(at time.Time) time.Time {
-	for l.moments[at.UnixMicro()] {
+func (l *Requests) uniqueTime(at time.Time) time.Time {
+	for l.creationTimes[at.UnixMicro()] {
 		at = at.Add(time.Microsecond)
 	}
 	return at
@@ -257,8 +257,8 @@ func (l *Requests) Paid(k *KeptRequest) (uint256.Int, error) {
 	if k.paid != nil {
 		return *k.paid, nil
 	}
-	sum, err := l.notes.Paid(fastpay.NoteHash(k.Note), k.Asset)
-	if _, underflow := sum.SubOverflow(&sum, &k.before); underflow {
+	sum, err := l.book.Paid(fastpay.NoteHash(k.Note), k.Asset)
+	if _, underflow := sum.SubOverflow(&sum, &k.paidBefore); underflow {
 		sum.Clear()
 	}
 	return sum, err
@@ -268,14 +268,14 @@ func (l *Requests) Paid(k *KeptRequest) (uint256.Int, error) {
 // not tied to it any more, and its note is free. Whoever has its URI can still pay it. Only a
 // [RequestFilter] that asks for removed ones finds it from now on.
 func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err error) {
-	err = l.notes.Still(func() error {
+	err = l.book.Still(func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if kept, ok = l.byNote[note]; !ok {
 			return nil
 		}
 		w := l.store.NewWrite()
-		err := l.putAside(w, note, storekey.ClientRemovedRequest)
+		err := l.archive(w, note, storekey.ClientRemovedRequest)
 		if err == nil {
 			err = l.store.Commit(w, true)
 		}
@@ -289,14 +289,14 @@ func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err erro
 }
 
 // keep puts a request into the list, in the place of an earlier one with the same note.
-func (l *Requests) keep(note common.Hash, kept KeptRequest) {
+func (l *Requests) insert(note common.Hash, kept KeptRequest) {
 	l.drop(note)
-	l.byNote[note], l.moments[kept.Made.UnixMicro()] = kept, true
+	l.byNote[note], l.creationTimes[kept.Made.UnixMicro()] = kept, true
 }
 
 func (l *Requests) drop(note common.Hash) {
 	if kept, ok := l.byNote[note]; ok {
-		delete(l.moments, kept.Made.UnixMicro())
+		delete(l.creationTimes, kept.Made.UnixMicro())
 		delete(l.byNote, note)
 	}
 }
@@ -349,14 +349,14 @@ func (l *Requests) Page(f RequestFilter) (page []KeptRequest, next uint64, err e
 	page = slices.DeleteFunc(l.List(), func(k KeptRequest) bool {
 		return k.Made.Before(f.Since) || !until.IsZero() && !k.Made.Before(until)
 	})
-	aside := []byte{storekey.ClientOldRequest}
+	prefixes := []byte{storekey.ClientOldRequest}
 	if f.Removed {
-		aside = append(aside, storekey.ClientRemovedRequest)
+		prefixes = append(prefixes, storekey.ClientRemovedRequest)
 	}
-	for _, prefix := range aside {
+	for _, prefix := range prefixes {
 		upper := []byte{prefix + 1}
 		if !until.IsZero() {
-			upper = asideKey(prefix, until)
+			upper = archiveKey(prefix, until)
 		}
 		found := 0
 		err := l.store.Range([]byte{prefix}, upper, true, func(_, value []byte) (bool, error) {
@@ -394,7 +394,7 @@ func (l *Requests) firstExpired(now time.Time) (note common.Hash, ok bool) {
 
 func requestKey(note common.Hash) []byte { return append([]byte{storekey.ClientRequest}, note[:]...) }
 
-func asideKey(prefix byte, made time.Time) []byte {
+func archiveKey(prefix byte, made time.Time) []byte {
 	return binary.BigEndian.AppendUint64([]byte{prefix}, uint64(max(made.UnixMicro(), 0)))
 }
 
@@ -402,10 +402,10 @@ func asideKey(prefix byte, made time.Time) []byte {
 func (c *Client) Requests() *Requests { return c.requests }
 
 // askedOf shows the requests to the book of orders.
-type askedOf struct{ requests *Requests }
+type requestLookup struct{ requests *Requests }
 
 // ByNote implements [orders.Requests].
-func (a askedOf) ByNote(note common.Hash) (orders.Asked, bool) {
+func (a requestLookup) ByNote(note common.Hash) (orders.Asked, bool) {
 	r, ok := a.requests.ByNote(note)
-	return orders.Asked{Note: r.Note, Payee: r.Payee, Asset: r.Asset, Amount: r.Amount, Expires: r.Expires, Made: r.Made, PaidBefore: r.before}, ok
+	return orders.Asked{Note: r.Note, Payee: r.Payee, Asset: r.Asset, Amount: r.Amount, Expires: r.Expires, Made: r.Made, PaidBefore: r.paidBefore}, ok
 }

@@ -106,7 +106,7 @@ func TestExpiredRequestsMakeRoom(t *testing.T) {
 	again, err := loadRequests(store, c.metrics.requestsDropped)
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"later", "new"}, notesOf(again), "the dropped one is tied to nothing any more")
-	again.notes = c.orders
+	again.book = c.orders
 	var notes []string
 	for f := (RequestFilter{Limit: 1}); ; {
 		page, next, err := again.Page(f)
@@ -137,7 +137,7 @@ func TestARequestKnowsWhatWasPaidOfIt(t *testing.T) {
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
 	l, note, paid := w.client(store).Requests(), fastpay.NoteHash("INV-1"), fakeNotes{}
-	l.notes = paid
+	l.book = paid
 	requirePaid := func(want uint64) {
 		t.Helper()
 		for range 2 {
@@ -149,7 +149,7 @@ func TestARequestKnowsWhatWasPaidOfIt(t *testing.T) {
 			l.byNote = nil // and after a restart
 			again, err := loadRequests(store, l.dropped)
 			require.NoError(t, err)
-			again.notes, l = paid, again
+			again.book, l = paid, again
 		}
 	}
 	require.NoError(t, l.Add(ask("INV-1", 2000), time.Unix(1000, 0)))

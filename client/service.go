@@ -48,7 +48,7 @@ type serviceAdapter struct {
 // Run runs the client's tasks. [Client.Run] would only wait for them if Open has started the client.
 func (a serviceAdapter) Run(ctx context.Context) error { return a.run(ctx) }
 
-func (a serviceAdapter) CheckAccount(account common.Address) error { return a.own(account) }
+func (a serviceAdapter) CheckAccount(account common.Address) error { return a.checkAccount(account) }
 
 func (a serviceAdapter) RequestKey(r *request.Request) string { return KeyOf(r) }
 

@@ -288,7 +288,7 @@ func SelfSettleFee(rules *fastpay.Rules, c *fastpay.Committee) uint256.Int {
 }
 
 // judge returns the health condition "self-settlement".
-func (s *settler) judge(health.Severity) health.Finding {
+func (s *settler) health(health.Severity) health.Finding {
 	overdue, failure := s.overdue.Load(), s.failure.Load()
 	if overdue == 0 {
 		return health.Good("no accepted payment depends on this wallet for its settlement")

@@ -120,5 +120,5 @@ func (p *directPayer) free(ctx context.Context, turn *planner.Turn) (free uint25
 	} else {
 		free, err = cfg.SelfSettlement.Chain.BalanceAt(ctx, at.Number, at.Hash, token, p.c.address)
 	}
-	return less(free, p.fees.totalHeld()), err
+	return saturatingSub(free, p.fees.totalHeld()), err
 }

@@ -101,7 +101,7 @@ func (l *feeLedger) remaining() uint256.Int {
 	if len(l.records) >= maxFeeRecords {
 		return uint256.Int{}
 	}
-	return less(l.c.cfg.SelfSettlement.MaxFeePerHour, l.total)
+	return saturatingSub(l.c.cfg.SelfSettlement.MaxFeePerHour, l.total)
 }
 
 // add durably records a maximum fee, if the cap allows it.
@@ -180,7 +180,7 @@ func (l *feeLedger) update(ctx context.Context) error {
 	at := turn.Block()
 	turn.Release()
 	for key, r := range held {
-		if paid, over := l.outcome(ctx, fastpay.ID(key), r, at); over {
+		if paid, finished := l.outcome(ctx, fastpay.ID(key), r, at); finished {
 			if err := l.commit(key, paid); err != nil {
 				return err
 			}
@@ -208,14 +208,14 @@ func (l *feeLedger) expire() (map[common.Hash]feeRecord, error) {
 
 // outcome returns the fee that a held transaction has cost up to a final block, and whether it can cost no more. A fee that
 // cannot be read counts at its maximum.
-func (l *feeLedger) outcome(ctx context.Context, id fastpay.ID, r feeRecord, at fastpay.Block) (paid uint256.Int, over bool) {
+func (l *feeLedger) outcome(ctx context.Context, id fastpay.ID, r feeRecord, at fastpay.Block) (paid uint256.Int, finished bool) {
 	var ours, settled bool
 	l.c.replica.Read(func(b *fastpay.Board) {
 		o, used := b.Outcome(id)
-		over = used && o.BlockNumber <= at.Number || at.Time >= r.Expiry
+		finished = used && o.BlockNumber <= at.Number || at.Time >= r.Expiry
 		ours, settled = used && o.TxHash == r.TxHash, b.Stage(id).Executed()
 	})
-	if !over {
+	if !finished {
 		return paid, false
 	}
 	if ours && settled {

@@ -20,7 +20,7 @@ type span struct{ First, Last uint64 }
 
 // joined returns spans in order that cover the given ones. Too many are joined with the blocks between them:
 // no transfer counts twice, however often it is read.
-func joined(spans ...span) (all []span) {
+func mergeSpans(spans ...span) (all []span) {
 	spans = slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.First, b.First) })
 	for i, s := range spans {
 		switch last := len(all) - 1; {

@@ -24,39 +24,39 @@ const (
 	// quietBlocks is how many blocks without a transfer pass before the cursor is written.
 	quietBlocks = 64
 	// rereadAfter is how long blocks wait that the node has failed to tell of.
-	rereadAfter = 10 * time.Second
+	transferRetryDelay = 10 * time.Second
 )
 
 // transferReader hands the book of orders the transfers to a client's accounts. The goroutine of run owns all
 // of it but news and finding.
 type transferReader struct {
 	c       *Client
-	news    *transferNews
+	hints   *transferHints
 	finding atomic.Pointer[health.Finding] // nil: nothing is wrong
-	least   map[common.Address]uint256.Int // the network's least amount, by token
+	minimum map[common.Address]uint256.Int // the network's least amount, by token
 
 	cursor
 	stored  uint64 // Next as the store has it
 	size    uint64 // how many blocks are read at once; fewer after the node was too slow
 	failed  []span // missed blocks that wait until reread
 	failure error  // of the last of them
-	reread  time.Time
+	retryAt time.Time
 	pruned  []span // missed blocks that wait for a run with another node
 
 	accounts []common.Address          // that are read for
-	absent   map[common.Address]uint64 // accounts of earlier runs alone, as loadPayees returns them
+	inactive map[common.Address]uint64 // accounts of earlier runs alone, as loadPayees returns them
 	write    map[string][]byte         // what is stored with the cursor next
 }
 
 func newTransferReader(c *Client) (r *transferReader, err error) {
-	r = &transferReader{c: c, news: newTransferNews(c), least: make(map[common.Address]uint256.Int), size: maxSpan, write: make(map[string][]byte)}
+	r = &transferReader{c: c, hints: newTransferHints(c), minimum: make(map[common.Address]uint256.Int), size: maxSpan, write: make(map[string][]byte)}
 	for _, a := range c.cfg.Rules.Assets() {
-		r.least[a.Address] = a.MinAmount
+		r.minimum[a.Address] = a.MinAmount
 	}
 	if r.cursor, err = loadCursor(c.cfg.Store, c.cfg.Now()); err != nil {
 		return nil, err
 	}
-	r.absent, err = loadPayees(c.cfg.Store)
+	r.inactive, err = loadPayees(c.cfg.Store)
 	return r, err
 }
 
@@ -66,7 +66,7 @@ func (r *transferReader) run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-r.news.wake:
+		case <-r.hints.wake:
 		}
 		if err := r.step(ctx); err != nil {
 			return err
@@ -77,20 +77,20 @@ func (r *transferReader) run(ctx context.Context) error {
 
 // step reads what was missed, and then what is new.
 func (r *transferReader) step(ctx context.Context) error {
-	known, paid, accounts := r.news.take()
+	known, paid, accounts := r.hints.take()
 	if r.Next == 0 {
-		if r.Next, r.failure = r.beginning(ctx, known.First); r.failure != nil {
+		if r.Next, r.failure = r.firstBlock(ctx, known.First); r.failure != nil {
 			return ctx.Err() // the next block is another chance
 		}
 	}
-	r.admit(accounts, known.Last)
+	r.addAccounts(accounts, known.Last)
 	if known.Last >= known.First+r.size {
 		known.First = known.Last + 1
 	}
-	if !r.c.cfg.Now().Before(r.reread) {
+	if !r.c.cfg.Now().Before(r.retryAt) {
 		r.Missed, r.failed = append(r.Missed, r.failed...), nil
 	}
-	r.Missed = joined(append(r.Missed, span{r.Next, known.First - 1})...)
+	r.Missed = mergeSpans(append(r.Missed, span{r.Next, known.First - 1})...)
 	r.Next = max(r.Next, known.First)
 	for len(r.Missed) > 0 {
 		found := r.readMissed(ctx)
@@ -108,7 +108,7 @@ func (r *transferReader) step(ctx context.Context) error {
 
 // beginning is the first block that a store reads: the present one, unless a request was made with the store
 // before it saw the chain. That request may have been paid since.
-func (r *transferReader) beginning(ctx context.Context, present uint64) (first uint64, err error) {
+func (r *transferReader) firstBlock(ctx context.Context, present uint64) (first uint64, err error) {
 	made := slices.DeleteFunc(r.c.requests.List(), func(k KeptRequest) bool { return k.Made.UnixMicro() < int64(r.Opened) })
 	if len(made) == 0 {
 		return present, nil
@@ -131,7 +131,7 @@ func (r *transferReader) beginning(ctx context.Context, present uint64) (first u
 }
 
 // admit reads for further accounts from now on, and for one that an earlier run had, from where that stopped.
-func (r *transferReader) admit(accounts []common.Address, final uint64) {
+func (r *transferReader) addAccounts(accounts []common.Address, final uint64) {
 	added := accounts[len(r.accounts):]
 	if r.accounts = accounts; len(added) == 0 {
 		return
@@ -141,18 +141,18 @@ func (r *transferReader) admit(accounts []common.Address, final uint64) {
 		unread = r.Missed[0].First
 	}
 	for _, account := range added {
-		first, known := r.absent[account]
+		first, known := r.inactive[account]
 		if first > 0 {
 			r.Missed = append(r.Missed, span{first, final})
 		}
 		if first > 0 || !known {
 			r.write[payeeKey(account)] = rlp.AppendUint64(nil, 0)
 		}
-		delete(r.absent, account)
+		delete(r.inactive, account)
 	}
-	for account, first := range r.absent {
+	for account, first := range r.inactive {
 		if first == 0 {
-			r.absent[account], r.write[payeeKey(account)] = unread, rlp.AppendUint64(nil, unread)
+			r.inactive[account], r.write[payeeKey(account)] = unread, rlp.AppendUint64(nil, unread)
 		}
 	}
 }
@@ -162,14 +162,14 @@ func (r *transferReader) readMissed(ctx context.Context) []orders.Received {
 	s := r.Missed[0]
 	s.Last = min(s.Last, s.First+r.size-1)
 	r.Missed[0].First = s.Last + 1
-	r.Missed = joined(r.Missed...)
+	r.Missed = mergeSpans(r.Missed...)
 	keeps, err := r.c.cfg.Transfers.KeepsLogs(ctx, s.First, s.Last)
 	if err != nil {
 		r.fail(s, err)
 		return nil
 	}
 	if !keeps {
-		r.pruned = joined(append(r.pruned, s)...)
+		r.pruned = mergeSpans(append(r.pruned, s)...)
 	}
 	return r.read(ctx, s, r.accounts) // a node that prunes may have the newer ones
 }
@@ -179,14 +179,14 @@ func (r *transferReader) read(ctx context.Context, s span, payees []common.Addre
 	if len(payees) == 0 {
 		return nil
 	}
-	all, err := r.c.cfg.Transfers.Received(ctx, tempo.ReceivedFilter{Payees: payees, Tokens: slices.Collect(maps.Keys(r.least)), First: s.First, Last: s.Last})
+	all, err := r.c.cfg.Transfers.Received(ctx, tempo.ReceivedFilter{Payees: payees, Tokens: slices.Collect(maps.Keys(r.minimum)), First: s.First, Last: s.Last})
 	if err != nil {
 		r.fail(s, err)
 		return nil
 	}
 	r.size = min(maxSpan, r.size+r.size/4+1)
 	for _, t := range all {
-		if least := r.least[t.Token]; t.Amount.Lt(&least) || r.c.accounts.writer(t.From) != nil {
+		if minimum := r.minimum[t.Token]; t.Amount.Lt(&minimum) || r.c.accounts.signer(t.From) != nil {
 			r.c.metrics.transfersIgnored.Inc()
 			continue
 		}
@@ -204,9 +204,9 @@ func (r *transferReader) fail(s span, err error) {
 	if errors.Is(err, tempo.ErrUnreachable) {
 		r.failed, r.Missed, r.size = append(r.failed, r.Missed...), nil, max(1, r.size/2)
 	}
-	r.failed, r.failure = joined(append(r.failed, s)...), err
-	if now := r.c.cfg.Now(); !now.Before(r.reread) {
-		r.reread = now.Add(rereadAfter)
+	r.failed, r.failure = mergeSpans(append(r.failed, s)...), err
+	if now := r.c.cfg.Now(); !now.Before(r.retryAt) {
+		r.retryAt = now.Add(transferRetryDelay)
 	}
 }
 
@@ -217,7 +217,7 @@ func (r *transferReader) save(found []orders.Received) (err error) {
 	}
 	write, durable := r.write, len(found) > 0 || len(r.write) > 0
 	r.write, r.stored = make(map[string][]byte), r.Next
-	write[storekey.ClientTransferCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, joined(slices.Concat(r.Missed, r.failed, r.pruned)...)})
+	write[storekey.ClientTransferCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, mergeSpans(slices.Concat(r.Missed, r.failed, r.pruned)...)})
 	if err != nil {
 		return err
 	}
@@ -246,7 +246,7 @@ func (r *transferReader) problem() *health.Finding {
 }
 
 // judge judges whether a transfer may be missing from the orders.
-func (r *transferReader) judge(health.Severity) health.Finding {
+func (r *transferReader) health(health.Severity) health.Finding {
 	if f := r.finding.Load(); f != nil {
 		return *f
 	}

@@ -53,7 +53,7 @@ func (s *shop) restartOn(n *transferNode) {
 
 // readTo shows the shop a final block, and returns the amounts of all its orders, the newest first.
 func (s *shop) readTo(final uint64) (amounts []uint64) {
-	s.transfers.news.add(&tempo.Update{Finalized: tempo.Header{Number: final}})
+	s.transfers.hints.add(&tempo.Update{Finalized: tempo.Header{Number: final}})
 	require.NoError(s.t, s.transfers.step(s.t.Context()))
 	list, err := s.orders.List("", 100)
 	require.NoError(s.t, err)
@@ -124,5 +124,5 @@ func TestTooManySpansAreJoined(t *testing.T) {
 	for i := range uint64(100) {
 		spans = append(spans, span{10 * i, 10*i + 1})
 	}
-	require.Equal(t, append([]span{{0, 361}}, spans[37:]...), joined(spans...))
+	require.Equal(t, append([]span{{0, 361}}, spans[37:]...), mergeSpans(spans...))
 }

@@ -20,7 +20,7 @@ import (
 type Client struct{ http http.Client }
 
 // maxAnswer bounds what is read of an answer, in bytes: the longest list of payments.
-const maxAnswer = 64 << 20
+const maxResponse = 64 << 20
 
 // Failures of an exchange with a peer.
 var (
@@ -47,12 +47,12 @@ const continueTimeout = 10 * time.Second
 // asked is a document that is sent when the peer asks for it. A peer that ends may close a
 // connection at any moment, and only this tells a request that it has read from one that
 // it has not.
-type asked struct {
+type trackedBody struct {
 	io.Reader
 	sent atomic.Bool
 }
 
-func (a *asked) Read(p []byte) (int, error) {
+func (a *trackedBody) Read(p []byte) (int, error) {
 	a.sent.Store(true)
 	return a.Reader.Read(p)
 }
@@ -85,7 +85,7 @@ func (c *Client) exchange(ctx context.Context, method, path string, query url.Va
 		return err
 	}
 	defer resp.Body.Close()
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(into); err != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(into); err != nil {
 		return fmt.Errorf("%w: reading its response: %w", ErrUnreachable, err)
 	}
 	return nil
@@ -105,9 +105,9 @@ func (c *Client) do(ctx context.Context, method, path string, query url.Values, 
 	if err != nil {
 		return nil, fmt.Errorf("creating the request: %w", err)
 	}
-	document := &asked{Reader: bytes.NewReader(data)}
+	tracked := &trackedBody{Reader: bytes.NewReader(data)}
 	if body != nil {
-		req.Body, req.ContentLength = io.NopCloser(document), int64(len(data))
+		req.Body, req.ContentLength = io.NopCloser(tracked), int64(len(data))
 		req.Header.Set("Expect", "100-continue")
 	}
 	resp, err := c.http.Do(req)
@@ -117,7 +117,7 @@ func (c *Client) do(ctx context.Context, method, path string, query url.Values, 
 		}
 		return nil, ctx.Err()
 	}
-	if op := new(net.OpError); errors.As(err, &op) && op.Op == "dial" || err != nil && body != nil && !document.sent.Load() {
+	if op := new(net.OpError); errors.As(err, &op) && op.Op == "dial" || err != nil && body != nil && !tracked.sent.Load() {
 		return nil, fmt.Errorf("%w: %w", ErrNotSent, err)
 	}
 	if err != nil {
@@ -130,7 +130,7 @@ func (c *Client) do(ctx context.Context, method, path string, query url.Values, 
 	var refusal struct {
 		Error *Error `json:"error"`
 	}
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&refusal); err != nil || refusal.Error == nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&refusal); err != nil || refusal.Error == nil {
 		return nil, fmt.Errorf("%w: it returned status %s", ErrUnreachable, resp.Status)
 	}
 	refusal.Error.Status = resp.StatusCode
@@ -146,7 +146,7 @@ func (c *Client) Lines(ctx context.Context, route string, query url.Values, each
 	}
 	defer resp.Body.Close()
 	scanner := bufio.NewScanner(resp.Body)
-	scanner.Buffer(nil, maxAnswer)
+	scanner.Buffer(nil, maxResponse)
 	for scanner.Scan() {
 		if err := each(scanner.Bytes()); err != nil {
 			return err
@@ -168,7 +168,7 @@ func (c *Client) Raw(ctx context.Context, route, id string, query url.Values) ([
 		return nil, err
 	}
 	defer resp.Body.Close()
-	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}

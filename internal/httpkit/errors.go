@@ -52,9 +52,9 @@ func BadRequestf(format string, args ...any) error {
 // errorOf returns err as it is told. The status of a reject code is that of
 // [fastpay.Classify]; what is neither is this server's fault.
 func (k *Kit) errorOf(err error) *Error {
-	var told *Error
-	if errors.As(err, &told) {
-		return told
+	var e *Error
+	if errors.As(err, &e) {
+		return e
 	}
 	var tooLarge *http.MaxBytesError
 	if errors.As(err, &tooLarge) {

@@ -17,23 +17,23 @@ import (
 
 // maxVisitors bounds the addresses whose rate is remembered, at about 200 bytes each.
 // Who is forgotten begins anew.
-const maxVisitors = 8_192
+const maxRateLimiters = 8_192
 
 // guard refuses requests that no route should see: of a page elsewhere that made its own
 // name point here, of an origin that nobody listed, or too many of one address.
 type guard struct {
-	hosts   []string // lower case
-	origins []string // as browsers write them
-	cross   *http.CrossOriginProtection
-	reads   *lru.Cache[netip.Prefix, *rate.Limiter]
-	writes  *lru.Cache[netip.Prefix, *rate.Limiter]
-	limits  *Limits
-	hints   *Hints
-	now     func() time.Time
+	hosts       []string // lower case
+	origins     []string // as browsers write them
+	originCheck *http.CrossOriginProtection
+	reads       *lru.Cache[netip.Prefix, *rate.Limiter]
+	writes      *lru.Cache[netip.Prefix, *rate.Limiter]
+	limits      *Limits
+	hints       *Hints
+	now         func() time.Time
 }
 
 func newGuard(cfg *Config) (*guard, error) {
-	g := &guard{hosts: []string{"localhost"}, cross: http.NewCrossOriginProtection(), limits: &cfg.Limits, hints: &cfg.Hints, now: cfg.Now}
+	g := &guard{hosts: []string{"localhost"}, originCheck: http.NewCrossOriginProtection(), limits: &cfg.Limits, hints: &cfg.Hints, now: cfg.Now}
 	for _, h := range cfg.Hosts {
 		if err := netfile.CheckHost(h); err != nil {
 			return nil, err
@@ -42,28 +42,28 @@ func newGuard(cfg *Config) (*guard, error) {
 	}
 	for _, o := range cfg.Origins {
 		origin := browserOrigin(o)
-		if err := g.cross.AddTrustedOrigin(origin); err != nil {
+		if err := g.originCheck.AddTrustedOrigin(origin); err != nil {
 			return nil, fmt.Errorf("origin %q must be a scheme and a host, such as https://example.org: %w", o, err)
 		}
 		g.origins = append(g.origins, origin)
 	}
 	var err error
-	if g.reads, err = lru.New[netip.Prefix, *rate.Limiter](maxVisitors); err != nil {
+	if g.reads, err = lru.New[netip.Prefix, *rate.Limiter](maxRateLimiters); err != nil {
 		return nil, err
 	}
-	g.writes, err = lru.New[netip.Prefix, *rate.Limiter](maxVisitors)
+	g.writes, err = lru.New[netip.Prefix, *rate.Limiter](maxRateLimiters)
 	return g, err
 }
 
 // check returns why a request is refused, or nil.
 func (g *guard) check(r *http.Request) *Error {
-	if !g.knows(r.Host) {
+	if !g.allowsHost(r.Host) {
 		return &Error{
 			Status: http.StatusMisdirectedRequest, Code: WrongHost, Message: fmt.Sprintf("this server does not serve the host %q", r.Host),
 			Hint: g.hints.WrongHost,
 		}
 	}
-	if err := g.cross.Check(r); err != nil {
+	if err := g.originCheck.Check(r); err != nil {
 		refusal := &Error{
 			Status: http.StatusForbidden, Code: WrongOrigin, Message: fmt.Sprintf("pages of origin %q may not write here", r.Header.Get("Origin")),
 			Hint: g.hints.WrongOrigin,
@@ -82,7 +82,7 @@ func (g *guard) check(r *http.Request) *Error {
 // knows reports whether a Host header names this server. A page elsewhere can make its
 // own name resolve to this address, but not an IP address or localhost. No page can leave the
 // header out, as load balancers do that ask for /healthz in HTTP/1.0.
-func (g *guard) knows(host string) bool {
+func (g *guard) allowsHost(host string) bool {
 	if host == "" {
 		return true
 	}
@@ -98,16 +98,16 @@ func (g *guard) knows(host string) bool {
 
 // limiter is that of a request's kind and network address.
 func (g *guard) limiter(r *http.Request) *rate.Limiter {
-	visitors, every, burst := g.reads, g.limits.Requests, g.limits.Burst
+	limiters, every, burst := g.reads, g.limits.Requests, g.limits.Burst
 	if !IsRead(r.Method) {
-		visitors, every, burst = g.writes, g.limits.Writes, g.limits.WriteBurst
+		limiters, every, burst = g.writes, g.limits.Writes, g.limits.WriteBurst
 	}
 	from := networkOf(r.RemoteAddr)
-	if l, known := visitors.Get(from); known {
+	if l, known := limiters.Get(from); known {
 		return l
 	}
 	fresh := rate.NewLimiter(rate.Limit(every), burst)
-	if l, known, _ := visitors.PeekOrAdd(from, fresh); known {
+	if l, known, _ := limiters.PeekOrAdd(from, fresh); known {
 		return l // another request was faster
 	}
 	return fresh
@@ -149,7 +149,7 @@ func browserOrigin(origin string) string {
 
 // crossOrigin tells a browser that a listed origin may read the answer, and answers its
 // question beforehand. It reports whether that was all.
-func (g *guard) crossOrigin(w http.ResponseWriter, r *http.Request) bool {
+func (g *guard) handleCORS(w http.ResponseWriter, r *http.Request) bool {
 	w.Header().Add("Vary", "Origin")
 	origin := r.Header.Get("Origin")
 	if !slices.Contains(g.origins, origin) {
@@ -170,7 +170,7 @@ func (g *guard) crossOrigin(w http.ResponseWriter, r *http.Request) bool {
 
 // secure sets the headers that keep a browser from making more of an answer than it is.
 // The page has a policy of its own.
-func secure(h http.Header) {
+func setSecurityHeaders(h http.Header) {
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("X-Frame-Options", "DENY")

@@ -47,11 +47,11 @@ func ParsePeriod(from, to string) (since, until time.Time, err error) {
 }
 
 // CursorOf writes the place where the next page begins, nil for 0. Clients do not look into it.
-func CursorOf(place uint64) *string {
-	if place == 0 {
+func CursorOf(position uint64) *string {
+	if position == 0 {
 		return nil
 	}
-	return new(base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, place)))
+	return new(base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, position)))
 }
 
 // parseCursor reads what [CursorOf] wrote, 0 for none.

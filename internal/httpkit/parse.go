@@ -17,30 +17,30 @@ import (
 )
 
 // ParseAddress reads an address; mixed case must be its EIP-55 checksum.
-func ParseAddress(what, text string) (common.Address, error) {
+func ParseAddress(name, text string) (common.Address, error) {
 	var a netfile.Address
 	if err := a.UnmarshalText([]byte(text)); err != nil {
-		return common.Address{}, BadRequestf("%s: %v", what, err)
+		return common.Address{}, BadRequestf("%s: %v", name, err)
 	}
 	return common.Address(a), nil
 }
 
 // ParseHash reads a tx id or the hash of a chain transaction.
-func ParseHash(what, text string) (common.Hash, error) {
-	raw, err := ParseHex(what, text)
+func ParseHash(name, text string) (common.Hash, error) {
+	raw, err := ParseHex(name, text)
 	if err != nil || len(raw) != common.HashLength {
-		return common.Hash{}, BadRequestf("%s %q is not a hash: expected 0x and 64 hex digits", what, text)
+		return common.Hash{}, BadRequestf("%s %q is not a hash: expected 0x and 64 hex digits", name, text)
 	}
 	return common.BytesToHash(raw), nil
 }
 
 // ParseHex reads 0x-hex of one byte or more, whatever white space is around it.
-func ParseHex(what, text string) ([]byte, error) {
+func ParseHex(name, text string) ([]byte, error) {
 	digits, ok := strings.CutPrefix(strings.TrimSpace(text), "0x")
 	raw, err := hex.DecodeString(digits)
 	if !ok || err != nil || len(raw) == 0 {
 		return nil, &Error{
-			Status: http.StatusBadRequest, Code: string(fastpay.InvalidFormat), Message: what + " is not hex: expected 0x and an even number of hex digits",
+			Status: http.StatusBadRequest, Code: string(fastpay.InvalidFormat), Message: name + " is not hex: expected 0x and an even number of hex digits",
 		}
 	}
 	return raw, nil
@@ -104,12 +104,12 @@ const (
 // ParseWait reads ?wait=, which is one of some words, and returns ?timeout_ms=; 0 if nothing is waited for.
 func ParseWait(r *http.Request, words ...string) (time.Duration, error) {
 	millis, err := ParseNumber(r, "timeout_ms", int(defaultWait.Milliseconds()), 1, int(MaxWait.Milliseconds()))
-	what := r.URL.Query().Get("wait")
-	if err != nil || what == "" {
+	name := r.URL.Query().Get("wait")
+	if err != nil || name == "" {
 		return 0, err
 	}
-	if !slices.Contains(words, what) {
-		return 0, BadRequestf("wait %q must be one of %s", what, strings.Join(words, ", "))
+	if !slices.Contains(words, name) {
+		return 0, BadRequestf("wait %q must be one of %s", name, strings.Join(words, ", "))
 	}
 	return time.Duration(millis) * time.Millisecond, nil
 }

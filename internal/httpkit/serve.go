@@ -66,9 +66,9 @@ func URL(addr net.Addr) string {
 // guarded is what happens to every request before and after its route.
 func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		secure(w.Header())
+		setSecurityHeaders(w.Header())
 		// First, for a page that may read the answers reads a refusal too.
-		if k.guard.crossOrigin(w, r) {
+		if k.guard.handleCORS(w, r) {
 			return
 		}
 		if refusal := k.guard.check(r); refusal != nil {
@@ -76,14 +76,14 @@ func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 			k.Tell(w, refusal)
 			return
 		}
-		begun := k.cfg.Now()
+		start := k.cfg.Now()
 		recorder := &recorder{ResponseWriter: w, status: http.StatusOK}
 		bounded := r.WithContext(r.Context()) // in r the server looks whether its reader was asked for the document
 		bounded.URL = withOneSlash(r.URL)
 		_, route := mux.Handler(bounded)
 		bounded.Body = http.MaxBytesReader(recorder, r.Body, k.cfg.Limits.Body)
 		mux.ServeHTTP(recorder, bounded)
-		k.metrics.observe(route, recorder.status, k.cfg.Now().Sub(begun), recorder.stream)
+		k.metrics.observe(route, recorder.status, k.cfg.Now().Sub(start), recorder.stream)
 	})
 }
 
@@ -115,7 +115,7 @@ func (r *recorder) WriteHeader(status int) {
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
 // open marks an answer that stays open.
-func open(w http.ResponseWriter) {
+func markStream(w http.ResponseWriter) {
 	if r, ok := w.(*recorder); ok {
 		r.stream = true
 	}

@@ -17,7 +17,7 @@ const (
 	// heartbeat is how often a stream without events says that it is alive.
 	heartbeat = 15 * time.Second
 	// retry is how long a reader waits before it comes back.
-	retry = time.Second
+	reconnectDelay = time.Second
 )
 
 // eventReset tells a reader that events between its last one and the next are lost: it
@@ -56,11 +56,11 @@ func LastEventID(r *http.Request) (id EventID, given bool, err error) {
 		return id, false, nil
 	}
 	mark, digits, _ := strings.Cut(text, "-")
-	place, err := strconv.ParseUint(digits, 10, 64)
+	position, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil {
 		return id, false, BadRequestf("event id %q is invalid: use the id of the last event received", text)
 	}
-	return EventID{mark, place}, true, nil
+	return EventID{mark, position}, true, nil
 }
 
 // Feed is the events of one reader.
@@ -114,7 +114,7 @@ type Stream struct {
 
 // NewStream begins an answer of events.
 func (k *Kit) NewStream(w http.ResponseWriter) *Stream {
-	open(w)
+	markStream(w)
 	h := w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")
@@ -124,7 +124,7 @@ func (k *Kit) NewStream(w http.ResponseWriter) *Stream {
 
 // begin tells a reader when to come back, its place, and whether it lost events.
 func (o *Stream) begin(id string, known bool) {
-	fmt.Fprintf(&o.pending, "retry: %d\n", retry.Milliseconds())
+	fmt.Fprintf(&o.pending, "retry: %d\n", reconnectDelay.Milliseconds())
 	if known {
 		fmt.Fprintf(&o.pending, "id: %s\n\n", id)
 		return
@@ -141,7 +141,7 @@ func (o *Stream) Event(id, kind string, data []byte) {
 }
 
 // alive writes a comment and the reader's place.
-func (o *Stream) alive(id string) { fmt.Fprintf(&o.pending, ": alive\nid: %s\n\n", id) }
+func (o *Stream) writeHeartbeat(id string) { fmt.Fprintf(&o.pending, ": alive\nid: %s\n\n", id) }
 
 // Comment sends a line that no program reads, so that the reader knows at once that the
 // answer has begun.
@@ -183,7 +183,7 @@ func (o *Stream) follow(ctx context.Context, feed Feed) error {
 		select {
 		case <-more:
 		case <-beat.C:
-			o.alive(feed.At().String()) // the place also of a reader that wants none of the events
+			o.writeHeartbeat(feed.At().String()) // the place also of a reader that wants none of the events
 		case <-ctx.Done():
 		}
 	}

@@ -21,14 +21,14 @@ const (
 )
 
 // chunk is the number of the book's events that are written to a reader at once.
-const chunk = 64
+const eventBatch = 64
 
 // beginning is the place before all events.
-var beginning = httpkit.EventID{Mark: "0"}
+var streamStart = httpkit.EventID{Mark: "0"}
 
 // markOf tells an event from the one with the same number in another home, or in this one before it was
 // restored from a backup.
-func markOf(e *orders.Event) string {
+func fingerprint(e *orders.Event) string {
 	sum := sha256.Sum256(e.Message.Body)
 	return hex.EncodeToString(sum[:8])
 }
@@ -85,14 +85,14 @@ func parseTypes(text string, granted access) ([]string, error) {
 }
 
 // seek goes to a place, or to the beginning if there is no such place.
-func (f *feed) seek(place uint64) error {
-	f.at = beginning
-	if place == 0 {
+func (f *feed) seek(position uint64) error {
+	f.at = streamStart
+	if position == 0 {
 		return nil
 	}
-	events, err := f.wallet.Orders().Events((place-1)/2, 1)
+	events, err := f.wallet.Orders().Events((position-1)/2, 1)
 	if len(events) > 0 {
-		f.at = httpkit.EventID{Mark: markOf(&events[0]), Place: place}
+		f.at = httpkit.EventID{Mark: fingerprint(&events[0]), Place: position}
 	}
 	return err
 }
@@ -104,14 +104,14 @@ func (f *feed) At() httpkit.EventID { return f.at }
 func (f *feed) Next(out *httpkit.Stream) (<-chan struct{}, error) {
 	book := f.wallet.Orders()
 	_, more := book.LastEvent()
-	events, err := book.Events(f.at.Place/2, chunk)
+	events, err := book.Events(f.at.Place/2, eventBatch)
 	for i := 0; i < len(events) && err == nil; i++ {
 		err = f.write(out, &events[i])
 	}
 	if err != nil {
 		logger.Errorw("streaming events failed", "error", err)
 	}
-	if len(events) == chunk {
+	if len(events) == eventBatch {
 		more = nil
 	}
 	return more, err
@@ -119,7 +119,7 @@ func (f *feed) Next(out *httpkit.Stream) (<-chan struct{}, error) {
 
 // write tells what the reader wants of an event and has not had yet.
 func (f *feed) write(out *httpkit.Stream, e *orders.Event) error {
-	first := httpkit.EventID{Mark: markOf(e), Place: 2*e.Number - 1}
+	first := httpkit.EventID{Mark: fingerprint(e), Place: 2*e.Number - 1}
 	if f.at.Place < first.Place && slices.Contains(f.types, eventOrder) {
 		out.Event(first.String(), eventOrder, e.Message.Body)
 	}

@@ -24,70 +24,70 @@ import (
 // Alice pays Bob's shop, which refunds and is started again. Every operation of the description is used.
 func TestClientAPIAnswersAsDescribed(t *testing.T) {
 	t.Parallel()
-	w, described := newWorld(t), readDescription(t)
+	w, spec := newWorld(t), readSpec(t)
 	dave, aliceHome, bobHome := w.home(p2p.RoleValidator, "dave"), w.home(p2p.RoleClient, "alice"), w.home(p2p.RoleClient, "bob")
 	seat := &w.file.Committees[0].Members[0]
 	seat.Sponsor = importAccount(t, dave, "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80")
 	dave.Config().Validator.Sponsor = seat.Sponsor
 	seat.Addresses = w.wait(w.run(dave, time.Now), "quorum").Addresses
 	aliceHome.Config().Client.Account = importAccount(t, aliceHome, "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d")
-	_, alice, _ := w.serveAPI(aliceHome, described, "11")
-	web, office, stop := w.serveAPI(bobHome, described, "3")
+	_, alice, _ := w.serveAPI(aliceHome, spec, "11")
+	web, office, stop := w.serveAPI(bobHome, spec, "3")
 	all, invoices := office.events(""), web.events("")
 
 	const number = "2026/7 ü?"
 	path, bill := "/invoices/"+url.PathEscape(number), `{"number":"`+number+`","amount":"10000000"}`
-	inv := answerOf[api.Invoice](web, "/invoices", bill)
+	inv := responseOf[api.Invoice](web, "/invoices", bill)
 	require.Equal(t, "open", inv.State)
 	require.NotNil(t, inv.Expires)
-	web.refused("/invoices", bill, 409, "NUMBER_TAKEN")
-	require.Nil(t, answerOf[api.Invoice](web, "/invoices", `{"number":"8","amount":"1","expires_in_seconds":0}`).Expires)
-	page := answerOf[api.Invoices](web, "/invoices?limit=1", "")
-	page = answerOf[api.Invoices](web, "/invoices?limit=1&cursor="+*page.NextCursor, "")
+	web.fails("/invoices", bill, 409, "NUMBER_TAKEN")
+	require.Nil(t, responseOf[api.Invoice](web, "/invoices", `{"number":"8","amount":"1","expires_in_seconds":0}`).Expires)
+	page := responseOf[api.Invoices](web, "/invoices?limit=1", "")
+	page = responseOf[api.Invoices](web, "/invoices?limit=1&cursor="+*page.NextCursor, "")
 	require.Equal(t, number, page.Invoices[0].Number)
 	require.Nil(t, page.NextCursor)
-	office.key("r").refused(path+"/refunds", `{}`, 409, "NOT_REFUNDABLE")
-	short := office.key("p").refused("/payments", `{"to":"`+aliceHome.Config().Client.Account.String()+`","amount":"5"}`, 402, "INSUFFICIENT_FUNDS")
+	office.key("r").fails(path+"/refunds", `{}`, 409, "NOT_REFUNDABLE")
+	short := office.key("p").fails("/payments", `{"to":"`+aliceHome.Config().Client.Account.String()+`","amount":"5"}`, 402, "INSUFFICIENT_FUNDS")
 	require.Equal(t, []string{"0", "5"}, []string{short.Fields.Amounts["spendable"], short.Fields.Amounts["needed"]})
 
 	repeated := func(c caller, path, body string, first api.Paid) {
 		t.Helper()
-		again := answerOf[api.Paid](c, path, body)
+		again := responseOf[api.Paid](c, path, body)
 		require.Equal(t, []any{false, true, first.TxID}, []any{first.Before, again.Before, again.TxID})
 	}
 	uri := `{"request":"` + inv.URI + `"}`
-	paid := answerOf[api.Paid](alice.key("7"), "/payments?wait=certified", uri)
+	paid := responseOf[api.Paid](alice.key("7"), "/payments?wait=certified", uri)
 	repeated(alice.key("7"), "/payments", uri, paid)
 	expired := strings.Replace(uri, *inv.Expires, "1000", 1)
 	repeated(alice.key("7"), "/payments", expired, paid)
-	alice.refused("/payments", expired, 400, "BAD_REQUEST")
+	alice.fails("/payments", expired, 400, "BAD_REQUEST")
 	require.Equal(t, "paid", decoded[api.Invoice](t, []byte(invoices("invoice").data)).State)
 	accepted, itsInvoice, final := all("order"), all("invoice"), all("order")
 	require.Equal(t, paid.TxID+"-final", decoded[orders.Document](t, []byte(final.data)).MessageID)
-	require.Equal(t, "FINALIZED", *answerOf[document.Payment](office, "/payments/"+paid.TxID+"?wait=finalized", "").Stage)
-	require.Equal(t, number, answerOf[api.Order](office, "/orders/"+paid.TxID, "").Request.Note)
-	require.Len(t, answerOf[api.Orders](office, "/orders?state=final&payee="+inv.Payee, "").Orders, 1)
-	require.Empty(t, answerOf[api.Orders](office, "/orders?until=2020-01-01", "").Orders)
-	require.Len(t, answerOf[api.Invoices](web, "/invoices?state=paid", "").Invoices, 1)
+	require.Equal(t, "FINALIZED", *responseOf[document.Payment](office, "/payments/"+paid.TxID+"?wait=finalized", "").Stage)
+	require.Equal(t, number, responseOf[api.Order](office, "/orders/"+paid.TxID, "").Request.Note)
+	require.Len(t, responseOf[api.Orders](office, "/orders?state=final&payee="+inv.Payee, "").Orders, 1)
+	require.Empty(t, responseOf[api.Orders](office, "/orders?until=2020-01-01", "").Orders)
+	require.Len(t, responseOf[api.Invoices](web, "/invoices?state=paid", "").Invoices, 1)
 
 	const part = `{"amount":"2500000"}`
-	refund := answerOf[api.Paid](office.key("r"), path+"/refunds", part)
-	office.key("r").refused(path+"/refunds", `{"amount":"1"}`, 422, "KEY_REUSED")
-	require.Equal(t, "7500000", office.key("s").refused(path+"/refunds", `{"amount":"7500001"}`, 409, "NOT_REFUNDABLE").Details["left"])
+	refund := responseOf[api.Paid](office.key("r"), path+"/refunds", part)
+	office.key("r").fails(path+"/refunds", `{"amount":"1"}`, 422, "KEY_REUSED")
+	require.Equal(t, "7500000", office.key("s").fails(path+"/refunds", `{"amount":"7500001"}`, 409, "NOT_REFUNDABLE").Details["left"])
 
 	stop()
 	tip := `{"to":"` + inv.Payee + `","amount":"1000000","note":"tip"}`
-	alice.key("7").refused("/payments", tip, 422, "KEY_REUSED")
-	tipped := answerOf[api.Paid](alice.key("tip"), "/payments", tip)
+	alice.key("7").fails("/payments", tip, 422, "KEY_REUSED")
+	tipped := responseOf[api.Paid](alice.key("tip"), "/payments", tip)
 	repeated(alice.key(`"tip"`), "/payments", tip, tipped)
-	require.NotEmpty(t, answerOf[api.NoteDelivery](alice, "/payments/"+tipped.TxID, "").Delivery)
-	alice.key("more").refused("/payments", tip, 403, "DAILY_LIMIT")
+	require.NotEmpty(t, responseOf[api.NoteDelivery](alice, "/payments/"+tipped.TxID, "").Delivery)
+	alice.key("more").fails("/payments", tip, 403, "DAILY_LIMIT")
 
-	web, office, _ = w.serveAPI(bobHome, described, "3")
+	web, office, _ = w.serveAPI(bobHome, spec, "3")
 	repeated(office.key("r"), path+"/refunds", part, refund)
-	require.Equal(t, "500000", office.key("s").refused(path+"/refunds", `{}`, 403, "DAILY_LIMIT").Details["left"])
+	require.Equal(t, "500000", office.key("s").fails(path+"/refunds", `{}`, 403, "DAILY_LIMIT").Details["left"])
 	require.Contains(t, string(office.call("/daily-limit", "", 200)), `"limit":"3000000","left":"500000"`)
-	require.Equal(t, "2500000", answerOf[api.Invoice](web, path, "").Refunded)
+	require.Equal(t, "2500000", responseOf[api.Invoice](web, path, "").Refunded)
 	all = office.with("Last-Event-ID", accepted.id).events("?since=0-0")
 	require.Equal(t, itsInvoice.id, all("invoice").id)
 	require.Equal(t, final, all("order"))
@@ -102,8 +102,8 @@ func TestClientAPIAnswersAsDescribed(t *testing.T) {
 	anybody := web.with("Authorization", "")
 	require.Contains(t, string(anybody.call("/openapi.yaml", "", 200)), "- url: ./../..\n")
 	anybody.url = strings.TrimSuffix(anybody.url, "/api/v1")
-	require.Equal(t, strings.Replace(string(described.text), "url: /\n", "url: .\n", 1), string(anybody.call("/openapi.yaml", "", 200)))
-	require.Empty(t, described.left, "no test drives these operations")
+	require.Equal(t, strings.Replace(string(spec.text), "url: /\n", "url: .\n", 1), string(anybody.call("/openapi.yaml", "", 200)))
+	require.Empty(t, spec.left, "no test drives these operations")
 }
 
 func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {
@@ -112,7 +112,7 @@ func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {
 	w.home(p2p.RoleValidator, "dave")
 	h := w.home(p2p.RoleClient, "bob")
 	h.Config().Client.Page = "https://pay.example"
-	tokens := w.switchOnAPI(h, "0")
+	tokens := w.enableAPI(h, "0")
 	require.NoError(t, h.SaveNetwork(w.file))
 	server, err := control.Open(t.Context(), h, w.options(time.Now), nil)
 	require.NoError(t, err)
@@ -120,9 +120,9 @@ func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {
 	require.NoError(t, err)
 	_, stop := w.serve(&Daemon{Server: server})
 	t.Cleanup(stop)
-	office := w.caller(readDescription(t), server.Self().Running.APIURL, tokens.Pay).key("k")
+	office := w.caller(readSpec(t), server.Self().Running.APIURL, tokens.Pay).key("k")
 	const bill = `{"number":"7","amount":"5"}`
-	require.Contains(t, *answerOf[api.Invoice](office, "/invoices", bill).Link, "https://pay.example")
+	require.Contains(t, *responseOf[api.Invoice](office, "/invoices", bill).Link, "https://pay.example")
 	next := office.events("")
 	transfer := orders.Transfer{TxHash: common.Hash{1}, Block: 1, Memo: request.Memo("7")}
 	require.NoError(t, bob.Orders().Receive([]orders.Received{{
@@ -130,12 +130,12 @@ func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {
 		Amount: uint256.NewInt(5), Time: uint64(time.Now().Unix()),
 	}}, nil))
 	require.Equal(t, &transfer, decoded[orders.Document](t, []byte(next("order").data)).Transfer)
-	require.Equal(t, &transfer, answerOf[api.Invoice](office, "/invoices/7", "").Orders[0].Transfer)
-	office.refused("/invoices/7/refunds", `{}`, 409, "NEEDS_ADDRESS")
-	office.refused("/invoices/7/refunds", `{"to":"`+common.Address{2}.Hex()+`"}`, 403, "DAILY_LIMIT")
+	require.Equal(t, &transfer, responseOf[api.Invoice](office, "/invoices/7", "").Orders[0].Transfer)
+	office.fails("/invoices/7/refunds", `{}`, 409, "NEEDS_ADDRESS")
+	office.fails("/invoices/7/refunds", `{"to":"`+common.Address{2}.Hex()+`"}`, 403, "DAILY_LIMIT")
 
 	// The number stays taken when the request no longer holds it.
 	_, _, err = bob.Requests().Remove(fastpay.NoteHash("7"))
 	require.NoError(t, err)
-	office.refused("/invoices", bill, 409, "NUMBER_TAKEN")
+	office.fails("/invoices", bill, 409, "NUMBER_TAKEN")
 }

@@ -15,11 +15,11 @@ import (
 
 func TestClientAPIRefuses(t *testing.T) {
 	t.Parallel()
-	w, described := newWorld(t), readDescription(t)
+	w, spec := newWorld(t), readSpec(t)
 	w.home(p2p.RoleValidator, "dave")
-	web, office, _ := w.serveAPI(w.home(p2p.RoleClient, "bob"), described, "0")
+	web, office, _ := w.serveAPI(w.home(p2p.RoleClient, "bob"), spec, "0")
 	id := common.Hash{1}.Hex()
-	for template, item := range described.Paths {
+	for template, item := range spec.Paths {
 		path := strings.NewReplacer("/api/v1", "", "{id}", id, "{number}", "7").Replace(template)
 		for method, operation := range item {
 			if path == "/openapi.yaml" {
@@ -27,27 +27,27 @@ func TestClientAPIRefuses(t *testing.T) {
 			}
 			body := map[string]string{"post": "{}"}[method]
 			for _, header := range []string{"", "Bearer", office.header.Get("Authorization") + "x"} {
-				web.with("Authorization", header).refused(path, body, 401, "UNAUTHORIZED")
+				web.with("Authorization", header).fails(path, body, 401, "UNAUTHORIZED")
 			}
 			if len(operation.Security) == 0 { // that of the whole description: the pay token
-				web.refused(path, body, 403, "FORBIDDEN")
+				web.fails(path, body, 403, "FORBIDDEN")
 			}
-			office.refused(path+"?misspelt=1", body, 400, "BAD_REQUEST")
+			office.fails(path+"?misspelt=1", body, 400, "BAD_REQUEST")
 		}
 	}
-	web.refused("/events?types=order", "", 403, "FORBIDDEN")
-	require.Contains(t, web.with("Host", "wallet.example").refused("/invoices", "", 421, "WRONG_HOST").Hint, "api.hosts")
-	web.with("Origin", "https://shop.example").refused("/invoices", "{}", 403, "WRONG_ORIGIN")
+	web.fails("/events?types=order", "", 403, "FORBIDDEN")
+	require.Contains(t, web.with("Host", "wallet.example").fails("/invoices", "", 421, "WRONG_HOST").Hint, "api.hosts")
+	web.with("Origin", "https://shop.example").fails("/invoices", "{}", 403, "WRONG_ORIGIN")
 	for _, path := range []string{"/invoices/7", "/orders/" + id, "/payments/" + id} {
-		office.refused(path, "", 404, "NOT_FOUND")
+		office.fails(path, "", 404, "NOT_FOUND")
 	}
 
 	web.call("/invoices", `{"number":"7","amount":"1"}`, 200)
 	const other = `"0x70997970C51812dc3A010C7d01b50e0d17dc79C8"`
 	const payment = `{"to":` + other + `,"amount":"1"}`
-	office.key("k").refused("/payments", payment, 403, "DAILY_LIMIT")
-	office.refused("/payments", payment, 400, "BAD_REQUEST")
-	office.refused("/invoices/7/refunds", "{}", 400, "BAD_REQUEST")
+	office.key("k").fails("/payments", payment, 403, "DAILY_LIMIT")
+	office.fails("/payments", payment, 400, "BAD_REQUEST")
+	office.fails("/invoices/7/refunds", "{}", 400, "BAD_REQUEST")
 	for _, bad := range []struct{ path, body, says string }{
 		{"/invoices", `{"number":"8","amount":"10.50"}`, "write 10500000"},
 		{"/invoices", `{"number":"8","amount":"0"}`, "must be at least"},
@@ -66,21 +66,21 @@ func TestClientAPIRefuses(t *testing.T) {
 		{"/events?since=7", "", "event id"},
 		{"/events?types=head", "", "invoice"},
 	} {
-		require.Contains(t, office.key("k").refused(bad.path, bad.body, 400, "BAD_REQUEST").Message, bad.says)
+		require.Contains(t, office.key("k").fails(bad.path, bad.body, 400, "BAD_REQUEST").Message, bad.says)
 	}
 }
 
 // Members that only some answers have are described too.
 func TestClientAPIDescribesEveryMember(t *testing.T) {
 	t.Parallel()
-	schemas := readDescription(t).Components.Schemas
+	schemas := readSpec(t).Components.Schemas
 	for schema, doc := range map[string]any{
 		"Invoice": api.Invoice{}, "Order": api.Order{}, "Refund": api.Refund{}, "Payment": api.Paid{}, "Message": orders.Document{},
 	} {
-		described := schemas[schema].Properties
+		spec := schemas[schema].Properties
 		for _, field := range reflect.VisibleFields(reflect.TypeOf(doc)) {
 			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
-				assert.Contains(t, described, name, schema)
+				assert.Contains(t, spec, name, schema)
 			}
 		}
 	}

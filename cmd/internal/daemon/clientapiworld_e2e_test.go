@@ -75,7 +75,7 @@ func importAccount(t *testing.T, h *home.Home, digits string) netfile.Address {
 	return netfile.Address(account)
 }
 
-func answerOf[T any](c caller, path, body string) T {
+func responseOf[T any](c caller, path, body string) T {
 	c.t.Helper()
 	return decoded[T](c.t, c.call(path, body, http.StatusOK))
 }
@@ -87,7 +87,7 @@ type sentEvent struct{ id, data string }
 func (c caller) events(query string) func(kind string) sentEvent {
 	resp := c.send("/events"+query, "")
 	require.Equal(c.t, http.StatusOK, resp.StatusCode)
-	c.described.check(c.t, *resp, "", nil)
+	c.spec.check(c.t, *resp, "", nil)
 	lines := bufio.NewScanner(resp.Body)
 	return func(kind string) sentEvent {
 		c.t.Helper()
@@ -99,8 +99,8 @@ func (c caller) events(query string) func(kind string) sentEvent {
 		}
 		require.Equal(c.t, kind, fields["event"])
 		if schema := map[string]string{"order": "Message", "invoice": "Invoice"}[kind]; schema != "" {
-			require.True(c.t, c.described.fits(schema, fields["data"]), fields["data"])
-			require.False(c.t, c.described.fits(schema, `{"more":1,`+fields["data"][1:]))
+			require.True(c.t, c.spec.fits(schema, fields["data"]), fields["data"])
+			require.False(c.t, c.spec.fits(schema, `{"more":1,`+fields["data"][1:]))
 		}
 		return sentEvent{fields["id"], fields["data"]}
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // description is the OpenAPI file of the HTTP API.
-type description struct {
+type apiSpec struct {
 	text       []byte
 	Paths      map[string]map[string]struct{ Security []any }
 	Components struct {
@@ -26,27 +26,27 @@ type description struct {
 	*schemaValidator `yaml:"-"`
 }
 
-func readDescription(t *testing.T) *description {
+func readSpec(t *testing.T) *apiSpec {
 	text, err := os.ReadFile("../../../internal/walletapi/openapi.yaml")
 	require.NoError(t, err)
-	d := &description{text: text, schemaValidator: newSchemaValidator(t, text)}
+	d := &apiSpec{text: text, schemaValidator: newSchemaValidator(t, text)}
 	require.NoError(t, yaml.Unmarshal(text, d))
 	return d
 }
 
 // caller uses a client's HTTP API, and holds every answer against the description.
 type caller struct {
-	t         *testing.T
-	described *description
-	url       string
-	header    http.Header
+	t      *testing.T
+	spec   *apiSpec
+	url    string
+	header http.Header
 }
 
-func (w *world) caller(d *description, address, token string) caller {
+func (w *world) caller(d *apiSpec, address, token string) caller {
 	return caller{w.t, d, address + "/api/v1", http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + token}}}
 }
 
-func (w *world) switchOnAPI(h *home.Home, dailyLimit string) home.Tokens {
+func (w *world) enableAPI(h *home.Home, dailyLimit string) home.Tokens {
 	h.Config().API = home.API{Listen: "127.0.0.1:0", DailyLimit: dailyLimit}
 	require.NoError(w.t, h.MakeTokens())
 	tokens, err := h.Tokens()
@@ -55,8 +55,8 @@ func (w *world) switchOnAPI(h *home.Home, dailyLimit string) home.Tokens {
 }
 
 // serveAPI runs a client with its HTTP API, and returns a caller for each token.
-func (w *world) serveAPI(h *home.Home, d *description, dailyLimit string) (invoicer, payer caller, stop func()) {
-	tokens := w.switchOnAPI(h, dailyLimit)
+func (w *world) serveAPI(h *home.Home, d *apiSpec, dailyLimit string) (invoicer, payer caller, stop func()) {
+	tokens := w.enableAPI(h, dailyLimit)
 	socket, stop := w.start(h, time.Now)
 	stop = sync.OnceFunc(stop)
 	w.t.Cleanup(stop)
@@ -93,7 +93,7 @@ func (c caller) call(path, body string, status int) []byte {
 	data, err := io.ReadAll(resp.Body)
 	require.NoError(c.t, err)
 	require.Equal(c.t, status, resp.StatusCode, "%s %s: %s", path, body, data)
-	c.described.check(c.t, *resp, body, data)
+	c.spec.check(c.t, *resp, body, data)
 	return data
 }
 
@@ -102,9 +102,9 @@ func decoded[T any](t *testing.T, data []byte) (doc T) {
 	return doc
 }
 
-func (c caller) refused(path, body string, status int, code string) httpkit.Error {
+func (c caller) fails(path, body string, status int, code string) httpkit.Error {
 	c.t.Helper()
-	told := decoded[httpkit.Error](c.t, c.call(path, body, status))
-	require.Equal(c.t, code, told.Code, told.Message)
-	return told
+	failure := decoded[httpkit.Error](c.t, c.call(path, body, status))
+	require.Equal(c.t, code, failure.Code, failure.Message)
+	return failure
 }

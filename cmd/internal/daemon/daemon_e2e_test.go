@@ -58,7 +58,7 @@ func TestEndedTermIsTold(t *testing.T) {
 	w.wait(c, "quorum")
 	ready := func() error { return c.Get(t.Context(), api.RouteReady, "", nil, new(document.Health)) }
 	require.NoError(t, ready())
-	w.leap.Store(int64(25 * time.Hour))
+	w.clockOffset.Store(int64(25 * time.Hour))
 	for range 3 { // the first may be under way, and finality is a block behind
 		w.wait(c, "block")
 	}
@@ -141,12 +141,12 @@ func TestErrorsOfTheAPI(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := c.do()
-			var told *api.Error
-			require.ErrorAs(t, err, &told)
-			require.Equal(t, c.code, told.Code, told.Message)
-			require.Contains(t, told.Message, c.says)
+			var failure *api.Error
+			require.ErrorAs(t, err, &failure)
+			require.Equal(t, c.code, failure.Code, failure.Message)
+			require.Contains(t, failure.Message, c.says)
 			if errors.Is(err, fastpay.InsufficientFunds) {
-				require.Equal(t, "1000000", told.Fields.Amounts["needed"])
+				require.Equal(t, "1000000", failure.Fields.Amounts["needed"])
 			}
 		})
 	}
@@ -163,11 +163,11 @@ func TestWrongNetworkFileIsTold(t *testing.T) {
 	w.file.Limits.DefaultLifeSeconds++
 	client := w.run(w.home(p2p.RoleClient, "alice"), time.Now)
 	err := client.Get(t.Context(), api.RouteWait, "", url.Values{"for": {"quorum"}, "timeout": {"3s"}}, new(api.Self))
-	var told *api.Error
-	require.ErrorAs(t, err, &told)
-	require.Equal(t, api.CodeDeadline, told.Code)
-	require.Contains(t, told.Message, "different network file")
-	require.Contains(t, told.Message, "compare the two network.toml")
+	var failure *api.Error
+	require.ErrorAs(t, err, &failure)
+	require.Equal(t, api.CodeDeadline, failure.Code)
+	require.Contains(t, failure.Message, "different network file")
+	require.Contains(t, failure.Message, "compare the two network.toml")
 }
 
 // Every key of a config does something, so that nobody sets one in vain. What is logged
@@ -211,7 +211,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		return func(_ *testing.T, h *home.Home) any { return field(&Daemon{Server: &control.Server{Home: h}}) }
 	}
 	// Who is told of orders, or why nobody can be.
-	told := func(d *Daemon) any {
+	failure := func(d *Daemon) any {
 		in, err := d.Home.Inputs(time.Now)
 		return fmt.Sprintf("%T %t %v", in.Deliverer, in.PaidInFull, err)
 	}
@@ -277,12 +277,12 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			require.NoError(t, c.Get(t.Context(), api.RouteAccounts, "", nil, &list))
 			return len(list.Accounts)
 		}},
-		"delivery.webhook":      {"https://shop.example/orders", daemon(told)},
-		"delivery.paid_in_full": {"true", daemon(told)},
-		"delivery.command":      {"true,--version", daemon(told)},
+		"delivery.webhook":      {"https://shop.example/orders", daemon(failure)},
+		"delivery.paid_in_full": {"true", daemon(failure)},
+		"delivery.command":      {"true,--version", daemon(failure)},
 		"delivery.secret_file": {"other", func(_ *testing.T, h *home.Home) any {
 			h.Config().Delivery.Webhook = "https://shop.example/orders"
-			return told(&Daemon{Server: &control.Server{Home: h}})
+			return failure(&Daemon{Server: &control.Server{Home: h}})
 		}},
 		"api.daily_limit": {"5", func(t *testing.T, h *home.Home) any {
 			var in home.Inputs
@@ -372,7 +372,7 @@ func TestNextCommitteeTakesOffice(t *testing.T) {
 		return names
 	}
 	require.Len(t, topics(), 1)
-	w.leap.Store(int64(peer.JoinBefore * time.Second))
+	w.clockOffset.Store(int64(peer.JoinBefore * time.Second))
 
 	for _, peer := range []*api.Client{first, second} {
 		var c document.Committee
@@ -399,7 +399,7 @@ func TestWrongChainIsRefused(t *testing.T) {
 	for _, role := range []p2p.Role{p2p.RoleClient, p2p.RoleAggregator} {
 		h := w.home(role, "p-"+string(role))
 		w.file.Chain.ID++
-		require.ErrorContains(t, w.end(h), "chain 31337 is at", role)
+		require.ErrorContains(t, w.runUntilFailure(h), "chain 31337 is at", role)
 		w.file.Chain.ID--
 
 		h = w.home(role, "q-"+string(role))
@@ -408,7 +408,7 @@ func TestWrongChainIsRefused(t *testing.T) {
 		stop()
 		other := newWorld(t)
 		require.NoError(t, h.Config().Set("chain.rpc", other.url))
-		require.ErrorIs(t, w.end(h), peer.ErrWrongChain, role)
+		require.ErrorIs(t, w.runUntilFailure(h), peer.ErrWrongChain, role)
 	}
 }
 

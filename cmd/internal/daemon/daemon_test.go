@@ -26,10 +26,10 @@ import (
 
 // world is a development chain and one network file for peers in this process.
 type world struct {
-	t    *testing.T
-	file *netfile.File
-	url  string
-	leap atomic.Int64 // how far the chain's clock is ahead
+	t           *testing.T
+	file        *netfile.File
+	url         string
+	clockOffset atomic.Int64 // how far the chain's clock is ahead
 }
 
 // TestMain runs more tests at a time than there are processors, unless -parallel says
@@ -54,7 +54,7 @@ func newWorldOn(t *testing.T, chainID uint64) *world {
 	testnet.ForChain(w.file, chainID, netfile.Finalized)
 	cfg := devchain.DefaultConfig()
 	cfg.ChainID = chainID
-	cfg.BlockTime, cfg.Now = time.Second, func() time.Time { return time.Now().Add(time.Duration(w.leap.Load())) }
+	cfg.BlockTime, cfg.Now = time.Second, func() time.Time { return time.Now().Add(time.Duration(w.clockOffset.Load())) }
 	chain, err := devchain.New(cfg)
 	require.NoError(t, err)
 	server := httptest.NewServer(chain.Handler())
@@ -233,13 +233,13 @@ func TestSubBlockLanesOnAChainWithout(t *testing.T) {
 	h := w.home(p2p.RoleValidator, "dave")
 	w.file.Chain.Lane = netfile.SubBlockLane
 	w.file.Committees[0].Members[0].NodeKey = netfile.Key{1}
-	err := w.end(h)
+	err := w.runUntilFailure(h)
 	require.ErrorIs(t, err, validator.ErrNoSubBlocks)
 	require.ErrorContains(t, err, "the node is at T4")
 }
 
 // end runs a peer that is expected to fail, and returns its error.
-func (w *world) end(h *home.Home) error {
+func (w *world) runUntilFailure(h *home.Home) error {
 	w.t.Helper()
 	return w.build(h, time.Now).Run(w.t.Context())
 }

@@ -25,7 +25,7 @@ func TestOpenServesWhatTheCommandServes(t *testing.T) {
 	w := newWorld(t)
 	w.home(p2p.RoleValidator, "dave")
 	h := w.home(p2p.RoleClient, "alice")
-	tokens := w.switchOnAPI(h, "0")
+	tokens := w.enableAPI(h, "0")
 	h.Config().Metrics.Listen, h.Config().Keystore.PasswordFile = "127.0.0.1:0", "password"
 	require.NoError(t, errors.Join(os.WriteFile(h.PasswordPath(), []byte("secret"), 0o600), h.SaveNetwork(w.file), h.SaveConfig()))
 	c, err := client.Open(t.Context(), h.Dir())
@@ -41,7 +41,7 @@ func TestOpenServesWhatTheCommandServes(t *testing.T) {
 	require.NoError(t, socket.Get(t.Context(), api.RouteWhy, common.Hash{1}.Hex(), nil, new(document.Why)))
 
 	// The program, the HTTP API and the socket share one wallet.
-	shop := w.caller(readDescription(t), self.Running.APIURL, tokens.Invoice)
+	shop := w.caller(readSpec(t), self.Running.APIURL, tokens.Invoice)
 	shop.call("/invoices", `{"number":"7","amount":"5"}`, http.StatusOK)
 	require.Len(t, c.Requests().List(), 1)
 	require.NoError(t, socket.Get(t.Context(), api.RouteInvoice, "", url.Values{"number": {"7"}}, new(api.Invoice)))

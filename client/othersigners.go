@@ -20,30 +20,30 @@ var ErrRival = walletapi.ErrRival
 
 // rivals keeps a wallet from signing beside another one with the same keys. Safe for
 // concurrent use.
-type rivals struct {
-	client  *Client
-	members members
+type signerGuard struct {
+	client *Client
+	source historySource
 
-	mu     sync.Mutex // guards what follows
-	learnt bool
-	block  uint64                        // that was final then: what it or an earlier one settled is history
-	added  map[common.Address]bool       // accounts of whose past nobody has told yet since they were added
-	past   map[fastpay.ID]bool           // payments of others that were open then, or that the owner has answered for
-	seen   uint64                        // version of the Board up to which it was looked at
-	found  map[common.Address]fastpay.ID // by account, the first payment that is not this wallet's
+	mu           sync.Mutex // guards what follows
+	historyKnown bool
+	historyEnd   uint64                        // that was final then: what it or an earlier one settled is history
+	added        map[common.Address]bool       // accounts of whose past nobody has told yet since they were added
+	accepted     map[fastpay.ID]bool           // payments of others that were open then, or that the owner has answered for
+	version      uint64                        // version of the Board up to which it was looked at
+	found        map[common.Address]fastpay.ID // by account, the first payment that is not this wallet's
 }
 
 // members are the validators that have told the wallet all that they hold; see
 // [replica.Replica.Heard].
-type members interface {
+type historySource interface {
 	Heard(quorum bool) bool
 	AwaitMembers(ctx context.Context, quorum bool) error
 	AwaitAccount(ctx context.Context, account common.Address) error
 }
 
 // newRivals returns them with those that an earlier run has found.
-func newRivals(c *Client) (*rivals, error) {
-	r := &rivals{client: c, members: c.replica, added: make(map[common.Address]bool), past: make(map[fastpay.ID]bool), found: make(map[common.Address]fastpay.ID)}
+func newSignerGuard(c *Client) (*signerGuard, error) {
+	r := &signerGuard{client: c, source: c.replica, added: make(map[common.Address]bool), accepted: make(map[fastpay.ID]bool), found: make(map[common.Address]fastpay.ID)}
 	err := c.cfg.Store.Each([]byte{storekey.ClientOtherSigner}, func(key, value []byte) error {
 		if len(key) != 1+common.AddressLength || len(value) != len(fastpay.ID{}) {
 			return errors.New("store is damaged: invalid record of another wallet's payment")
@@ -55,7 +55,7 @@ func newRivals(c *Client) (*rivals, error) {
 }
 
 // await notes that accounts were added.
-func (r *rivals) await(accounts []common.Address) {
+func (r *signerGuard) markAdded(accounts []common.Address) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, a := range accounts {
@@ -64,11 +64,11 @@ func (r *rivals) await(accounts []common.Address) {
 }
 
 // quick reports whether [rivals.learnOf] has nothing to wait for and to do.
-func (r *rivals) quick(account common.Address) bool {
+func (r *signerGuard) ready(account common.Address) bool {
 	r.mu.Lock()
-	learnt := r.learnt && !r.added[account]
+	known := r.historyKnown && !r.added[account]
 	r.mu.Unlock()
-	return learnt && r.members.Heard(false)
+	return known && r.source.Heard(false)
 }
 
 // offlineWait is how long a wallet that has lost all validators looks for one that tells of
@@ -77,33 +77,33 @@ const offlineWait = 3 * time.Second
 
 // learn waits until a quorum has told what the accounts have signed: the next payments stand on
 // that, whoever made it. Later one connected member is enough, which tells of those of others.
-func (r *rivals) learn(ctx context.Context) error {
+func (r *signerGuard) awaitHistory(ctx context.Context) error {
 	r.mu.Lock()
-	learnt := r.learnt
+	known := r.historyKnown
 	r.mu.Unlock()
-	if learnt {
+	if known {
 		waiting, cancel := context.WithTimeout(ctx, offlineWait)
 		defer cancel()
-		if err := r.members.AwaitMembers(waiting, false); err != nil {
+		if err := r.source.AwaitMembers(waiting, false); err != nil {
 			return ctx.Err()
 		}
 		return nil
 	}
-	if err := r.members.AwaitMembers(ctx, true); err != nil {
+	if err := r.source.AwaitMembers(ctx, true); err != nil {
 		return fmt.Errorf("nothing was signed: too few validators are connected to check the account's history: %w", err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.learnt {
-		r.learnt = true
-		r.forgive()
+	if !r.historyKnown {
+		r.historyKnown = true
+		r.acceptKnown()
 	}
 	return nil
 }
 
 // learnOf is learn before a payment from an account, which may have been added since.
-func (r *rivals) learnOf(ctx context.Context, account common.Address) error {
-	if err := r.learn(ctx); err != nil {
+func (r *signerGuard) awaitHistoryOf(ctx context.Context, account common.Address) error {
+	if err := r.awaitHistory(ctx); err != nil {
 		return err
 	}
 	r.mu.Lock()
@@ -112,7 +112,7 @@ func (r *rivals) learnOf(ctx context.Context, account common.Address) error {
 	if !added {
 		return nil
 	}
-	if err := r.members.AwaitAccount(ctx, account); err != nil {
+	if err := r.source.AwaitAccount(ctx, account); err != nil {
 		return fmt.Errorf("nothing was signed: too few validators have reported the added account's history: %w", err)
 	}
 	r.mu.Lock()
@@ -121,7 +121,7 @@ func (r *rivals) learnOf(ctx context.Context, account common.Address) error {
 	r.client.replica.Read(func(b *fastpay.Board) {
 		for _, id := range b.Account(account, b.Len()) {
 			if i, held := b.Item(id); held && r.foreign(i) {
-				r.past[id] = true
+				r.accepted[id] = true
 			}
 		}
 	})
@@ -129,46 +129,46 @@ func (r *rivals) learnOf(ctx context.Context, account common.Address) error {
 }
 
 // forgive takes all that is known now for history. The caller holds mu.
-func (r *rivals) forgive() {
+func (r *signerGuard) acceptKnown() {
 	r.client.replica.Read(func(b *fastpay.Board) {
-		r.block = b.Finalized().Number
+		r.historyEnd = b.Finalized().Number
 		b.Changes(0, func(i fastpay.Item) {
 			if r.foreign(i) {
-				r.past[i.ID()] = true
+				r.accepted[i.ID()] = true
 			}
 		})
-		r.seen = b.Version()
+		r.version = b.Version()
 	})
 }
 
 // foreign reports whether a payment is of an account of the wallet, and neither made by it nor
 // history.
-func (r *rivals) foreign(i fastpay.Item) bool {
-	if from := i.Tx().Sender(); r.client.accounts.writer(from) == nil || r.added[from] || i.Promised() || r.past[i.ID()] {
+func (r *signerGuard) foreign(i fastpay.Item) bool {
+	if from := i.Tx().Sender(); r.client.accounts.signer(from) == nil || r.added[from] || i.Promised() || r.accepted[i.ID()] {
 		return false
 	}
 	at, used := i.Landed()
-	return !used || at.Number > r.block
+	return !used || at.Number > r.historyEnd
 }
 
 // check looks for payments of others, and returns an error if there is one of an account.
-func (r *rivals) check(account common.Address) error {
+func (r *signerGuard) check(account common.Address) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	news := make(map[common.Address]fastpay.ID)
+	detected := make(map[common.Address]fastpay.ID)
 	r.client.replica.Read(func(b *fastpay.Board) {
-		b.Changes(r.seen, func(i fastpay.Item) {
+		b.Changes(r.version, func(i fastpay.Item) {
 			if from := i.Tx().Sender(); r.foreign(i) && r.found[from] == (fastpay.ID{}) {
-				news[from] = i.ID()
+				detected[from] = i.ID()
 			}
 		})
-		r.seen = b.Version()
+		r.version = b.Version()
 	})
-	if len(news) > 0 {
+	if len(detected) > 0 {
 		w := r.client.cfg.Store.NewWrite()
-		for from, id := range news {
+		for from, id := range detected {
 			r.found[from] = id
-			if err := w.Set(rivalKey(from), id[:]); err != nil {
+			if err := w.Set(otherSignerKey(from), id[:]); err != nil {
 				return err
 			}
 			logger.Errorw("another wallet pays from an account, this wallet has stopped paying from it", "account", from, "tx", id)
@@ -184,41 +184,41 @@ func (r *rivals) check(account common.Address) error {
 	return nil
 }
 
-func rivalKey(account common.Address) []byte {
+func otherSignerKey(account common.Address) []byte {
 	return append([]byte{storekey.ClientOtherSigner}, account[:]...)
 }
 
 // Rival returns a payment of an account of the wallet that somebody else made, if one has
 // turned up since [Client.Resume].
 func (c *Client) Rival(account common.Address) (id fastpay.ID, found bool) {
-	if err := c.rivals.check(account); err != nil && !errors.Is(err, ErrRival) {
+	if err := c.guard.check(account); err != nil && !errors.Is(err, ErrRival) {
 		logger.Errorw("storing another wallet's payment failed", "error", err)
 	}
-	c.rivals.mu.Lock()
-	defer c.rivals.mu.Unlock()
-	id, found = c.rivals.found[account]
+	c.guard.mu.Lock()
+	defer c.guard.mu.Unlock()
+	id, found = c.guard.found[account]
 	return id, found
 }
 
 // Acknowledge tells the wallet that its owner has signed a payment elsewhere, so that this one payment causes no [ErrRival]
 // in this run. Call it before the payment is sent. The caller answers for it if the wallet signs for the same slot.
 func (c *Client) Acknowledge(id fastpay.ID) {
-	c.rivals.mu.Lock()
-	defer c.rivals.mu.Unlock()
-	c.rivals.past[id] = true
+	c.guard.mu.Lock()
+	defer c.guard.mu.Unlock()
+	c.guard.accepted[id] = true
 }
 
 // Resume pays from an account again, after [ErrRival]. The caller answers for it that the other
 // program pays no more.
 func (c *Client) Resume(account common.Address) error {
-	if err := c.own(account); err != nil {
+	if err := c.checkAccount(account); err != nil {
 		return err
 	}
 	w := c.cfg.Store.NewWrite()
-	if err := w.Delete(rivalKey(account)); err != nil {
+	if err := w.Delete(otherSignerKey(account)); err != nil {
 		return err
 	}
-	r := c.rivals
+	r := c.guard
 	if err := r.check(account); err != nil && !errors.Is(err, ErrRival) {
 		return err // what other accounts have is noted first
 	}
@@ -227,7 +227,7 @@ func (c *Client) Resume(account common.Address) error {
 	if err := c.cfg.Store.Commit(w, true); err != nil {
 		return err
 	}
-	r.forgive()
+	r.acceptKnown()
 	delete(r.found, account)
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // errEnough ends a stream.
-var errEnough = errors.New("enough")
+var errStop = errors.New("enough")
 
 // A running peer tells what it is at one moment, who its peers are with round trips that
 // are measured if that is asked for, and its gossip as it comes in.
@@ -57,8 +57,8 @@ func TestLookingIntoAPeer(t *testing.T) {
 		query := url.Values{"topic": {topic}, "decode": {decode}}
 		require.ErrorIs(t, c.Lines(t.Context(), api.RouteTail, query, func(line []byte) error {
 			require.NoError(t, json.Unmarshal(line, &m))
-			return errEnough
-		}), errEnough)
+			return errStop
+		}), errStop)
 		return m
 	}
 	m := tail(alice, "", "true")
@@ -68,10 +68,10 @@ func TestLookingIntoAPeer(t *testing.T) {
 	require.Equal(t, []any{"head", true, (*document.Content)(nil)}, []any{m.Kind, m.Own, m.Content})
 	m = tail(dave, m.Topic, "")
 	require.Equal(t, "head", m.Kind)
-	var told *api.Error
+	var failure *api.Error
 	err := dave.Lines(t.Context(), api.RouteTail, url.Values{"topic": {"blocks"}}, nil)
-	require.ErrorAs(t, err, &told)
-	require.Equal(t, api.CodeUsage, told.Code)
+	require.ErrorAs(t, err, &failure)
+	require.Equal(t, api.CodeUsage, failure.Code)
 	require.ErrorContains(t, err, "this peer has tx, cert, head, evidence")
 }
 

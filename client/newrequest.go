@@ -19,7 +19,7 @@ func (c *Client) NewRequest(asset common.Address, amount uint256.Int, note strin
 // NewRequestTo is [Client.NewRequest] for any of the accounts. A note is of one open request of all of them.
 // The error is [ErrUnknownAccount].
 func (c *Client) NewRequestTo(account, asset common.Address, amount uint256.Int, note string, expires uint64) (request.Request, error) {
-	if err := c.own(account); err != nil {
+	if err := c.checkAccount(account); err != nil {
 		return request.Request{}, err
 	}
 	return c.newRequest(account, asset, amount, note, expires), nil

@@ -12,7 +12,7 @@ import (
 
 // transferNews gathers what the follower knows of final blocks, so that few of them are read again for transfers
 // and the follower never waits for that. Safe for concurrent use.
-type transferNews struct {
+type transferHints struct {
 	c    *Client
 	wake wake.Signal
 
@@ -22,12 +22,12 @@ type transferNews struct {
 	paid    map[common.Address]bool
 }
 
-func newTransferNews(c *Client) *transferNews {
-	return &transferNews{c: c, wake: wake.NewSignal(), paid: make(map[common.Address]bool)}
+func newTransferHints(c *Client) *transferHints {
+	return &transferHints{c: c, wake: wake.NewSignal(), paid: make(map[common.Address]bool)}
 }
 
 // add takes in a step of the chain, after the Board has.
-func (n *transferNews) add(u *tempo.Update) {
+func (n *transferHints) add(u *tempo.Update) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.known.Last = u.Finalized.Number
@@ -41,7 +41,7 @@ func (n *transferNews) add(u *tempo.Update) {
 
 // take returns the blocks up to the final one of which the follower has told since the last call, the accounts
 // that may have got a transfer in them, and all accounts.
-func (n *transferNews) take() (known span, paid, accounts []common.Address) {
+func (n *transferHints) take() (known span, paid, accounts []common.Address) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	known, paid = n.known, slices.Collect(maps.Keys(n.paid))

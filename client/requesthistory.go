@@ -22,9 +22,9 @@ func (l *Requests) newest(text string, until time.Time) (newest KeptRequest, err
 	for _, prefix := range []byte{storekey.ClientOldRequest, storekey.ClientRemovedRequest} {
 		upper := []byte{prefix + 1}
 		if !until.IsZero() {
-			upper = asideKey(prefix, until)
+			upper = archiveKey(prefix, until)
 		}
-		err := l.store.Range(asideKey(prefix, newest.Made), upper, true, func(key, value []byte) (more bool, err error) {
+		err := l.store.Range(archiveKey(prefix, newest.Made), upper, true, func(key, value []byte) (more bool, err error) {
 			if !bytes.HasSuffix(key, note[:]) {
 				return true, nil
 			}

@@ -34,9 +34,9 @@ func TestTooManyReadersOfGossip(t *testing.T) {
 	for range possible {
 		require.ErrorIs(t, <-ended, context.Canceled)
 	}
-	var told *api.Error
-	require.ErrorAs(t, err, &told)
-	require.Equal(t, api.CodeBusy, told.Code)
+	var failure *api.Error
+	require.ErrorAs(t, err, &failure)
+	require.Equal(t, api.CodeBusy, failure.Code)
 	require.ErrorContains(t, err, "too many gossip readers")
 }
 
