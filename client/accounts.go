@@ -12,22 +12,22 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// MaxAccounts bounds the accounts of a client: peers tell it of so many.
+// MaxAccounts limits the accounts of a client. Peers send updates for at most this many.
 const MaxAccounts = 65_536
 
-// ErrTooManyAccounts means that a client has [MaxAccounts].
+// ErrTooManyAccounts means that a client would have more than [MaxAccounts] accounts.
 var ErrTooManyAccounts = fmt.Errorf("a wallet can have at most %d accounts: run another wallet for more", MaxAccounts)
 
-// accounts are those that pay and are paid. Safe for concurrent use.
+// accounts is the set of the client's accounts. It is safe for concurrent use.
 type accounts struct {
-	addMutex sync.Mutex // held while some are added
+	addMutex sync.Mutex // held for the duration of AddAccounts
 
-	mu      sync.RWMutex // guards what follows
+	mu      sync.RWMutex // guards the fields below
 	list    []common.Address
 	signers map[common.Address]*accountSigner
 }
 
-// further returns the writers of those keys that are not the wallet's yet, and their addresses in order.
+// unknown returns signers for the keys that are not in the set yet, and their addresses in order.
 func (a *accounts) unknown(keys []*ecdsa.PrivateKey) (map[common.Address]*accountSigner, []common.Address, error) {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
@@ -46,7 +46,6 @@ func (a *accounts) unknown(keys []*ecdsa.PrivateKey) (map[common.Address]*accoun
 	return signers, list, nil
 }
 
-// add lets accounts pay.
 func (a *accounts) add(signers map[common.Address]*accountSigner, list []common.Address) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -57,35 +56,34 @@ func (a *accounts) add(signers map[common.Address]*accountSigner, list []common.
 	a.list = append(a.list, list...)
 }
 
-// writer returns who signs for an account, nil if it is not the wallet's.
+// signer returns the signer of an account, or nil if the account is not the client's.
 func (a *accounts) signer(address common.Address) *accountSigner {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
 	return a.signers[address]
 }
 
-// has reports whether a payment is from or to one of the accounts.
+// involves reports whether one of the accounts is the payer or the payee of tx.
 func (a *accounts) involves(tx *fastpay.Tx) bool {
 	return a.signer(tx.Sender()) != nil || a.signer(tx.Recipient()) != nil
 }
 
-// Accounts are the accounts that pay and are paid, the first one first.
+// Accounts returns the client's accounts, starting with that of [Config.Key].
 func (c *Client) Accounts() []common.Address { return slices.Clone(c.accounts.all()) }
 
-// all returns the list, which only grows and which the caller must not change.
+// all returns the accounts. The list only grows, and the caller must not modify it.
 func (a *accounts) all() []common.Address {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
 	return a.list
 }
 
-// AddAccounts lets further accounts pay and be paid from now on, as [Config.Accounts] does from the start;
-// those that the client has already are passed over. Their payments so far are asked for, and those to them
-// are orders too. A client keeps no keys: give them to its next run again. The error is
-// [ErrTooManyAccounts], and none was added then.
+// AddAccounts adds accounts to a running client, as [Config.Accounts] does at the start. Accounts that it already has
+// are skipped. The client fetches their earlier payments, and incoming ones become orders. It does not store the keys:
+// pass them again at the next start. If the error is [ErrTooManyAccounts], no account was added.
 //
-// It asks nobody, so that a new address can be shown at once. The first payment from an added account waits as
-// the first one of a run does, see [Client.Pay].
+// AddAccounts does not wait for the network, so a new address can be shown at once. The first payment from an added
+// account waits for a check of its history; see [Client.Pay].
 func (c *Client) AddAccounts(keys ...*ecdsa.PrivateKey) error {
 	c.accounts.addMutex.Lock()
 	defer c.accounts.addMutex.Unlock()
@@ -96,13 +94,13 @@ func (c *Client) AddAccounts(keys ...*ecdsa.PrivateKey) error {
 	c.guard.markAdded(added)
 	c.replica.Watch(added...)
 	c.orders.Watch(added...)
-	c.accounts.add(signers, added) // none pays before it is known that its past is not
+	c.accounts.add(signers, added) // only now, so that it cannot pay before its history is marked as unchecked
 	c.node.Follow(added...)
 	c.notes.Offer(added...)
 	return nil
 }
 
-// own returns an error if an account is not the client's.
+// checkAccount returns an error if an account is not the client's.
 func (c *Client) checkAccount(account common.Address) error {
 	if c.accounts.signer(account) == nil {
 		return fmt.Errorf("%w: %s", ErrUnknownAccount, account)

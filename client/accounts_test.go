@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// unheard are validators that have told a wallet of all accounts but added ones, until heard is closed.
+// unreported simulates validators that withhold the history of added accounts until heard is closed.
 type unreported struct {
 	noHistory
 	heard chan struct{}
@@ -30,8 +30,8 @@ func (u unreported) AwaitAccount(ctx context.Context, _ common.Address) error {
 	}
 }
 
-// TestAnAddedAccountPaysOnceItsPastIsKnown: what it had signed elsewhere is history then, and the first
-// account pays meanwhile. What turns up later is somebody else's.
+// An added account waits for its history, while the first account keeps paying. Payments that it signed elsewhere
+// earlier are tolerated, and later ones cause ErrRival.
 func TestAnAddedAccountPaysOnceItsPastIsKnown(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
@@ -39,7 +39,7 @@ func TestAnAddedAccountPaysOnceItsPastIsKnown(t *testing.T) {
 	c := w.client(store)
 	members := unreported{heard: make(chan struct{})}
 	c.guard.source = members
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	added := crypto.PubkeyToAddress(w.account(1).PublicKey)
 	order := w.order(5)
 	order.From = added
@@ -75,7 +75,7 @@ func TestAnAddedAccountPaysOnceItsPastIsKnown(t *testing.T) {
 	require.Equal(t, id, again)
 }
 
-// TestAccountsHaveABound: peers tell of so many, and nobody is to wait for the others.
+// The number of accounts is limited, because peers send updates for MaxAccounts at most.
 func TestAccountsHaveABound(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
@@ -91,7 +91,7 @@ func TestAccountsHaveABound(t *testing.T) {
 	require.Error(t, c.checkAccount(crypto.PubkeyToAddress(w.account(1).PublicKey)))
 }
 
-// TestWhoFollowsTheRemedyPaysOn: the command names the account that somebody else pays from, be it not the first.
+// The suggested command names the blocked account, even if it is not the first.
 func TestWhoFollowsTheRemedyPaysOn(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())

@@ -18,19 +18,21 @@ import (
 )
 
 const (
-	// chargeLife is how long a payment counts. A day of the calendar would allow twice the limit around midnight.
+	// chargeLife is how long a payment counts against the limit. A calendar day would allow twice the limit around
+	// midnight.
 	chargeLife = 24 * time.Hour
-	// maxCharges bounds the payments that count at once: all are in memory, at about 200 bytes each.
+	// maxCharges limits the payments that count at once. Each takes about 200 bytes of memory.
 	maxCharges = walletapi.MaxPayments
 )
 
-// Why an [Allowance] does not pay.
+// Errors of an [Allowance]: an idempotency key was used for a different payment, or too many payments were made in 24
+// hours.
 var (
 	ErrKeyReused       = walletapi.ErrKeyReused
 	ErrTooManyPayments = walletapi.ErrTooManyPayments
 )
 
-// LimitError means that a payment is more than the daily limit has left.
+// LimitError means that a payment exceeds the remaining daily limit.
 type LimitError struct {
 	Asset common.Address
 	Left  uint256.Int // the largest amount that fits in addition to the highest fee, in token units
@@ -41,9 +43,10 @@ func (e *LimitError) Error() string {
 	return serviceError(e).Error()
 }
 
-// Allowance pays and refunds for a program that is trusted with [Config.DailyLimit] in any 24 hours, from all
-// accounts together. A payment counts with its fee, from before it is signed, also over a crash, unless it comes to nothing.
-// A repeat does not count, nor does what the [Client] pays by its own methods. Safe for concurrent use.
+// Allowance pays and refunds for a program that may spend at most [Config.DailyLimit] in any 24 hours, from all
+// accounts together. A payment counts with its fee from before it is signed, also across a crash, unless it fails or
+// expires. Repeated calls do not count, nor do payments made through the methods of [Client]. It is safe for concurrent
+// use.
 type Allowance struct {
 	client *Client
 
@@ -51,21 +54,22 @@ type Allowance struct {
 	charges map[common.Hash]*charge
 }
 
-// charge is a payment that counts. It is written before its payment, so that it is on disk whenever that is.
+// charge is a payment that counts against the limit. It is written before the payment, so it is on disk whenever the
+// payment is.
 type charge struct {
 	Asset  common.Address
 	Amount *uint256.Int
 	Micros uint64
 
-	inProgress bool // its payment may yet be made
-	final      bool // its money has moved for good
+	inProgress bool // the payment is still being made
+	final      bool // the payment is finalized
 }
 
 func chargeKey(once common.Hash) string {
 	return string(append([]byte{storekey.ClientCharge}, once[:]...))
 }
 
-// Allowance is the way to pay within [Config.DailyLimit].
+// Allowance returns the way to pay within [Config.DailyLimit].
 func (c *Client) Allowance() *Allowance { return c.allowance }
 
 func loadAllowance(c *Client) (*Allowance, error) {
@@ -81,7 +85,7 @@ func loadAllowance(c *Client) (*Allowance, error) {
 	return a, err
 }
 
-// Pay is [Client.PayOnce] within the limit, and refuses a key that has paid another order. The error is a
+// Pay is [Client.PayOnce] within the limit. It also rejects a key that has paid a different order. The error is a
 // [*LimitError], wraps [ErrKeyReused] or [ErrTooManyPayments], or is one of [Client.Pay].
 func (a *Allowance) Pay(ctx context.Context, key string, o Order) (id fastpay.ID, before bool, err error) {
 	if id, before, err = a.client.payOnce(ctx, key, o, a.pay); before {
@@ -90,7 +94,7 @@ func (a *Allowance) Pay(ctx context.Context, key string, o Order) (id fastpay.ID
 	return id, before, err
 }
 
-// Paid returns the payment that [Allowance.Pay] would answer a repeat with, and pays nothing.
+// Paid returns the payment that [Allowance.Pay] would return for a repeated key. It never pays.
 func (a *Allowance) Paid(key string, o Order) (id fastpay.ID, paid bool, err error) {
 	if id, paid, err = a.client.paidOnce(sha256.Sum256([]byte(key))); paid {
 		err = a.checkSameOrder(id, &o)
@@ -98,7 +102,7 @@ func (a *Allowance) Paid(key string, o Order) (id fastpay.ID, paid bool, err err
 	return id, paid, err
 }
 
-// compare refuses an order that is not the one of a payment.
+// checkSameOrder returns ErrKeyReused if a payment does not match an order.
 func (a *Allowance) checkSameOrder(id fastpay.ID, o *Order) error {
 	made, held := a.client.replica.Record(id)
 	if held && !o.Matches(cmp.Or(o.From, a.client.address), new(made.Tx.Envelope())) {
@@ -112,7 +116,7 @@ func (a *Allowance) Refund(ctx context.Context, o RefundOrder) (r Refund, before
 	return a.client.refundWith(ctx, o, a.pay)
 }
 
-// Left returns the limit of a token and what is left of it now, in units. The error is the store's.
+// Left returns a token's limit and its unused part, in units. The error comes from the store.
 func (a *Allowance) Left(asset common.Address) (limit, left uint256.Int, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -120,7 +124,7 @@ func (a *Allowance) Left(asset common.Address) (limit, left uint256.Int, err err
 	return a.client.cfg.DailyLimit[asset], left, err
 }
 
-// pay counts a payment and makes it. Its callers let one payment at a time have a key.
+// pay charges a payment and makes it. The caller holds the lock of the key.
 func (a *Allowance) pay(ctx context.Context, o Order, once *common.Hash) (fastpay.ID, error) {
 	ch, err := a.reserve(*once, &o)
 	if err != nil {
@@ -130,13 +134,13 @@ func (a *Allowance) pay(ctx context.Context, o Order, once *common.Hash) (fastpa
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	ch.inProgress = false
-	if err != nil { // now, since the client itself may pay for the key next
+	if err != nil { // release the charge now, because the next payment for this key may bypass the allowance
 		_, failed := a.refresh(*once, ch, a.client.cfg.Now())
 		return id, errors.Join(err, failed)
 	}
 	if made, held := a.client.replica.Record(id); held && made.Tx.Debit() != *ch.Amount {
 		ch.Amount = new(made.Tx.Debit())
-		if err := a.store(*once, ch); err != nil { // the payment is made, and the reserved charge stays on disk
+		if err := a.store(*once, ch); err != nil { // the payment was made, and the reserved charge stays on disk
 			logger.Warnw("the daily limit did not record a payment's exact fee", "tx", id, "error", err)
 		}
 	}
@@ -174,7 +178,7 @@ func (a *Allowance) reserve(once common.Hash, o *Order) (*charge, error) {
 	return ch, nil
 }
 
-// left is what can still be paid of a token. The caller holds mu.
+// left returns the unused limit of a token. The caller holds mu.
 func (a *Allowance) left(asset common.Address) (uint256.Int, error) {
 	left, now := a.client.cfg.DailyLimit[asset], a.client.cfg.Now()
 	for once, ch := range a.charges {
@@ -189,7 +193,7 @@ func (a *Allowance) left(asset common.Address) (uint256.Int, error) {
 	return left, nil
 }
 
-// review reports whether a charge still counts, and forgets it if not. The caller holds mu.
+// refresh reports whether a charge still counts, and deletes it otherwise. The caller holds mu.
 func (a *Allowance) refresh(once common.Hash, ch *charge, now time.Time) (counts bool, err error) {
 	recent := now.Sub(time.UnixMicro(int64(ch.Micros))) < chargeLife
 	if ch.inProgress || recent && ch.final {
@@ -201,7 +205,7 @@ func (a *Allowance) refresh(once common.Hash, ch *charge, now time.Time) (counts
 			return true, err
 		}
 		if paid {
-			made, _ := a.client.replica.Record(id) // one that is not known may have moved money
+			made, _ := a.client.replica.Record(id) // an unknown payment may have moved money, so it counts
 			ch.final = made.Stage == fastpay.StageFinalized
 			return true, nil
 		}

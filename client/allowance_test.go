@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// allow sets the daily limit of this run, and requires what is left of it.
+// allow sets the daily limit and asserts its unused part.
 func (s *shop) allow(limit, wantLeft uint64) {
 	s.t.Helper()
 	s.cfg.DailyLimit = map[common.Address]uint256.Int{asset: *uint256.NewInt(limit)}
@@ -73,7 +73,7 @@ func TestAllowanceCountsWhatMayMoveMoney(t *testing.T) {
 
 func TestAllowanceCountsItsRefundsOnce(t *testing.T) {
 	s := newShop(t)
-	s.bill("A", 0)
+	s.addInvoice("A", 0)
 	s.receive(1, 10, "A")
 	s.allow(7, 7)
 	_, _, err := s.allowance.Refund(t.Context(), RefundOrder{Invoice: "A"})
@@ -89,7 +89,7 @@ func TestAllowanceCountsItsRefundsOnce(t *testing.T) {
 	}
 }
 
-// The sync of something else takes a charge to the disk with its payment, and another one without.
+// An unrelated sync stores one charge together with its payment, and another one without it.
 func TestAllowanceCountsWhatTheDiskHas(t *testing.T) {
 	s := newShop(t)
 	s.allow(20, 20)

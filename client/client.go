@@ -24,8 +24,8 @@ import (
 
 var logger = log.Logger("allegro/client")
 
-// Client is a wallet as a peer. Make it with [New] and run it once.
-// Its methods are safe for concurrent use.
+// Client is a wallet that takes part in the network as a peer. Create it with [Open], [Create] or [New], and run it
+// once. Its methods are safe for concurrent use.
 type Client struct {
 	cfg      Config
 	address  common.Address // the first account
@@ -41,9 +41,9 @@ type Client struct {
 	guard    *signerGuard
 	notes    *notes.Post
 
-	running *running // nil: the caller runs it
+	running *running // nil unless Open or Create has started the client
 
-	planner   *planner.Planner // own payments are its promises
+	planner   *planner.Planner // tracks the client's own payments as promises
 	keyLocks  keyLocks
 	allowance *Allowance
 
@@ -51,7 +51,7 @@ type Client struct {
 	orders      *orders.Book
 	transfers   *transferReader // nil without Config.Transfers
 	refunds     *refundStore
-	refundLocks keyLocks // by the invoice's note
+	refundLocks keyLocks // by the hash of the invoice's note
 }
 
 // New returns a client with the state that its store holds. Nothing runs until [Client.Run] is called.
@@ -150,22 +150,22 @@ func (c *Client) load() error {
 	return nil
 }
 
-// Address is the account, the first one if there are several: see [Client.Accounts].
+// Address returns the client's first account. See also [Client.Accounts].
 func (c *Client) Address() common.Address { return c.address }
 
-// Node is the peer, for commands and tests that look at the network.
+// Node returns the client's network node, for inspection.
 func (c *Client) Node() *p2p.Node { return c.node }
 
-// Replica is what the client knows.
+// Replica returns the client's store of verified payments and votes.
 func (c *Client) Replica() *replica.Replica { return c.replica }
 
-// Orders are the payments to the accounts, as the client's policy accepts them. Run follows and
-// tells them.
+// Orders returns the incoming payments and their acceptance state. A running client updates them and delivers their
+// messages.
 func (c *Client) Orders() *orders.Book { return c.orders }
 
-// Run takes part in the network until ctx ends, and returns why it ended.
-// Payments that an earlier run signed and did not finish go on. A client that [Open] or [Create] has
-// started runs already: Run ends it with ctx.
+// Run takes part in the network until ctx ends, and returns the error that stopped it, if any. It resumes the
+// unfinished payments of an earlier run. A client from [Open] or [Create] is already running: Run then waits, and
+// closes it when ctx ends.
 func (c *Client) Run(ctx context.Context) error {
 	if c.running != nil {
 		return c.wait(ctx)
@@ -188,7 +188,7 @@ func (c *Client) run(ctx context.Context) error {
 	return c.assembly.Run(ctx, tasks...)
 }
 
-// followChain feeds what the node shows to the Board and the wallet.
+// followChain passes chain updates to the Board and to the client's components.
 func (c *Client) followChain(ctx context.Context) error {
 	return c.cfg.Follower.Run(ctx, func(u tempo.Update) error {
 		peer.Advance(c.replica, u)
@@ -201,11 +201,10 @@ func (c *Client) followChain(ctx context.Context) error {
 	})
 }
 
-// Wait blocks until a payment reaches a stage on its way, or a stage that ends
-// it. It returns the stage reached.
+// Wait blocks until a payment reaches the stage want, a later one or a terminal one. It returns the stage reached.
 func (c *Client) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (fastpay.Stage, error) {
 	if rec, known := c.replica.Record(id); known && rec.Final {
-		return rec.Stage, nil // also of one that has left the memory
+		return rec.Stage, nil // also covers a payment that is only in the history on disk
 	}
 	if !c.subscribedTo(id) {
 		asking, stop := context.WithCancel(ctx)
@@ -215,18 +214,18 @@ func (c *Client) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (f
 	return c.replica.Await(ctx, id, func(at fastpay.Stage) bool { return at.Rank() >= want.Rank() || at.Terminal() })
 }
 
-// tellsOf reports whether the network tells this wallet of a payment by itself: one from or
-// to its accounts.
+// subscribedTo reports whether the client receives updates for a payment without asking, which it does for payments
+// from and to its accounts.
 func (c *Client) subscribedTo(id fastpay.ID) bool {
 	tx, held := c.replica.Tx(id)
 	return held && c.accounts.involves(tx)
 }
 
-// askTimeout bounds how long a payment of others is asked for.
+// askTimeout limits Client.Ask.
 const askTimeout = 5 * time.Second
 
-// Ask asks the connected validators for a payment, and then this client's node what became of
-// it. The network tells a wallet by itself only of payments from and to its accounts.
+// Ask fetches a payment from the connected validators, and then its outcome from the chain node. It is needed for
+// payments between other accounts, to which the client does not subscribe.
 func (c *Client) Ask(ctx context.Context, id fastpay.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -235,8 +234,7 @@ func (c *Client) Ask(ctx context.Context, id fastpay.ID) error {
 	return errors.Join(err, c.replica.Wait(ctx, func(b *fastpay.Board) bool { return !b.Asks(id) }))
 }
 
-// inquire asks for a payment until ctx ends, or until it turns out to be one that the wallet
-// is told of.
+// poll fetches a payment repeatedly until ctx ends, or until it turns out to involve one of the client's accounts.
 func (c *Client) poll(ctx context.Context, id fastpay.ID) {
 	for !c.subscribedTo(id) {
 		if err := c.replica.Refresh(ctx, c.node, []fastpay.ID{id}); err != nil && ctx.Err() == nil {
@@ -248,8 +246,8 @@ func (c *Client) poll(ctx context.Context, id fastpay.ID) {
 	}
 }
 
-// WaitReady blocks until the chain was seen, a quorum of the validators is reached and has told what the
-// accounts have signed. Its error says who is missing.
+// WaitReady blocks until the client has seen the chain, and a quorum of validators is connected and has sent the
+// history of its accounts. The error names the missing validators.
 func (c *Client) WaitReady(ctx context.Context) error {
 	turn, err := c.planner.Take(ctx)
 	if err != nil {
@@ -259,13 +257,13 @@ func (c *Client) WaitReady(ctx context.Context) error {
 	turn.Release()
 	reached := func(r p2p.Readiness) bool { return r.Ready && r.QuorumReachable() }
 	if _, err = c.node.Await(ctx, committee, reached); err != nil {
-		return err // which names who is missing
+		return err // names the missing validators
 	}
 	return c.guard.awaitHistory(ctx)
 }
 
-// QC returns the QC of a payment as this client assembled or received it, after
-// verifying its bytes once more with nothing but the committee.
+// QC returns the QC that the client has assembled or received for a payment. It first verifies the encoded QC again,
+// using only the committee.
 func (c *Client) QC(id fastpay.ID) (*fastpay.QC, error) {
 	rec, _ := c.replica.Record(id)
 	if rec.QC == nil {

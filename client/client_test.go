@@ -28,8 +28,8 @@ import (
 
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
 
-// world is a committee, a chain on which every account holds 100 units, and wallets
-// that are not run: tests call their parts.
+// world has a committee and a chain on which every account holds 100 units. Its wallets do not run: the tests call
+// their components directly.
 type world struct {
 	t         *testing.T
 	rules     *fastpay.Rules
@@ -87,7 +87,7 @@ func (w *world) config(store *replica.Store) Config {
 	}
 }
 
-// silent are validators that have nothing to tell a wallet of its accounts.
+// noHistory simulates validators that know no payments of the wallet's accounts.
 type noHistory struct{}
 
 func (noHistory) Heard(bool) bool                          { return true }
@@ -95,7 +95,7 @@ func (noHistory) AwaitMembers(context.Context, bool) error { return nil }
 
 func (noHistory) AwaitAccount(context.Context, common.Address) error { return nil }
 
-// client is a wallet of account 0 that does not run.
+// client returns a wallet for account 0 that does not run.
 func (w *world) client(store *replica.Store) *Client {
 	w.t.Helper()
 	c, err := New(w.config(store))
@@ -105,14 +105,14 @@ func (w *world) client(store *replica.Store) *Client {
 	return c
 }
 
-// see lets a wallet pin a block of a chain time, seen now.
-func (w *world) see(c *Client, number, at uint64) {
+// showBlock makes a wallet pin a block with the given chain time.
+func (w *world) showBlock(c *Client, number, at uint64) {
 	w.t.Helper()
 	b := fastpay.Block{Number: number, Hash: common.Hash{byte(number)}, Time: at}
 	c.planner.Pin(b, nil, false, time.Now())
 }
 
-// vote is a member's vote, in a batch of a size: the larger, the longer its path.
+// vote returns a validator's vote from a batch of the given size. A larger batch has a longer Merkle path.
 func (w *world) vote(signer int, id fastpay.ID, size int) *fastpay.Certificate {
 	w.t.Helper()
 	ids := []fastpay.ID{id}
@@ -127,7 +127,7 @@ func (w *world) vote(signer int, id fastpay.ID, size int) *fastpay.Certificate {
 	return b.Certificate(slices.Index(b.IDs(), id))
 }
 
-// incoming is the QC of a payment to account 0 in the payer's first slot.
+// incoming returns the QC of a payment to account 0 in the payer's first slot.
 func (w *world) incoming(payer int, amount, validBefore uint64, batch int) *fastpay.QC {
 	w.t.Helper()
 	key := w.account(payer)
@@ -146,7 +146,7 @@ func (w *world) incoming(payer int, amount, validBefore uint64, batch int) *fast
 	return fastpay.NewQC(w.committee, tx, votes)
 }
 
-// paid is a payment that a wallet has made.
+// paid returns a payment that the wallet has made.
 func paid(t *testing.T, c *Client, id fastpay.ID) (tx *fastpay.Tx) {
 	t.Helper()
 	c.replica.Read(func(b *fastpay.Board) { tx, _ = b.Tx(id) })
@@ -158,7 +158,7 @@ func (w *world) order(amount uint64) Order {
 	return Order{To: common.HexToAddress("0xb0b"), Asset: asset, Amount: *uint256.NewInt(amount), Parents: Parents{Auto: true}}
 }
 
-// fakeChain answers for every account: 100 units, nothing paid yet.
+// fakeChain reports 100 units and no payments for every account.
 type fakeChain struct{}
 
 func (fakeChain) AccountAt(context.Context, uint64, common.Hash, common.Address, common.Address, uint256.Int) (uint256.Int, uint64, *tx76.Outcome, error) {
@@ -182,7 +182,7 @@ func (fakeChain) Run(ctx context.Context, _ func(tempo.Update) error) error {
 	return ctx.Err()
 }
 
-// unsyncable is a disk that refuses syncs on command.
+// unsyncable is a disk whose syncs can be made to fail.
 type unsyncable struct{ broken atomic.Bool }
 
 func (d *unsyncable) MaybeError(op errorfs.Op) error {
@@ -195,14 +195,13 @@ func (d *unsyncable) MaybeError(op errorfs.Op) error {
 
 func (d *unsyncable) String() string { return "unsyncable" }
 
-// TestNothingIsSentBeforeItIsDurable: a payment that cannot be journaled is not
-// known to anybody, and its slot is free after a restart.
+// A payment that cannot be written is never sent, and its slot is free after a restart.
 func TestNothingIsSentBeforeItIsDurable(t *testing.T) {
 	w := newWorld(t, 1)
 	disk, mem := &unsyncable{}, vfs.NewCrashableMem()
 	store := w.store(errorfs.Wrap(mem, disk))
 	c := w.client(store)
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	disk.broken.Store(true)
 	_, err := c.Pay(t.Context(), w.order(5))
 	require.ErrorIs(t, err, replica.ErrStoreFailed)
@@ -223,21 +222,20 @@ func TestNothingIsSentBeforeItIsDurable(t *testing.T) {
 
 	store = w.store(mem.CrashClone(vfs.CrashCloneCfg{}))
 	c = w.client(store)
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	id, err := c.Pay(t.Context(), w.order(7))
 	require.NoError(t, err)
 	require.Zero(t, paid(t, c, id).Seq())
 	require.NoError(t, store.Close())
 }
 
-// TestJournaledPaymentsGoOnAfterARestart: what was signed is sent again with the
-// same bytes, and the next payment stands on top of it.
+// After a restart a signed payment is resent with the same bytes, and the next payment follows it.
 func TestJournaledPaymentsGoOnAfterARestart(t *testing.T) {
 	w := newWorld(t, 4)
 	fs := vfs.NewCrashableMem()
 	store := w.store(fs)
 	c := w.client(store)
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	first, err := c.Pay(t.Context(), w.order(5))
 	require.NoError(t, err)
 	second, err := c.Pay(t.Context(), w.order(5))
@@ -254,7 +252,7 @@ func TestJournaledPaymentsGoOnAfterARestart(t *testing.T) {
 	for i := range before {
 		require.Equal(t, before[i].Tx.Encode(), after[i].Tx.Encode())
 	}
-	w.see(c, 2, 1_005)
+	w.showBlock(c, 2, 1_005)
 	third, err := c.Pay(t.Context(), w.order(5))
 	require.NoError(t, err)
 	env := paid(t, c, third).Envelope()
@@ -262,15 +260,13 @@ func TestJournaledPaymentsGoOnAfterARestart(t *testing.T) {
 	require.Equal(t, second, env.Prev)
 }
 
-// TestNothingStandsOnARefusedPayment: after validators refused a payment for good,
-// the wallet signs nothing on top of it, says until when, and then restarts the
-// lane.
+// After a permanent refusal the wallet signs no successor, reports until when, and then restarts the lane.
 func TestNothingStandsOnARefusedPayment(t *testing.T) {
 	w := newWorld(t, 4)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
 	c := w.client(store)
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	id, err := c.Pay(t.Context(), w.order(5))
 	require.NoError(t, err)
 	expiry := paid(t, c, id).Envelope().ValidBefore
@@ -283,7 +279,7 @@ func TestNothingStandsOnARefusedPayment(t *testing.T) {
 	_, err = c.Pay(t.Context(), w.order(5))
 	require.ErrorIs(t, err, fastpay.TemporaryUnavailable)
 	require.ErrorContains(t, err, fmt.Sprint(expiry))
-	w.see(c, 2, expiry)
+	w.showBlock(c, 2, expiry)
 	again, err := c.Pay(t.Context(), w.order(5))
 	require.NoError(t, err)
 	env := paid(t, c, again).Envelope()
@@ -291,15 +287,13 @@ func TestNothingStandsOnARefusedPayment(t *testing.T) {
 	require.Equal(t, expiry, env.Restart)
 }
 
-// TestPaymentsShareTheOwnQCsOnly: a payment is handed on with the QCs of the parents
-// that it cites, not with those of the payments it stands on, of which there may
-// be more than a message takes.
+// A payment is sent with the QCs of its cited parents only. The QCs of all its dependencies might not fit a message.
 func TestPaymentsShareTheOwnQCsOnly(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
 	c := w.client(store)
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	var last fastpay.ID
 	for i := range 12 {
 		parent := w.incoming(1+i, 20, 1_500, 1)
@@ -324,8 +318,7 @@ func TestPaymentsShareTheOwnQCsOnly(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestOldUncertifiedPaymentsAreAskedFor: hundreds of later payments do not hide one
-// that still lacks its QC.
+// Hundreds of later payments do not hide one that still lacks its QC.
 func TestOldUncertifiedPaymentsAreAskedFor(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
@@ -341,8 +334,7 @@ func TestOldUncertifiedPaymentsAreAskedFor(t *testing.T) {
 	require.Equal(t, []fastpay.ID{old.ID()}, r.scan())
 }
 
-// TestFundsTellWhatIsConditional: what the chain has, what is certified to come and
-// to go, and what may be spent are four numbers.
+// Funds reports the confirmed, incoming, outgoing and spendable amounts separately.
 func TestFundsTellWhatIsConditional(t *testing.T) {
 	w := newWorld(t, 4)
 	store := w.store(vfs.NewMem())
@@ -352,7 +344,7 @@ func TestFundsTellWhatIsConditional(t *testing.T) {
 	cancel()
 	_, _, err := c.Funds(ctx, c.Address(), asset)
 	require.ErrorIs(t, err, context.Canceled, "the chain was not seen yet")
-	w.see(c, 3, 1_000)
+	w.showBlock(c, 3, 1_000)
 	require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.incoming(1, 40, 1_500, 1))) }))
 	_, err = c.Pay(t.Context(), w.order(30))
 	require.NoError(t, err)
@@ -365,8 +357,7 @@ func TestFundsTellWhatIsConditional(t *testing.T) {
 	require.Equal(t, int64(110), funds.Spendable.Int64())
 }
 
-// TestConfigNamesWhatIsMissing: a wallet is not made with a part missing, and the
-// error says which.
+// New rejects an incomplete configuration and names the missing field.
 func TestConfigNamesWhatIsMissing(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())

@@ -11,24 +11,24 @@ import (
 )
 
 const (
-	// keepPause lets QCs gather for one sync of the disk.
+	// closureSyncDelay lets several QCs share one disk sync.
 	closureSyncDelay = 50 * time.Millisecond
-	// maxKeptClosure bounds the payments that are gone through for one, beside those that were before.
+	// maxKeptClosure limits how many unverified payments are visited for one incoming payment.
 	maxKeptClosure = 1_024
 )
 
-// closures finds the certified payments to a wallet's accounts that stand on one whose QC is not held. The goroutine of
-// keepClosures owns it, and its maps name no more payments than the Board holds.
+// closureKeeper finds certified incoming payments that depend on a payment whose QC is missing. The goroutine of
+// keepClosures owns it. Its maps are no larger than the Board.
 type closureKeeper struct {
 	c          *Client
-	cursor     uint64                   // version of the Board up to which changes were seen
-	incomplete map[fastpay.ID]time.Time // when it was last asked for
-	block      common.Hash              // the newest
-	verified   map[fastpay.ID]bool      // found to lack nothing since that block came
+	cursor     uint64                   // Board version of the last scan
+	incomplete map[fastpay.ID]time.Time // time of the last fetch
+	block      common.Hash              // latest block
+	verified   map[fastpay.ID]bool      // payments whose closure was found complete since that block
 }
 
-// keepClosures fetches and stores the QCs of all that payments to the accounts stand on, whatever the policy is. With them a
-// payee in a vault can settle alone, and when that is needed no validator is left to ask.
+// keepClosures fetches and stores the QCs of all payments on which incoming payments depend, regardless of the
+// acceptance policy. A payee in a vault needs them to settle alone, and by then no validator may be available.
 func (c *Client) keepClosures(ctx context.Context) error {
 	k := closureKeeper{c: c, incomplete: make(map[fastpay.ID]time.Time), verified: make(map[fastpay.ID]bool)}
 	for {
@@ -38,7 +38,7 @@ func (c *Client) keepClosures(ctx context.Context) error {
 			return err
 		}
 		if changes {
-			// Commit would also let others hear of own payments that the journal has yet to write.
+			// Commit is not used, because it would also publish own payments that the journal has not written yet.
 			if err := errors.Join(c.replica.Save(), c.cfg.Store.Put(nil, true)); err != nil {
 				return err
 			}
@@ -56,7 +56,7 @@ func (c *Client) keepClosures(ctx context.Context) error {
 	}
 }
 
-// look asks for what is lacking, and reports whether a QC may have come that a payee needs.
+// scan requests missing QCs, and reports whether a needed QC may have arrived since the last scan.
 func (k *closureKeeper) scan() (changes bool) {
 	now := k.c.cfg.Now()
 	k.c.replica.Read(func(b *fastpay.Board) {
@@ -87,7 +87,7 @@ func (k *closureKeeper) scan() (changes bool) {
 				k.fetch(id, now)
 			}
 		}
-		// What covers the highest payment of a lane covers those below it.
+		// Whatever covers the highest payment of a lane also covers the lower ones.
 		for _, tx := range tops {
 			if !b.Lack(tx.ID()).None() {
 				k.fetch(tx.ID(), now)
@@ -102,7 +102,7 @@ func (k *closureKeeper) fetch(id fastpay.ID, now time.Time) {
 	k.c.replica.Complete(id)
 }
 
-// complete reports whether the QCs of all that a payment stands on are held.
+// complete reports whether the QCs of all of a payment's dependencies are held.
 func (k *closureKeeper) complete(b *fastpay.Board, id fastpay.ID) bool {
 	order, complete := b.PendingClosureBut(id, maxKeptClosure, func(id fastpay.ID) bool { return k.verified[id] })
 	for _, tx := range order {

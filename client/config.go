@@ -22,49 +22,50 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Config is what a client needs.
+// Config configures a client. Rules, Key, Node, Store, Chain, Follower, Now and Jitter are required.
 type Config struct {
 	Rules *fastpay.Rules
-	// Key is the account that pays and is paid.
+	// Key is the key of the first account.
 	Key *ecdsa.PrivateKey
-	// Accounts are further ones that pay and are paid, as a company has one for each customer: [Order.From]
-	// names the payer, and [Client.AddAccounts] adds to them.
+	// Accounts holds the keys of further accounts, for example one per customer. [Order.From] selects the payer, and
+	// [Client.AddAccounts] adds more.
 	Accounts []*ecdsa.PrivateKey
-	// Node says how the peer takes part in the network: identity, addresses,
-	// members, digest. Role, sink and responder are filled in.
+	// Node configures the network node: identity, addresses, validators and network digest. The client sets the role,
+	// the sink and the responder.
 	Node  p2p.Config
 	Store *replica.Store
 
 	Chain    Chain
 	Follower Follower
-	// Transfers finds the ordinary Tempo transfers to the accounts. nil: they become no orders.
+	// Transfers finds ordinary Tempo transfers to the accounts. If it is nil, they do not become orders.
 	Transfers Transfers
 
-	// Policy says when a payment to one of the accounts is accepted. Empty: when it is INCLUDED, or in a
-	// vault as soon as this client could settle it alone.
+	// Policy decides when an incoming payment is accepted. If it is empty, a payment is accepted when it is INCLUDED
+	// or, in a vault, as soon as this client could settle it alone.
 	Policy acceptance.Policy
-	// SelfSettlement says how the client settles accepted payments if the validators do not.
+	// SelfSettlement configures how the client settles accepted payments if the validators do not.
 	SelfSettlement SelfSettlement
-	// Deliverer is told of accepted payments, and to which account each is. nil: nobody is.
+	// Deliverer receives the messages about accepted payments. It may be nil.
 	Deliverer orders.Deliverer
-	// PaidInFull adds messages of [orders.KindPaidInFull], which the Deliverer has to know.
+	// PaidInFull enables messages of [orders.KindPaidInFull], which the Deliverer must then handle.
 	PaidInFull bool
-	// DailyLimit bounds [Client.Allowance], fees included, in units by token. It pays nothing of other tokens.
+	// DailyLimit limits [Client.Allowance], fees included, in units by token. Tokens that are not listed cannot be paid
+	// through it.
 	DailyLimit map[common.Address]uint256.Int
-	// MaxFee is the highest fee that the wallet signs for one payment, in token units. nil: [DefaultMaxFee].
+	// MaxFee is the highest fee that the wallet signs for one payment, in token units. nil selects [DefaultMaxFee].
 	MaxFee *uint256.Int
 
-	// Now is the clock. Its differences matter, and its value is compared with the expiry
-	// of payment requests, and of payments that are accepted before a block has them.
+	// Now is the clock. It measures durations, and is compared with the expiry of payment requests and of payments that
+	// are accepted before their inclusion.
 	Now        func() time.Time
 	Jitter     func() float64
-	Boot       [8]byte // tells this run from earlier ones
+	Boot       [8]byte // distinguishes this run from earlier ones
 	Registerer prometheus.Registerer
-	Tracer     *tracing.Tracer  // nil: nothing is traced
-	Health     *health.Registry // gets the client's conditions; nil: it has one of its own
+	Tracer     *tracing.Tracer  // nil disables tracing
+	Health     *health.Registry // receives the client's conditions; nil creates a private registry
 }
 
-// ConfigOn is the config of a client that is made of a peer. The account's key is to be added.
+// ConfigOn returns the configuration of a client that runs on a peer. The caller must set Key.
 func ConfigOn(p *peer.Peer) Config {
 	return Config{
 		Rules: p.Rules, Node: p.Node, Store: p.Store, Chain: p.Chain, Follower: p.Follower, Transfers: p.Chain,
@@ -73,20 +74,20 @@ func ConfigOn(p *peer.Peer) Config {
 	}
 }
 
-// Chain is what a client asks of its own node.
+// Chain is the part of a chain node that a client reads.
 type Chain interface {
 	planner.Chain
 	replica.LaneReader
 }
 
-// Transfers is what a client asks its node about ordinary transfers. A [*tempo.Chain] answers it.
+// Transfers reads ordinary transfers from a chain node. [*tempo.Chain] implements it.
 type Transfers interface {
 	Received(ctx context.Context, f tempo.ReceivedFilter) ([]tempo.Received, error)
 	KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
 	HeaderByNumber(ctx context.Context, number uint64) (tempo.Header, error)
 }
 
-// Follower reports the chain step by step until ctx ends or handle fails.
+// Follower reports chain updates until ctx ends or handle fails.
 type Follower interface {
 	Run(ctx context.Context, handle func(tempo.Update) error) error
 }
@@ -94,7 +95,7 @@ type Follower interface {
 var _ Chain = (*tempo.Chain)(nil)
 var _ Follower = (*tempo.Follower)(nil)
 
-// Validate reports the first thing in c that a client cannot run with.
+// Validate returns an error for the first missing or invalid field.
 func (c *Config) Validate() error {
 	switch {
 	case c.Rules == nil:

@@ -16,9 +16,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Alice pays Bob. Both wait for the QC, each at a peer of its own, and Bob verifies it
-// once more with nothing but the committee. The network of this example is in this
-// process: docs/examples/wallet is a program of its own in one that runs elsewhere.
+// Alice pays Bob. Each waits for the QC at their own peer, and Bob verifies it again using only the committee. This
+// network runs inside the process; docs/examples/wallet is a standalone program for an external one.
 func ExampleClient_Pay() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -65,7 +64,7 @@ func ExampleClient_Pay() {
 	amount := qc.Tx().Amount()
 	fmt.Println("Bob holds a QC of weight", qc.Weight(), "for", amount.Dec(), "units")
 
-	// The money is spent at once: the payment cites Alice's.
+	// Bob spends the money at once, by citing Alice's payment.
 	next, err := bob.Pay(ctx, client.Order{
 		To: network.Peer("carol").Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(12 * testnet.Dollar), Parents: client.Parents{Auto: true},
 	})
@@ -80,8 +79,8 @@ func ExampleClient_Pay() {
 	// Bob's payment: FINALIZED <nil>
 }
 
-// An exchange has an account for each customer, and makes another one when somebody signs up. It is told of
-// each deposit with the account that was paid.
+// An exchange creates an account for each customer who signs up. The message about a deposit names the account that
+// received it.
 func ExampleClient_AddAccounts() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -97,14 +96,14 @@ func ExampleClient_AddAccounts() {
 		return disks[name]
 	}
 	cfg.EditClient = func(name string, c *client.Config) {
-		if name != "bob" { // he runs the exchange
+		if name != "bob" { // Bob runs the exchange
 			return
 		}
 		c.Policy = acceptance.Policy{{At: fastpay.StageCertified}}
 		c.Deliverer = orders.DelivererFunc(func(_ context.Context, _ fastpay.ID, m orders.Message) error {
 			var d orders.Document
 			if err := json.Unmarshal(m.Body, &d); err != nil {
-				return err // the same message comes again, later
+				return err // the message is delivered again later
 			}
 			if d.Kind == orders.KindAccepted {
 				deposits <- deposit{d.Payee, d.Amount}
@@ -126,7 +125,7 @@ func ExampleClient_AddAccounts() {
 
 	customers := make(map[string]string) // by account
 	for i, name := range []string{"Kim", "Lou"} {
-		key, err := crypto.GenerateKey() // to be kept: the next run gets it in Config.Accounts
+		key, err := crypto.GenerateKey() // store this key, and pass it in Config.Accounts at the next start
 		if err != nil {
 			fmt.Println(err)
 			return

@@ -14,19 +14,21 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Export says what [Client.Export] writes.
+// Export selects the rows and the format of [Client.Export].
 type Export struct {
-	// Since and Until bound when an order was accepted or a refund made, the second from above; zero: no bound.
+	// Since (inclusive) and Until (exclusive) limit when an order was accepted or a refund was made. Zero means no
+	// limit.
 	Since, Until time.Time
-	Account      common.Address // one of the client's; zeros: all
-	// Assets are those of the network file. Amounts of other tokens are written in units.
+	Account      common.Address // one of the client's accounts; zero selects all
+	// Assets lists the network file's assets. Amounts of other tokens are written in units.
 	Assets []netfile.Asset
-	// DecimalComma writes 10,50 and semicolons between the cells.
+	// DecimalComma writes amounts as 10,50 and separates cells with semicolons.
 	DecimalComma bool
 }
 
-// Export writes the accepted orders and the refunds as CSV for a spreadsheet, the oldest first. No cell
-// is a formula. The columns received, refunded and fee_paid can be summed: they leave out what came to nothing.
+// Export writes the accepted orders and the refunds as CSV for a spreadsheet, oldest first. No cell can be interpreted
+// as a formula. The columns received, refunded and fee_paid can be summed, because they leave out failed and expired
+// payments.
 func (c *Client) Export(out io.Writer, e Export) error {
 	refunds, err := c.refunds.between(e.Since, e.Until)
 	if err != nil {
@@ -122,7 +124,7 @@ func (x *exporter) write(r row) error {
 	)
 }
 
-// hashCell is empty for zeros.
+// hashCell returns an empty cell for the zero hash.
 func hashCell(h common.Hash) (cell sheet.Cell) {
 	if h != (common.Hash{}) {
 		cell = sheet.Text(h.Hex())

@@ -10,18 +10,17 @@ import (
 )
 
 const (
-	// longWait is how long a payment may wait for its QC, which usually takes milliseconds.
+	// slowCertification is the wait for a QC after which a payment counts as stuck. A QC normally takes milliseconds.
 	slowCertification = 30 * time.Second
-	// deadReceiver is the number of attempts after which nobody seems to take a message: they
-	// take half a minute.
+	// maxFailedDeliveries is the number of failed attempts after which the receiver counts as down. They take half a
+	// minute.
 	maxFailedDeliveries = 6
 )
 
-// Health returns how the client is: its own conditions and, if a [peer.Peer] runs it, as [Open] has
-// it, those that all peers have.
+// Health returns the client's health conditions. If a [peer.Peer] runs the client, as it does after [Open], they
+// include the conditions that all roles share.
 func (c *Client) Health() []health.Condition { return c.cfg.Health.Conditions() }
 
-// watch registers the conditions that a client has.
 func (c *Client) registerHealth() {
 	if c.cfg.Health == nil {
 		c.cfg.Health = health.New(c.cfg.Now, nil)
@@ -35,7 +34,7 @@ func (c *Client) registerHealth() {
 	}
 }
 
-// judgeAccount judges whether anything keeps the wallet from paying from one of its accounts.
+// accountHealth fails if one of the accounts cannot pay.
 func (c *Client) accountHealth(health.Severity) health.Finding {
 	if account, id, found := c.firstBlockedAccount(); found {
 		return health.Bad(health.Down, fmt.Sprintf("permanently stop the other program or the copy of this home, then run: allegro account resume %s", account),
@@ -55,9 +54,9 @@ func (c *Client) accountHealth(health.Severity) health.Finding {
 	return health.Good("no other wallet is known to pay from this client's accounts")
 }
 
-// anyRival returns the first of the accounts that somebody else pays from, and a payment of that one.
+// firstBlockedAccount returns the lowest account from which another wallet has paid, and that wallet's payment.
 func (c *Client) firstBlockedAccount() (account common.Address, id fastpay.ID, found bool) {
-	c.Rival(c.address) // which looks for those of all accounts
+	c.Rival(c.address) // scans for all accounts
 	c.guard.mu.Lock()
 	defer c.guard.mu.Unlock()
 	for a, payment := range c.guard.found {
@@ -68,8 +67,8 @@ func (c *Client) firstBlockedAccount() (account common.Address, id fastpay.ID, f
 	return account, id, found
 }
 
-// convicted says what it means that one of the accounts has signed two payments for one slot, until
-// both have expired.
+// describeEquivocation describes evidence that one of the accounts has signed two payments for one slot. It returns ""
+// for other evidence, and once both payments have expired.
 func (c *Client) describeEquivocation(b *fastpay.Board, e *fastpay.Evidence) string {
 	if _, member := e.Signer(); member {
 		return ""
@@ -82,7 +81,7 @@ func (c *Client) describeEquivocation(b *fastpay.Board, e *fastpay.Evidence) str
 	return fmt.Sprintf("%s has signed two payments for one slot, %s and %s, so its next payments may be blocked until chain time %d: two programs use its key, or a copy of this home is running", one.Sender(), one.ID(), other.ID(), until)
 }
 
-// judgePayments judges whether own payments wait for their votes for long.
+// paymentsHealth fails if an own payment has been waiting long for votes.
 func (c *Client) paymentsHealth(health.Severity) health.Finding {
 	open := c.sender.Unfinished()
 	for _, p := range open {
@@ -95,7 +94,7 @@ func (c *Client) paymentsHealth(health.Severity) health.Finding {
 	return health.Good("no payment has been waiting long for votes: %d pending", len(open))
 }
 
-// judgeReceiver judges whether somebody takes the messages about accepted payments.
+// receiverHealth fails if the messages about accepted payments cannot be delivered.
 func (c *Client) receiverHealth(health.Severity) health.Finding {
 	if c.cfg.Deliverer == nil {
 		return health.Good("order delivery is not configured")

@@ -10,20 +10,20 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// InvoiceState is where an invoice stands.
+// InvoiceState is the state of an invoice.
 type InvoiceState string
 
 const (
-	InvoiceOpen         InvoiceState = "open"          // nothing is paid yet
-	InvoicePartPaid     InvoiceState = "part_paid"     // something is paid, and something is open
-	InvoicePaid         InvoiceState = "paid"          // the payee keeps at least what was asked
-	InvoicePartRefunded InvoiceState = "part_refunded" // it was paid, and some of what was asked has gone back
-	InvoiceRefunded     InvoiceState = "refunded"      // all that was paid has gone back
-	InvoiceExpired      InvoiceState = "expired"       // nothing is paid, and its time is over
-	InvoiceRemoved      InvoiceState = "removed"       // nothing is paid, and its request was taken back
+	InvoiceOpen         InvoiceState = "open"          // nothing has been paid yet
+	InvoicePartPaid     InvoiceState = "part_paid"     // a part has been paid, and the rest is open
+	InvoicePaid         InvoiceState = "paid"          // the payee keeps at least the requested amount
+	InvoicePartRefunded InvoiceState = "part_refunded" // it was paid in full, and after refunds the payee keeps less
+	InvoiceRefunded     InvoiceState = "refunded"      // everything that was paid has been refunded
+	InvoiceExpired      InvoiceState = "expired"       // it expired unpaid
+	InvoiceRemoved      InvoiceState = "removed"       // its request was removed unpaid
 )
 
-// ParseInvoiceState reads a state. The error lists them.
+// ParseInvoiceState parses a state. The error lists the valid ones.
 func ParseInvoiceState(text string) (InvoiceState, error) {
 	switch s := InvoiceState(text); s {
 	case InvoiceOpen, InvoicePartPaid, InvoicePaid, InvoicePartRefunded, InvoiceRefunded, InvoiceExpired, InvoiceRemoved:
@@ -36,19 +36,19 @@ func ParseInvoiceState(text string) (InvoiceState, error) {
 type Invoice struct {
 	KeptRequest
 	State InvoiceState
-	// Paid, Refunded and Open are units of the request's token, without payments that came to nothing.
-	// A part payment that is refunded is open again; a refund of an invoice that was paid in full is not.
+	// Paid, Refunded and Open are in units of the request's token, and leave out failed and expired payments. Refunding
+	// a partial payment reopens that amount. Refunding an invoice that was paid in full does not.
 	Paid, Refunded, Open uint256.Int
-	// Orders and Refunds have the oldest first, and include those in other tokens.
+	// Orders and Refunds are sorted oldest first, and include those in other tokens.
 	Orders  []orders.Order
 	Refunds []Refund
 }
 
-// ErrNoInvoice means that this client has made no payment request with such a note.
+// ErrNoInvoice means that the client has never made a payment request with the given note.
 var ErrNoInvoice = walletapi.ErrNoInvoice
 
-// Invoice returns the invoice with a number, however old it is. If the number was used more than once,
-// that is the newest one made before until; zero is no bound. The error wraps [ErrNoInvoice] or is the store's.
+// Invoice returns the invoice with a number, however old it is. If the number was reused, it returns the newest invoice
+// that was created before until; zero means no limit. The error wraps [ErrNoInvoice] or comes from the store.
 func (c *Client) Invoice(number string, until time.Time) (Invoice, error) {
 	kept, err := c.requests.newest(number, until)
 	if err != nil {
@@ -59,15 +59,15 @@ func (c *Client) Invoice(number string, until time.Time) (Invoice, error) {
 
 // InvoiceFilter selects invoices.
 type InvoiceFilter struct {
-	State InvoiceState // empty: all
-	// Since and Until bound when an invoice was made, the second from above; zero: no bound.
+	State InvoiceState // empty selects all
+	// Since (inclusive) and Until (exclusive) limit the creation time. Zero means no limit.
 	Since, Until time.Time
 	Limit        int // at least 1
-	// Before continues a list behind what [Client.Invoices] returned. 0 begins with the newest.
+	// Before is the position that [Client.Invoices] returned for the previous page, or 0 for the first page.
 	Before uint64
 }
 
-// Invoices returns a page of invoices, the newest first, and where the next page begins; 0: the list ends.
+// Invoices returns a page of invoices, newest first, and the position of the next page, which is 0 after the last.
 func (c *Client) Invoices(f InvoiceFilter) (page []Invoice, next uint64, err error) {
 	if f.Limit < 1 {
 		return nil, 0, fmt.Errorf("the limit of a page of invoices is %d, but must be at least 1", f.Limit)
@@ -114,12 +114,12 @@ func (c *Client) invoiceOf(kept KeptRequest) (inv Invoice, err error) {
 		switch {
 		case o.Asset != kept.Asset:
 		case o.State == orders.Reversed:
-			counted = saturatingSub(counted, o.Amount) // the count of a request that was put aside stands still
+			counted = saturatingSub(counted, o.Amount) // the total of an archived request is not updated when an order is reversed
 		default:
 			inv.Paid.Add(&inv.Paid, &o.Amount)
 		}
 	}
-	if counted.Gt(&inv.Paid) { // by orders whose details an earlier version has let go
+	if counted.Gt(&inv.Paid) { // an earlier version has pruned the details of some orders
 		inv.Paid = counted
 	}
 	inv.Refunded = sumOf(inv.Refunds, func(r *Refund) bool { return r.Asset == kept.Asset })
@@ -147,7 +147,7 @@ func (inv *Invoice) stateAt(now time.Time) InvoiceState {
 	return InvoicePaid
 }
 
-// less is a - b, or zero if b is more.
+// saturatingSub returns a - b, or zero if b is larger.
 func saturatingSub(a, b uint256.Int) uint256.Int {
 	if _, underflow := a.SubOverflow(&a, &b); underflow {
 		a.Clear()

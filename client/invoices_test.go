@@ -22,7 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// shop is a client whose chain and clock a test moves. Each of its invoices asks for 10 units.
+// shop is a client whose chain and clock the test controls. Each of its invoices is for 10 units.
 type shop struct {
 	*Client
 	t      *testing.T
@@ -52,22 +52,22 @@ func (s *shop) start(disk *vfs.MemFS) {
 		require.NoError(s.t, store.Close())
 	})
 	c.guard.source = noHistory{}
-	s.w.see(c, 1, 1_000)
+	s.w.showBlock(c, 1, 1_000)
 	s.Client, s.disk = c, disk
 }
 
 func (s *shop) crash() { s.start(s.disk.CrashClone(vfs.CrashCloneCfg{})) }
 
-func (s *shop) bill(number string, expires uint64) {
+func (s *shop) addInvoice(number string, expires uint64) {
 	s.clock.Add(1)
-	r := ask(number, expires)
+	r := testRequest(number, expires)
 	r.Payee = s.Address()
 	require.NoError(s.t, s.requests.Add(r, s.now()))
 }
 
 func (s *shop) payer(i int) common.Address { return crypto.PubkeyToAddress(s.w.account(i).PublicKey) }
 
-// certified is a payer's next payment, which no block has yet.
+// certified returns a payer's next payment, which is certified but not in a block.
 func (s *shop) certified(payer int, amount uint64, number string) *fastpay.Tx {
 	env := s.w.incoming(payer, amount, 2_000, 1).Tx().Envelope()
 	env.Note = fastpay.NoteHash(number)
@@ -82,7 +82,7 @@ func (s *shop) certified(payer int, amount uint64, number string) *fastpay.Tx {
 	return tx
 }
 
-// block shows a block in which a payment succeeds or fails. One that is not final is replaced by the next.
+// block adds a block in which a payment succeeds or fails. A block that is not final is replaced by the next.
 func (s *shop) block(tx *fastpay.Tx, succeeds, final bool) {
 	s.clock.Add(1)
 	env, number := tx.Envelope(), s.height+1
@@ -104,7 +104,7 @@ func (s *shop) block(tx *fastpay.Tx, succeeds, final bool) {
 	require.NoError(s.t, s.refunds.storeOutcomes())
 	ended, end := context.WithCancel(s.t.Context())
 	end()
-	require.ErrorIs(s.t, s.orders.Run(ended), context.Canceled) // after one look
+	require.ErrorIs(s.t, s.orders.Run(ended), context.Canceled) // returns after one scan
 }
 
 func (s *shop) receive(payer int, amount uint64, number string) {
@@ -129,7 +129,7 @@ func summary(inv *Invoice) string {
 	return fmt.Sprintf("%s: %s paid, %s refunded, %s open", inv.State, inv.Paid.Dec(), inv.Refunded.Dec(), inv.Open.Dec())
 }
 
-func (s *shop) stands(number, want string) Invoice {
+func (s *shop) requireState(number, want string) Invoice {
 	s.t.Helper()
 	inv, err := s.Invoice(number, time.Time{})
 	require.NoError(s.t, err)
@@ -140,11 +140,11 @@ func (s *shop) stands(number, want string) Invoice {
 func TestAnInvoiceFromOpenToRefunded(t *testing.T) {
 	s := newShop(t)
 	require.ErrorIs(t, s.refusal(RefundOrder{Invoice: "A"}), ErrNoInvoice)
-	s.bill("A", 0)
-	s.stands("A", "open: 0 paid, 0 refunded, 10 open")
+	s.addInvoice("A", 0)
+	s.requireState("A", "open: 0 paid, 0 refunded, 10 open")
 	require.ErrorIs(t, s.refusal(RefundOrder{Invoice: "A"}), ErrNotPaid)
 	s.receive(1, 4, "A")
-	s.stands("A", "part_paid: 4 paid, 0 refunded, 6 open")
+	s.requireState("A", "part_paid: 4 paid, 0 refunded, 6 open")
 	s.receive(1, 6, "A")
 	s.receive(2, 10, "A")
 	require.ErrorIs(t, s.refusal(RefundOrder{Invoice: "A"}), ErrSeveralPayers)
@@ -155,7 +155,7 @@ func TestAnInvoiceFromOpenToRefunded(t *testing.T) {
 	double := s.refund(RefundOrder{Invoice: "A", Payer: s.payer(2)}, false)
 	env := paid(t, s.Client, double.ID).Envelope()
 	require.Equal(t, []any{s.payer(2), "10", fastpay.NoteHash("refund A")}, []any{env.Recipient, env.Amount.Dec(), env.Note})
-	s.stands("A", "paid: 20 paid, 10 refunded, 0 open")
+	s.requireState("A", "paid: 20 paid, 10 refunded, 0 open")
 
 	part := RefundOrder{Invoice: "A", Payer: s.payer(1), To: s.payer(9), Amount: uint256.NewInt(3)}
 	first := s.refund(part, false)
@@ -168,17 +168,17 @@ func TestAnInvoiceFromOpenToRefunded(t *testing.T) {
 	s.refund(part, false)
 	part.Amount = uint256.NewInt(1)
 	require.ErrorIs(t, s.refusal(part), ErrRefundDiffers)
-	s.stands("A", "part_refunded: 20 paid, 16 refunded, 0 open")
+	s.requireState("A", "part_refunded: 20 paid, 16 refunded, 0 open")
 
 	s.refund(RefundOrder{Invoice: "A", Payer: s.payer(1)}, false)
 	s.refund(RefundOrder{Invoice: "A", Payer: s.payer(1)}, true)
 	require.Equal(t, &ExcessError{Asset: asset}, s.refusal(RefundOrder{Invoice: "A", Payer: s.payer(1), Key: "more"}))
-	s.stands("A", "refunded: 20 paid, 20 refunded, 0 open")
+	s.requireState("A", "refunded: 20 paid, 20 refunded, 0 open")
 }
 
 func TestRefundsAtOnceStayWithinWhatWasPaid(t *testing.T) {
 	s := newShop(t)
-	s.bill("A", 0)
+	s.addInvoice("A", 0)
 	s.receive(1, 10, "A")
 	var g sync.WaitGroup
 	for i := range 20 {
@@ -189,17 +189,17 @@ func TestRefundsAtOnceStayWithinWhatWasPaid(t *testing.T) {
 		})
 	}
 	g.Wait()
-	s.stands("A", "part_refunded: 10 paid, 9 refunded, 0 open")
+	s.requireState("A", "part_refunded: 10 paid, 9 refunded, 0 open")
 	require.EqualValues(t, 3, s.sender.OnTheirWay())
 }
 
 func TestOnlyWhatIsFinalIsRefunded(t *testing.T) {
 	s := newShop(t)
-	s.bill("A", 0)
+	s.addInvoice("A", 0)
 	s.receive(1, 4, "A")
 	rest := s.certified(1, 6, "A")
 	s.block(rest, true, false)
-	s.stands("A", "paid: 10 paid, 0 refunded, 0 open")
+	s.requireState("A", "paid: 10 paid, 0 refunded, 0 open")
 	s.refund(RefundOrder{Invoice: "A", Amount: uint256.NewInt(1)}, false)
 	ended, end := context.WithCancel(t.Context())
 	end()
@@ -211,27 +211,27 @@ func TestOnlyWhatIsFinalIsRefunded(t *testing.T) {
 
 func TestARefundThatMovedNoMoneyDoesNotCount(t *testing.T) {
 	s := newShop(t)
-	s.bill("A", 0)
+	s.addInvoice("A", 0)
 	s.receive(1, 10, "A")
 	require.Error(t, s.refusal(RefundOrder{Invoice: "A", Amount: new(uint256.Int)}))
-	require.Empty(t, s.stands("A", "paid: 10 paid, 0 refunded, 0 open").Refunds)
+	require.Empty(t, s.requireState("A", "paid: 10 paid, 0 refunded, 0 open").Refunds)
 	first := s.refund(RefundOrder{Invoice: "A"}, false)
 	s.crash()
 	s.block(paid(t, s.Client, first.ID), false, false)
-	s.refund(RefundOrder{Invoice: "A"}, true) // another block may still have it
+	s.refund(RefundOrder{Invoice: "A"}, true) // another block may still include it
 	s.block(paid(t, s.Client, first.ID), false, true)
 	record := s.refunds.record
-	s.refunds.record = newShop(t).replica.Record // which does not know the payment
-	s.stands("A", "paid: 10 paid, 0 refunded, 0 open")
+	s.refunds.record = newShop(t).replica.Record // a replica that does not know the payment
+	s.requireState("A", "paid: 10 paid, 0 refunded, 0 open")
 	s.refunds.record = record
 	require.NotEqual(t, first.ID, s.refund(RefundOrder{Invoice: "A"}, false).ID)
-	require.Len(t, s.stands("A", "refunded: 10 paid, 10 refunded, 0 open").Refunds, 2)
+	require.Len(t, s.requireState("A", "refunded: 10 paid, 10 refunded, 0 open").Refunds, 2)
 }
 
-// The sync of something else takes the payment to the disk, and the power fails before its own.
+// An unrelated sync stores the payment, and the power fails before the payment's own sync.
 func TestARefundIsOnDiskWheneverItsPaymentIs(t *testing.T) {
 	s := newShop(t)
-	s.bill("A", 0)
+	s.addInvoice("A", 0)
 	s.receive(1, 10, "A")
 	var disk *vfs.MemFS
 	s.journal.commit = func([]entry) error {
@@ -246,29 +246,29 @@ func TestARefundIsOnDiskWheneverItsPaymentIs(t *testing.T) {
 
 func TestARefundedPartPaymentIsOpenAgain(t *testing.T) {
 	s := newShop(t)
-	s.bill("A", 0)
+	s.addInvoice("A", 0)
 	s.receive(1, 9, "A")
 	s.refund(RefundOrder{Invoice: "A"}, false)
 	s.receive(1, 1, "A")
-	s.stands("A", "part_paid: 10 paid, 9 refunded, 9 open")
+	s.requireState("A", "part_paid: 10 paid, 9 refunded, 9 open")
 	s.receive(1, 9, "A")
-	inv := s.stands("A", "paid: 19 paid, 9 refunded, 0 open")
+	inv := s.requireState("A", "paid: 19 paid, 9 refunded, 0 open")
 	require.Equal(t, orders.KindFinal, inv.Orders[1].Messages[1].Kind)
 	require.Equal(t, orders.KindPaidInFull, inv.Orders[2].Messages[1].Kind)
 }
 
-// Each invoice keeps its own orders, also in a store of a version that did not list them by request.
+// Each invoice keeps its own orders, even in a store from a version that did not index orders by request.
 func TestANumberThatIsUsedAgain(t *testing.T) {
 	s := newShop(t)
-	s.bill("A", 1_003)
+	s.addInvoice("A", 1_003)
 	s.receive(1, 10, "A")
-	s.bill("A", 0)
+	s.addInvoice("A", 0)
 	second := s.now()
 	s.receive(2, 3, "A")
 	_, _, err := s.requests.Remove(fastpay.NoteHash("A"))
 	require.NoError(t, err)
-	s.bill("B", 1)
-	s.bill("C", 0)
+	s.addInvoice("B", 1)
+	s.addInvoice("C", 0)
 	s.receive(3, 10, "C")
 	list := func(state InvoiceState) (all []string) {
 		for f := (InvoiceFilter{State: state, Limit: 1}); ; {
@@ -290,13 +290,13 @@ func TestANumberThatIsUsedAgain(t *testing.T) {
 		s.crash()
 	}
 	require.Equal(t, s.payer(1), s.refund(RefundOrder{Invoice: "A", Until: second}, false).To)
-	s.stands("A", "part_paid: 3 paid, 0 refunded, 7 open")
+	s.requireState("A", "part_paid: 3 paid, 0 refunded, 7 open")
 	require.Equal(t, s.payer(2), s.refund(RefundOrder{Invoice: "A"}, false).To)
 }
 
 func TestExport(t *testing.T) {
 	s := newShop(t)
-	s.bill("=1+1", 0)
+	s.addInvoice("=1+1", 0)
 	s.receive(1, 10, "=1+1")
 	refund := s.refund(RefundOrder{Invoice: "=1+1", Amount: uint256.NewInt(3)}, false)
 	failing := s.certified(2, 250, "no invoice")

@@ -10,41 +10,40 @@ import (
 )
 
 const (
-	// openShare is the part of the payments on their way for which the journal waits before
-	// it syncs: an eighth makes their way longer by as much at most, and a payment alone
-	// waits for nothing.
+	// batchDivisor sets the batch size: the journal waits for an eighth as many entries as there are pending payments.
+	// That adds at most an eighth to their latency, and a single payment does not wait at all.
 	batchDivisor = 8
-	// maxGather is the longest that it waits.
+	// maxGather limits that wait.
 	maxGather = 4 * time.Millisecond
 )
 
-// journal makes signed payments durable and then hands them out: those that are signed at
-// the same time share a sync and a message. A second payment for a slot is never signed,
-// whatever crashes between. Safe for concurrent use.
+// journal writes signed payments to disk and then sends them. Concurrent payments share one sync and one message.
+// Because nothing is sent before it is durable, a crash can never lead to two published payments for one slot. It is
+// safe for concurrent use.
 type journal struct {
-	commit  func([]entry) error // makes all that is recorded durable, and these
-	send    func([]*fastpay.Tx) // what is durable
-	pending func() int          // how many payments are on their way
+	commit  func([]entry) error // syncs these entries, and everything else that was recorded
+	send    func([]*fastpay.Tx) // publishes durable payments
+	pending func() int          // counts the payments that wait for a quorum
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	waiting []entry
 	writing bool
 	added   wake.Signal // another entry is waiting
 }
 
-// entry is a payment that waits for the disk.
+// entry is a payment that waits to be written.
 type entry struct {
 	tx   *fastpay.Tx
-	key  *common.Hash // of [Client.PayOnce]; nil: none
-	done chan error   // holds one
+	key  *common.Hash // idempotency key, or nil
+	done chan error   // buffered
 }
 
 func newJournal(commit func([]entry) error, send func([]*fastpay.Tx), open func() int) *journal {
 	return &journal{commit: commit, send: send, pending: open, added: wake.NewSignal()}
 }
 
-// append returns once a recorded payment is durable, with the key that it was made for, and on
-// its way. An error is final: whether the payment is on disk is not known.
+// append returns once a recorded payment and its idempotency key are durable and the payment was sent. After an error
+// it is unknown whether the payment is on disk, and the caller must not retry.
 func (j *journal) append(tx *fastpay.Tx, key *common.Hash) error {
 	e := entry{tx, key, make(chan error, 1)}
 	j.mu.Lock()
@@ -58,7 +57,7 @@ func (j *journal) append(tx *fastpay.Tx, key *common.Hash) error {
 	return <-e.done
 }
 
-// write serves payments until none waits.
+// write commits batches until no entry is waiting.
 func (j *journal) write() {
 	for {
 		j.gather()
@@ -84,7 +83,7 @@ func (j *journal) write() {
 	}
 }
 
-// gather waits while more payments are to be expected than have come.
+// gather waits until the batch is large enough, or maxGather has passed.
 func (j *journal) gather() {
 	enough := j.pending() / batchDivisor
 	if j.len() >= enough {

@@ -2,7 +2,6 @@ package client
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// metrics are the series of a client.
 type metrics struct {
 	paid             prometheus.Counter
 	requestsDropped  prometheus.Counter

@@ -9,15 +9,15 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// NewRequest returns a request to pay the first account, which [Requests.Add] keeps. It names
-// this peer, whose addresses no network file has, and then validators. expires is in chain
-// seconds, 0 for never.
+// NewRequest returns a payment request for the first account. Store it with [Requests.Add]. The request lists this
+// peer's addresses, which no network file has, and then those of validators. expires is in chain seconds, or 0 for no
+// expiry.
 func (c *Client) NewRequest(asset common.Address, amount uint256.Int, note string, expires uint64) request.Request {
 	return c.newRequest(c.address, asset, amount, note, expires)
 }
 
-// NewRequestTo is [Client.NewRequest] for any of the accounts. A note is of one open request of all of them.
-// The error is [ErrUnknownAccount].
+// NewRequestTo is [Client.NewRequest] for any of the client's accounts. A note must be unique among the open requests
+// of all accounts. The error wraps [ErrUnknownAccount].
 func (c *Client) NewRequestTo(account, asset common.Address, amount uint256.Int, note string, expires uint64) (request.Request, error) {
 	if err := c.checkAccount(account); err != nil {
 		return request.Request{}, err
@@ -36,13 +36,13 @@ func (c *Client) newRequest(payee, asset common.Address, amount uint256.Int, not
 	}
 }
 
-// OrderOf returns the payment that a request asks the first account for. The error says why it
-// must not be paid: see [request.Payer].
+// OrderOf returns the order that pays a request from the first account. An error means that the request must not be
+// paid; see [request.Payer].
 func (c *Client) OrderOf(r *request.Request) (Order, error) {
 	return c.OrderFrom(common.Address{}, r)
 }
 
-// OrderFrom is [Client.OrderOf] for any of the accounts; zeros are the first one.
+// OrderFrom is [Client.OrderOf] for any of the client's accounts. The zero address selects the first.
 func (c *Client) OrderFrom(account common.Address, r *request.Request) (Order, error) {
 	payer := request.Payer{Network: c.cfg.Node.NetworkDigest, Account: cmp.Or(account, c.address), Clock: uint64(max(c.cfg.Now().Unix(), 0))}
 	for _, a := range c.cfg.Rules.Assets() {

@@ -9,9 +9,9 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// NoteDelivery waits until it is known whether the text of a payment's note travels to the payee, or only its hash.
-// That takes two round trips from [Client.Pay]: ask before you close the client. It returns [notes.Pending] if ctx
-// ends before, and "" for a payment without a note or with Order.HashOnly. The error is the store's.
+// NoteDelivery waits until it is known whether the payee receives the text of a payment's note or only its hash. That
+// takes two round trips after [Client.Pay], so call it before closing the client. It returns [notes.Pending] if ctx
+// ends first, and "" for a payment without a note or with Order.HashOnly. The error comes from the store.
 func (c *Client) NoteDelivery(ctx context.Context, id fastpay.ID) (notes.Delivery, error) {
 	return c.notes.Delivery(ctx, id)
 }

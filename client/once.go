@@ -15,16 +15,15 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// PayOnce is [Client.Pay] for who may ask twice, after a crash or because somebody clicked
-// again. key is the caller's own name for what is paid. A later call with the same key signs
-// nothing and returns the payment of the first, before is then true: also after a restart, and
-// whatever the order says by then. Only if that payment came to nothing for good, so that no
-// money has moved and none can, another one is made.
+// PayOnce is [Client.Pay] with an idempotency key, for callers that may repeat a request after a crash or a double
+// click. A later call with the same key signs nothing, and returns the first payment with before set. This holds across
+// restarts, and even if the order differs. A new payment is made only if the first has permanently failed or expired,
+// so that it has moved no money and never can.
 func (c *Client) PayOnce(ctx context.Context, key string, o Order) (id fastpay.ID, before bool, err error) {
 	return c.payOnce(ctx, key, o, c.pay)
 }
 
-// payFunc makes a payment for a key.
+// payFunc makes a payment for the hash of an idempotency key.
 type payFunc func(ctx context.Context, o Order, key *common.Hash) (fastpay.ID, error)
 
 func (c *Client) payOnce(ctx context.Context, key string, o Order, pay payFunc) (id fastpay.ID, before bool, err error) {
@@ -40,7 +39,7 @@ func (c *Client) payOnce(ctx context.Context, key string, o Order, pay payFunc) 
 	return id, false, err
 }
 
-// PayAgain makes another payment for a key, which later calls of [Client.PayOnce] then return.
+// PayAgain makes another payment for a key. Later calls of [Client.PayOnce] return the new payment.
 func (c *Client) PayAgain(ctx context.Context, key string, o Order) (fastpay.ID, error) {
 	hash := common.Hash(sha256.Sum256([]byte(key)))
 	if err := c.keyLocks.lock(ctx, hash); err != nil {
@@ -50,14 +49,14 @@ func (c *Client) PayAgain(ctx context.Context, key string, o Order) (fastpay.ID,
 	return c.pay(ctx, o, &hash)
 }
 
-// repeatedAfter is how long a payment waits for its quorum before the same order counts as given
-// again: a program may pay somebody the same amount time after time.
+// repeatedAfter is how long a payment must have waited for its quorum before an identical order counts as a repeat. A
+// program may legitimately pay the same amount several times in a row.
 const repeatedAfter = 2 * time.Second
 
-// Repeats returns the payment that an order seems to repeat: one of the same account to the same
-// payee, in the same token, of the same amount and with the same note, which has waited for its
-// quorum for a while. Whoever was interrupted and orders again means that one. [Client.Pay] pays all
-// the same; a program that takes orders from people asks first, and lets them insist.
+// Repeats returns the payment that an order appears to repeat: one with the same payer, payee, token, amount and note
+// that has been waiting for its quorum for a while. A user who was interrupted and orders again probably means that
+// payment. [Client.Pay] does not check this. A program that takes orders from people should, and should let them
+// override it.
 func (c *Client) Repeats(o Order) (first fastpay.ID, repeats bool) {
 	if o.From == (common.Address{}) {
 		o.From = c.address
@@ -80,11 +79,11 @@ func (c *Client) Repeats(o Order) (first fastpay.ID, repeats bool) {
 	return first, false
 }
 
-// KeyOf is the key of [Client.PayOnce] for a payment request: whoever is asked twice pays once.
+// KeyOf returns the key with which [Client.PayOnce] pays a payment request only once.
 func KeyOf(r *request.Request) string { return "request " + r.String() }
 
-// intend notes the key of a payment before the payment is recorded. Any sync from then on may make
-// the payment durable, and after a crash it would be sent with nothing to say what it was for.
+// recordIntent writes a payment's idempotency key before the payment is recorded. From then on any sync can make the
+// payment durable, and after a crash it would otherwise be sent without its key.
 func (c *Client) recordIntent(key *common.Hash, id fastpay.ID) error {
 	if key == nil {
 		return nil
@@ -92,7 +91,7 @@ func (c *Client) recordIntent(key *common.Hash, id fastpay.ID) error {
 	return c.cfg.Store.Put(map[string][]byte{string(intendedKey(*key)): id[:]}, false)
 }
 
-// paidOnce returns the payment that was made for a key, unless that came to nothing.
+// paidOnce returns the payment that was made for a key. paid is false if there is none, or if it has failed or expired.
 func (c *Client) paidOnce(key common.Hash) (id fastpay.ID, paid bool, err error) {
 	id, intended, err := c.storedID(intendedKey(key))
 	if err != nil {
@@ -125,7 +124,7 @@ func intendedKey(key common.Hash) []byte { return append([]byte{storekey.ClientI
 
 func onceKey(key common.Hash) []byte { return append([]byte{storekey.ClientOnce}, key[:]...) }
 
-// recordOnce adds to a write which payments were made for a key.
+// recordOnce adds the entries' idempotency keys to a write batch.
 func recordOnce(w *replica.Write, entries []entry) error {
 	for _, e := range entries {
 		if e.key == nil {
@@ -139,10 +138,10 @@ func recordOnce(w *replica.Write, entries []entry) error {
 	return nil
 }
 
-// turns lets one caller at a time pay for a key. The zero value is ready.
+// keyLocks is a set of mutexes, one per key. The zero value is ready to use.
 type keyLocks struct {
 	mu   sync.Mutex
-	held map[common.Hash]chan struct{} // closed when it is free again
+	held map[common.Hash]chan struct{} // closed on unlock
 }
 
 func (t *keyLocks) lock(ctx context.Context, key common.Hash) error {

@@ -13,16 +13,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// startOn starts a client on a disk, and shows it a block.
+// startOn creates a client on a disk and shows it a block.
 func startOn(t *testing.T, w *world, disk vfs.FS) *Client {
 	store := w.store(disk)
 	t.Cleanup(func() { require.NoError(t, store.Close()) })
 	c := w.client(store)
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	return c
 }
 
-// paidBefore orders with a key that must have been used, and returns its payment.
+// paidBefore repeats a key, asserts that it was used before, and returns its payment.
 func paidBefore(t *testing.T, c *Client, key string, o Order) fastpay.ID {
 	t.Helper()
 	id, before, err := c.PayOnce(t.Context(), key, o)
@@ -31,7 +31,7 @@ func paidBefore(t *testing.T, c *Client, key string, o Order) fastpay.ID {
 	return id
 }
 
-// Whoever asks twice pays once: at the same time, one after the other, and after the power failed.
+// A repeated key pays once: concurrently, sequentially and after a power failure.
 func TestWhoAsksTwicePaysOnce(t *testing.T) {
 	w := newWorld(t, 1)
 	mem := vfs.NewCrashableMem()
@@ -72,8 +72,8 @@ func TestWhoAsksTwicePaysOnce(t *testing.T) {
 	require.Equal(t, more, paidBefore(t, c, "invoice 7", w.order(5)))
 }
 
-// Whoever orders the same again while that waits for its quorum is told of it, also after a restart.
-// Other orders, and one that follows at once, repeat nothing.
+// Repeats detects an order that is identical to a pending payment, also after a restart. Different orders, and one that
+// follows immediately, are not repeats.
 func TestAnOrderIsRepeated(t *testing.T) {
 	w := newWorld(t, 1)
 	var late atomic.Int64
@@ -90,7 +90,7 @@ func TestAnOrderIsRepeated(t *testing.T) {
 		return c
 	}
 	c := open(mem)
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	order := w.order(5)
 	order.Note = "coffee"
 	repeats := func(c *Client, o Order) fastpay.ID {
@@ -126,7 +126,7 @@ func TestAnOrderIsRepeated(t *testing.T) {
 	require.Zero(t, repeats(c, order), "the first is certified, the second has just been made")
 }
 
-// The sync of something else takes a payment to the disk, and the power fails before its own.
+// An unrelated sync stores the payment, and the power fails before the payment's own sync.
 func TestKeyIsOnDiskWheneverItsPaymentIs(t *testing.T) {
 	w := newWorld(t, 1)
 	mem := vfs.NewCrashableMem()

@@ -17,11 +17,15 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// Open runs the client whose home `allegro init --role client` or [Create] has made, with all that its
-// config.toml says, until [Client.Close]. ctx ends the opening alone. What edit changes goes over the
-// config.
+// Open starts the client of a home directory that `allegro init --role client` or [Create] has created. The client runs
+// until [Client.Close]; ctx applies to the call only. The edit functions can override the configuration from
+// config.toml.
 //
-// One process at a time has a home: the error says which one if it is another.
+// Like `allegro client run`, the client serves the control socket, so that commands such as `allegro why` work, and it
+// serves metrics.listen and api.listen if they are set. Open fails if one of these addresses is in use. Metrics that an
+// edit function sends to another Registerer are not served.
+//
+// Only one process at a time can use a home directory. If another one does, the error names it.
 func Open(ctx context.Context, dir string, edit ...func(*Config)) (*Client, error) {
 	h, err := home.Open(dir, os.LookupEnv)
 	if err != nil {
@@ -30,8 +34,8 @@ func Open(ctx context.Context, dir string, edit ...func(*Config)) (*Client, erro
 	return open(ctx, h, edit)
 }
 
-// Create makes a home in a folder that does not exist or is empty, with a new account, and opens it. The
-// network file names the validators, and is all that is believed; nodeURL is a node of its chain.
+// Create creates a home directory with a new account, and opens it. dir must be empty or not exist. The network file
+// lists the validators and is the only root of trust. nodeURL is a node of the network's chain.
 func Create(ctx context.Context, dir, networkFile, nodeURL string, edit ...func(*Config)) (*Client, error) {
 	network, err := netfile.Load(networkFile)
 	if err != nil {
@@ -89,9 +93,9 @@ func open(ctx context.Context, h *home.Home, edit []func(*Config)) (*Client, err
 	}
 }
 
-// NewAccount makes an account, keeps it in the home of a client that [Open] or [Create] has started, and lets it
-// pay and be paid, in later runs too. That needs client.all_accounts in the home's config.toml, which Create
-// sets. A client that [New] has made keeps no keys: see [Client.AddAccounts].
+// NewAccount generates an account, stores it in the home directory and adds it to the client, also for later runs. It
+// requires a client from [Open] or [Create], and client.all_accounts in config.toml, which Create sets. For a client
+// from [New], use [Client.AddAccounts].
 func (c *Client) NewAccount() (common.Address, error) {
 	r := c.running
 	if r == nil {
@@ -133,7 +137,7 @@ func passwordOf(h *home.Home) (string, error) {
 	return password, err
 }
 
-// Network is the network file of a client that [Open] or [Create] has started; nil for one that [New] has made.
+// Network returns the network file of a client from [Open] or [Create], and nil for a client from [New].
 func (c *Client) Network() *netfile.File {
 	if c.running == nil {
 		return nil
@@ -141,7 +145,7 @@ func (c *Client) Network() *netfile.File {
 	return c.running.server.File
 }
 
-// wait returns why a client that runs by itself has ended, or ends it with ctx.
+// wait blocks until the client stops or ctx ends, and then closes it.
 func (c *Client) wait(ctx context.Context) error {
 	select {
 	case <-c.running.done:
@@ -150,9 +154,8 @@ func (c *Client) wait(ctx context.Context) error {
 	return c.Close()
 }
 
-// Close ends a client that [Open] or [Create] has started, and returns why it had ended before, if it had.
-// Payments that are on their way go on when the home is opened again. A client that [New] has made ends with
-// the context of [Client.Run].
+// Close stops a client from [Open] or [Create]. If the client had already failed, it returns that error. Pending
+// payments resume when the home directory is opened again. A client from [New] stops with the context of [Client.Run].
 func (c *Client) Close() error {
 	r := c.running
 	if r == nil {

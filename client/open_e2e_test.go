@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A program needs a folder, a network file and a chain node, and one line for each.
+// A directory, a network file and a chain node are enough to run a client.
 func TestOpenAndCreate(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

@@ -13,27 +13,26 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// ErrRival means that an account has signed a payment that this wallet did not make: another
-// program has its key, or a copy of this wallet runs. Two that sign for one slot lock the
-// account until both payments expire.
+// ErrRival means that an account has signed a payment that this wallet did not make: another program has its key, or a
+// copy of this wallet is running. If both sign for the same slot, the account is locked until both payments expire.
 var ErrRival = walletapi.ErrRival
 
-// rivals keeps a wallet from signing beside another one with the same keys. Safe for
-// concurrent use.
+// signerGuard stops the wallet from paying from an account once another wallet has signed with the same key. Payments
+// that existed before the wallet started count as history and are tolerated. It is safe for concurrent use.
 type signerGuard struct {
 	client *Client
 	source historySource
 
-	mu           sync.Mutex // guards what follows
+	mu           sync.Mutex // guards the fields below
 	historyKnown bool
-	historyEnd   uint64                        // that was final then: what it or an earlier one settled is history
-	added        map[common.Address]bool       // accounts of whose past nobody has told yet since they were added
-	accepted     map[fastpay.ID]bool           // payments of others that were open then, or that the owner has answered for
-	version      uint64                        // version of the Board up to which it was looked at
-	found        map[common.Address]fastpay.ID // by account, the first payment that is not this wallet's
+	historyEnd   uint64                        // finalized block when the history became known; payments settled up to it are history
+	added        map[common.Address]bool       // added accounts whose history is not known yet
+	accepted     map[fastpay.ID]bool           // other wallets' payments that were pending at that time, or that the owner has acknowledged
+	version      uint64                        // Board version of the last scan
+	found        map[common.Address]fastpay.ID // by account, the first payment of another wallet
 }
 
-// members are the validators that have told the wallet all that they hold; see
+// historySource reports which validators have sent everything that they hold for the wallet's accounts; see
 // [replica.Replica.Heard].
 type historySource interface {
 	Heard(quorum bool) bool
@@ -41,7 +40,7 @@ type historySource interface {
 	AwaitAccount(ctx context.Context, account common.Address) error
 }
 
-// newRivals returns them with those that an earlier run has found.
+// newSignerGuard returns a guard with the findings of earlier runs.
 func newSignerGuard(c *Client) (*signerGuard, error) {
 	r := &signerGuard{client: c, source: c.replica, added: make(map[common.Address]bool), accepted: make(map[fastpay.ID]bool), found: make(map[common.Address]fastpay.ID)}
 	err := c.cfg.Store.Each([]byte{storekey.ClientOtherSigner}, func(key, value []byte) error {
@@ -54,7 +53,7 @@ func newSignerGuard(c *Client) (*signerGuard, error) {
 	return r, err
 }
 
-// await notes that accounts were added.
+// markAdded marks accounts whose history has yet to be checked.
 func (r *signerGuard) markAdded(accounts []common.Address) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -63,7 +62,7 @@ func (r *signerGuard) markAdded(accounts []common.Address) {
 	}
 }
 
-// quick reports whether [rivals.learnOf] has nothing to wait for and to do.
+// ready reports whether awaitHistoryOf can be skipped.
 func (r *signerGuard) ready(account common.Address) bool {
 	r.mu.Lock()
 	known := r.historyKnown && !r.added[account]
@@ -71,12 +70,12 @@ func (r *signerGuard) ready(account common.Address) bool {
 	return known && r.source.Heard(false)
 }
 
-// offlineWait is how long a wallet that has lost all validators looks for one that tells of
-// others' payments. Then it signs without: the payment goes on when they are back.
+// offlineWait is how long a wallet without connected validators waits for one that could report other wallets'
+// payments. It then signs anyway, and the payment proceeds when the validators are back.
 const offlineWait = 3 * time.Second
 
-// learn waits until a quorum has told what the accounts have signed: the next payments stand on
-// that, whoever made it. Later one connected member is enough, which tells of those of others.
+// awaitHistory waits until a quorum has reported what the accounts have signed. New payments build on that history,
+// whoever created it. After the first time, one connected validator is enough to report other wallets' payments.
 func (r *signerGuard) awaitHistory(ctx context.Context) error {
 	r.mu.Lock()
 	known := r.historyKnown
@@ -101,7 +100,7 @@ func (r *signerGuard) awaitHistory(ctx context.Context) error {
 	return nil
 }
 
-// learnOf is learn before a payment from an account, which may have been added since.
+// awaitHistoryOf is awaitHistory for one account, which may have been added after the start.
 func (r *signerGuard) awaitHistoryOf(ctx context.Context, account common.Address) error {
 	if err := r.awaitHistory(ctx); err != nil {
 		return err
@@ -128,7 +127,7 @@ func (r *signerGuard) awaitHistoryOf(ctx context.Context, account common.Address
 	return nil
 }
 
-// forgive takes all that is known now for history. The caller holds mu.
+// acceptKnown treats all payments that are known now as history. The caller holds mu.
 func (r *signerGuard) acceptKnown() {
 	r.client.replica.Read(func(b *fastpay.Board) {
 		r.historyEnd = b.Finalized().Number
@@ -141,8 +140,7 @@ func (r *signerGuard) acceptKnown() {
 	})
 }
 
-// foreign reports whether a payment is of an account of the wallet, and neither made by it nor
-// history.
+// foreign reports whether a payment comes from one of the accounts, was not made by this wallet, and is not history.
 func (r *signerGuard) foreign(i fastpay.Item) bool {
 	if from := i.Tx().Sender(); r.client.accounts.signer(from) == nil || r.added[from] || i.Promised() || r.accepted[i.ID()] {
 		return false
@@ -151,7 +149,7 @@ func (r *signerGuard) foreign(i fastpay.Item) bool {
 	return !used || at.Number > r.historyEnd
 }
 
-// check looks for payments of others, and returns an error if there is one of an account.
+// check scans for new payments of other wallets, and returns ErrRival if the account has one.
 func (r *signerGuard) check(account common.Address) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -188,8 +186,8 @@ func otherSignerKey(account common.Address) []byte {
 	return append([]byte{storekey.ClientOtherSigner}, account[:]...)
 }
 
-// Rival returns a payment of an account of the wallet that somebody else made, if one has
-// turned up since [Client.Resume].
+// Rival returns a payment that another wallet has made from one of this wallet's accounts since the last
+// [Client.Resume].
 func (c *Client) Rival(account common.Address) (id fastpay.ID, found bool) {
 	if err := c.guard.check(account); err != nil && !errors.Is(err, ErrRival) {
 		logger.Errorw("storing another wallet's payment failed", "error", err)
@@ -200,16 +198,15 @@ func (c *Client) Rival(account common.Address) (id fastpay.ID, found bool) {
 	return id, found
 }
 
-// Acknowledge tells the wallet that its owner has signed a payment elsewhere, so that this one payment causes no [ErrRival]
-// in this run. Call it before the payment is sent. The caller answers for it if the wallet signs for the same slot.
+// Acknowledge declares that the owner has signed a payment elsewhere, so that this payment does not cause [ErrRival] in
+// this run. Call it before the payment is sent. The caller must ensure that the wallet does not sign for the same slot.
 func (c *Client) Acknowledge(id fastpay.ID) {
 	c.guard.mu.Lock()
 	defer c.guard.mu.Unlock()
 	c.guard.accepted[id] = true
 }
 
-// Resume pays from an account again, after [ErrRival]. The caller answers for it that the other
-// program pays no more.
+// Resume lets an account pay again after [ErrRival]. The caller must ensure that the other wallet has stopped paying.
 func (c *Client) Resume(account common.Address) error {
 	if err := c.checkAccount(account); err != nil {
 		return err
@@ -220,7 +217,7 @@ func (c *Client) Resume(account common.Address) error {
 	}
 	r := c.guard
 	if err := r.check(account); err != nil && !errors.Is(err, ErrRival) {
-		return err // what other accounts have is noted first
+		return err // the scan first records the findings for other accounts, which acceptKnown would hide
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

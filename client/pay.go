@@ -17,45 +17,43 @@ import (
 // Order is a payment to be made:
 //
 //	type Order struct {
-//		From     common.Address // the account that pays, one of the client's; zeros: the first one
-//		To       common.Address // the account that is paid
-//		Asset    common.Address // the token
+//		From     common.Address // payer, one of the client's accounts; zero selects the first
+//		To       common.Address // payee
+//		Asset    common.Address // token
 //		Amount   uint256.Int    // in token units
-//		Parents  Parents        // incoming payments to pay with: Parents{Auto: true} cites what is needed
-//		Note     string         // its SHA-256 is in the payment, and the payee is sent the text; empty for none
-//		Payout   bool           // out of the vault that the money is in, to the payee's own account
-//		HashOnly bool           // the text of Note is not sent, as for a request, whose payee has it
+//		Parents  Parents        // incoming payments to spend; Parents{Auto: true} selects them as needed
+//		Note     string         // optional; the payment carries its SHA-256, and the payee is sent the text
+//		Payout   bool           // pay out of the vault, to the payee's ordinary account
+//		HashOnly bool           // do not send the text of Note, for example because the payee has requested it
 //	}
 type Order = planner.Order
 
-// Parents says which incoming payments a payment cites as funds:
+// Parents selects the incoming payments that a payment cites as funds:
 //
 //	type Parents struct {
-//		Auto bool         // none if the balance covers the amount, else the fewest that do
-//		IDs  []fastpay.ID // these, if Auto is not set
+//		Auto bool         // cite none if the balance covers the amount, and otherwise as few as possible
+//		IDs  []fastpay.ID // cite these, if Auto is not set
 //	}
 type Parents = planner.Parents
 
-// ErrUnknownAccount means that an order names a payer whose key the client does not have.
+// ErrUnknownAccount means that the client does not have the key of an account.
 var ErrUnknownAccount = walletapi.ErrUnknownAccount
 
-// Pay signs a payment, makes it durable, and hands it to the network. It returns at
-// once; the client sees to it that it reaches the validators, also after a
-// restart. Use [Client.Wait] for the outcome. Any number of payments can be made at the same
-// time: those of one account and asset stand on each other.
+// Pay signs a payment, writes it to disk and sends it. It does not wait for votes: the client keeps submitting the
+// payment, also after a restart. Use [Client.Wait] for the outcome. Pay can be called concurrently. Each payment of an
+// account and asset depends on the previous one.
 //
-// The first payment of a run waits until a quorum of the validators has told what the wallet's
-// accounts have signed so far: its store may be a copy, or older than that. [ErrRival] means
-// that somebody else pays from the account.
+// The first payment of a run waits until a quorum of validators has reported what the accounts have signed so far,
+// because the store may be an outdated copy. [ErrRival] means that another wallet pays from the account.
 //
 // If the network has fees, the account is debited the amount plus the fee, which is at most [Config.MaxFee].
 //
-// An error that wraps a [fastpay.Code] says why the validators would refuse it;
-// nothing was signed then. With one that wraps [replica.ErrStoreFailed] the payment was not
-// sent, and may be on disk all the same: the next start sends it then.
+// An error that wraps a [fastpay.Code] is the reason why the validators would refuse the payment; nothing was signed.
+// After an error that wraps [replica.ErrStoreFailed], the payment was not sent but may be on disk, in which case the
+// next start sends it.
 func (c *Client) Pay(ctx context.Context, o Order) (fastpay.ID, error) { return c.pay(ctx, o, nil) }
 
-// pay pays, and notes with the payment the key that it is made for.
+// pay makes a payment and stores its idempotency key, which may be nil, with it.
 func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID, error) {
 	if o.From == (common.Address{}) {
 		o.From = c.address
@@ -66,8 +64,7 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 	}
 	start := c.cfg.Now()
 	tx, err := c.sign(ctx, w, o, key)
-	// What the payment is to be made of may stand on payments that are not known here, or may
-	// have been lost itself.
+	// The funds may seem insufficient because an incoming payment, or one of its dependencies, has not arrived.
 	for _, fetch := range []func(context.Context, replica.Network, common.Address) error{c.replica.CompleteCredits, c.replica.FetchAccount} {
 		if !errors.Is(err, fastpay.InsufficientFunds) || !o.Parents.Auto {
 			break
@@ -81,7 +78,7 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 		return fastpay.ID{}, fmt.Errorf("paying: %w", err)
 	}
 	if o.Note != "" && !o.HashOnly {
-		err = c.notes.Send(tx, o.Note) // the payment's sync takes the text to the disk
+		err = c.notes.Send(tx, o.Note) // the journal's sync also makes the text durable
 	}
 	if err == nil {
 		err = c.journal.append(tx, key)
@@ -94,10 +91,10 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID
 	return tx.ID(), nil
 }
 
-// writer signs the payments of one account, one at a time: a lane has one writer.
+// accountSigner signs the payments of one account, one at a time, because a lane must have a single writer.
 type accountSigner struct {
 	key  *ecdsa.PrivateKey
-	lock chan struct{} // holds one: somebody signs
+	lock chan struct{} // a mutex that a context can interrupt
 }
 
 // sign plans, signs and records a payment.
@@ -110,7 +107,7 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 	defer func() { <-w.lock }()
 	if !c.guard.ready(o.From) {
 		if _, _, err := c.plan(ctx, w, o); err != nil {
-			return nil, err // whatever the validators tell
+			return nil, err // no need to wait for the history if the order is invalid anyway
 		}
 		if err := c.guard.awaitHistoryOf(ctx, o.From); err != nil {
 			return nil, err
@@ -134,7 +131,8 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 	}
 }
 
-// plan signs the account's next payment as it stands at a block. Between two committees it waits for the second.
+// plan signs the account's next payment and returns the block on which it is based. Between two epochs it waits for the
+// next committee.
 func (c *Client) plan(ctx context.Context, w *accountSigner, o Order) (tx *fastpay.Tx, at fastpay.Block, err error) {
 	var env fastpay.Envelope
 	err = c.planner.Bridge(ctx, func() error {
@@ -157,8 +155,8 @@ func (c *Client) plan(ctx context.Context, w *accountSigner, o Order) (tx *fastp
 	return tx, at, err
 }
 
-// record decides on a signed payment as the validators do, and notes it. It is planned again
-// if it is refused only because a block came since.
+// record checks a signed payment as a validator would, and records it. again means that the payment was refused after a
+// new block arrived, and must be planned again.
 func (c *Client) record(ctx context.Context, tx *fastpay.Tx, planned fastpay.Block, key *common.Hash) (again bool, err error) {
 	turn, err := c.planner.Take(ctx)
 	if err != nil {
@@ -187,14 +185,14 @@ func (c *Client) commit(entries []entry) error {
 	return c.replica.Commit(w)
 }
 
-// send hands durable payments to the network.
+// send gossips durable payments and passes them to the courier.
 func (c *Client) send(txs []*fastpay.Tx) {
 	payments := make(map[common.Hash][]fastpay.Payment, 1)
 	for _, p := range c.replica.Payments(txs) {
 		payments[p.Tx.CommitteeID()] = append(payments[p.Tx.CommitteeID()], p)
 	}
 	for committee, batch := range payments {
-		err := c.node.PublishPayments(context.Background(), committee, batch) // which only queues
+		err := c.node.PublishPayments(context.Background(), committee, batch) // does not block
 		if err != nil {
 			logger.Debugw("payments were not gossiped, submitting them directly", "payments", len(batch), "error", err)
 		}
@@ -206,9 +204,9 @@ func (c *Client) send(txs []*fastpay.Tx) {
 	}
 }
 
-// Funds returns what an account holds and may spend in an asset, at the pinned
-// finalized block and by the evidence held here: complete for the client's own
-// accounts, and for others as far as their payments have come here.
+// Funds returns what an account holds and can spend of an asset, based on the pinned finalized block and the payments
+// that this client holds. The result is complete for the client's own accounts. For other accounts it covers only the
+// payments that the client has received.
 func (c *Client) Funds(ctx context.Context, owner, asset common.Address) (fastpay.Funds, fastpay.Block, error) {
 	if err := c.replica.CompleteCredits(ctx, c.node, owner); err != nil && ctx.Err() == nil {
 		logger.Debugw("fetching the dependencies of incoming payments failed", "error", err)

@@ -15,14 +15,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPaymentOnDiskAfterAFailureGoesOn: a sync that fails may have left the payment on disk.
-// Pay says so, and names the payment that the next start then sends.
+// A failed sync may leave the payment on disk. Pay's error says so and names the payment, which the next start sends.
 func TestPaymentOnDiskAfterAFailureGoesOn(t *testing.T) {
 	w := newWorld(t, 1)
 	disk, mem := &unsyncable{}, vfs.NewMem()
 	store := w.store(errorfs.Wrap(mem, disk))
 	c := w.client(store)
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	disk.broken.Store(true)
 	_, said := c.Pay(t.Context(), w.order(5))
 	require.ErrorContains(t, said, "it may be on disk")
@@ -36,8 +35,7 @@ func TestPaymentOnDiskAfterAFailureGoesOn(t *testing.T) {
 	require.ErrorContains(t, said, goesOn[0].Tx.ID().Hex())
 }
 
-// TestManyPayAtOnce lets many payers of one wallet pay at the same time. Every payment has its
-// own slot on top of the one before, they share syncs, and all are there after a restart.
+// Concurrent payments of one wallet get consecutive slots, share syncs, and all survive a restart.
 func TestManyPayAtOnce(t *testing.T) {
 	const accounts, each = 5, 20
 	w := newWorld(t, 1)
@@ -53,7 +51,7 @@ func TestManyPayAtOnce(t *testing.T) {
 	require.NoError(t, err)
 	c.guard.source = noHistory{}
 	t.Cleanup(func() { require.NoError(t, c.node.Close()) })
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	before := syncs.count()
 	var g sync.WaitGroup
 	for _, from := range payers {
@@ -88,19 +86,18 @@ func TestManyPayAtOnce(t *testing.T) {
 	}
 }
 
-// TestOnlyOwnAccountsPay: an order of somebody else's account is refused before anything is
-// signed.
+// An order from an unknown account is rejected before anything is signed.
 func TestOnlyOwnAccountsPay(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
 	cfg := w.config(store)
-	cfg.Accounts = []*ecdsa.PrivateKey{cfg.Key} // named twice
+	cfg.Accounts = []*ecdsa.PrivateKey{cfg.Key} // a duplicate
 	c, err := New(cfg)
 	require.NoError(t, err)
 	c.guard.source = noHistory{}
 	t.Cleanup(func() { require.NoError(t, c.node.Close()) })
-	w.see(c, 1, 1_000)
+	w.showBlock(c, 1, 1_000)
 	order := w.order(1)
 	order.From = common.Address{7}
 	_, err = c.Pay(t.Context(), order)
@@ -110,7 +107,7 @@ func TestOnlyOwnAccountsPay(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestAliasesShowTheirFields: go doc shows of an alias what its comment says.
+// The comment of an alias lists its fields, because go doc does not show them.
 func TestAliasesShowTheirFields(t *testing.T) {
 	source, err := os.ReadFile("pay.go")
 	require.NoError(t, err)

@@ -8,19 +8,18 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// refreshInterval is how often members are asked for votes on payments from or
-// to the accounts that lack a QC. Gossip alone is never relied on.
+// refreshInterval is how often the client asks validators for the votes on its uncertified payments, incoming and
+// outgoing. Gossip can lose messages, so the client never relies on it alone.
 const refreshInterval = time.Second
 
-// refresher finds the payments of a wallet's accounts that lack a QC. The goroutine of
-// runRefresh owns it.
+// refresher finds the client's payments that lack a QC. The goroutine of runRefresh owns it.
 type refresher struct {
 	c       *Client
-	cursor  uint64              // version of the Board up to which changes were seen
-	lacking map[fastpay.ID]bool // whether it lacked a QC at the last look too
+	cursor  uint64              // Board version of the last scan
+	lacking map[fastpay.ID]bool // true if the payment also lacked a QC at the previous scan
 }
 
-// runRefresh asks for what gossip may have lost.
+// runRefresh fetches the votes that gossip may have lost.
 func (c *Client) runRefresh(ctx context.Context) error {
 	ticker := time.NewTicker(refreshInterval)
 	defer ticker.Stop()
@@ -41,12 +40,12 @@ func (c *Client) runRefresh(ctx context.Context) error {
 	}
 }
 
-// proofBlocks is how many final blocks ago a payment may have been executed whose votes are
-// still asked for. One that its payer submitted without any has none.
+// proofBlocks is for how many finalized blocks after its execution a payment's votes are still requested. A payment
+// that its payer sent directly to the chain has none.
 const proofBlocks = 64
 
-// look returns payments that lack a QC, and came to something or still may, from the second
-// look on: at the first one they may have been in the middle of their way.
+// scan returns the payments that lack a QC and have succeeded or still can. It skips a payment the first time, because
+// its votes are probably still arriving.
 func (r *refresher) scan() []fastpay.ID {
 	var ids []fastpay.ID
 	r.c.replica.Read(func(b *fastpay.Board) {
@@ -72,7 +71,7 @@ func (r *refresher) scan() []fastpay.ID {
 	return ids
 }
 
-// over reports whether no vote for a payment matters any more.
+// votesIrrelevant reports whether a payment's votes no longer matter.
 func votesIrrelevant(b *fastpay.Board, id fastpay.ID) bool {
 	stage := b.Stage(id)
 	if at, executed := b.Outcome(id); executed && at.BlockNumber+proofBlocks < b.Finalized().Number {

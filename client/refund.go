@@ -14,44 +14,45 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// RefundOrder is a refund to be made. Invoice alone gives back all that its one payer has paid.
+// RefundOrder is a refund to be made. If only Invoice is set, it refunds everything that the invoice's single payer has
+// paid.
 type RefundOrder struct {
-	Invoice string    // its number
+	Invoice string    // invoice number
 	Until   time.Time // as for [Client.Invoice]
 
-	Payer  common.Address // whose money goes back; zeros: that of the only payer
-	To     common.Address // where it goes; zeros: to the payer, unless that has paid by a transfer
-	Asset  common.Address // zeros: the token that the invoice asks for
-	Amount *uint256.Int   // in token units; nil: all that is left
-	// Key is the caller's name for this refund among those of the invoice. Orders without one mean the
-	// same refund if they agree in payer, token and amount.
+	Payer  common.Address // payer to refund; zero selects the only one
+	To     common.Address // destination; zero selects the payer, unless it paid by an ordinary transfer
+	Asset  common.Address // zero selects the invoice's token
+	Amount *uint256.Int   // in token units; nil refunds all that is left
+	// Key is an idempotency key, unique among the refunds of the invoice. Orders without a key count as the same refund
+	// if they have the same payer, token and amount.
 	Key string
 }
 
-// Refund is a payment that gives back what was paid for an invoice.
+// Refund is a payment that returns money that was paid for an invoice.
 type Refund struct {
 	ID      fastpay.ID
 	Invoice string
 	Key     string
-	Payer   common.Address // whose money it was
-	From    common.Address // the account that had been paid
+	Payer   common.Address // account that paid the invoice
+	From    common.Address // account that received the original payment
 	To      common.Address
 	Asset   common.Address
 	Amount  uint256.Int
 	Fee     uint256.Int // paid to the network in addition to Amount
 	Made    time.Time
 	Stage   fastpay.Stage
-	// Void says that the payment came to nothing for good. Until then it counts as refunded.
+	// Void means that the payment has permanently failed or expired. Until then it counts as refunded.
 	Void bool
 
 	index    uint32 // among the refunds of its invoice
 	all      bool   // it was ordered without an amount
-	reopens  bool   // it gave back a part payment
-	transfer bool   // its payer has paid by a transfer
+	reopens  bool   // it returned a partial payment
+	transfer bool   // the payer paid by an ordinary transfer
 }
 
-// State is "sent" while the refund is on its way, then "final" or "void". It is "conflicted" if the money
-// may have left without arriving, as when a receive policy has refused it.
+// State returns "sent" while the refund is pending, and then "final" or "void". It returns "conflicted" if the money
+// may have left without arriving, for example because a receive policy refused it.
 func (r *Refund) State() string {
 	switch {
 	case r.Void:
@@ -64,10 +65,10 @@ func (r *Refund) State() string {
 	return "sent"
 }
 
-// note is the text whose hash the payment carries.
+// note returns the text whose hash the payment carries.
 func (r *Refund) note() string { return "refund " + r.Invoice }
 
-// Why a refund is not made.
+// Errors of [Client.Refund].
 var (
 	ErrNotPaid       = walletapi.ErrNotPaid
 	ErrSeveralPayers = walletapi.ErrSeveralPayers
@@ -75,10 +76,10 @@ var (
 	ErrRefundDiffers = walletapi.ErrRefundDiffers
 )
 
-// ExcessError means that a refund would give back more than its payer has paid.
+// ExcessError means that a refund exceeds the amount that its payer has paid.
 type ExcessError struct {
 	Asset common.Address
-	Left  uint256.Int // what can still be refunded, in token units
+	Left  uint256.Int // the refundable amount, in token units
 }
 
 // Error implements error.
@@ -86,15 +87,15 @@ func (e *ExcessError) Error() string {
 	return serviceError(e).Error()
 }
 
-// Refund gives back money that was paid for an invoice, from the account that has got it. The refunds of a
-// payer never exceed what finalized blocks have of that payer's orders, so Refund waits for an order that it
-// needs and that is not final yet. Use [Client.Wait] for the outcome.
+// Refund returns money that was paid for an invoice, from the account that received it. The refunds to a payer never
+// exceed that payer's finalized orders, so Refund waits for the orders that it needs to become final. Use [Client.Wait]
+// for the outcome.
 //
-// A refund is paid once. The same order again signs nothing and returns the first refund, with before
-// set, also after a crash. Only if that is void another one is made.
+// A refund is paid only once. Repeating the order signs nothing and returns the first refund with before set, also
+// after a crash. A new refund is made only if the first is void.
 //
-// The refund of an ordinary transfer needs [RefundOrder.To]. Where money is in a vault it is a payout, from the
-// balance inside to the customer's account outside.
+// Refunding an ordinary transfer requires [RefundOrder.To]. In a network with a vault, such a refund is a payout from
+// the balance in the vault to the customer's ordinary account.
 //
 // The error wraps [ErrNoInvoice], [ErrNotPaid], [ErrSeveralPayers], [ErrNeedsAddress] or [ErrRefundDiffers], is an
 // [*ExcessError], or is one of [Client.Pay].
@@ -134,7 +135,7 @@ func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r 
 	if transfer && o.To == (common.Address{}) {
 		return r, false, ErrNeedsAddress
 	}
-	if inv, err = c.invoiceOf(inv.KeptRequest); err != nil { // orders may have come or failed during the wait
+	if inv, err = c.invoiceOf(inv.KeptRequest); err != nil { // orders may have arrived or failed during the wait
 		return r, false, err
 	}
 	r = Refund{
@@ -155,7 +156,7 @@ func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r 
 	return r, false, err
 }
 
-// madeIn returns the refund that an order repeats.
+// findDuplicate returns the earlier refund that an order repeats, if there is one.
 func (o *RefundOrder) findDuplicate(inv *Invoice) (Refund, bool, error) {
 	for _, r := range inv.Refunds {
 		sameAmount := o.Amount == nil && r.all || o.Amount != nil && o.Amount.Eq(&r.Amount)
@@ -164,7 +165,7 @@ func (o *RefundOrder) findDuplicate(inv *Invoice) (Refund, bool, error) {
 			continue
 		}
 		unnamed := r.Payer
-		if r.transfer { // its address may have been typed in answer to a question
+		if r.transfer { // the user may have entered the address at a prompt, so a repeat need not name it
 			unnamed = r.To
 		}
 		if !same || cmp.Or(o.To, unnamed) != r.To {
@@ -175,7 +176,7 @@ func (o *RefundOrder) findDuplicate(inv *Invoice) (Refund, bool, error) {
 	return Refund{}, false, nil
 }
 
-// ordersIn returns the orders whose money is to go back: at least one, and all of one payer.
+// selectOrders returns the orders to refund. There is at least one, and all have the same payer.
 func (o *RefundOrder) selectOrders(inv *Invoice) ([]orders.Order, error) {
 	paid := slices.DeleteFunc(slices.Clone(inv.Orders), func(p orders.Order) bool {
 		return p.State == orders.Reversed || p.Asset != o.Asset || cmp.Or(o.Payer, p.Payer) != p.Payer
@@ -189,8 +190,8 @@ func (o *RefundOrder) selectOrders(inv *Invoice) ([]orders.Order, error) {
 	return paid, nil
 }
 
-// refundable is what finalized blocks have of some orders, less what was refunded. It waits for the end
-// of one order after the other until it has found what is wanted; nil wants all.
+// refundable returns the finalized amount of the given orders minus refunded. It waits for one order after another
+// until the result covers want, or for all orders if want is nil.
 func (c *Client) refundable(ctx context.Context, paid []orders.Order, refunded uint256.Int, want *uint256.Int) (left uint256.Int, err error) {
 	var final uint256.Int
 	for _, p := range paid {
@@ -210,7 +211,7 @@ func (c *Client) refundable(ctx context.Context, paid []orders.Order, refunded u
 	return left, nil
 }
 
-// sumOf adds the refunds that fit and are not void.
+// sumOf adds up the refunds that match and are not void.
 func sumOf(refunds []Refund, fits func(*Refund) bool) (sum uint256.Int) {
 	for i := range refunds {
 		if r := &refunds[i]; !r.Void && fits(r) {
@@ -220,7 +221,7 @@ func sumOf(refunds []Refund, fits func(*Refund) bool) (sum uint256.Int) {
 	return sum
 }
 
-// reopenedBy is what has to be paid again because it went back before the invoice was paid in full.
+// reopenedBy returns the amount that is due again because it was refunded before the invoice was paid in full.
 func reopenedBy(refunds []Refund) uint256.Int {
 	return sumOf(refunds, func(r *Refund) bool { return r.reopens })
 }

@@ -22,8 +22,8 @@ func refundKey(note common.Hash, made time.Time, index uint32) []byte {
 	return binary.BigEndian.AppendUint32(key, index)
 }
 
-// onceOf is the key for which a refund is paid once. The keys of callers are hashed with SHA-256, so
-// none of them is the same.
+// paymentKeyOf returns the idempotency key of a refund's payment. It cannot collide with a caller's key, which is
+// hashed with SHA-256.
 func paymentKeyOf(refundKey []byte) common.Hash { return crypto.Keccak256Hash(refundKey) }
 
 // refundRecord is the stored form of a [Refund].
@@ -33,7 +33,7 @@ type refundRecord struct {
 	Amount                 *uint256.Int
 	Micros                 uint64
 	All, Reopens           bool
-	// These are empty until the payment is over.
+	// These fields are empty until the payment is in a terminal stage.
 	ID   fastpay.ID
 	End  fastpay.Stage
 	Void bool
@@ -42,18 +42,17 @@ type refundRecord struct {
 	Fee      uint256.Int `rlp:"optional"`
 }
 
-// refundStore keeps refunds. A record is written before its payment, so that it is on disk whenever the
-// payment is. One whose payment was never made does not count, and the next refund takes its place.
+// refundStore stores refunds. A record is written before its payment, so it is on disk whenever the payment is. A
+// record whose payment was never made does not count, and the next refund overwrites it.
 type refundStore struct {
 	store    *replica.Store
 	record   func(fastpay.ID) (replica.Record, bool)
 	paidOnce func(key common.Hash) (id fastpay.ID, paid bool, err error)
 
 	mu         sync.Mutex
-	unfinished map[string]Refund // those whose end is not stored, by key
+	unfinished map[string]Refund // refunds whose outcome is not stored yet, by key
 }
 
-// loadRefunds returns the refunds that a client's store holds.
 func loadRefunds(c *Client) (*refundStore, error) {
 	s := &refundStore{store: c.cfg.Store, record: c.replica.Record, paidOnce: c.paidOnce, unfinished: make(map[string]Refund)}
 	err := s.store.Each([]byte{storekey.ClientRefund}, func(key, value []byte) error {
@@ -66,7 +65,7 @@ func loadRefunds(c *Client) (*refundStore, error) {
 	return s, err
 }
 
-// parse reads a refund, whose ID is zero if its payment was not made. over says that its end is stored.
+// parse decodes a refund. Its ID is zero if its payment was never made. finished reports that its outcome is stored.
 func (s *refundStore) parse(key, value []byte) (r Refund, finished bool, err error) {
 	var rec refundRecord
 	if err := rlp.DecodeBytes(value, &rec); err != nil {
@@ -84,7 +83,7 @@ func (s *refundStore) parse(key, value []byte) (r Refund, finished bool, err err
 	return r, false, err
 }
 
-// findPayment fills in a refund's payment and how far it has come, if it was made.
+// findPayment fills in the id and the stage of a refund's payment, if that was made.
 func (s *refundStore) findPayment(key []byte, r *Refund) (err error) {
 	if r.ID, _, err = s.paidOnce(paymentKeyOf(key)); r.ID != (fastpay.ID{}) {
 		s.update(r)
@@ -92,9 +91,9 @@ func (s *refundStore) findPayment(key []byte, r *Refund) (err error) {
 	return err
 }
 
-// update fills in how far a refund's payment has come, and reports whether it stays so.
+// update fills in the stage of a refund's payment, and reports whether that stage is permanent.
 func (s *refundStore) update(r *Refund) (finished bool) {
-	made, held := s.record(r.ID) // one that is not known may have moved money
+	made, held := s.record(r.ID) // an unknown payment may have moved money, so it is not void
 	if held {
 		r.Fee = made.Tx.Fee()
 	}
@@ -112,7 +111,7 @@ func (s *refundStore) put(key []byte, r *Refund) error {
 	return s.store.Put(map[string][]byte{string(key): value}, false)
 }
 
-// add keeps a refund, has it paid, and returns it with its payment.
+// add stores a refund, pays it, and returns it with its payment.
 func (s *refundStore) add(key []byte, r Refund, pay func(once common.Hash) error) (Refund, error) {
 	if err := s.put(key, &r); err != nil {
 		return Refund{}, err
@@ -129,8 +128,8 @@ func (s *refundStore) add(key []byte, r Refund, pay func(once common.Hash) error
 	return r, nil
 }
 
-// noteEnds stores how refunds have ended. The replica forgets a payment that never had a quorum, and
-// nothing would say then that its money can be refunded again.
+// storeOutcomes stores the outcomes of finished refunds. The replica eventually drops a payment that never had a
+// quorum, and without this record its amount could never be refunded again.
 func (s *refundStore) storeOutcomes() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,7 +145,7 @@ func (s *refundStore) storeOutcomes() error {
 	return nil
 }
 
-// list returns the refunds between two keys that fit.
+// list returns the matching refunds in a range of keys.
 func (s *refundStore) list(lower, upper []byte, fits func(*Refund) bool) (list []Refund, err error) {
 	err = s.store.Range(lower, upper, false, func(key, value []byte) (bool, error) {
 		r, _, err := s.parse(key, value)
@@ -158,12 +157,12 @@ func (s *refundStore) list(lower, upper []byte, fits func(*Refund) bool) (list [
 	return list, err
 }
 
-// of returns the refunds of an invoice, the oldest first.
+// of returns the refunds of an invoice, oldest first.
 func (s *refundStore) of(note common.Hash, made time.Time) ([]Refund, error) {
 	return s.list(refundKey(note, made, 0), refundKey(note, made, math.MaxUint32), func(*Refund) bool { return true })
 }
 
-// between returns the refunds from one time on and before another, the oldest first. Zero is no bound.
+// between returns the refunds from since (inclusive) to until (exclusive), oldest first. Zero means no limit.
 func (s *refundStore) between(since, until time.Time) ([]Refund, error) {
 	list, err := s.list([]byte{storekey.ClientRefund}, []byte{storekey.ClientRefund + 1}, func(r *Refund) bool {
 		return !r.Made.Before(since) && (until.IsZero() || r.Made.Before(until))
@@ -172,7 +171,7 @@ func (s *refundStore) between(since, until time.Time) ([]Refund, error) {
 	return list, err
 }
 
-// reopened is what refunds of part payments have made open again of an invoice.
+// reopened returns the amount of an invoice that is due again because partial payments were refunded.
 func (s *refundStore) reopened(note common.Hash, made time.Time) (uint256.Int, error) {
 	list, err := s.of(note, made)
 	return reopenedBy(list), err

@@ -12,8 +12,8 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// newest returns the last request with a note that was made before a time, also if it has made room or
-// was removed. A zero time is no bound.
+// newest returns the last request with a note that was created before until, even if it was evicted or removed. A zero
+// until means no limit.
 func (l *Requests) newest(text string, until time.Time) (newest KeptRequest, err error) {
 	note := fastpay.NoteHash(text)
 	if kept, ok := l.ByNote(note); ok && (until.IsZero() || kept.Made.Before(until)) {
@@ -42,8 +42,8 @@ func (l *Requests) newest(text string, until time.Time) (newest KeptRequest, err
 	return newest, nil
 }
 
-// history returns a function that says when the request was made that had a note at a time; zero if none
-// is known. Its first call reads the keys of all requests.
+// history returns a function that finds the creation time of the request that had a note at a given time, or zero if
+// there is none. Its first call reads the keys of all requests.
 func (l *Requests) history() func(note common.Hash, at time.Time) (time.Time, error) {
 	read := sync.OnceValues(func() (map[common.Hash][]int64, error) {
 		made := make(map[common.Hash][]int64)

@@ -21,50 +21,51 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// MaxRequests bounds the payment requests that payments are tied to: all are in memory, less than a
-// kilobyte each.
+// MaxRequests limits the active payment requests, against which incoming payments are matched. Each takes less than a
+// kilobyte of memory.
 const MaxRequests = walletapi.MaxRequests
 
-// Why a payment request is not kept.
+// Errors of [Requests.Add]: the request has no note, an unexpired request has the same note, or [MaxRequests] requests
+// are unexpired.
 var (
 	ErrNoNote          = walletapi.ErrNoNote
 	ErrNoteTaken       = walletapi.ErrNoteTaken
 	ErrTooManyRequests = walletapi.ErrTooManyRequests
 )
 
-// ErrNotePaid is the [ErrNoteTaken] of a note whose request was paid.
+// ErrNotePaid is the case of [ErrNoteTaken] in which the other request has been paid. It also matches ErrNoteTaken.
 var ErrNotePaid = walletapi.ErrNotePaid
 
-// KeptRequest is a payment request that a client made. [Requests.Paid] tells what was paid of it.
+// KeptRequest is a stored payment request. [Requests.Paid] returns how much of it has been paid.
 type KeptRequest struct {
 	request.Request
 	Made    time.Time
-	Removed bool // [Requests.Remove] took it back
+	Removed bool // by [Requests.Remove]
 
-	paidBefore uint256.Int  // what its note had been paid when it was made, for an earlier request
-	paid       *uint256.Int // what it was paid before it made room or was removed; nil if it was neither
+	paidBefore uint256.Int  // total that its note had received, for earlier requests, when it was created
+	paid       *uint256.Int // amount paid when it was evicted or removed; nil while it is active
 }
 
-// Expired reports whether the request is void at a time.
+// Expired reports whether the request has expired at the given time.
 func (k *KeptRequest) Expired(now time.Time) bool {
 	return k.Expires != 0 && now.Unix() >= 0 && uint64(now.Unix()) >= k.Expires
 }
 
-// Requests are the payment requests that a client made, so that a payment can be tied to
-// what was asked for. Expired ones are too while there is room: money may come late. One that made room
-// or was removed stays in the store for good, see [Requests.Page]. Safe for concurrent use.
+// Requests holds a client's payment requests, so that incoming payments can be matched to them. Expired requests stay
+// active while there is room, because money can arrive late. Evicted and removed requests stay in the store
+// permanently; see [Requests.Page]. It is safe for concurrent use.
 type Requests struct {
 	store   *replica.Store
 	dropped prometheus.Counter
 	book    paymentTotals
 
-	mu            sync.Mutex // held while one is written: a note is given once
+	mu            sync.Mutex // held during writes, so that a note is used only once
 	byNote        map[common.Hash]KeptRequest
-	creationTimes map[int64]bool // the microseconds in which they were made
-	legacy        []common.Hash  // notes of requests of which an earlier version did not keep what they had been paid before
+	creationTimes map[int64]bool // in Unix microseconds
+	legacy        []common.Hash  // notes of requests that an earlier version stored without paidBefore
 }
 
-// paidNotes tells what notes were paid. [orders.Book] does.
+// paymentTotals reports how much was paid with a note. [orders.Book] implements it.
 type paymentTotals interface {
 	Paid(note common.Hash, asset common.Address) (uint256.Int, error)
 	Still(f func() error) error
@@ -73,12 +74,12 @@ type paymentTotals interface {
 // requestRecord is the stored form of a request.
 type requestRecord struct {
 	URI    string
-	Micros uint64       // when it was made, of the Unix epoch
-	Before *uint256.Int `rlp:"optional"` // as [KeptRequest] has them
+	Micros uint64       // creation time, in Unix microseconds
+	Before *uint256.Int `rlp:"optional"` // see the private fields of KeptRequest
 	Paid   *uint256.Int `rlp:"optional"`
 }
 
-// parse returns the request of a stored record.
+// parse decodes a stored record and returns its request.
 func (rec *requestRecord) parse(value []byte) (kept KeptRequest, err error) {
 	if err := rlp.DecodeBytes(value, rec); err != nil {
 		return kept, fmt.Errorf("store is damaged: payment request: %w", err)
@@ -93,7 +94,6 @@ func (rec *requestRecord) parse(value []byte) (kept KeptRequest, err error) {
 	return kept, nil
 }
 
-// encode returns the stored form.
 func (k *KeptRequest) encode() ([]byte, error) {
 	value, err := rlp.EncodeToBytes(&requestRecord{k.String(), uint64(k.Made.UnixMicro()), &k.paidBefore, k.paid})
 	if err != nil {
@@ -102,7 +102,6 @@ func (k *KeptRequest) encode() ([]byte, error) {
 	return value, nil
 }
 
-// loadRequests returns what the store holds.
 func loadRequests(store *replica.Store, dropped prometheus.Counter) (*Requests, error) {
 	l := &Requests{store: store, dropped: dropped, byNote: make(map[common.Hash]KeptRequest), creationTimes: make(map[int64]bool)}
 	err := store.Each([]byte{storekey.ClientRequest}, func(_, value []byte) error {
@@ -118,8 +117,8 @@ func loadRequests(store *replica.Store, dropped prometheus.Counter) (*Requests, 
 	return l, err
 }
 
-// countBy lets a book tell what was paid, and learns from it what the notes of requests that an earlier
-// version has kept had been paid before.
+// attachBook sets the source of the paid amounts. It also computes paidBefore, from the book's orders, for the requests
+// that an earlier version stored without it.
 func (l *Requests) attachBook(book *orders.Book) error {
 	l.book = book
 	before := make(map[common.Hash]uint256.Int)
@@ -162,13 +161,12 @@ func (l *Requests) attachBook(book *orders.Book) error {
 	if w.Empty() {
 		return nil
 	}
-	return l.store.Commit(w, false) // a crash counts them again
+	return l.store.Commit(w, false) // after a crash they are computed again
 }
 
-// Add keeps a request that is made now, and returns once that is durable: only then may
-// anybody see it. Of MaxRequests, the one that expired first makes room. The error wraps
-// [ErrNoNote], [ErrNoteTaken], which [ErrNotePaid] does too, or [ErrTooManyRequests], or says what is
-// wrong with the request or the store.
+// Add stores a new request and returns once it is durable. Show the request to the payer only after that. If there are
+// already [MaxRequests], the one that expired first is evicted. The error wraps [ErrNoNote], [ErrNoteTaken],
+// [ErrNotePaid] or [ErrTooManyRequests], or describes an invalid request or a failure of the store.
 func (l *Requests) Add(r request.Request, now time.Time) error {
 	if err := r.Validate(); err != nil {
 		return err
@@ -226,8 +224,7 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 	return nil
 }
 
-// putAside adds to a write that no payment is tied to a request from now on, and that it is with
-// those of a prefix.
+// archive adds to a write batch the move of an active request to the archive with the given key prefix.
 func (l *Requests) archive(w *replica.Write, note common.Hash, prefix byte) error {
 	old := l.byNote[note]
 	paid, err := l.Paid(&old)
@@ -242,8 +239,8 @@ func (l *Requests) archive(w *replica.Write, note common.Hash, prefix byte) erro
 	return errors.Join(w.Delete(requestKey(note)), w.Set(append(archiveKey(prefix, old.Made), note[:]...), value))
 }
 
-// free is the first microsecond from a moment on in which no other request was made: pages of the list
-// begin at one.
+// uniqueTime returns the first microsecond from at on that is not the creation time of an active request. Creation
+// times must be unique because they serve as page cursors.
 func (l *Requests) uniqueTime(at time.Time) time.Time {
 	for l.creationTimes[at.UnixMicro()] {
 		at = at.Add(time.Microsecond)
@@ -251,8 +248,8 @@ func (l *Requests) uniqueTime(at time.Time) time.Time {
 	return at
 }
 
-// Paid is what accepted payments have paid of a request, in token units, less what came to nothing. What
-// its note was paid for an earlier request does not count.
+// Paid returns the amount that accepted payments have paid for a request, in token units. It leaves out payments that
+// failed or expired later, and payments for an earlier request with the same note.
 func (l *Requests) Paid(k *KeptRequest) (uint256.Int, error) {
 	if k.paid != nil {
 		return *k.paid, nil
@@ -264,9 +261,9 @@ func (l *Requests) Paid(k *KeptRequest) (uint256.Int, error) {
 	return sum, err
 }
 
-// Remove takes the request of a note back and returns it, ok is false if there is none: payments are
-// not tied to it any more, and its note is free. Whoever has its URI can still pay it. Only a
-// [RequestFilter] that asks for removed ones finds it from now on.
+// Remove removes the request with a note hash and returns it; ok is false if there is none. Payments are no longer
+// matched to it, and its note can be reused. Anyone who has its URI can still pay it. It is listed only if
+// [RequestFilter.Removed] is set.
 func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err error) {
 	err = l.book.Still(func() error {
 		l.mu.Lock()
@@ -288,7 +285,7 @@ func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err erro
 	return kept, ok, err
 }
 
-// keep puts a request into the list, in the place of an earlier one with the same note.
+// insert adds a request to the active set, replacing one with the same note.
 func (l *Requests) insert(note common.Hash, kept KeptRequest) {
 	l.drop(note)
 	l.byNote[note], l.creationTimes[kept.Made.UnixMicro()] = kept, true
@@ -301,8 +298,7 @@ func (l *Requests) drop(note common.Hash) {
 	}
 }
 
-// ByNote returns the request whose note has a hash, as a payment carries it; expired or
-// not.
+// ByNote returns the active request with the note hash that a payment carries. The request may have expired.
 func (l *Requests) ByNote(note common.Hash) (KeptRequest, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -310,7 +306,7 @@ func (l *Requests) ByNote(note common.Hash) (KeptRequest, bool) {
 	return kept, ok
 }
 
-// List returns all requests that payments are tied to, the newest first.
+// List returns all active requests, newest first.
 func (l *Requests) List() []KeptRequest {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -330,17 +326,17 @@ func sortRequests(list []KeptRequest) {
 
 // RequestFilter selects payment requests.
 type RequestFilter struct {
-	// Since and Until bound when a request was made, the second from above; zero: no bound.
+	// Since (inclusive) and Until (exclusive) limit the creation time. Zero means no limit.
 	Since, Until time.Time
 	Limit        int // at least 1
-	// Before continues a list behind what [Requests.Page] returned. 0 begins with the newest.
+	// Before is the position that [Requests.Page] returned for the previous page, or 0 for the first page.
 	Before uint64
-	// Removed asks for those that were removed too.
+	// Removed includes removed requests.
 	Removed bool
 }
 
-// Page returns some of all requests that this client made, the newest first, and
-// where the next page begins; 0: the list ends. The error is the store's.
+// Page returns a page of all requests that the client has made, newest first, and the position of the next page, which
+// is 0 after the last. The error comes from the store.
 func (l *Requests) Page(f RequestFilter) (page []KeptRequest, next uint64, err error) {
 	until := f.Until
 	if last := time.UnixMicro(int64(f.Before)); f.Before > 0 && (until.IsZero() || last.Before(until)) {
@@ -380,8 +376,7 @@ func (l *Requests) Page(f RequestFilter) (page []KeptRequest, next uint64, err e
 	return page, next, nil
 }
 
-// firstExpired is the note hash of the request that expired the longest ago. Call it with
-// the lock held.
+// firstExpired returns the note hash of the request that expired first. The caller holds mu.
 func (l *Requests) firstExpired(now time.Time) (note common.Hash, ok bool) {
 	var at uint64
 	for hash, kept := range l.byNote {
@@ -398,13 +393,12 @@ func archiveKey(prefix byte, made time.Time) []byte {
 	return binary.BigEndian.AppendUint64([]byte{prefix}, uint64(max(made.UnixMicro(), 0)))
 }
 
-// Requests are the payment requests that this client made, for any of its accounts.
+// Requests returns the payment requests of all of the client's accounts.
 func (c *Client) Requests() *Requests { return c.requests }
 
-// askedOf shows the requests to the book of orders.
+// requestLookup adapts Requests to [orders.Requests].
 type requestLookup struct{ requests *Requests }
 
-// ByNote implements [orders.Requests].
 func (a requestLookup) ByNote(note common.Hash) (orders.Asked, bool) {
 	r, ok := a.requests.ByNote(note)
 	return orders.Asked{Note: r.Note, Payee: r.Payee, Asset: r.Asset, Amount: r.Amount, Expires: r.Expires, Made: r.Made, PaidBefore: r.paidBefore}, ok

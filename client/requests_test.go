@@ -17,12 +17,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ask is a request with a note and an expiry, 0 for never.
-func ask(note string, expires uint64) request.Request {
+// testRequest returns a request with a note and an expiry, or 0 for none.
+func testRequest(note string, expires uint64) request.Request {
 	return request.Request{Payee: common.Address{1}, Asset: asset, Amount: *uint256.NewInt(10), Note: note, Expires: expires}
 }
 
-// notesOf are the notes of a list, in its order.
+// notesOf returns the notes of the active requests, in list order.
 func notesOf(l *Requests) (notes []string) {
 	for _, kept := range l.List() {
 		notes = append(notes, kept.Note)
@@ -30,15 +30,15 @@ func notesOf(l *Requests) (notes []string) {
 	return notes
 }
 
-// TestARequestIsKeptBeforeItIsShown: after a power cut, all that Add returned for is there.
+// Every request for which Add has returned survives a power failure.
 func TestARequestIsKeptBeforeItIsShown(t *testing.T) {
 	w := newWorld(t, 1)
 	disk := vfs.NewCrashableMem()
 	store := w.store(disk)
 	c := w.client(store)
 	first, second := time.Unix(1000, 1000), time.Unix(1001, 0)
-	require.NoError(t, c.Requests().Add(ask("INV-1", 2000), first))
-	require.NoError(t, c.Requests().Add(ask("INV-2", 0), second))
+	require.NoError(t, c.Requests().Add(testRequest("INV-1", 2000), first))
+	require.NoError(t, c.Requests().Add(testRequest("INV-2", 0), second))
 	left := disk.CrashClone(vfs.CrashCloneCfg{})
 	require.NoError(t, store.Close())
 
@@ -48,7 +48,7 @@ func TestARequestIsKeptBeforeItIsShown(t *testing.T) {
 	require.Equal(t, []string{"INV-2", "INV-1"}, notesOf(l), "the newest first")
 	kept, ok := l.ByNote(fastpay.NoteHash("INV-1"))
 	require.True(t, ok)
-	require.Equal(t, ask("INV-1", 2000), kept.Request)
+	require.Equal(t, testRequest("INV-1", 2000), kept.Request)
 	require.True(t, first.Equal(kept.Made))
 	_, ok = l.ByNote(fastpay.NoteHash("INV-3"))
 	require.False(t, ok)
@@ -60,27 +60,27 @@ func TestARequestIsKeptBeforeItIsShown(t *testing.T) {
 	_, known, err = l.Remove(fastpay.NoteHash("INV-1"))
 	require.NoError(t, err)
 	require.False(t, known)
-	require.NoError(t, l.Add(ask("INV-1", 0), first), "its note is free again")
+	require.NoError(t, l.Add(testRequest("INV-1", 0), first), "its note is free again")
 }
 
-// TestANoteIsOfOneOpenRequest: a payment could otherwise be of either.
+// Two open requests cannot share a note, because a payment could then belong to either.
 func TestANoteIsOfOneOpenRequest(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
 	l := w.client(store).Requests()
-	require.NoError(t, l.Add(ask("INV-1", 2000), time.Unix(1000, 0)))
-	require.ErrorIs(t, l.Add(ask("INV-1", 3000), time.Unix(1999, 0)), ErrNoteTaken)
-	require.NoError(t, l.Add(ask("INV-1", 3000), time.Unix(2000, 0)), "it has expired")
+	require.NoError(t, l.Add(testRequest("INV-1", 2000), time.Unix(1000, 0)))
+	require.ErrorIs(t, l.Add(testRequest("INV-1", 3000), time.Unix(1999, 0)), ErrNoteTaken)
+	require.NoError(t, l.Add(testRequest("INV-1", 3000), time.Unix(2000, 0)), "it has expired")
 	kept, ok := l.ByNote(fastpay.NoteHash("INV-1"))
 	require.True(t, ok)
 	require.EqualValues(t, 3000, kept.Expires)
-	require.ErrorIs(t, l.Add(ask("", 0), time.Unix(1000, 0)), ErrNoNote)
-	require.ErrorContains(t, l.Add(ask("a\nb", 0), time.Unix(1000, 0)), "not printable")
+	require.ErrorIs(t, l.Add(testRequest("", 0), time.Unix(1000, 0)), ErrNoNote)
+	require.ErrorContains(t, l.Add(testRequest("a\nb", 0), time.Unix(1000, 0)), "not printable")
 	require.Len(t, l.List(), 1)
 }
 
-// TestExpiredRequestsMakeRoom: the one that expired first, and no open one.
+// The request that expired first is evicted, and never an open one.
 func TestExpiredRequestsMakeRoom(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
@@ -88,19 +88,19 @@ func TestExpiredRequestsMakeRoom(t *testing.T) {
 	c := w.client(store)
 	l := c.Requests()
 	for i := range MaxRequests - 2 {
-		r := ask(fmt.Sprint("open ", i), 0)
-		l.byNote[fastpay.NoteHash(r.Note)] = KeptRequest{Request: r, Made: time.Unix(900, 0)} // 10,000 syncs take a while
+		r := testRequest(fmt.Sprint("open ", i), 0)
+		l.byNote[fastpay.NoteHash(r.Note)] = KeptRequest{Request: r, Made: time.Unix(900, 0)} // Add would need 10,000 syncs
 	}
-	require.NoError(t, l.Add(ask("later", 1200), time.Unix(1000, 0)))
-	require.NoError(t, l.Add(ask("sooner", 1100), time.Unix(1000, 0)))
-	require.ErrorIs(t, l.Add(ask("new", 0), time.Unix(1000, 0)), ErrTooManyRequests)
-	require.ErrorIs(t, l.Add(ask("new", 0), time.Unix(1099, 0)), ErrTooManyRequests)
-	require.NoError(t, l.Add(ask("new", 0), time.Unix(1300, 0)))
+	require.NoError(t, l.Add(testRequest("later", 1200), time.Unix(1000, 0)))
+	require.NoError(t, l.Add(testRequest("sooner", 1100), time.Unix(1000, 0)))
+	require.ErrorIs(t, l.Add(testRequest("new", 0), time.Unix(1000, 0)), ErrTooManyRequests)
+	require.ErrorIs(t, l.Add(testRequest("new", 0), time.Unix(1099, 0)), ErrTooManyRequests)
+	require.NoError(t, l.Add(testRequest("new", 0), time.Unix(1300, 0)))
 	_, ok := l.ByNote(fastpay.NoteHash("sooner"))
 	require.False(t, ok)
-	require.NoError(t, l.Add(ask("later", 0), time.Unix(1300, 0)), "an expired one is replaced in its own place")
+	require.NoError(t, l.Add(testRequest("later", 0), time.Unix(1300, 0)), "an expired one is replaced in its own place")
 	require.Len(t, l.List(), MaxRequests)
-	require.ErrorIs(t, l.Add(ask("newer", 0), time.Unix(1300, 0)), ErrTooManyRequests)
+	require.ErrorIs(t, l.Add(testRequest("newer", 0), time.Unix(1300, 0)), ErrTooManyRequests)
 	require.EqualValues(t, 1, testutil.ToFloat64(c.metrics.requestsDropped))
 
 	again, err := loadRequests(store, c.metrics.requestsDropped)
@@ -121,7 +121,7 @@ func TestExpiredRequestsMakeRoom(t *testing.T) {
 	require.Equal(t, []string{"later", "new", "sooner", "later"}, notes, "the list has it for good, and the one that gave its note away")
 }
 
-// fakeNotes are what a test lets notes be paid.
+// fakeNotes holds the amounts paid, by note hash.
 type fakeNotes map[common.Hash]uint64
 
 func (n fakeNotes) Paid(note common.Hash, _ common.Address) (uint256.Int, error) {
@@ -130,8 +130,7 @@ func (n fakeNotes) Paid(note common.Hash, _ common.Address) (uint256.Int, error)
 
 func (n fakeNotes) Still(f func() error) error { return f() }
 
-// TestARequestKnowsWhatWasPaidOfIt: and not what its note was paid before it was made, for an earlier
-// request that has expired or was removed.
+// The paid amount excludes payments for an earlier request with the same note that has expired or was removed.
 func TestARequestKnowsWhatWasPaidOfIt(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
@@ -146,29 +145,29 @@ func TestARequestKnowsWhatWasPaidOfIt(t *testing.T) {
 			sum, err := l.Paid(&kept)
 			require.NoError(t, err)
 			require.Equal(t, want, sum.Uint64())
-			l.byNote = nil // and after a restart
+			l.byNote = nil // also after a restart
 			again, err := loadRequests(store, l.dropped)
 			require.NoError(t, err)
 			again.book, l = paid, again
 		}
 	}
-	require.NoError(t, l.Add(ask("INV-1", 2000), time.Unix(1000, 0)))
+	require.NoError(t, l.Add(testRequest("INV-1", 2000), time.Unix(1000, 0)))
 	requirePaid(0)
 	paid[note] = 4
 	requirePaid(4)
-	require.NotErrorIs(t, l.Add(ask("INV-1", 0), time.Unix(1001, 0)), ErrNotePaid)
+	require.NotErrorIs(t, l.Add(testRequest("INV-1", 0), time.Unix(1001, 0)), ErrNotePaid)
 	paid[note] = 10
-	err := l.Add(ask("INV-1", 0), time.Unix(1001, 0))
+	err := l.Add(testRequest("INV-1", 0), time.Unix(1001, 0))
 	require.ErrorIs(t, err, ErrNotePaid)
 	require.ErrorIs(t, err, ErrNoteTaken)
 
-	require.NoError(t, l.Add(ask("INV-1", 0), time.Unix(2000, 0)), "it has expired")
+	require.NoError(t, l.Add(testRequest("INV-1", 0), time.Unix(2000, 0)), "it has expired")
 	requirePaid(0)
 	paid[note] = 13
 	requirePaid(3)
 	_, _, err = l.Remove(note)
 	require.NoError(t, err)
-	require.NoError(t, l.Add(ask("INV-1", 0), time.Unix(2001, 0)))
+	require.NoError(t, l.Add(testRequest("INV-1", 0), time.Unix(2001, 0)))
 	requirePaid(0)
 	page, _, err := l.Page(RequestFilter{Limit: 5})
 	require.NoError(t, err)
@@ -187,19 +186,19 @@ func TestARequestKnowsWhatWasPaidOfIt(t *testing.T) {
 	require.EqualValues(t, 3, sum.Uint64(), "it keeps what it was paid too")
 }
 
-// TestARequestThatIsNotDurableIsNotMade: nobody may see what a crash would forget.
+// A request that could not be stored must not be visible, because a crash would lose it.
 func TestARequestThatIsNotDurableIsNotMade(t *testing.T) {
 	w := newWorld(t, 1)
 	disk := &unsyncable{}
 	store := w.store(errorfs.Wrap(vfs.NewMem(), disk))
 	l := w.client(store).Requests()
 	disk.broken.Store(true)
-	require.ErrorContains(t, l.Add(ask("INV-1", 0), time.Unix(1000, 0)), "could not be made durable")
+	require.ErrorContains(t, l.Add(testRequest("INV-1", 0), time.Unix(1000, 0)), "could not be made durable")
 	require.Empty(t, l.List())
 	require.Error(t, store.Close())
 }
 
-// TestOrderOf: a payer checks a request with what its own peer knows.
+// A payer validates a request against its own peer's state.
 func TestOrderOf(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
@@ -223,8 +222,7 @@ func TestOrderOf(t *testing.T) {
 	require.ErrorContains(t, err, "chain time")
 }
 
-// TestRequestsOfAnEarlierVersionKnowWhatWasPaid: their records say nothing of what their notes had been
-// paid before, which the orders of then tell.
+// Records of an earlier version lack the amount that was paid before. It is computed from the stored orders.
 func TestRequestsOfAnEarlierVersionKnowWhatWasPaid(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
@@ -232,7 +230,7 @@ func TestRequestsOfAnEarlierVersionKnowWhatWasPaid(t *testing.T) {
 	write := store.NewWrite()
 	set := func(key, value []byte) { require.NoError(t, write.Set(key, value)) }
 	note, made := fastpay.NoteHash("INV-1"), time.Unix(1000, 0)
-	again := ask("INV-1", 0)
+	again := testRequest("INV-1", 0)
 	record, err := rlp.EncodeToBytes([]any{again.String(), uint64(made.UnixMicro())})
 	require.NoError(t, err)
 	set(requestKey(note), record)

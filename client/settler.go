@@ -287,7 +287,7 @@ func SelfSettleFee(rules *fastpay.Rules, c *fastpay.Committee) uint256.Int {
 	return *tempo.Fee(c.Gas().Limit, new(rules.MaxFee()))
 }
 
-// judge returns the health condition "self-settlement".
+// health evaluates the condition "self-settlement".
 func (s *settler) health(health.Severity) health.Finding {
 	overdue, failure := s.overdue.Load(), s.failure.Load()
 	if overdue == 0 {

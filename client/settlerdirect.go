@@ -82,7 +82,7 @@ func (p *directPayer) send(ctx context.Context, tx *fastpay.Tx, latest fastpay.B
 	return nil
 }
 
-// hold reserves a transaction's maximum fee. It takes the planner's turn, so that no payment promises the same money.
+// hold reserves a transaction's maximum fee. It holds the planner's lock, so that no payment promises the same money.
 func (p *directPayer) hold(ctx context.Context, tx *fastpay.Tx, hash common.Hash, fee *uint256.Int) error {
 	if p.fees.holds(tx.ID()) {
 		return nil

@@ -12,14 +12,14 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// maxSpans bounds a list of spans.
+// maxSpans limits the length of a list of spans.
 const maxSpans = 64
 
-// span is the blocks First..Last, both included.
+// span is a range of blocks, including First and Last.
 type span struct{ First, Last uint64 }
 
-// joined returns spans in order that cover the given ones. Too many are joined with the blocks between them:
-// no transfer counts twice, however often it is read.
+// mergeSpans returns sorted spans that cover the given ones. If there are too many, it merges them across their gaps.
+// That is safe because a transfer counts only once, however often it is read.
 func mergeSpans(spans ...span) (all []span) {
 	spans = slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.First, b.First) })
 	for i, s := range spans {
@@ -34,14 +34,14 @@ func mergeSpans(spans ...span) (all []span) {
 	return all
 }
 
-// cursor says which blocks have yet to be read for transfers.
+// cursor records the blocks that have yet to be read for transfers.
 type cursor struct {
-	Opened uint64 // when the store got its cursor, in Unix microseconds
-	Next   uint64 // all from this one on; 0: the chain was never seen
-	Missed []span // and these
+	Opened uint64 // when the cursor was created, in Unix microseconds
+	Next   uint64 // this block and all later ones; 0 before the chain was seen
+	Missed []span // earlier blocks
 }
 
-// loadCursor reads the cursor, and gives one to a store that has none.
+// loadCursor reads the cursor, and creates it if the store has none.
 func loadCursor(store *replica.Store, now time.Time) (c cursor, err error) {
 	value, err := store.Get([]byte(storekey.ClientTransferCursor))
 	if err != nil {
@@ -57,15 +57,14 @@ func loadCursor(store *replica.Store, now time.Time) (c cursor, err error) {
 	if value, err = rlp.EncodeToBytes(&c); err != nil {
 		return c, err
 	}
-	return c, store.Put(map[string][]byte{storekey.ClientTransferCursor: value}, false) // it matters once there is a request, which is synced
+	return c, store.Put(map[string][]byte{storekey.ClientTransferCursor: value}, false) // it matters only once there is a request, whose write is synced
 }
 
 func payeeKey(account common.Address) string {
 	return storekey.ClientTransferPayee + string(account[:])
 }
 
-// loadPayees returns the accounts that the store knows, each with the first block that was not read for it,
-// or 0 if the cursor says that.
+// loadPayees returns the stored accounts, each with its first unread block, or 0 if the cursor applies to it.
 func loadPayees(store *replica.Store) (map[common.Address]uint64, error) {
 	payees := make(map[common.Address]uint64)
 	return payees, store.Each([]byte(storekey.ClientTransferPayee), func(key, value []byte) error {

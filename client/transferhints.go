@@ -10,13 +10,13 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// transferNews gathers what the follower knows of final blocks, so that few of them are read again for transfers
-// and the follower never waits for that. Safe for concurrent use.
+// transferHints collects from the chain follower which accounts may have received a transfer in finalized blocks. That
+// saves reading most blocks again, and the follower never waits for the reader. It is safe for concurrent use.
 type transferHints struct {
 	c    *Client
 	wake wake.Signal
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	started bool
 	known   span
 	paid    map[common.Address]bool
@@ -26,12 +26,12 @@ func newTransferHints(c *Client) *transferHints {
 	return &transferHints{c: c, wake: wake.NewSignal(), paid: make(map[common.Address]bool)}
 }
 
-// add takes in a step of the chain, after the Board has.
+// add processes a chain update. The Board must have processed it first.
 func (n *transferHints) add(u *tempo.Update) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.known.Last = u.Finalized.Number
-	if !n.started || u.Behind > maxSpan { // the node may have pruned what the follower reads so late
+	if !n.started || u.Behind > maxSpan { // the follower is so far behind that the node may have pruned these blocks
 		n.started, n.known.First = true, n.known.Last+1
 	} else if u.MayTransfer() {
 		n.c.kind.markPayees(u, n.paid)
@@ -39,8 +39,8 @@ func (n *transferHints) add(u *tempo.Update) {
 	n.wake.Notify()
 }
 
-// take returns the blocks up to the final one of which the follower has told since the last call, the accounts
-// that may have got a transfer in them, and all accounts.
+// take returns the finalized blocks that the follower has reported since the last call, the accounts that may have
+// received a transfer in them, and all accounts.
 func (n *transferHints) take() (known span, paid, accounts []common.Address) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

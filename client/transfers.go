@@ -19,33 +19,33 @@ import (
 )
 
 const (
-	// maxSpan is how many blocks are read for transfers at once.
+	// maxSpan is the largest number of blocks that one query reads.
 	maxSpan = 2_048
-	// quietBlocks is how many blocks without a transfer pass before the cursor is written.
+	// quietBlocks is the number of blocks without a transfer after which the cursor is written.
 	quietBlocks = 64
-	// rereadAfter is how long blocks wait that the node has failed to tell of.
+	// transferRetryDelay is the pause before blocks are read again after the node has failed.
 	transferRetryDelay = 10 * time.Second
 )
 
-// transferReader hands the book of orders the transfers to a client's accounts. The goroutine of run owns all
-// of it but news and finding.
+// transferReader passes ordinary transfers to the client's accounts to the order book. The goroutine of run owns all
+// fields except hints and finding.
 type transferReader struct {
 	c       *Client
 	hints   *transferHints
-	finding atomic.Pointer[health.Finding] // nil: nothing is wrong
-	minimum map[common.Address]uint256.Int // the network's least amount, by token
+	finding atomic.Pointer[health.Finding] // nil while healthy
+	minimum map[common.Address]uint256.Int // the network's minimum amount, by token
 
 	cursor
-	stored  uint64 // Next as the store has it
-	size    uint64 // how many blocks are read at once; fewer after the node was too slow
-	failed  []span // missed blocks that wait until reread
-	failure error  // of the last of them
+	stored  uint64 // the stored value of Next
+	size    uint64 // blocks per query; reduced after the node was too slow
+	failed  []span // missed blocks that wait for retryAt
+	failure error  // the last error
 	retryAt time.Time
-	pruned  []span // missed blocks that wait for a run with another node
+	pruned  []span // missed blocks that require a restart with another node
 
-	accounts []common.Address          // that are read for
-	inactive map[common.Address]uint64 // accounts of earlier runs alone, as loadPayees returns them
-	write    map[string][]byte         // what is stored with the cursor next
+	accounts []common.Address          // the accounts being read
+	inactive map[common.Address]uint64 // accounts that only earlier runs had, as loadPayees returns them
+	write    map[string][]byte         // entries to store together with the cursor
 }
 
 func newTransferReader(c *Client) (r *transferReader, err error) {
@@ -60,7 +60,7 @@ func newTransferReader(c *Client) (r *transferReader, err error) {
 	return r, err
 }
 
-// run reads until ctx ends or the store fails.
+// run reads transfers until ctx ends or the store fails.
 func (r *transferReader) run(ctx context.Context) error {
 	for {
 		select {
@@ -75,12 +75,12 @@ func (r *transferReader) run(ctx context.Context) error {
 	}
 }
 
-// step reads what was missed, and then what is new.
+// step reads the missed blocks, and then the new ones.
 func (r *transferReader) step(ctx context.Context) error {
 	known, paid, accounts := r.hints.take()
 	if r.Next == 0 {
 		if r.Next, r.failure = r.firstBlock(ctx, known.First); r.failure != nil {
-			return ctx.Err() // the next block is another chance
+			return ctx.Err() // retried at the next block
 		}
 	}
 	r.addAccounts(accounts, known.Last)
@@ -106,8 +106,8 @@ func (r *transferReader) step(ctx context.Context) error {
 	return r.save(found)
 }
 
-// beginning is the first block that a store reads: the present one, unless a request was made with the store
-// before it saw the chain. That request may have been paid since.
+// firstBlock returns the block at which a new cursor starts. That is the present block, unless a request was created
+// before the client first saw the chain, because that request may already have been paid.
 func (r *transferReader) firstBlock(ctx context.Context, present uint64) (first uint64, err error) {
 	made := slices.DeleteFunc(r.c.requests.List(), func(k KeptRequest) bool { return k.Made.UnixMicro() < int64(r.Opened) })
 	if len(made) == 0 {
@@ -119,7 +119,7 @@ func (r *transferReader) firstBlock(ctx context.Context, present uint64) (first 
 			return true
 		}
 		header, failure := r.c.cfg.Transfers.HeaderByNumber(ctx, uint64(number))
-		if !errors.Is(failure, tempo.ErrUnavailable) { // a block that the node has forgotten is an old one
+		if !errors.Is(failure, tempo.ErrUnavailable) { // a block that the node has pruned is an old one
 			err = failure
 		}
 		return int64(header.Time) >= oldest
@@ -130,7 +130,7 @@ func (r *transferReader) firstBlock(ctx context.Context, present uint64) (first 
 	return max(1, uint64(found)), nil
 }
 
-// admit reads for further accounts from now on, and for one that an earlier run had, from where that stopped.
+// addAccounts starts reading for new accounts. For an account of an earlier run, it resumes where that run stopped.
 func (r *transferReader) addAccounts(accounts []common.Address, final uint64) {
 	added := accounts[len(r.accounts):]
 	if r.accounts = accounts; len(added) == 0 {
@@ -171,10 +171,10 @@ func (r *transferReader) readMissed(ctx context.Context) []orders.Received {
 	if !keeps {
 		r.pruned = mergeSpans(append(r.pruned, s)...)
 	}
-	return r.read(ctx, s, r.accounts) // a node that prunes may have the newer ones
+	return r.read(ctx, s, r.accounts) // a pruning node may still have the newer blocks
 }
 
-// read returns the transfers that count in some blocks. If the node fails, they are read again later.
+// read returns the transfers in a span that become orders. If the node fails, the span is retried later.
 func (r *transferReader) read(ctx context.Context, s span, payees []common.Address) (found []orders.Received) {
 	if len(payees) == 0 {
 		return nil
@@ -199,7 +199,7 @@ func (r *transferReader) read(ctx context.Context, s span, payees []common.Addre
 	return found
 }
 
-// fail puts off blocks that were not read, and all missed ones if the node gives no answer.
+// fail postpones a span that could not be read, and all missed blocks if the node is unreachable.
 func (r *transferReader) fail(s span, err error) {
 	if errors.Is(err, tempo.ErrUnreachable) {
 		r.failed, r.Missed, r.size = append(r.failed, r.Missed...), nil, max(1, r.size/2)
@@ -210,9 +210,9 @@ func (r *transferReader) fail(s span, err error) {
 	}
 }
 
-// save makes orders of transfers, and stores the cursor in the same write.
+// save records transfers as orders, and stores the cursor in the same write.
 func (r *transferReader) save(found []orders.Received) (err error) {
-	if err := r.c.replica.Save(); err != nil { // the cursor has passed payments because the Board holds them
+	if err := r.c.replica.Save(); err != nil { // the cursor has skipped payments that the Board holds, so those must be stored first
 		return err
 	}
 	write, durable := r.write, len(found) > 0 || len(r.write) > 0
@@ -227,7 +227,7 @@ func (r *transferReader) save(found []orders.Received) (err error) {
 	return r.c.cfg.Store.Put(write, false) // after a crash the blocks are read again
 }
 
-// problem says which blocks could not be read; nil if there are none.
+// problem describes the blocks that could not be read, or returns nil.
 func (r *transferReader) problem() *health.Finding {
 	const lookAtNode = "check the chain node: nothing is lost, and this peer keeps retrying"
 	var f health.Finding
@@ -245,7 +245,7 @@ func (r *transferReader) problem() *health.Finding {
 	return &f
 }
 
-// judge judges whether a transfer may be missing from the orders.
+// health fails if transfers may be missing from the orders.
 func (r *transferReader) health(health.Severity) health.Finding {
 	if f := r.finding.Load(); f != nil {
 		return *f

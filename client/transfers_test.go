@@ -12,12 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// transferNode is a node with a block each second, and the transfers that a test gives it.
+// transferNode is a fake chain node with one block per second and the transfers that the test adds.
 type transferNode struct {
 	all     []tempo.Received
-	kept    uint64 // the first block that has its receipts
+	kept    uint64 // first block whose receipts are not pruned
 	failure error
-	longest uint64 // of the ranges that it was asked for
+	longest uint64 // longest range that was queried
 }
 
 func (n *transferNode) pay(block uint64, to common.Address, amount uint64) {
@@ -42,7 +42,7 @@ func (n *transferNode) HeaderByNumber(_ context.Context, number uint64) (tempo.H
 	return tempo.Header{Number: number, Time: number}, nil
 }
 
-// restartOn lets the shop crash and start with a node.
+// restartOn crashes the shop and restarts it with the given node.
 func (s *shop) restartOn(n *transferNode) {
 	s.crash()
 	s.cfg.Transfers = n
@@ -51,7 +51,7 @@ func (s *shop) restartOn(n *transferNode) {
 	require.NoError(s.t, err)
 }
 
-// readTo shows the shop a final block, and returns the amounts of all its orders, the newest first.
+// readTo shows the shop a finalized block, and returns the amounts of all its orders, newest first.
 func (s *shop) readTo(final uint64) (amounts []uint64) {
 	s.transfers.hints.add(&tempo.Update{Finalized: tempo.Header{Number: final}})
 	require.NoError(s.t, s.transfers.step(s.t.Context()))
@@ -68,7 +68,7 @@ func TestAShopThatWasAwayForDaysGetsEachTransferOnce(t *testing.T) {
 	node.pay(100, s.Address(), 99)
 	s.restartOn(node)
 	require.Empty(t, s.readTo(100), "a new home begins at the present")
-	s.bill("A", 2_000)
+	s.addInvoice("A", 2_000)
 	node.pay(101, s.Address(), 1)
 	node.pay(300_000, s.Address(), 2)
 	node.pay(500_000, s.Address(), 7)
@@ -88,7 +88,7 @@ func TestAShopThatWasAwayForDaysGetsEachTransferOnce(t *testing.T) {
 		require.Nil(t, s.transfers.problem())
 	}
 	require.EqualValues(t, maxSpan, node.longest)
-	inv := s.stands("A", "paid: 10 paid, 0 refunded, 0 open")
+	inv := s.requireState("A", "paid: 10 paid, 0 refunded, 0 open")
 	require.True(t, inv.Orders[0].Match.Late)
 	require.False(t, inv.Orders[2].Match.Late, "it was paid in time, and read late")
 }
@@ -96,7 +96,7 @@ func TestAShopThatWasAwayForDaysGetsEachTransferOnce(t *testing.T) {
 func TestARequestIsPaidBeforeItsHomeHasSeenTheChain(t *testing.T) {
 	s, node := newShop(t), new(transferNode)
 	s.restartOn(node)
-	s.bill("A", 0) // in the second of block 1,001
+	s.addInvoice("A", 0) // at the time of block 1,001
 	node.pay(1_000, s.Address(), 99)
 	node.pay(1_001, s.Address(), 10)
 	s.restartOn(node)

@@ -16,21 +16,21 @@ import (
 	"time"
 )
 
-// Client talks to the peer behind a socket. Safe for concurrent use.
+// Client is a client of a peer's control socket. It is safe for concurrent use.
 type Client struct{ http http.Client }
 
-// maxAnswer bounds what is read of an answer, in bytes: the longest list of payments.
+// maxResponse limits a response, in bytes. The longest list of payments fits.
 const maxResponse = 64 << 20
 
-// Failures of an exchange with a peer.
+// Errors of the connection to a peer.
 var (
-	// ErrUnreachable means that nobody answers at the socket.
+	// ErrUnreachable means that no complete response was received.
 	ErrUnreachable = errors.New("the peer does not respond")
-	// ErrNotSent means that, moreover, the peer has not seen the request.
+	// ErrNotSent is the case of ErrUnreachable in which the peer has certainly not read the request.
 	ErrNotSent = fmt.Errorf("%w: no process is listening", ErrUnreachable)
 )
 
-// Dial returns a client of the socket at path. It does not connect yet.
+// Dial returns a client for the socket at path. It does not connect yet.
 func Dial(path string) *Client {
 	return &Client{http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -40,13 +40,11 @@ func Dial(path string) *Client {
 	}}}
 }
 
-// continueTimeout is how long a peer may take to ask for the document of a request. It is
-// sent unasked after that.
+// continueTimeout is how long the client waits for "100 Continue" before it sends the body anyway.
 const continueTimeout = 10 * time.Second
 
-// asked is a document that is sent when the peer asks for it. A peer that ends may close a
-// connection at any moment, and only this tells a request that it has read from one that
-// it has not.
+// trackedBody records whether a request body was sent. A stopping peer can close a connection at any time, and this is
+// the only way to know that it cannot have read the request.
 type trackedBody struct {
 	io.Reader
 	sent atomic.Bool
@@ -57,24 +55,23 @@ func (a *trackedBody) Read(p []byte) (int, error) {
 	return a.Reader.Read(p)
 }
 
-// Close lets go of idle connections.
+// Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// path fills an id into a route.
 func path(route, id string) string { return strings.Replace(route, "{id}", id, 1) }
 
-// Get asks for a document. id is for routes that name one. The error is an [*Error]
-// of the peer, or wraps [ErrUnreachable].
+// Get requests a route and decodes the response. id replaces {id} in the route. The error is an [*Error] from the peer,
+// or wraps [ErrUnreachable].
 func (c *Client) Get(ctx context.Context, route, id string, query url.Values, into any) error {
 	return c.exchange(ctx, http.MethodGet, path(route, id), query, nil, into)
 }
 
-// Post sends a document, which may be nil, and reads the answer.
+// Post sends a body, which may be nil, and decodes the response.
 func (c *Client) Post(ctx context.Context, route, id string, body, into any) error {
 	return c.exchange(ctx, http.MethodPost, path(route, id), nil, body, into)
 }
 
-// Delete removes what a route names, and reads what that was.
+// Delete removes a resource and decodes the response.
 func (c *Client) Delete(ctx context.Context, route, id string, into any) error {
 	return c.exchange(ctx, http.MethodDelete, path(route, id), nil, nil, into)
 }
@@ -91,7 +88,7 @@ func (c *Client) exchange(ctx context.Context, method, path string, query url.Va
 	return nil
 }
 
-// do makes a request and turns a refusal into an [*Error].
+// do sends a request, and converts an error response to an [*Error].
 func (c *Client) do(ctx context.Context, method, path string, query url.Values, body any) (*http.Response, error) {
 	var data []byte
 	if body != nil {
@@ -137,8 +134,7 @@ func (c *Client) do(ctx context.Context, method, path string, query url.Values, 
 	return nil, refusal.Error
 }
 
-// Lines calls each with every line of a stream until it ends, ctx ends, or each
-// fails.
+// Lines calls each for every line of a stream, until the stream or ctx ends or each fails.
 func (c *Client) Lines(ctx context.Context, route string, query url.Values, each func(line []byte) error) error {
 	resp, err := c.do(ctx, http.MethodGet, route, query, nil)
 	if err != nil {
@@ -161,7 +157,7 @@ func (c *Client) Lines(ctx context.Context, route string, query url.Values, each
 	return nil
 }
 
-// Raw returns an answer as it is, for /metrics and profiles.
+// Raw returns a response without decoding it. It is used for metrics and profiles.
 func (c *Client) Raw(ctx context.Context, route, id string, query url.Values) ([]byte, error) {
 	resp, err := c.do(ctx, http.MethodGet, path(route, id), query, nil)
 	if err != nil {
@@ -175,14 +171,15 @@ func (c *Client) Raw(ctx context.Context, route, id string, query url.Values) ([
 	return data, nil
 }
 
-// Copy writes an answer of any length to out as it comes.
+// Copy streams a response of any length to out.
 func (c *Client) Copy(ctx context.Context, route string, query url.Values, out io.Writer) error {
 	resp, err := c.do(ctx, http.MethodGet, route, query, nil)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	// Only Write is shown of out: a wrapper around a file would be passed by through the file's ReadFrom.
+	// Hide all methods except Write. Otherwise io.Copy would bypass a wrapper around a file through the file's
+	// ReadFrom.
 	_, err = io.Copy(struct{ io.Writer }{out}, resp.Body)
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(*net.OpError)) {
 		return fmt.Errorf("%w: the output is incomplete: %w", ErrUnreachable, err)

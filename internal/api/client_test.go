@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// serve answers at a socket with a handler and returns a client of it.
+// serve serves a handler on a socket and returns a client for it.
 func serve(t *testing.T, handler http.HandlerFunc) *api.Client {
 	path := filepath.Join(t.TempDir(), "api")
 	listener, err := net.Listen("unix", path)

@@ -9,17 +9,17 @@ import (
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
 
-// Error is a refusal of the API.
+// Error is an error response of the control socket.
 type Error struct {
-	Status  int    `json:"-"`    // of HTTP
-	Code    string `json:"code"` // a reject code of the protocol in lower case, or one of the constants here
+	Status  int    `json:"-"`    // HTTP status
+	Code    string `json:"code"` // a reject code of the protocol in lower case, or one of the constants below
 	Message string `json:"message"`
 	Hint    string `json:"hint,omitempty"`
 	// Fields holds the amounts and chain times that Message mentions. It is set for some reject codes only.
 	Fields *fastpay.Fields `json:"fields,omitempty"`
 }
 
-// Codes beside the protocol's reject codes.
+// Error codes in addition to the protocol's reject codes.
 const (
 	CodeUsage       = "usage"
 	CodeNotFound    = "not_found"
@@ -28,10 +28,10 @@ const (
 	CodeUnreachable = "unreachable"
 	CodeInternal    = "internal"
 	CodeWrongRole   = "wrong_role"
-	CodeRival       = "rival"    // somebody else pays from the account
-	CodeRepeated    = "repeated" // the same order still waits for its quorum
+	CodeRival       = "rival"    // another wallet pays from the account
+	CodeRepeated    = "repeated" // an identical payment is still waiting for its quorum
 
-	CodeNeedsAddress = "needs_address" // the refund of an ordinary transfer has to say where it goes
+	CodeNeedsAddress = "needs_address" // the refund of an ordinary transfer requires a destination
 )
 
 // Error returns the message.
@@ -47,7 +47,7 @@ func (e *Error) Unwrap() error {
 	return nil
 }
 
-// ErrorOf returns err as the API tells it.
+// ErrorOf converts an error to a response. Errors without a code become CodeInternal.
 func ErrorOf(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e

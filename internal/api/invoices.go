@@ -8,7 +8,7 @@ type Invoice struct {
 	Number   string   `json:"number"` // the request's note
 	State    string   `json:"state"`
 	URI      string   `json:"uri"`
-	Link     *string  `json:"link"` // of its page; null without client.page
+	Link     *string  `json:"link"` // checkout page; null unless client.page is set
 	Payee    string   `json:"payee"`
 	Asset    string   `json:"asset"`
 	Symbol   *string  `json:"symbol"`
@@ -18,30 +18,30 @@ type Invoice struct {
 	Refunded string   `json:"refunded"`
 	Open     string   `json:"open"`
 	Made     string   `json:"made_unix_micros"`
-	Expires  *string  `json:"expires"`          // chain seconds; null for never
-	Removed  bool     `json:"removed"`          // no payment is tied to it any more
+	Expires  *string  `json:"expires"`          // chain seconds; null for no expiry
+	Removed  bool     `json:"removed"`          // payments are no longer matched to it
 	Orders   []Order  `json:"orders,omitzero"`  // left out in lists
-	Refunds  []Refund `json:"refunds,omitzero"` // the same
+	Refunds  []Refund `json:"refunds,omitzero"` // left out in lists
 }
 
 // InvoiceSchema names the format of Invoice.
 const InvoiceSchema = "allegro.invoice/v1"
 
-// Invoices are a client's invoices, the newest first.
+// Invoices is a page of a client's invoices, newest first.
 type Invoices struct {
 	Schema     string    `json:"schema"`
 	Invoices   []Invoice `json:"invoices"`
-	NextCursor *string   `json:"next_cursor"` // of the next page; null: the list ends
+	NextCursor *string   `json:"next_cursor"` // null on the last page
 }
 
 // InvoicesSchema names the format of Invoices.
 const InvoicesSchema = "allegro.invoices/v1"
 
-// Refund is a payment that gives back what was paid for an invoice.
+// Refund is a payment that returns money that was paid for an invoice.
 type Refund struct {
 	TxID     string        `json:"tx_id"`
 	Key      *string       `json:"key"`
-	Payer    string        `json:"payer"` // whose money it was
+	Payer    string        `json:"payer"` // account that paid the invoice
 	To       string        `json:"to"`
 	Asset    string        `json:"asset"`
 	Symbol   *string       `json:"symbol"`
@@ -53,13 +53,13 @@ type Refund struct {
 	Made     string        `json:"made_unix_micros"`
 }
 
-// RefundRequest asks a client for a refund. All but Number may be empty.
+// RefundRequest asks a client for a refund. Only Number is required.
 type RefundRequest struct {
 	Number string `json:"number"`
-	Until  string `json:"until"`  // date before which the invoice was made
-	Payer  string `json:"payer"`  // address; empty: the only one
-	To     string `json:"to"`     // address; empty: the payer
-	Asset  string `json:"asset"`  // address or symbol; empty: the invoice's
-	Amount string `json:"amount"` // tokens, such as 10.50; empty: all that is left
+	Until  string `json:"until"`  // selects an invoice that was created before this date
+	Payer  string `json:"payer"`  // address; defaults to the only payer
+	To     string `json:"to"`     // address; defaults to the payer
+	Asset  string `json:"asset"`  // address or symbol; defaults to the invoice's
+	Amount string `json:"amount"` // tokens, such as 10.50; defaults to all that is left
 	Key    string `json:"key"`
 }

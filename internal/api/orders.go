@@ -10,7 +10,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Order is a payment to one of a client's accounts, as the client takes it.
+// Order is an incoming payment with its acceptance state.
 type Order struct {
 	Schema   string  `json:"schema"`
 	TxID     string  `json:"tx_id"`
@@ -21,54 +21,54 @@ type Order struct {
 	Decimals *uint8  `json:"decimals"`
 	Amount   string  `json:"amount"`    // token units
 	NoteHash *string `json:"note_hash"` // null without a note
-	NoteText *string `json:"note_text"` // what the payer wrote; null if that has not come
-	// Request is what the payment is for; null if its note is of no request, and while it
-	// waits.
+	NoteText *string `json:"note_text"` // null if the text has not arrived
+	// Request is the payment request that the order pays. It is null if the note matches none, and while the order is
+	// waiting.
 	Request *orders.RequestDocument `json:"request"`
 	State   orders.State            `json:"state"`
 	Stage   fastpay.Stage           `json:"stage"`
-	// At is the stage that was asked of it, Rule the place of the rule that asked, from 1;
-	// 0 if none fits.
+	// At is the stage that the policy requires. Rule is the number of the matching rule, starting at 1, or 0 if none
+	// matches.
 	At     fastpay.Stage `json:"at"`
 	Rule   int           `json:"rule"`
 	Reason string        `json:"reason"`
-	// Messages are what the payee's program is told of it, in order.
+	// Messages lists the messages for the payee's program, in order.
 	Messages []OrderMessage `json:"messages"`
-	// Transfer is there only if the order came as a transfer on the chain.
+	// Transfer is set only if the order arrived as an ordinary transfer.
 	Transfer *orders.Transfer `json:"transfer,omitempty"`
 }
 
-// OrderMessage is one message of an order. Attempts are those of this run that failed.
+// OrderMessage is one message about an order. Attempts counts the failed deliveries of this run.
 type OrderMessage struct {
 	MessageID string      `json:"message_id"`
 	Kind      orders.Kind `json:"kind"`
 	Made      string      `json:"made_unix_micros"`
-	Delivered *string     `json:"delivered_unix_micros"` // null while nobody has taken it
+	Delivered *string     `json:"delivered_unix_micros"` // null while it is undelivered
 	Attempts  string      `json:"attempts"`
-	Problem   *string     `json:"problem"` // why the last attempt failed; null if none did
+	Problem   *string     `json:"problem"` // error of the last failed attempt, or null
 }
 
 // OrderSchema names the format of Order.
 const OrderSchema = "allegro.order_state/v1"
 
-// Orders are a client's orders: those that wait, then the others, the newest first.
+// Orders is a page of a client's orders: the waiting ones, then the others, newest first.
 type Orders struct {
 	Schema     string  `json:"schema"`
 	Orders     []Order `json:"orders"`
-	NextCursor *string `json:"next_cursor"` // of the next page; null: the list ends
+	NextCursor *string `json:"next_cursor"` // null on the last page
 }
 
 // OrdersSchema names the format of Orders.
 const OrdersSchema = "allegro.orders/v1"
 
-// RedeliverRequest asks a client to tell the messages that no receiver has taken.
+// RedeliverRequest asks a client to send its undelivered messages again.
 type RedeliverRequest struct {
-	Since string `json:"since"` // date from which they were made; empty: no bound
-	Until string `json:"until"` // date before which they were
-	Taken bool   `json:"taken"` // those that were taken too
+	Since string `json:"since"` // optional earliest creation date
+	Until string `json:"until"` // optional date before which they were created
+	Taken bool   `json:"taken"` // include messages that were delivered
 }
 
-// Redelivered says how many messages are on their way.
+// Redelivered reports how many messages were queued.
 type Redelivered struct {
 	Schema   string `json:"schema"`
 	Messages int    `json:"messages"`

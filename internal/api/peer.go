@@ -9,8 +9,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// Self is who a peer is, and how it is. It has no secrets: whoever makes a committee
-// gets it from each validator. Running is null in a home where no process runs.
+// Self describes a peer's identity and state. It contains no secrets, and each validator sends it to the person who
+// assembles a committee. Running is null if no process runs in the home directory.
 type Self struct {
 	Schema        string           `json:"schema"`
 	Name          string           `json:"name"`
@@ -18,16 +18,16 @@ type Self struct {
 	PeerID        string           `json:"peer_id"`
 	Addresses     []string         `json:"addresses"`           // multiaddrs that others can dial, with /p2p/
 	ValidatorKey  *netfile.Key     `json:"validator_key"`       // vote key; null unless it is a validator
-	VaultKey      *netfile.Key     `json:"vault_key,omitempty"` // what a vault knows a validator by
+	VaultKey      *netfile.Key     `json:"vault_key,omitempty"` // identifies a validator to the vault
 	Account       *netfile.Address `json:"account"`             // a client's account or a validator's sponsor; null if it has none
-	SeatProof     *string          `json:"seat_proof"`          // hex, the vote key's signature for a seat with all this; null unless it is a validator
+	SeatProof     *string          `json:"seat_proof"`          // hex signature by the vote key over this validator's committee entry; null for other roles
 	Home          string           `json:"home"`
-	NetworkDigest *string          `json:"network_digest"` // of network.toml, whole; null in a home without a valid one
+	NetworkDigest *string          `json:"network_digest"` // of the whole network.toml; null if the home has no valid one
 	Version       string           `json:"version"`        // of the program
 	Running       *Running         `json:"running"`
 }
 
-// MemberOf is the place in a committee that a validator describes, with weight 1, in a network of such lanes.
+// MemberOf returns the committee entry, with weight 1, for the validator that s describes.
 func MemberOf(s *Self, lane netfile.Lane) netfile.Member {
 	m := netfile.Member{Name: s.Name, Key: *s.ValidatorKey, Weight: 1, Sponsor: *s.Account, Addresses: p2p.ForPeers(s.Addresses)}
 	if lane == netfile.VaultLane && s.VaultKey != nil {
@@ -36,7 +36,7 @@ func MemberOf(s *Self, lane netfile.Lane) netfile.Member {
 	return m
 }
 
-// VaultKeyOf is what a vault knows a validator by, made of its vote key.
+// VaultKeyOf derives from a vote key the key that identifies the validator to the vault.
 func VaultKeyOf(vote ed25519.PrivateKey) (*netfile.Key, error) {
 	key, err := fastpay.VaultKey(vote)
 	if err != nil {
@@ -48,12 +48,12 @@ func VaultKeyOf(vote ed25519.PrivateKey) (*netfile.Key, error) {
 // SelfSchema names the format of Self.
 const SelfSchema = "allegro.id/v1"
 
-// Chain is what the peer's own node has shown, and which node that is.
+// Chain describes the peer's chain node and its latest blocks.
 type Chain struct {
 	document.Chain
 	Node     string  `json:"node"`      // host of the node in use
-	Backup   bool    `json:"backup"`    // it is not the own one
-	HeadTime *string `json:"head_time"` // chain seconds of the block at height; null before one was seen
+	Backup   bool    `json:"backup"`    // the node is one of chain.backups
+	HeadTime *string `json:"head_time"` // chain time of the latest block; null before the first
 }
 
 // Running is the state of a running peer.
@@ -66,29 +66,28 @@ type Running struct {
 	Network string             `json:"network"` // name and digest
 	Ready   document.Readiness `json:"ready"`
 	Chain   Chain              `json:"chain"`
-	// APIURL is where a client serves its HTTP API; left out if it does not.
+	// APIURL is the URL of a client's HTTP API; left out if it is not served.
 	APIURL string `json:"api_url,omitempty"`
-	// Signing says whether a validator may sign, Paying whether nothing keeps a client's
-	// account from paying; null for other roles. WhyNot is why not.
+	// Signing reports whether a validator can sign, and Paying whether a client can pay. Both are null for other roles.
+	// WhyNot gives the reason for false.
 	Signing *bool   `json:"signing"`
 	Paying  *bool   `json:"paying"`
 	WhyNot  *string `json:"why_not"`
-	// Forks are the validators whose node has another final block than this peer's.
+	// Forks lists the validators that report a different finalized block than this peer's chain node.
 	Forks []Fork `json:"forks"`
-	// Store says why evidence is not kept on disk; null while it is.
+	// Store is the error that stopped writes to disk, or null.
 	Store *string `json:"store"`
-	// Conditions are what somebody should look at, the worst first. Problems says the same in
-	// one sentence each.
+	// Conditions lists the failing health conditions, worst first. Problems has one sentence for each.
 	Conditions []document.Condition `json:"conditions"`
 	Problems   []string             `json:"problems"`
 }
 
-// Fork is a validator's final block that is not this peer's.
+// Fork is a finalized block on which a validator and this peer disagree.
 type Fork struct {
 	Validator string `json:"validator"`
 	Height    string `json:"height"`
-	Hash      string `json:"hash"`     // as the validator says
-	OwnHash   string `json:"own_hash"` // as this peer's node shows
+	Hash      string `json:"hash"`     // according to the validator
+	OwnHash   string `json:"own_hash"` // according to this peer's chain node
 }
 
 // ConnectRequest asks a peer to dial another.
@@ -96,7 +95,7 @@ type ConnectRequest struct {
 	Address string `json:"address"` // multiaddr with /p2p/
 }
 
-// Accounts are those that a client pays from and is paid on, the first one first.
+// Accounts lists a client's accounts, starting with the first.
 type Accounts struct {
 	Schema   string            `json:"schema"`
 	Accounts []netfile.Address `json:"accounts"`
@@ -105,21 +104,21 @@ type Accounts struct {
 // AccountsSchema names the format of Accounts.
 const AccountsSchema = "allegro.client_accounts/v1"
 
-// UseAccount asks a client to use another account of its home.
+// UseAccount asks a client to load another account from its home directory.
 type UseAccount struct {
 	Account netfile.Address `json:"account"`
 }
 
 // ResumeRequest asks a client to pay from an account again.
 type ResumeRequest struct {
-	Account string `json:"account"` // one of the client's; empty: the first
+	Account string `json:"account"` // defaults to the client's first account
 }
 
-// Resumed says that a wallet pays from its account again.
+// Resumed confirms that a wallet pays from an account again.
 type Resumed struct {
 	Schema  string          `json:"schema"`
 	Account netfile.Address `json:"account"`
-	TxID    *string         `json:"tx_id"` // the payment of somebody else for which it had stopped; null if there was none
+	TxID    *string         `json:"tx_id"` // the other wallet's payment that had blocked the account, or null
 }
 
 // ResumedSchema names the format of Resumed.
@@ -137,56 +136,55 @@ const PingSchema = "allegro.ping/v1"
 
 // PayRequest asks a client to pay.
 type PayRequest struct {
-	From    string   `json:"from"`    // one of the client's accounts; empty: the first
+	From    string   `json:"from"`    // defaults to the client's first account
 	To      string   `json:"to"`      // address
-	Asset   string   `json:"asset"`   // address or symbol; empty: the network's first
+	Asset   string   `json:"asset"`   // address or symbol; defaults to the network's first
 	Amount  string   `json:"amount"`  // tokens, such as 10.50
 	Parents []string `json:"parents"` // tx ids, if Auto is not set
-	Auto    bool     `json:"auto"`    // cite what is needed
+	Auto    bool     `json:"auto"`    // select the parents as needed
 	Note    string   `json:"note"`
-	// Request is the URI of a payment request, which says To, Asset, Amount and Note by
-	// itself: they are empty then.
+	// Request is the URI of a payment request. If it is set, To, Asset, Amount and Note must be empty.
 	Request string `json:"request"`
-	// Again pays a request that was paid already, or an order that still waits for its quorum.
+	// Again pays even if the request was already paid, or if an identical payment is pending.
 	Again bool `json:"again"`
-	// Payout pays out of the vault that the money is in, to the payee's own account.
+	// Payout pays out of the vault, to the payee's ordinary account.
 	Payout bool `json:"payout,omitempty"`
 }
 
-// Paid is the payment that answers a PayRequest.
+// Paid is the response to a PayRequest or a RefundRequest.
 type Paid struct {
 	document.Payment
-	// Before says that the request was paid already, by this payment: nothing was signed.
+	// Before means that an earlier request made this payment, and nothing was signed now.
 	Before bool `json:"paid_before"`
 }
 
-// AskRequest asks a client to make a payment request.
+// AskRequest asks a client to create a payment request.
 type AskRequest struct {
-	Payee   string `json:"payee"`   // one of the client's accounts; empty: the first
-	Asset   string `json:"asset"`   // address or symbol; empty: the network's first
+	Payee   string `json:"payee"`   // defaults to the client's first account
+	Asset   string `json:"asset"`   // address or symbol; defaults to the network's first
 	Amount  string `json:"amount"`  // tokens, such as 10.50
-	Note    string `json:"note"`    // by which the payment is known
-	Seconds string `json:"seconds"` // from now until it expires; "0" for never
+	Note    string `json:"note"`    // identifies the payment
+	Seconds string `json:"seconds"` // lifetime; "0" for no expiry
 }
 
-// PaymentRequest is a payment request that a client keeps.
+// PaymentRequest is a stored payment request.
 type PaymentRequest struct {
 	Schema   string   `json:"schema"`
 	URI      string   `json:"uri"`
-	Link     *string  `json:"link"`    // of its page; null without client.page
+	Link     *string  `json:"link"`    // checkout page; null unless client.page is set
 	Network  string   `json:"network"` // digest of the network file
 	Payee    string   `json:"payee"`
 	Asset    string   `json:"asset"`
 	Symbol   *string  `json:"symbol"`
 	Decimals *uint8   `json:"decimals"`
 	Amount   string   `json:"amount"`       // token units
-	Paid     string   `json:"paid"`         // what accepted payments have paid of it, in token units
-	InFull   bool     `json:"paid_in_full"` // at least the amount
+	Paid     string   `json:"paid"`         // sum of the accepted payments, in token units
+	InFull   bool     `json:"paid_in_full"` // Paid is at least Amount
 	Note     string   `json:"note"`
-	NoteHash string   `json:"note_hash"` // which the payment carries
-	Expires  *string  `json:"expires"`   // chain seconds; null for never
+	NoteHash string   `json:"note_hash"` // carried by the payment
+	Expires  *string  `json:"expires"`   // chain seconds; null for no expiry
 	Expired  bool     `json:"expired"`
-	Removed  bool     `json:"removed"` // no payment is tied to it any more
+	Removed  bool     `json:"removed"` // payments are no longer matched to it
 	Peers    []string `json:"peers"`
 	Made     string   `json:"made_unix_micros"`
 }
@@ -194,11 +192,11 @@ type PaymentRequest struct {
 // PaymentRequestSchema names the format of PaymentRequest.
 const PaymentRequestSchema = "allegro.request/v1"
 
-// Requests are the payment requests that a client keeps, the newest first.
+// Requests is a page of a client's payment requests, newest first.
 type Requests struct {
 	Schema     string           `json:"schema"`
 	Requests   []PaymentRequest `json:"requests"`
-	NextCursor *string          `json:"next_cursor"` // of the next page; null: the list ends
+	NextCursor *string          `json:"next_cursor"` // null on the last page
 }
 
 // RequestsSchema names the format of Requests.

@@ -8,18 +8,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Snapshot is a running peer at one moment: what allegro top shows.
+// Snapshot is the state of a running peer at one moment, as allegro top shows it.
 type Snapshot struct {
 	Schema           string             `json:"schema"`
 	Micros           string             `json:"unix_micros"` // when it was taken, on the peer's clock
 	Self             Self               `json:"self"`
-	BlockTimeSeconds uint64             `json:"block_time_seconds"` // as the network file has it
+	BlockTimeSeconds uint64             `json:"block_time_seconds"` // from the network file
 	Peers            []document.Peer    `json:"peers"`
 	Topics           []document.Topic   `json:"topics"`
-	Payments         []document.Payment `json:"payments"` // the latest change first, at most SnapshotPayments
-	// Since the peer started: payments that reached a stage, by stage; decisions
-	// against payments and messages that were not forwarded, by reject code; and what
-	// full queues lost, by queue.
+	Payments         []document.Payment `json:"payments"` // most recently changed first, at most SnapshotPayments
+	// Counts since the peer started: payments by the stage that they reached, refused payments and rejected gossip
+	// messages by reject code, and items that full queues dropped, by queue.
 	Stages          map[string]uint64 `json:"stages"`
 	RefusedPayments map[string]uint64 `json:"refused_payments"`
 	RefusedMessages map[string]uint64 `json:"refused_messages"`
@@ -29,7 +28,7 @@ type Snapshot struct {
 const (
 	// SnapshotSchema names the format of Snapshot.
 	SnapshotSchema = "allegro.snapshot/v1"
-	// SnapshotPayments bounds the payments of a snapshot: more than a screen has lines.
+	// SnapshotPayments limits the payments in a snapshot. It exceeds the height of a terminal.
 	SnapshotPayments = 100
 )
 

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// connect opens a connection to a named pipe of this user. The error is that of a failed dial, which
-// tells that nothing was sent.
+// connect opens a connection to a named pipe of this user. It reports every failure as a dial error, which means that
+// nothing was sent.
 func connect(ctx context.Context, path string) (net.Conn, error) {
 	conn, err := winio.DialPipeContext(ctx, path)
 	if err == nil {
@@ -24,7 +24,7 @@ func connect(ctx context.Context, path string) (net.Conn, error) {
 	return nil, &net.OpError{Op: "dial", Net: "pipe", Err: err}
 }
 
-// checkOwner refuses another user's pipe: anybody can take the name that a killed peer has left.
+// checkOwner rejects another user's pipe. Any user can take over the name after a peer was killed.
 func checkOwner(conn net.Conn) error {
 	pipe, ok := conn.(interface{ Fd() uintptr })
 	if !ok {

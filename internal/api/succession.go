@@ -5,16 +5,16 @@ import "github.com/allegro-p2p/allegro/p2p/netfile"
 // SuccessionSchema is the schema of Succession.
 const SuccessionSchema = "allegro.succession/v1"
 
-// Succession says who follows the newest committee.
+// Succession describes the election of the next committee.
 type Succession struct {
 	Schema      string     `json:"schema"`
-	CommitteeID string     `json:"committee_id"` // of the newest one
+	CommitteeID string     `json:"committee_id"` // of the newest committee
 	Epoch       string     `json:"epoch"`
-	Start       *string    `json:"start"`     // when the chosen successor takes office, in Unix seconds; null: none is chosen
-	Proposals   []Proposal `json:"proposals"` // that this peer knows: members know them
+	Start       *string    `json:"start"`     // start of the chosen successor's epoch, in Unix seconds; null until one is chosen
+	Proposals   []Proposal `json:"proposals"` // known to this peer; validators receive all of them
 }
 
-// Proposal is a committee that a member proposes.
+// Proposal is a committee that a validator has proposed.
 type Proposal struct {
 	Hash       string   `json:"hash"`
 	Proposer   string   `json:"proposer"`
@@ -22,18 +22,18 @@ type Proposal struct {
 	Start      string   `json:"start"` // Unix seconds
 	End        string   `json:"end"`   // Unix seconds
 	Chosen     bool     `json:"chosen"`
-	ApprovedBy []string `json:"approved_by"` // members of the committee before, in final blocks
-	Weight     uint64   `json:"weight"`      // that they have there
-	Threshold  uint64   `json:"threshold"`   // that is needed
-	GasLimit   string   `json:"gas_limit"`   // of its payments
-	TipPerGas  string   `json:"tip_per_gas"` // of its payments, in attodollars
+	ApprovedBy []string `json:"approved_by"` // current validators whose approval is in a finalized block
+	Weight     uint64   `json:"weight"`      // their total weight
+	Threshold  uint64   `json:"threshold"`   // weight required
+	GasLimit   string   `json:"gas_limit"`   // per payment
+	TipPerGas  string   `json:"tip_per_gas"` // in attodollars
 	Members    []Seat   `json:"members"`     // by signer index
 	// Fee and Surcharge are those of [netfile.Committee].
 	Fee       netfile.Amount `json:"fee,omitzero"`
 	Surcharge netfile.Amount `json:"surcharge,omitzero"`
 }
 
-// Seat describes a member that is proposed.
+// Seat is a validator in a proposed committee.
 type Seat struct {
 	Name      string          `json:"name"`
 	Key       netfile.Key     `json:"key"`
@@ -41,7 +41,7 @@ type Seat struct {
 	NodeKey   netfile.Key     `json:"node_key"`
 	Sponsor   netfile.Address `json:"sponsor"`
 	Addresses []string        `json:"addresses"`
-	Proof     *string         `json:"proof"` // hex, by the vote key; null: the member keeps its place
+	Proof     *string         `json:"proof"` // hex signature by the vote key; null if the validator's entry is unchanged
 }
 
 // ProposeRequest asks a validator to propose a committee.
@@ -56,7 +56,7 @@ type ProposeRequest struct {
 	Members   []Seat         `json:"members"`
 }
 
-// Approved says that an operator's approval is on its way.
+// Approved confirms that a validator's approval was sent to the chain.
 type Approved struct {
 	Schema      string `json:"schema"`
 	Proposal    string `json:"proposal"`

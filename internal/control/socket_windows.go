@@ -9,7 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/private"
 )
 
-// pipeBuffer is how much either side can write before the other reads, in bytes.
+// pipeBuffer is how many bytes either side can write before the other one reads.
 const pipeBuffer = 64 << 10
 
 // listenSocket opens the API's named pipe, for this user on this machine alone.
@@ -29,8 +29,8 @@ func (s *Server) listenSocket() (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the control socket: %w", err)
 	}
-	// The listener holds the name by an end of the pipe that it never reads. Windows connects nobody
-	// to that end. Wine connects the first caller, who would wait forever, so this call is the first.
+	// The listener reserves the name with a pipe instance that it never reads. Windows connects no caller to that
+	// instance, but Wine connects the first one, which would hang. This call takes that place.
 	if first, err := os.OpenFile(path, os.O_RDWR, 0); err == nil {
 		_ = first.Close() // nothing was written
 	}

@@ -9,10 +9,10 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// Error is an answer that is no success.
+// Error is an error response.
 type Error struct {
-	Status  int            `json:"-"`     // of HTTP
-	Message string         `json:"error"` // for people
+	Status  int            `json:"-"`     // HTTP status
+	Message string         `json:"error"` // human-readable
 	Code    string         `json:"code"`  // a reject code of the protocol or a code of the API
 	Hint    string         `json:"hint,omitempty"`
 	Details map[string]any `json:"details,omitempty"`
@@ -22,7 +22,7 @@ type Error struct {
 	allow string // the Allow header of MethodNotAllowed
 }
 
-// Codes that every API has beside the protocol's reject codes.
+// Error codes that all APIs have in addition to the protocol's reject codes.
 const (
 	BadRequest       = "BAD_REQUEST"
 	NotFound         = "NOT_FOUND"
@@ -38,19 +38,19 @@ const (
 	Internal         = "INTERNAL"
 )
 
-// Hints say what helps against the errors of the same names. They name a server's own settings.
+// Hints holds the hints for the errors with the same names. They differ by server, because they name its settings.
 type Hints struct{ WrongHost, WrongOrigin, Busy, Deadline, Internal string }
 
 // Error returns the message.
 func (e *Error) Error() string { return e.Message }
 
-// BadRequestf is an error of the caller.
+// BadRequestf returns an error with status 400.
 func BadRequestf(format string, args ...any) error {
 	return &Error{Status: http.StatusBadRequest, Code: BadRequest, Message: fmt.Sprintf(format, args...)}
 }
 
-// errorOf returns err as it is told. The status of a reject code is that of
-// [fastpay.Classify]; what is neither is this server's fault.
+// errorOf converts an error to a response. A reject code gets its status from [fastpay.Classify], and an error without
+// a code is an internal one.
 func (k *Kit) errorOf(err error) *Error {
 	var e *Error
 	if errors.As(err, &e) {
@@ -70,7 +70,7 @@ func (k *Kit) errorOf(err error) *Error {
 	return &Error{Status: http.StatusInternalServerError, Code: Internal, Message: err.Error(), Hint: k.cfg.Hints.Internal}
 }
 
-// Tell answers with an error, and logs one that is this server's fault.
+// Tell writes an error response, and logs internal errors.
 func (k *Kit) Tell(w http.ResponseWriter, err error) {
 	e := k.errorOf(err)
 	if e.Code == Internal && !errors.Is(err, context.Canceled) {

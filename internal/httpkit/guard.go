@@ -15,15 +15,15 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// maxVisitors bounds the addresses whose rate is remembered, at about 200 bytes each.
-// Who is forgotten begins anew.
+// maxRateLimiters limits the addresses whose request rate is tracked, at about 200 bytes each. An evicted address
+// starts with a full burst again.
 const maxRateLimiters = 8_192
 
-// guard refuses requests that no route should see: of a page elsewhere that made its own
-// name point here, of an origin that nobody listed, or too many of one address.
+// guard rejects requests before routing: those with an unknown Host header (DNS rebinding), writes from an unlisted
+// origin, and those above the rate limit of their address.
 type guard struct {
 	hosts       []string // lower case
-	origins     []string // as browsers write them
+	origins     []string // as browsers send them
 	originCheck *http.CrossOriginProtection
 	reads       *lru.Cache[netip.Prefix, *rate.Limiter]
 	writes      *lru.Cache[netip.Prefix, *rate.Limiter]
@@ -55,7 +55,7 @@ func newGuard(cfg *Config) (*guard, error) {
 	return g, err
 }
 
-// check returns why a request is refused, or nil.
+// check returns the error for a rejected request, or nil.
 func (g *guard) check(r *http.Request) *Error {
 	if !g.allowsHost(r.Host) {
 		return &Error{
@@ -79,9 +79,9 @@ func (g *guard) check(r *http.Request) *Error {
 	return nil
 }
 
-// knows reports whether a Host header names this server. A page elsewhere can make its
-// own name resolve to this address, but not an IP address or localhost. No page can leave the
-// header out, as load balancers do that ask for /healthz in HTTP/1.0.
+// allowsHost reports whether a Host header names this server. A foreign site can point its own name at this address,
+// but it cannot send an IP address or localhost as the host. A browser also cannot omit the header, as load balancers
+// do when they request /healthz over HTTP/1.0.
 func (g *guard) allowsHost(host string) bool {
 	if host == "" {
 		return true
@@ -96,7 +96,7 @@ func (g *guard) allowsHost(host string) bool {
 	return slices.Contains(g.hosts, strings.ToLower(name))
 }
 
-// limiter is that of a request's kind and network address.
+// limiter returns the rate limiter for a request's network address and kind, read or write.
 func (g *guard) limiter(r *http.Request) *rate.Limiter {
 	limiters, every, burst := g.reads, g.limits.Requests, g.limits.Burst
 	if !IsRead(r.Method) {
@@ -108,20 +108,21 @@ func (g *guard) limiter(r *http.Request) *rate.Limiter {
 	}
 	fresh := rate.NewLimiter(rate.Limit(every), burst)
 	if l, known, _ := limiters.PeekOrAdd(from, fresh); known {
-		return l // another request was faster
+		return l // a concurrent request has added one
 	}
 	return fresh
 }
 
+// IsRead reports whether an HTTP method only reads.
 func IsRead(method string) bool {
 	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
 }
 
-// networkOf is an IPv4 address or the /64 of an IPv6 address, which is what one host has.
+// networkOf returns the addresses that one host typically controls: an IPv4 address, or the /64 of an IPv6 address.
 func networkOf(remote string) netip.Prefix {
 	at, err := netip.ParseAddrPort(remote)
 	if err != nil {
-		return netip.Prefix{} // all that have no IP address share a rate
+		return netip.Prefix{} // all callers without an IP address share one limit
 	}
 	bits := 32
 	if a := at.Addr().Unmap(); a.Is6() {
@@ -134,8 +135,8 @@ func networkOf(remote string) netip.Prefix {
 	return p
 }
 
-// browserOrigin writes an origin as browsers do: in lower case, and without the port that its
-// scheme has anyway. What is none stays as it is.
+// browserOrigin normalizes an origin as browsers do: lower case, and without the scheme's default port. It returns an
+// invalid origin unchanged.
 func browserOrigin(origin string) string {
 	u, err := url.Parse(strings.ToLower(origin))
 	if err != nil {
@@ -147,8 +148,7 @@ func browserOrigin(origin string) string {
 	return u.String()
 }
 
-// crossOrigin tells a browser that a listed origin may read the answer, and answers its
-// question beforehand. It reports whether that was all.
+// handleCORS sets the CORS headers for a listed origin. It responds to a preflight request, and then reports true.
 func (g *guard) handleCORS(w http.ResponseWriter, r *http.Request) bool {
 	w.Header().Add("Vary", "Origin")
 	origin := r.Header.Get("Origin")
@@ -168,8 +168,8 @@ func (g *guard) handleCORS(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// secure sets the headers that keep a browser from making more of an answer than it is.
-// The page has a policy of its own.
+// setSecurityHeaders keeps browsers from executing, framing or embedding a response. The aggregator's page sets its own
+// policy.
 func setSecurityHeaders(h http.Header) {
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 	h.Set("X-Content-Type-Options", "nosniff")

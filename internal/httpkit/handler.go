@@ -16,11 +16,11 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
 
-// Handler answers a request with a document or an error.
+// Handler returns the JSON response to a request, or an error.
 type Handler func(ctx context.Context, r *http.Request) (any, error)
 
-// Taking is a handler that refuses what it does not know in a query, as [Read] does in a body: a
-// filter that is misspelt would be answered with everybody's payments.
+// Taking wraps a handler so that it rejects query parameters other than the given ones, as [Read] rejects unknown
+// fields. A misspelled filter would otherwise return all payments.
 func Taking(parameters []string, h Handler) Handler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
 		if err := CheckQuery(r, parameters); err != nil {
@@ -30,10 +30,10 @@ func Taking(parameters []string, h Handler) Handler {
 	}
 }
 
-// Answer makes an HTTP handler of a handler.
+// Answer converts a Handler to an HTTP handler with the default time limit.
 func (k *Kit) Answer(h Handler) http.Handler { return k.AnswerWithin(k.cfg.Limits.Request, h) }
 
-// AnswerWithin is Answer with another limit of time.
+// AnswerWithin is Answer with another time limit.
 func (k *Kit) AnswerWithin(limit time.Duration, h Handler) http.Handler {
 	return k.compressed(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !setDeadlines(w, limit+k.cfg.Limits.Slow) {
@@ -50,7 +50,7 @@ func (k *Kit) AnswerWithin(limit time.Duration, h Handler) http.Handler {
 		case Octets:
 			w.Header().Set("Content-Type", "application/octet-stream")
 			w.Header().Set("Content-Length", strconv.Itoa(len(doc)))
-			_, _ = w.Write(doc) // a client that has gone needs no answer
+			_, _ = w.Write(doc) // fails only if the caller has disconnected
 		case Status:
 			WriteJSON(w, doc.Code, doc.Doc)
 		default:
@@ -59,7 +59,7 @@ func (k *Kit) AnswerWithin(limit time.Duration, h Handler) http.Handler {
 	}))
 }
 
-// Bounded limits the time of a handler that is none of the API's.
+// Bounded applies the default time limit to a plain HTTP handler.
 func (k *Kit) Bounded(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if setDeadlines(w, k.cfg.Limits.Request+k.cfg.Limits.Slow) {
@@ -68,11 +68,11 @@ func (k *Kit) Bounded(h http.Handler) http.Handler {
 	})
 }
 
-// setDeadlines gives a request a time to be read and answered in, so that who stalls
-// holds a connection no longer. It reports false if the connection has gone.
+// setDeadlines limits the time for reading a request and writing its response, so that a stalled caller cannot hold the
+// connection. It reports false if the connection is closed.
 func setDeadlines(w http.ResponseWriter, d time.Duration) bool {
 	control := http.NewResponseController(w)
-	at := time.Now().Add(d) // connections know no other clock
+	at := time.Now().Add(d) // connection deadlines always use the system clock
 	if err := errors.Join(control.SetReadDeadline(at), control.SetWriteDeadline(at)); err != nil {
 		logger.Debugw("setting a connection's deadline failed", "error", err)
 		return false
@@ -80,10 +80,10 @@ func setDeadlines(w http.ResponseWriter, d time.Duration) bool {
 	return true
 }
 
-// Octets are an answer of bytes.
+// Octets is a binary response.
 type Octets []byte
 
-// Status is a document with another status than 200.
+// Status is a JSON response with a status other than 200.
 type Status struct {
 	Code int
 	Doc  any
@@ -102,11 +102,10 @@ func WriteJSON(w http.ResponseWriter, code int, doc any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(code)
-	_, _ = body.WriteTo(w) // a client that has gone needs no answer
+	_, _ = body.WriteTo(w) // fails only if the caller has disconnected
 }
 
-// Read decodes the JSON body of a request. A member that is not known is an error: it may
-// be one that was misspelt.
+// Read decodes the JSON body of a request. An unknown field is an error, because it may be misspelled.
 func Read(r *http.Request, into any) error {
 	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/json" {
 		return &Error{
@@ -114,7 +113,7 @@ func Read(r *http.Request, into any) error {
 			Hint: "send JSON as application/json",
 		}
 	}
-	body, err := io.ReadAll(r.Body) // which is bounded
+	body, err := io.ReadAll(r.Body) // the server limits its size
 	if errors.As(err, new(*http.MaxBytesError)) {
 		return err
 	}
@@ -138,7 +137,8 @@ func Read(r *http.Request, into any) error {
 	return nil
 }
 
-// Unknown answers what the API does not have: a route of another method says so.
+// Unknown handles requests that match no route. It returns 405 if the path exists for another method, and otherwise
+// 404.
 func Unknown(mux *http.ServeMux) Handler {
 	return func(_ context.Context, r *http.Request) (any, error) {
 		if allowed := MethodsOf(mux, r); len(allowed) > 0 {
@@ -154,7 +154,7 @@ func Unknown(mux *http.ServeMux) Handler {
 	}
 }
 
-// MethodsOf are the methods that a path is served for.
+// MethodsOf returns the methods that mux serves for the request's path.
 func MethodsOf(mux *http.ServeMux, r *http.Request) []string {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
@@ -167,14 +167,14 @@ func MethodsOf(mux *http.ServeMux, r *http.Request) []string {
 	return allowed
 }
 
-// OpenAPIAt serves a description in a folder of this server. It says where the routes are as
-// seen from there, for a proxy may serve all of them below a path of its own.
+// OpenAPIAt serves an OpenAPI file under the path prefix folder. It makes the server URL relative to that prefix,
+// because a proxy may serve the whole API under a prefix of its own.
 func OpenAPIAt(folder string, description []byte) http.Handler {
 	root := "." + strings.Repeat("/..", strings.Count(folder, "/"))
 	document := bytes.Replace(description, []byte("\n  - url: /\n"), []byte("\n  - url: "+root+"\n"), 1)
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/yaml")
 		w.Header().Set("Cache-Control", "no-store")
-		_, _ = w.Write(document) // a client that has gone needs no answer
+		_, _ = w.Write(document) // fails only if the caller has disconnected
 	})
 }

@@ -6,14 +6,14 @@ import (
 )
 
 const (
-	// KeyHeader names a payment, as the IETF's draft of that name has it.
+	// KeyHeader is the header for an idempotency key, as in the IETF draft of that name.
 	KeyHeader = "Idempotency-Key"
-	// maxKey bounds what it says, in bytes.
+	// maxKey limits a key, in bytes.
 	maxKey = 128
 )
 
-// IdempotencyKey reads a request's key, empty if it has none. The draft has it in quotes, in which
-// a backslash stands before a quote and before another one; many programs leave them out.
+// IdempotencyKey returns a request's key, or "" if it has none. The draft requires a quoted string, in which a
+// backslash escapes quotes and backslashes. Unquoted keys are accepted too, because many programs send them.
 func IdempotencyKey(r *http.Request) (string, error) {
 	values := r.Header.Values(KeyHeader)
 	if len(values) == 0 {

@@ -1,5 +1,5 @@
-// Package httpkit is what the HTTP APIs of aggregators and clients share: errors, the guard before every
-// route, limits, queries and bodies, and streams of events. It knows no route.
+// Package httpkit has the parts that the HTTP APIs of the aggregator and the client share: errors, checks of host and
+// origin, limits, parsing of queries and bodies, and server-sent events. It defines no routes.
 package httpkit
 
 import (
@@ -13,37 +13,37 @@ import (
 
 var logger = log.Logger("allegro/httpapi")
 
-// Config is what a Kit needs.
+// Config configures a Kit.
 type Config struct {
-	Hosts      []string // names in Host headers that are answered beside localhost and IP addresses
-	Origins    []string // of pages elsewhere that may read and write
+	Hosts      []string // allowed Host headers, in addition to localhost and IP addresses
+	Origins    []string // foreign origins whose pages may read and write
 	Limits     Limits
 	Hints      Hints
 	Now        func() time.Time
 	Registerer prometheus.Registerer
 }
 
-// Limits bound what others can make a server hold and do. All are above zero.
+// Limits restricts the resources that callers can use. All values must be positive.
 type Limits struct {
 	Body              int64         // bytes of a request's body
-	Streams           int           // requests that stay open
-	Requests, Writes  float64       // reads, and other requests, of one address in a second
-	Burst, WriteBurst int           // how many of them may come at once
-	Slow              time.Duration // for a reader to receive what was sent
-	Request           time.Duration // for the work on a request that does not stay open
+	Streams           int           // concurrent long-lived requests
+	Requests, Writes  float64       // reads and writes per second and address
+	Burst, WriteBurst int           // burst sizes for those rates
+	Slow              time.Duration // time for a caller to receive a response
+	Request           time.Duration // time to handle an ordinary request
 }
 
-// Kit serves the routes of one API. Safe for concurrent use.
+// Kit serves the routes of one API. It is safe for concurrent use.
 type Kit struct {
 	cfg     Config
 	guard   *guard
 	metrics *metrics
-	streams chan struct{} // holds one per request that stays open
-	// compressed is for documents alone: a compressor for each open stream would take too much memory.
+	streams chan struct{} // semaphore for long-lived requests
+	// compressed applies to JSON responses only. A compressor for each open stream would use too much memory.
 	compressed func(http.Handler) http.HandlerFunc
 }
 
-// New returns a kit. The error names a host or an origin that is none.
+// New returns a kit. It fails if a host or an origin is invalid.
 func New(cfg Config) (k *Kit, err error) {
 	k = &Kit{cfg: cfg, streams: make(chan struct{}, cfg.Limits.Streams)}
 	if k.guard, err = newGuard(&cfg); err != nil {

@@ -7,8 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics are the series of a server. Routes are those of the table, so no label has
-// unbounded values.
+// metrics holds a server's metrics. The route label is the route's pattern, so its values are bounded.
 type metrics struct {
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
@@ -42,7 +41,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// observe counts an answered request.
+// observe records a completed request.
 func (m *metrics) observe(route string, status int, took time.Duration, stream bool) {
 	m.requests.WithLabelValues(route, strconv.Itoa(status)).Inc()
 	if !stream {

@@ -9,17 +9,17 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
 
-// defaultPage and maxPage are how many entries a page of a list has.
+// defaultPage and maxPage are the default and the maximum number of entries in a page.
 const defaultPage, maxPage = 50, 200
 
-// Page is the part of a list that a query asks for, the newest first.
+// Page selects a part of a list that is sorted newest first.
 type Page struct {
 	Limit        int
-	Before       uint64    // place where the page before has ended; 0: the first page
-	Since, Until time.Time // zero: no bound
+	Before       uint64    // position at which the previous page ended; 0 for the first page
+	Since, Until time.Time // zero means no limit
 }
 
-// ParsePage reads ?limit=, ?cursor=, ?since= and ?until=.
+// ParsePage parses ?limit=, ?cursor=, ?since= and ?until=.
 func ParsePage(r *http.Request) (p Page, err error) {
 	if p.Limit, err = ParseNumber(r, "limit", defaultPage, 1, maxPage); err != nil {
 		return p, err
@@ -46,7 +46,7 @@ func ParsePeriod(from, to string) (since, until time.Time, err error) {
 	return since, until, nil
 }
 
-// CursorOf writes the place where the next page begins, nil for 0. Clients do not look into it.
+// CursorOf encodes the position of the next page as an opaque cursor. It returns nil for 0.
 func CursorOf(position uint64) *string {
 	if position == 0 {
 		return nil
@@ -54,7 +54,7 @@ func CursorOf(position uint64) *string {
 	return new(base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, position)))
 }
 
-// parseCursor reads what [CursorOf] wrote, 0 for none.
+// parseCursor decodes the result of [CursorOf]. It returns 0 for an empty string.
 func parseCursor(text string) (uint64, error) {
 	if text == "" {
 		return 0, nil

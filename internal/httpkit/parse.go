@@ -16,7 +16,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// ParseAddress reads an address; mixed case must be its EIP-55 checksum.
+// ParseAddress parses an address. Mixed case must match its EIP-55 checksum. name is used in the error.
 func ParseAddress(name, text string) (common.Address, error) {
 	var a netfile.Address
 	if err := a.UnmarshalText([]byte(text)); err != nil {
@@ -25,7 +25,7 @@ func ParseAddress(name, text string) (common.Address, error) {
 	return common.Address(a), nil
 }
 
-// ParseHash reads a tx id or the hash of a chain transaction.
+// ParseHash parses a tx id or another 32-byte hash.
 func ParseHash(name, text string) (common.Hash, error) {
 	raw, err := ParseHex(name, text)
 	if err != nil || len(raw) != common.HashLength {
@@ -34,7 +34,7 @@ func ParseHash(name, text string) (common.Hash, error) {
 	return common.BytesToHash(raw), nil
 }
 
-// ParseHex reads 0x-hex of one byte or more, whatever white space is around it.
+// ParseHex parses 0x-hex of at least one byte, ignoring surrounding white space.
 func ParseHex(name, text string) ([]byte, error) {
 	digits, ok := strings.CutPrefix(strings.TrimSpace(text), "0x")
 	raw, err := hex.DecodeString(digits)
@@ -46,8 +46,7 @@ func ParseHex(name, text string) ([]byte, error) {
 	return raw, nil
 }
 
-// CheckQuery refuses a query with other parameters than those named, and one that is there
-// without a value, or more than once.
+// CheckQuery rejects query parameters that are not listed, are empty or appear more than once.
 func CheckQuery(r *http.Request, parameters []string) error {
 	query, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
@@ -68,7 +67,7 @@ func CheckQuery(r *http.Request, parameters []string) error {
 	return nil
 }
 
-// ParseNumber reads a number of a query within bounds; fallback if it is not given.
+// ParseNumber parses a query parameter between low and high. It returns fallback if the parameter is missing.
 func ParseNumber(r *http.Request, name string, fallback, low, high int) (int, error) {
 	text := r.URL.Query().Get(name)
 	if text == "" {
@@ -81,7 +80,7 @@ func ParseNumber(r *http.Request, name string, fallback, low, high int) (int, er
 	return n, nil
 }
 
-// ParseUnits reads an amount in token units. Whoever writes tokens is told the units that they mean.
+// ParseUnits parses an amount in token units. If the text is an amount in tokens, the error suggests the units.
 func ParseUnits(text string, asset *netfile.Asset) (uint256.Int, error) {
 	var amount netfile.Amount
 	err := amount.UnmarshalText([]byte(text))
@@ -95,13 +94,13 @@ func ParseUnits(text string, asset *netfile.Asset) (uint256.Int, error) {
 	return uint256.Int{}, BadRequestf("amount: %v", err)
 }
 
-// How long a request waits for a stage.
+// The default and the maximum time that a request waits for a stage.
 const (
 	defaultWait = 5 * time.Second
 	MaxWait     = 30 * time.Second
 )
 
-// ParseWait reads ?wait=, which is one of some words, and returns ?timeout_ms=; 0 if nothing is waited for.
+// ParseWait checks that ?wait= is one of words, and returns the duration in ?timeout_ms=. It returns 0 without ?wait=.
 func ParseWait(r *http.Request, words ...string) (time.Duration, error) {
 	millis, err := ParseNumber(r, "timeout_ms", int(defaultWait.Milliseconds()), 1, int(MaxWait.Milliseconds()))
 	name := r.URL.Query().Get("wait")

@@ -14,24 +14,23 @@ import (
 )
 
 const (
-	// headerTimeout bounds a client that stalls in its headers.
+	// headerTimeout limits the time for sending a request's headers.
 	headerTimeout = 5 * time.Second
 	// idleTimeout is how long a connection is kept between two requests.
 	idleTimeout = time.Minute
-	// maxHeader bounds the headers of a request, in bytes.
+	// maxHeader limits the headers of a request, in bytes.
 	maxHeader = 16 << 10
-	// stopTimeout is how long requests may finish when the server ends. Streams end at
-	// once.
+	// stopTimeout is how long requests may take to finish at shutdown. Streams end immediately.
 	stopTimeout = 2 * time.Second
 )
 
-// Serve answers on a listener until ctx ends, then lets requests finish for a moment. It
-// closes the listener.
+// Serve serves routes until ctx ends, and then shuts down gracefully. It closes the listener.
 func (k *Kit) Serve(ctx context.Context, listener net.Listener, routes *http.ServeMux) error {
 	return Run(ctx, listener, &http.Server{Handler: k.guarded(routes), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader})
 }
 
-// Run is [Kit.Serve] for any server. It sets the server's BaseContext, so that streams and requests that wait end with ctx.
+// Run is [Kit.Serve] for any server. It sets the server's BaseContext, so that streams and waiting requests end with
+// ctx.
 func Run(ctx context.Context, listener net.Listener, server *http.Server) error {
 	g, ctx := errgroup.WithContext(ctx)
 	server.BaseContext = func(net.Listener) context.Context { return ctx }
@@ -63,11 +62,11 @@ func URL(addr net.Addr) string {
 	return fmt.Sprintf("http://%s", addr)
 }
 
-// guarded is what happens to every request before and after its route.
+// guarded wraps the routes with the security headers, the guard, the body limit and the metrics.
 func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		setSecurityHeaders(w.Header())
-		// First, for a page that may read the answers reads a refusal too.
+		// CORS comes first, so that a page that may read responses can also read rejections.
 		if k.guard.handleCORS(w, r) {
 			return
 		}
@@ -78,7 +77,7 @@ func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 		}
 		start := k.cfg.Now()
 		recorder := &recorder{ResponseWriter: w, status: http.StatusOK}
-		bounded := r.WithContext(r.Context()) // in r the server looks whether its reader was asked for the document
+		bounded := r.WithContext(r.Context()) // a copy, because the server inspects r.Body to handle "Expect: 100-continue"
 		bounded.URL = withOneSlash(r.URL)
 		_, route := mux.Handler(bounded)
 		bounded.Body = http.MaxBytesReader(recorder, r.Body, k.cfg.Limits.Body)
@@ -87,9 +86,8 @@ func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 	})
 }
 
-// withOneSlash is a URL whose path begins with one slash. A proxy that serves this server below a
-// path of its own easily sends two, and the redirect that they are answered with leads out of
-// that path.
+// withOneSlash collapses the leading slashes of a URL's path. A proxy that serves this API under a prefix often sends
+// two, and the redirect that the mux would respond with leaves that prefix.
 func withOneSlash(u *url.URL) *url.URL {
 	if !strings.HasPrefix(u.Path, "//") {
 		return u
@@ -99,7 +97,7 @@ func withOneSlash(u *url.URL) *url.URL {
 	return &one
 }
 
-// recorder notes the status of an answer, and whether it stays open.
+// recorder records the status of a response, and whether it is a stream.
 type recorder struct {
 	http.ResponseWriter
 	status int
@@ -114,7 +112,7 @@ func (r *recorder) WriteHeader(status int) {
 // Unwrap lets [http.ResponseController] reach the connection.
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
-// open marks an answer that stays open.
+// markStream excludes a response from the latency histogram.
 func markStream(w http.ResponseWriter) {
 	if r, ok := w.(*recorder); ok {
 		r.stream = true

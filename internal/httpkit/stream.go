@@ -14,17 +14,16 @@ import (
 )
 
 const (
-	// heartbeat is how often a stream without events says that it is alive.
+	// heartbeat is the interval of keep-alive comments on a stream.
 	heartbeat = 15 * time.Second
-	// retry is how long a reader waits before it comes back.
+	// reconnectDelay is how long a reader should wait before it reconnects.
 	reconnectDelay = time.Second
 )
 
-// eventReset tells a reader that events between its last one and the next are lost: it
-// fetches anew what it shows.
+// eventReset notifies a reader that it has missed events and must reload its state.
 const eventReset = "reset"
 
-// Enter takes a place for a request that stays open, or says that there is none.
+// Enter acquires a slot for a long-lived request. It fails if none is free.
 func (k *Kit) Enter() error {
 	select {
 	case k.streams <- struct{}{}:
@@ -37,19 +36,20 @@ func (k *Kit) Enter() error {
 	}
 }
 
-// Leave gives the place back.
+// Leave releases the slot that Enter acquired.
 func (k *Kit) Leave() { <-k.streams }
 
-// EventID is a place in a stream. Mark tells it from the same place of another history.
+// EventID identifies an event. Place is its position, and Mark distinguishes it from the same position in a different
+// history.
 type EventID struct {
 	Mark  string
 	Place uint64
 }
 
-// String is the id as readers get it.
+// String returns the id as it is sent to readers.
 func (id EventID) String() string { return id.Mark + "-" + strconv.FormatUint(id.Place, 10) }
 
-// LastEventID reads where a reader goes on, from that header or else from ?since=.
+// LastEventID returns the position at which a reader resumes, from the Last-Event-ID header or else from ?since=.
 func LastEventID(r *http.Request) (id EventID, given bool, err error) {
 	text := cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get("since"))
 	if text == "" {
@@ -63,21 +63,20 @@ func LastEventID(r *http.Request) (id EventID, given bool, err error) {
 	return EventID{mark, position}, true, nil
 }
 
-// Feed is the events of one reader.
+// Feed provides the events for one reader.
 type Feed interface {
-	// At is how far the reader has come.
+	// At returns the reader's position.
 	At() EventID
-	// Next writes some of the events that follow. more is closed when there are further ones, and nil if
-	// there may be some already.
+	// Next writes a batch of the following events. more is closed when further events arrive. It is nil if some may
+	// already be available.
 	Next(out *Stream) (more <-chan struct{}, err error)
 }
 
-// ErrBehind ends the stream of a reader whose next events are gone: it comes back and is
-// told that it lost something.
+// ErrBehind ends the stream of a reader whose next events were evicted. When it reconnects, it receives a reset event.
 var ErrBehind = errors.New("the reader is too far behind")
 
-// Events streams the feed that open finds for a request, until the reader goes, is too slow, or the server
-// ends. A reader whose place is not known is told so first.
+// Events streams the feed that open returns, until the reader disconnects or is too slow, or the server stops. If the
+// reader's position is not known, the stream starts with a reset event.
 func (k *Kit) Events(open func(*http.Request) (feed Feed, known bool, err error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		feed, known, err := open(r)
@@ -104,7 +103,7 @@ func (k *Kit) Events(open func(*http.Request) (feed Feed, known bool, err error)
 	})
 }
 
-// Stream writes server-sent events. What is written goes out with Flush.
+// Stream writes server-sent events. They are buffered until Flush.
 type Stream struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
@@ -112,17 +111,17 @@ type Stream struct {
 	pending bytes.Buffer
 }
 
-// NewStream begins an answer of events.
+// NewStream starts a response of server-sent events.
 func (k *Kit) NewStream(w http.ResponseWriter) *Stream {
 	markStream(w)
 	h := w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no") // proxies pass events on at once
+	h.Set("X-Accel-Buffering", "no") // disables buffering in proxies
 	return &Stream{w: w, control: http.NewResponseController(w), slow: k.cfg.Limits.Slow}
 }
 
-// begin tells a reader when to come back, its place, and whether it lost events.
+// begin writes the reconnection delay and the reader's position, as a reset event if the reader has missed events.
 func (o *Stream) begin(id string, known bool) {
 	fmt.Fprintf(&o.pending, "retry: %d\n", reconnectDelay.Milliseconds())
 	if known {
@@ -140,18 +139,16 @@ func (o *Stream) Event(id, kind string, data []byte) {
 	fmt.Fprintf(&o.pending, "event: %s\ndata: %s\n\n", kind, data)
 }
 
-// alive writes a comment and the reader's place.
+// writeHeartbeat writes a comment and the reader's position.
 func (o *Stream) writeHeartbeat(id string) { fmt.Fprintf(&o.pending, ": alive\nid: %s\n\n", id) }
 
-// Comment sends a line that no program reads, so that the reader knows at once that the
-// answer has begun.
+// Comment sends a comment line, which shows the reader immediately that the response has started.
 func (o *Stream) Comment(text string) error {
 	fmt.Fprintf(&o.pending, ": %s\n\n", text)
 	return o.Flush()
 }
 
-// Flush sends what was written. A reader that does not take it in time fails with
-// [os.ErrDeadlineExceeded].
+// Flush sends the buffered events. It fails with [os.ErrDeadlineExceeded] if the reader is too slow.
 func (o *Stream) Flush() error {
 	if o.pending.Len() == 0 {
 		return nil
@@ -183,7 +180,7 @@ func (o *Stream) follow(ctx context.Context, feed Feed) error {
 		select {
 		case <-more:
 		case <-beat.C:
-			o.writeHeartbeat(feed.At().String()) // the place also of a reader that wants none of the events
+			o.writeHeartbeat(feed.At().String()) // also advances the position of a reader that filters out all events
 		case <-ctx.Done():
 		}
 	}

@@ -14,33 +14,34 @@ import (
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
 
-// The types of events. The book's event n has two places in a stream: 2n-1 for the first type, 2n for the second.
+// The event types. Event n of the order book has two positions in a stream: 2n-1 for the first type and 2n for the
+// second.
 const (
-	eventOrder   = "order"   // the message, as a webhook gets it
-	eventInvoice = "invoice" // the order's invoice as it stands now, if it has one
+	eventOrder   = "order"   // the message, as a webhook receives it
+	eventInvoice = "invoice" // the current state of the order's invoice, if it has one
 )
 
-// chunk is the number of the book's events that are written to a reader at once.
+// eventBatch is the number of the order book's events that are written at once.
 const eventBatch = 64
 
-// beginning is the place before all events.
+// streamStart is the position before all events.
 var streamStart = httpkit.EventID{Mark: "0"}
 
-// markOf tells an event from the one with the same number in another home, or in this one before it was
-// restored from a backup.
+// fingerprint distinguishes an event from one with the same number in another home, or in this home before a backup was
+// restored.
 func fingerprint(e *orders.Event) string {
 	sum := sha256.Sum256(e.Message.Body)
 	return hex.EncodeToString(sum[:8])
 }
 
-// feed is one reader's way through the book's events.
+// feed is one reader's position in the order book's events.
 type feed struct {
 	wallet Wallet
 	types  []string
 	at     httpkit.EventID
 }
 
-// openFeed finds where a reader goes on. One whose place is not known starts behind the newest event.
+// openFeed finds the position at which a reader resumes. If that is unknown, the reader starts after the newest event.
 func (h *httpAPI) openFeed(r *http.Request) (_ httpkit.Feed, known bool, err error) {
 	if err := httpkit.CheckQuery(r, []string{"types", "since"}); err != nil {
 		return nil, false, err
@@ -62,7 +63,7 @@ func (h *httpAPI) openFeed(r *http.Request) (_ httpkit.Feed, known bool, err err
 	return f, !given, f.seek(2 * newest)
 }
 
-// parseTypes reads ?types=, which by default are all that a role may read.
+// parseTypes parses ?types=. The default is all types that the token may read.
 func parseTypes(text string, granted access) ([]string, error) {
 	allowed := []string{eventInvoice}
 	if granted == payAccess {
@@ -84,7 +85,7 @@ func parseTypes(text string, granted access) ([]string, error) {
 	return types, nil
 }
 
-// seek goes to a place, or to the beginning if there is no such place.
+// seek moves to a position, or to the start if that position does not exist.
 func (f *feed) seek(position uint64) error {
 	f.at = streamStart
 	if position == 0 {
@@ -117,7 +118,7 @@ func (f *feed) Next(out *httpkit.Stream) (<-chan struct{}, error) {
 	return more, err
 }
 
-// write tells what the reader wants of an event and has not had yet.
+// write sends the parts of an event that the reader has selected and not yet received.
 func (f *feed) write(out *httpkit.Stream, e *orders.Event) error {
 	first := httpkit.EventID{Mark: fingerprint(e), Place: 2*e.Number - 1}
 	if f.at.Place < first.Place && slices.Contains(f.types, eventOrder) {
@@ -127,13 +128,13 @@ func (f *feed) write(out *httpkit.Stream, e *orders.Event) error {
 	if e.Order.Match == nil || !slices.Contains(f.types, eventInvoice) {
 		return nil
 	}
-	// The number may have gone to another invoice since the order was accepted.
+	// The number may have been reused since the order was accepted.
 	inv, _, err := f.wallet.FindInvoice(e.Order.Match.Note, e.Order.Messages[0].At.Add(time.Microsecond))
-	if errors.Is(err, ErrNoInvoice) { // the clock was set back between the two
+	if errors.Is(err, ErrNoInvoice) { // the clock was set back between the invoice and the order
 		inv, _, err = f.wallet.FindInvoice(e.Order.Match.Note, time.Time{})
 	}
 	if errors.Is(err, ErrNoInvoice) {
-		return nil // an earlier version has let it go
+		return nil // an earlier version has pruned the invoice
 	}
 	if err != nil {
 		return err

@@ -12,9 +12,8 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Check reports the first fault in a home for which its peer would not start, and returns its
-// network file. A home that has none yet is good: the file is nil then. The account is opened if
-// the config names a file with its password.
+// Check returns a home's network file, or the first problem that would keep its peer from starting. A missing network
+// file is not a problem: the result is then nil. The account is opened if the configuration names a password file.
 func Check(h *home.Home) (*netfile.File, error) {
 	in, err := h.Inputs(time.Now)
 	if err != nil {
@@ -50,8 +49,7 @@ func Check(h *home.Home) (*netfile.File, error) {
 	return in.File, in.OpenAccount(h, func(common.Address) (string, error) { return password, nil })
 }
 
-// openSpans returns the export of a peer's spans; nil unless the environment wants one. Nobody is
-// called for it.
+// openSpans returns the exporter for a peer's traces, or nil unless the environment enables it. It does not connect.
 func openSpans(ctx context.Context, h *home.Home, version string) (*otlp.Export, error) {
 	node := h.Config().Node
 	return otlp.Open(ctx, otlp.Peer{Name: node.Name, Role: string(node.Role), Version: version})

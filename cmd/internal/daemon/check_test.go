@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What stops a peer when it starts is found by who only checks its home.
+// Check finds the problems that would stop the peer at its start.
 func TestCheckFindsWhatTheEnvironmentBreaks(t *testing.T) {
 	h, err := home.Create(t.TempDir()+"/"+strings.Repeat("long", 25), home.DefaultConfig(p2p.RoleAggregator))
 	require.NoError(t, err)

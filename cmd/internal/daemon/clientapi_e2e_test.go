@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Alice pays Bob's shop, which refunds and is started again. Every operation of the description is used.
+// Alice pays Bob's shop, which makes a refund and is restarted. The test uses every operation of the OpenAPI file.
 func TestClientAPIAnswersAsDescribed(t *testing.T) {
 	t.Parallel()
 	w, spec := newWorld(t), readSpec(t)
@@ -134,7 +134,7 @@ func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {
 	office.fails("/invoices/7/refunds", `{}`, 409, "NEEDS_ADDRESS")
 	office.fails("/invoices/7/refunds", `{"to":"`+common.Address{2}.Hex()+`"}`, 403, "DAILY_LIMIT")
 
-	// The number stays taken when the request no longer holds it.
+	// The number stays taken after its request was removed.
 	_, _, err = bob.Requests().Remove(fastpay.NoteHash("7"))
 	require.NoError(t, err)
 	office.fails("/invoices", bill, 409, "NUMBER_TAKEN")

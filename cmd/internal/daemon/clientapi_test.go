@@ -29,7 +29,7 @@ func TestClientAPIRefuses(t *testing.T) {
 			for _, header := range []string{"", "Bearer", office.header.Get("Authorization") + "x"} {
 				web.with("Authorization", header).fails(path, body, 401, "UNAUTHORIZED")
 			}
-			if len(operation.Security) == 0 { // that of the whole description: the pay token
+			if len(operation.Security) == 0 { // the file's default applies, which is the pay token
 				web.fails(path, body, 403, "FORBIDDEN")
 			}
 			office.fails(path+"?misspelt=1", body, 400, "BAD_REQUEST")
@@ -70,7 +70,7 @@ func TestClientAPIRefuses(t *testing.T) {
 	}
 }
 
-// Members that only some answers have are described too.
+// The OpenAPI file also describes optional fields.
 func TestClientAPIDescribesEveryMember(t *testing.T) {
 	t.Parallel()
 	schemas := readSpec(t).Components.Schemas

@@ -83,7 +83,7 @@ func responseOf[T any](c caller, path, body string) T {
 // sentEvent is a server-sent event.
 type sentEvent struct{ id, data string }
 
-// events opens a stream, and returns a function that requires the type of its next event.
+// events opens a stream, and returns a function that reads the next event and asserts its type.
 func (c caller) events(query string) func(kind string) sentEvent {
 	resp := c.send("/events"+query, "")
 	require.Equal(c.t, http.StatusOK, resp.StatusCode)

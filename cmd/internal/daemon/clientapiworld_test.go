@@ -16,7 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// description is the OpenAPI file of the HTTP API.
+// apiSpec is the OpenAPI file of the HTTP API.
 type apiSpec struct {
 	text       []byte
 	Paths      map[string]map[string]struct{ Security []any }
@@ -34,7 +34,7 @@ func readSpec(t *testing.T) *apiSpec {
 	return d
 }
 
-// caller uses a client's HTTP API, and holds every answer against the description.
+// caller calls a client's HTTP API, and passes every response to the schema validator.
 type caller struct {
 	t      *testing.T
 	spec   *apiSpec
@@ -72,7 +72,7 @@ func (c caller) with(name, value string) caller {
 
 func (c caller) key(key string) caller { return c.with("Idempotency-Key", key) }
 
-// send posts a body, or gets if there is none.
+// send sends a POST with the body, or a GET if the body is empty.
 func (c caller) send(path, body string) *http.Response {
 	method := http.MethodGet
 	if body != "" {

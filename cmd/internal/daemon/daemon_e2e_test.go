@@ -30,8 +30,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A clock that is minutes off stops nothing, since time is the chain's, but the operator
-// is told, with the remedy.
+// A clock that is minutes off stops nothing, because the protocol uses chain time. The peer reports it with a remedy.
 func TestClockThatIsOffIsTold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -46,11 +45,10 @@ func TestClockThatIsOffIsTold(t *testing.T) {
 	behind := w.run(w.home(p2p.RoleAggregator, "olivia"), func() time.Time { return time.Now().Add(-5 * time.Minute) })
 	w.wait(behind, "block")
 	self = w.wait(behind, "block")
-	require.Regexp(t, `clock is (4m5\d|5m\d+)s behind the chain's: set it`, strings.Join(self.Running.Problems, "\n")) // it reaches nobody, too
+	require.Regexp(t, `clock is (4m5\d|5m\d+)s behind the chain's: set it`, strings.Join(self.Running.Problems, "\n")) // it also has no connections
 }
 
-// When the last committee's term has ended nobody can pay: whoever waits for a quorum is told, and
-// who asks whether the peer is ready.
+// After the last epoch has ended, waiting for a quorum fails with the reason, and the peer is not ready.
 func TestEndedTermIsTold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -59,7 +57,7 @@ func TestEndedTermIsTold(t *testing.T) {
 	ready := func() error { return c.Get(t.Context(), api.RouteReady, "", nil, new(document.Health)) }
 	require.NoError(t, ready())
 	w.clockOffset.Store(int64(25 * time.Hour))
-	for range 3 { // the first may be under way, and finality is a block behind
+	for range 3 { // the first block may already be in progress, and finality is one block behind
 		w.wait(c, "block")
 	}
 	err := c.Get(t.Context(), api.RouteWait, "", url.Values{"for": {"quorum"}, "timeout": {"1ms"}}, new(api.Self))
@@ -68,7 +66,7 @@ func TestEndedTermIsTold(t *testing.T) {
 	require.ErrorContains(t, ready(), "503")
 }
 
-// The API answers what it cannot do with an error that says what it wants.
+// Invalid requests get an error code and a message that names the problem.
 func TestErrorsOfTheAPI(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -95,7 +93,7 @@ func TestErrorsOfTheAPI(t *testing.T) {
 		{"a payment request and more", func() error {
 			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{To: to, Request: "allegro:" + to, Auto: true}, new(document.Payment))
 		}, api.CodeUsage, "leave out to"},
-		{"no payment request", func() error {
+		{"a malformed payment request", func() error {
 			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{Request: "allegro:" + to, Auto: true}, new(document.Payment))
 		}, api.CodeUsage, "nothing after the payee"},
 		{"a request without a note", func() error {
@@ -104,13 +102,13 @@ func TestErrorsOfTheAPI(t *testing.T) {
 		{"a request with a hidden note", func() error {
 			return client.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "a\u202eb", Seconds: "0"}, new(api.PaymentRequest))
 		}, api.CodeUsage, "not printable"},
-		{"a request for an odd while", func() error {
+		{"a negative lifetime", func() error {
 			return client.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "a", Seconds: "-1"}, new(api.PaymentRequest))
 		}, api.CodeUsage, "whole number"},
-		{"no hash of a note", func() error { return client.Get(t.Context(), api.RouteRequest, "INV-7", nil, new(api.PaymentRequest)) }, api.CodeUsage, "64 hex digits"},
-		{"an order of nobody", func() error { return client.Get(t.Context(), api.RouteOrder, id, nil, new(api.Order)) }, api.CodeNotFound, "no such order"},
-		{"an order of nobody, again", func() error { return client.Post(t.Context(), api.RouteRedeliver, id, nil, new(api.Order)) }, api.CodeNotFound, "no such order"},
-		{"no state of orders", func() error {
+		{"a malformed note hash", func() error { return client.Get(t.Context(), api.RouteRequest, "INV-7", nil, new(api.PaymentRequest)) }, api.CodeUsage, "64 hex digits"},
+		{"an unknown order", func() error { return client.Get(t.Context(), api.RouteOrder, id, nil, new(api.Order)) }, api.CodeNotFound, "no such order"},
+		{"redelivering an unknown order", func() error { return client.Post(t.Context(), api.RouteRedeliver, id, nil, new(api.Order)) }, api.CodeNotFound, "no such order"},
+		{"an unknown order state", func() error {
 			return client.Get(t.Context(), api.RouteOrders, "", url.Values{"state": {"paid"}}, new(api.Orders))
 		}, api.CodeUsage, "expected waiting, accepted, reversed or final"},
 		{"too many orders", func() error {
@@ -122,17 +120,17 @@ func TestErrorsOfTheAPI(t *testing.T) {
 			return client.Post(t.Context(), api.RoutePayments, "", api.PayRequest{To: to, Amount: "1", Auto: true}, new(document.Payment))
 		}, "insufficient_funds", "spendable"},
 		{"unknown payment", func() error { return client.Get(t.Context(), api.RoutePayment, id, nil, new(document.Payment)) }, api.CodeNotFound, "not known"},
-		{"no tx id", func() error { return client.Get(t.Context(), api.RouteQC, "0x12", nil, new(document.Payment)) }, api.CodeUsage, "64 hex digits"},
-		{"no multiaddr", func() error {
+		{"a malformed tx id", func() error { return client.Get(t.Context(), api.RouteQC, "0x12", nil, new(document.Payment)) }, api.CodeUsage, "64 hex digits"},
+		{"a malformed multiaddr", func() error {
 			return client.Post(t.Context(), api.RoutePeers, "", api.ConnectRequest{Address: "127.0.0.1:4001"}, new(document.Peers))
 		}, api.CodeUsage, "did you mean /ip4/127.0.0.1/tcp/4001"},
-		{"nobody there", func() error {
+		{"an unreachable peer", func() error {
 			return client.Post(t.Context(), api.RoutePeers, "", api.ConnectRequest{Address: "/ip4/127.0.0.1/tcp/1/p2p/" + p2p.IdentityFromSeed("x").PeerID().String()}, new(document.Peers))
 		}, api.CodeUnreachable, "refused"},
-		{"disconnecting who is not connected", func() error {
+		{"disconnecting an unconnected peer", func() error {
 			return client.Delete(t.Context(), api.RoutePeer, p2p.IdentityFromSeed("x").PeerID().String(), new(document.Peers))
 		}, api.CodeUnreachable, "not connected"},
-		{"disconnecting nobody", func() error { return client.Delete(t.Context(), api.RoutePeer, "x", new(document.Peers)) }, api.CodeUsage, "peer id"},
+		{"disconnecting a malformed peer id", func() error { return client.Delete(t.Context(), api.RoutePeer, "x", new(document.Peers)) }, api.CodeUsage, "peer id"},
 		{"unknown route", func() error { return client.Get(t.Context(), "/v1/nothing", "", nil, new(document.Peers)) }, api.CodeNotFound, "another version"},
 		{"unknown profile", func() error { _, err := client.Raw(t.Context(), api.RouteProfile, "cpus", nil); return err }, api.CodeNotFound, "no profile"},
 		{"not in time", func() error {
@@ -152,7 +150,7 @@ func TestErrorsOfTheAPI(t *testing.T) {
 	}
 }
 
-// A peer whose network file differs is refused at hello, and its operator sees why.
+// A peer with a different network file is rejected in the handshake, and its operator sees why.
 func TestWrongNetworkFileIsTold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -170,20 +168,19 @@ func TestWrongNetworkFileIsTold(t *testing.T) {
 	require.Contains(t, failure.Message, "compare the two network.toml")
 }
 
-// Every key of a config does something, so that nobody sets one in vain. What is logged
-// is tested where logs are set up.
+// Every configuration key has an effect. The log keys are tested where logging is set up.
 func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.home(p2p.RoleValidator, "dave")
-	// what returns what a config makes of a peer.
-	type made func(t *testing.T, h *home.Home) any
-	node := func(field func(p2p.Config) any) made {
+	// A probe returns a value that depends on one key.
+	type probe func(t *testing.T, h *home.Home) any
+	node := func(field func(p2p.Config) any) probe {
 		return func(t *testing.T, h *home.Home) any {
 			return field(h.Peer(&home.Inputs{File: w.file}, "test", vfs.Default).Node)
 		}
 	}
-	self := func(field func(api.Self) any) made {
+	self := func(field func(api.Self) any) probe {
 		return func(t *testing.T, h *home.Home) any {
 			require.NoError(t, h.SaveNetwork(w.file))
 			d, err := New(t.Context(), h, w.options(time.Now))
@@ -194,7 +191,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			return field(d.Self())
 		}
 	}
-	// Which node is used once the own one has given no answer for a while.
+	// Returns the node that is used after the primary one has been unreachable for a while.
 	fallback := func(t *testing.T, h *home.Home) any {
 		h.Config().Chain.RPC = "http://127.0.0.1:1"
 		require.NoError(t, h.SaveNetwork(w.file))
@@ -207,15 +204,15 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		node, _ := d.Peer.Chain.Node()
 		return node
 	}
-	daemon := func(field func(*Daemon) any) made {
+	daemon := func(field func(*Daemon) any) probe {
 		return func(_ *testing.T, h *home.Home) any { return field(&Daemon{Server: &control.Server{Home: h}}) }
 	}
-	// Who is told of orders, or why nobody can be.
-	failure := func(d *Daemon) any {
+	// Returns the deliverer of orders, or the error that prevents it.
+	deliverer := func(d *Daemon) any {
 		in, err := d.Home.Inputs(time.Now)
 		return fmt.Sprintf("%T %t %v", in.Deliverer, in.PaidInFull, err)
 	}
-	// Whether new blocks are waited for at elsewhere, which announces none, or at the node itself.
+	// The follower subscribes to new blocks at chain.heads if that is set, and otherwise at the node.
 	elsewhere, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, elsewhere.Close()) })
@@ -242,7 +239,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 	peer := p2p.IdentityFromSeed("peer").PeerID().String()
 	effects := map[string]struct {
 		value string
-		made  made
+		made  probe
 	}{
 		"node.name":       {"zoe", self(func(s api.Self) any { return s.Name })},
 		"node.role":       {"client", node(func(c p2p.Config) any { return c.Role })},
@@ -264,9 +261,9 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		"client.page": {"https://pay.example", func(t *testing.T, h *home.Home) any {
 			c, stop := w.start(h, time.Now)
 			defer stop()
-			var made api.PaymentRequest
-			require.NoError(t, c.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "for " + h.Config().Client.Page + ".", Seconds: "0"}, &made))
-			return made.Link == nil
+			var probe api.PaymentRequest
+			require.NoError(t, c.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "for " + h.Config().Client.Page + ".", Seconds: "0"}, &probe))
+			return probe.Link == nil
 		}},
 		"client.all_accounts": {"true", func(t *testing.T, h *home.Home) any {
 			_, err := h.NewAccount("secret", home.RandomKDF)
@@ -277,12 +274,12 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			require.NoError(t, c.Get(t.Context(), api.RouteAccounts, "", nil, &list))
 			return len(list.Accounts)
 		}},
-		"delivery.webhook":      {"https://shop.example/orders", daemon(failure)},
-		"delivery.paid_in_full": {"true", daemon(failure)},
-		"delivery.command":      {"true,--version", daemon(failure)},
+		"delivery.webhook":      {"https://shop.example/orders", daemon(deliverer)},
+		"delivery.paid_in_full": {"true", daemon(deliverer)},
+		"delivery.command":      {"true,--version", daemon(deliverer)},
 		"delivery.secret_file": {"other", func(_ *testing.T, h *home.Home) any {
 			h.Config().Delivery.Webhook = "https://shop.example/orders"
-			return failure(&Daemon{Server: &control.Server{Home: h}})
+			return deliverer(&Daemon{Server: &control.Server{Home: h}})
 		}},
 		"api.daily_limit": {"5", func(t *testing.T, h *home.Home) any {
 			var in home.Inputs
@@ -327,7 +324,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		}
 		t.Run(key, func(t *testing.T) {
 			effect, ok := effects[key]
-			require.True(t, ok, "nothing shows what this key does")
+			require.True(t, ok, "no probe covers this key")
 			role := p2p.RoleClient
 			switch key {
 			case "node.role", "node.name":
@@ -343,13 +340,13 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 	}
 }
 
-// At the end of an epoch the next committee takes office in peers that go on running:
-// its topics are joined, its members reach each other, and they sign.
+// At the end of an epoch, running peers switch to the next committee: they join its topics, and its validators connect
+// and sign.
 func TestNextCommitteeTakesOffice(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	dave, edgar := w.home(p2p.RoleValidator, "dave"), w.home(p2p.RoleValidator, "edgar")
-	// Dave alone is in office until a while from now, then both are.
+	// Dave is the only validator until shortly from now, and then Edgar joins.
 	change := uint64(time.Now().Add(peer.JoinBefore*time.Second + 6*time.Second).Unix())
 	both := w.file.Committees[0]
 	w.file.Committees = []netfile.Committee{
@@ -390,8 +387,8 @@ func TestNextCommitteeTakesOffice(t *testing.T) {
 	require.Len(t, topics(), 2, "the old topics are left a while later")
 }
 
-// A node of another chain than the network's, or than the one that the home has evidence
-// of, ends the peer with the reason, whatever its role, before anything is read there.
+// A peer of any role stops with the reason, before it reads anything, if its node is on another chain than the
+// network's or than the one in its store.
 func TestWrongChainIsRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -412,10 +409,10 @@ func TestWrongChainIsRefused(t *testing.T) {
 	}
 }
 
-// A node that has no consensus of its own repeats what another one calls final. On a public chain that is said.
+// A node without its own consensus only repeats another node's finality. On a public chain the peer reports that.
 func TestFinalityByHearsayIsSaid(t *testing.T) {
 	t.Parallel()
-	w := newWorldOn(t, 42431) // the embedded chain plays such a node
+	w := newWorldOn(t, 42431) // the embedded chain behaves like such a node
 	w.home(p2p.RoleValidator, "dave")
 	client, stop := w.start(w.home(p2p.RoleClient, "alice"), time.Now)
 	defer stop()
@@ -423,8 +420,7 @@ func TestFinalityByHearsayIsSaid(t *testing.T) {
 	require.Contains(t, strings.Join(self.Running.Problems, "\n"), "or later without --follow.nocertify")
 }
 
-// Root that runs a peer in the home of another user leaves nothing there that this user's peer
-// could not open.
+// If root runs a peer in another user's home, all files still belong to that user.
 func TestRootLeavesTheHomeToItsOwner(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {

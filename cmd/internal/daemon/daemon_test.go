@@ -29,11 +29,11 @@ type world struct {
 	t           *testing.T
 	file        *netfile.File
 	url         string
-	clockOffset atomic.Int64 // how far the chain's clock is ahead
+	clockOffset atomic.Int64 // how far the chain's clock is ahead, in nanoseconds
 }
 
-// TestMain runs more tests at a time than there are processors, unless -parallel says
-// otherwise: they wait for blocks.
+// TestMain runs more tests in parallel than there are processors, because they mostly wait for blocks. -parallel
+// overrides it.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "8"); err != nil {
 		panic(err)
@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// newWorld starts a chain with a block a second.
+// newWorld starts a chain with one block per second.
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	return newWorldOn(t, devchain.DefaultConfig().ChainID)
@@ -71,7 +71,7 @@ func newWorldOn(t *testing.T, chainID uint64) *world {
 	return w
 }
 
-// home makes the home of a peer. A validator takes a seat in the network file.
+// home creates the home of a peer. A validator is added to the committee in the network file.
 func (w *world) home(role p2p.Role, name string) *home.Home {
 	w.t.Helper()
 	cfg := home.DefaultConfig(role)
@@ -150,7 +150,7 @@ func (w *world) options(now func() time.Time) Options {
 	}
 }
 
-// wait waits until a peer is ready for something.
+// wait waits until a peer has reached a state of [api.RouteWait].
 func (w *world) wait(c *api.Client, what string) api.Self {
 	w.t.Helper()
 	var self api.Self
@@ -159,7 +159,7 @@ func (w *world) wait(c *api.Client, what string) api.Self {
 	return self
 }
 
-// Who edits the config of a running peer is told that it has no effect yet.
+// A running peer reports that a change of its config.toml has no effect yet.
 func TestEditedConfigIsTold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -179,8 +179,7 @@ func TestEditedConfigIsTold(t *testing.T) {
 	require.Contains(t, problems[0], "config.toml was changed since this peer was started")
 }
 
-// A second process in a home, and a second signer of a vote key, are refused with the
-// name of the first.
+// A second process for a home or a vote key is rejected, and the error names the first.
 func TestSecondProcessIsRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -202,7 +201,7 @@ func TestSecondProcessIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "only one process may vote with a key")
 }
 
-// A port that is taken is named, with the remedy.
+// The error for a port that is in use names the port and the remedy.
 func TestPortInUse(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -225,8 +224,7 @@ func TestPortInUse(t *testing.T) {
 	}
 }
 
-// TestSubBlockLanesOnAChainWithout starts a validator of a network with sub-block lanes
-// at the node of a chain at T4, which it refuses.
+// A validator of a network with sub-block lanes refuses to run on a chain at hard fork T4.
 func TestSubBlockLanesOnAChainWithout(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -238,7 +236,7 @@ func TestSubBlockLanesOnAChainWithout(t *testing.T) {
 	require.ErrorContains(t, err, "the node is at T4")
 }
 
-// end runs a peer that is expected to fail, and returns its error.
+// runUntilFailure runs a peer that is expected to fail, and returns its error.
 func (w *world) runUntilFailure(h *home.Home) error {
 	w.t.Helper()
 	return w.build(h, time.Now).Run(w.t.Context())

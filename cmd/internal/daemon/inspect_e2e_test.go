@@ -15,11 +15,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// errEnough ends a stream.
+// errStop ends a stream.
 var errStop = errors.New("enough")
 
-// A running peer tells what it is at one moment, who its peers are with round trips that
-// are measured if that is asked for, and its gossip as it comes in.
+// A running peer serves a snapshot, its peers with latencies measured on request, and a live stream of its gossip.
 func TestLookingIntoAPeer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -42,7 +41,7 @@ func TestLookingIntoAPeer(t *testing.T) {
 	require.Equal(t, "dave", *s.Peers[0].Name)
 	require.Empty(t, s.Payments)
 
-	// dave has not dialed alice, and so has never measured how far that is.
+	// dave did not dial alice, so it has never measured the latency.
 	var peers document.Peers
 	require.NoError(t, dave.Get(t.Context(), api.RoutePeers, "", nil, &peers))
 	require.Len(t, peers.Peers, 1)

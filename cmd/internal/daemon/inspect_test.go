@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// More readers than a peer allows are told so.
+// A reader above the peer's limit gets an error.
 func TestTooManyReadersOfGossip(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -40,7 +40,7 @@ func TestTooManyReadersOfGossip(t *testing.T) {
 	require.ErrorContains(t, err, "too many gossip readers")
 }
 
-// What is refused unread is refused at once: a command sends its document when it is asked for it.
+// A request that is rejected unread is answered at once, because a command sends its body only after "100 Continue".
 func TestRefusalsDoNotWaitForTheDocument(t *testing.T) {
 	t.Parallel()
 	mux := new(control.Mux)

@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Profiles are for the owner of the home: neither those who read metrics nor those who
-// look at the page get them.
+// Profiles are for the home's owner, and are not served on the metrics port or with the page.
 func TestProfilesAreServedOnTheSocketAlone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -9,14 +9,15 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Stored is the evidence in the home of a client that does not run. Reading it needs no key, no chain and no other peer.
+// Stored gives access to the QCs in the home of a client that is not running. It needs no key, chain node or other
+// peer.
 type Stored struct {
 	lock    *home.Lock
 	store   *replica.Store
 	replica *replica.Replica
 }
 
-// OpenStored takes a home for a command until [Stored.Close], and reads its store.
+// OpenStored locks a home until [Stored.Close], and reads its store.
 func OpenStored(h *home.Home, rules *fastpay.Rules, command string) (_ *Stored, err error) {
 	s := new(Stored)
 	if s.lock, err = h.Lock(command); err != nil {
@@ -31,11 +32,11 @@ func OpenStored(h *home.Home, rules *fastpay.Rules, command string) (_ *Stored, 
 	return s, nil
 }
 
-// QC returns the QC of a payment, nil if none is stored.
+// QC returns the QC of a payment, or nil if none is stored.
 func (s *Stored) QC(id fastpay.ID) (qc *fastpay.QC) {
 	s.replica.Read(func(b *fastpay.Board) { qc, _ = b.QC(id) })
 	return qc
 }
 
-// Close gives the home back.
+// Close closes the store and unlocks the home.
 func (s *Stored) Close() error { return errors.Join(s.store.Close(), s.lock.Free()) }

@@ -24,7 +24,7 @@ func (w *world) daemon(h *home.Home) (*Daemon, *api.Client) {
 	return d, client
 }
 
-// payment is one of a client's home at its lane's beginning, signed by nobody's journal.
+// payment signs the first payment of a client's lane, bypassing its journal.
 func (w *world) payment(d *Daemon, h *home.Home, to common.Address, parents ...fastpay.ID) *fastpay.Tx {
 	w.t.Helper()
 	key, err := h.AccountKey(common.Address(h.Config().Client.Account), "secret")
@@ -40,9 +40,8 @@ func (w *world) payment(d *Daemon, h *home.Home, to common.Address, parents ...f
 	return tx
 }
 
-// Every role explains a payment that the validator refuses with the validator's own
-// answer and what the payer has, whoever submitted it; one that relies on it is traced to
-// it; and what a peer does not know it gets from those who do.
+// Every role explains a refused payment with the validator's response and the payer's funds, whoever submitted it. A
+// dependent payment is traced to it, and unknown payments are fetched from other peers.
 func TestWhyAsksWhoHasNotVoted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -95,8 +94,8 @@ func TestWhyAsksWhoHasNotVoted(t *testing.T) {
 	}
 }
 
-// How a payment gets to the chain is told while it is on its way there, with whose turn it
-// is, and of one that was certified and came to nothing; a validator adds what it did.
+// The settlement is described for a payment that waits for a block, including whose turn it is, and for a certified
+// payment that was lost. A validator adds its own attempts.
 func TestWhyTellsTheSettlement(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
